@@ -6,14 +6,16 @@ import { memberAt } from "../../monitor/remote-member.ts";
 import { isApache } from "../../monitor/server-state.ts";
 import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
+import { rejectedClients } from "../../tools/migrate/admission.ts";
 import { makePlan } from "../../tools/migrate/make-plan.ts";
-import { Migration, MigrationStoppedError, type RunOptions } from "../../tools/migrate/migration.ts";
+import { Migration, type RunOptions } from "../../tools/migrate/migration.ts";
 import { type Commands, commandProblems, type OpenStep, type Plan } from "../../tools/migrate/plan.ts";
 import { PlanDirectory } from "../../tools/migrate/plan-directory.ts";
 import { planLines } from "../../tools/migrate/plan-text.ts";
-import { runCommand } from "../../tools/migrate/run-command.ts";
-import { serverPoolOf } from "../../tools/migrate/server-pool.ts";
 import { printable } from "../../tools/printable.ts";
+import { RolloutStoppedError } from "../../tools/rollout/rolling-change.ts";
+import { runCommand } from "../../tools/rollout/run-command.ts";
+import { serverPoolOf } from "../../tools/rollout/server-pool.ts";
 import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
@@ -87,6 +89,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       print: (line) => print(line),
       // The output of the operator's commands is not JSON.
       execute: (command) => runCommand(command, options.timeoutMs, flags.json ? 2 : 1),
+      rejectedClients: (address) => rejectedClients(address, client),
       readStep: () => directory.readStep(),
       writeStep: (step) => directory.writeStep(step),
       elapsedMs: performance.now,
@@ -105,7 +108,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       });
       return 0;
     } catch (error) {
-      if (!(error instanceof MigrationStoppedError)) throw error;
+      if (!(error instanceof RolloutStoppedError)) throw error;
       const lines = [`Stopped. ${error.message}`, ...nextSteps(path, plan, await directory.readStep())];
       throw new CliError(lines.map(printable).join("\n"), 1, "STOPPED");
     } finally {

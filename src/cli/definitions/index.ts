@@ -13,6 +13,7 @@ import { member } from "./member.ts";
 import { migrate } from "./migrate.ts";
 import { MONITOR_COMMANDS } from "./monitor.ts";
 import { proxy } from "./proxy.ts";
+import { rollout } from "./rollout.ts";
 import { rule } from "./rule.ts";
 import { SECURITY_COMMANDS } from "./security.ts";
 import { SERVER_COMMANDS } from "./servers.ts";
@@ -52,6 +53,7 @@ export const PROGRAM: CommandDefinition = {
     ...MONITOR_COMMANDS,
     ...BACKUP_COMMANDS,
     leader,
+    rollout,
     migrate,
     member,
     ...SECURITY_COMMANDS,

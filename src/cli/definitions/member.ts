@@ -1,6 +1,6 @@
 import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { DRY_RUN_FLAG, SESSION_FLAGS } from "../frame/flags.ts";
-import { wholeNumber } from "../frame/values.ts";
+import { seconds, wholeNumber } from "../frame/values.ts";
 import type { MemberFlags } from "../member/member-commands.ts";
 
 const load = () => import("../member/member-commands.ts");
@@ -36,7 +36,14 @@ const promote = defineCommand<MemberFlags>({
   name: "promote",
   summary: "promote an up-to-date observer to a voter",
   args: [{ syntax: "<id>", description: "the id of the observer" }],
-  flags: CHANGE_FLAGS,
+  flags: [
+    {
+      syntax: "--wait <duration>",
+      description: "wait up to this long for the observer to catch up",
+      parse: seconds(0, 86_400),
+    },
+    ...CHANGE_FLAGS,
+  ],
   examples: ["menagerie member promote 4 --dry-run"],
   run: async (invocation) => (await load()).promoteMember(invocation),
 });

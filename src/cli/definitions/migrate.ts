@@ -1,8 +1,9 @@
 import type { PlanFlags, RunFlags } from "../commands/migrate.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
-import { repeated, seconds, wholeNumber } from "../frame/values.ts";
+import { repeated, wholeNumber } from "../frame/values.ts";
 import { NOT_EXAMINED, SERVERS_ARGUMENT } from "./monitor.ts";
+import { ADMIN_LIST_FLAG, PACE_FLAGS } from "./rollout.ts";
 import { ACCEPT_FLAG } from "./servers.ts";
 
 const plan = defineCommand<PlanFlags>({
@@ -41,11 +42,7 @@ const plan = defineCommand<PlanFlags>({
     },
     JSON_FLAG,
     ...SERVER_FLAGS,
-    {
-      syntax: "--admin <list>",
-      description:
-        "the AdminServers: one port for all, or a port or URL for each (default: those that the servers report)",
-    },
+    ADMIN_LIST_FLAG,
   ],
   examples: [
     "menagerie migrate plan --server zk1:2181,zk2:2181,zk3:2181 --config-file zoo.cfg",
@@ -71,18 +68,7 @@ const run = defineCommand<RunFlags>({
       description: "replace at most this many servers; 0 only runs the checks",
       parse: wholeNumber(0, 255),
     },
-    {
-      syntax: "--timeout <duration>",
-      description: "the timeout for each command and each check, in seconds",
-      parse: seconds(1, 86_400),
-      default: 300,
-    },
-    {
-      syntax: "--settle <duration>",
-      description: "the pause after each server, in seconds",
-      parse: seconds(0, 86_400),
-      default: 10,
-    },
+    ...PACE_FLAGS,
     JSON_FLAG,
     // The plan names the servers.
     ...SERVER_FLAGS.slice(1),

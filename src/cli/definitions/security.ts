@@ -38,7 +38,7 @@ function certsCommand(name: CertsVerb, own: Omit<CommandDefinition, "name">): Co
     flags: [
       {
         syntax: "--dir <directory>",
-        description: "the directory of the CA and the certificates",
+        description: "the directory of the CA and the certificates, or that of menagerie init",
         default: "./certs",
         complete: "directory",
       },

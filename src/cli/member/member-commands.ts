@@ -1,4 +1,4 @@
-import { sleep } from "../../base/real-time.ts";
+import { performance, sleep } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
 import { connect } from "../../client/connect.ts";
 import type { ServerAddress } from "../../client/connect-string.ts";
@@ -11,7 +11,7 @@ import {
   voterIds,
 } from "../../core/members/member-change.ts";
 import { isServingMember } from "../../core/members/member-status.ts";
-import { type Members, MembershipError, type ServerSpec } from "../../core/quorum/membership.ts";
+import { type Members, MembershipError, memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
 import { formatServerLine, parseServerLine } from "../../core/quorum/server-line.ts";
 import { memberAt } from "../../monitor/remote-member.ts";
 import { zxidText, zxidToHex } from "../../protocol/zxid.ts";
@@ -29,6 +29,8 @@ export interface MemberFlags extends SessionFlags {
   readonly dryRun?: boolean;
   readonly force?: boolean;
   readonly above?: number;
+  /** In seconds. */
+  readonly wait?: number;
 }
 
 type MemberInvocation = Invocation<MemberFlags>;
@@ -75,7 +77,17 @@ export function addMember(invocation: MemberInvocation): Promise<number> {
 /** `menagerie member promote`. */
 export function promoteMember(invocation: MemberInvocation): Promise<number> {
   const id = parseId(invocation.args[0]!);
-  return change(invocation, () => ({ kind: "promote", id }));
+  const awaitSync = async (editor: MemberEditor): Promise<void> => {
+    const deadlineMs = performance.now() + (invocation.flags.wait ?? 0) * 1000;
+    for (let isFirst = true; performance.now() < deadlineMs; isFirst = false) {
+      const states = await editor.memberStates();
+      if (memberOf(states.membership, id) === undefined || isInSync(states, id)) return;
+      if (isFirst && !invocation.flags.json)
+        invocation.output.err(`Waiting until server ${id} has caught up.\n`);
+      await sleep(PAUSE_MS);
+    }
+  };
+  return change(invocation, () => ({ kind: "promote", id }), awaitSync);
 }
 
 /** `menagerie member remove`. */
@@ -102,9 +114,11 @@ export function replaceMember(invocation: MemberInvocation): Promise<number> {
 function change(
   invocation: MemberInvocation,
   requestFor: (members: Members) => MemberRequest,
+  prepare?: (editor: MemberEditor) => Promise<void>,
 ): Promise<number> {
   const { dryRun: isDryRun = false, force: isForced = false } = invocation.flags;
   return withEditor(invocation, async (editor) => {
+    await prepare?.(editor);
     const outcome = await editor.change(requestFor, { isDryRun, isForced });
     if (outcome.rejection !== undefined)
       throw new CliError(`Rejected: ${outcome.rejection}.`, CliExit.failed, "REJECTED");

@@ -1,6 +1,7 @@
 import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
+import { shellWords } from "../../base/shell-words.ts";
 import { ConfigError } from "../config-error.ts";
 import { applyAssignments, UNKNOWN, type Variables } from "./assignments.ts";
 import { FLAG_VARIABLES } from "./jvm-flags.ts";
@@ -78,10 +79,11 @@ function isPlanted(file: string): boolean {
 
 /** Undefined on a machine without bash. */
 function run(files: readonly string[], variables: Variables, purpose: Purpose): HostEnvironment | undefined {
-  const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
   const steps = files.map((file) => {
     const text = shellText(file)!;
-    return text === readFileSync(file, "utf8") ? `. ${quoted(resolve(file))}` : `eval ${quoted(text)}`;
+    return text === readFileSync(file, "utf8")
+      ? `. ${shellWords(resolve(file))}`
+      : `eval ${shellWords(text)}`;
   });
   // The script goes through a pipe, because the files may hold passwords and a command line is public.
   const script = [

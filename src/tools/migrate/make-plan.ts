@@ -1,11 +1,11 @@
-import { parseConnectString } from "../../client/index.ts";
-import { BadInputError, type Level } from "../../monitor/health/check.ts";
+import type { Level } from "../../monitor/health/check.ts";
 import { examineServers } from "../../monitor/health/examine-servers.ts";
 import { votingText } from "../../monitor/health/membership-checks.ts";
 import { hasAdminServer } from "../../monitor/health/read-server.ts";
 import type { ServerFacts } from "../../monitor/health/server-checks.ts";
 import { isApache, type ServerReport } from "../../monitor/server-state.ts";
 import { type Setup, serverSetup, setupOf } from "../differences/setup.ts";
+import { fillTemplate } from "../rollout/command-template.ts";
 import { type Compatibility, compatibilityOf } from "./compatibility.ts";
 import { COMMAND_FLAGS, type CommandName, type Commands, type Plan } from "./plan.ts";
 import { readinessProblems } from "./readiness.ts";
@@ -73,18 +73,8 @@ function* sourceNotes(apache: readonly ServerFacts[], files: readonly Setup[]): 
 }
 
 function commandsFor(id: number, address: string, templates: Partial<Commands>): Commands {
-  const { host, port } = parseConnectString(address).servers[0]!;
-  // The values go into a shell command unquoted. None of them is text from a server.
-  if (!/^[\w:][\w.:-]*$/.test(host))
-    throw new BadInputError(`The host ${host} cannot be put into a shell command. Use its address.`);
-  const values: Readonly<Record<string, string | number>> = { id, host, port };
   const fill = (name: CommandName): string =>
-    (templates[name] ?? "").replace(/(?<![$%{])\{(\w+)\}/g, (text, key: string) => {
-      if (Object.hasOwn(values, key)) return String(values[key]);
-      throw new BadInputError(
-        `${COMMAND_FLAGS[name]} has the placeholder ${text}. Use {id}, {host} or {port}.`,
-      );
-    });
+    fillTemplate(templates[name] ?? "", id, address, COMMAND_FLAGS[name]);
   return Object.fromEntries(
     Object.keys(COMMAND_FLAGS).map((name) => [name, fill(name as CommandName)]),
   ) as Commands;

@@ -1,36 +1,32 @@
-import { hasReached, isServing } from "../../monitor/health-rules.ts";
+import { isServing } from "../../monitor/health-rules.ts";
 import { ruleCountOf } from "../../monitor/rule-coverage.ts";
 import type { ServerReport } from "../../monitor/server-state.ts";
+import type { States } from "../rollout/readiness.ts";
+import {
+  type Pace,
+  RollingChange,
+  type RollingPorts,
+  RolloutStoppedError,
+} from "../rollout/rolling-change.ts";
 import type { CommandName, OpenStep, Plan, PlannedServer, Program } from "./plan.ts";
 import { programOf, RULES_NOTE, readinessProblems, remaining } from "./readiness.ts";
-import type { ServerPool } from "./server-pool.ts";
 
 /** Everything outside of the migration's own logic. */
-export interface MigrationPorts extends ServerPool {
+export interface MigrationPorts extends RollingPorts {
   /** Runs a shell command. Resolves with the reason if it fails. */
   execute(command: string): Promise<string | undefined>;
   readStep(): Promise<OpenStep | null>;
   writeStep(step: OpenStep | null): Promise<void>;
-  elapsedMs(): number;
-  sleep(ms: number): Promise<void>;
-  print(line: string): void;
+  /** The kinds of client that a server rejects. Fails if there is no clear result. */
+  rejectedClients(address: string): Promise<readonly string[]>;
 }
 
 /** What one run is to do. */
-export interface RunOptions {
+export interface RunOptions extends Pace {
   readonly target: Program;
   /** The run ends after it has replaced this many servers. */
   readonly stepsMax: number;
-  /** How long a check may take to pass. */
-  readonly timeoutMs: number;
-  /** The pause between two servers, in which clients reconnect and a bad start can show. */
-  readonly settleMs: number;
 }
-
-/** A check or a command has failed. At most the server of the open step is out of service because of the run. */
-export class MigrationStoppedError extends Error {}
-
-type States = readonly ServerReport[];
 
 /** What stopping the leader causes. A Menagerie leader tries a transfer by itself, and logs the result. */
 const LEADER_CHANGE: Readonly<Record<Program, string>> = {
@@ -39,47 +35,51 @@ const LEADER_CHANGE: Readonly<Record<Program, string>> = {
     "  It hands over if a quorum still runs Menagerie. Otherwise the others hold an ordinary election.",
 };
 
-const POLL_MS = 500;
 /** How long the ensemble may be without a leader before a stop is undone. */
 const ELECTION_MS_MAX = 30_000;
 
-/**
- * Replaces one server after the other. A server is only ever stopped right after a reading in which all others were
- * healthy and were a quorum without it. The open step is recorded before each command, so a run can end anywhere.
- */
+/** Replaces one server after the other. The open step is recorded before each command, so a run can end anywhere. */
 export class Migration {
   readonly #plan: Plan;
   readonly #options: RunOptions;
   readonly #ports: MigrationPorts;
+  readonly #rolling: RollingChange;
 
   constructor(plan: Plan, options: RunOptions, ports: MigrationPorts) {
     this.#plan = plan;
     this.#options = options;
     this.#ports = ports;
+    this.#rolling = new RollingChange((all) => readinessProblems(plan, all), options, ports);
   }
 
   /**
    * Resolves with the number of servers that are still to be replaced.
-   * @throws MigrationStoppedError
+   * @throws RolloutStoppedError
    */
   async run(): Promise<number> {
     const { target, stepsMax, settleMs } = this.#options;
-    let steps = stepsMax > 0 && (await this.#resume()) ? 1 : 0;
-    const states = await this.#awaitHealthy();
+    const hasResumed = stepsMax > 0 && (await this.#resume());
+    const states = await this.#rolling.awaitHealthy();
     if (ruleCountOf(states) > 0 && (target === "Apache" || remaining(states, target).length > 0))
       this.#ports.print(`Warning: ${RULES_NOTE}`);
-    for (const state of remaining(states, target)) await this.#precheck(this.#serverOf(state.serverId));
-    for (; ; steps++) {
-      if (steps > 0) await this.#ports.sleep(settleMs);
-      // The order is decided again for each step, because the leader may have changed.
-      const left = remaining(await this.#awaitHealthy(), target);
-      if (left[0] === undefined || steps >= stepsMax) return left.length;
-      this.#ports.print(
-        `Replacing server ${left[0].serverId} (${left[0].role}). Servers left after it: ${left.length - 1}.`,
-      );
-      if (left[0].role === "leader") this.#ports.print(LEADER_CHANGE[programOf(left[0])]);
-      await this.#replace(this.#serverOf(left[0].serverId), programOf(left[0]));
+    const rejected = new Map<number, readonly string[]>();
+    // Neither check may block the way back.
+    for (const state of target === "Menagerie" ? remaining(states, target) : []) {
+      const server = this.#serverOf(state.serverId);
+      if (server.commands.check !== "") await this.#command(server, "check");
+      rejected.set(server.id, await this.#rejectedBy(server));
     }
+    if (hasResumed) await this.#ports.sleep(settleMs);
+    const change = async (state: ServerReport, left: number): Promise<void> => {
+      const server = this.#serverOf(state.serverId);
+      this.#ports.print(`Replacing server ${server.id} (${state.role}). Servers left after it: ${left - 1}.`);
+      if (state.role === "leader") this.#ports.print(LEADER_CHANGE[programOf(state)]);
+      await this.#replace(server, programOf(state), rejected.get(server.id));
+    };
+    return this.#rolling.run(
+      { isPending: (state) => programOf(state) !== target, change },
+      stepsMax - (hasResumed ? 1 : 0),
+    );
   }
 
   /** Finishes the step that an earlier run left open, in the direction of this run. Returns whether there was one. */
@@ -89,7 +89,7 @@ export class Migration {
     const server = this.#serverOf(step.id);
     this.#ports.print(`Resuming at server ${server.id}.`);
     // This server may be the unhealthy one, and that must not block the way back.
-    const states = await this.#await(`the servers other than ${server.id} are healthy`, (all) => {
+    const states = await this.#rolling.until(`the servers other than ${server.id} are healthy`, (all) => {
       const own = this.#stateOf(server, all);
       if (!isServing(own) || own.role === "standalone") return readinessProblems(this.#plan, all, server.id);
       return readinessProblems(
@@ -100,8 +100,8 @@ export class Migration {
     const state = this.#stateOf(server, states);
     // A server that does not answer may still be loading its data, so it is stopped too.
     const running = isServing(state) ? programOf(state) : step.program;
-    if (isServing(state) && running === this.#options.target) await this.#finish(server);
-    else await this.#replace(server, running);
+    if (isServing(state) && running === this.#options.target) await this.#finish(server, step.rejected);
+    else await this.#replace(server, running, step.rejected);
     return true;
   }
 
@@ -122,19 +122,41 @@ export class Migration {
     return { ...own, serverId: own.serverId ?? id, membership, numbers };
   }
 
-  async #precheck(server: PlannedServer): Promise<void> {
-    if (this.#options.target === "Menagerie" && server.commands.check !== "")
-      await this.#command(server, "check");
+  async #rejectedBy({ id, address }: PlannedServer): Promise<readonly string[]> {
+    let rejected: readonly string[] = [];
+    await this.#rolling.until(`server ${id} shows which clients it admits`, async () => {
+      try {
+        rejected = await this.#ports.rejectedClients(address);
+        return [];
+      } catch (error) {
+        return [(error as Error).message];
+      }
+    });
+    return rejected;
   }
 
-  async #replace(server: PlannedServer, running: Program): Promise<void> {
+  /** A server that has lost a security setting is open to anybody, so it is stopped at once. */
+  async #checkAdmission(server: PlannedServer, before: readonly string[]): Promise<void> {
+    if (this.#options.target !== "Menagerie" || before.length === 0) return;
+    const now = await this.#rejectedBy(server);
+    const admitted = before.find((kind) => !now.includes(kind));
+    if (admitted === undefined) return;
+    const finding = `Server ${server.id} admits a client ${admitted}, which Apache rejected.`;
+    this.#ports.print(`  ${finding}`);
+    await this.#command(server, "stopMenagerie");
+    throw new RolloutStoppedError(
+      `${finding} It was stopped again. Copy the -D flags of Apache's service to SERVER_JVMFLAGS in the java.env beside its zoo.cfg.`,
+    );
+  }
+
+  async #replace(server: PlannedServer, running: Program, rejected: OpenStep["rejected"]): Promise<void> {
     const { target } = this.#options;
-    await this.#ports.writeStep({ id: server.id, program: running });
+    await this.#ports.writeStep({ id: server.id, program: running, rejected });
     await this.#command(server, `stop${running}`);
     await this.#awaitDown(server, running);
-    await this.#ports.writeStep({ id: server.id, program: target });
+    await this.#ports.writeStep({ id: server.id, program: target, rejected });
     await this.#command(server, `start${target}`);
-    await this.#finish(server);
+    await this.#finish(server, rejected);
   }
 
   /**
@@ -143,23 +165,24 @@ export class Migration {
    */
   async #awaitDown(server: PlannedServer, stopped: Program): Promise<void> {
     const restartAtMs = this.#ports.elapsedMs() + Math.min(ELECTION_MS_MAX, this.#options.timeoutMs / 2);
-    await this.#await(`server ${server.id} is down and the others serve without it`, async (all) => {
+    await this.#rolling.until(`server ${server.id} is down and the others serve without it`, async (all) => {
       if (!isDown(this.#stateOf(server, all)))
         return [`${server.address} does not refuse connections. Check the stop command.`];
       const problems = readinessProblems(this.#plan, all, server.id);
       if (all.some(isServing) || this.#ports.elapsedMs() < restartAtMs) return problems;
       await this.#command(server, `start${stopped}`);
-      throw new MigrationStoppedError(
+      throw new RolloutStoppedError(
         `The others have no leader, so ${stopped} was started again on server ${server.id}. ${problems.join(" ")}`,
       );
     });
   }
 
-  async #finish(server: PlannedServer): Promise<void> {
+  async #finish(server: PlannedServer, rejected: readonly string[] = []): Promise<void> {
     await this.#awaitMember(server);
-    const state = this.#stateOf(server, await this.#awaitHealthy());
+    await this.#checkAdmission(server, rejected);
+    const state = this.#stateOf(server, await this.#rolling.awaitHealthy());
     if (programOf(state) !== this.#options.target)
-      throw new MigrationStoppedError(
+      throw new RolloutStoppedError(
         `Server ${server.id} runs ${programOf(state)} again. Check the start command, and what else restarts it.`,
       );
     await this.#ports.writeStep(null);
@@ -168,71 +191,30 @@ export class Migration {
 
   /** A server that starts with the wrong zoo.cfg accepts writes that no other server sees, so it is stopped at once. */
   async #awaitMember(server: PlannedServer): Promise<void> {
-    const states = await this.#await(`server ${server.id} serves`, (all) => {
+    const states = await this.#rolling.until(`server ${server.id} serves`, (all) => {
       const own = this.#stateOf(server, all);
       return isServing(own) ? [] : [`It is ${own.role}.`];
     });
     const state = this.#stateOf(server, states);
     if (state.role !== "standalone") return;
     await this.#command(server, `stop${programOf(state)}`);
-    throw new MigrationStoppedError(
+    throw new RolloutStoppedError(
       `Server ${server.id} started standalone, and was stopped again. Give it the zoo.cfg of the ensemble. If it has ` +
         "used the member's data directory, move version-2 aside: it may hold writes that the others do not have.",
     );
-  }
-
-  /** The probes come first: their writes make each member compare its digest, and the last reading is then fresh. */
-  async #awaitHealthy(): Promise<States> {
-    let leaderZxid: string | undefined;
-    await this.#await("all servers are healthy", async (all) => {
-      leaderZxid = all.find(({ role }) => role === "leader")?.zxid;
-      const problems = readinessProblems(this.#plan, all);
-      return problems.length > 0
-        ? problems
-        : (await Promise.all(all.map((state) => this.#probe(state)))).flat();
-    });
-    return this.#await("all servers are in sync", (all) => [
-      ...readinessProblems(this.#plan, all),
-      ...all
-        .filter((state) => !hasReached(state, leaderZxid))
-        .map(({ name }) => `${name} has not reached ${leaderZxid}.`),
-    ]);
-  }
-
-  #probe({ address }: ServerReport): Promise<string[]> {
-    return this.#ports.probe(address).then(
-      () => [],
-      (error: Error) => [`${address} accepts no session: ${error.message}`],
-    );
-  }
-
-  async #await(what: string, problemsOf: (all: States) => string[] | Promise<string[]>): Promise<States> {
-    const { timeoutMs } = this.#options;
-    const deadline = this.#ports.elapsedMs() + timeoutMs;
-    for (let isFirst = true; ; isFirst = false) {
-      const states = await this.#ports.read();
-      const problems = await problemsOf(states);
-      if (problems.length === 0) return states;
-      if (this.#ports.elapsedMs() >= deadline)
-        throw new MigrationStoppedError(
-          `The check that ${what} did not pass within ${timeoutMs / 1000} s. ${problems.join(" ")}`,
-        );
-      if (isFirst) this.#ports.print(`  Waiting until ${what}. ${problems[0]}`);
-      await this.#ports.sleep(POLL_MS);
-    }
   }
 
   async #command(server: PlannedServer, name: CommandName): Promise<void> {
     this.#ports.print(`  $ ${server.commands[name]}`);
     const failure = await this.#ports.execute(server.commands[name]);
     if (failure !== undefined)
-      throw new MigrationStoppedError(`The command ${name} of server ${server.id} ${failure}.`);
+      throw new RolloutStoppedError(`The command ${name} of server ${server.id} ${failure}.`);
   }
 
   #serverOf(wanted: number | undefined): PlannedServer {
     const server = this.#plan.servers.find(({ id }) => id === wanted);
     if (server === undefined)
-      throw new MigrationStoppedError(`step.json names server ${wanted}, which is not in the plan.`);
+      throw new RolloutStoppedError(`step.json names server ${wanted}, which is not in the plan.`);
     return server;
   }
 

@@ -40,7 +40,12 @@ export class PlanDirectory {
 
   async readStep(): Promise<OpenStep | null> {
     const step = (await this.#read(STEP)) as OpenStep | null;
-    if (step === null || (Number.isInteger(step.id) && ["Apache", "Menagerie"].includes(step.program)))
+    if (
+      step === null ||
+      (Number.isInteger(step.id) &&
+        Array.isArray(step.rejected ?? []) &&
+        ["Apache", "Menagerie"].includes(step.program))
+    )
       return step;
     throw new BadInputError(
       `${join(this.#path, STEP)} is not a step. Make sure that all servers run, and delete it.`,

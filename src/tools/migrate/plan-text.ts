@@ -9,6 +9,7 @@ const HEALTHY = [
   "Every member serves, accepts a session, and has reached the leader's zxid.",
   "There is one leader, it counts all voters in sync, and the membership is unchanged.",
   "No member has a digest mismatch.",
+  "A replaced server rejects clients without a login or a certificate, if Apache did.",
 ];
 
 /** The plan as lines that an operator can review, or follow by hand. */

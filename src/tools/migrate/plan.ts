@@ -40,6 +40,8 @@ export interface OpenStep {
   readonly id: number;
   /** The program that may be running on that server. */
   readonly program: Program;
+  /** The kinds of client that Apache rejected there, which its successor must reject too. */
+  readonly rejected?: readonly string[] | undefined;
 }
 
 /** The reasons why the commands of a plan must not be run. */

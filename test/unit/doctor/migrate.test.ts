@@ -5,9 +5,9 @@ import { readSettings } from "../../../src/config/settings.ts";
 import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
 import { setupOf } from "../../../src/tools/differences/setup.ts";
 import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
-import { MigrationStoppedError } from "../../../src/tools/migrate/migration.ts";
 import { commandProblems } from "../../../src/tools/migrate/plan.ts";
 import { PlanDirectory } from "../../../src/tools/migrate/plan-directory.ts";
+import { RolloutStoppedError } from "../../../src/tools/rollout/rolling-change.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 import { directories } from "./helpers.ts";
 import { LINES, ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
@@ -69,7 +69,7 @@ describe("migrate run", () => {
         // The server that fails is neither that of the current step nor that of the next one.
         model.programs.delete(["4", "41"].includes(stoppedIn(model)) ? 2 : 1);
         const before = [...model.commands];
-        await expect(model.run()).rejects.toThrow(MigrationStoppedError);
+        await expect(model.run()).rejects.toThrow(RolloutStoppedError);
         expect(model.commands).toEqual(before);
       },
     ));
@@ -215,4 +215,16 @@ describe("migrate plan", () => {
       await expect(directory.readPlan()).rejects.toThrow(message);
     }
   });
+});
+
+it("stops a replaced server that admits more clients than Apache did, also when the run is resumed", async () => {
+  const model = new ModelEnsemble();
+  model.rejected.Apache = ["without a login"];
+  for (const _ of ["first run", "resumed run"]) {
+    await expect(model.run()).rejects.toThrow("Server 4 admits a client without a login");
+    expect([...model.programs.values()]).toEqual(["Apache", "Apache", "Apache"]);
+  }
+  model.rejected.Menagerie = ["without a login", "without TLS"];
+  expect(await model.run()).toBe(0);
+  expect(await model.run({ target: "Apache" })).toBe(0);
 });

@@ -2,6 +2,7 @@ import { membershipIn, type ServerReport } from "../../../src/monitor/server-sta
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import { Migration, type RunOptions } from "../../../src/tools/migrate/migration.ts";
 import type { OpenStep, Program } from "../../../src/tools/migrate/plan.ts";
+import { Rollout, type RolloutOptions } from "../../../src/tools/rollout/rollout.ts";
 
 /** The commands that a {@link ModelEnsemble} understands. */
 export const TEMPLATES = {
@@ -22,6 +23,8 @@ const MEMBERSHIP = membershipIn(LINES);
 export class ModelEnsemble {
   readonly programs = new Map<number, Program>(IDS.map((id) => [id, "Apache"]));
   readonly commands: string[] = [];
+  /** The kinds of client that each program rejects. */
+  readonly rejected: Record<Program, string[]> = { Apache: [], Menagerie: [] };
   leader = 2;
   /** Changes what a server reports. */
   distort = (_state: ServerReport): Partial<ServerReport> | false => false;
@@ -57,11 +60,27 @@ export class ModelEnsemble {
         writeStep: (step) => act(() => void (this.#step = step)),
         readStep: async () => this.#step,
         probe: this.probe,
+        rejectedClients: async (address) => this.rejected[this.programs.get(Number(address[2]))!],
         elapsedMs: () => this.#nowMs,
         sleep: async (ms) => void (this.#nowMs += ms),
         print: () => {},
       },
     ).run();
+  }
+
+  /** A rollout whose command restarts the server that its first word names. */
+  rollout(options: Partial<RolloutOptions> = {}): Rollout {
+    return new Rollout(
+      { template: ["{id}"], skippedIds: [], timeoutMs: 3000, settleMs: 0, ...options },
+      {
+        read: async () => this.states(),
+        execute: async ([id]) => this.#execute(`stop Apache ${id}`) ?? this.#execute(`start Apache ${id}`),
+        probe: this.probe,
+        elapsedMs: () => this.#nowMs,
+        sleep: async (ms) => void (this.#nowMs += ms),
+        print: () => {},
+      },
+    );
   }
 
   #serves(id: number): boolean {

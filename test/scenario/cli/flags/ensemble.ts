@@ -56,6 +56,12 @@ export default {
   },
   "member promote": {
     ...memberCases("promote 1"),
+    async "--wait"(t) {
+      await t.useDegradedEnsemble();
+      const { members } = (await t.json("member list --json"))[0];
+      const { id } = members.find(({ state }: { state: string }) => state === "unreachable");
+      expect((await t.run(`member promote ${id} --wait 0.1`)).err).toContain("Waiting");
+    },
     "--dry-run": plans("member promote 1 --json --dry-run", '"dryRun":true'),
   },
   "member remove": {
@@ -68,6 +74,20 @@ export default {
     ...memberCases("replace 9 1"),
     "--force": plans("member replace 2 3 --force --dry-run", "Would replace server 2 by server 3."),
     "--dry-run": plans("member replace 2 3 --force --dry-run", "Would replace server 2 by server 3."),
+  },
+  rollout: {
+    needsEnsemble: true,
+    line: () => "rollout --skip 2,3 -- true",
+    "--dry-run": plans("rollout --dry-run -- false {id}", "Would run for server 1"),
+    "--skip": plans("rollout --skip 1,3 -- test {id} = 2", "[1/1]"),
+    async "--timeout"(t) {
+      await t.useEnsemble();
+      expect((await t.run("rollout --timeout 1.1 --timeout 1 -- sleep {id}00")).err).toContain(" 1 s");
+    },
+    async "--settle"(t) {
+      await plans("rollout --skip 1,2 --settle 7 -- true", "Done")(t);
+      expect(t.pauses).toContain(7000);
+    },
   },
   "migrate plan": {
     line: () => "migrate plan",

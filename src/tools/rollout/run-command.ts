@@ -1,14 +1,20 @@
 import { spawn } from "node:child_process";
 
 /**
- * Runs an operator's command in the system's shell. Resolves with the reason if it fails or takes too long.
+ * Runs an operator's command. Resolves with the reason if it fails or takes too long.
  *
+ * @param command a line for the system's shell, or a program and its arguments, which no shell reads
  * @param stdout the file descriptor that gets the command's standard output
  */
-export function runCommand(command: string, timeoutMs: number, stdout = 1): Promise<string | undefined> {
+export function runCommand(
+  command: string | readonly string[],
+  timeoutMs: number,
+  stdout = 1,
+): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const child = spawn(command, {
-      shell: true,
+    const [program, ...args] = [command].flat();
+    const child = spawn(program!, args, {
+      shell: typeof command === "string",
       stdio: ["inherit", stdout, "inherit"],
       timeout: timeoutMs,
       killSignal: "SIGKILL",

@@ -6,10 +6,10 @@ import { inSession } from "../../monitor/remote-member.ts";
 import { isApache, membershipIn, readState, type ServerReport } from "../../monitor/server-state.ts";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 
-/** The running servers, as a migration sees them. */
+/** The running servers, as a rolling change sees them. */
 export interface ServerPool {
-  /** The states of all servers, in the order of the plan. */
-  read(): Promise<ServerReport[]>;
+  /** The states of all servers, always in the same order. */
+  read(): Promise<readonly ServerReport[]>;
   /** Opens and closes a session on one server. For a global session, these are two writes through the leader. */
   probe(address: string): Promise<void>;
 }
@@ -17,7 +17,9 @@ export interface ServerPool {
 const DEADLINE_MS = 10_000;
 
 /** The pool of these members. */
-export function serverPoolOf(members: readonly Member[], options: ConnectOptions): ServerPool {
+export function serverPoolOf(members: readonly Member[], client: ConnectOptions): ServerPool {
+  // A session that moved would say nothing about the server that it was opened on.
+  const options: ConnectOptions = { ...client, failover: "reconnect" };
   /** Only a txn with a digest shows whether an Apache member's tree still differs. Without one, the mismatch stands. */
   const readWithDigest = async (member: Member): Promise<ServerReport> => {
     const state = await readState(member);
@@ -29,14 +31,18 @@ export function serverPoolOf(members: readonly Member[], options: ConnectOptions
   };
   const read = async (member: Member): Promise<ServerReport> => {
     const state = await readWithDigest(member);
-    if (state.membership !== undefined || !isServing(state)) return state;
+    if ((state.membership !== undefined && state.serverId !== undefined) || !isServing(state)) return state;
     // The four-letter word `conf` is disabled by default, and the AdminServer reports neither observers nor weights.
-    return {
-      ...state,
-      membership: await inSession(member.address, options, DEADLINE_MS, readMembership).catch(
-        () => undefined,
-      ),
-    };
+    return inSession(member.address, options, DEADLINE_MS, async (client) => {
+      const membership = await readMembership(client);
+      // The first byte of a session id is the last byte of its server's id.
+      const owners = membership?.servers.filter(({ id }) => id % 256 === client.session!.id.hi >>> 24);
+      return {
+        ...state,
+        membership,
+        serverId: state.serverId ?? (owners?.length === 1 ? owners[0]!.id : undefined),
+      };
+    }).catch(() => state);
   };
   return {
     read: () => Promise.all(members.map(read)),

@@ -1,0 +1,61 @@
+import { expect, it } from "vitest";
+import type { ServerReport } from "../../../src/monitor/server-state.ts";
+import { runCommand } from "../../../src/tools/rollout/run-command.ts";
+import { ModelEnsemble } from "./model-ensemble.ts";
+
+const stopped = ({ commands }: ModelEnsemble): string =>
+  commands.flatMap((command) => (command.startsWith("stop") ? command.at(-1) : [])).join("");
+
+it("changes observers first and the leader last, even if the leader changes on the way", async () => {
+  const model = new ModelEnsemble();
+  expect((await model.rollout().plan()).steps.map(({ id }) => id)).toEqual([4, 1, 3, 2]);
+  model.probe = async () => {
+    if (stopped(model) === "4") model.leader = 1;
+  };
+  await model.rollout().run();
+  expect(stopped(model)).toBe("4231");
+});
+
+it.each([
+  [3, [], "no quorum without"],
+  [3, [3], "no quorum without"],
+  [4, [], "--skip"],
+  [4, [5], "the members are"],
+])("does not begin while server %i is down and %j are skipped", async (down, skippedIds, message) => {
+  const model = new ModelEnsemble();
+  model.programs.delete(down);
+  await expect(model.rollout({ skippedIds }).run()).rejects.toThrow(message);
+  expect(model.commands).toEqual([]);
+});
+
+it("skips members, which may be down if the quorum can spare them", async () => {
+  const model = new ModelEnsemble();
+  model.programs.delete(4);
+  await model.rollout({ skippedIds: [1, 4] }).run();
+  expect(stopped(model)).toBe("32");
+});
+
+it.each<[string, Partial<ServerReport>]>([
+  ["is not serving", { role: "looking" }],
+  ["has not reached", { zxid: "0x100000001" }],
+  ["differs from the leader's", { numbers: { digest_mismatches_count: 1 } }],
+  ["has started standalone", { role: "standalone" }],
+])("stops at a member that %s after its command", async (message, distortion) => {
+  const model = new ModelEnsemble();
+  model.distort = ({ serverId }) => serverId === 1 && stopped(model).includes("1") && distortion;
+  const rollout = model.rollout();
+  await expect(rollout.run()).rejects.toThrow(message);
+  expect([stopped(model), rollout.doneIds]).toEqual(["41", [4]]);
+});
+
+it.each([
+  ["1", "the same for several"],
+  ["{hots}", "placeholder"],
+])("rejects the command %s", (word, message) =>
+  expect(new ModelEnsemble().rollout({ template: [word] }).run()).rejects.toThrow(message),
+);
+
+it("passes arguments without a shell", async () => {
+  expect(await runCommand(["test", "$(echo a) ;", "=", "$(echo a) ;"], 60_000)).toBeUndefined();
+  expect(await runCommand(["test", "$(echo a)", "=", "a"], 60_000)).toContain("exit code 1");
+});
