@@ -151,6 +151,8 @@ export interface AdminConfig extends ValuesOf<typeof adminOptions> {
 
 /** How metrics are exported, apart from `mntr` and the admin commands. */
 export interface MetricsConfig extends ValuesOf<typeof metricsOptions> {
+  /** Whether the revocation lists inside the trust store apply. */
+  readonly checksCrl?: boolean;
   /** The top paths by operation. */
   readonly pathStats: PathStatsConfig;
 }

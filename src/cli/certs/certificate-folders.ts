@@ -119,6 +119,19 @@ export class CertificateFolders {
     return join(this.directory, CA_FOLDER, REVOCATION_FILE);
   }
 
+  /** The PEM files that a server needs from this CA, by name. An empty revocation list is created if there is none. */
+  serverFiles(name: string): Record<string, string> {
+    if (this.#readIfThere(REVOCATION_FILE) === undefined) this.revoke([]);
+    // The server of a deleted folder still needs the list.
+    const stores = ["truststore.pem", KEY_STORE].filter((file) =>
+      existsSync(join(this.directory, name, file)),
+    );
+    return {
+      ...Object.fromEntries(stores.map((file) => [file, this.#read(name, file)])),
+      [REVOCATION_FILE]: this.#read(CA_FOLDER, REVOCATION_FILE),
+    };
+  }
+
   isRevoked({ serialNumber }: X509Certificate): boolean {
     return this.#withList((list) => list !== undefined && revokedSerialNumbers(list).includes(serialNumber));
   }

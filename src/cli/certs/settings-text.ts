@@ -5,10 +5,10 @@ import { hostAndPort } from "../../base/hosts.ts";
 const SECURE_PORT = 2281;
 
 /** Lines of `zoo.cfg`, for our servers and Apache's. */
-export function serverSettings(folder: string): string {
+export function serverSettings(folder: string, port: number = SECURE_PORT): string {
   const stores = (prefix: string) =>
     `${prefix}.keyStore.location=${folder}/keystore.pem\n${prefix}.trustStore.location=${folder}/truststore.pem\n`;
-  return `secureClientPort=${SECURE_PORT}
+  return `secureClientPort=${port}
 ${stores("ssl")}# In production, take these two from a second CA (certs init --dir), so that no client can join the ensemble:
 ${stores("ssl.quorum")}# Apache's servers need these two, too:
 authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider
@@ -16,8 +16,8 @@ serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory`;
 }
 
 /** The same connection in four clients. */
-export function clientSettings(folder: string, hosts: readonly string[]): string {
-  const servers = hosts.map((host) => hostAndPort(host, SECURE_PORT)).join(",");
+export function clientSettings(folder: string, hosts: readonly string[], port: number = SECURE_PORT): string {
+  const servers = hosts.map((host) => hostAndPort(host, port)).join(",");
   const [own, trusted] = [`${folder}/keystore.pem`, `${folder}/truststore.pem`];
   return `Menagerie (JavaScript):
 

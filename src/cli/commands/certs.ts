@@ -1,11 +1,17 @@
-import { resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
 import { parseWholeUnits } from "../../base/duration.ts";
+import { isLoopback } from "../../base/hosts.ts";
+import { shellWords } from "../../base/shell-words.ts";
 import { formatTable } from "../../base/table.ts";
 import { parseIpAddress } from "../../core/auth/ip-address.ts";
 import { ExitCode } from "../../server/startup/exit-code.ts";
 import { CA_FOLDER, CertificateFolders, type Certified } from "../certs/certificate-folders.ts";
 import { CertsError } from "../certs/certs-error.ts";
 import { clientSettings, serverSettings } from "../certs/settings-text.ts";
+import { ADMIN, AUTHORITIES, type EnsemblePlan, folderOf, UPDATE_SCRIPT } from "../init/ensemble-plan.ts";
+import { savedPlan } from "../init/saved-plan.ts";
+import { updateHostFolders } from "../init/update-certificates.ts";
 import type { Output } from "../output.ts";
 
 /** The options of `menagerie certs …`, as given on the command line. */
@@ -37,8 +43,10 @@ export function certs(
 ): number {
   try {
     if (options.dir === "") throw new CertsError("--dir is empty: name a directory");
-    const folders = new CertificateFolders(resolve(options.dir), nowMs);
-    VERBS[verb]({ folders, args, options, nowMs, print: (text) => output.out(`${text}\n`) });
+    const { directories, ensemble } = locate(resolve(options.dir), verb);
+    const authorities = directories.map((directory) => new CertificateFolders(directory, nowMs));
+    const print = (text: string): void => output.out(`${text}\n`);
+    VERBS[verb]({ folders: authorities[0]!, authorities, ensemble, args, options, nowMs, print });
     return 0;
   } catch (error) {
     const isOfSystem = error instanceof Error && "syscall" in error;
@@ -48,8 +56,33 @@ export function certs(
   }
 }
 
+/** The directory of an ensemble from `init` stands for both of its CAs, the clients' first. */
+function locate(
+  directory: string,
+  verb: CertsVerb,
+): { directories: string[]; ensemble: EnsemblePlan | undefined } {
+  const whole = verb === "init" || existsSync(join(directory, CA_FOLDER)) ? undefined : savedPlan(directory);
+  if (whole !== undefined)
+    return { directories: AUTHORITIES.map(({ source }) => join(directory, source)), ensemble: whole };
+  const isPart = AUTHORITIES.some(({ source }) => source === basename(directory));
+  return { directories: [directory], ensemble: isPart ? savedPlan(dirname(directory)) : undefined };
+}
+
+/** The CAs with the names that each has issued. A name that none has issued fails before anything is changed. */
+function issuersOf({ authorities, folders, args }: Call): [CertificateFolders, string[]][] {
+  const issuers = authorities.map((each): [CertificateFolders, string[]] => [
+    each,
+    args.filter((name) => existsSync(join(each.directory, name))),
+  ]);
+  for (const name of args) if (!issuers.some(([, names]) => names.includes(name))) folders.find(name);
+  return issuers.filter(([, names]) => args.length === 0 || names.length > 0);
+}
+
 interface Call {
+  /** The first of `authorities`. */
   readonly folders: CertificateFolders;
+  readonly authorities: readonly CertificateFolders[];
+  readonly ensemble: EnsemblePlan | undefined;
   readonly args: readonly string[];
   readonly options: CertsOptions;
   readonly nowMs: number;
@@ -73,7 +106,7 @@ function init({ folders, options: { name = "ZooKeeper authority", days }, print 
   print("Anyone with its key.pem can make certificates that your servers trust. Keep it off the servers.");
 }
 
-function server({ folders, args: hosts, options, print }: Call): void {
+function server({ folders, ensemble, args: hosts, options, nowMs, print }: Call): void {
   for (const host of hosts) {
     const isAddress = /^[\d.]+$|:/.test(host);
     if (isAddress ? parseIpAddress(host) === undefined || /[%+]/.test(host) : !HOST.test(host))
@@ -83,19 +116,48 @@ function server({ folders, args: hosts, options, print }: Call): void {
   if (first.startsWith("*")) throw new CertsError(`"${first}" is for many servers: name one of them first`);
   // Windows has no colon in names of files.
   const made = folders.make(first.replaceAll(":", "-"), "server", hosts, daysIn(options.days) ?? 365);
-  reportCreated(made, { folders, options, print });
+  if (ensemble !== undefined) updateHostFolders(ensemble, nowMs);
+  reportCreated(made, { folders, ensemble, options, print });
 }
 
-function client({ folders, args: [name = ""], options, print }: Call): void {
+function client({ folders, ensemble, args: [name = ""], options, print }: Call): void {
   if (!/^\w[\w.-]*$/.test(name) || name.length > NAME_CHARACTERS_MAX)
     throw new CertsError(
       `"${name}" cannot be the name of a client: letters, digits, "_", "-" and "." can, ${NAME_CHARACTERS_MAX} at the most`,
     );
-  reportCreated(folders.make(name, "client", [], daysIn(options.days) ?? 365), { folders, options, print });
+  reportCreated(folders.make(name, "client", [], daysIn(options.days) ?? 365), {
+    folders,
+    ensemble,
+    options,
+    print,
+  });
 }
 
 /** Renews the named certificates, or all that are due. */
-function renew({ folders, args: names, options, nowMs, print }: Call): void {
+function renew(call: Call): void {
+  const { ensemble, nowMs, print } = call;
+  const results = issuersOf(call).map(([folders, args]) => renewIn({ ...call, folders, args }));
+  const renewed = results.flatMap((result) => result.renewed);
+  if (renewed.length === 0) print("No certificate is due.");
+  else if (ensemble === undefined) print("Copy the new files to the machines that they are for.");
+  else {
+    const clients = renewed
+      .filter(({ use, name }) => use === "client" && name !== ADMIN)
+      .map(({ name }) => name);
+    if (clients.length > 0)
+      print(`Copy the new files of ${clients.join(", ")} to the machines that they are for.`);
+    if (renewed.some(({ name }) => name === ADMIN))
+      print("Import the administrator's new keystore.p12 into your browser.");
+    if (renewed.some(({ use }) => use !== "client")) print(updateHostFolders(ensemble, nowMs).join("\n"));
+  }
+  if (call.args.length === 0) warn(results.flatMap(({ problems }) => problems));
+}
+
+function renewIn({ folders, authorities, args: names, options, nowMs, print }: Call): {
+  renewed: Certified[];
+  problems: string[];
+} {
+  const prefix = authorities.length > 1 ? `${basename(folders.directory)}/` : "";
   const days = daysIn(options.days);
   const { found: all, problems } = everybody(folders);
   const found = all.filter(({ certificate }) => !folders.isRevoked(certificate));
@@ -104,25 +166,54 @@ function renew({ folders, args: names, options, nowMs, print }: Call): void {
     (names.length === 0 ? due : names.map((name) => folders.find(name))).map(({ name }) => name),
   );
   // A renewed CA changes every trust store. It is first in the list, so it is renewed first.
-  for (const name of chosen.has(CA_FOLDER) ? found.map((one) => one.name) : chosen) {
-    const renewed = folders.renew(name, chosen.has(name) ? days : undefined);
-    print(`${name}: valid until ${endOf(renewed)}`);
+  const renewed = (chosen.has(CA_FOLDER) ? found.map((one) => one.name) : [...chosen]).map((name) => {
+    const one = folders.renew(name, chosen.has(name) ? days : undefined);
+    print(`${prefix}${name}: valid until ${endOf(one)}`);
+    return one;
+  });
+  return { renewed, problems };
+}
+
+function revoke(call: Call): void {
+  const { ensemble, args, nowMs, print } = call;
+  const issuers = issuersOf(call);
+  const [path] = issuers.map(([folders, names]) => folders.revoke(names));
+  for (const name of args) print(`${name}: revoked`);
+  if (ensemble === undefined) {
+    print(`Copy ${path} to every server. If this CA signs the clients, name it in ssl.crl.location.`);
+    print(
+      "Do the same under ssl.quorum only if it signs the members. Run menagerie check before you restart a server.",
+    );
+    return;
   }
-  print(
-    chosen.size === 0 ? "No certificate is due." : "Copy the new files to the machines that they are for.",
+  const replacements = issuers.flatMap(([folders, names]) =>
+    names.flatMap((name) => replacementOf(folders.find(name), folders.directory)),
   );
-  if (names.length === 0) warn(problems);
+  const hosts = ensemble.hosts
+    .filter((host) => args.includes(folderOf(host)) && !isLoopback(host.name))
+    .map(({ name }) => name);
+  if (hosts.length > 0)
+    replacements.push(shellWords("sh", join(ensemble.directory, UPDATE_SCRIPT), ...hosts));
+  if (replacements.length > 0)
+    print(
+      [
+        "The ensemble itself uses what you have revoked. Unless that is a removed member, first issue new keys:",
+        ...replacements,
+      ].join("\n  "),
+    );
+  print(updateHostFolders(ensemble, nowMs).join("\n"));
 }
 
-function revoke({ folders, args: names, print }: Call): void {
-  const path = folders.revoke(names);
-  for (const name of names) print(`${name}: revoked`);
-  print(`Copy ${path} to every server, and name it in ssl.crl.location and ssl.quorum.crl.location.`);
+/** The commands that give a server or the administrator a new key. */
+function replacementOf({ name, use, hosts }: Certified, directory: string): string[] {
+  if (use !== "server" && name !== ADMIN) return [];
+  const create = ["menagerie", "certs", use, ...(use === "server" ? hosts : [name]), "--dir", directory];
+  return [`${shellWords("rm", "-r", join(directory, name))} && ${shellWords(...create)} >/dev/null`];
 }
 
-function list({ folders, args: [name], options, nowMs, print }: Call): void {
+function list({ folders, ensemble, args: [name], options, nowMs, print }: Call): void {
   if (name !== undefined && !options.json) {
-    reportCreated(folders.find(name), { folders, options, print });
+    reportCreated(folders.find(name), { folders, ensemble, options, print });
     return;
   }
   const { found, problems } =
@@ -163,7 +254,7 @@ function everybody(folders: CertificateFolders): { found: Certified[]; problems:
 /** Prints where the files are and how to configure the program that uses them. */
 function reportCreated(
   one: Certified,
-  { folders, options, print }: Pick<Call, "folders" | "options" | "print">,
+  { folders, ensemble, options, print }: Pick<Call, "folders" | "ensemble" | "options" | "print">,
 ): void {
   const { name, use } = one;
   const folder = resolve(folders.directory, name);
@@ -171,11 +262,12 @@ function reportCreated(
   const there = (options.at ?? folder).replace(/[\\/]+$/, "").replaceAll("\\", "/");
   if (use === CA_FOLDER) print(head);
   // All of it can be appended to a zoo.cfg.
-  else if (use === "server") print(`# ${head} These files belong on the server.\n${serverSettings(there)}`);
+  else if (use === "server")
+    print(`# ${head} These files belong on the server.\n${serverSettings(there, ensemble?.ports.client)}`);
   else {
     const servers = everybody(folders).found.filter((other) => other.use === "server");
     const hosts = servers.length === 0 ? ["localhost"] : servers.map(({ hosts: [first] }) => first!);
-    print(`${head} In ACLs: x509:CN=${name}\n\n${clientSettings(there, hosts)}`);
+    print(`${head} In ACLs: x509:CN=${name}\n\n${clientSettings(there, hosts, ensemble?.ports.client)}`);
   }
 }
 

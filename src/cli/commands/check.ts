@@ -7,6 +7,7 @@ import { fullPath } from "../../config/full-path.ts";
 import { loadConfig } from "../../config/load.ts";
 import { SILENT_LOG } from "../../server/start-server.ts";
 import { checkStart } from "../../server/startup/check-start.ts";
+import { trustProblems } from "../../server/startup/check-trust.ts";
 import { ExitCode, ServerFailure } from "../../server/startup/exit-code.ts";
 import {
   ACCEPT_ADVICE,
@@ -58,6 +59,10 @@ export async function check(
     for (const { level, message } of config.notices) output.out(`${level}: ${message}\n`);
     const warn = (_fields: object, message: string): void => output.out(`warn: ${message}\n`);
     await checkStart(config, { ...SILENT_LOG, warn });
+    for (const { kind, message } of await trustProblems(config, sources.nowMs)) {
+      if (kind !== "unusual") throw new ServerFailure(ExitCode.invalidInvocation, printable(message));
+      warn({}, printable(message));
+    }
     for (const { impact, text } of found) if (impact === "note") output.out(`info: ${printable(text)}\n`);
     for (const gap of gaps) output.out(`warn: not examined: ${printable(gap)}\n`);
     if (blockers.length > 0) {

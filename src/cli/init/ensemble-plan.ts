@@ -9,6 +9,15 @@ export const ADMIN = "admin";
 export const CLIENT_CERTS = "certs";
 export const QUORUM_CERTS = "quorum-certs";
 
+/** The script that sends a host its current certificates. */
+export const UPDATE_SCRIPT = "update-certs.sh";
+
+/** For each CA: its folder, the folder of its files on a host, and the start of their keys in zoo.cfg. */
+export const AUTHORITIES = [
+  { source: CLIENT_CERTS, folder: "tls", prefix: "ssl" },
+  { source: QUORUM_CERTS, folder: "quorum-tls", prefix: "ssl.quorum" },
+] as const;
+
 /** The settings that all hosts share. They are saved, so that a host that is added later gets the same ones. */
 export interface SharedSettings {
   /** Null for the default. */
@@ -47,6 +56,7 @@ const RESERVED = [
   "settings.json",
   "readme.txt",
   "admin.env",
+  UPDATE_SCRIPT,
   "server-ids",
   "backups",
 ];

@@ -1,13 +1,4 @@
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isLoopback } from "../../base/hosts.ts";
 import { makeDirectory } from "../../storage/node-directory.ts";
@@ -17,6 +8,7 @@ import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import {
   ADMIN,
+  AUTHORITIES,
   CLIENT_CERTS,
   type EnsemblePlan,
   folderOf,
@@ -26,10 +18,13 @@ import {
   QUORUM_CERTS,
   type SharedSettings,
   settingsOf,
+  UPDATE_SCRIPT,
 } from "./ensemble-plan.ts";
 import { adminEnvironment, installScript, nextSteps } from "./instructions.ts";
+import { IDS, SETTINGS_FILE, savedPlan } from "./saved-plan.ts";
 import { zooCfg } from "./server-files.ts";
 import { serverUnit } from "./systemd-units.ts";
+import { updateScript } from "./update-certificates.ts";
 
 /** The flags of `menagerie init`. */
 export interface InitFlags {
@@ -40,9 +35,6 @@ export interface InitFlags {
   readonly ports?: string;
 }
 
-const SETTINGS_FILE = "settings.json";
-/** In the directory of the quorum CA: one file for each id that has been given out, with the name of its host. */
-const IDS = "server-ids";
 const CA_DAYS = 3650;
 const CERTIFICATE_DAYS = 365;
 
@@ -80,6 +72,7 @@ function create(directory: string, names: readonly string[], settings: SharedSet
     clients.make(ADMIN, "client", [], CERTIFICATE_DAYS);
     write(join(staging, SETTINGS_FILE), `${JSON.stringify(settings, null, 2)}\n`);
     write(join(staging, "admin.env"), adminEnvironment(plan));
+    write(join(staging, UPDATE_SCRIPT), updateScript(plan));
     write(join(staging, "README.txt"), steps);
     for (const host of plan.hosts) writeHost(plan, host, staging, staging, false);
   });
@@ -87,14 +80,13 @@ function create(directory: string, names: readonly string[], settings: SharedSet
 }
 
 function addHosts(directory: string, names: readonly string[]): string {
-  const settings = readSettings(directory);
-  const ids = join(directory, QUORUM_CERTS, IDS);
-  const existing = readdirSync(ids)
-    .filter((id) => /^\d+$/.test(id))
-    .map((id) => ({ id: Number(id), name: readFileSync(join(ids, id), "utf8").trim() }))
-    .sort((a, b) => a.id - b.id);
-  const hosts = newHosts(names, existing);
-  const plan = { ...settings, directory, hosts: [...existing, ...hosts] };
+  const saved = savedPlan(directory);
+  if (saved === undefined)
+    throw new CliError(
+      `${directory} has no ensemble to add to. Name the directory that menagerie init wrote with --dir.`,
+    );
+  const hosts = newHosts(names, saved.hosts);
+  const plan = { ...saved, hosts: [...saved.hosts, ...hosts] };
   const taken = hosts
     .flatMap((host) =>
       ["", CLIENT_CERTS, QUORUM_CERTS].map((parent) => join(directory, parent, folderOf(host))),
@@ -108,21 +100,6 @@ function addHosts(directory: string, names: readonly string[]): string {
     for (const host of hosts) writeHost(plan, host, directory, staging, true);
   });
   return finished(plan, hosts, nextSteps(plan, hosts, true));
-}
-
-function readSettings(directory: string): SharedSettings {
-  const file = join(directory, SETTINGS_FILE);
-  if (!existsSync(file))
-    throw new CliError(
-      `${directory} has no ensemble to add to. Name the directory that menagerie init wrote with --dir.`,
-    );
-  try {
-    const { dataDir, backupTo, ports } = JSON.parse(readFileSync(file, "utf8"));
-    const { client, quorum, election, admin, metrics } = ports;
-    return settingsOf({ dataDir, backupTo, ports: [client, quorum, election, admin, metrics].join(",") });
-  } catch (error) {
-    throw new CliError(`${file} cannot be used: ${(error as Error).message}`, CliExit.badConfiguration);
-  }
 }
 
 /** @param root the directory with the CAs */
@@ -139,13 +116,9 @@ function writeHost(
   const withLoopback = [...new Set([host.name, "localhost", "127.0.0.1"])];
   clients.make(name, "server", withLoopback, CERTIFICATE_DAYS);
   quorum.make(name, "server", isLocal ? withLoopback : [host.name], CERTIFICATE_DAYS);
-  const copies = [
-    ["tls", clients],
-    ["quorum-tls", quorum],
-  ] as const;
-  for (const [folder, { directory }] of copies)
-    for (const file of ["keystore.pem", "truststore.pem"])
-      write(join(staging, name, folder, file), readFileSync(join(directory, name, file), "utf8"));
+  for (const [at, authority] of [clients, quorum].entries())
+    for (const [file, text] of Object.entries(authority.serverFiles(name)))
+      write(join(staging, name, AUTHORITIES[at]!.folder, file), text);
   write(join(staging, name, "zoo.cfg"), zooCfg(plan, host, isAdded));
   write(join(staging, name, "myid"), `${host.id}\n`);
   write(join(staging, name, "zookeeper.service"), serverUnit(pathsOf(plan, host)));

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { isLoopback } from "../../base/hosts.ts";
+import { shellWords } from "../../base/shell-words.ts";
 import {
   ADMIN,
   bracketed,
@@ -42,31 +43,32 @@ echo "Server ${host.id} is running. Delete this copy of the folder, which contai
 `;
 }
 
-/** A file for the shell's `.` command, after which the menagerie commands act as the administrator. */
+/** A file for the shell's `.` command, after which the menagerie commands and zkCli act as the administrator. */
 export function adminEnvironment({ directory, hosts, ports }: EnsemblePlan): string {
   const folder = join(directory, CLIENT_CERTS, ADMIN);
-  return `export MENAGERIE_SERVER=${quoted(hosts.map((host) => `${bracketed(host)}:${ports.client}`).join(","))}
-export MENAGERIE_CA=${quoted(join(folder, "truststore.pem"))}
-export MENAGERIE_CERT=${quoted(join(folder, "keystore.pem"))}
+  return `export MENAGERIE_SERVER=${shellWords(hosts.map((host) => `${bracketed(host)}:${ports.client}`).join(","))}
+export MENAGERIE_CA=${shellWords(join(folder, "truststore.pem"))}
+export MENAGERIE_CERT=${shellWords(join(folder, "keystore.pem"))}
+export MENAGERIE_ZKCLI=true
 `;
 }
 
 /** What to do next with the folders of these hosts. */
 export function nextSteps(plan: EnsemblePlan, hosts: readonly PlannedServer[], isAdded: boolean): string {
   const { directory, ports, backupTo } = plan;
-  const path = (...names: string[]): string => quoted(join(directory, ...names));
+  const path = (...names: string[]): string => shellWords(join(directory, ...names));
   const isLocal = isLoopback(hosts[0]!.name);
   const start = hosts.flatMap((host) =>
     isLocal
       ? [`menagerie server ${path(folderOf(host), "zoo.cfg")} &`]
       : [
-          `scp -rp ${path(folderOf(host))} ${quoted(`${bracketed(host)}:zookeeper-setup`)}`,
+          `scp -rp ${path(folderOf(host))} ${shellWords(`${bracketed(host)}:zookeeper-setup`)}`,
           `ssh -t ${host.name} 'sudo sh zookeeper-setup/install.sh && rm -r zookeeper-setup'`,
         ],
   );
   const joins = hosts.flatMap((host) => [
-    `menagerie member add ${host.id} ${quoted(serverLine(plan, host, "joining"))}`,
-    `menagerie member promote ${host.id}`,
+    `menagerie member add ${host.id} ${shellWords(serverLine(plan, host, "joining"))}`,
+    `menagerie member promote ${host.id} --wait 10m`,
   ]);
   const block = (title: string, commands: readonly string[]): string =>
     `${title}\n${commands.map((command) => `  ${command}\n`).join("")}`;
@@ -91,11 +93,12 @@ export function nextSteps(plan: EnsemblePlan, hosts: readonly PlannedServer[], i
             "Give each application, and Prometheus, a certificate. The command prints the client's settings:",
             [`menagerie certs client NAME --dir ${path(CLIENT_CERTS)}`],
           ),
-          `Dashboard: https://${bracketed(hosts[0]!)}:${ports.admin}/ (import ${CLIENT_CERTS}/${ADMIN}/keystore.p12 and truststore.pem into the browser)
+          `Dashboard: https://${bracketed(hosts[0]!)}:${ports.admin}/
+           Import truststore.pem and keystore.p12 of ${CLIENT_CERTS}/${ADMIN} into the browser. The password is in ${CLIENT_CERTS}/${ADMIN}/password.
 Metrics:   https://${bracketed(hosts[0]!)}:${ports.metrics}/metrics
 
 Every client with a certificate can change and delete all znodes with an open ACL. See menagerie rule --help.
-The servers' certificates expire in a year. See "Renew the certificates" in docs/guides/install.md.
+The servers' certificates expire in a year. To renew them: menagerie certs renew --dir ${path()}
 Keep ${CLIENT_CERTS} and ${QUORUM_CERTS} safe and off the servers: they have the keys of the CAs and the administrator.
 `,
         ]),
@@ -108,8 +111,4 @@ Keep ${CLIENT_CERTS} and ${QUORUM_CERTS} safe and off the servers: they have the
       ? [`${count} servers survive no more failures than ${count - 1}. Use an odd number.\n`]
       : []),
   ].join("\n");
-}
-
-function quoted(text: string): string {
-  return /^[\w./:+@=,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,5 +1,12 @@
 import { isLoopback } from "../../base/hosts.ts";
-import { ADMIN, type EnsemblePlan, type PlannedServer, pathsOf, serverLine } from "./ensemble-plan.ts";
+import {
+  ADMIN,
+  AUTHORITIES,
+  type EnsemblePlan,
+  type PlannedServer,
+  pathsOf,
+  serverLine,
+} from "./ensemble-plan.ts";
 
 /**
  * The zoo.cfg of one host.
@@ -34,6 +41,7 @@ export function zooCfg(plan: EnsemblePlan, host: PlannedServer, isAdded: boolean
       `secureClientPort=${ports.client}`,
       ...bound("secureClientPortAddress"),
       ...stores("ssl", "tls"),
+      revocationSetting(configDir, AUTHORITIES[0]),
       "client.certReload=true",
       "4lw.commands.whitelist=srvr,ruok,mntr,conf",
     ],
@@ -41,6 +49,7 @@ export function zooCfg(plan: EnsemblePlan, host: PlannedServer, isAdded: boolean
       "# The servers have a CA of their own, so that no client can join the ensemble.",
       "sslQuorum=true",
       ...stores("ssl.quorum", "quorum-tls"),
+      revocationSetting(configDir, AUTHORITIES[1]),
       "sslQuorumReloadCertFiles=true",
     ],
     [
@@ -73,6 +82,14 @@ export function zooCfg(plan: EnsemblePlan, host: PlannedServer, isAdded: boolean
     ],
   ];
   return `${sections.map((lines) => lines.join("\n")).join("\n\n")}\n`;
+}
+
+/** The line of zoo.cfg that names a CA's revocation list. */
+export function revocationSetting(
+  configDir: string,
+  { prefix, folder }: (typeof AUTHORITIES)[number],
+): string {
+  return `${prefix}.crl.location=${escaped(`${configDir}/${folder}/crl.pem`)}`;
 }
 
 /** A properties file is Latin-1, and has its own escapes. */

@@ -13,7 +13,10 @@ const SHARED_FLAGS: LongOptionTable = {
 };
 
 /** `menagerie cli`: the shell, with the flags and variables for servers, TLS and credentials that all commands share. */
-export function shellCommand({ args, variables }: Invocation<object>): Promise<number> {
+export function shellCommand({
+  args,
+  variables,
+}: Pick<Invocation<object>, "args" | "variables">): Promise<number> {
   const { rest, has, value, values } = takeLongOptions(args, SHARED_FLAGS);
   const flags: ConnectionFlags = {
     tls: has("tls") || undefined,

@@ -1,4 +1,23 @@
 import { runZkCli } from "./run-zk-cli.ts";
 
-/** The program `zkCli`, and what `bin/zkCli.sh` runs. */
-void runZkCli(process.argv.slice(2), process.env).then((code) => process.exit(code));
+/**
+ * The program `zkCli`, and what `bin/zkCli.sh` runs. It takes the variables of the `menagerie` commands only on request,
+ * because a script that relies on localhost must not turn to another ensemble.
+ */
+async function main(args: readonly string[]): Promise<number> {
+  const namesServer = args.some((arg) => /^--?server(=|$)/.test(arg));
+  if (process.env.MENAGERIE_ZKCLI !== "true" || namesServer) return runZkCli(args, process.env);
+  const [{ shellCommand }, { CliError }] = await Promise.all([
+    import("./menagerie-cli.ts"),
+    import("../frame/cli-error.ts"),
+  ]);
+  try {
+    return await shellCommand({ args, variables: process.env });
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    process.stderr.write(`${error.message}\n`);
+    return error.exitCode;
+  }
+}
+
+void main(process.argv.slice(2)).then((code) => process.exit(code));

@@ -40,6 +40,17 @@ export function resolveConfig(sources: ConfigSources): Config {
   const storage = resolveStorage(reader);
   const admin = reader.section(schema.admin);
   const metrics = reader.section(schema.metrics);
+  const tls = {
+    ...reader.section(schema.tls),
+    client: readTlsStores(schema.clientTls, flags.properties, reader),
+    quorum: readTlsStores(schema.quorumTls, flags.properties, reader),
+    identity: reader.section(schema.certificateIdentity),
+  };
+  // A certificate that is revoked on another port must not stay valid for the metrics.
+  const revoking = [tls.client, tls.quorum].find(
+    ({ trustStoreLocation: store, checksCrl, crlLocation }) =>
+      store !== null && store === metrics.trustStoreLocation && (checksCrl || crlLocation !== null),
+  );
   const config: Config = {
     files: {
       configFile: sources.configFile,
@@ -64,12 +75,7 @@ export function resolveConfig(sources: ConfigSources): Config {
       sources.readFile,
       reader,
     ),
-    tls: {
-      ...reader.section(schema.tls),
-      client: readTlsStores(schema.clientTls, flags.properties, reader),
-      quorum: readTlsStores(schema.quorumTls, flags.properties, reader),
-      identity: reader.section(schema.certificateIdentity),
-    },
+    tls,
     admin: {
       ...admin,
       address: orLoopback(admin.address),
@@ -78,6 +84,10 @@ export function resolveConfig(sources: ConfigSources): Config {
     },
     metrics: {
       ...metrics,
+      ...(revoking && {
+        checksCrl: revoking.checksCrl,
+        crlLocation: metrics.crlLocation ?? revoking.crlLocation,
+      }),
       httpHost: orLoopback(metrics.httpHost),
       pathStats: reader.section(schema.pathStats),
     },

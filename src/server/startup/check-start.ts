@@ -9,6 +9,8 @@ import { directoryOptionsOf } from "../disk/open-storage.ts";
 import { closeCredentials, openCredentials } from "../ensemble/security/quorum-credentials.ts";
 import { nodeClock, nodeRng, nodeTimer } from "../node-ports.ts";
 import { openMetricsTls } from "../observability/metrics-tls.ts";
+import { trustProblems } from "./check-trust.ts";
+import { ExitCode, ServerFailure } from "./exit-code.ts";
 import { warnOfLoopback } from "./loopback-name.ts";
 import { prepareStart } from "./prepare-start.ts";
 import { startFailure } from "./start-failure.ts";
@@ -28,6 +30,11 @@ export async function checkStart(config: Config, log: Log): Promise<void> {
     await checkAdminTls(config, ports);
     closeCredentials(await openCredentials(config, ports));
     (await openMetricsTls(config.metrics, ports))?.close();
+    // The server would start, but serve nobody.
+    const revocation = (await trustProblems(config, nodeClock.now().wallMs)).find(
+      ({ kind }) => kind === "revocation",
+    );
+    if (revocation !== undefined) throw new ServerFailure(ExitCode.invalidInvocation, revocation.message);
     await checkBackups(config, disk, log);
     await warnOfLoopback(config, SERVER_ADDRESSES.resolve, log);
     await inspectDataDirectory(directoryOptionsOf(config, disk));

@@ -46,6 +46,11 @@ export class RevocationList {
     return this.#serialNumbers.has(hexOf(certificateFields(certificate).serialNumber));
   }
 
+  /** @param hex as Node.js writes it, without the zero byte that keeps the number positive */
+  hasSerialNumber(hex: string): boolean {
+    return [hex, `00${hex}`].some((each) => this.#serialNumbers.has(each.toLowerCase()));
+  }
+
   isSignedBy({ publicKey }: X509Certificate): boolean {
     const [signed, algorithm, signature] = this.#parts;
     const hash = signatureHashOf(algorithm);

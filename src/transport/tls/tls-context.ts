@@ -45,12 +45,12 @@ export class TlsContext {
   }
 
   /** Reloads changed files until {@link close}. Files that cannot be used leave the current context in place. */
-  watchFiles(): void {
+  watchFiles(reloaded?: () => void): void {
     if (this.#isClosed) return;
     this.#cancelCheck ??= this.#options.timer.after(RELOAD_CHECK_MS, async () => {
-      await this.#reload().catch((error: Error) => this.#report(error.message));
+      await this.#reload(reloaded).catch((error: Error) => this.#report(error.message));
       this.#cancelCheck = undefined;
-      this.watchFiles();
+      this.watchFiles(reloaded);
     });
   }
 
@@ -59,7 +59,7 @@ export class TlsContext {
     this.#cancelCheck?.();
   }
 
-  async #reload(): Promise<void> {
+  async #reload(reloaded?: () => void): Promise<void> {
     const { settings, readFile, prefix, log } = this.#options;
     const files = await readTlsFiles(settings, readFile);
     this.#lastProblem = undefined;
@@ -67,6 +67,7 @@ export class TlsContext {
     this.#fingerprint = files.fingerprint;
     this.#current = await contextOf(files, this.#options);
     log.info({}, `reloaded the files of ${prefix}*; new connections use them`);
+    reloaded?.();
   }
 
   #report(problem: string): void {

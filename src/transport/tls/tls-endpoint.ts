@@ -5,6 +5,7 @@ import type { ResolveHost } from "../address-cache.ts";
 import type { Expiry } from "./expiries.ts";
 import { HANDSHAKE_MS, TlsHandshake } from "./handshake.ts";
 import { HandshakeQueue } from "./handshake-queue.ts";
+import { OpenPeers } from "./open-peers.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
 import { CLOSED, type Rejection } from "./rejection.ts";
 import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
@@ -52,6 +53,7 @@ export async function openTlsEndpoint(options: TlsEndpointOptions): Promise<TlsE
 /** A server's side of TLS, for the connections that it accepts and those that it dials. */
 export class TlsEndpoint implements TlsAcceptor {
   readonly #context: TlsContext;
+  readonly #peers = new OpenPeers();
   readonly #options: TlsEndpointOptions;
   readonly #queue: HandshakeQueue;
   readonly #unfinished = new Set<TlsHandshake>();
@@ -123,7 +125,12 @@ export class TlsEndpoint implements TlsAcceptor {
   }
 
   watchFiles(): void {
-    this.#context.watchFiles();
+    this.#context.watchFiles(() => this.#closeRevoked());
+  }
+
+  #closeRevoked(): void {
+    for (const subject of this.#peers.closeRevoked(this.#context.current.trust?.revocationLists ?? []))
+      this.#options.log.warn({ subject }, "closed the connections of a revoked certificate");
   }
 
   close(): void {
@@ -187,8 +194,15 @@ export class TlsEndpoint implements TlsAcceptor {
     handshake.watch(secure);
     handshake.setDeadline();
     secure.on("_tlsError", destroyWith);
+    const verified = (certificate: PeerCertificate, subject: string): void => {
+      rules.verified?.(certificate, subject);
+      if (secure.destroyed || !rules.trust?.revocationLists.length) return;
+      this.#peers.add(secure, certificate);
+      // The handshake has checked the lists with which it began.
+      if (rules.trust !== this.#context.current.trust) this.#closeRevoked();
+    };
     secure.once("secure", async () => {
-      const verdict = await peerVerdict(secure, { ...rules, resolve, nowMs: clock.now().wallMs });
+      const verdict = await peerVerdict(secure, { ...rules, verified, resolve, nowMs: clock.now().wallMs });
       if ("code" in verdict)
         handshake.fail(verdict, (observer.closingBytes ?? observer.farewell)?.call(observer, verdict.code));
       else if (!secure.destroyed && handshake.finish()) observer.succeeded(secure, verdict);

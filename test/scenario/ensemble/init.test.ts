@@ -1,4 +1,6 @@
-import { readdirSync, rmSync } from "node:fs";
+import { once } from "node:events";
+import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { get as httpsGet } from "node:https";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { fetchCommand } from "../../../src/admin/http/admin-client.ts";
@@ -8,6 +10,7 @@ import { loadConfig } from "../../../src/config/load.ts";
 import { startDashboard } from "../../../src/dashboard/standalone.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
+import { rejectedClients } from "../../../src/tools/migrate/admission.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { initialise, OF_THE_MACHINE } from "../../support/servers/initialised-ensemble.ts";
@@ -45,7 +48,7 @@ async function started(hosts: readonly string[]) {
 
 test("three servers run exactly as written, with every promised feature", { timeout: 180_000 }, async () => {
   const hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
-  const { directory, port, adminPort, metricsPort, pemOf, succeeds } = await started(hosts);
+  const { directory, port, adminPort, metricsPort, pemOf, succeeds, asAdmin } = await started(hosts);
   await runMenagerie(["certs", "client", "billing", "--dir", join(directory, "certs")]);
   const tls = pemOf("billing");
   await using zk = await connect(`127.0.0.2:${port}`, { tls });
@@ -60,6 +63,11 @@ test("three servers run exactly as written, with every promised feature", { time
   expect((await get(`${admin}/commands/backup`, { ...tls, authorization: "x509" })).status).toBe(403);
   for (const url of [`${admin}/commands/ruok`, metrics])
     await expect(get(url, { ca: tls.ca })).rejects.toThrow();
+
+  expect(await rejectedClients(`127.0.0.1:${port}`, { tls })).toEqual([
+    "without TLS",
+    "without a certificate",
+  ]);
 
   // The client wrote through server 2, and only that one has recorded its name.
   await using other = await connect(`127.0.0.3:${port}`, { tls });
@@ -79,6 +87,35 @@ test("three servers run exactly as written, with every promised feature", { time
   ).toMatchObject(clean);
   for (const host of hosts)
     expect(JSON.parse(await succeeds(...doctor, join(directory, host, "zoo.cfg")))).toMatchObject(clean);
+  for (const name of ["zoo.cfg", "zoo.cfg.bak"])
+    expect(statSync(join(directory, hosts[0]!, name)).mode & 0o777).toBe(0o600);
+
+  const browser = {
+    ca: tls.ca,
+    pfx: readFileSync(join(directory, "certs/admin/keystore.p12")),
+    passphrase: readFileSync(join(directory, "certs/admin/password"), "utf8").trim(),
+  };
+  const [page] = await once(httpsGet(`${admin}/v1/znodes/billing`, { ...browser, agent: false }), "response");
+  expect(page.resume().statusCode).toBe(200);
+
+  await using held = await connect(`127.0.0.1:${port}`, { tls, failover: "reconnect" });
+  expect((await asAdmin("certs", "renew", ...hosts, "--dir", directory)).code).toBe(0);
+  expect((await asAdmin("certs", "revoke", "billing", "--dir", directory)).code).toBe(0);
+  await until("the open connection is closed", () => held.state !== "connected", DEADLINE_MS);
+  for (const url of [`${admin}/commands/ruok`, metrics]) {
+    await until(
+      `${url} rejects the certificate`,
+      () =>
+        get(url).then(
+          () => false,
+          () => true,
+        ),
+      DEADLINE_MS,
+      250,
+    );
+    expect((await get(url, pemOf("admin"))).status).toBe(200);
+  }
+  await succeeds("status", "--cluster");
 });
 
 test("a single server runs as written, and grows by --add", { timeout: 180_000 }, async () => {
@@ -114,7 +151,8 @@ test("a single server runs as written, and grows by --add", { timeout: 180_000 }
     step!.replaceAll("'", "").split(" "),
   );
   expect(steps).toHaveLength(5);
-  for (const step of steps) await succeeds(...step);
+  for (const step of steps.slice(0, -1)) expect(await asAdmin(...step)).toMatchObject({ code: 0 });
+  await succeeds(...steps.at(-1)!);
   expect(await succeeds("member", "list")).toContain("Voters: 3");
   await using zk = await connect(`127.0.0.3:${port}`, { tls: pemOf("admin") });
   expect(await zk.exists("/early")).not.toBeNull();

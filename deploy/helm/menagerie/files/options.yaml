@@ -181,6 +181,7 @@ metricsProvider.maxQueueSize: {}
 metricsProvider.numWorkerThreads: {}
 metricsProvider.prometheusMetricsSummaryRotateIntervalSeconds: {"pattern":"^([+-]?[0-9]+)$","min":1,"max":2147483647,"allowed":"a whole number (1 or more s)"}
 metricsProvider.ssl.ciphersuites: {}
+metricsProvider.ssl.crl.location: {}
 metricsProvider.ssl.enabledProtocols: {}
 metricsProvider.ssl.keyStore.location: {}
 metricsProvider.ssl.keyStore.password: {}

@@ -1,0 +1,93 @@
+import { X509Certificate } from "node:crypto";
+import type { Config } from "../../config/config.ts";
+import { createNodeDisk } from "../../storage/node-disk.ts";
+import { chainRejection, type Trust } from "../../transport/tls/chain-validation.ts";
+import { pemBlocks } from "../../transport/tls/stores/pem.ts";
+import { readStores } from "../../transport/tls/stores/read-store.ts";
+import { readTlsFiles, tlsMaterialOf } from "../../transport/tls/tls-material.ts";
+import type { TlsSettings } from "../../transport/tls/tls-settings.ts";
+
+/** A TLS setting with which a server starts, and then rejects its peers or all clients. */
+export interface TrustProblem {
+  /** `unusual` can be right if the members have different CAs. */
+  readonly kind: "revocation" | "certificate" | "unusual";
+  readonly message: string;
+}
+
+/** Examines stores that a start can load. A member's own certificate stands in for those of its peers. */
+export async function trustProblems(
+  { clients, ensemble, tls }: Config,
+  nowMs: number,
+): Promise<TrustProblem[]> {
+  const peerCount = (ensemble.membership?.servers.length ?? 1) - 1;
+  const problems: (TrustProblem | undefined)[] = [];
+  if ((clients.securePort !== null || clients.isPortUnified) && tls.client.clientAuth !== "none") {
+    const { trust } = await read(tls.client, "ssl.", nowMs);
+    problems.push(trust && listProblem(trust, "ssl.", "every client's certificate", nowMs));
+  }
+  if (ensemble.isDistributed && ensemble.hasTls) {
+    const { trust, chain } = await read(tls.quorum, "ssl.quorum.", nowMs);
+    const roles = tls.quorum.clientAuth === "none" ? (["server"] as const) : (["server", "client"] as const);
+    if (trust !== undefined)
+      problems.push(
+        listProblem(trust, "ssl.quorum.", "its peers", nowMs) ??
+          chainProblem(chain, trust, roles, peerCount, nowMs),
+      );
+  }
+  return problems.filter((problem) => problem !== undefined);
+}
+
+async function read(
+  settings: TlsSettings,
+  prefix: string,
+  nowMs: number,
+): Promise<{ trust: Trust | undefined; chain: X509Certificate[] }> {
+  if (settings.keyStoreLocation === null) return { trust: undefined, chain: [] };
+  const files = await readTlsFiles(settings, (path) => createNodeDisk().readFile(path));
+  const { cert = "" } = await readStores(files, nowMs);
+  const { trust } = await tlsMaterialOf(files, settings, prefix, nowMs);
+  return { trust, chain: pemBlocks(cert, "CERTIFICATE").map((pem) => new X509Certificate(pem)) };
+}
+
+function listProblem(
+  { anchors, revocationLists }: Trust,
+  prefix: string,
+  rejected: string,
+  nowMs: number,
+): TrustProblem | undefined {
+  const usable = revocationLists.filter((list) =>
+    anchors.some((anchor) =>
+      anchor.ca ? list.isSignedBy(anchor) : list.covers(anchor) || list.isSignedBy(anchor),
+    ),
+  );
+  if (revocationLists.length === 0 || usable.some(({ fromMs, toMs }) => fromMs <= nowMs && nowMs <= toMs))
+    return undefined;
+  const cause =
+    usable.length === 0
+      ? `is from no CA in ${prefix}trustStore.location. Name that CA's own list in ${prefix}crl.location`
+      : "has expired or is not valid yet. Get the current list from the CA";
+  return {
+    kind: "revocation",
+    message: `This server would reject ${rejected}: the revocation list of ${prefix}* ${cause}`,
+  };
+}
+
+function chainProblem(
+  chain: readonly X509Certificate[],
+  trust: Trust,
+  roles: readonly ("server" | "client")[],
+  peerCount: number,
+  nowMs: number,
+): TrustProblem | undefined {
+  // OpenSSL evaluates what these rules do not, and the table of differences reports weak certificates.
+  const rejection = roles
+    .map((role) => chainRejection(chain, trust, { role, decrypts: false, nowMs }))
+    .find((each) => each !== undefined && !["UNSUPPORTED_EXTENSION", "TOO_WEAK"].includes(each.code));
+  if (rejection === undefined) return undefined;
+  // A trust store may have one entry for each peer, and none for this member.
+  const isUnusual = /SIGNATURE/.test(rejection.code) && trust.anchors.length >= peerCount;
+  return {
+    kind: /CRL|REVOKED/.test(rejection.code) ? "revocation" : isUnusual ? "unusual" : "certificate",
+    message: `With these ssl.quorum.* settings, a member rejects a peer like this one: ${rejection.reason}`,
+  };
+}
