@@ -168,6 +168,8 @@ test("a rendering is the same every time, and has no hook but the test", () => {
   const objects = render(VALUE_SETS.everything);
   expect(render(VALUE_SETS.everything, "--is-upgrade")).toEqual(objects);
   expect(JSON.stringify(objects)).not.toMatch(/"bootstrapUntil":/);
+  // A sync that replaces objects would empty a Secret.
+  expect(render({}).map(({ kind }) => kind)).not.toContain("Secret");
   expect(objects.flatMap(({ metadata }) => metadata.annotations?.["helm.sh/hook"] ?? [])).toEqual(["test"]);
   expect(podsOf(VALUE_SETS["no controller and no hooks"])).toHaveLength(1);
 });

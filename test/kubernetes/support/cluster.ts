@@ -113,22 +113,18 @@ export class KubeCluster {
     );
   }
 
-  /** Waits until every pod has the newest template, and the controller reports the end of the rollout. */
+  /** Waits with the commands of the guide. */
   async awaitRollout(release: string): Promise<void> {
-    await eventually("all pods are updated", async () => {
-      const { metadata, spec, status } = await this.api.call(
-        "GET",
-        `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets/${release}`,
+    const guide = readFileSync(join(REPOSITORY, "docs/guides/kubernetes.md"), "utf8");
+    const commands = /^kubectl wait .*?^kubectl rollout status \S+/ms.exec(guide)![0];
+    for (const line of commands.replaceAll("/zk", `/${release}`).split("\n")) {
+      const kubectl = (text: string): Promise<string> =>
+        this.api.run("kubectl", ...text.replace(/['"]/g, "").split(" ").slice(1));
+      const [substitution, inner] = /\$\((.*)\)/.exec(line) ?? [];
+      await kubectl(
+        `${inner === undefined ? line : line.replace(substitution!, await kubectl(inner))} --timeout=${DEADLINE_MS}ms`,
       );
-      return status.observedGeneration === metadata.generation && status.updatedReplicas === spec.replicas;
-    });
-    await this.api.run(
-      "kubectl",
-      "rollout",
-      "status",
-      `deployment/${release}-controller`,
-      `--timeout=${DEADLINE_MS}ms`,
-    );
+    }
   }
 
   /** Runs `action`, and resolves with the lowest number of servers that were ready and not terminating meanwhile. */

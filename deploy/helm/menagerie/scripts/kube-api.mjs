@@ -11,7 +11,7 @@ const TIMEOUT_MS = 10_000;
 const read = (/** @type {string} */ name) => readFileSync(`${ACCOUNT}/${name}`, "utf8");
 
 /**
- * Calls the API, and rejects with its message unless the call succeeds.
+ * Calls the API, and rejects with its message and `status` unless the call succeeds.
  *
  * @param {"GET" | "POST" | "PATCH" | "DELETE"} method
  * @param {string} resource a path in the pod's namespace, such as `pods/zk-0`
@@ -20,6 +20,8 @@ const read = (/** @type {string} */ name) => readFileSync(`${ACCOUNT}/${name}`, 
  */
 export async function callApi(method, resource, body) {
   const group = resource.startsWith("statefulsets") ? "/apis/apps/v1" : "/api/v1";
+  // Only a server-side apply names a field manager.
+  const patchType = resource.includes("?fieldManager=") ? "apply-patch+yaml" : "merge-patch+json";
   const payload = body === undefined ? "" : JSON.stringify(body);
   const sent = request({
     host: process.env.KUBERNETES_SERVICE_HOST,
@@ -29,7 +31,7 @@ export async function callApi(method, resource, body) {
     ca: read("ca.crt"),
     headers: {
       authorization: `Bearer ${read("token")}`,
-      "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json",
+      "content-type": method === "PATCH" ? `application/${patchType}` : "application/json",
       "content-length": Buffer.byteLength(payload),
     },
     signal: AbortSignal.timeout(TIMEOUT_MS),
@@ -37,9 +39,12 @@ export async function callApi(method, resource, body) {
   try {
     const [response] = await once(sent.end(payload), "response");
     const answer = JSON.parse(await text(response));
-    if (response.statusCode >= 300) throw new Error(answer.message);
+    if (response.statusCode >= 300)
+      throw Object.assign(new Error(answer.message), { status: response.statusCode });
     return answer;
   } catch (error) {
-    throw new Error(`The API call ${method} ${resource} failed: ${error.message}`);
+    throw Object.assign(new Error(`The API call ${method} ${resource} failed: ${error.message}`), {
+      status: error.status,
+    });
   }
 }
