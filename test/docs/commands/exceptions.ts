@@ -69,14 +69,22 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   { page: "docs/guides/kubernetes.md", command: "kubectl delete pod zk-1", why: CLUSTER },
   {
-    page: "docs/guides/ensemble.md",
-    command: "menagerie member list --server zk1:2181",
-    why: "needs those servers; test/scenario/ensemble/joining.test.ts runs it",
+    page: "docs/guides/kubernetes.md",
+    command:
+      "kubectl wait statefulset/zk --for \"jsonpath={.status.observedGeneration}=$(kubectl get statefulset/zk -o 'jsonpath={.metadata.generation}')\"",
+    why: CLUSTER,
   },
   {
-    page: "docs/guides/ensemble.md",
-    command: "menagerie member replace 3 4 --server zk1:2181 --auth-file admin.txt",
-    why: "needs those servers; test/scenario/ensemble/joining.test.ts runs it",
+    page: "docs/guides/kubernetes.md",
+    command:
+      "kubectl wait statefulset/zk --for \"jsonpath={.status.updatedReplicas}=$(kubectl get statefulset/zk -o 'jsonpath={.spec.replicas}')\" --timeout 30m",
+    why: CLUSTER,
+  },
+  {
+    page: "docs/guides/install.md",
+    command: ". ensemble/admin.env",
+    why: "needs those hosts",
+    instead: "rm -r ensemble && start-ensemble 1 && . ensemble/admin.env",
   },
   {
     page: "docs/guides/migration.md",

@@ -36,7 +36,9 @@ const PORTS = [
   "3888",
   "3889",
   "3890",
+  "7443",
   "8080",
+  "8443",
 ];
 
 /** The timeout for a server that does not print what the page shows. */

@@ -9,7 +9,9 @@ const ROOT = join(import.meta.dirname, "../../..");
 const SLOW = new Set([
   "docs/guides/backup.md",
   "docs/internals/benchmarks.md",
+  "docs/guides/maintenance.md",
   "docs/guides/security.md",
+  "docs/guides/upgrading.md",
   "docs/internals/simulation.md",
 ]);
 

@@ -20,6 +20,14 @@ zkServer start /etc/${name}/zoo.cfg
 \`\`\`
 `;
 
+const INIT_HOSTS = { "//zk1:": "//127.0.0.1:", "ssh zk1 ": "ssh 127.0.0.1 " };
+
+/** The ensemble from `menagerie init`, with `admin.env` loaded. */
+const initialised = (size: number, { before = "", after = "" } = {}): Prerequisites => ({
+  hosts: INIT_HOSTS,
+  text: ["", "", "```sh", before, `start-ensemble ${size}`, ". ensemble/admin.env", after, "```"].join("\n"),
+});
+
 /** The pages that need more than the installed package. */
 export const PREREQUISITES: Readonly<Record<string, Prerequisites>> = {
   "docs/guides/migration.md": {
@@ -58,20 +66,13 @@ echo my-s3cr3t | menagerie init-admin root
     ),
   },
   // The page shows two ways to restore, and by default a server accepts one restore in five minutes.
-  "docs/guides/backup.md": {
-    text: serverOf(
-      "zookeeper",
-      2181,
-      "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=\nadmin.rateLimiterIntervalInMS=0",
-    ),
-  },
-  "docs/guides/maintenance.md": {
-    text: serverOf(
-      "zookeeper",
-      2181,
-      "admin.enableServer=true\nadmin.serverPort=8080\nDigestAuthenticationProvider.superDigest=root:wCq26OHV37wIZ8dn+ub6CQ8WIRg=",
-    ),
-  },
+  "docs/guides/backup.md": initialised(1, {
+    before: "export SERVER_JVMFLAGS=-Dzookeeper.admin.rateLimiterIntervalInMS=0",
+  }),
+  "docs/guides/ensemble.md": initialised(1),
+  "docs/guides/install.md": { hosts: INIT_HOSTS, text: "" },
+  "docs/guides/maintenance.md": initialised(3, { after: "menagerie certs client billing --dir ensemble" }),
+  "docs/guides/upgrading.md": initialised(3, { after: "touch menagerie-0.2.0.tgz" }),
   "docs/guides/command-line.md": {
     hosts: { "prod:2181": "localhost:2181", "staging:2181": "localhost:2182" },
     text: `${serverOf("prod", 2181)}${serverOf("staging", 2182)}`,

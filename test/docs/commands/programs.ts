@@ -20,7 +20,13 @@ const fs = require("node:fs");
 const [user, output, upload, method, data, seconds, retries] = ["-u", "-o", "--data-binary", "-X", "-d", "--max-time", "--retry"].map((flag) => process.argv.find((_, at, all) => all[at - 1] === flag));
 const headers = user ? { Authorization: "Basic " + btoa(user) } : {};
 const body = upload ? fs.readFileSync(upload.slice(1)) : data;
-const send = (left) => fetch(url, { headers, body, method: method ?? (body ? "POST" : "GET") })
+const [ca, cert, header] = ["--cacert", "--cert", "-H"].map((flag) => process.argv.find((_, at, all) => all[at - 1] === flag));
+if (header) headers[header.split(": ")[0]] = header.split(": ")[1];
+const fetchWithCertificate = (url, options) => new Promise((resolve, reject) => {
+  const tls = { ca: fs.readFileSync(ca), cert: fs.readFileSync(cert), key: fs.readFileSync(cert), agent: false };
+  require("node:https").request(url, { ...options, ...tls }, (reply) => resolve(new Response(reply, { status: reply.statusCode }))).on("error", reject).end(body);
+});
+const send = (left) => (cert ? fetchWithCertificate : fetch)(url, { headers, body, method: method ?? (body ? "POST" : "GET") })
   .catch((error) => (left > 0 ? require("node:timers/promises").setTimeout(1000, left - 1).then(send) : Promise.reject(error)));
 send(Number(retries)).then(async (answer) => {
   if (!answer.ok && process.argv.some((word) => /^(--fail|-f$)/.test(word))) process.exitCode = 22;
@@ -53,9 +59,11 @@ export function ownPrograms(
   const client = ports.get("2181");
   return {
     menagerie: `#!/bin/sh
-export MENAGERIE_SERVER=localhost:${client}
+export MENAGERIE_SERVER="\${MENAGERIE_SERVER:-localhost:${client}}"
 case "$*" in
+  rollout*) shift; ${run("menagerie")} rollout --settle 0 "$@" ;;
   "server --quickstart") ${run("menagerie")} "$@" --port ${client} --admin-port ${ports.get("8080")} ;;
+  certs*"--dir ensemble") ${run("menagerie")} "$@" ;;
   certs*) (${run("menagerie")} "$@") | sed "s/2281/${ports.get("2281")}/" ;;
   ensemble*--dir*) ${run("menagerie")} "$@" ;;
   ensemble*) ${run("menagerie")} "$@" --base-port ${client} ;;
@@ -63,7 +71,23 @@ case "$*" in
 esac
 `,
     zkServer: `#!/bin/sh\n${run("zk-server")} "$@"\n`,
+    // The hosts of the ensemble from `init` are loopback addresses, and each has its folder in place of /etc/zookeeper.
+    "start-ensemble": `#!/bin/sh -e
+menagerie init $(seq -f 127.0.0.%g "$1") --ports ${["2281", "2888", "3888", "8443", "7443"].map((port) => ports.get(port))}
+for host in $(seq -f 127.0.0.%g "$1"); do ssh "$host" systemctl start zookeeper & done
+wait
+. ensemble/admin.env
+for host in $(echo "$MENAGERIE_SERVER" | tr , ' '); do menagerie cli -server "$host" -waitforconnection sync /; done
+`,
+    ssh: `#!/bin/sh
+export HOST_DIR="${root}/ensemble/$1"
+shift
+exec sh -c "$(echo "$*" | sed -e "s|${root}/system/etc/zookeeper|$HOST_DIR|g" -e "s|${root}/system/opt/menagerie/bin/||g")"
+`,
+    scp: `#!/bin/sh\nexec cp "$1" "${root}/ensemble/\${2%:}"\n`,
+    systemctl: '#!/bin/sh\nZOO_LOG_DIR=$HOST_DIR/logs exec zkServer --config "$HOST_DIR" "$1"\n',
     zkCli: `#!/bin/sh
+[ -z "$MENAGERIE_ZKCLI" ] || exec "${node}" "${root}/dist/bin/zk-cli.cjs" "$@"
 case "$*" in
   *-server*) ${run("menagerie")} cli "$@" ;;
   *) ${run("menagerie")} cli -server localhost:${client} "$@" ;;

@@ -12,15 +12,20 @@ export const RULES = readFileSync(new URL("../../../docs/prometheus/alerts.yml",
 /**
  * Runs a real Prometheus until the test ends. It scrapes `ports` and evaluates the manual's alert rules. Only their
  * `for` lines are left out, so that the test need not keep each fault up for minutes.
+ * @param job further settings of the scrape job
  */
-export async function startPrometheus(ports: readonly number[]) {
+export async function startPrometheus(ports: readonly number[], job: object = {}) {
   const folder = temporaryDirectory("prometheus");
   const address = `127.0.0.1:${await freePort()}`;
   const config = {
     global: { scrape_interval: "500ms", evaluation_interval: "250ms" },
     rule_files: ["alerts.yml"],
     scrape_configs: [
-      { job_name: "zookeeper", static_configs: [{ targets: ports.map((port) => `127.0.0.1:${port}`) }] },
+      {
+        ...job,
+        job_name: "zookeeper",
+        static_configs: [{ targets: ports.map((port) => `127.0.0.1:${port}`) }],
+      },
     ],
   };
   writeFileSync(join(folder, "alerts.yml"), RULES.replace(/^ +for: .*\n/gm, ""));
