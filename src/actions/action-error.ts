@@ -2,7 +2,7 @@
 
 import { isCode } from "../protocol/is-code.ts";
 
-/** An action has foreseen that it would fail, and has changed nothing. */
+/** An action cannot succeed. It has changed nothing, unless this is the `cause` of another error. */
 export class ActionError extends Error {
   override readonly name: string = "ActionError";
   /** ZooKeeper's error code, if one describes the failure. */
@@ -46,10 +46,31 @@ export class IncompleteError extends Error {
   ) {
     const { done, total, path, since, verb } = fields;
     // Only a rejection proves that the writes in flight had no effect.
-    const isExact = (cause as { outcome?: string }).outcome === "not-applied";
+    const isExact =
+      (cause as { outcome?: string }).outcome === "not-applied" || cause instanceof PostconditionError;
     super(`${isExact ? "" : "At least "}${done} of ${total} znodes of ${path} were ${verb}.`, { cause });
     this.path = path;
     this.since = since;
     this.finish = fields.finish;
+  }
+}
+
+/** The first few paths, for a message. */
+export function listed(paths: readonly string[]): string {
+  return paths.slice(0, 3).join(", ") + (paths.length > 3 ? ` and ${paths.length - 3} more` : "");
+}
+
+/** Another client has changed these znodes so that the result of an action does not hold. */
+export class PostconditionError extends ActionError {
+  override readonly name = "PostconditionError";
+  readonly paths: readonly string[];
+
+  /** @param verb what the other client has done, such as "deleted" */
+  constructor(paths: readonly string[], verb: string) {
+    super(
+      `Another client has ${verb} ${listed(paths)} in the meantime. Unless that is intended, stop it first.`,
+      "CONFLICT",
+    );
+    this.paths = paths;
   }
 }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { DataTree } from "../core/tree/data-tree.ts";
 import { CONFIG_PATH } from "../core/tree/path.ts";
 import { NO_NODE, type NodeRef } from "../core/tree/tree-types.ts";
+import { RULES_PATH } from "../protocol/rules.ts";
 
 /** What a restore does to one znode. */
 export interface ZnodeComparison {
@@ -15,14 +16,17 @@ export interface ZnodeComparison {
 export function* compareTrees(current: DataTree, restored: DataTree): Generator<ZnodeComparison> {
   const pending = ["/"];
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
-    // A restore keeps the list of members.
-    if (path === CONFIG_PATH) continue;
+    // `keepRules` reports on the rules.
+    if (path === RULES_PATH) continue;
     const [before, after] = [current.lookup(path), restored.lookup(path)];
     if (before === NO_NODE || after === NO_NODE) {
       yield { path, change: before === NO_NODE ? "create" : "delete", fields: [] };
     } else {
+      // A restore keeps the list of members.
       const fields = FIELDS.filter(
-        ([, read]) => !isDeepStrictEqual(read(current, before), read(restored, after)),
+        ([name, read]) =>
+          (path !== CONFIG_PATH || name === "ACL") &&
+          !isDeepStrictEqual(read(current, before), read(restored, after)),
       );
       yield { path, change: fields.length > 0 ? "change" : "none", fields: fields.map(([name]) => name) };
     }

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { listed } from "../../actions/action-error.ts";
 import { BackupRejectedError } from "../../backup/backup-rejected-error.ts";
 import { positionText } from "../../backup/checkpoint.ts";
 import { counted } from "../../backup/progress.ts";
@@ -12,6 +13,7 @@ import { zxidText } from "../../protocol/zxid.ts";
 import type { ServerDirectories } from "../../storage/directory/data-directory.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findLeader } from "./find-server.ts";
+import { previewRules } from "./restored-rules.ts";
 
 /** How many changes of each kind are listed before the confirmation prompt. */
 const LISTED_MAX = 20;
@@ -59,6 +61,7 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
   const download = counted(chunks, "Reading the current data", checkpoint.snapshotBytes, progress);
   const current = await decodeSnapshot(download, checkpoint.zxid);
   print(`Compared with ${leader.name} at ${zxidText(checkpoint.zxid)}:`);
+  previewRules(current, database, context);
   await printChanges(current, database, context);
   if (flags.dryRun) return unchanged(context, exitCodeOf(data));
   if (!flags.yes && !(await isConfirmed(context))) return unchanged(context, 1);
@@ -97,10 +100,14 @@ async function printChanges(current: Database, restored: Database, context: Back
   const { flags, archive, print } = context;
   const listedMax = flags.dryRun || flags.json ? Number.POSITIVE_INFINITY : LISTED_MAX;
   const counts = { create: 0, change: 0, delete: 0, none: 0 };
+  const rewound: string[] = [];
+  const counterOf = ({ tree }: Database, path: string): number => tree.cversion(tree.lookup(path));
   let compared = 0;
   for (const comparison of compareTrees(current.tree, restored.tree)) {
     const { path, change, fields } = comparison;
     counts[change]++;
+    if ((change === "none" || change === "change") && counterOf(restored, path) < counterOf(current, path))
+      rewound.push(path);
     if (change !== "none" && counts[change] <= listedMax) {
       print(`  ${change} ${path}${fields.length > 0 ? ` (${fields.join(", ")})` : ""}`, comparison);
     }
@@ -110,6 +117,7 @@ async function printChanges(current: Database, restored: Database, context: Back
   }
   const { create: creates, change: changes, delete: deletes } = counts;
   if (Math.max(creates, changes, deletes) > listedMax) print("  and more: --dry-run lists all");
+  if (rewound.length > 0) print(`Sequence counters that go back: ${listed(rewound)}.`);
   const endedSessions = [...current.sessions.keys()].filter((key) => !restored.sessions.has(key)).length;
   const text = `Znodes: ${creates} to create, ${changes} to change, ${deletes} to delete. Sessions that end: ${endedSessions}.`;
   print(text, { creates, changes, deletes, endedSessions });

@@ -80,7 +80,9 @@ export class BackupService implements Backups {
       const { database, bytes, warnings } = await this.#receive(stream, claim).finally(() => claim.release());
       const snapshotZxid = database.lastProcessedZxid;
       await this.#requireSpace(bytes);
+      const { keepRules } = await import("../../backup/keep-rules.ts");
       this.#requireRestorable();
+      keepRules(this.#context.machine().database.tree, database.tree);
       const zxid = await restorer.restore(database);
       metrics.registry.summary("restore_time").add(ports.clock.now().elapsedMs - startedMs);
       const text = `${caller.address} restored the snapshot ${zxidText(snapshotZxid)} at zxid ${zxidText(zxid)}`;
