@@ -1,5 +1,8 @@
 import { setMaxListeners } from "node:events";
 import type { Client } from "../client/index.ts";
+import { CONFIG_PATH, isSystemPath } from "../protocol/path.ts";
+import { ActionError } from "./action-error.ts";
+import { isWithin, serverPathOf } from "./inspect.ts";
 import { type ActionOptions, trackWrites } from "./operation.ts";
 import { checkRules } from "./permissions.ts";
 import { absence, pacedWalk } from "./walk/paced-walk.ts";
@@ -13,16 +16,25 @@ export interface DeleteOptions extends ActionOptions {
   readonly batchSize?: number | undefined;
 }
 
+/** @throws {@link ActionError} for the root, and for the znodes that the servers depend on */
+export function checkDeletable(client: Client, path: string): void {
+  const onServer = serverPathOf(client, path);
+  if (path === "/" || isSystemPath(onServer) || isWithin(onServer, CONFIG_PATH))
+    throw new ActionError(`${path} cannot be deleted, because it belongs to the servers.`, "BADARGUMENTS");
+}
+
 /**
- * Deletes a znode and everything below it, and resolves with their number.
- * @throws KeeperError if one of them may not be read or deleted. Nothing has been deleted then.
+ * Deletes a znode and everything below it, and resolves with their number. The last write deletes the root, which
+ * the server accepts only if nothing is left below it.
+ * @throws ActionError or KeeperError if one of them may not be read or deleted. Nothing has been deleted then.
  * @throws IncompleteError
  */
 export async function deleteSubtree(client: Client, path: string, options: DeleteOptions): Promise<number> {
   const { signal, dryRun = false, batchSize, onProgress } = options;
   // Each concurrent request listens to the signal, and Node would warn of a leak at the eleventh.
   setMaxListeners(0, signal);
-  await checkRules(client, "delete", () => parentsIn(client, path, signal));
+  checkDeletable(client, path);
+  await checkRules(client, "delete", path, () => pathsIn(client, path, signal));
   const remove = (report: (done: number, total: number) => void): Promise<void> =>
     client.deleteAll(path, {
       signal,
@@ -40,16 +52,16 @@ export async function deleteSubtree(client: Client, path: string, options: Delet
   return size;
 }
 
-async function parentsIn(client: Client, root: string, signal: AbortSignal): Promise<string[]> {
-  const parents: string[] = [];
+async function pathsIn(client: Client, root: string, signal: AbortSignal): Promise<string[]> {
+  const paths: string[] = [];
   try {
     for await (const { found } of pacedWalk(client, root)) {
       signal.throwIfAborted();
-      for (const { path, stat } of found) if (stat.numChildren > 0) parents.push(path);
+      for (const { path } of found) paths.push(path);
     }
   } catch (error) {
     // The deletion decides what a missing or unreadable root means.
     absence(error);
   }
-  return parents;
+  return paths;
 }

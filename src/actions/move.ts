@@ -1,28 +1,28 @@
 import { inParallel } from "../base/concurrency.ts";
-import { type Client, KeeperError, op, type Stat } from "../client/index.ts";
+import type { Client } from "../client/index.ts";
+import { counterOf } from "../protocol/counter-marker.ts";
 import { parentOf } from "../protocol/path.ts";
-import { ActionError } from "./action-error.ts";
+import { ActionError, listed } from "./action-error.ts";
 import { deleteSubtree } from "./delete.ts";
 import { isServerPath, type ReadZnode, readInSteps } from "./export/export.ts";
 import { absolutePath } from "./export/export-format.ts";
 import { clientTarget } from "./import/client-target.ts";
-import { planImport } from "./import/import-plan.ts";
+import { type ImportPlan, planImport } from "./import/import-plan.ts";
 import { writeImport } from "./import/import-subtree.ts";
+import type { Lifetime } from "./import/import-target.ts";
+import { inspect } from "./inspect.ts";
+import { type Original, removeOriginal } from "./move-original.ts";
+import { lostPolicies, rejectExposure } from "./move-policies.ts";
 import { asOneOperation, trackWrites } from "./operation.ts";
+import { ADVANCE_MAX } from "./sequence-counter.ts";
 import { absence, type WidthLimit } from "./walk/paced-walk.ts";
 
 const BATCH_SIZE = 200;
 
 // A move rejects an existing destination, so repeating it does not finish it.
 const FINISH_COPY = "Revert it, and then repeat it.";
-const FINISH_DELETE = "Delete the rest of the source to finish, unless it has changed since.";
-
-const CHANGED = "it was changed during the move";
-const REASONS: Readonly<Record<string, string>> = {
-  BADVERSION: CHANGED,
-  NOTEMPTY: "it still has children",
-  NOAUTH: "you may not delete it",
-};
+const FINISH_DELETE =
+  "Delete the rest of the source to finish, unless other clients have changed or deleted some of it since.";
 
 /** The state of a move. The action updates one such object. */
 export interface MoveProgress {
@@ -33,7 +33,7 @@ export interface MoveProgress {
   ephemerals: number;
   copied: number;
   deleted: number;
-  /** The originals that were not deleted. */
+  /** The originals that were not deleted, and the copies that have outlived a deleted original. */
   readonly kept: { readonly path: string; readonly reason: string }[];
   readonly warnings: string[];
 }
@@ -46,11 +46,16 @@ export interface MoveOptions {
   readonly dryRun: boolean;
   /** Only copies. */
   readonly keepsSource?: boolean;
+  /** Moves the rest of a subtree that has ephemerals, instead of rejecting it. */
+  readonly skipsEphemerals?: boolean;
+  /** How many originals are deleted at a time. */
+  readonly batchSize?: number;
   readonly width?: WidthLimit;
 }
 
 /**
- * Copies a subtree to a new path, and then deletes the originals that are still as they were copied.
+ * Copies a subtree to a new path, and then deletes the originals that are still as they were copied. If `kept` is
+ * empty, the source is gone, and the destination has exactly the znodes that no other client deleted meanwhile.
  * @throws {@link ActionError} or KeeperError if that would fail. Nothing has been changed then.
  * @throws IncompleteError
  */
@@ -58,7 +63,15 @@ export async function moveSubtree(
   client: Client,
   source: string,
   destination: string,
-  { signal, onProgress, dryRun, keepsSource = false, width }: MoveOptions,
+  {
+    signal,
+    onProgress,
+    dryRun,
+    keepsSource = false,
+    skipsEphemerals = false,
+    batchSize = BATCH_SIZE,
+    width,
+  }: MoveOptions,
 ): Promise<MoveProgress> {
   await checkPaths(client, source, destination, keepsSource);
   const progress: MoveProgress = {
@@ -90,12 +103,28 @@ export async function moveSubtree(
     update({ total: read.push(...found), bytes });
   }
   if (read.length === 0) throw rejected(`${source} is ephemeral, so it belongs to its session.`);
+  if (progress.ephemerals > 0 && !keepsSource && !skipsEphemerals)
+    throw rejected(`${source} has ephemeral znodes, which belong to their sessions.`);
 
   const file = { root: source, znodes: read.map(({ znode }) => znode) };
-  const plan = await planImport(clientTarget(client), file, { root: destination, existing: "keep", signal });
+  const imported = await planImport(clientTarget(client), file, {
+    root: destination,
+    existing: "keep",
+    signal,
+  });
   // A move relies on every copy being its own.
-  if (plan.counts.created !== read.length) throw exists(destination);
+  if (imported.counts.created !== read.length) throw exists(destination);
+  const policies = keepsSource ? [] : await lostPolicies(client, source, destination);
   if (!keepsSource) await deleteSubtree(client, source, { signal, dryRun: true });
+  rejectExposure(policies);
+  const copies = read.map(({ znode, stat }) => ({
+    path: absolutePath(source, znode.path),
+    copy: absolutePath(destination, znode.path),
+    znode,
+    stat,
+  }));
+  const { plan, originals } =
+    dryRun || keepsSource ? { plan: imported, originals: [] } : await withState(client, imported, copies);
   if (!dryRun)
     await asOneOperation(client, destination, async () => {
       await writeImport(client, destination, plan, {
@@ -104,28 +133,88 @@ export async function moveSubtree(
         onProgress: (copied) => update({ copied }),
       });
       if (keepsSource) return;
-      const verb = `deleted after all had been copied to ${destination}`;
-      await trackWrites(
-        client,
-        { path: source, verb, finish: FINISH_DELETE, isBegun: true },
-        async (report) => {
-          report(0, read.length);
-          for (const batch of deepestFirst(read)) {
-            signal.throwIfAborted();
-            await client.sync(source);
-            await inParallel(batch, async ({ znode, stat }) => {
-              const path = absolutePath(source, znode.path);
-              const reason = await deleteOne(client, path, absolutePath(destination, znode.path), stat);
-              if (reason === undefined) report(++progress.deleted, read.length);
-              else progress.kept.push({ path, reason });
-            });
-            update({});
-          }
-        },
-      );
+      await removeSource(client, deepestFirst(originals, batchSize), progress, {
+        source,
+        destination,
+        signal,
+        onBatch: () => update({}),
+      });
     });
-  progress.warnings.push(...plan.warnings);
+  progress.warnings.push(...plan.warnings, ...policies.map(({ warning }) => warning));
   return progress;
+}
+
+/** Adds what an export lacks to the plan: sequence counters, and the modes of containers and TTL znodes. */
+async function withState(
+  client: Client,
+  plan: ImportPlan,
+  copies: readonly Omit<Original, "counter">[],
+): Promise<{ plan: ImportPlan; originals: Original[] }> {
+  const lifetimes = new Map<string, Lifetime>();
+  const counters = new Map(plan.raises.map(({ path, counter }) => [path, counter!]));
+  const originals = await inParallel(copies, async (original) => {
+    const { path, copy, stat } = original;
+    const { mode, ttlMs } = (await inspect(client, "znode", path)) ?? {};
+    if (mode === "container") lifetimes.set(copy, { mode });
+    if (mode === "persistent-ttl") lifetimes.set(copy, { mode, ttlMs: ttlMs! });
+    // The server reaps an empty container once it has a counter, so that waits until the original is gone.
+    const counter = mode === "container" && stat.numChildren === 0 ? 0 : counterOf(stat);
+    if (counter > (counters.get(copy) ?? 0)) counters.set(copy, counter);
+    return { ...original, counter };
+  });
+  const writes = plan.writes.map((write) => ({ ...write, lifetime: lifetimes.get(write.path) }));
+  // Each copied child advances its parent's counter by itself.
+  const children = new Map<string | undefined, number>();
+  for (const { path } of writes) children.set(parentOf(path), 1 + (children.get(parentOf(path)) ?? 0));
+  const raises = [...counters].flatMap(([path, counter]) =>
+    counter > (children.get(path) ?? 0) ? { path, counter } : [],
+  );
+  // The deletion of each original checks its copy.
+  return { plan: { ...plan, writes, raises, expected: [] }, originals };
+}
+
+async function removeSource(
+  client: Client,
+  batches: Iterable<readonly Original[]>,
+  progress: MoveProgress,
+  {
+    source,
+    destination,
+    signal,
+    onBatch,
+  }: { source: string; destination: string; signal: AbortSignal; onBatch(): void },
+): Promise<void> {
+  const [vanished, lowCounters]: [string[], string[]] = [[], []];
+  const allowance = { creates: ADVANCE_MAX.other };
+  const verb = `deleted after all had been copied to ${destination}`;
+  await trackWrites(client, { path: source, verb, finish: FINISH_DELETE, isBegun: true }, async (report) => {
+    report(0, progress.total);
+    for (const batch of batches) {
+      signal.throwIfAborted();
+      await client.sync(source);
+      // The writes in flight end before a failure is reported, so that its count includes them.
+      const results = await Promise.allSettled(
+        batch.map(async (original) => {
+          const outcome = await removeOriginal(client, original, allowance, (copy) => lowCounters.push(copy));
+          if (outcome === "moved") report(++progress.deleted, progress.total);
+          else if (outcome === "vanished") vanished.push(original.path);
+          else progress.kept.push(outcome);
+        }),
+      );
+      for (const result of results) if (result.status === "rejected") throw result.reason;
+      onBatch();
+    }
+    if (progress.kept.length === 0 && (await client.getAcl(source).catch(absence)) !== "NONODE")
+      progress.kept.push({ path: source, reason: "another client has created it again" });
+  });
+  if (vanished.length > 0)
+    progress.warnings.push(
+      `These znodes were deleted during the move, so their copies were deleted too: ${listed(vanished)}`,
+    );
+  if (lowCounters.length > 0)
+    progress.warnings.push(
+      `The sequence counter of ${listed(lowCounters)} could not be raised, so it may repeat numbers`,
+    );
 }
 
 async function checkPaths(
@@ -154,31 +243,9 @@ function rejected(reason: string, code = "BADARGUMENTS"): ActionError {
 }
 
 /** Batches of znodes of one depth. */
-function* deepestFirst(znodes: readonly ReadZnode[]): Iterable<ReadZnode[]> {
-  const levels: ReadZnode[][] = [];
-  for (const each of znodes) (levels[each.znode.path.split("/").length] ??= []).push(each);
+function* deepestFirst(originals: readonly Original[], batchSize: number): Iterable<Original[]> {
+  const levels: Original[][] = [];
+  for (const each of originals) (levels[each.path.split("/").length] ??= []).push(each);
   for (const level of levels.filter(Boolean).reverse())
-    for (let at = 0; at < level.length; at += BATCH_SIZE) yield level.slice(at, at + BATCH_SIZE);
-}
-
-/** Resolves with the reason why the original stays: it or its copy has changed since. */
-async function deleteOne(
-  client: Client,
-  original: string,
-  copy: string,
-  { czxid, version, aversion }: Stat,
-): Promise<string | undefined> {
-  // A multi checks neither ACL versions nor whether a znode was replaced, so that is done just before it.
-  const now = await client.getAcl(original).catch(absence);
-  if (now === "NONODE") return undefined;
-  if (now === "NOAUTH" || now.stat.czxid !== czxid || now.stat.aversion !== aversion) return CHANGED;
-  try {
-    await client.multi([op.check(copy, { version: 0 }), op.delete(original, { version })]);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof KeeperError) || error.index === undefined) throw error;
-    if (error.index === 0) return "its copy was changed or deleted";
-    if (error.code !== "NONODE" && REASONS[error.code] === undefined) throw error;
-    return REASONS[error.code];
-  }
+    for (let at = 0; at < level.length; at += batchSize) yield level.slice(at, at + batchSize);
 }

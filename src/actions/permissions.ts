@@ -7,20 +7,20 @@ import { ErrorCode } from "../protocol/error-code.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf } from "../protocol/path.ts";
 import { RULES_PATH } from "../protocol/rules.ts";
+import { TRIAL_END } from "../protocol/trial.ts";
 import { ZXID_NONE } from "../protocol/zxid.ts";
 import type { RejectedWrite } from "./import/import-target.ts";
+import { inspect, isWithin, serverPathOf } from "./inspect.ts";
 import { absence } from "./walk/paced-walk.ts";
 import { aclToEntries } from "./znode-values.ts";
 
-/** No znode has two versions, so a multi that ends with these checks is always rolled back. */
-const ROLLBACK = [op.check("/", { version: 0 }), op.check("/", { version: 1 })];
 const PLACEHOLDER = ".menagerie-trial";
 const NOBODY: readonly ACL[] = [{ perms: 0, id: { scheme: "world", id: "anyone" } }];
 
 /** Has the server check writes without applying them. Resolves with null if it accepts all. */
 export async function trial(client: Client, operations: readonly WriteOp[]): Promise<RejectedWrite | null> {
   try {
-    await client.multi([...operations, ...ROLLBACK]);
+    await client.multi([...operations, ...TRIAL_END]);
   } catch (error) {
     // A read-only server cannot check writes, but it rejects the first real one too.
     if (isCode(error, "NOTREADONLY")) return null;
@@ -66,6 +66,8 @@ export class Permissions {
   async allowsSetAcl(path: string, acl: readonly ACL[], aversion: number): Promise<boolean> {
     if (grantsAnyone(acl, Perms.admin)) return true;
     const key = `setAcl ${aclToEntries(acl)}`;
+    const inspected = this.#known.has(key) ? undefined : await inspect(this.#client, "znode", path);
+    if (inspected !== undefined) this.#known.set(key, inspected.mayAdminister);
     if (!this.#known.has(key)) {
       try {
         await this.#client.setAcl(path, acl, { aversion: (aversion ^ 0x4000_0000) & 0x7fff_ffff });
@@ -111,24 +113,46 @@ function grantsAnyone(acl: readonly ACL[], perms: number): boolean {
 }
 
 /**
- * Rules restrict subtrees whatever their ACLs say. Each probe takes a txn, so there are none without rules, and a rule
- * for a single leaf goes unnoticed.
- * @param listParents resolves with the znodes whose children the action writes
+ * Rules restrict subtrees whatever their ACLs say.
+ * @param listPaths resolves with the znodes at or below `root` that the action writes. It is called only if needed.
  * @throws KeeperError the rejection that the operation `name` would meet
  */
 export async function checkRules(
   client: Client,
   name: string,
-  listParents: () => Iterable<string> | Promise<Iterable<string>>,
+  root: string,
+  listPaths: () => readonly string[] | Promise<readonly string[]>,
 ): Promise<void> {
+  const policies = await inspect(client, "policies", root);
+  const tops = policies?.filter(({ deniesWrites }) => deniesWrites).map(({ top }) => top);
+  if (tops === undefined ? !(await hasRules(client)) : tops.length === 0) return;
+  const paths = await listPaths();
+  const path =
+    tops === undefined
+      ? await probeRules(client, root, paths)
+      : paths.find((each) => tops.some((top) => isWithin(serverPathOf(client, each), top)));
+  if (path === undefined) return;
+  const [codeNumber, hint] = [ErrorCode.NOAUTH, "a rule does not let you write in this subtree"];
+  throw new KeeperError({ code: "NOAUTH", codeNumber, path, op: name, zxid: ZXID_NONE, hint });
+}
+
+/** Whether the ensemble stores any rule. Below a chroot that is unknown, and the result is false. */
+export async function hasRules(client: Client): Promise<boolean> {
   const rules = await client.exists(RULES_PATH).catch(absence);
-  if (typeof rules === "string" || !rules?.numChildren) return;
-  const deepest = new Set(await listParents());
+  return typeof rules !== "string" && Boolean(rules?.numChildren);
+}
+
+/** Finds a restricted parent through an older server. Each probe takes a txn there, so leaves are not probed. */
+async function probeRules(
+  client: Client,
+  root: string,
+  paths: readonly string[],
+): Promise<string | undefined> {
+  const deepest = new Set(paths.map((path) => (path === root ? path : parentOf(path)!)));
   for (const parent of [...deepest].map(parentOf)) deepest.delete(parent!);
-  await inParallel(deepest, async (path) => {
-    // The server checks rules first, and no ACL applies to a missing znode.
-    if ((await trial(client, [op.set(childOf(path, PLACEHOLDER), null)]))?.code !== "NOAUTH") return;
-    const [codeNumber, hint] = [ErrorCode.NOAUTH, "a rule does not let you write in this subtree"];
-    throw new KeeperError({ code: "NOAUTH", codeNumber, path, op: name, zxid: ZXID_NONE, hint });
-  });
+  // The server checks rules first, and no ACL applies to a missing znode.
+  const verdicts = await inParallel(deepest, (path) =>
+    trial(client, [op.set(childOf(path, PLACEHOLDER), null)]),
+  );
+  return [...deepest].find((_, at) => verdicts[at]?.code === "NOAUTH");
 }

@@ -2,7 +2,7 @@
 
 import { type ACL, type Client, CREATOR_ACL, op, Perms, READ_ACL } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
-import { CONFIG_PATH, nameOf } from "../protocol/path.ts";
+import { namesLogin } from "../protocol/rule-authorities.ts";
 import {
   escapeRuleName,
   RULE_PREFIX,
@@ -19,10 +19,12 @@ import {
   WRITERS_REPORT_PATH,
 } from "../protocol/rules.ts";
 import { ActionError, tolerating } from "./action-error.ts";
+import { isWithin } from "./inspect.ts";
+import { absence } from "./walk/paced-walk.ts";
 
 const NEEDS_ADMINISTRATOR =
-  "Only an administrator may see and change the rules: a super user, or a user to whom the ACL of / gives all " +
-  "permissions by name. Log in as one, or create the first with `menagerie init-admin USER`.";
+  "Only an administrator may see and change the rules: a super user, or a login to which the ACL of / gives all " +
+  "permissions. Log in as one, or create the first with `menagerie init-admin USER`.";
 const NEEDS_LEADER =
   "The leader is an Apache or older server, and does not let you store this change. Make a current Menagerie " +
   "server the leader, or log in as a super user.";
@@ -56,7 +58,7 @@ export async function currentRules(client: Client): Promise<RulesReport> {
 }
 
 /**
- * Stores a rule that has been parsed, and removes those that have expired. Resolves with its id.
+ * Stores a rule that has been parsed, and removes expired ones that an older leader has left. Resolves with its id.
  *
  * @param replaced a rule that is removed in the same txn
  * @throws ActionError
@@ -82,8 +84,7 @@ export async function addRule(
   const listable = [...acl, ...READ_ACL];
   return explained(async () => {
     // The administrators may have changed since the first rule.
-    if ((await client.children(CONFIG_PATH)).children.includes(nameOf(RULES_PATH)))
-      await client.setAcl(RULES_PATH, listable);
+    if ((await client.exists(RULES_PATH).catch(absence)) !== null) await client.setAcl(RULES_PATH, listable);
     else await tolerating("NODEEXISTS", client.create(RULES_PATH, { acl: listable }));
     for (const path of expired) await tolerating("NONODE", client.delete(path));
     const create = op.create(`${RULES_PATH}/${RULE_PREFIX}`, { data, acl, mode: "persistent-sequential" });
@@ -119,6 +120,39 @@ function storedRule({ rules }: RulesReport, id: string): RuleStatus {
     `Rule ${id} is in one server's clientLimits. Change that option, or call set_client_limits.`,
     "BADARGUMENTS",
   );
+}
+
+/** What the members' reports warn of. With an `id`, also the restrictions that overlap that rule. */
+export function ruleWarnings(reports: readonly RulesReport[], id?: string): string[] {
+  const older = reports
+    .filter(({ authorities }) => authorities === undefined)
+    .map(
+      ({ serverId }) =>
+        `Server ${serverId} runs an older release, which also exempts the addresses that have all permissions on /.`,
+    );
+  return [
+    ...new Set(reports.flatMap(({ warnings }) => warnings)),
+    ...older,
+    ...overlaps(reports[0]!.rules, id),
+  ];
+}
+
+/** People expect a second restriction to grant access, but rules only take it away. */
+function overlaps(rules: readonly RuleStatus[], id: string | undefined): string[] {
+  const restrictions = rules.filter(({ effect }) => effect === "restrict");
+  const tops = new Map(
+    restrictions.map(({ id, rule, source }) => [
+      id,
+      decodeURIComponent((source ?? rule).trim().split(/\s+/)[1]!),
+    ]),
+  );
+  const own = tops.get(id ?? "");
+  return [...tops]
+    .filter(([other, top]) => own !== undefined && other !== id && (isWithin(top, own) || isWithin(own, top)))
+    .map(
+      ([other, top]) =>
+        `Rule ${other} restricts ${top}. Where both rules apply, a client needs the permission of both.`,
+    );
 }
 
 /** Adds up the members' counts of each stored rule. The first report decides which rules there are. */
@@ -175,7 +209,7 @@ async function authorOf(client: Client): Promise<string> {
 async function administratorsAcl(client: Client): Promise<readonly ACL[]> {
   const { acl } = await client.getAcl("/");
   const named = acl.filter(({ id, perms }) => id.scheme !== "world" && (perms & Perms.admin) !== 0);
-  return named.length > 0 ? named : CREATOR_ACL;
+  return [named.filter(namesLogin), named].find(({ length }) => length > 0) ?? CREATOR_ACL;
 }
 
 /** The caller is known to be an administrator, so only a leader that goes by the ACLs can deny its write. */

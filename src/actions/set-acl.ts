@@ -1,29 +1,31 @@
-import { inParallel } from "../base/concurrency.ts";
-import { type ACL, type Client, KeeperError } from "../client/index.ts";
+import type { ACL, Client } from "../client/index.ts";
+import { isMasked } from "./acl-entry.ts";
+import { AclRounds, type AclTarget, type RejectedAcl } from "./acl-rounds.ts";
 import { ActionError } from "./action-error.ts";
 import { isExported } from "./export/export.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
 import { checkRules, Permissions } from "./permissions.ts";
 import { pacedWalk, type WidthLimit } from "./walk/paced-walk.ts";
+import { aclToEntries } from "./znode-values.ts";
 
-const WRITES_AT_ONCE = 200;
-
-/** A znode whose ACL is to be replaced, unless it has changed since it had this version. */
-export interface AclTarget {
-  readonly path: string;
-  readonly aversion: number | undefined;
-}
-
-/** A znode that has kept its ACL. */
-export interface RejectedAcl {
-  readonly path: string;
-  readonly code: string;
-}
+/** How often the subtree is searched for znodes that have appeared meanwhile. */
+const ROUNDS_MAX = 5;
+const STILL_CREATED = "clients keep creating znodes with another ACL; stop them or change their ACL";
 
 export interface AclPlanOptions extends ActionOptions {
   /** Leaves it to the writes to find the znodes whose ACL the caller may not change. */
   readonly partial?: boolean | undefined;
   readonly width?: WidthLimit;
+}
+
+/** Returns an ACL that may be written. @throws {@link ActionError} if it would lock a user out */
+export function checkedAcl<T extends readonly ACL[]>(acl: T, path: string): T {
+  const masked = aclToEntries(acl).find(isMasked);
+  if (masked === undefined) return acl;
+  throw new ActionError(
+    `"${masked}" in the ACL for ${path} lacks its password hash and would lock that user out. Only users with the admin permission see and export hashes.`,
+    "INVALIDACL",
+  );
 }
 
 /**
@@ -37,7 +39,6 @@ export async function planAclChange(
   { signal, onProgress, partial, width }: AclPlanOptions,
 ): Promise<AclTarget[]> {
   const targets: AclTarget[] = [];
-  const parents: string[] = [];
   const permissions = new Permissions(client);
   const onDenied = (path: string): void => {
     if (isExported(root, path))
@@ -48,18 +49,18 @@ export async function planAclChange(
     for (const { path, acl, stat } of found.filter(({ path }) => isExported(root, path))) {
       if (!partial && !(await permissions.allowsSetAcl(path, acl, stat.aversion)))
         throw new ActionError(`You may not change the ACL of ${path}. Nothing was changed.`, "NOAUTH");
-      targets.push({ path, aversion: stat.aversion });
-      if (stat.numChildren > 0) parents.push(path);
+      targets.push({ path, aversion: stat.aversion, isLeaf: stat.numChildren === 0 });
     }
     onProgress?.(0, targets.length);
   }
-  if (!partial) await checkRules(client, "setACL", () => parents);
+  if (!partial) await checkRules(client, "setACL", root, () => targets.map(({ path }) => path));
   return targets;
 }
 
 /**
- * Replaces the ACL of each target, and continues after one that the server rejects.
- * @throws IncompleteError
+ * Replaces the ACL of each target, and then of the znodes that have appeared below the first meanwhile. If `rejected`
+ * is empty, a last walk has found no znode with another ACL.
+ * @throws ActionError, IncompleteError
  */
 export async function writeAcls(
   client: Client,
@@ -68,30 +69,25 @@ export async function writeAcls(
   { signal, onProgress }: ActionOptions,
 ): Promise<{ readonly changed: number; readonly rejected: readonly RejectedAcl[]; readonly since: string }> {
   const root = targets[0]!.path;
-  const codes = new Map<string, string>();
-  let changed = 0;
+  const rounds = new AclRounds(client, root, checkedAcl(acl, root), signal);
   const writeAll = (anchor?: string) =>
     trackWrites(client, { path: root, verb: "given the new ACL", onProgress }, async (report) => {
-      const failures: unknown[] = [];
-      const write = async ({ path, aversion }: AclTarget): Promise<void> => {
-        if (failures.length > 0) return;
-        try {
-          signal.throwIfAborted();
-          await client.setAcl(path, acl, { aversion });
-          report(++changed, targets.length);
-        } catch (error) {
-          if (!(error instanceof KeeperError)) failures.push(error);
-          else if (error.code !== "NONODE") codes.set(path, error.code);
-        }
-      };
-      report(0, targets.length);
       // The markers need READ on their anchor, which the new ACL may take away.
-      const ordered = anchor === root ? [...targets.slice(1), targets[0]!] : targets;
-      // The writes in flight end before a failure is reported, so that its count includes them.
-      await inParallel(ordered, write, WRITES_AT_ONCE);
-      if (failures.length > 0) throw failures.at(-1);
+      let pending = anchor === root ? [...targets.slice(1), targets[0]!] : targets;
+      for (let round = 0, total = 0; round < ROUNDS_MAX && pending.length > 0; round++) {
+        total += pending.length;
+        report(rounds.changed, total);
+        await rounds.write(pending, () => report(rounds.changed, total));
+        pending = await rounds.findRemaining();
+      }
+      for (const { path } of pending)
+        rounds.rejected.set(path, { path, code: "BADVERSION", reason: STILL_CREATED });
     });
   const { since } = await (targets.length > 1 ? asOneOperation(client, root, writeAll) : writeAll());
-  const rejected = targets.flatMap(({ path }) => (codes.has(path) ? { path, code: codes.get(path)! } : []));
-  return { changed, rejected, since };
+  const order = new Set([...targets.map(({ path }) => path), ...rounds.rejected.keys()]);
+  return {
+    changed: rounds.changed,
+    rejected: [...order].flatMap((path) => rounds.rejected.get(path) ?? []),
+    since,
+  };
 }

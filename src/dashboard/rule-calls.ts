@@ -1,4 +1,11 @@
-import { addRule, currentRules, mergeReports, readWriters, suggestRules } from "../actions/rules.ts";
+import {
+  addRule,
+  currentRules,
+  mergeReports,
+  readWriters,
+  ruleWarnings,
+  suggestRules,
+} from "../actions/rules.ts";
 import { wallMs } from "../base/real-time.ts";
 import { parseRule, RuleError } from "../core/access/rules/rule.ts";
 import { ignoreFailure, queryCommand } from "../monitor/commands.ts";
@@ -36,7 +43,7 @@ export async function readRulesPage(call: PageCall): Promise<Responses["rules"]>
     rules: mergeReports(reports),
     suggestions: suggestRules(allWriters, report.rules),
     countedOn: reports.length < members.length ? reports.map(({ serverId }) => serverId) : null,
-    warnings: [...(await coverageWarnings(call)), ...report.warnings],
+    warnings: [...(await coverageWarnings(call)), ...ruleWarnings(reports)],
   };
 }
 
@@ -49,13 +56,17 @@ export async function addRuleOfPage(call: PageCall): Promise<Responses["addRule"
     if (!(error instanceof RuleError)) throw error;
     throw new CallRejectedError("BADARGUMENTS", `Nothing was changed: ${error.message}.`);
   }
-  const id = await addRule(await call.client(), {
+  const client = await call.client();
+  const id = await addRule(client, {
     rule: rule.trim().replace(/\s+/g, " "),
     reportOnly: mode === "report-only" ? true : undefined,
     expires: expiresInMs === undefined ? undefined : Math.round(wallMs() + expiresInMs),
     comment: comment === "" ? undefined : comment,
   });
-  return { id, warnings: await coverageWarnings(call) };
+  return {
+    id,
+    warnings: [...(await coverageWarnings(call)), ...ruleWarnings([await currentRules(client)], id)],
+  };
 }
 
 async function coverageWarnings({ ensemble }: PageCall): Promise<string[]> {

@@ -1,3 +1,4 @@
+import { ActionError } from "../actions/action-error.ts";
 import { MemoryShortageError } from "../base/working-memory.ts";
 import { AuthFailedError, KeeperError, MisuseError, ZooKeeperError } from "../client/index.ts";
 import { FeedEndedError } from "../protocol/feed.ts";
@@ -55,7 +56,7 @@ export function apiErrorOf(error: unknown): ApiError | undefined {
     );
   if (error instanceof MemoryShortageError)
     return new ApiError(503, "BUSY", `${error.message}. Try again later, or read less at once.`);
-  if (error instanceof MisuseError) return badRequest(error.message);
+  if (error instanceof MisuseError || error instanceof ActionError) return badRequest(error.message);
   if (!(error instanceof ZooKeeperError)) return undefined;
   if (error.outcome === "unknown")
     return new ApiError(

@@ -1,17 +1,15 @@
 import { Buffer } from "node:buffer";
 import { IncompleteError } from "../actions/action-error.ts";
-import { deleteSubtree } from "../actions/delete.ts";
+import { checkDeletable, deleteSubtree } from "../actions/delete.ts";
 import { sortedByPath } from "../actions/export/export-format.ts";
 import { pacedWalk, withData } from "../actions/walk/paced-walk.ts";
 import type { Client } from "../client/index.ts";
-import { ApiError, apiErrorOf, badRequest } from "./api-error.ts";
+import { ApiError, apiErrorOf } from "./api-error.ts";
 import { dataToJson, statToJson } from "./json-forms.ts";
 import type { ResponseMemory } from "./response-memory.ts";
 
 /** The limits of one recursive request. The bytes are those of the paths and the data. */
 export const SUBTREE_LIMITS = { readZnodes: 10_000, readBytes: 16 * 1024 * 1024, deletedZnodes: 100_000 };
-
-const UNDELETABLE = ["/", "/zookeeper", "/zookeeper/quota"];
 
 /** Reads the znodes below `root`, sorted by path. Those that the caller may not read are listed in `denied`. */
 export async function readDescendants(client: Client, root: string, memory: ResponseMemory) {
@@ -45,7 +43,7 @@ export async function readDescendants(client: Client, root: string, memory: Resp
 
 /** Deletes a znode and everything below it. */
 export async function deleteRecursively(client: Client, path: string): Promise<void> {
-  if (UNDELETABLE.includes(path)) throw badRequest(`${path} cannot be deleted. Name a znode below it.`);
+  checkDeletable(client, path);
   const { deletedZnodes } = SUBTREE_LIMITS;
   if ((await client.countDescendants(path)) > deletedZnodes) {
     const message = `${path} has more than ${deletedZnodes} znodes below it, and nothing was deleted. Delete smaller subtrees, or use the menagerie command.`;

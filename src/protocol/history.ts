@@ -135,3 +135,6 @@ export class HistoryError extends Error {
     this.code = code;
   }
 }
+
+/** The reason of a conflict that the client resolves by restoring the parent too. */
+export const PARENT_GONE = "its parent is gone";

@@ -49,7 +49,7 @@ export function AclDialog({ path, znode: { acl, stat }, onClose }: ZnodeDialogPr
       {changed > 0 && <p class="hint">{plural(changed, "ACL")} changed</p>}
       {failed > 0 && (
         <>
-          <Notice tone="warn">{`${plural(failed, "ACL")} could not be changed: you lack Admin there, or someone else changed it first.`}</Notice>
+          <Notice tone="warn">{`${plural(failed, "ACL")} could not be changed: you lack Admin there, or other clients keep creating or changing znodes. Stop them, and repeat the change.`}</Notice>
           <Omissions total={failed} examples={examples.map((each) => ({ path: each }))} />
         </>
       )}

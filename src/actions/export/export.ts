@@ -44,8 +44,8 @@ export async function readSubtree(
   progress: ZnodeProgress,
   signal: AbortSignal,
 ): Promise<SubtreeExport> {
-  const visited = await walk(client, root, { signal });
-  const paths = [...visited.keys()].filter((path) => isExported(root, path));
+  const visited = await walk(client, root, { signal, includes: (path) => isExported(root, path) });
+  const paths = [...visited.keys()];
   const znodes: ExportedZnode[] = [];
   let done = 0;
   await inParallel(paths, async (path) => {

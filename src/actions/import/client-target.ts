@@ -2,6 +2,7 @@ import { inParallel } from "../../base/concurrency.ts";
 import { type ACL, type Client, MisuseError, OPEN_ACL, op, type WriteOp } from "../../client/index.ts";
 import { QUOTA_PATH } from "../../protocol/path.ts";
 import { isMasked } from "../acl-entry.ts";
+import { PostconditionError } from "../action-error.ts";
 import type { ExportedZnode } from "../export/export-format.ts";
 import { trial } from "../permissions.ts";
 import { raiseCounter } from "../sequence-counter.ts";
@@ -31,12 +32,7 @@ export function clientTarget(client: Client, onWritten?: () => void): ImportTarg
       const decoded = writes.filter(({ counter }) => counter === undefined).map(decode);
       // Wait for all, so that no write is still under way when the failure is reported.
       const results = await Promise.allSettled(
-        decoded.map(({ path, data, acl, version }) =>
-          (version === undefined
-            ? client.create(path, { data, acl })
-            : client.set(path, data, { version })
-          ).then(onWritten),
-        ),
+        decoded.map((write) => writeOne(client, write).then(onWritten)),
       );
       for (const result of results) if (result.status === "rejected") throw result.reason;
       allowance.creates += ADVANCE_ALLOWANCE.perWrite * decoded.length;
@@ -49,6 +45,17 @@ export function clientTarget(client: Client, onWritten?: () => void): ImportTarg
   };
 }
 
+async function writeOne(
+  client: Client,
+  { path, data, acl, version, lifetime }: DecodedWrite,
+): Promise<unknown> {
+  if (version === undefined) return client.create(path, { data, acl, ...lifetime });
+  // A version does not show that the znode was replaced since the plan.
+  if ((await client.exists(path))?.ephemeralOwner.isZero() === false)
+    throw new PostconditionError([path], "created the ephemeral znode");
+  return client.set(path, data, { version });
+}
+
 async function inspect(client: Client, znode: ExportedZnode): Promise<Existing> {
   const wanted = dataOf(znode);
   try {
@@ -57,13 +64,20 @@ async function inspect(client: Client, znode: ExportedZnode): Promise<Existing> 
     const quotaText = znode.path.startsWith(`${QUOTA_PATH}/`)
       ? Buffer.from(data ?? []).toString()
       : undefined;
-    return { version, hasSameData: isSameData(data, wanted), acl: aclToEntries(acl), dataLength, quotaText };
+    return {
+      version,
+      hasSameData: isSameData(data, wanted),
+      acl: aclToEntries(acl),
+      dataLength,
+      quotaText,
+      ...(!stat.ephemeralOwner.isZero() && { isEphemeral: true }),
+    };
   } catch (error) {
     return absence(error) === "NONODE" ? "missing" : "unreadable";
   }
 }
 
-interface DecodedWrite {
+interface DecodedWrite extends Pick<ImportWrite, "lifetime"> {
   readonly path: string;
   readonly data: Uint8Array | null;
   readonly acl: readonly ACL[];
@@ -71,10 +85,16 @@ interface DecodedWrite {
 }
 
 function decode(write: ImportWrite): DecodedWrite {
-  const { path, acl, version } = write;
+  const { path, acl, version, lifetime } = write;
   if (version === undefined && acl?.some(isMasked))
     throw new MisuseError(`the ACL for ${path} lacks a password hash and would lock that user out`);
-  return { path, data: dataOf(write), acl: acl === undefined ? OPEN_ACL : aclFromEntries(acl), version };
+  return {
+    path,
+    data: dataOf(write),
+    acl: acl === undefined ? OPEN_ACL : aclFromEntries(acl),
+    version,
+    lifetime,
+  };
 }
 
 function operationOf({ path, data, acl, version }: DecodedWrite): WriteOp {

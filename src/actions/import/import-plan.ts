@@ -3,6 +3,7 @@
 import { batches } from "../../base/batches.ts";
 import { parentOf, pathAndAncestors, validatePath } from "../../protocol/path.ts";
 import { grantsMore, isMasked } from "../acl-entry.ts";
+import { listed, PostconditionError } from "../action-error.ts";
 import {
   absolutePath,
   type ExportedZnode,
@@ -34,6 +35,8 @@ export interface ImportPlan {
   readonly writes: readonly ImportWrite[];
   /** The sequence counters to raise after the writes. */
   readonly raises: readonly ImportWrite[];
+  /** The znodes that must exist in the end, and must not be ephemeral. */
+  readonly expected?: readonly string[];
 }
 
 const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: charsOf };
@@ -58,7 +61,7 @@ export async function planImport(
     if (found === "missing") writes.push(ancestor);
 
   const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
-  const otherAcls: string[] = [];
+  const [otherAcls, ephemerals, expected]: [string[], string[], string[]] = [[], [], []];
   const oldLengths = new Map<string, number>();
   const [tooOpen, exposing] = [new Set<string>(), new Set<string>()];
   const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl }) => ({
@@ -70,6 +73,7 @@ export async function planImport(
   for await (const [znode, found] of inspect(target, znodes, signal)) {
     const { outcome, write } = decide(znode, found, existing);
     counts[outcome]++;
+    (typeof found === "object" && found.isEphemeral ? ephemerals : expected).push(znode.path);
     if (write !== undefined) writes.push(write);
     if (outcome === "updated" && typeof found === "object") oldLengths.set(znode.path, found.dataLength);
     if (typeof found === "object" && differs(found.acl, znode.acl)) otherAcls.push(znode.path);
@@ -85,6 +89,10 @@ export async function planImport(
   if (excess !== undefined)
     throw new ImportError(`${excess}. Raise or delete the quota, or make room`, "QUOTAEXCEEDED");
   const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
+  if (ephemerals.length > 0)
+    warnings.push(
+      `Ephemeral znodes are left alone, and will vanish with their sessions: ${listed(ephemerals)}. Import again after that`,
+    );
   if (exposing.size > 0)
     warnings.push(
       `The ACL of ${listed([...exposing])} lets more users list or delete the imported children than the ACL in the file. Restrict it with setAcl, or import to a new path`,
@@ -94,7 +102,7 @@ export async function planImport(
     warnings.push(
       `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
     );
-  return { counts, warnings, writes, raises };
+  return { counts, warnings, writes, raises, expected };
 }
 
 /** Decides what to do with one znode, whose path is absolute. @throws {@link ImportError} if nothing is safe */
@@ -115,6 +123,11 @@ export function decide(
   }
   if (found.hasSameData) return { outcome: "unchanged" };
   if (existing === "keep") return { outcome: "kept" };
+  if (found.isEphemeral)
+    throw new ImportError(
+      `${path} is ephemeral, so its data would vanish with its session. Stop that client, or remove the znode from the file`,
+      "CONFLICT",
+    );
   if (acl !== undefined && !isCreatorAcl(acl) && grantsMore(found.acl, acl, "r"))
     throw new ImportError(
       `${path} exists with an ACL that lets more users read it than the ACL in the file. Change one of the two before you overwrite its data`,
@@ -122,10 +135,13 @@ export function decide(
   return { outcome: "updated", write: { ...znode, version: found.version } };
 }
 
-/** Applies a plan level by level, parents first, and then its counters. Yields the number of writes done so far. */
+/**
+ * Applies a plan level by level, parents first, and then its counters. Yields the number of writes done so far.
+ * @throws {@link PostconditionError} if an expected znode is missing afterwards
+ */
 export async function* applyImport(
   target: ImportTarget,
-  { writes, raises, warnings }: ImportPlan,
+  { writes, raises, warnings, expected = [] }: ImportPlan,
   signal: AbortSignal,
 ): AsyncIterable<number> {
   let done = 0;
@@ -143,6 +159,14 @@ export async function* applyImport(
     warnings.push(
       `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
     );
+  const missing: string[] = [];
+  for await (const [{ path }, found] of inspect(
+    target,
+    expected.map((path) => ({ path, data: null })),
+    signal,
+  ))
+    if (found === "missing" || (typeof found === "object" && found.isEphemeral)) missing.push(path);
+  if (missing.length > 0) throw new PostconditionError(missing, "deleted");
 }
 
 function levelsOf(writes: readonly ImportWrite[]): ImportWrite[][] {
@@ -197,8 +221,4 @@ function differs(stored: readonly string[], wanted: readonly string[] | undefine
 
 function otherAclWarning(paths: readonly string[]): string {
   return `Existing znodes keep their ACL, which differs from the file for ${listed(paths)}`;
-}
-
-function listed(paths: readonly string[]): string {
-  return paths.slice(0, 3).join(", ") + (paths.length > 3 ? ` and ${paths.length - 3} more` : "");
 }

@@ -1,10 +1,16 @@
 import type { ExportedZnode } from "../export/export-format.ts";
 
+export type Lifetime =
+  | { readonly mode: "container" }
+  | { readonly mode: "persistent-ttl"; readonly ttlMs: number };
+
 /** A write of an import, with an absolute path: a create, or with `version` an overwrite of that version's data. */
 export interface ImportWrite extends ExportedZnode {
   readonly version?: number | undefined;
   /** If present, the write only raises the sequence counter of an existing znode to this value. */
   readonly counter?: number | undefined;
+  /** For the copy of a container or a TTL znode. An export does not record it. */
+  readonly lifetime?: Lifetime | undefined;
 }
 
 /** What the target has at the path of a znode. */
@@ -16,6 +22,7 @@ export type Existing =
       readonly hasSameData: boolean;
       readonly acl: readonly string[];
       readonly dataLength: number;
+      readonly isEphemeral?: true | undefined;
       /** The data, for a znode of the quota tree. */
       readonly quotaText?: string | undefined;
     };

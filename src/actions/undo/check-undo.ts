@@ -4,6 +4,7 @@ import { parentOf } from "../../protocol/path.ts";
 import { ActionError } from "../action-error.ts";
 import { clientTarget } from "../import/client-target.ts";
 import { type Growth, quotaExcess } from "../import/import-quotas.ts";
+import { isWithin } from "../inspect.ts";
 import { checkRules, guardOf, Permissions } from "../permissions.ts";
 import { aclFromEntries } from "../znode-values.ts";
 import type { UndoTxn } from "./undo-schedule.ts";
@@ -21,7 +22,10 @@ export async function checkUndo(
 ): Promise<string[]> {
   if (txns.length === 0) return [];
   const steps = txns.flat().flatMap(({ step }) => step ?? []);
-  await checkRules(client, "undo", () => steps.flatMap(({ path }) => parentOf(path) ?? []));
+  const paths = steps.map(({ path }) => path);
+  let root = paths[0] ?? "/";
+  for (const path of paths) while (!isWithin(path, root)) root = parentOf(root)!;
+  await checkRules(client, "undo", root, () => paths);
   await checkAcls(client, txns, steps, signal);
   // A client cannot see whether quotas are enforced, and by default they are not.
   const excess = await quotaExcess(clientTarget(client), steps.map(growthOf), signal);

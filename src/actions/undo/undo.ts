@@ -2,8 +2,9 @@ import { inParallel } from "../../base/concurrency.ts";
 import { type Client, KeeperError } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, RangeLine, StepLine } from "../../protocol/history.ts";
-import { ActionError } from "../action-error.ts";
+import { ActionError, PostconditionError } from "../action-error.ts";
 import { statOf } from "../sequence-counter.ts";
+import { absence } from "../walk/paced-walk.ts";
 import { checkParents } from "./check-parents.ts";
 import { checkUndo } from "./check-undo.ts";
 import { type Schedule, scheduleUndo, type UndoTxn } from "./undo-schedule.ts";
@@ -102,8 +103,24 @@ export async function applyUndo(
   try {
     await writer.verify(steps);
     await writer.run(root, txns);
+    if (txns.length > 1) await checkResult(client, steps);
     return writer;
   } catch (error) {
     throw new UndoStoppedError(error, writer);
   }
+}
+
+/**
+ * The client that deleted the znodes may still be running. Newer values are the applications' own, and the server may
+ * reap containers and TTL znodes at any time, so neither is a failure.
+ */
+async function checkResult(client: Client, steps: readonly StepLine[]): Promise<void> {
+  const paths = [...new Set(steps.flatMap(({ path, after }) => (after?.mode === "persistent" ? path : [])))];
+  await client.sync("/");
+  const isMissing = await inParallel(
+    paths,
+    async (path) => (await client.exists(path).catch(absence)) === null,
+  );
+  const missing = paths.filter((_, at) => isMissing[at]);
+  if (missing.length > 0) throw new PostconditionError(missing, "deleted");
 }

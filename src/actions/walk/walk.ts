@@ -2,7 +2,8 @@ import { inParallel } from "../../base/concurrency.ts";
 import { Fifo } from "../../base/fifo.ts";
 import type { WatchCallback } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
-import { childOf, parentOf } from "../../protocol/path.ts";
+import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
+import { RULES_PATH } from "../../protocol/rules.ts";
 import { type ChildLister, listChildren } from "./list-children.ts";
 
 /** The most paths in one batch of a traversal. */
@@ -19,7 +20,8 @@ export class Traversal {
 
   /** Adds the children of a visited znode to the later batches. */
   descend(parent: string, names: readonly string[]): void {
-    if (names.length > 0) this.#families.push({ parent, names: [...names] });
+    const listed = withoutRules(parent, names);
+    if (listed.length > 0) this.#families.push({ parent, names: listed });
   }
 
   *batches(): Iterable<readonly string[]> {
@@ -40,6 +42,11 @@ export class Traversal {
   }
 }
 
+/** Apache and older members list the znode of the rules, whose children only administrators may read. */
+function withoutRules(parent: string, names: readonly string[]): string[] {
+  return parent === CONFIG_PATH ? names.filter((name) => childOf(parent, name) !== RULES_PATH) : [...names];
+}
+
 /** A znode visited by {@link walk}, with the sorted names of its children. */
 export interface WalkEntry {
   readonly path: string;
@@ -52,6 +59,8 @@ export interface WalkOptions {
   /** Do not go deeper than this many levels below the root. */
   readonly depthMax?: number;
   readonly signal?: AbortSignal;
+  /** A znode that it rejects is not read, and neither is its subtree. */
+  readonly includes?: (path: string) => boolean;
   /** Called for a znode that may not be read. Without this callback, the walk rejects with the error. */
   readonly onDenied?: (path: string) => void;
   /** Returns the callback for a child watch, which is then set on every znode. */
@@ -72,6 +81,7 @@ export async function walk(
   for (const paths of traversal.batches()) {
     await inParallel(paths, async (path) => {
       options.signal?.throwIfAborted();
+      if (options.includes?.(path) === false) return;
       const depth = path === root ? 0 : visited.get(parentOf(path)!)!.depth + 1;
       const children = await childrenOf(client, path, depth === 0, options);
       if (children === undefined) return;
@@ -90,7 +100,7 @@ async function childrenOf(
 ): Promise<string[] | undefined> {
   try {
     const { children } = await listChildren(client, path, watch?.(path));
-    return children.sort(byCodeUnit);
+    return withoutRules(path, children).sort(byCodeUnit);
   } catch (error) {
     if (isRoot) throw error;
     if (isCode(error, "NONODE")) return undefined;

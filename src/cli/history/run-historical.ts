@@ -1,4 +1,5 @@
 import { lastDeletion } from "../../actions/undo/last-deletion.ts";
+import { subtreeDeletion } from "../../actions/undo/subtree-deletion.ts";
 import type { Client } from "../../client/client.ts";
 import { parsePointInTime } from "../../history/point-in-time.ts";
 import type { HistoryQuery } from "../../protocol/history.ts";
@@ -50,6 +51,10 @@ async function runUndo({ args, options }: HistoricalArgs, context: HistoricalCon
   const hasZxid = !isRange && !args[0]?.startsWith("/");
   checkCount("undo", args, 1, hasZxid ? 2 : 1);
   const path = checkPath(hasZxid ? (args[1] ?? "/") : args[0]!);
+  if (!isRange && !hasZxid && !options.txn && options.to === undefined) {
+    const { from, to, notes } = await subtreeDeletion(context.sendQuery, path);
+    return undo({ queryType: "undo", path, from, to }, options, context, notes);
+  }
   const zxid = isRange ? undefined : hasZxid ? args[0] : (await lastDeletion(context.sendQuery, path)).zxid;
   if (!options.txn) return undo({ queryType: "undo", path, zxid, ...rangeOf(options) }, options, context);
   if (zxid === undefined) throw misuse("undo", "--txn cannot be combined with --from");

@@ -1,10 +1,13 @@
+import { PostconditionError } from "../../actions/action-error.ts";
 import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
 import type { Raise } from "../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../actions/undo/undo-writer.ts";
-import { counted } from "../../base/text.ts";
+import { planWithAncestors } from "../../actions/undo/with-ancestors.ts";
+import { counted, shellWord } from "../../base/text.ts";
 import { KeeperError } from "../../client/errors.ts";
 import { trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, HistoryQuery } from "../../protocol/history.ts";
+import { PARENT_GONE } from "../../protocol/history.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { stepProgress } from "../print/step-progress.ts";
@@ -18,11 +21,12 @@ const LINES_MAX = 100;
 /** How many lines of that type are still shown then. */
 const SAMPLE_LINES = 10;
 
-/** Shows the plan of an undo, asks for confirmation, and applies it. */
+/** Shows the plan of an undo, asks for confirmation, and applies it. `choice` explains a period that the user did not give. */
 export async function undo(
   query: HistoryQuery,
   options: HistoricalOptions,
   context: HistoricalContext,
+  choice: readonly string[] = [],
 ): Promise<void> {
   const { client, console, isJson, signal } = context;
   const plan = await showPlan(query, isJson || options.dryRun === true, context);
@@ -30,7 +34,7 @@ export async function undo(
   const { conflict: conflicts, hidden } = plan.counts;
   const raises = new Set([...schedule.early, ...schedule.late].flatMap(({ raise }) => raise ?? []));
   const note = (text: string) => printLine({ type: "note", text }, context);
-  for (const text of notesAbout(plan, [...raises])) note(text);
+  for (const text of [...notesAbout(plan, [...raises]), ...choice]) note(text);
   // An interrupted undo may have left nothing but counters.
   const count = steps.length || raises.size;
   const finish = (applied: number, text: string, rejection?: string) =>
@@ -85,10 +89,12 @@ async function showPlan(
 ): Promise<UndoPlan> {
   const totals = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
+  let orphan: string | undefined;
   const { client } = context;
-  const lines = context.sendQuery(query);
+  const lines = planWithAncestors(context.sendQuery, query);
   const plan = await planUndo(client, client ? applyRedactions(lines, client) : lines, (line) => {
     if (line.type === "range" && query.zxid !== undefined) return;
+    if (line.type === "conflict" && line.reason === PARENT_GONE) orphan ??= line.path;
     const position = totals.get(line.type) ?? 0;
     totals.set(line.type, position + 1);
     if (showsAll) printLine(line, context);
@@ -100,6 +106,14 @@ async function showPlan(
     const counts = Object.entries(plan.counts).flatMap(([name, count]) => (count ? `${count} ${name}` : []));
     context.console.out(`In all: ${counts.join(", ")}.${showsAll ? "" : " Add --dry-run to list them all."}`);
   }
+  if (orphan !== undefined)
+    printLine(
+      {
+        type: "note",
+        text: `To restore a znode with its missing parents, run: menagerie undo ${shellWord(orphan)}`,
+      },
+      context,
+    );
   return plan;
 }
 
@@ -160,6 +174,8 @@ function failureOf({ cause: error, progress }: UndoStoppedError, total: number, 
   const cause = isConflict ? new StalePlanError(error.path) : (error as Error);
   const made = `${applied} of ${total} changes were made`;
   const next = `R${resume.slice(1)}.`;
+  if (cause instanceof PostconditionError)
+    return new CliError(`${made}. ${cause.message} ${next}`, CliExit.failed, cause.code);
   if (cause instanceof StalePlanError) {
     const text = hasWritten
       ? `Only ${made}: ${cause.message}. ${next}`

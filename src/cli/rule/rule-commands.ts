@@ -5,13 +5,14 @@ import {
   mergeReports,
   readWriters,
   removeRules,
+  ruleWarnings,
   suggestRules,
 } from "../../actions/rules.ts";
 import { wallMs } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
 import { counted, shellWord } from "../../base/text.ts";
-import { parseRule, type Rule, RuleError } from "../../core/access/rules/rule.ts";
-import { isInSubtree } from "../../core/tree/subtree-counter.ts";
+import { parseRule, RuleError } from "../../core/access/rules/rule.ts";
+import { authoritiesText } from "../../protocol/rule-authorities.ts";
 import type { RuleStatus, RulesReport } from "../../protocol/rules.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
@@ -45,7 +46,7 @@ export function add(invocation: RuleInvocation): Promise<number> {
   // With several arguments, the shell's quotes keep a name with spaces together.
   const text =
     args.length === 1 ? args[0]! : args.map((arg) => arg.replace(/\s/g, encodeURIComponent)).join(" ");
-  const rule = parsed(text);
+  checkSyntax(text);
   return run(invocation, async (sessions) => {
     const id = await addRule(sessions.clients[0]!, {
       rule: text.trim().replace(/\s+/g, " "),
@@ -53,7 +54,7 @@ export function add(invocation: RuleInvocation): Promise<number> {
       expires: flags.expires === undefined ? undefined : Math.round(wallMs() + flags.expires * 1000),
       comment: flags.comment,
     });
-    return added(sessions, id, rule);
+    return added(sessions, id);
   });
 }
 
@@ -64,14 +65,13 @@ export function enforce(invocation: RuleInvocation): Promise<number> {
   );
 }
 
-async function added(sessions: MemberSessions, id: string, provided?: Rule): Promise<Result> {
+async function added(sessions: MemberSessions, id: string): Promise<Result> {
   const reports = await reportsOf(sessions);
   const status = reports.flatMap(({ rules }) => rules).find((each) => each.id === id);
   if (status === undefined)
     throw new CliError(
       `Rule ${id} was stored, but has expired already. Compare this machine's clock with the servers'.`,
     );
-  const rule = provided ?? parsed(status.source ?? status.rule);
   const servers = reports
     .filter(({ rules }) => rules.some((each) => each.id === id))
     .map(({ serverId }) => serverId);
@@ -79,26 +79,18 @@ async function added(sessions: MemberSessions, id: string, provided?: Rule): Pro
   const until = status.expires === undefined ? "" : ` until ${timeText(status.expires)}`;
   const next = `See what it matches with \`menagerie rule list\`, then run \`menagerie rule enforce ${id}\`.`;
   return {
-    json: { ...status, servers },
+    json: { ...status, servers, ...reports[0]!.authorities },
     lines: [
       `Rule ${id} ${mode} on ${counted(servers.length, "server")}${until}: ${status.rule}`,
+      ...authorityLines(reports),
       ...(status.reportOnly ? [next] : []),
     ],
-    warnings: [...reports[0]!.warnings, ...overlaps(id, rule, reports[0]!.rules)],
+    warnings: ruleWarnings(reports, id),
   };
 }
 
-/** People expect a second restriction to grant access, but rules only take it away. */
-function overlaps(id: string, rule: Rule, all: readonly RuleStatus[]): string[] {
-  if (rule.effect !== "restrict") return [];
-  return all.flatMap((other) => {
-    if (other.id === id || other.effect !== "restrict") return [];
-    const { name } = parseRule(other.source ?? other.rule);
-    if (!isInSubtree(name, rule.name) && !isInSubtree(rule.name, name)) return [];
-    return [
-      `Rule ${other.id} restricts ${name}. Where both rules apply, a client needs the permission of both.`,
-    ];
-  });
+function authorityLines([report]: readonly RulesReport[]): string[] {
+  return report?.authorities === undefined ? [] : [authoritiesText(report.authorities)];
 }
 
 /** `menagerie rule remove`. */
@@ -130,9 +122,12 @@ export function list(invocation: RuleInvocation): Promise<number> {
     const head = ["ID", "MODE", "MATCHED", "SET BY", "SET AT", "EXPIRES", "RULE"];
     const table = formatTable([head, ...rows], { rightAligned: [2] });
     return {
-      json: { rules },
-      lines: rules.length === 0 ? ["There are no rules."] : [...table, ...rules.flatMap(detailsOf)],
-      warnings: rules.length === 0 ? [] : reports[0]!.warnings,
+      json: { rules, ...reports[0]!.authorities },
+      lines:
+        rules.length === 0
+          ? ["There are no rules."]
+          : [...table, ...rules.flatMap(detailsOf), "", ...authorityLines(reports)],
+      warnings: rules.length === 0 ? [] : ruleWarnings(reports),
     };
   });
 }
@@ -210,9 +205,9 @@ function run(
   });
 }
 
-function parsed(text: string): Rule {
+function checkSyntax(text: string): void {
   try {
-    return parseRule(text);
+    parseRule(text);
   } catch (error) {
     if (!(error instanceof RuleError)) throw error;
     throw new CliError(`Nothing was changed: ${printable(error.message)}.`, CliExit.failed, "BADARGUMENTS");

@@ -78,22 +78,19 @@ export function move(invocation: Invocation<ImportFlags>): Promise<number> {
   return withSession(invocation, async ({ client, signal, isJson, out, err, deferTermination }) => {
     const [source, path] = [checkPath(args[0]!), checkPath(args[1]!)];
     if (!dryRun) deferTermination();
-    const { total, kept, warnings } = await withProgressBar("move", isJson, (update) => {
-      const onProgress = ({ ephemerals, copied, deleted, total }: MoveProgress): void => {
-        if (ephemerals > 0)
-          throw new CliError(
-            `${source} has ephemeral znodes, which belong to their sessions. Nothing was changed.`,
-          );
+    const { total, deleted, kept, warnings } = await withProgressBar("move", isJson, (update) => {
+      const onProgress = ({ copied, deleted, total }: MoveProgress): void => {
         update(Math.floor((copied + deleted) / 2), total);
       };
       return moveSubtree(client, source, path, { signal, dryRun, onProgress });
     });
-    for (const warning of warnings) err(warning);
+    for (const warning of warnings) err(`Warning: ${warning}.`);
     if (kept.length > 0)
       throw new CliError(
         `Copied ${counted(total, "znode")} to ${path}, but ${kept.length} also remain in ${source}, such as ${kept[0]!.path}: ${kept[0]!.reason}. Compare the two, and then delete the source.`,
       );
-    out(`${dryRun ? "Would move" : "Moved"} ${counted(total, "znode")} to ${path}.`);
-    return { source, path, moved: total, dryRun };
+    const moved = dryRun ? total : deleted;
+    out(`${dryRun ? "Would move" : "Moved"} ${counted(moved, "znode")} to ${path}.`);
+    return { source, path, moved, dryRun, ...(warnings.length > 0 && { warnings }) };
   });
 }

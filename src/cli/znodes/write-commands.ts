@@ -1,8 +1,7 @@
 import { readFile } from "node:fs/promises";
-import { deleteSubtree } from "../../actions/delete.ts";
-import { isServerPath } from "../../actions/export/export.ts";
+import { checkDeletable, deleteSubtree } from "../../actions/delete.ts";
 import { createOrReplace } from "../../actions/put.ts";
-import { planAclChange, writeAcls } from "../../actions/set-acl.ts";
+import { checkedAcl, planAclChange, writeAcls } from "../../actions/set-acl.ts";
 import { aclToEntries } from "../../actions/znode-values.ts";
 import { counted } from "../../base/text.ts";
 import { OPEN_ACL, parseAcl } from "../../client/acl.ts";
@@ -79,7 +78,7 @@ export async function create(invocation: Invocation<CreateFlags>): Promise<numbe
   return withSession(invocation, async (context) => {
     const path = args[0]!;
     checkPath(path, flags.sequential ? "sequential" : "path");
-    const acl = flags.acl === undefined ? OPEN_ACL : parseAcl(flags.acl);
+    const acl = flags.acl === undefined ? OPEN_ACL : checkedAcl(parseAcl(flags.acl), path);
     const ttl = flags.ttl === undefined ? {} : { ttlMs: Math.round(flags.ttl * 1000) };
     const options = { data, acl, mode: modeOf(flags), ...ttl };
     const created = await context.client[flags.parents ? "createAll" : "create"](path, options).catch(
@@ -113,7 +112,7 @@ export function remove(invocation: Invocation<DeleteFlags>): Promise<number> {
   const { recursive, dryRun, ifVersion: version } = invocation.flags;
   return withSession(invocation, async ({ client, out, signal, isJson, deferTermination }) => {
     const path = checkPath(invocation.args[0]!);
-    if (path === "/" || (recursive && isServerPath(path))) throw new CliError(`${path} cannot be deleted.`);
+    if (recursive || path === "/") checkDeletable(client, path);
     if (!recursive && !dryRun) return client.delete(path, { version }).then(() => ({ path, deleted: 1 }));
     if (!recursive) {
       const { children, stat } = await client.childrenPage(path, { pageSize: 1 });
@@ -133,7 +132,7 @@ export function remove(invocation: Invocation<DeleteFlags>): Promise<number> {
 export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
   const { args, flags } = invocation;
   return withSession(invocation, async ({ client, signal, isJson, err, deferTermination }) => {
-    const [path, acl] = [checkPath(args[0]!), parseAcl(args[1]!)];
+    const [path, acl] = [checkPath(args[0]!), checkedAcl(parseAcl(args[1]!), args[0]!)];
     const result = { path, acl: aclToEntries(acl) };
     if (!flags.recursive) {
       await client.setAcl(path, acl, { aversion: flags.ifVersion });
@@ -144,11 +143,11 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
       deferTermination();
       return writeAcls(client, targets, acl, { signal, onProgress });
     });
-    const [first] = rejected;
+    const first = rejected.find(({ reason }) => reason !== undefined) ?? rejected[0];
     if (first === undefined) return { ...result, changed };
     if (changed === 0) throw new CallFailure(first.code, first.path);
-    const text = `The ACL was not changed on ${rejected.length} of ${counted(changed + rejected.length, "znode")}, such as ${first.path} (${first.code}).`;
-    if (!flags.partial || rejected.some(({ code }) => code !== "NOAUTH"))
+    const text = `The ACL was not changed on ${rejected.length} of ${counted(changed + rejected.length, "znode")}, such as ${first.path} (${first.reason ?? first.code}).`;
+    if (!flags.partial || rejected.some(({ code, reason }) => code !== "NOAUTH" || reason !== undefined))
       throw new CliError(`${text} ${nextSteps({ path, since }, MENAGERIE_WORDING)}`);
     err(text);
     return { ...result, changed, skipped: rejected.length };

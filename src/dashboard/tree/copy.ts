@@ -37,6 +37,8 @@ export async function* copyOrMove(client: Client, request: CopyRequest): AsyncIt
       onProgress,
       dryRun: run === "preview",
       keepsSource: mode === "copy",
+      // The preview shows them.
+      skipsEphemerals: true,
       width: LISTABLE,
     };
     onProgress(await moveSubtree(client, path, destination, options));

@@ -1,13 +1,14 @@
 // Restores a znode or a subtree with the action of `menagerie undo`.
 
 import { createHash } from "node:crypto";
-import { lastDeletion } from "../../actions/undo/last-deletion.ts";
+import { subtreeDeletion } from "../../actions/undo/subtree-deletion.ts";
 import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
 import type { Raise } from "../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../actions/undo/undo-writer.ts";
+import { planWithAncestors } from "../../actions/undo/with-ancestors.ts";
 import { sendHistoryQuery } from "../../client/feed/send-history-query.ts";
 import type { Client } from "../../client/index.ts";
-import type { ChangeLine, StepLine } from "../../protocol/history.ts";
+import type { StepLine } from "../../protocol/history.ts";
 import { CallRejectedError, failureOf } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import { EXAMPLES_MAX, type Omission, type Pieces, type RestorePreview } from "../shared/api.ts";
@@ -33,15 +34,19 @@ export async function* previewRestore(
     ...target
   }: Target & { readonly from?: string | undefined; readonly zxid?: string | undefined },
 ): AsyncIterable<RestorePreview> {
-  let deletion: ChangeLine | undefined;
-  if (zxid === undefined && from === undefined) {
-    deletion = await lastDeletion((query) => sendHistoryQuery(client, query), target.path);
-    from = (await planRestore(client, { ...target, scope: "znode" }, { zxid: deletion.zxid })).preview.from;
-  }
-  const reverted = zxid === undefined ? { from: from!, to: "now" } : { zxid };
+  const deletion =
+    (zxid ?? from) === undefined
+      ? await subtreeDeletion((query) => sendHistoryQuery(client, query), target.path)
+      : undefined;
+  const reverted =
+    zxid === undefined ? { from: deletion?.from ?? from!, to: deletion?.to ?? "now" } : { zxid };
   const { plan, preview } = await planRestore(client, target, reverted);
   const { warnings } = await dryRunUndo(client, plan, new AbortController().signal);
-  yield { ...preview, fromTime: deletion?.time ?? preview.fromTime, notes: [...preview.notes, ...warnings] };
+  yield {
+    ...preview,
+    fromTime: deletion?.time ?? preview.fromTime,
+    notes: [...(deletion?.notes ?? []), ...preview.notes, ...warnings],
+  };
 }
 
 /** Applies the plan that was previewed. It is computed again, so that the dashboard holds nothing between the calls. */
@@ -91,7 +96,7 @@ async function planRestore(
   const hash = createHash("sha256");
   const listed = { conflict: 0, skipped: 0 };
   let [size, bytes] = [0, 0];
-  const lines = sendHistoryQuery(client, {
+  const lines = planWithAncestors((query) => sendHistoryQuery(client, query), {
     queryType: "undo",
     path,
     depth: scope === "znode" ? 0 : -1,

@@ -1,7 +1,6 @@
-import { isMasked, splitAclEntry } from "../../actions/acl-entry.ts";
-import { deleteSubtree } from "../../actions/delete.ts";
-import { isServerPath } from "../../actions/export/export.ts";
-import { planAclChange, writeAcls } from "../../actions/set-acl.ts";
+import { splitAclEntry } from "../../actions/acl-entry.ts";
+import { checkDeletable, deleteSubtree } from "../../actions/delete.ts";
+import { checkedAcl, planAclChange, writeAcls } from "../../actions/set-acl.ts";
 import { aclFromEntries } from "../../actions/znode-values.ts";
 import type { ACL, Client } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
@@ -37,13 +36,8 @@ export function aclOf(entries: readonly string[], path: string): ACL[] {
         "INVALIDACL",
         `"${entry}" in the ACL for ${path} is not scheme:id:permissions, with permissions from cdrwa.`,
       );
-    if (isMasked(entry))
-      throw new CallRejectedError(
-        "INVALIDACL",
-        `"${entry}" in the ACL for ${path} lacks its password hash and would lock that user out. Only users with the admin permission see and export hashes.`,
-      );
   }
-  return aclFromEntries(entries);
+  return checkedAcl(aclFromEntries(entries), path);
 }
 
 /** A znode that was deleted and created again starts at version 0, so the version check alone would not notice. */
@@ -68,8 +62,7 @@ export async function* deleteZnodes(
   scope: "znode" | "subtree",
 ): AsyncIterable<number> {
   const { path: root, version } = seen;
-  if (root === "/" || isServerPath(root))
-    throw new CallRejectedError("BADARGUMENTS", `${root} belongs to the servers and cannot be deleted.`);
+  checkDeletable(client, root);
   await checkUnchanged(client, seen, "version");
   if (scope === "znode") {
     await client.delete(root, { version }).catch(unlessGone);
@@ -99,7 +92,10 @@ export function setAclOfSubtree(
     };
     const targets = await planAclChange(client, seen.path, { signal, onProgress, width: LISTABLE });
     await checkUnchanged(client, seen, "aversion");
-    const { changed, rejected } = await writeAcls(client, targets, acl, { signal, onProgress });
+    const { changed, rejected } = await writeAcls(client, targets, acl, {
+      signal,
+      onProgress: (changed) => report({ ...started, changed }),
+    });
     report({
       changed,
       failed: rejected.length,

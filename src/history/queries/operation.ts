@@ -141,27 +141,31 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Log
   if (paths === undefined) return undefined;
   let [root, last, txns] = [paths.find((top) => paths.every((path) => isWithin(path, top))), own.zxid, 1];
   // A later root must lie above every delete so far.
-  let [scope, count] = [commonAncestor(paths), 1];
+  let [scope, count, unrelated] = [commonAncestor(paths), 1, 0];
   for await (const { zxid, body } of sessionTxns(archive, record, 1, () => PAUSE_MS)) {
     if (pathsOf(body).length === 0) continue;
     const deleted = deletedPaths(body);
-    if (deleted !== undefined) scope = commonAncestor([scope, ...deleted]);
-    if (deleted === undefined || scope === "/") break;
-    count++;
+    if (deleted === undefined || commonAncestor([scope, ...deleted]) === "/") {
+      // An application may write a heartbeat or release a lock in the same session.
+      if (pathsOf(body).some((path) => isWithin(path, scope) || parentOf(path) === parentOf(paths[0]!)))
+        break;
+      if (++unrelated > UNRELATED_TXNS_MAX) break;
+      continue;
+    }
+    [scope, count] = [commonAncestor([scope, ...deleted]), count + 1];
     // A second deletion of the root belongs to a later znode.
     if (scope !== root && deleted.includes(scope)) [root, last, txns] = [scope, zxid, count];
   }
   const changed = { paths: new Set(root === undefined ? paths : [root]), areSubtrees: true };
-  let [first, unrelated] = [own.zxid, 0];
-  scope = commonAncestor([...changed.paths]);
+  let first = own.zxid;
+  unrelated = 0;
   for await (const { zxid, body } of sessionTxns(archive, record, -1, () => PAUSE_MS)) {
     if (pathsOf(body).length === 0) continue;
     const deleted = deletedPaths(body);
-    if (deleted === undefined || deleted.some((path) => changed.paths.has(path))) break;
-    scope = commonAncestor([scope, ...deleted]);
-    if (scope === "/") break;
+    if (deleted?.some((path) => changed.paths.has(path))) break;
+    if (deleted === undefined && pathsOf(body).some((path) => isChangedBy(changed, path))) break;
     // A deletion that goes level by level and stops midway has deleted in other branches in between.
-    if (deleted.some((path) => isChangedBy(changed, path))) [first, txns, unrelated] = [zxid, txns + 1, 0];
+    if (deleted?.some((path) => isChangedBy(changed, path))) [first, txns, unrelated] = [zxid, txns + 1, 0];
     else if (++unrelated > UNRELATED_TXNS_MAX) break;
   }
   return { first, last, txns, changed };

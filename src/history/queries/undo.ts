@@ -3,6 +3,7 @@ import { maskAcl } from "../../core/auth/acl.ts";
 import { exposes, writableByAdmins } from "../../protocol/acl-exposure.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, StepLine } from "../../protocol/history.ts";
+import { PARENT_GONE } from "../../protocol/history.ts";
 import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import { isRulePath } from "../../protocol/rules.ts";
@@ -180,7 +181,7 @@ class UndoPlan {
   async #create(each: Case, was: HistoricalZnode): Promise<HistoryLine> {
     const { path } = each;
     const parent = await this.#parentOf(each);
-    if (parent.acl === undefined) return conflict(path, "its parent is gone");
+    if (parent.acl === undefined) return conflict(path, PARENT_GONE);
     if (this.#isMasked(path, was)) return conflict(path, MASKED);
     if (exposes(parent.was!.acl, parent.acl)) return conflict(path, OLD_NAME_EXPOSED);
     each.acl = was.acl;

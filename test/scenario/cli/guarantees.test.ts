@@ -522,7 +522,12 @@ test.each([
 
 test("a dry run that loses its connection does not claim to have deleted", async () => {
   const lost = Object.assign(new Error("lost"), { outcome: "unknown" });
-  const client = { exists: async () => null, deleteAll: () => Promise.reject(lost) };
+  const client = {
+    chroot: "",
+    get: () => zk.get("/missing"),
+    exists: async () => null,
+    deleteAll: () => Promise.reject(lost),
+  };
   const options = { signal: new AbortController().signal, dryRun: true };
   await expect(deleteSubtree(client as unknown as Client, "/any", options)).rejects.toBe(lost);
 });

@@ -116,21 +116,38 @@ test("a blocked caller of the HTTP API keeps its lease, and can revoke it", asyn
   expect((await api("DELETE", `leases/${lease}`)).status).toBe(204);
 });
 
-test("a backup restores the rules with the data", async () => {
-  await using server = await startWithDashboard({ "admin.rateLimiterIntervalInMS": "0" });
-  await initAdmin(server.address);
+test("a restore keeps the present rules, and adds those of another ensemble's backup", async () => {
+  await using first = await startWithDashboard({ "admin.rateLimiterIntervalInMS": "0" });
+  await using second = await startWithDashboard();
+  let server = first;
   const run = async (line: string) => {
     const result = await runMenagerie([...line.split(" "), "--server", server.address], { variables: AUTH });
     expect(result, line).toMatchObject({ code: 0 });
     return result.out;
   };
+  const rules = async () => (await run("rule list")).match(/subtree \S+/g);
   const backups = join(temporaryDirectory("rules"), "backups");
-  await run("rule add subtree /kafka write=nobody");
+  await initAdmin(server.address);
+  await run(`backup ${backups}-empty`);
+  expect(await run("rule add subtree /old block")).toContain(
+    "Exempt from all rules: digest:root; super users.",
+  );
   await run(`backup ${backups}`);
   await run("rule remove 0");
-  await run(`restore ${backups} --yes`);
-  expect(await run("rule list")).toContain("subtree /kafka write=nobody");
-  await expect((await server.client()).create("/kafka")).rejects.toMatchObject({ code: "NOAUTH" });
+  await run("rule add subtree /new block");
+  expect(await run(`restore ${backups} --yes`)).toMatch(
+    /keep the rule: subtree \/new.*removed rule: subtree \/old/s,
+  );
+  expect(await rules()).toEqual(["subtree /new"]);
+  await run(`restore ${backups}-empty --yes`);
+  await expect((await server.client()).create("/new")).rejects.toMatchObject({ code: "NOAUTH" });
+  expect(await run("rule add subtree /next block")).toContain("Rule 2 ");
+
+  server = second;
+  await initAdmin(server.address);
+  await run("rule add subtree /own block");
+  expect(await run(`restore ${backups} --yes`)).toContain("add the backup's rule: subtree /old block");
+  expect(await rules()).toEqual(["subtree /own", "subtree /old"]);
 });
 
 test("a limited client is named in the top lists, and replaced limits in the settings", async () => {

@@ -67,3 +67,12 @@ export async function collect<T>(values: AsyncIterable<T>): Promise<T[]> {
   for await (const value of values) all.push(value);
   return all;
 }
+
+/** A client whose server answers inspections as Apache and older servers do. */
+export function withoutInspections(client: Client): Client {
+  return intercept(
+    client,
+    "get",
+    (path) => path.includes("/.menagerie-inspect-") && client.get("/no/such/znode"),
+  );
+}

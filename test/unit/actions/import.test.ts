@@ -141,8 +141,11 @@ test("a large import goes in batches", async () => {
     { root: "/", znodes: many(201) },
     { root: "/", existing: "keep", signal },
   );
-  expect(await collect(applyImport(target, plan, signal))).toEqual([200, 201]);
-  expect(sizes).toEqual({ inspect: [200, 1, 200, 1], trial: [168, 33], write: [200, 1] });
+  const importing = applyImport(target, plan, signal)[Symbol.asyncIterator]();
+  expect([await importing.next(), await importing.next()]).toMatchObject([{ value: 200 }, { value: 201 }]);
+  // This target stores nothing, which the final check notices.
+  await expect(importing.next()).rejects.toThrow("has deleted /n0, /n1, /n10 and 198 more");
+  expect(sizes).toEqual({ inspect: [200, 1, 200, 1, 200, 1], trial: [168, 33], write: [200, 1] });
 });
 
 test("an import checks its target path, and every step stops when it is interrupted", async () => {

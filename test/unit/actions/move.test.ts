@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type MoveOptions, moveSubtree } from "../../../src/actions/move.ts";
+import { createQuota } from "../../../src/actions/quota.ts";
 import type { Client } from "../../../src/client/index.ts";
 import {
   ABORTED,
@@ -9,6 +10,7 @@ import {
   lose,
   NEVER_ABORTED,
   once,
+  withoutInspections,
 } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
@@ -128,4 +130,18 @@ test("a move that fails at its first delete says that the copy is complete", asy
     path: root,
     cause: LOST,
   });
+});
+
+test("a move warns of a quota that it leaves, also on a server without inspections", async () => {
+  const root = await world.plant("/a", "/a/b");
+  await createQuota(world.zk, `${root}/a`, { count: 9, bytes: -1, countHardLimit: -1, byteHardLimit: -1 });
+  for (const client of [world.zk, withoutInspections(world.zk)]) {
+    const warnings = async (from: string, to: string) =>
+      (await move(client, root + from, root + to, { dryRun: true })).warnings;
+    for (const from of ["", "/a", "/a/b"])
+      expect(await warnings(from, "-new")).toEqual([
+        expect.stringContaining(`${root}/a is governed by a quota`),
+      ]);
+    expect(await warnings("/a/b", "/a/c")).toEqual([]);
+  }
 });

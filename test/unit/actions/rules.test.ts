@@ -36,7 +36,7 @@ function serverWith(rules: object[], calls: object = {}) {
       { scheme: "digest", user: "ann" },
     ],
     getAcl: async () => ({ acl: [...ANN, ...parseAcl("world:anyone:cdrwa,ip:192.0.2.2:r")] }),
-    children: async () => ({ children: [] }),
+    exists: async () => null,
     create: vi.fn(async () => {}),
     setAcl: vi.fn(async () => {}),
     delete: vi.fn(async () => {}),
@@ -73,7 +73,7 @@ describe("a new rule", () => {
 
   test("renews the ACL of the list, which is its author's if / names no administrator", async () => {
     const server = serverWith([], {
-      children: async () => ({ children: ["rules"] }),
+      exists: async () => ({}),
       getAcl: async () => ({ acl: [] }),
     });
     await add(server);

@@ -22,6 +22,7 @@ import {
   lose,
   NEVER_ABORTED,
   once,
+  withoutInspections,
 } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
@@ -72,15 +73,16 @@ describe("create or replace", () => {
 });
 
 describe("a recursive ACL change", () => {
-  test("probes each ACL once, and changes nothing by that", async () => {
+  test("probes each ACL once on a server without inspections, and changes nothing by that", async () => {
     const root = await world.plant("/a", "/b", "/open");
     for (const name of ["/a", "/b"]) await world.protect(root + name, "r");
     const [probe, onProgress] = [vi.fn(), vi.fn()];
-    const targets = await planAclChange(intercept(world.ann, "setAcl", probe), root, { signal, onProgress });
+    const ann = withoutInspections(world.ann);
+    const targets = await planAclChange(intercept(ann, "setAcl", probe), root, { signal, onProgress });
     expect(targets.map(({ aversion }) => aversion).sort()).toEqual([0, 0, 1, 1]);
     expect([probe.mock.calls.length, onProgress.mock.lastCall]).toEqual([1, [0, 4]]);
     expect(await world.zk.exists(`${root}/a`)).toMatchObject({ aversion: 1 });
-    await expect(planAclChange(intercept(world.ann, "setAcl", lose), root, { signal })).rejects.toBe(LOST);
+    await expect(planAclChange(intercept(ann, "setAcl", lose), root, { signal })).rejects.toBe(LOST);
   });
 
   test.each([

@@ -63,6 +63,17 @@ describe("a recursive delete", () => {
       expect(summaryOf(await planOf(zxid), root)).toEqual(["create", "create /a", "create /b"]);
   });
 
+  test("continues across a heartbeat and a lock of its session", async () => {
+    const [root, elsewhere] = [await newTree("/a", "/b"), await newTree("/lock")];
+    await zk.delete(`${root}/a`);
+    const first = zk.lastZxid;
+    await zk.set(elsewhere, "alive");
+    await zk.delete(`${elsewhere}/lock`);
+    await zk.multi([op.delete(`${root}/b`), op.delete(root)]);
+    for (const zxid of [first, zk.lastZxid])
+      expect(summaryOf(await planOf(zxid), root)).toEqual(["create", "create /a", "create /b"]);
+  });
+
   test("does not include the deletion of an earlier or later znode with the same path", async () => {
     const root = await newTree();
     const zxids: number[] = [];

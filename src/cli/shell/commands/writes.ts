@@ -1,5 +1,6 @@
 // The commands of Apache's shell that create, change and delete znodes.
 
+import { ActionError } from "../../../actions/action-error.ts";
 import { deleteSubtree } from "../../../actions/delete.ts";
 import { writeAcls } from "../../../actions/set-acl.ts";
 import { levelOrder, walk } from "../../../actions/walk/walk.ts";
@@ -219,10 +220,11 @@ async function removeSubtree(args: ParsedArgs, context: CommandContext): Promise
       failed: 0,
     };
   } catch (error) {
-    if (!(error instanceof KeeperError) || !error.op.startsWith("delete")) throw error;
+    const isRejected = error instanceof KeeperError && error.op.startsWith("delete");
+    if (!isRejected && !(error instanceof ActionError)) throw error;
     // Apache's shell reports a delete that the server rejects like this, with the exit code 0.
     context.err("Failed to delete some node(s) in the subtree!");
-    if (error.code === "NOAUTH")
+    if (isRejected && error.code === "NOAUTH")
       context.err(`Try: ${lineOf(["getAcl", parentOf(error.path!) ?? "/"])}. Nothing was deleted`);
     return { path: root, deleted: 0, failed: 1 + (await client.countDescendants(root)) };
   }

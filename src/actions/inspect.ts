@@ -1,0 +1,26 @@
+import type { Client } from "../client/index.ts";
+import { INSPECTIONS, type Inspections } from "../protocol/inspection.ts";
+import { childOf } from "../protocol/path.ts";
+import { absence } from "./walk/paced-walk.ts";
+
+/** Queries the server about a path. Undefined if the caller may not read it, or on an Apache or older server. */
+export async function inspect<Subject extends keyof Inspections>(
+  client: Client,
+  subject: Subject,
+  path: string,
+): Promise<Inspections[Subject] | undefined> {
+  const reply = await client.get(childOf(path, INSPECTIONS[subject])).catch(absence);
+  // A real znode with that name has a czxid.
+  if (typeof reply === "string" || reply.stat.czxid !== 0) return undefined;
+  return JSON.parse(new TextDecoder().decode(reply.data!));
+}
+
+/** The path that the server sees. */
+export function serverPathOf({ chroot }: Client, path: string): string {
+  return path === "/" ? chroot || path : chroot + path;
+}
+
+/** Whether `path` is `top` or lies below it. */
+export function isWithin(path: string, top: string): boolean {
+  return path === top || path.startsWith(childOf(top, ""));
+}

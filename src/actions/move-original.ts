@@ -1,0 +1,90 @@
+import { type Client, KeeperError, op, type Stat } from "../client/index.ts";
+import { counterOf } from "../protocol/counter-marker.ts";
+import { isCode } from "../protocol/is-code.ts";
+import type { ReadZnode } from "./export/export.ts";
+import { raiseCounter } from "./sequence-counter.ts";
+import { absence } from "./walk/paced-walk.ts";
+import { dataOf } from "./znode-values.ts";
+
+const REWRITTEN_BYTES_MAX = 1024;
+const CHANGED = "it was changed during the move";
+const REASONS: Readonly<Record<string, string>> = {
+  BADVERSION: CHANGED,
+  NOTEMPTY: "it still has children",
+  NOAUTH: "you may not delete it",
+};
+
+/** A znode as it was copied. */
+export interface Original extends ReadZnode {
+  readonly path: string;
+  readonly copy: string;
+  /** The sequence counter that its copy has been given. */
+  readonly counter: number;
+}
+
+/** `vanished` means that another client deleted the original, so the copy is gone too. */
+export type Outcome = "moved" | "vanished" | { readonly path: string; readonly reason: string };
+
+/** Completes the move of one znode, whose children have been handled. */
+export async function removeOriginal(
+  client: Client,
+  original: Original,
+  allowance: { creates: number },
+  onLowCounter: (copy: string) => void,
+): Promise<Outcome> {
+  const { path, copy, stat } = original;
+  // A multi checks neither ACL versions nor whether a znode was replaced, so that is done just before it.
+  const now = await client.getAcl(path).catch(absence);
+  if (now === "NONODE") return removeCopy(client, copy);
+  if (now === "NOAUTH" || now.stat.czxid !== stat.czxid || now.stat.aversion !== stat.aversion)
+    return { path, reason: CHANGED };
+  let counter: number;
+  try {
+    counter = counterOf(await deleteUnchanged(client, original, now.stat));
+  } catch (error) {
+    if (!(error instanceof KeeperError) || error.index === undefined) throw error;
+    if (error.index === 0) return { path, reason: "its copy was changed or deleted" };
+    if (error.code === "NONODE") return removeCopy(client, copy);
+    if (REASONS[error.code] === undefined) throw error;
+    return { path, reason: REASONS[error.code]! };
+  }
+  // Clients may have drawn more numbers during the copy.
+  if (counter > original.counter && !(await raiseCounter(client, { path: copy, counter }, allowance)))
+    onLowCounter(copy);
+  return "moved";
+}
+
+/** Deletes the original unless its data or that of its copy has changed, and resolves with its last Stat. */
+async function deleteUnchanged(
+  client: Client,
+  { path, copy, znode, stat }: Original,
+  now: Stat,
+): Promise<Stat> {
+  const [check, { version }] = [op.check(copy, { version: 0 }), stat];
+  // A counter in use can advance until the deletion, and only a setData returns a Stat from within a multi.
+  if (counterOf(now) > stat.numChildren && stat.dataLength <= REWRITTEN_BYTES_MAX) {
+    try {
+      return (await client.multi([check, op.set(path, dataOf(znode), { version }), op.delete(path)]))[1].stat;
+    } catch (error) {
+      if (!isCode(error, "NOAUTH")) throw error;
+    }
+  }
+  await client.multi([check, op.delete(path, { version })]);
+  return now;
+}
+
+async function removeCopy(client: Client, copy: string): Promise<Outcome> {
+  try {
+    await client.delete(copy, { version: 0 });
+  } catch (error) {
+    // The move has emptied the original, so the server or a client has cleaned it up.
+    if (isCode(error, "NOTEMPTY")) return "moved";
+    if (isCode(error, "BADVERSION", "NOAUTH"))
+      return {
+        path: copy,
+        reason: "its original was deleted, but this copy has changed or may not be deleted",
+      };
+    if (!isCode(error, "NONODE")) throw error;
+  }
+  return "vanished";
+}

@@ -1,0 +1,131 @@
+import { counted, shellWord } from "../../base/text.ts";
+import type { ChangeLine, HistoryQuery, RangeLine } from "../../protocol/history.ts";
+import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { ActionError, listed } from "../action-error.ts";
+import { deletionStart, PAUSE_MS, type SubtreeChange } from "./deletion-start.ts";
+import { lastDeletion, type SendQuery } from "./last-deletion.ts";
+
+/** How many of the subtree's changes are searched. The window grows while the deletion fills most of it. */
+const WINDOWS = [20_000, 200_000, 1_000_000];
+
+/** The period in which a subtree was deleted. */
+export interface SubtreeDeletion {
+  readonly from: string;
+  readonly to: string;
+  /** When it began, in ISO 8601. */
+  readonly time: string;
+  /** The chosen point in time and what it leaves out, as sentences without a full stop. */
+  readonly notes: readonly string[];
+}
+
+interface Search {
+  readonly changes: readonly SubtreeChange[];
+  readonly start: SubtreeChange | undefined;
+  readonly notes: readonly string[];
+}
+
+/** Finds the last deletion of a subtree, by any number of sessions. @throws ActionError if there is none */
+export async function subtreeDeletion(sendQuery: SendQuery, root: string): Promise<SubtreeDeletion> {
+  const end = await lastDeletion(sendQuery, root).catch(async (error: unknown) => {
+    throw error instanceof ActionError ? await withAdvice(error, sendQuery, root) : error;
+  });
+  const { changes, start = changeOf(end), notes } = await search(sendQuery, root, end);
+  const [from, time] = [before(start), timeOf(start)];
+  const chosen = `The plan restores ${root} as it was at ${from}, before its deletion began at ${time}`;
+  return { from, to: end.zxid, time, notes: [chosen, ...omissions(root, changes, start), ...notes] };
+}
+
+/** A deletion that was stopped has not reached its root. */
+async function withAdvice(error: ActionError, sendQuery: SendQuery, root: string): Promise<ActionError> {
+  const { changes, start } = await search(sendQuery, root, undefined);
+  if (start === undefined) return error;
+  const advice = `Znodes below it were deleted from ${timeOf(start)} to ${timeOf(changes.at(-1)!)}. To revert all its changes in that period, run: ${undoCommand(root, start, changes.at(-1)!)}`;
+  return new ActionError(`${error.message} ${advice}`, error.code);
+}
+
+async function search(
+  sendQuery: SendQuery,
+  root: string,
+  end: ChangeLine | undefined,
+  step = 0,
+): Promise<Search> {
+  const last = WINDOWS[step]!;
+  const query: HistoryQuery = {
+    queryType: "changes",
+    path: root,
+    depth: -1,
+    to: end?.zxid,
+    last,
+    dataBytesMax: 0,
+  };
+  const [changes, notes, zxids]: [SubtreeChange[], string[], number[]] = [[], [], []];
+  let range: RangeLine | undefined;
+  for await (const line of sendQuery(query)) {
+    if (line.type === "note") notes.push(line.text);
+    if (line.type === "range") range = line;
+    if (line.type !== "change") continue;
+    zxids.push(Number(line.zxid));
+    if (line.path === root || (line.before ?? line.after)?.mode !== "ephemeral") changes.push(changeOf(line));
+  }
+  changes.length =
+    1 + changes.findLastIndex(({ kind, path }) => kind === "delete" || (kind === "reap" && path === root));
+  if (changes.length === 0) return { changes, start: undefined, notes };
+  const start = deletionStart(root, changes);
+  const isComplete =
+    changes.some(({ kind, path, zxid }) => kind === "create" && path === root && zxid < start.zxid) ||
+    start.timeMs - Date.parse(range?.fromTime ?? timeOf(changes[0]!)) > PAUSE_MS.betweenAttempts;
+  if (isComplete) return { changes, start, notes };
+  if (zxids.length >= last && start.zxid <= zxids[last >> 1]! && step + 1 < WINDOWS.length)
+    return search(sendQuery, root, end, step + 1);
+  return {
+    changes,
+    start,
+    notes: [...notes, `Deletions up to ${range?.from} were not searched, and are left out`],
+  };
+}
+
+function* omissions(root: string, changes: readonly SubtreeChange[], start: SubtreeChange): Iterable<string> {
+  const missing = new Map<string, SubtreeChange>();
+  const written = new Set<string>();
+  for (const change of changes) {
+    const { zxid, kind, path } = change;
+    if (zxid >= start.zxid) {
+      if (kind === "create" || kind === "update") written.add(path);
+    } else if (kind === "delete") missing.set(path, change);
+    else missing.delete(path);
+  }
+  const earlier = [...missing.values()].reverse();
+  if (earlier.length > 0) {
+    const first = earlier.find(
+      ({ timeMs }, at) => timeMs - (earlier[at + 1]?.timeMs ?? -Infinity) > PAUSE_MS.withinAttempt,
+    )!;
+    yield `It leaves out ${counted(earlier.length, "earlier deletion")}, the last at ${timeOf(earlier[0]!)}: ${listed(earlier.map(({ path }) => path))}. To go back to ${timeOf(first)}, run: ${undoCommand(root, first, changes.at(-1)!)}`;
+  }
+  if (written.size > 0)
+    yield `It leaves out what was written to ${counted(written.size, "znode")} during the deletion: ${listed([...written])}. To see those writes, run: menagerie history ${shellWord(root)} -R --from ${before(start)}`;
+}
+
+function changeOf({ zxid, time, session, path, kind, cause, after }: ChangeLine): SubtreeChange {
+  const effect =
+    kind === "create" ? kind : kind !== "delete" ? "update" : cause === undefined ? kind : "reap";
+  return {
+    zxid: Number(zxid),
+    timeMs: Date.parse(time),
+    session,
+    path,
+    kind: effect,
+    hasData: (after?.stat.dataLength ?? 0) > 0,
+  };
+}
+
+function undoCommand(root: string, first: SubtreeChange, last: SubtreeChange): string {
+  return `menagerie undo --from ${before(first)} --to ${zxidText(last.zxid as Zxid)} ${shellWord(root)}`;
+}
+
+function before({ zxid }: SubtreeChange): string {
+  return zxidText((zxid - 1) as Zxid);
+}
+
+function timeOf({ timeMs }: SubtreeChange): string {
+  return new Date(timeMs).toISOString();
+}
