@@ -54,8 +54,7 @@ export async function settleLog(
   const path = pathIn(directory, name);
   const start = Math.max(0, offset - TORN_BYTES_MAX);
   const bytes = await readPart(disk, path, start, offset - start);
-  await change(disk, path, (file) => file.write(bytes, start));
-  await disk.syncDirectory(directory);
+  await Promise.all([change(disk, path, (file) => file.write(bytes, start)), disk.syncDirectory(directory)]);
 }
 
 /** Changes an existing file durably. */

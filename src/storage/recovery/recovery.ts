@@ -142,8 +142,10 @@ async function recoverFrom<T extends Target>(
     context: { snapshot: search.loaded?.file, skipped: search.skipped },
   });
   // The server will claim to have everything it just read, so that must be on disk and not only in the page cache.
-  if (replayed.end !== undefined) await settleLog(disk, directory.logDir, replayed.end);
-  await settleNames(disk, directory);
+  await Promise.all([
+    replayed.end && settleLog(disk, directory.logDir, replayed.end),
+    settleNames(disk, directory),
+  ]);
   return {
     target,
     lastZxid: replayed.tail.lastZxid,

@@ -108,16 +108,18 @@ export class SetAside {
     const { snapDir } = this.#directory;
     await settleNames(this.#disk, this.#directory);
     const file = await this.#disk.create(pathIn(snapDir, `${prefix}${this.name}.${state}`));
-    try {
-      await file.write(Buffer.from(`${JSON.stringify({ after, last })}\n`), 0);
-      await file.sync();
-    } catch (error) {
-      // The name says all that is essential.
-      if (!isOutOfSpace(error)) throw error;
-    } finally {
-      await file.close();
-    }
-    await this.#disk.syncDirectory(snapDir);
+    const writeZxids = async (): Promise<void> => {
+      try {
+        await file.write(Buffer.from(`${JSON.stringify({ after, last })}\n`), 0);
+        await file.sync();
+      } catch (error) {
+        if (!isOutOfSpace(error)) throw error;
+      } finally {
+        await file.close();
+      }
+    };
+    // The name says all that is essential, so it does not wait for the content, which may not even fit.
+    await Promise.all([writeZxids(), this.#disk.syncDirectory(snapDir)]);
   }
 
   /** Reads the marker. A crash or a full disk can leave it without zxids. */
