@@ -15,7 +15,7 @@ const RANGES_SHOWN = 8;
 const STATE_TEXTS: Readonly<Record<SetState, string>> = {
   doubtful: "DOUBTFUL: the ensemble lacks txns that may have been acknowledged to clients",
   acknowledged: "doubtful, and acknowledged by an operator",
-  uncommitted: "the ensemble lacks no committed txn of it",
+  uncommitted: "the ensemble lacks no committed write of it",
   unknown: "replaced by a snapshot that may or may not contain its txns",
 };
 

@@ -4,9 +4,11 @@ import { Int64 } from "../../../../src/protocol/int64.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { CreateRequest } from "../../../../src/protocol/records/proto.ts";
+import { encodeTxn } from "../../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { OPEN_ACL } from "../../../support/core/core-harness.ts";
+import { createBody, logged } from "../../../support/data/tree.ts";
 import { startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 import { elect, endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
@@ -287,6 +289,8 @@ describe("a misbehaving leader: none of its state is adopted", () => {
   ])("F52: with data of epoch %i, the rejection of epoch 11 reports %s", (current, advice) => {
     const cluster = new PeerCluster(membershipOf(2));
     Object.assign(cluster.store(1), { accepted: 12, current });
+    const zxid = makeZxid(11, 1);
+    cluster.store(1).log.push({ zxid, bytes: encodeTxn(logged(zxid, createBody("/data"))) });
     const leaders = cluster.impersonate(2);
     cluster.start(1);
     info(elect(cluster, leaders), 11);

@@ -31,21 +31,16 @@ describe("a standalone server's data in an ensemble", () => {
     for (const sid of [1, 2, 3]) expect(cluster.peer(sid).database.tree.lookup("/old5")).toBeGreaterThan(0);
   });
 
-  test("is not discarded when empty servers have formed an ensemble without it", () => {
+  test("is replaced when the others have formed an ensemble and written without it", () => {
     const cluster = new PeerCluster(membershipOf(3));
     seedStandalone(cluster, 1);
     startServing(cluster, 2, 3);
     expect(zk.create(cluster.connect(2), "/new")).toBe(0);
     cluster.start(1);
     cluster.advance(30_000);
-    expect(cluster.peer(1).isServing).toBe(false);
-    expect(cluster.store(1).log).toHaveLength(5);
-    const reasons = cluster.events.flatMap(({ sid, event }) =>
-      sid === 1 && event.kind === "roleChanged" ? [event.reason] : [],
-    );
-    expect(reasons.join()).toMatch(/written by a standalone server.*menagerie recover/);
-    // It retries once a second, so that it does not keep the others busy.
-    expect(reasons.length).toBeLessThan(80);
+    const { tree } = cluster.peer(1).database;
+    expect(cluster.peer(1).isServing).toBe(true);
+    expect(tree.childNames(tree.lookup("/")).toSorted()).toEqual(["new", "zookeeper"]);
     expect(zk.create(cluster.connect(2), "/still-served")).toBe(0);
   });
 
@@ -78,6 +73,10 @@ describe("the data of another ensemble, of a later epoch", () => {
     expect(cluster.peer(1).isServing).toBe(false);
     expect(cluster.store(1).log).toEqual(foreign.log);
     expect(cluster.store(1).current).toBe(9);
+    // It retries once a second, so that it does not keep the others busy.
+    expect(
+      cluster.events.filter(({ sid, event }) => sid === 1 && event.kind === "roleChanged").length,
+    ).toBeLessThan(80);
     expect(client.isClosed).toBe(false);
     expect(zk.create(client, "/still-served")).toBe(0);
     expect(notices(cluster, 2) + notices(cluster, 3)).toMatch(
