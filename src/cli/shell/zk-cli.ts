@@ -1,3 +1,5 @@
+import { CliError } from "../frame/cli-error.ts";
+import { shellCommand } from "./menagerie-cli.ts";
 import { runZkCli } from "./run-zk-cli.ts";
 
 /**
@@ -7,10 +9,6 @@ import { runZkCli } from "./run-zk-cli.ts";
 async function main(args: readonly string[]): Promise<number> {
   const namesServer = args.some((arg) => /^--?server(=|$)/.test(arg));
   if (process.env.MENAGERIE_ZKCLI !== "true" || namesServer) return runZkCli(args, process.env);
-  const [{ shellCommand }, { CliError }] = await Promise.all([
-    import("./menagerie-cli.ts"),
-    import("../frame/cli-error.ts"),
-  ]);
   try {
     return await shellCommand({ args, variables: process.env });
   } catch (error) {

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/index.ts";
@@ -73,4 +73,13 @@ test("a server needs no file of its package once it has started", { timeout: 60_
   const { root, statusOf } = await launch("dist/bin/menagerie.js server host/zoo.cfg", "");
   rmSync(join(root, "dist"), { recursive: true });
   expect(await Promise.all(["/", "/v1/znodes/zookeeper", "/metrics"].map(statusOf))).toEqual([200, 200, 200]);
+});
+
+// The bundler may put shared code into a program's own file, and loading that code would run the program.
+test("no module of the package requires a program", () => {
+  const lib = join(ROOT, "dist/lib");
+  const modules = readdirSync(lib).filter((name) => name.endsWith(".cjs"));
+  expect(
+    modules.filter((name) => readFileSync(join(lib, name), "utf8").includes('require("../bin/')),
+  ).toEqual([]);
 });
