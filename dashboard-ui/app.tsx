@@ -92,7 +92,9 @@ function Account() {
     <div class="account">
       <p>
         <strong>{operator ? <Text>{operator.user}</Text> : "Visitor"}</strong>
-        <span class="muted">{operator ? state : "Read-only"}</span>
+        <span class="muted">
+          {operator ? state : about.value?.hasCertificate ? "Sign in to use your certificate" : "Read-only"}
+        </span>
       </p>
       <button type="button" onClick={operator ? signOut : () => (isSigningIn.value = true)}>
         {operator ? "Sign out" : "Sign in"}

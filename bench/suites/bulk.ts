@@ -1,7 +1,11 @@
+import { execFile } from "node:child_process";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
 import type { Client } from "../../src/client/index.ts";
+import { forEachIndex } from "../../test/support/for-each-index.ts";
 import type { BenchContext } from "../bench-context.ts";
+import { TREE_ROOT } from "../load/populate.ts";
 import type { SubjectName } from "../options.ts";
 import { REPOSITORY } from "../paths.ts";
 import { inTurns } from "../rounds.ts";
@@ -13,6 +17,7 @@ import { longWork, requireCount, timeAndStall } from "./long-work.ts";
 type Library = typeof import("../../src/client/index.ts") & typeof import("../../src/recipes/index.ts");
 
 const CACHED_ZNODES = 100_000;
+const WALK_PIPELINE = 1000;
 /** Apache has no pages, so its whole list must fit into one reply. */
 const CLIENT_OPTIONS = { sessionTimeoutMs: 60_000, replyBytesMax: 256 * 1024 * 1024 };
 
@@ -86,6 +91,63 @@ async function treeCache(context: BenchContext): Promise<Measured> {
   return { metrics: [cost("one parent", "ms"), cost("1,000 parents", "ms")], figures };
 }
 
+/** Visits every znode with one getChildren2, whose Stat has the size. Resolves with their number. */
+async function plainWalk(zk: Client, root: string): Promise<number> {
+  let count = 0;
+  for (let level = [root]; level.length > 0; ) {
+    const paths = level;
+    const next: string[] = [];
+    await forEachIndex(paths.length, WALK_PIPELINE, async (at) => {
+      for (const name of (await zk.children(paths[at]!)).children) next.push(`${paths[at]}/${name}`);
+    });
+    count += paths.length;
+    level = next;
+  }
+  return count;
+}
+
+/** Runs `menagerie du` as a process, so its time includes the start of Node.js. */
+async function runDu(address: string, path: string): Promise<{ znodes: number; peakMib: number }> {
+  // getrusage would include the peak of this process, which a child inherits.
+  const reportPeak =
+    'data:text/javascript,import fs from "fs";process.on("exit",()=>fs.writeSync(2,fs.readFileSync("/proc/self/status")))';
+  const program = [join(REPOSITORY, "dist/bin/menagerie.js"), "du", path, "--json", "--server", address];
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, [
+    "--import",
+    reportPeak,
+    ...program,
+  ]);
+  return {
+    znodes: JSON.parse(stdout).subtrees[0].znodes,
+    peakMib: Number(/VmHWM:\s*(\d+)/.exec(stderr)![1]) / 1024,
+  };
+}
+
+async function du(context: BenchContext): Promise<Measured> {
+  const { subjects, rounds, znodes } = context.options;
+  const figures = await inTurns(subjects, rounds, async (name) => {
+    const library = await libraryOf(context, name);
+    await using cluster = await context.start(name, { servers: 1, znodes, hasStallProbe: true });
+    const address = `127.0.0.1:${cluster.port}`;
+    await using zk = await library.connect(address, CLIENT_OPTIONS);
+    await fill(library, zk, "/wide", znodes);
+    const measure = async (path: string): Promise<number[]> => {
+      let result = { znodes: 0, peakMib: 0 };
+      const [ms, stallMs] = await timeAndStall(cluster, async () => (result = await runDu(address, path)));
+      const [walkMs] = await timed(cluster, () => plainWalk(zk, path), result.znodes);
+      return [ms!, walkMs!, result.peakMib, stallMs!];
+    };
+    return [...(await measure("/wide")), ...(await measure(TREE_ROOT))];
+  });
+  const metrics = ["one parent", "big tree"].flatMap((shape) => [
+    cost(`${shape}: du`, "ms"),
+    cost(`${shape}: plain walk`, "ms"),
+    cost(`${shape}: memory of du`, "MiB"),
+    cost(`${shape}: longest stall`, "ms"),
+  ]);
+  return { metrics, figures };
+}
+
 /** The workloads of `npm run bench -- bulk`: large subtrees and large requests. */
 export const BULK_WORKLOADS: readonly Workload[] = [
   {
@@ -94,6 +156,7 @@ export const BULK_WORKLOADS: readonly Workload[] = [
     run: wideParent,
   },
   { name: "tree-cache", title: "load a TreeCache of 100,000 znodes", run: treeCache },
+  { name: "du", title: "menagerie du, and a pipelined plain walk", run: du },
   { name: "long-work", title: "single requests that take the server longest", run: longWork },
   { name: "churn", title: "create small znodes, then delete 95 % of them", run: churn },
 ];

@@ -2,6 +2,12 @@ import { misuse } from "../base/arguments/index.ts";
 import { encodeJson } from "../base/values/codecs.ts";
 import { ANY_VERSION } from "../protocol/any-version.ts";
 import { aclEntries, type Data, znodeData } from "../protocol/argument-schemas.ts";
+import {
+  DELETE_UNCHANGED,
+  type GuardedZnode,
+  SCAN_CHILDREN,
+  type ScanRequest,
+} from "../protocol/children-scan.ts";
 import { isCode } from "../protocol/is-code.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
 import * as bulk from "./bulk/bulk-calls.ts";
@@ -12,6 +18,7 @@ import type {
   DeleteAllOptions,
   PageOptions,
 } from "./bulk/bulk-options.ts";
+import { deleteUnchanged, scanChildren } from "./bulk/scan-calls.ts";
 import { ServerOffer } from "./bulk/server-offer.ts";
 import type { CallContext } from "./call-context.ts";
 import type { CallDispatcher } from "./call-dispatcher.ts";
@@ -303,6 +310,16 @@ export abstract class ZnodeMethods extends SessionMethods {
    */
   getMany(paths: readonly string[], options?: CallOptions): Promise<ReadResult<GetOp>[]> {
     return bulk.getMany(this.#context, paths, options);
+  }
+
+  /** @internal */
+  [SCAN_CHILDREN](request: ScanRequest, options: CallOptions): ReturnType<typeof scanChildren> {
+    return scanChildren(this.#context, request, options);
+  }
+
+  /** @internal */
+  [DELETE_UNCHANGED](znodes: readonly GuardedZnode[]): ReturnType<typeof deleteUnchanged> {
+    return deleteUnchanged(this.#context, znodes, {});
   }
 
   /** Resolves with the number of znodes below `path`, at any depth. Requires ZooKeeper 3.6 or later. */

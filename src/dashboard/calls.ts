@@ -1,6 +1,7 @@
 import { clientTarget } from "../actions/import/client-target.ts";
 import { mark } from "../actions/operation.ts";
 import { enforceRule, removeRules } from "../actions/rules.ts";
+import { measureUsage } from "../actions/usage.ts";
 import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
 import type { Client } from "../client/index.ts";
@@ -19,6 +20,7 @@ import { readChildren, readMany, readStats, readZnode, statOf } from "./tree/rea
 import { previewRestore, restore } from "./tree/restore.ts";
 import { search } from "./tree/search.ts";
 import { beginImport, exportSubtree } from "./tree/transfer.ts";
+import { withProgress } from "./tree/with-progress.ts";
 import { aclOf, bytesOf, checkUnchanged, deleteZnodes, setAclOfSubtree } from "./tree/writes.ts";
 
 /** The calls that need no sign-in. Every other call does, so a new call is closed until it is listed here. */
@@ -48,6 +50,7 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Responses | keyof P
   "childRange",
   "childRows",
   "search",
+  "usage",
   "export",
 ]);
 
@@ -188,6 +191,14 @@ export const STREAMS: {
   search({ validate, limitWalks }, client) {
     const { text, scope } = validate(ARGUMENTS.search);
     return limitWalks(search(client, text, scope));
+  },
+  usage({ validate, limitWalks }, client) {
+    const { path } = validate(ARGUMENTS.path);
+    return limitWalks(
+      withProgress<Pieces["usage"]>(0, async (report, signal) =>
+        report(await measureUsage(client, path, { signal, onProgress: report })),
+      ),
+    );
   },
   export: ({ validate, limitWalks }, client) =>
     limitWalks(exportSubtree(client, validate(ARGUMENTS.path).path)),

@@ -2,6 +2,7 @@ import { unreachable } from "../base/invariant.ts";
 import { ErrorCode } from "./error-code.ts";
 import { JuteError, type JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";
+import { checkStat } from "./operations/bulk/reads.ts";
 import { check } from "./operations/check.ts";
 import { create, create2, createContainer, createTTL } from "./operations/create.ts";
 import { delete as deleteOperation } from "./operations/delete.ts";
@@ -185,6 +186,8 @@ function readMultiResult(reader: JuteReader, type: number): MultiResult {
     case deleteOperation.opcode:
     case check.opcode:
       return { type };
+    case checkStat.opcode:
+      return { type: check.opcode };
     case setData.opcode:
       return { type, stat: readStat(reader) };
     case getData.opcode:

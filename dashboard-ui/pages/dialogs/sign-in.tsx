@@ -18,7 +18,11 @@ const HINTS = {
 
 /** Asks for ZooKeeper credentials. */
 export function SignInDialog() {
-  const [scheme, user, password] = [useSignal<keyof typeof HINTS>("Digest"), useSignal(""), useSignal("")];
+  const [scheme, user, password] = [
+    useSignal<keyof typeof HINTS>(about.value?.hasCertificate ? "Certificate" : "Digest"),
+    useSignal(""),
+    useSignal(""),
+  ];
   const [problem, hasSucceeded] = [useSignal(""), useRef(false)];
   const needsPassword = scheme.value !== "Certificate";
   const signIn = async () => {

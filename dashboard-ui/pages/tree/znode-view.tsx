@@ -21,6 +21,7 @@ import {
 import { ChildrenCard } from "./children-card.tsx";
 import { DataCard } from "./data-card.tsx";
 import type { Listing } from "./tree-model.ts";
+import { UsageCard } from "./usage-card.tsx";
 import { ViewerCards } from "./viewer-cards.tsx";
 import { AclCard, QuotaCard, StatCard } from "./znode-cards.tsx";
 
@@ -93,6 +94,7 @@ export function ZnodeView({ path, listing }: { path: string; listing: Listing | 
             <ViewerCards path={path} names={listing?.names} />
             <DataCard path={path} data={znode.data} action={opener("Edit", "edit", isWritable.value)} />
             {znode.stat.numChildren > 0 && <ChildrenCard path={path} stat={znode.stat} />}
+            {znode.stat.numChildren > 0 && <UsageCard key={path} path={path} />}
             <StatCard path={path} stat={znode.stat} />
             <AclCard acl={znode.acl} action={opener("Edit ACL", "acl", isWritable.value)} />
             {quota && (

@@ -2,6 +2,7 @@ import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../
 import { CONNECTION_FLAGS, POINT_IN_TIME, SESSION_FLAGS, type SessionFlags } from "../frame/flags.ts";
 import { wholeNumber } from "../frame/values.ts";
 import { historyCommand } from "./history.ts";
+import { du, find } from "./search.ts";
 import { acl, copy, create, edit, importTree, move, PATH, remove, set } from "./writes.ts";
 
 const ROOT: ArgumentDefinition = {
@@ -154,6 +155,8 @@ export const DATA_COMMANDS = [
   remove,
   ls,
   tree,
+  du,
+  find,
   stat,
   watch,
   acl,

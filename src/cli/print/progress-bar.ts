@@ -13,7 +13,8 @@ export async function withProgressBar<T>(
   work: (update: ZnodeProgress) => Promise<T>,
 ): Promise<T> {
   if (isJson) return work(() => undefined);
-  const text = (done: number, total: number): string => `${title}: ${done}/${total} znodes`;
+  const text = (done: number, total: number): string =>
+    `${title}: ${total > 0 ? `${done}/${total}` : done} znodes`;
   if (process.stderr.isTTY === true) {
     const bar = await stepProgress();
     return work((done, total) => bar.update(text(done, total), done, total)).finally(bar.end);

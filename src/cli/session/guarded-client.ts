@@ -1,5 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { KeeperError } from "../../client/errors.ts";
+import { DELETE_UNCHANGED, SCAN_CHILDREN } from "../../protocol/children-scan.ts";
 import type { CommandConnection } from "./connection.ts";
 import { callFailure } from "./failure.ts";
 
@@ -24,6 +25,8 @@ const CALLS: ReadonlySet<string | symbol> = new Set<keyof Client>([
   "config",
   "reconfig",
   "watch",
+  SCAN_CHILDREN,
+  DELETE_UNCHANGED,
 ]);
 
 /**

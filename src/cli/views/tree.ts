@@ -17,7 +17,7 @@ export async function showTree(
   const denied = new Set<string>();
   const onDenied = (path: string): void => void denied.add(path);
   const visited = await walk(context.client, root, { depthMax, onDenied, signal: context.signal });
-  if (context.isJson) return nestedJson(visited, root);
+  if (context.isJson) return nestedJson(visited, root, depthMax, denied);
   const notes = new Map<string, string>();
   if (stat) {
     await inParallel(visited.keys(), async (path) => {
@@ -28,12 +28,25 @@ export async function showTree(
     });
   }
   for (const path of denied) notes.set(path, "[not readable]");
+  let omitted = 0;
+  for (const { path, depth, children } of visited.values()) {
+    if (depth < depthMax || children.length === 0) continue;
+    omitted += children.length;
+    notes.set(path, `${notes.get(path) ?? ""} [${children.length} not shown]`.trim());
+  }
   const { dim, bold } = context.paint;
   const note = (path: string): string => (notes.has(path) ? ` ${dim(notes.get(path)!)}` : "");
   context.out(bold(root) + note(root));
   for (const { prefix, name, path } of branches(visited, root))
     context.out(`${dim(prefix)}${name}${note(path)}`);
-  context.out(`\n${counted(visited.size - 1, "znode")} below ${root}`);
+  context.out(
+    `\n${counted(visited.size - 1, "znode")} below ${root}${omitted + denied.size > 0 ? " shown" : ""}`,
+  );
+  if (omitted > 0)
+    context.out(
+      `Left out: ${counted(omitted, "znode")} on the next level, and all below. menagerie du counts them.`,
+    );
+  if (denied.size > 0) context.out(`Left out: everything below ${counted(denied.size, "unreadable znode")}.`);
   return {};
 }
 
@@ -61,12 +74,21 @@ function* branches(visited: ReadonlyMap<string, WalkEntry>, root: string): Itera
 }
 
 /** `{ name, children }` for each znode. `JSON.stringify` would overflow the call stack on a deep tree. */
-function nestedJson(visited: ReadonlyMap<string, WalkEntry>, root: string): JsonText {
-  const opening = (name: string): string => `{"name":${JSON.stringify(name)},"children":[`;
-  let [text, openDepth] = [opening(root), 0];
+function nestedJson(
+  visited: ReadonlyMap<string, WalkEntry>,
+  root: string,
+  depthMax: number,
+  denied: ReadonlySet<string>,
+): JsonText {
+  const opening = (name: string, path: string): string => {
+    const { depth, children } = visited.get(path)!;
+    const omitted = depth >= depthMax && children.length > 0 ? `"omittedChildren":${children.length},` : "";
+    return `{"name":${JSON.stringify(name)},${omitted}${denied.has(path) ? '"unreadable":true,' : ""}"children":[`;
+  };
+  let [text, openDepth] = [opening(root, root), 0];
   for (const { name, path } of branches(visited, root)) {
     const { depth } = visited.get(path)!;
-    text += (depth > openDepth ? "" : `${"]}".repeat(openDepth - depth + 1)},`) + opening(name);
+    text += (depth > openDepth ? "" : `${"]}".repeat(openDepth - depth + 1)},`) + opening(name, path);
     openDepth = depth;
   }
   return new JsonText(text + "]}".repeat(openDepth + 1));

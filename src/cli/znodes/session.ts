@@ -54,9 +54,10 @@ export async function withConnection<T>(
 export function withSession(
   invocation: Invocation<SessionFlags>,
   work: (context: SessionContext) => Promise<unknown>,
+  options: ConnectOptions = {},
 ): Promise<number> {
   const { flags, variables, output } = invocation;
-  return withConnection(invocation, {}, async (connection) => {
+  return withConnection(invocation, options, async (connection) => {
     const interrupt = new AbortController();
     const { signal } = interrupt;
     // Ctrl-C closes the session properly. A second one exits the process.

@@ -1,3 +1,4 @@
+import { parseScanPath } from "../../protocol/children-scan.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
@@ -237,7 +238,7 @@ export class Replay {
       return;
     }
     if (path === null || path === "" || path.includes("\0")) throw new Declined(DeclineReason.mismatch);
-    if (COMPUTED_PATH_PREFIXES.some((prefix) => path.startsWith(prefix)))
+    if (COMPUTED_PATH_PREFIXES.some((prefix) => path.startsWith(prefix)) || parseScanPath(path) !== undefined)
       throw new Declined(DeclineReason.journal);
     const err = this.#read(type, path, zxid, writeZxid);
     const isOnData = type === OpCode.getData || type === OpCode.exists;

@@ -1,6 +1,7 @@
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { writeListedStat } from "../access/rules/unlisted.ts";
 import { Perms } from "../auth/perms.ts";
+import { serveScan } from "./bulk/children-scan.ts";
 import { serveKeeperDiscovery, serveOffer, serveReport } from "./bulk/discovery.ts";
 import { readOperation } from "./define.ts";
 
@@ -13,7 +14,8 @@ export const getData = readOperation("getData", (context, reader) => {
   if (!context.mayRead(path)) return ErrorCode.NOAUTH;
   const { tree, body } = context;
   const node = tree.lookup(path);
-  if (node < 0) return serveOffer(context, path) ? ErrorCode.OK : serveReport(context, path);
+  if (node < 0)
+    return serveOffer(context, path) || serveScan(context, path) ? ErrorCode.OK : serveReport(context, path);
   if (!context.allows(node, Perms.READ)) return ErrorCode.NOAUTH;
   tree.writeData(node, body);
   writeListedStat(tree, node, path, body);

@@ -40,6 +40,11 @@ export class ZnodeReader {
     return this.#visits + this.store.lists.encoded;
   }
 
+  /** Adds the work of a read that the methods here do not count. */
+  countVisits(count: number): void {
+    this.#visits += count;
+  }
+
   /** Finds the znode at `path`. Both "" and "/" are the root. Returns NO_NODE (-1) for a missing or malformed path. */
   lookup(path: string): NodeRef {
     return this.store.lookup(path);

@@ -5,6 +5,7 @@
 
 import type { ExportedZnode } from "../../actions/export/export-format.ts";
 import type { Existing, RejectedWrite } from "../../actions/import/import-target.ts";
+import type { UsageReport } from "../../actions/usage-report.ts";
 import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { ValuePreview } from "../../admin/value-preview.ts";
 import type {
@@ -172,6 +173,8 @@ export interface Responses {
 /** The calls whose response is streamed in pieces, one line of JSON each. */
 export interface Pieces {
   children: readonly string[];
+  /** The znodes counted so far, and at last the report. */
+  usage: number | UsageReport;
   search: WalkStep<string>;
   export: WalkStep<ExportedZnode>;
   delete: number;

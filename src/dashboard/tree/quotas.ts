@@ -16,6 +16,8 @@ import type { Quota, QuotaLimits } from "../shared/api.ts";
 /** The quota on a znode or on one of its ancestors. */
 export async function readQuota(client: Client, target: string): Promise<Quota | null> {
   const numbersAt = async (path: string): Promise<QuotaLimits | undefined> => {
+    // Most znodes have no quota, and a get would count as a failed request.
+    if ((await client.exists(path).catch(absence)) === null) return undefined;
     const result = await client.get(path).catch(absence);
     return typeof result === "string" ? undefined : (parseQuota(result.data) ?? NO_QUOTA);
   };

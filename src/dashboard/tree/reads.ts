@@ -48,7 +48,13 @@ export async function readZnode(client: Client, path: string): Promise<Responses
 
 /** Several znodes; null for each one that is missing or forbidden. */
 export async function readMany(client: Client, paths: readonly string[]): Promise<(Znode | null)[]> {
-  const stats = await readStats(client, paths);
+  // Pages probe for applications, and only `exists` of a missing znode does not count as a failed request.
+  const stats = await Promise.all(
+    paths.map(
+      async (path) =>
+        (validatePath(path) === undefined && (await client.exists(path).catch(absence))) || "NONODE",
+    ),
+  );
   const sized = paths.flatMap((path, index) =>
     typeof stats[index] === "object" ? [{ path, stat: stats[index] }] : [],
   );
@@ -78,7 +84,9 @@ export const LISTABLE: WidthLimit = {
 
 /** The names of the children in pieces, in no particular order. The browser sorts them. */
 export async function* readChildren(client: Client, path: string): AsyncIterable<readonly string[]> {
-  checkListable(path, (await client.getAcl(path)).stat);
+  const stat = await client.exists(path);
+  if (stat === null) throw new CallRejectedError("NONODE", `${path} does not exist.`);
+  checkListable(path, stat);
   for await (const { children } of client.childrenPages(path, { pageSize: NAMES_PER_PIECE })) {
     await nextTurn();
     if (children.length > 0) yield children;

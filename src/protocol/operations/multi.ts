@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
+import { type BulkMultiOp, writeBulkMulti } from "../bulk-multi.ts";
 import type { JuteReader } from "../jute-reader.ts";
 import type { JuteWriter } from "../jute-writer.ts";
 import {
   MULTI_HEADER_BYTES,
-  type MultiOp,
   type MultiRequest,
   type MultiResult,
   readMultiRequest,
@@ -28,7 +28,7 @@ const reply: Codec<readonly MultiResult[]> = {
 };
 
 function writeParts(writer: JuteWriter, { extra }: CallArguments): void {
-  writeMultiRequest(writer, extra as readonly MultiOp[]);
+  writeBulkMulti(writer, extra as readonly BulkMultiOp[]);
 }
 
 function readResults(reader: JuteReader): readonly MultiResult[] {

@@ -41,6 +41,16 @@ test("the Overview leads to each application's view and to the busiest clients",
   expect(await tab.violations()).toEqual([]);
 });
 
+test("the picture of the tree leads to its largest subtree", async () => {
+  await tab.go("tree");
+  await tab.see("Widths show approximate memory", "Subtree size");
+  expect(await tab.violations()).toEqual([]);
+  const largest = tab.page.locator(".icicle a:not(.neutral)").first();
+  const title = await largest.getAttribute("title");
+  await largest.click();
+  await expect.poll(() => tab.page.locator(".icicle a").first().getAttribute("title"), WAIT).toBe(title);
+});
+
 test("sessions have names and can be sorted with the keyboard", async () => {
   await tab.go("sessions", "Kafka broker 1");
   const first = () => tab.card("Clients").locator("tbody tr").first().innerText();

@@ -1,5 +1,8 @@
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { promises, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import type { Disk } from "../../../src/base/ports.ts";
@@ -10,6 +13,7 @@ import { EXPORTER, parseScrape, scrape } from "../../support/clients/scrape.ts";
 import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { freePort } from "../../support/free-port.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
 import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { halt, markDoubtful, stayOut } from "../../support/servers/safety-states.ts";
@@ -247,6 +251,70 @@ it("alerts fire for backups that fail", async () => {
   await fires("BackupOverdue", () =>
     fires("BackupFailing", () => started.restart({ "backup.to": belowFile })),
   );
+});
+
+it("alerts fire for edited metrics of a real server", async () => {
+  const directory = temporaryDirectory("stores");
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const ca = new TestCa();
+  const pem = ca.issue("server");
+  const stores = Object.entries({ keyStore: pem, trustStore: ca.pem, crl: ca.revocationList([]) }).map(
+    ([name, text]) => {
+      writeFileSync(join(directory, name), text);
+      return [`ssl.${name}.location`, join(directory, name)];
+    },
+  );
+  const secure = {
+    secureClientPort: "0",
+    secureClientPortAddress: "127.0.0.1",
+    ...Object.fromEntries(stores),
+  };
+  const { server } = await startInProcessServer({ ...EXPORTER, ...secure });
+  await using _client = await connect(`127.0.0.1:${server.secureClientPort}`, {
+    tls: { ca: ca.pem, cert: pem, key: pem },
+  });
+  const page = `${await (await fetch(`http://127.0.0.1:${server.metricsPort}/metrics`)).text()}synced_non_voting_followers 0\n`;
+  const values: Record<string, number> = {};
+  const exporter = createServer((_, response) =>
+    response
+      .setHeader("content-type", "text/plain; version=0.0.4")
+      .end(page.replace(/^(\w+) .*/gm, (line, name) => (name in values ? `${name} ${values[name]}` : line))),
+  );
+  await once(exporter.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void exporter.close());
+  const { fires, scrapes } = await watchAlerts([(exporter.address() as AddressInfo).port]);
+  await scrapes();
+  const soon = Date.now() / 1000 + 29 * 86_400;
+  const stages: Record<string, Record<string, number>>[] = [
+    {
+      CertificateExpiring: { certificate_expiry_time: soon },
+      AuthorityExpiring: { authority_expiry_time: soon },
+      RevocationListExpiring: { revocation_list_expiry_time: soon },
+      ClientCertificateExpiring: { client_certificate_expiry_time: soon },
+      ProcessMemoryLow: { memory_shortage: 1 },
+      ChildListNearLimit: { child_list_limit_percent: 81 },
+      ContainerBacklog: { container_backlog: 1 },
+      FollowerWithoutVote: { synced_non_voting_followers: 1 },
+      RuleDamaged: { rule_damaged_count: 1 },
+      WritesSlow: { updatelatency_sum: 1e6, updatelatency_count: 100 },
+      ReadsSlow: { readlatency_sum: 1e6, readlatency_count: 100 },
+      ReconnectStorm: { connection_request_count: 1e5 },
+      LoginsFailing: { auth_failed_count: 1 },
+      ClientsOfOtherEnsemble: { ensemble_auth_fail: 1 },
+      HandshakesFailing: { unsuccessful_handshake: 1 },
+      RequestsShed: { throttled_ops: 1 },
+      WatchesLeaking: { watch_count: 1e6 },
+    },
+    {
+      CertificateExpired: { certificate_expiry_time: 1 },
+      RevocationListExpired: { revocation_list_expiry_time: 1 },
+      ClientsLimited: { client_limit_delays: 1 },
+    },
+  ];
+  for (const stage of stages)
+    await Promise.all(
+      Object.entries(stage).map(([name, edits]) => fires(name, () => Object.assign(values, edits))),
+    );
 });
 
 it("an alert fires when there is no server to scrape", async () => {

@@ -21,5 +21,8 @@ test("on the ensemble from init, a rolling restart disconnects neither a moving 
   await proxied.sync();
   expect((await proxied.children("/")).children.filter((name) => name.startsWith("owner-"))).toHaveLength(8);
   expect(states).toEqual([]);
+  const { findings, gaps } = JSON.parse(await production.asAdmin("status", "--cluster", "--json"));
+  const ofTheMachine = /^(server-disk-nearly-full|\w+-slow|pause-longer-than-session)$/;
+  expect([findings.filter(({ id }: { id: string }) => !ofTheMachine.test(id)), gaps]).toEqual([[], []]);
   expect(await production.asAdmin("rule", "list")).toContain("CN=batch");
 }, 240_000);

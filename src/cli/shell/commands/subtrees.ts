@@ -10,6 +10,7 @@ import {
 import { byCodeUnit, levelOrder, walk } from "../../../actions/walk/walk.ts";
 import { dataOf, isSameData } from "../../../actions/znode-values.ts";
 import { inParallel } from "../../../base/concurrency.ts";
+import { matchesGlob } from "../../../base/glob.ts";
 import { counted } from "../../../base/text.ts";
 import type { Client } from "../../../client/client.ts";
 import { nameOf, parentOf } from "../../../protocol/path.ts";
@@ -113,22 +114,6 @@ export const find: ShellCommand = {
     return { path: root, paths };
   },
 };
-
-/**
- * Whether a whole name matches a glob, in which `*` is any number of characters and `?` is one. A mismatch goes back
- * only to the last star. A RegExp would go back to all of them, which takes exponential time.
- */
-export function matchesGlob(pattern: string, name: string): boolean {
-  let next = 0;
-  let lastStar: { readonly next: number; at: number } | undefined;
-  for (let at = 0; at < name.length; ) {
-    if (pattern[next] === "*") lastStar = { next: ++next, at };
-    else if (pattern[next] === "?" || pattern[next] === name[at]) [next, at] = [next + 1, at + 1];
-    else if (lastStar !== undefined) [next, at] = [lastStar.next, ++lastStar.at];
-    else return false;
-  }
-  return /^\**$/.test(pattern.slice(next));
-}
 
 async function holds(
   client: Client,

@@ -98,7 +98,8 @@ function featureFlags({ offersBulkWrites, options }: ReadContext): Uint8Array {
   return bits;
 }
 
-function writeReply({ body }: ReadContext, data: Uint8Array): true {
+/** Writes the reply of a getData that has no znode behind it. */
+export function writeReply({ body }: ReadContext, data: Uint8Array): true {
   body.writeBuffer(data);
   const statAt = body.length;
   body.writeRaw(EMPTY_STAT);

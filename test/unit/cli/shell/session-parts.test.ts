@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { parseExport } from "../../../../src/actions/export/export-format.ts";
 import { levelOrder, type WalkEntry, walk } from "../../../../src/actions/walk/walk.ts";
-import { matchesGlob } from "../../../../src/cli/shell/commands/subtrees.ts";
+import { matchesGlob } from "../../../../src/base/glob.ts";
 import { readArguments, takeJson } from "../../../../src/cli/shell/parsing/program-arguments.ts";
 import { clientSettings } from "../../../../src/cli/shell/session/client-settings.ts";
 import { WatchLedger } from "../../../../src/cli/shell/session/watch-ledger.ts";

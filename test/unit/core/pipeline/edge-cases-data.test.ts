@@ -298,6 +298,21 @@ describe("edge cases (client-protocol 12): znodes", () => {
     expect(harness.digestMismatches).toEqual([]);
   });
 
+  it("reaps without a rate limit by default, but only as fast as the log accepts", () => {
+    const { client, harness } = setup({
+      hasExtendedTypes: true,
+      containers: { containerCheckIntervalMs: 1000 },
+    });
+    for (let i = 0; i < 2500; i++) zk.createTTL(client, `/t${i}`, 5, 1);
+    harness.autoPersist = false;
+    for (let i = 0; i < 40; i++) harness.advance(50);
+    expect(harness.unpersisted).toBe(1000);
+    harness.autoPersist = true;
+    harness.persist();
+    for (let i = 0; i < 20; i++) harness.advance(1);
+    expect(harness.machine.stats.counters.ttl_node_deleted_count).toBe(2500);
+  });
+
   it("50: an unused container is deleted only after maxNeverUsedIntervalMs, and a used one immediately", () => {
     const { client, harness } = setup({
       tickTimeMs: 60_000,

@@ -1,0 +1,172 @@
+import { batches } from "../base/batches.ts";
+import { performance, sleep } from "../base/real-time.ts";
+import { type Client, KeeperError } from "../client/index.ts";
+import {
+  DELETE_UNCHANGED,
+  type Denied,
+  GUARDED_FIELDS,
+  type GuardedZnode,
+} from "../protocol/children-scan.ts";
+import { isCode } from "../protocol/is-code.ts";
+import { parentOf } from "../protocol/path.ts";
+import { zxidText } from "../protocol/zxid.ts";
+import { ActionError } from "./action-error.ts";
+import { type FindCriteria, type FoundZnode, findZnodes } from "./find.ts";
+import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
+import { checkRules, Permissions } from "./permissions.ts";
+import { absence } from "./walk/paced-walk.ts";
+
+/** The parent of a busy lock is empty between two holders. It must stay unchanged for this long to be deleted. */
+const QUIET_MS = 3000;
+const BATCH_ZNODES = 200;
+const BATCH_BYTES = 64 * 1024;
+/** The size of a checkStat and a delete, without their paths. */
+const OPERATION_BYTES = 110;
+
+/** What {@link applyDeletion} would delete. */
+export interface DeletionPlan {
+  readonly root: string;
+  /** By depth, deepest first. */
+  readonly levels: readonly (readonly FoundZnode[])[];
+  readonly count: number;
+  /** The matches that stay: ephemerals, the server's own znodes, and parents of znodes that stay. */
+  readonly kept: Readonly<Record<"ephemeral" | "system" | "parent", number>>;
+  readonly unreadable: Denied;
+  /** When the search ended, on the monotonic clock. */
+  readonly foundAtMs: number;
+}
+
+export interface DeletionOptions extends ActionOptions {
+  readonly znodesPerSecond: number;
+  /** Called after each txn. An undo of that zxid reverts the whole deletion. */
+  readonly onDeleted?: (zxid: string) => void;
+}
+
+/**
+ * Finds the matches that may be deleted. Ephemerals are among them only if the criteria name that kind.
+ * @throws ActionError or KeeperError if an ACL or a rule forbids deleting one of them
+ */
+export async function planDeletion(
+  client: Client,
+  root: string,
+  criteria: FindCriteria,
+  options: ActionOptions,
+): Promise<DeletionPlan> {
+  const byDepth: FoundZnode[][] = [];
+  const kept = { ephemeral: 0, system: 0, parent: 0 };
+  const add = (znode: FoundZnode): void => {
+    const depth = znode.path.split("/").length;
+    byDepth[depth] ??= [];
+    if (/^\/zookeeper(\/|$)/.test(client.chroot + znode.path)) kept.system++;
+    else if (znode.kind === "ephemeral" && !criteria.kinds?.includes("ephemeral")) kept.ephemeral++;
+    else byDepth[depth].push(znode);
+  };
+  await client.sync(root);
+  const unreadable = await findZnodes(client, root, criteria, {
+    ...options,
+    onFound: (found) => found.forEach(add),
+  });
+  const foundAtMs = performance.now();
+  const deletedChildren = new Map<string, number>();
+  const permissions = new Permissions(client);
+  const levels: FoundZnode[][] = [];
+  for (const matches of byDepth.filter(Boolean).reverse()) {
+    const level = matches.filter(({ path, children }) => children === (deletedChildren.get(path) ?? 0));
+    kept.parent += matches.length - level.length;
+    levels.push(level);
+    for (const { path } of level) {
+      options.signal.throwIfAborted();
+      const parent = parentOf(path)!;
+      if (!deletedChildren.has(parent) && !(await permissions.allows({ type: "delete", path })))
+        throw new ActionError(
+          `The ACL of ${parent} does not let you delete ${path}. Nothing was deleted.`,
+          "NOAUTH",
+        );
+      deletedChildren.set(parent, (deletedChildren.get(parent) ?? 0) + 1);
+    }
+  }
+  await checkRules(client, "delete", () => deletedChildren.keys());
+  const count = levels.reduce((sum, { length }) => sum + length, 0);
+  return { root, levels, count, kept, unreadable, foundAtMs };
+}
+
+/**
+ * Deletes the znodes of a plan that have not changed since they matched, and resolves with their number.
+ * @throws IncompleteError
+ */
+export async function applyDeletion(
+  client: Client,
+  plan: DeletionPlan,
+  options: DeletionOptions,
+): Promise<number> {
+  const { root, levels, count, foundAtMs } = plan;
+  const { signal, znodesPerSecond, onProgress, onDeleted } = options;
+  if (count === 0) return 0;
+  if (levels.some((level) => level.some(({ cversion }) => cversion !== 0)))
+    await sleep(Math.max(0, foundAtMs + QUIET_MS - performance.now()));
+  const limits = {
+    count: Math.min(BATCH_ZNODES, znodesPerSecond),
+    bytes: BATCH_BYTES,
+    bytesOf: ({ path }: FoundZnode) => OPERATION_BYTES + 2 * Buffer.byteLength(client.chroot + path),
+  };
+  const write = async (report: (done: number, total: number) => void): Promise<void> => {
+    let [done, pauseMs] = [0, 0];
+    report(done, count);
+    for (const batch of levels.flatMap((level) => [...batches(level, limits)])) {
+      await sleep(pauseMs);
+      signal.throwIfAborted();
+      const startMs = performance.now();
+      // Each child that this plan has deleted has raised the cversion by one.
+      const expected = batch.map((each) => ({ ...each, cversion: (each.cversion + each.children) | 0 }));
+      const deleted = await deleteBatch(client, expected, onDeleted);
+      done += deleted.length;
+      report(done, count);
+      await verifyDeleted(client, deleted);
+      // Pausing for at least as long as the batch took slows the deletion down with the ensemble.
+      const tookMs = performance.now() - startMs;
+      pauseMs = Math.max(tookMs, (1000 * batch.length) / znodesPerSecond - tookMs);
+    }
+  };
+  const writes = { path: root, verb: "deleted", onProgress };
+  return (await asOneOperation(client, root, () => trackWrites(client, writes, write))).done;
+}
+
+/** Resolves with the znodes that it has deleted. */
+async function deleteBatch(
+  client: Client,
+  batch: readonly GuardedZnode[],
+  onDeleted: DeletionOptions["onDeleted"],
+): Promise<readonly GuardedZnode[]> {
+  for (let znodes = batch; ; ) {
+    // This spares a failed txn for each changed znode, and on Apache it is the only check besides the version.
+    const [, stats] = await Promise.all([client.sync("/"), statsOf(client, znodes)]);
+    znodes = znodes.filter((znode, at) =>
+      GUARDED_FIELDS.every((field) => stats[at]?.[field] === znode[field]),
+    );
+    if (znodes.length === 0) return znodes;
+    try {
+      const zxid = await client[DELETE_UNCHANGED](znodes);
+      onDeleted?.(zxidText(zxid));
+      return znodes;
+    } catch (error) {
+      const changed = error instanceof KeeperError ? znodes.findIndex(({ path }) => path === error.path) : -1;
+      if (changed < 0 || !isCode(error, "BADVERSION", "NOTEMPTY", "NONODE")) throw error;
+      znodes = znodes.toSpliced(changed, 1);
+    }
+  }
+}
+
+async function verifyDeleted(client: Client, znodes: readonly GuardedZnode[]): Promise<void> {
+  const stats = await statsOf(client, znodes);
+  const left = znodes.find(({ czxid }, at) => stats[at]?.czxid === czxid);
+  if (left !== undefined)
+    throw new ActionError(`${left.path} still exists, although the server has confirmed its deletion.`);
+}
+
+async function statsOf(
+  client: Client,
+  znodes: readonly GuardedZnode[],
+): Promise<(Omit<GuardedZnode, "path"> | null)[]> {
+  const stats = await Promise.all(znodes.map(({ path }) => client.exists(path).catch(absence)));
+  return stats.map((stat) => (typeof stat === "string" ? null : stat));
+}

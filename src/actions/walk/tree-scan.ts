@@ -1,0 +1,128 @@
+import { setMaxListeners } from "node:events";
+import { nextTurn } from "../../base/pacing.ts";
+import type { Client } from "../../client/index.ts";
+import {
+  DENIED_PATHS_MAX,
+  type Denied,
+  emptyPage,
+  SCAN_CHILDREN,
+  type ScanPage,
+  type ScanPosition,
+  scannedStat,
+} from "../../protocol/children-scan.ts";
+import { childOf } from "../../protocol/path.ts";
+import { ActionError } from "../action-error.ts";
+import type { ActionOptions } from "../operation.ts";
+import { absence } from "./paced-walk.ts";
+
+/** How many parents are read concurrently. */
+const PARENTS_MAX = 8;
+/** How many children of each are read concurrently from a server without scans. */
+const PLAIN_PAGE_SIZE = 200;
+
+/** A page of the children of `parent`. */
+export interface ScanStep {
+  readonly parent: string;
+  readonly page: ScanPage;
+  readonly isLast: boolean;
+}
+
+/** Reads subtrees in pages, depth first, so that its memory does not grow with the number of children. */
+export class TreeScan {
+  readonly denied: Denied = { count: 0, paths: [] };
+  /** Becomes false once a server has turned out to lack scans. */
+  hasScans = true;
+  readonly #client: Client;
+  readonly #top: number;
+  readonly #options: ActionOptions;
+
+  /** @param top see `ScanRequest` */
+  constructor(client: Client, top: number, options: ActionOptions) {
+    this.#client = client;
+    this.#top = top;
+    this.#options = options;
+    setMaxListeners(0, options.signal);
+  }
+
+  /** Yields the pages of `root` and of all partial entries, each after the page that has its entry. */
+  async *steps(root: string, levels: number = Number.POSITIVE_INFINITY): AsyncIterable<ScanStep> {
+    const { signal, onProgress } = this.#options;
+    const stack = [{ depth: 1, pages: this.#pages(root) }];
+    let done = 0;
+    while (stack.length > 0) {
+      signal.throwIfAborted();
+      const tasks = stack.splice(-PARENTS_MAX);
+      const steps = await Promise.all(tasks.map(async ({ pages }) => (await pages.next()).value!));
+      stack.push(...tasks.filter((_, at) => !steps[at]!.isLast));
+      for (const [at, step] of steps.entries()) {
+        const { entries, rest, denied } = step.page;
+        const depth = tasks[at]!.depth + 1;
+        for (const { name, isPartial, znodes } of entries) {
+          done += znodes;
+          if (isPartial && depth <= levels)
+            stack.push({ depth, pages: this.#pages(childOf(step.parent, name)) });
+        }
+        done += rest.znodes;
+        this.denied.count += denied.count;
+        this.denied.paths.push(...denied.paths.slice(0, DENIED_PATHS_MAX - this.denied.paths.length));
+        yield step;
+      }
+      // Counting the total first would stall the server.
+      onProgress?.(done, 0);
+      await nextTurn();
+    }
+  }
+
+  async *#pages(parent: string): AsyncGenerator<ScanStep, undefined> {
+    try {
+      if (this.hasScans) yield* this.#scannedPages(parent);
+      yield* this.#plainPages(parent);
+    } catch (error) {
+      const page = emptyPage();
+      if (absence(error) === "NOAUTH") page.denied.count = page.denied.paths.push(parent);
+      yield { parent, page, isLast: true };
+    }
+  }
+
+  /** Returns only if the server has no scans, because the caller stops at the last page. */
+  async *#scannedPages(parent: string): AsyncIterable<ScanStep> {
+    const read = (from: ScanPosition) =>
+      this.#client[SCAN_CHILDREN]({ path: parent, top: this.#top, from }, { signal: this.#options.signal });
+    for (let page = await read([0, 0]); page !== undefined; ) {
+      yield { parent, page, isLast: page.next === undefined };
+      page = await read(page.next!);
+      if (page === undefined)
+        throw new ActionError(`The session has moved to another server while it read ${parent}. Try again.`);
+    }
+    this.hasScans = false;
+  }
+
+  async *#plainPages(parent: string): AsyncIterable<ScanStep> {
+    const [client, { signal }] = [this.#client, this.#options];
+    for await (const { children, cursor } of client.childrenPages(parent, {
+      pageSize: PLAIN_PAGE_SIZE,
+      signal,
+    })) {
+      // Older Apache servers reply to `exists` without checking the ACL.
+      const results = await Promise.all(
+        children.map((name) => client.getAcl(childOf(parent, name)).catch(absence)),
+      );
+      const page = emptyPage();
+      for (const [at, result] of results.entries()) {
+        const name = children[at]!;
+        if (result === "NOAUTH") page.denied.count = page.denied.paths.push(childOf(parent, name));
+        if (typeof result === "string") continue;
+        const { dataLength: bytes, numChildren } = result.stat;
+        page.entries.push({
+          name,
+          znodes: 1,
+          bytes,
+          children: numChildren,
+          isPartial: numChildren > 0,
+          stat: scannedStat(result.stat),
+        });
+      }
+      yield { parent, page, isLast: cursor === undefined };
+    }
+  }
+}

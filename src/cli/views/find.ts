@@ -1,0 +1,105 @@
+import { IncompleteError } from "../../actions/action-error.ts";
+import { applyDeletion, type DeletionPlan, planDeletion } from "../../actions/delete-found.ts";
+import { type FindCriteria, type FoundZnode, findZnodes } from "../../actions/find.ts";
+import { counted, shellWord } from "../../base/text.ts";
+import type { Denied } from "../../protocol/children-scan.ts";
+import { CliError } from "../frame/cli-error.ts";
+import { withProgressBar } from "../print/progress-bar.ts";
+import type { ViewContext } from "./view-context.ts";
+
+const PREVIEWED_PATHS_MAX = 20;
+const DEFAULT_RATE = 5000;
+const KEPT: Readonly<Record<keyof DeletionPlan["kept"], string>> = {
+  ephemeral: "ephemeral; --kind ephemeral deletes those",
+  system: "part of /zookeeper",
+  parent: "with children that stay",
+};
+
+export interface DeleteFoundFlags {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly rate?: number;
+}
+
+interface DeletionContext extends ViewContext {
+  readonly prompt: ((query: string) => Promise<string>) | undefined;
+  deferTermination(): void;
+}
+
+/** Prints one line for each match. */
+export async function showFound(root: string, criteria: FindCriteria, context: ViewContext): Promise<Denied> {
+  const { client, signal, isJson } = context;
+  const held: (readonly FoundZnode[])[] = [];
+  // On a terminal, the paths would overwrite the progress bar.
+  const onFound = (found: readonly FoundZnode[]): void => {
+    if (process.stdout.isTTY && !isJson) held.push(found);
+    else print(found, context);
+  };
+  const unreadable = await withProgressBar("Searching", isJson, (onProgress) =>
+    findZnodes(client, root, criteria, { signal, onProgress, onFound }),
+  );
+  for (const found of held) print(found, context);
+  if (unreadable.count > 0) context.emit({ unreadable });
+  return unreadable;
+}
+
+/** Previews the deletion of the matches, asks for confirmation, and deletes them. */
+export async function deleteFound(
+  root: string,
+  criteria: FindCriteria,
+  { dryRun = false, yes, rate = DEFAULT_RATE }: DeleteFoundFlags,
+  context: DeletionContext,
+): Promise<Denied> {
+  const { client, signal, isJson, out, emit } = context;
+  const plan = await withProgressBar("Searching", isJson, (onProgress) =>
+    planDeletion(client, root, criteria, { signal, onProgress }),
+  );
+  const { count, kept, unreadable } = plan;
+  preview(plan, dryRun || isJson ? count : PREVIEWED_PATHS_MAX, context);
+  if (dryRun || count === 0) {
+    out(count === 0 ? "There is nothing to delete." : `Would delete ${counted(count, "znode")}.`);
+    emit({ selected: count, deleted: 0, changed: 0, kept, unreadable });
+    return unreadable;
+  }
+  if (!yes) await confirm(count, context);
+  context.deferTermination();
+  let undo: string | undefined;
+  const onDeleted = (zxid: string): void => {
+    undo ??= `menagerie undo ${zxid} ${shellWord(root)}`;
+  };
+  const deleted = await withProgressBar("Deleting", isJson, (onProgress) =>
+    applyDeletion(client, plan, { signal, onProgress, onDeleted, znodesPerSecond: rate }),
+  ).catch((error: unknown) => {
+    if (error instanceof IncompleteError && undo !== undefined)
+      out(`To revert only this deletion, run: ${undo}`);
+    throw error;
+  });
+  out(`Deleted ${counted(deleted, "znode")}.`);
+  if (deleted < count) out(`Skipped ${counted(count - deleted, "znode")} that changed after the search.`);
+  if (undo !== undefined) out(`To revert this, run: ${undo}`);
+  emit({ selected: count, deleted, changed: count - deleted, kept, unreadable, undo });
+  return unreadable;
+}
+
+function print(znodes: readonly FoundZnode[], { out, emit }: ViewContext): void {
+  for (const { path, kind, owner = null, bytes, children, ctime, mtime } of znodes) {
+    out(path);
+    emit({ path, kind, owner, bytes, children, ctime, mtime });
+  }
+}
+
+function preview({ levels, count, kept }: DeletionPlan, pathsMax: number, context: ViewContext): void {
+  print(levels.flat().slice(0, pathsMax), context);
+  if (count > pathsMax) context.out(`… and ${count - pathsMax} more. --dry-run lists all.`);
+  for (const [reason, number] of Object.entries(kept) as [keyof typeof kept, number][])
+    if (number > 0) context.out(`Keeping ${counted(number, "matching znode")}: ${KEPT[reason]}.`);
+}
+
+async function confirm(count: number, { prompt }: DeletionContext): Promise<void> {
+  if (prompt === undefined)
+    throw new CliError(
+      "Nothing was deleted, because there is no terminal for a prompt. Add --yes to confirm.",
+    );
+  const reply = await prompt(`Delete ${counted(count, "znode")}? [y/N] `);
+  if (!/^y(es)?$/i.test(reply.trim())) throw new CliError("Nothing was deleted.");
+}

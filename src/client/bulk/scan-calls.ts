@@ -1,0 +1,81 @@
+// The requests behind `du` and `find`. They are not part of the public client.
+import type { BulkMultiOp } from "../../protocol/bulk-multi.ts";
+import {
+  type GuardedZnode,
+  type ScanPage,
+  type ScanRequest,
+  scanPath,
+} from "../../protocol/children-scan.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import type { MultiResult } from "../../protocol/multi.ts";
+import { OpCode } from "../../protocol/opcode.ts";
+import { withoutChroot } from "../../protocol/path.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import type { CallContext } from "../call-context.ts";
+import type { CallOptions } from "../call-options.ts";
+import { withChroot } from "../client-paths.ts";
+import { Call } from "../machine/call.ts";
+import { wireOp, writeResults } from "../multi-op.ts";
+import { op } from "../operations.ts";
+import type { GetResult } from "../types.ts";
+import { NOT_OFFERED } from "./server-offer.ts";
+
+const UNCHECKED = {
+  mzxid: -1,
+  ctime: -1,
+  mtime: -1,
+  ownerHi: -1,
+  ownerLo: -1,
+  dataLength: -1,
+  numChildren: -1,
+  pzxid: -1,
+};
+
+/** Resolves with undefined if the server has no scans. */
+export async function scanChildren(
+  { client: { chroot }, dispatcher }: CallContext,
+  request: ScanRequest,
+  options: CallOptions,
+): Promise<ScanPage | undefined> {
+  try {
+    const call = new Call(OpCode.getData, scanPath({ ...request, path: withChroot(chroot, request.path) }));
+    const { data } = await dispatcher.submit<GetResult>(call, options);
+    const page: ScanPage = JSON.parse(new TextDecoder().decode(data!));
+    const { count, paths } = page.denied;
+    return { ...page, denied: { count, paths: paths.map((path) => withoutChroot(path, chroot)) } };
+  } catch (error) {
+    if (isCode(error, "NONODE", "BADARGUMENTS")) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Deletes leaves in one txn, and resolves with its zxid. A server with checkStat compares all guarded fields in that
+ * txn, and any other only the version.
+ * @throws KeeperError with the path of the first znode that differs
+ */
+export async function deleteUnchanged(
+  { client: { chroot }, dispatcher, offer }: CallContext,
+  znodes: readonly GuardedZnode[],
+  options: CallOptions,
+): Promise<Zxid> {
+  const deletes = znodes.map(({ path, version }) => op.delete(path, { version }));
+  const plain = deletes.map((each) => wireOp(each, chroot));
+  const checks = znodes.map(
+    ({ path, czxid, version, cversion, aversion }): BulkMultiOp => ({
+      type: OpCode.checkStat,
+      path: withChroot(chroot, path),
+      version,
+      stat: { ...UNCHECKED, czxid, version, cversion, aversion },
+    }),
+  );
+  let call = new Call(OpCode.multi, null, { extra: [...checks, ...plain] });
+  // Inside a multi the leader decides a checkStat, so it depends on the offer of the bulk writes.
+  let results = await offer.submit<readonly MultiResult[]>(call, options, OpCode.tryRemove);
+  if (results === NOT_OFFERED) {
+    call = new Call(OpCode.multi, null, { extra: plain });
+    results = await dispatcher.submit<readonly MultiResult[]>(call, options);
+  }
+  writeResults([...deletes, ...deletes], results, chroot, call.zxid);
+  return call.zxid;
+}

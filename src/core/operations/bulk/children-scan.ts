@@ -1,0 +1,132 @@
+import {
+  addSize,
+  DENIED_PATHS_MAX,
+  emptyPage,
+  keepLargest,
+  parseScanPath,
+  type ScannedChild,
+  type ScanPage,
+  type ScanRequest,
+  type Size,
+  SUMMED_ZNODES_MAX,
+  scannedStat,
+  weightOf,
+} from "../../../protocol/children-scan.ts";
+import { ErrorCode } from "../../../protocol/error-code.ts";
+import { Perms } from "../../auth/perms.ts";
+import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
+import type { ReadContext } from "../operation.ts";
+import { writeReply } from "./discovery.ts";
+import { readable } from "./lists.ts";
+
+/** A page is full after this much work, counted in visited znodes. That takes about a millisecond. */
+const PAGE_WORK = 8192;
+/** The work of encoding an entry besides its name, and of checking a path against the rules. */
+const ENTRY_WORK = 24;
+const RULE_WORK = 8;
+const NAME_BYTES_PER_WORK = 8;
+/** A full page grows up to this factor to end between two txns, because a delete shifts an offset within one. */
+const OVERRUN = 4;
+
+/** Serves the getData of a scan. Returns false, and writes nothing, for any other path. */
+export function serveScan(context: ReadContext, path: string): boolean {
+  const request = parseScanPath(path);
+  if (request === undefined) return false;
+  const parent = readable(context, request.path);
+  const page = parent < 0 ? emptyPage() : new ChildrenScan(context, request).read(parent);
+  if (parent === ErrorCode.NOAUTH) page.denied.count = page.denied.paths.push(request.path);
+  return writeReply(context, new TextEncoder().encode(JSON.stringify(page)));
+}
+
+class ChildrenScan {
+  readonly #context: ReadContext;
+  readonly #request: ScanRequest;
+  readonly #isRuled: boolean;
+  readonly #page = emptyPage();
+  readonly #largest: ScannedChild[] = [];
+  readonly #denied: NodeRef[] = [];
+  /** That of the current child. */
+  readonly #size: Size = { znodes: 0, bytes: 0 };
+  #work = 0;
+
+  constructor(context: ReadContext, request: ScanRequest) {
+    this.#context = context;
+    this.#request = request;
+    this.#isRuled = context.access.set.deniesReads;
+  }
+
+  read(parent: NodeRef): ScanPage {
+    const { tree } = this.#context;
+    const page = this.#page;
+    const [fromCzxid, skipped] = this.#request.from;
+    let czxid = fromCzxid;
+    let offset = 0;
+    tree.visitChildrenByAge(parent, fromCzxid, (child) => {
+      if (tree.czxid(child) !== czxid) {
+        czxid = tree.czxid(child);
+        offset = 0;
+      }
+      if (this.#work >= PAGE_WORK * (offset === 0 ? 1 : OVERRUN)) {
+        page.next = [czxid, offset];
+        return false;
+      }
+      if (offset++ >= skipped || czxid !== fromCzxid) this.#add(child);
+      return true;
+    });
+    tree.countVisits(this.#work);
+    page.entries.push(...this.#largest);
+    page.denied.count = this.#denied.length;
+    for (const node of this.#denied.slice(0, DENIED_PATHS_MAX)) page.denied.paths.push(tree.pathOf(node));
+    return page;
+  }
+
+  #add(child: NodeRef): void {
+    if (!this.#mayRead(child)) return;
+    const { tree } = this.#context;
+    const { top } = this.#request;
+    const size = this.#size;
+    const deniedBefore = this.#denied.length;
+    size.znodes = size.bytes = 0;
+    if (top > 0 && this.#sum(child, SUMMED_ZNODES_MAX - 1) >= 0) {
+      const isSmall = this.#largest.length === top && weightOf(size) <= weightOf(this.#largest[top - 1]!);
+      const unnamed = isSmall ? size : keepLargest(this.#largest, this.#entry(child, size, false), top);
+      if (unnamed !== undefined) addSize(this.#page.rest, unnamed);
+      return;
+    }
+    this.#denied.length = deniedBefore;
+    const entry = this.#entry(
+      child,
+      { znodes: 1, bytes: tree.dataLength(child) },
+      tree.numChildren(child) > 0,
+    );
+    this.#page.entries.push(
+      top > 0 ? entry : { ...entry, stat: scannedStat(tree.stat(child), tree.ownerKind(child)) },
+    );
+  }
+
+  /** Adds a subtree to the size. Returns how many more descendants may be visited, which is negative if it gave up. */
+  #sum(node: NodeRef, allowed: number): number {
+    const { tree } = this.#context;
+    this.#size.znodes++;
+    this.#size.bytes += tree.dataLength(node);
+    let left = allowed - tree.numChildren(node);
+    for (let child = tree.firstChild(node); child !== NO_NODE && left >= 0; child = tree.nextSibling(child))
+      if (this.#mayRead(child)) left = this.#sum(child, left);
+    return left;
+  }
+
+  #mayRead(node: NodeRef): boolean {
+    const context = this.#context;
+    const path = this.#isRuled ? context.tree.pathOf(node) : undefined;
+    this.#work += path === undefined ? 1 : RULE_WORK + Math.floor(path.length / NAME_BYTES_PER_WORK);
+    if (context.allows(node, Perms.READ) && (path === undefined || context.mayRead(path))) return true;
+    this.#denied.push(node);
+    return false;
+  }
+
+  #entry(node: NodeRef, { znodes, bytes }: Size, isPartial: boolean): ScannedChild {
+    const { tree } = this.#context;
+    this.#work += ENTRY_WORK + Math.floor(tree.nameLength(node) / NAME_BYTES_PER_WORK);
+    return { name: tree.nameOf(node), znodes, bytes, children: tree.numChildren(node), isPartial };
+  }
+}

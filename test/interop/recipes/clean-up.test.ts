@@ -1,0 +1,49 @@
+import { describe, expect, it } from "vitest";
+import { applyDeletion, planDeletion } from "../../../src/actions/delete-found.ts";
+import { measureUsage } from "../../../src/actions/usage.ts";
+import { connect, op } from "../../../src/client/index.ts";
+import { Lock } from "../../../src/recipes/index.ts";
+import { range } from "../../support/data/storage.ts";
+import { appears, BASE, readHolders, runPeer, section, sharedServer, TIMEOUT_MS } from "./shared-world.ts";
+
+const ROUNDS = 30;
+const LEAKED = 450;
+const signal = new AbortController().signal;
+
+describe.each(["menagerie", "apache-3.9"] as const)("find --delete on %s", (kind) => {
+  const startWorld = sharedServer(kind);
+
+  it.each(["kazoo", "curator"] as const)(
+    "removes leaked parents beside a lock that %s shares with us",
+    async (peer) => {
+      await using world = await startWorld();
+      const { zk, address } = world;
+      await using cleaner = await connect(address);
+      await zk.multi(["", ...range(1, LEAKED)].map((suffix) => op.create(`${BASE}/recipe${suffix}`)));
+      const running = runPeer(peer, address, peer === "kazoo" ? "lock" : "mutex", ROUNDS);
+      await Promise.race([running, appears(zk, `${BASE}/hello`)]);
+      expect((await measureUsage(cleaner, BASE, { signal })).subtrees[0]!.znodes).toBe(
+        1 + (await zk.countDescendants(BASE)),
+      );
+
+      // The lock is idle, so its parent matches too. It is in use by the time of the deletion.
+      const plan = await planDeletion(cleaner, BASE, { name: "recipe*", isEmpty: true }, { signal });
+      expect(plan.count).toBe(LEAKED + 1);
+      const lock = new Lock(zk, `${BASE}/recipe`, { layout: peer });
+      await lock.run(async () => {
+        await zk.create(`${BASE}/go`);
+        expect((await planDeletion(cleaner, `${BASE}/recipe`, {}, { signal })).count).toBe(0);
+      });
+      const ours = async (): Promise<void> => {
+        for (let round = 0; round < ROUNDS; round++) await lock.run(() => section(zk));
+      };
+      const [deleted] = await Promise.all([
+        applyDeletion(cleaner, plan, { signal, znodesPerSecond: 1000 }),
+        ours(),
+        running,
+      ]);
+      expect([deleted, (await readHolders(zk)).length]).toEqual([LEAKED, 2 * ROUNDS]);
+    },
+    TIMEOUT_MS,
+  );
+});
