@@ -6,7 +6,7 @@ import { SetupClient } from "./setup-client.ts";
 import { createTemplate, encodeFrame, OPEN_ACL, taggedData } from "./templates.ts";
 
 export const TREE_DATA_BYTES = 100;
-const TREE_ROOT = "/tree";
+export const TREE_ROOT = "/tree";
 const CHILDREN_PER_DIRECTORY = 1000;
 const CONNECTIONS = 4;
 const IN_FLIGHT = 64;

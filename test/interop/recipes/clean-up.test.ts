@@ -20,7 +20,7 @@ describe.each(["menagerie", "apache-3.9"] as const)("find --delete on %s", (kind
       const { zk, address } = world;
       await using cleaner = await connect(address);
       await zk.multi(["", ...range(1, LEAKED)].map((suffix) => op.create(`${BASE}/recipe${suffix}`)));
-      const running = runPeer(peer, address, peer === "kazoo" ? "lock" : "mutex", ROUNDS);
+      const running = runPeer(peer, address, "lock", ROUNDS);
       await Promise.race([running, appears(zk, `${BASE}/hello`)]);
       expect((await measureUsage(cleaner, BASE, { signal })).subtrees[0]!.znodes).toBe(
         1 + (await zk.countDescendants(BASE)),

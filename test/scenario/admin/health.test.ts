@@ -137,7 +137,9 @@ const FAULTS: Record<string, Fault> = {
       "znode.container.checkIntervalMs": "100",
       "znode.container.maxPerMinute": "60",
     }),
-    provoke: creating(...range(1, 300).map((at) => op.create(`/app/${at}`, { mode: "ttl", ttlMs: 1 }))),
+    provoke: creating(
+      ...range(1, 300).map((at) => op.create(`/app/${at}`, { mode: "persistent-ttl", ttlMs: 1 })),
+    ),
   },
   "quota-nearly-used": {
     text: "95 of 100 bytes",
