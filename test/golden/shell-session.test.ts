@@ -249,9 +249,10 @@ describe("inspecting a subtree", () => {
     ]);
     expect((await call(["tree", "-L", "1", "-s", "/t"])).out).toEqual([
       "/t (0 B, version 0)",
-      "├── a (5 B, version 0)",
+      "├── a (5 B, version 0) [1 not shown]",
       "└── b (0 B, version 0)",
-      "2 znodes below /t",
+      "2 znodes below /t shown",
+      "Left out: 1 znode on the next level, and all below. menagerie du counts them.",
     ]);
   });
 

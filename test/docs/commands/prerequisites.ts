@@ -58,13 +58,7 @@ echo my-s3cr3t | menagerie init-admin root
 \`\`\`
 `,
   },
-  "docs/guides/monitoring.md": {
-    text: serverOf(
-      "zookeeper",
-      2181,
-      "4lw.commands.whitelist=*\nadmin.enableServer=true\nadmin.serverPort=8080",
-    ),
-  },
+  "docs/guides/monitoring.md": initialised(1),
   // The page shows two ways to restore, and by default a server accepts one restore in five minutes.
   "docs/guides/backup.md": initialised(1, {
     before: "export SERVER_JVMFLAGS=-Dzookeeper.admin.rateLimiterIntervalInMS=0",

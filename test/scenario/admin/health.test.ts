@@ -118,6 +118,7 @@ const FAULTS: Record<string, Fault> = {
   },
   "tree-memory-low": {
     text: "memory limit",
+    logged: "treeMemoryLimit",
     settings: () => ({ treeMemoryLimit: "100000" }),
     provoke: creating(op.create("/app/big", { data: Buffer.alloc(85_000) })),
   },

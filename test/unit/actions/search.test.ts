@@ -118,6 +118,7 @@ test("an old parent is not old if its children have changed after a recent txn",
   const use = async (path: string) => zk.delete((await zk.create(`${path}/lock`)).path);
   await use("/locks/1");
   await server.advanceClock(7_200_000);
+  zk = await server.connect();
   await zk.create("/locks/new");
   await use("/locks/2");
   // The server's clock is two hours ahead of the action's.
