@@ -48,7 +48,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     source: "ZOOKEEPER-1653, -2354",
     detectedBy: ["ack-epoch"],
     seed: 1,
-    wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => path.endsWith("Epoch.tmp") }),
+    wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => /Epoch(\.tmp)?$/.test(path) }),
   },
   {
     name: "accepted-epoch-from-data",

@@ -29,6 +29,8 @@ export interface ScriptedClusterOptions {
   readonly restartsMembers?: boolean;
   /** Lines of zoo.cfg that override the usual ones. */
   readonly settings?: readonly string[];
+  /** The least time for which TCP retransmits. */
+  readonly giveUpMs?: number;
   /** Receives a human-readable trace. */
   readonly write?: TraceWriter | undefined;
 }
@@ -50,6 +52,7 @@ export class ScriptedCluster {
     const cluster = new ScriptedCluster(options);
     const unpatch = options.bug?.patch?.();
     const unhook = hookPeers({
+      hasPlantedBug: options.bug !== undefined,
       created(peer) {
         cluster.members[peer.sid - 1]!.peer = peer;
         return options.bug?.mutate?.(peer.sid);
@@ -72,6 +75,7 @@ export class ScriptedCluster {
     voters = 3,
     observers: observerCount = 0,
     wallMs,
+    giveUpMs,
     settings = [],
   }: ScriptedClusterOptions) {
     this.clock = new VirtualClock(wallMs === undefined ? {} : { wallMs });
@@ -87,7 +91,7 @@ export class ScriptedCluster {
     } as const;
     const membership = membershipTextOf(shape);
     this.world = new World({ membership, checkers, trace: new Trace(nowMs, write), nowMs });
-    this.network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: this.world });
+    this.network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: this.world, giveUpMs });
     const ended = (member: VirtualMember): void => {
       if (restartsMembers) clock.after(RESTART_MS, () => member.start());
     };

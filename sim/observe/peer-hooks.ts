@@ -13,6 +13,8 @@ export interface PeerMutation {
 }
 
 export interface PeerHooks {
+  /** A planted bug tests the checkers, so the invariants of the machines must not find it first. */
+  readonly hasPlantedBug?: boolean;
   /** Called when a new state machine is first used. Returns the mutation to apply to it, if any. */
   created(peer: Peer): PeerMutation | undefined;
 }
@@ -47,6 +49,7 @@ function patchPeer(): void {
     const mutation = mutationOf(this);
     if (mutation === null) {
       step.call(this, input, now);
+      if (current?.hasPlantedBug !== true) this.checkInvariants();
       return;
     }
     for (const injected of mutation.injected?.() ?? []) step.call(this, injected, now);

@@ -118,7 +118,7 @@ const STEP_MS = 250;
 export async function runEnsemble(options: EnsembleRunOptions): Promise<EnsembleRun> {
   const run = new Run(options);
   const unhooks = [
-    hookPeers({ created: (peer) => run.peerCreated(peer) }),
+    hookPeers({ created: (peer) => run.peerCreated(peer), hasPlantedBug: options.bug !== undefined }),
     run.walks.hook(),
     options.bug?.patch?.() ?? (() => {}),
   ];

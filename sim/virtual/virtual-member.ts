@@ -19,7 +19,7 @@ import { loadedModules } from "./loaded-modules.ts";
 import { listenOn } from "./virtual-client-port.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import { CONFIG_FILE, configOn } from "./virtual-config.ts";
-import { type CrashKind, VirtualDisk } from "./virtual-disk.ts";
+import { type CrashKind, type DiskOperation, VirtualDisk } from "./virtual-disk.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 import { VirtualClocks, VirtualProcess } from "./virtual-process.ts";
 
@@ -56,6 +56,8 @@ export class VirtualMember {
   readonly clocks: VirtualClocks;
   /** The extra latency of each write and sync, in ms of simulator time. */
   diskSlowerByMs = 0;
+  /** Replaces the random latency of the disk, and {@link diskSlowerByMs}. */
+  diskLatencyMs: ((operation: DiskOperation, path: string) => number) | undefined;
   #disk: VirtualDisk;
   #process: VirtualProcess | undefined;
   /** Whether the server should be restarted after it stops. */
@@ -92,7 +94,7 @@ export class VirtualMember {
     const { sid, world, ended } = this.#options;
     return new VirtualDisk({
       rng: this.#rng,
-      delay: (operation) => this.#diskDelay(operation === "write" || operation === "sync"),
+      delay: (operation, path) => this.#diskDelay(operation, path),
       onDurable: () => world.becameDurable(sid),
       onPowerOff: () => {
         this.powerFailed(this.#crash);
@@ -313,9 +315,11 @@ export class VirtualMember {
     }
   }
 
-  #diskDelay(isSlow: boolean): Promise<void> {
+  #diskDelay(operation: DiskOperation, path: string): Promise<void> {
     this.#checkSetAside();
-    const ms = isSlow ? this.#rng.below(3) + this.diskSlowerByMs : 0;
+    const isSlow = operation === "write" || operation === "sync";
+    const ms =
+      this.diskLatencyMs?.(operation, path) ?? (isSlow ? this.#rng.below(3) + this.diskSlowerByMs : 0);
     return ms === 0 ? Promise.resolve() : (this.#process?.wait(ms) ?? new Promise(() => {}));
   }
 }

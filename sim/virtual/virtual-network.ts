@@ -19,7 +19,7 @@ export interface VirtualNetworkOptions {
   /** The maximum normal one-way latency in ms; 4 by default. */
   readonly delayMsMax?: number;
   /** Retransmission times out after one to two times this many ms; 8000 by default. */
-  readonly giveUpMs?: number;
+  readonly giveUpMs?: number | undefined;
   readonly tap?: NetworkTap;
 }
 

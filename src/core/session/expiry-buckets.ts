@@ -49,12 +49,9 @@ export class ExpiryBuckets<T extends Expiring> {
     element.expiresAtMs = bucketMs;
   }
 
-  /** Extends every timeout that would expire before `untilMs` to that time. Scans all buckets, so it is slow. */
-  postpone(untilMs: number, nowMs: number): void {
-    const early = [...this.#buckets].flatMap(([bucketMs, elements]) =>
-      bucketMs < untilMs ? [...elements] : [],
-    );
-    for (const element of early) this.touch(element, untilMs - nowMs, nowMs);
+  /** Returns the elements that would expire before `timeMs`. Scans all buckets, so it is slow. */
+  expiringBefore(timeMs: number): T[] {
+    return [...this.#buckets].flatMap(([bucketMs, elements]) => (bucketMs < timeMs ? [...elements] : []));
   }
 
   remove(element: T): void {

@@ -174,9 +174,10 @@ export class SessionTracker {
     else this.#touched.add(session);
   }
 
-  /** Keeps global sessions from expiring before `untilMs`. Used when this server itself was unable to receive from clients. */
-  postponeExpiry(untilMs: number, nowMs: number): void {
-    this.global.postpone(untilMs, nowMs);
+  /** Leaves every global session at least `waitedMs` from now, or its whole timeout if that is shorter. */
+  postponeExpiry(waitedMs: number, nowMs: number): void {
+    for (const session of this.global.expiringBefore(nowMs + waitedMs))
+      this.global.touch(session, Math.min(waitedMs, session.timeoutMs), nowMs);
   }
 
   /** A learner's global sessions that were touched since the last call, for the reply to the leader's PING. */

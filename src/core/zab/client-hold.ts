@@ -1,3 +1,4 @@
+import { invariant } from "../../base/invariant.ts";
 import type { Instant } from "../../base/ports.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
@@ -51,6 +52,8 @@ export class ClientHold {
   /** The term in which this member served last. */
   #term: Term | undefined;
   #startedMs = 0;
+  /** When the hold began, or was last renewed. */
+  #renewedMs = 0;
 
   constructor(member: HoldingMember) {
     this.#member = member;
@@ -80,14 +83,20 @@ export class ClientHold {
   }
 
   get #endMs(): number {
-    return this.#startedMs + this.#member.options.ensemble.holdTimeMs;
+    return this.#renewedMs + this.#member.options.ensemble.holdTimeMs;
   }
 
   /** Begins to hold the clients of a server whose role has ended. */
   begin(server: ServerMachine): void {
     this.release("the role has ended before it took over the clients");
     this.#retired = server;
-    this.#startedMs = this.#member.now.elapsedMs;
+    this.#startedMs = this.#renewedMs = this.#member.now.elapsedMs;
+  }
+
+  /** Restarts the time limits, but not the leases, because no other member could serve the clients now. */
+  renew(): void {
+    this.#renewedMs = this.#member.now.elapsedMs;
+    this.#clients?.renew();
   }
 
   /** Takes over from a retired server, and releases a replaced database. Call it after each input. */
@@ -198,6 +207,18 @@ export class ClientHold {
     if (count > 0) member.notice("info", `closing ${count} client connections: ${reason}`);
     for (const { bytes } of this.#undecided) member.database.replay(bytes);
     this.#undecided = [];
+  }
+
+  checkInvariants(): void {
+    invariant(this.#retired === undefined || this.#clients === undefined, "two sets of clients are held");
+    invariant(this.isActive || this.#undecided.length === 0, "txns are undecided without a hold");
+    if (this.#clients === undefined) return;
+    let previous = this.#zxid;
+    for (const { zxid } of this.#undecided) {
+      invariant(zxid > previous, "the undecided txns do not follow the applied ones in order");
+      previous = zxid;
+    }
+    this.#clients.checkInvariants();
   }
 }
 

@@ -16,6 +16,7 @@ import type { Database } from "../tree/database.ts";
 import { CONFIG_PATH } from "../tree/path.ts";
 import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
 import { ClientHold } from "./client-hold.ts";
+import { FlushProbe } from "./failure-detection/flush-probe.ts";
 import { RoundTrips } from "./failure-detection/round-trips.ts";
 import { type History, isEmpty, NO_LINEAGE } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
@@ -48,6 +49,7 @@ export class PeerContext {
   readonly stats: ServerStats;
   readonly peerStats = new PeerStats();
   readonly roundTrips = new RoundTrips();
+  readonly flushProbe: FlushProbe = new FlushProbe(this.peerOutbox);
   /** Undefined without `oraclePath`. */
   readonly oracle: Oracle | undefined;
   /** Keeps the clients between two roles. */
@@ -71,7 +73,7 @@ export class PeerContext {
   hasUnlogged = false;
   /** The server is shutting down, so it declines to become a successor. */
   isStopping = false;
-  /** The leader or observer master that this member has left because it was silent, until it serves again. */
+  /** The leader or observer master that was reported or left as silent, until this member next joins one. */
   silentSid: number | undefined;
   #appended: Zxid;
   #durable: Zxid;
@@ -117,6 +119,14 @@ export class PeerContext {
   /** How long leader and learner may receive nothing from each other. */
   get syncLimitMs(): number {
     return this.ensemble.syncLimitTicks * this.tickMs;
+  }
+
+  /** `leaderChange.detectionTime`, or Infinity if `syncLimit` alone detects a silent leader. */
+  get detectionTimeMs(): number {
+    const { detectionTimeMs } = this.ensemble;
+    return detectionTimeMs > 0 && detectionTimeMs < this.syncLimitMs
+      ? detectionTimeMs
+      : Number.POSITIVE_INFINITY;
   }
 
   get nowMs(): number {
@@ -391,5 +401,19 @@ export class PeerContext {
       if (shown === text) return;
     }
     tree.setConfiguration(new TextEncoder().encode(text), committed.version, this.turn.wallMs);
+  }
+
+  checkInvariants(): void {
+    const { server, view } = this;
+    invariant(this.currentEpoch <= this.acceptedEpoch, "currentEpoch is above acceptedEpoch");
+    invariant(this.#durable <= this.#appended, "more is durable than was appended");
+    invariant(!this.isDamaged || !this.mayVote, "a damaged member may vote");
+    invariant(
+      view.lastSeen === null || view.lastSeen.version > view.committed.version,
+      "the proposed configuration is not newer than the committed one",
+    );
+    if (server === null) return;
+    invariant(server.database === this.database, "clients are served from a replaced database");
+    invariant(!this.isDatabaseLost && !this.isDamaged, "clients are served from lost or damaged data");
   }
 }

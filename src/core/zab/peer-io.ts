@@ -136,6 +136,11 @@ export interface OracleChecked {
   readonly isGranted: boolean;
 }
 
+/** The flush of {@link PeerReady.probesFlush} has ended. */
+export interface FlushProbed {
+  readonly kind: "flushProbed";
+}
+
 /** Everything that can happen to a member of an ensemble. */
 export type PeerInput =
   | Input
@@ -158,6 +163,7 @@ export type PeerInput =
   | Stopping
   | CandidateRequired
   | Revote
+  | FlushProbed
   | OracleChecked;
 
 /** How far a damaged member's data reaches. */
@@ -304,6 +310,8 @@ export interface PeerReady extends Ready {
   readonly endElectionLinks: readonly { readonly peer: number; readonly reason: string }[] | undefined;
   /** The host reads the file of `oraclePath` now, and reports {@link OracleChecked}. */
   readonly usesOracle: boolean;
+  /** The host flushes a small file beside the epoch files, and reports {@link FlushProbed}. Nothing waits for it. */
+  readonly probesFlush: boolean;
   readonly dial: readonly Dial[];
   /** Links to close after their queued packets. No further input is reported for them. */
   readonly closeLinks: readonly LinkId[];

@@ -33,6 +33,7 @@ export class PeerOutbox {
   #endElectionLinks: { peer: number; reason: string }[] | undefined;
   #forgets = false;
   #usesOracle = false;
+  #probesFlush = false;
   /** The last ACK of this turn. It implies all earlier ones. */
   #ack: { readonly link: LinkId; readonly zxid: Zxid } | undefined;
 
@@ -105,6 +106,10 @@ export class PeerOutbox {
     this.#usesOracle = true;
   }
 
+  probeFlush(): void {
+    this.#probesFlush = true;
+  }
+
   dial(dial: Dial): void {
     this.#part.dial.push(dial);
   }
@@ -146,6 +151,7 @@ export class PeerOutbox {
       forgetsNotifications: this.#forgets,
       endElectionLinks: this.#endElectionLinks,
       usesOracle: this.#usesOracle,
+      probesFlush: this.#probesFlush,
       dial,
       closeLinks,
       listen: this.#listen,
@@ -157,6 +163,7 @@ export class PeerOutbox {
     this.#endElectionLinks = undefined;
     this.#forgets = false;
     this.#usesOracle = false;
+    this.#probesFlush = false;
     return taken;
   }
 }

@@ -1,4 +1,4 @@
-import { unreachable } from "../../base/invariant.ts";
+import { invariant, unreachable } from "../../base/invariant.ts";
 import type { Instant } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ElectionVote, PeerState } from "../election/vote.ts";
@@ -194,6 +194,9 @@ export class Peer {
         context.oracle?.checked(input.isGranted);
         this.#roles.oracleChecked();
         break;
+      case "flushProbed":
+        context.flushProbe.finished(context.nowMs);
+        break;
       case "linkAccepted":
         if (role === null) context.peerOutbox.close(input.link);
         else role.linkAccepted(input);
@@ -203,7 +206,7 @@ export class Peer {
         else role.linkUp(input.link);
         break;
       case "linkDown":
-        role?.linkDown(input.link, input.reason);
+        this.#roles.linkDown(input.link, input.reason);
         break;
       case "linkProgress":
         role?.linkProgress(input.link);
@@ -298,5 +301,19 @@ export class Peer {
     this.#roles.tick();
     this.#toClients({ kind: "tick" }, now);
     for (const connection of this.#unserved.takeSilent(context.nowMs)) context.outbox.reject(connection);
+  }
+
+  /** Checks the relations between the fields of all parts. The simulator and tests call it after each step. */
+  checkInvariants(): void {
+    const { hold, server } = this.#context;
+    const isMemberServing = server !== null && server.role !== "read-only";
+    invariant(
+      isMemberServing === this.isServing,
+      "the role and its server disagree on whether clients are served",
+    );
+    invariant(server === null || !hold.isActive, "clients are held and served at once");
+    this.#context.checkInvariants();
+    this.#roles.checkInvariants();
+    hold.checkInvariants();
   }
 }

@@ -35,6 +35,7 @@ export interface Role {
   persisted(): void;
   /** Called when another voter is found to be looking for a leader. */
   disloyal?(): void;
+  checkInvariants?(): void;
   /** Releases the role's links and ports. Returns the entries that it logged but did not apply, oldest first. */
   stop(): readonly LogEntry[];
 }

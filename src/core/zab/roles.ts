@@ -1,16 +1,19 @@
+import { invariant } from "../../base/invariant.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
 import { type ElectionOutput, FastLeaderElection } from "../election/fast-leader-election.ts";
 import type { ElectionVote, PeerState } from "../election/vote.ts";
 import { type Membership, sameMembers } from "../quorum/membership.ts";
 import type { Database } from "../tree/database.ts";
 import { BetweenRoles } from "./between-roles.ts";
+import { JoinMonitor } from "./failure-detection/join-monitor.ts";
 import { LeaderMonitor } from "./failure-detection/leader-monitor.ts";
+import { statusIn } from "./failure-detection/status-message.ts";
 import { Leader } from "./leader/leader.ts";
 import { Learner } from "./learner/learner.ts";
 import { type AfterReconfig, afterReconfig, type NextRole, roleUnder } from "./next-role.ts";
 import { OracleTakeover } from "./oracle-takeover.ts";
 import type { PeerContext } from "./peer-context.ts";
-import type { JobDone } from "./peer-io.ts";
+import type { JobDone, LinkId } from "./peer-io.ts";
 import { beginRestore } from "./restoring-leader.ts";
 import type { Role, RoleEnd } from "./role.ts";
 import { SearchDelay } from "./search-delay.ts";
@@ -35,6 +38,7 @@ export class Roles {
   readonly #takeover: OracleTakeover | undefined;
   readonly #transfer: LeaderTransfer;
   readonly #monitor: LeaderMonitor;
+  readonly #joinMonitor: JoinMonitor;
   #current: Role | null = null;
   #next: NextRole | undefined;
   /** Why the previous role ended. */
@@ -42,8 +46,6 @@ export class Roles {
   #vote: ElectionVote | undefined;
   #readOnlyAtMs = NEVER;
   #reportAtMs = NEVER;
-  /** When a leader that was named without an election must have agreed on an epoch with this member. */
-  #joinByMs = NEVER;
   #lookingSinceMs: number | undefined;
   #isEstablished = false;
   #isHalted = false;
@@ -66,6 +68,7 @@ export class Roles {
       stepDown: (reason) => this.#end(reason, undefined),
       revote: () => this.#election.isLooking && this.#startElection(),
     });
+    this.#joinMonitor = new JoinMonitor(context, (reason) => this.#end(reason, undefined));
     this.#monitor = new LeaderMonitor(context, (reason, silentSid) => {
       // Whatever has silenced this leader may happen again, so another member is the better choice.
       if (silentSid === sid) this.#transfer.abstain();
@@ -91,7 +94,7 @@ export class Roles {
       this.#election.nextDeadline,
       this.#readOnlyAtMs,
       this.#reportAtMs,
-      this.#joinByMs,
+      this.#joinMonitor.nextDeadline,
       this.#transfer.nextDeadline,
       this.#monitor.nextDeadline,
       this.#between.nextDeadline,
@@ -100,8 +103,17 @@ export class Roles {
 
   /** Handles an election notification from another server. */
   notified(from: number, payload: Uint8Array): void {
-    if (!this.#monitor.takes(from, payload, this.#current))
+    const status = statusIn(payload);
+    if (status !== undefined) {
+      this.#monitor.received(from, status, this.#current);
+      this.#joinMonitor.received(from, status, this.#current);
+    } else if (!this.#monitor.isStaleClaim(from, payload))
       this.#election.receive(from, payload, this.#context.nowMs);
+  }
+
+  linkDown(link: LinkId, reason: string): void {
+    this.#monitor.linkClosing(link);
+    this.#current?.linkDown(link, reason);
   }
 
   /** Reports that the election address of server `sid` cannot be reached. */
@@ -122,7 +134,7 @@ export class Roles {
     this.#current?.tick();
     if (nowMs >= this.#readOnlyAtMs) this.#startReadOnly();
     if (nowMs >= this.#reportAtMs) this.#reportSearch();
-    if (nowMs >= this.#joinByMs) this.#checkJoined();
+    this.#joinMonitor.tick(this.#current);
     this.#transfer.tick();
     this.#monitor.tick(this.#current);
   }
@@ -223,8 +235,7 @@ export class Roles {
       if (next === undefined) this.#look();
       else {
         this.#election.setServing(next.state, next.vote);
-        this.#joinByMs = this.#context.nowMs + this.#joinLimitMs;
-        this.#enter(next);
+        this.#enter(next, true);
       }
     }
   }
@@ -313,7 +324,7 @@ export class Roles {
 
   // Entering and leaving roles
 
-  #enter({ state, vote }: NextRole): void {
+  #enter({ state, vote }: NextRole, isNamed = false): void {
     const context = this.#context;
     this.#readOnlyAtMs = this.#reportAtMs = NEVER;
     context.stopServer();
@@ -325,6 +336,7 @@ export class Roles {
     const { leader, zxid, peerEpoch: epoch } = vote;
     context.event({ kind: "roleChanged", state, leader, reason: "", zxid, epoch });
     this.#takeover?.roleBegins();
+    this.#joinMonitor.roleBegins(isNamed);
     const role = this.#makeRole(state, leader);
     // A role that ended inside its constructor never becomes the current one.
     this.#current = this.#between.isNow ? null : role;
@@ -400,21 +412,7 @@ export class Roles {
     this.#end(`leadership was handed over to server ${leader}`, next);
   }
 
-  /** Agreeing on an epoch takes disk writes on both sides, so a named leader gets twice the detection time. */
-  get #joinLimitMs(): number {
-    return Math.min(2 * this.#monitor.detectionTimeMs, this.#context.syncLimitMs);
-  }
-
-  /** A named leader may have failed at that moment. An election replaces it sooner than initLimit would. */
-  #checkJoined(): void {
-    this.#joinByMs = NEVER;
-    const role = this.#current;
-    if (role?.zabPhase !== "discovery") return;
-    this.#end(`server ${role.leaderSid} has not taken over within ${this.#joinLimitMs} ms`, undefined);
-  }
-
   #end(reason: string, next: NextRole | undefined): void {
-    this.#joinByMs = NEVER;
     this.#isEstablished = false;
     const role = this.#current;
     this.#takeover?.roleEnded(role);
@@ -432,5 +430,22 @@ export class Roles {
     this.#between.wait(
       this.#delay.next(role?.state === "observing" && this.#context.silentSid === undefined),
     );
+  }
+
+  checkInvariants(): void {
+    const role = this.#current;
+    invariant(
+      this.#next === undefined || this.#between.isNow,
+      "a next role is set outside of a change of role",
+    );
+    if (role === null) return;
+    invariant(
+      !this.#between.isNow && !this.#election.isLooking,
+      "a role runs during a search or between roles",
+    );
+    invariant(!this.#isHalted, "a halted member has a role");
+    invariant(this.#vote?.leader === role.leaderSid, "the vote names another leader than the role");
+    invariant(this.#isEstablished || !role.isServing, "a role serves before it is established");
+    role.checkInvariants?.();
   }
 }

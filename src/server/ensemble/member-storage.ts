@@ -1,12 +1,12 @@
 import type { Peer } from "../../core/zab/peer.ts";
 import type { DurableSend, Inspection } from "../../core/zab/peer-io.ts";
-import { EpochFiles } from "../../storage/directory/epoch-files.ts";
 import { connectStorage } from "../disk/connect-storage.ts";
 import type { DatabaseServer } from "../disk/served-snapshot.ts";
 import type { SnapshotWorker } from "../disk/snapshot-worker.ts";
 import type { StorageManager } from "../disk/storage-manager.ts";
 import { ExitCode } from "../startup/exit-code.ts";
 import { DurableQueue } from "./durable-queue.ts";
+import { EpochStore } from "./epoch-store.ts";
 import type { MemberContext } from "./member-context.ts";
 import { OracleFile } from "./oracle-file.ts";
 
@@ -17,6 +17,7 @@ export interface MemberStorage {
   readonly storageManager: StorageManager;
   /** Holds an acknowledgement back until what it acknowledges is on disk. */
   readonly durable: DurableQueue;
+  readonly epochs: EpochStore;
   /** Checks whether the log can bring a learner up to date from `zxid`, and reports that to the machine. */
   inspection(inspection: Inspection): void;
   /** Reads the file of `oraclePath`, and reports the result to the machine. */
@@ -40,15 +41,11 @@ export function connectMemberStorage(
     durable.persisted(zxid);
     step({ kind: "persisted", zxid });
   });
-  const epochFiles = new EpochFiles(ports.disk, storage.directory.snapDir);
+  const epochs = new EpochStore(ports.disk, storage.directory.snapDir, start.safetyFiles, machine);
   const durable: DurableQueue = new DurableQueue({
     send,
     storeMemberships: (changed) => start.memberships.update((files) => files.store(changed)),
-    async storeEpochs({ accepted, lineage, current }) {
-      if (accepted !== undefined) await epochFiles.writeAccepted(accepted);
-      if (lineage !== undefined) await start.safetyFiles.writeLineage(lineage, machine.view.committed);
-      if (current !== undefined) await epochFiles.writeCurrent(current);
-    },
+    storeEpochs: (changed) => epochs.store(changed),
     perform: (job) => storageManager.perform(job),
     step,
     failed: (error) => failed(ExitCode.unexpected, "the data of this server cannot be persisted", error),
@@ -59,6 +56,7 @@ export function connectMemberStorage(
     snapshots,
     storageManager,
     durable,
+    epochs,
     inspection: (inspection) => void storageManager.inspection(inspection).then(step),
     queryOracle: () =>
       void oracle?.isGranted().then((isGranted) => step({ kind: "oracleChecked", isGranted })),

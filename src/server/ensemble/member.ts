@@ -67,6 +67,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
       if (ready.sendNow.length > 0) network.links.send(ready.sendNow);
       for (const inspection of ready.inspections) storage.inspection(inspection);
       if (ready.usesOracle) storage.queryOracle();
+      if (ready.probesFlush) void storage.epochs.probe().then(() => step({ kind: "flushProbed" }));
       if (ready.memberships !== undefined) {
         moveClientPort(context, network.view.committed, ready.memberships.committed);
         network.setView(ready.memberships);
@@ -80,6 +81,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
   });
   const ensemble: EnsembleLinks = {
     begin() {
+      storage.epochs.stageNextEpoch();
       exchange.start();
       return network.open();
     },
@@ -90,6 +92,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
       transfers.close();
       exchange.close();
       await Promise.all([storage.durable.stop(), commits.stop(), network.close()]);
+      await storage.epochs.settled();
     },
   };
   const restorer = memberRestorer(context, machine, (database) => step({ kind: "restoreOffered", database }));

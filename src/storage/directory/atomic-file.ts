@@ -16,17 +16,7 @@ export async function writeAtomically(
   mode: FileMode = { like: pathIn(directory, name) },
 ): Promise<void> {
   const temporary = pathIn(directory, name + TEMPORARY_SUFFIX);
-  const file = await disk.create(temporary, mode);
-  try {
-    if (typeof content === "function") await content(file);
-    else await file.write(content, 0);
-    await file.sync();
-  } catch (error) {
-    await file.close().catch(() => undefined);
-    await disk.remove(temporary).catch(() => undefined);
-    throw error;
-  }
-  await file.close();
+  await writeFlushed(disk, temporary, content, mode);
   try {
     await disk.rename(temporary, pathIn(directory, name));
   } catch (error) {
@@ -35,4 +25,24 @@ export async function writeAtomically(
     throw error;
   }
   await disk.syncDirectory(directory);
+}
+
+/** Writes and fsyncs a temporary file. It removes the file if that fails. */
+export async function writeFlushed(
+  disk: Disk,
+  path: string,
+  content: Uint8Array | ((file: DiskFile) => Promise<void>),
+  mode?: number,
+): Promise<void> {
+  const file = await disk.create(path, mode);
+  try {
+    if (typeof content === "function") await content(file);
+    else await file.write(content, 0);
+    await file.sync();
+  } catch (error) {
+    await file.close().catch(() => undefined);
+    await disk.remove(path).catch(() => undefined);
+    throw error;
+  }
+  await file.close();
 }

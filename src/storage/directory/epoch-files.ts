@@ -6,6 +6,7 @@ import { EPOCH_MAX } from "../../protocol/zxid.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 import { writeAtomically } from "./atomic-file.ts";
 import { pathIn } from "./file-names.ts";
+import type { FileContent } from "./staged-files.ts";
 
 type EpochName = "acceptedEpoch" | "currentEpoch";
 
@@ -85,10 +86,12 @@ export class EpochFiles {
   }
 
   async #write(name: EpochName, epoch: number, suffix = ""): Promise<void> {
-    invariant(
-      Number.isInteger(epoch) && epoch >= 0 && epoch <= EPOCH_MAX,
-      `${name} ${epoch} is not an epoch`,
-    );
-    await writeAtomically(this.#disk, this.#directory, name, Buffer.from(`${epoch}${suffix}`, "latin1"));
+    await writeAtomically(this.#disk, this.#directory, name, epochFile(name, epoch, suffix).bytes);
   }
+}
+
+/** Encodes one of the two files. */
+export function epochFile(name: EpochName, epoch: number, suffix = ""): FileContent {
+  invariant(Number.isInteger(epoch) && epoch >= 0 && epoch <= EPOCH_MAX, `${name} ${epoch} is not an epoch`);
+  return { name, bytes: Buffer.from(`${epoch}${suffix}`, "latin1") };
 }

@@ -362,6 +362,7 @@ export class PeerCluster {
       return;
     }
     peer.step(input, this.now);
+    peer.checkInvariants();
     // A host reuses its read buffer, so whatever the machine keeps must be a copy.
     if (input.kind === "frame") input.bytes.fill(0xdd);
     const ready = peer.takeReady();
@@ -384,6 +385,7 @@ export class PeerCluster {
     for (const dial of ready.dial) this.network.dial(node, dial);
     for (const link of ready.closeLinks) this.network.close(node, link);
     if (ready.usesOracle) this.#queryOracle(node);
+    if (ready.probesFlush && !this.slowDisks.has(sid)) this.#inputLater(node, { kind: "flushProbed" });
     if (ready.listen !== undefined) {
       node.isQuorumOpen = ready.listen.quorum;
       node.isMasterOpen = ready.listen.observerMaster;

@@ -177,11 +177,11 @@ describe("the report states what each choice loses", () => {
         id,
         isUnverified: false,
       }));
-      await new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG).writeLineage(
+      const { name, bytes } = new SafetyFiles(createNodeDisk(), fixture.path(""), SILENT_LOG).lineageFile(
         { epochs, joined: [] },
         membershipOf(3),
       );
-      return fixture.epochs(starts.at(-1)![0]);
+      return fixture.write(name, bytes).epochs(starts.at(-1)![0]);
     }
     const ahead = () => withLineage(member(1).logEpoch(1).log(createBody("/a")), [1, 9, 7]);
     const purged = () => member(2).logEpoch(1).logEpoch(2).snapshot().remove("log");

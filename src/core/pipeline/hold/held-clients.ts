@@ -1,6 +1,8 @@
 // Input: the clients of a member that has lost its leader, what they send, and the txns that the member applies.
 // Output: nothing reaches a client. Replies and watch events collect in the outbox until the member serves again.
+
 import { Buffer } from "node:buffer";
+import { invariant } from "../../../base/invariant.ts";
 import { decodeConnectRequest } from "../../../protocol/handshake.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
@@ -8,6 +10,7 @@ import type { LoggedTxn } from "../../../protocol/txn.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import type { Input, LogEntry } from "../../ready.ts";
 import { negotiateTimeout, timeoutBounds } from "../../session/session-timeout.ts";
+import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Database } from "../../tree/database.ts";
 import type { WatchManager } from "../../watch/watch-manager.ts";
 import type { Connection, Request } from "../connections/connection.ts";
@@ -21,7 +24,7 @@ import { Respond } from "../stages/respond.ts";
 import { exportClients, importClients, type KeptClients } from "./client-state.ts";
 
 // These two are fractions of the session's timeout.
-/** The longest hold. A client pings after a third of silence and gives up after two, so a longer one would not help. */
+/** The longest hold without a renewal. The other members may serve, so the client needs time to reach one. */
 const HOLD = 1 / 3;
 /** How long a handshake waits. A client whose lease has ended elsewhere has only a sixth left to find a server. */
 const HANDSHAKE_WAIT = 1 / 8;
@@ -52,7 +55,6 @@ interface Pipeline {
  * is exactly what a slow server would have sent.
  */
 export class HeldClients {
-  readonly #startedMs: number;
   readonly #inputs: Input[] = [];
   readonly #deadlines = new Map<ConnectionId, number>();
   #pipeline: Pipeline;
@@ -61,7 +63,6 @@ export class HeldClients {
   #txns = 0;
 
   constructor(options: MachineOptions, state: KeptClients) {
-    this.#startedMs = options.startedAt.elapsedMs;
     this.#pipeline = pipelineOf(options, state);
     for (const connection of state.connections) this.#keep(connection);
     for (const input of state.inputs) this.step(input);
@@ -85,11 +86,18 @@ export class HeldClients {
     if (session === null) return;
     if (session.hasWrittenElsewhere) this.#close(connection, MOVED);
     else if ([...queue].some(isExpiry)) this.#close(connection, "its session has expired");
-    else {
-      const { confirmedMs, timeoutMs } = session;
-      const holdEndMs = this.#startedMs + timeoutMs * HOLD;
-      this.#limit(connection, Math.min(holdEndMs, confirmedMs + timeoutMs * LEASE));
-    }
+    else this.#limitSession(connection, session);
+  }
+
+  /** Lets the sessions wait as if the hold began now. Their leases still apply. */
+  renew(): void {
+    for (const connection of this.#pipeline.context.connections.byId.values())
+      if (connection.session !== null) this.#limitSession(connection, connection.session);
+  }
+
+  #limitSession(connection: Connection, { confirmedMs, timeoutMs }: TrackedSession): void {
+    const holdEndMs = this.#pipeline.context.turn.elapsedMs + timeoutMs * HOLD;
+    this.#limit(connection, Math.min(holdEndMs, confirmedMs + timeoutMs * LEASE));
   }
 
   #limit({ id }: Connection, deadlineMs: number): void {
@@ -203,6 +211,19 @@ export class HeldClients {
     const { id, peerAddress, sessionId } = connection;
     outbox.event({ kind: "connectionExpired", connection: id, peerAddress, session: sessionId, reason });
     connections.close(connection);
+  }
+
+  checkInvariants(): void {
+    invariant(this.#inputBytes <= INPUT_BYTES_MAX, "the waiting frames exceed their limit");
+    for (const { id, session } of this.#pipeline.context.connections.byId.values()) {
+      if (session === null) continue;
+      const deadlineMs = this.#deadlines.get(id) ?? NEVER;
+      invariant(
+        deadlineMs <= session.confirmedMs + session.timeoutMs * LEASE,
+        "a session is held beyond its lease",
+      );
+      invariant(deadlineMs >= this.#nextDeadline, "no tick is due at the end of a hold");
+    }
   }
 }
 

@@ -6,6 +6,7 @@ import { OpCode } from "../../../protocol/opcode.ts";
 import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
+import { isMoveRecord } from "../sources/move-record.ts";
 import type { Stage } from "../stage.ts";
 
 /** Keeps each session's requests in order (client-protocol 8.1) and counts them for back pressure. */
@@ -44,7 +45,8 @@ export class Enqueue implements Stage {
 
   #mayRunNow(request: Request, connection: Connection): boolean {
     const { fairShare, pressure } = this.#context;
-    if (connection.queue.length > 0 || !pressure.admitsRead(connection)) return false;
+    if (connection.queue.length > 0 && !overtakesMoveRecord(request, connection)) return false;
+    if (!pressure.admitsRead(connection)) return false;
     if (!fairShare.isSliced(request) || connection.phase !== "open")
       return fairShare.admitsRead(request, connection);
     // Slices run from the queue, starting with the next turn.
@@ -66,4 +68,9 @@ export class Enqueue implements Stage {
     request.queue = connection?.queue ?? queues.withoutConnection(session);
     request.queue.push(request);
   }
+}
+
+/** On a slow disk, an idle client would time out behind the record of its reconnect, and then cause the next one. */
+function overtakesMoveRecord({ operation }: Request, { move, queue }: Connection): boolean {
+  return operation.type === OpCode.ping && move === null && isMoveRecord(queue.at(queue.length - 1)!);
 }

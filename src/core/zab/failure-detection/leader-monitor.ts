@@ -3,8 +3,10 @@ import { containsAllQuorums, type QuorumView, votersOf } from "../../quorum/quor
 import { Leader } from "../leader/leader.ts";
 import { Learner } from "../learner/learner.ts";
 import type { PeerContext } from "../peer-context.ts";
+import type { LinkId } from "../peer-io.ts";
 import type { Role } from "../role.ts";
-import { encodeStatus, type StatusMessage, statusIn } from "./status-message.ts";
+import { isEstablishing } from "./join-monitor.ts";
+import { encodeStatus, type StatusMessage } from "./status-message.ts";
 
 /** The detection time is measured as this many checks, so that a pause of this process does not count. */
 const CHECKS = 6;
@@ -13,8 +15,8 @@ const EAGER_REPORTS = 4;
 /** For this long after a leader has shown that it is starved, it gets this many detection times. */
 const STARVED_MS = 10_000;
 const STARVED_PATIENCE = 4;
-/** On a slow network, a leader gets at least this many round trips. */
-const ROUND_TRIPS = 3;
+/** A leader change takes this many flushes in series, and at least as many round trips. */
+const CHANGE_STEPS = 3;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -50,13 +52,6 @@ export class LeaderMonitor {
     this.#leave = leave;
   }
 
-  /** `leaderChange.detectionTime`, or Infinity if `syncLimit` alone detects a silent leader. */
-  get detectionTimeMs(): number {
-    const { ensemble, syncLimitMs } = this.#context;
-    const { detectionTimeMs } = ensemble;
-    return detectionTimeMs > 0 && detectionTimeMs < syncLimitMs ? detectionTimeMs : NEVER;
-  }
-
   get nextDeadline(): number {
     const probes = this.#role instanceof Learner ? this.#role.probes : undefined;
     return Math.min(this.#countAtMs, this.#checkAtMs, probes?.nextDeadline ?? NEVER);
@@ -64,7 +59,9 @@ export class LeaderMonitor {
 
   get #checkAtMs(): number {
     if (this.#learner === undefined) return NEVER;
-    return Math.max(this.#checkedAtMs, this.#learner.heardAtMs) + Math.ceil(this.detectionTimeMs / CHECKS);
+    return (
+      Math.max(this.#checkedAtMs, this.#learner.heardAtMs) + Math.ceil(this.#context.detectionTimeMs / CHECKS)
+    );
   }
 
   /** Follows the member's role and configuration. Call it after each input. */
@@ -85,6 +82,13 @@ export class LeaderMonitor {
     this.#learner = role instanceof Learner && containsAllQuorums(view, others) ? role : undefined;
   }
 
+  /** A leader that returns may have missed the reports, so it counts the links that were closed in its absence. */
+  linkClosing(link: LinkId): void {
+    const sid = this.#role instanceof Leader ? this.#role.silentFollowerOn(link) : undefined;
+    if (sid !== undefined) this.#reported(sid);
+    else if (this.#reports.size > 0) this.#countAtMs = this.#context.nowMs;
+  }
+
   /** The reports are counted first and only here, so this member's own is sent before the election replaces it. */
   tick(current: Role | null): void {
     this.observe(current);
@@ -98,7 +102,7 @@ export class LeaderMonitor {
 
   #check(learner: Learner): void {
     const { nowMs, peerOutbox, sid, view } = this.#context;
-    const isLate = nowMs - this.#checkAtMs > this.detectionTimeMs / CHECKS;
+    const isLate = nowMs - this.#checkAtMs > this.#context.detectionTimeMs / CHECKS;
     this.#checkedAtMs = nowMs;
     if (learner.heardAtMs !== this.#heardAtMs) {
       this.#heardAtMs = learner.heardAtMs;
@@ -110,9 +114,9 @@ export class LeaderMonitor {
     if (!learner.probes.isWaiting) learner.probes.send(() => {});
     // Whatever has delayed this process may have delayed the leader too.
     if (isLate) return;
-    const networkMs = ROUND_TRIPS * this.#context.roundTrips.typicalMs;
-    const patience = Math.max(this.#patienceWith(learner), Math.ceil(networkMs / this.detectionTimeMs));
-    const overdue = ++this.#missed - CHECKS * patience;
+    // The next leader could not count on a member that is stopping.
+    if (this.#context.isStopping) return;
+    const overdue = this.#countMissed(learner);
     if (overdue < 0 || this.#leaveMaster(learner)) return;
     if (overdue >= EAGER_REPORTS && overdue % (CHECKS / 2) !== 0) return;
     if (!this.#isReporting) {
@@ -124,6 +128,22 @@ export class LeaderMonitor {
     members.delete(sid);
     this.#send(members, this.#about(learner, "silent"));
     this.#reported(sid);
+  }
+
+  /**
+   * Counts a check that has found no sign of the leader, and returns by how many checks the leader is overdue. It also
+   * gets the time that replacing it would take, so a needless election at most doubles an outage.
+   */
+  #countMissed(learner: Learner): number {
+    const { detectionTimeMs, flushProbe, nowMs, roundTrips } = this.#context;
+    const checksFor = (stepMs: number): number =>
+      Math.floor((CHECKS * CHANGE_STEPS * stepMs) / detectionTimeMs);
+    const overdue = ++this.#missed - CHECKS * this.#patienceWith(learner) - checksFor(roundTrips.typicalMs);
+    // An election does not wait for an observer's disk.
+    if (learner.state === "observing") return overdue;
+    const diskChecks = checksFor(flushProbe.durationMs(nowMs));
+    if (overdue >= -CHECKS / 2 && overdue < diskChecks) flushProbe.start(nowMs);
+    return overdue - diskChecks;
   }
 
   /**
@@ -145,38 +165,31 @@ export class LeaderMonitor {
   }
 
   #isEarly({ heardAtMs }: Learner): boolean {
-    return heardAtMs - this.#servingSinceMs < this.detectionTimeMs;
+    return heardAtMs - this.#servingSinceMs < this.#context.detectionTimeMs;
   }
 
-  /**
-   * Returns whether a notification is dealt with here, and not by the election. Besides status messages, that is the
-   * vote of a leader that has returned and not yet counted the reports. Rejoining it would close all connections.
-   */
-  takes(from: number, payload: Uint8Array, current: Role | null): boolean {
-    const message = statusIn(payload);
-    if (message !== undefined) this.#received(from, message, current);
-    const isDeposed = this.#deposed?.sid === from && this.#context.nowMs < this.#deposed.untilMs;
-    return message !== undefined || (isDeposed && claimsToLead(payload));
+  /** Whether this is the vote of a deposed leader that has returned. Rejoining it would close all connections. */
+  isStaleClaim(from: number, payload: Uint8Array): boolean {
+    return (
+      this.#deposed?.sid === from && this.#context.nowMs < this.#deposed.untilMs && claimsToLead(payload)
+    );
   }
 
-  #received(from: number, message: StatusMessage, current: Role | null): void {
-    const { currentEpoch, mayVote } = this.#context;
+  received(from: number, message: StatusMessage, current: Role | null): void {
+    const { currentEpoch, isStopping, mayVote } = this.#context;
     const { kind, leaderSid, epoch } = message;
     const role = this.#role;
     const isOwnLeader = role?.leaderSid === leaderSid && epoch === currentEpoch;
-    if (isOwnLeader && (kind === "silent" || kind === "leaderless")) this.#reported(from);
+    // Voters that cannot reach each other keep their leader, so an observer waits until they have left.
+    if (isOwnLeader && kind === "silent" && role.state === "observing") this.#context.silentSid = leaderSid;
+    else if (isOwnLeader && (kind === "silent" || kind === "leaderless")) this.#reported(from);
     if (kind === "silent") {
       const hasLeft = current?.leaderSid !== leaderSid || currentEpoch > epoch;
       // A reply would replace this member's own report, if that has not been sent yet.
       if (!this.#isReporting || !isOwnLeader)
-        this.#send([from], { ...message, kind: hasLeft && mayVote ? "leaderless" : "noted" });
+        this.#send([from], { ...message, kind: hasLeft && mayVote && !isStopping ? "leaderless" : "noted" });
     } else if (kind === "lagging") {
-      const token = confirmedProbeOf(role, from);
-      this.#send([from], {
-        ...message,
-        kind: token === undefined ? "noted" : "confirmed",
-        token: token ?? 0,
-      });
+      this.#send([from], { ...message, ...progressOf(current, from) });
     } else if (kind === "confirmed" && role instanceof Learner && from === role.masterSid) {
       role.probes.confirmedUpTo(message.token);
     }
@@ -184,26 +197,28 @@ export class LeaderMonitor {
 
   #reported(sid: number): void {
     const { nowMs, view } = this.#context;
-    if (!votersOf(view).has(sid) || this.detectionTimeMs === NEVER) return;
+    if (!votersOf(view).has(sid) || this.#context.detectionTimeMs === NEVER) return;
     this.#reports.set(sid, nowMs);
     this.#countAtMs = nowMs;
   }
 
   /**
    * A report still counts if its sender has heard the leader again since. All members therefore reach the same
-   * decision, and none leaves alone when the leader returns at that moment.
+   * decision, and none leaves alone when the leader returns at that moment. The leader itself stays while a quorum is
+   * connected, because voters that cannot reach each other have not counted each other's reports.
    */
   #leaveIfAgreed(role: Role): boolean {
     const { nowMs, view } = this.#context;
     const newestMs = this.#countAtMs;
     this.#countAtMs = NEVER;
     for (const [sid, atMs] of this.#reports)
-      if (newestMs - atMs > this.detectionTimeMs) this.#reports.delete(sid);
+      if (newestMs - atMs > this.#context.detectionTimeMs) this.#reports.delete(sid);
     const voters = [...this.#reports.keys()].sort((a, b) => a - b);
     if (!containsAllQuorums(view, new Set(voters))) return false;
+    if (role instanceof Leader && role.isQuorumConnected) return false;
     if (role instanceof Learner) this.#earlyFailures = this.#isEarly(role) ? this.#earlyFailures + 1 : 0;
-    this.#deposed = { sid: role.leaderSid, untilMs: nowMs + this.detectionTimeMs };
-    const limit = `leaderChange.detectionTime (${this.detectionTimeMs} ms)`;
+    this.#deposed = { sid: role.leaderSid, untilMs: nowMs + this.#context.detectionTimeMs };
+    const limit = `leaderChange.detectionTime (${this.#context.detectionTimeMs} ms)`;
     this.#leave(
       `servers ${voters.join(", ")} have not heard from leader ${role.leaderSid} within ${limit}`,
       role.leaderSid,
@@ -219,6 +234,13 @@ export class LeaderMonitor {
     const payload = encodeStatus(this.#context.sid, message);
     this.#context.peerOutbox.notify([...members].map((to) => ({ to, payload })));
   }
+}
+
+/** The reply to a `lagging` query of server `sid`. */
+function progressOf(role: Role | null, sid: number): Pick<StatusMessage, "kind" | "token"> {
+  const token = confirmedProbeOf(role, sid);
+  if (token !== undefined) return { kind: "confirmed", token };
+  return { kind: isEstablishing(role) ? "establishing" : "noted", token: 0 };
 }
 
 /** The token of the last probe that this server, as a leader or an observer master, has confirmed to a learner. */

@@ -6,12 +6,13 @@ import { encodeAbstention } from "../../election/notification.ts";
 /**
  * The kinds of messages, by their number on the wire. The first two are queries, and the others are replies.
  * - `silent`: the sender follows this leader, and has not heard from it for the detection time
- * - `lagging`: the sender waits for the reply to a probe, and asks which probe was confirmed last
+ * - `lagging`: the sender waits for the reply to a probe, or for its new leader to serve
  * - `leaderless`: the sender has left this leader, or has none
  * - `confirmed`: the reply to `lagging`, with the token of that probe
  * - `noted`: any other reply. It shows that the election link works.
+ * - `establishing`: the reply to `lagging` from a leader that has a quorum connected, and does not serve yet
  */
-const KINDS = ["silent", "lagging", "leaderless", "confirmed", "noted"] as const;
+const KINDS = ["silent", "lagging", "leaderless", "confirmed", "noted", "establishing"] as const;
 
 /** A message about the leader of one epoch. */
 export interface StatusMessage {

@@ -140,10 +140,13 @@ export class EpochChoice {
   #inform(learner: ServedLearner): void {
     learner.phase = "informed";
     learner.deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
-    const { epoch, lastProposed } = this.#deps.leadership;
+    const { epoch, lastProposed, phase } = this.#deps.leadership;
     const lineage = learner.isOurs ? this.#context.lineage?.latest : undefined;
     const offer = lineage && { ...lineage, lastProposed };
-    this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(epoch, offer));
+    const packet = encodeLeaderInfo(epoch, offer);
+    // The epoch of a serving leader is on its disk, so the learner need not wait for the txns that are being flushed.
+    if (phase === "broadcast") this.#context.peerOutbox.send(learner.link, Uint8Array.from(packet));
+    else this.#context.peerOutbox.sendDurable(learner.link, packet);
   }
 
   /** Handles ACKEPOCH, the reply to LEADERINFO. @throws JuteError if it is too short */

@@ -1,4 +1,4 @@
-import { unreachable } from "../../../base/invariant.ts";
+import { invariant, unreachable } from "../../../base/invariant.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
@@ -18,6 +18,7 @@ import {
 } from "../transfer/transfer-packets.ts";
 import { EpochChoice } from "./epoch-choice.ts";
 import { EpochRoll } from "./epoch-roll.ts";
+import { ExpiryPause } from "./expiry-pause.ts";
 import { Leadership } from "./leadership.ts";
 import { LearnerActivation } from "./learner-activation.ts";
 import { LearnerRequests } from "./learner-requests.ts";
@@ -41,6 +42,7 @@ export class Leader implements Role {
   readonly #epochChoice: EpochChoice;
   readonly #admission: LearnerActivation;
   readonly #contact: QuorumContact;
+  readonly #expiryPause: ExpiryPause;
   readonly #syncs: SyncRounds;
   readonly #requests: LearnerRequests;
   readonly #reconfiguration: Reconfiguration;
@@ -51,12 +53,11 @@ export class Leader implements Role {
   #isTickDue = false;
   #isAlone = false;
   #isStopped = false;
-  #lastTickMs: number;
 
   constructor(context: PeerContext, end: RoleEnd) {
     this.#context = context;
     this.#end = end;
-    this.#startedMs = this.#lastTickMs = context.nowMs;
+    this.#startedMs = context.nowMs;
     this.#nextPingMs = context.nowMs + context.tickMs / 2;
     const leadership = new Leadership(context);
     const learners = new ServedLearners(context, (learner) => this.#gone(learner));
@@ -81,6 +82,7 @@ export class Leader implements Role {
       epochAgreed: (learner) => this.#admission.start(learner),
     });
     this.#contact = new QuorumContact(context, leadership, learners);
+    this.#expiryPause = new ExpiryPause(context, learners);
     this.#syncs = new SyncRounds(context, leadership, learners);
     this.#requests = new LearnerRequests(context, {
       leadership,
@@ -93,6 +95,7 @@ export class Leader implements Role {
     this.#transfer = new OutgoingTransfer(context, {
       learners,
       isDrained: () => leadership.proposals?.outstanding.length === 0 && !this.#roll.isRolling,
+      commitTimeMs: () => leadership.proposals?.commitTimeMs ?? 0,
       resume: () => this.#resumeWrites(),
       ping: () => learners.ping(this.lastProposed),
     });
@@ -111,6 +114,11 @@ export class Leader implements Role {
 
   get isServing(): boolean {
     return this.zabPhase === "broadcast";
+  }
+
+  /** Whether a quorum has links to this leader, in any phase. */
+  get isQuorumConnected(): boolean {
+    return this.#learners.formQuorum(() => true);
   }
 
   get zabPhase(): ZabPhase {
@@ -175,6 +183,12 @@ export class Leader implements Role {
 
   linkAccepted(input: LinkAccepted): void {
     this.#learners.accepted(input);
+  }
+
+  /** The id of the follower on this link, if it has been out of contact for long enough to have left this leader. */
+  silentFollowerOn(link: LinkId): number | undefined {
+    const learner = this.#learners.get(link);
+    return learner !== undefined && this.#contact.mayHaveLeft(learner) ? learner.sid : undefined;
   }
 
   linkUp(): void {}
@@ -399,8 +413,9 @@ export class Leader implements Role {
   // Time
 
   tick(): void {
-    const { nowMs, tickMs, initLimitMs } = this.#context;
-    this.#discountStall();
+    const { nowMs, tickMs, initLimitMs, server } = this.#context;
+    if (nowMs >= this.#nextPingMs || (server !== null && nowMs >= server.sessions.nextDeadline))
+      this.#expiryPause.check();
     if (nowMs >= this.#leadership.deadlineMs) {
       this.#end.ended(`no quorum has joined this leader within initLimit (${initLimitMs} ms)`);
       return;
@@ -419,17 +434,6 @@ export class Leader implements Role {
       return;
     }
     this.#learners.ping(this.lastProposed);
-  }
-
-  /**
-   * After a stall of this process, postpones session expiry until the learners have reported their live sessions.
-   * Sessions would otherwise expire although their clients kept pinging.
-   */
-  #discountStall(): void {
-    const { nowMs, tickMs, server } = this.#context;
-    const isStall = nowMs - this.#lastTickMs > tickMs;
-    this.#lastTickMs = nowMs;
-    if (isStall) server?.sessions.postponeExpiry(nowMs + tickMs, nowMs);
   }
 
   #hasQuorum(): boolean {
@@ -463,5 +467,28 @@ export class Leader implements Role {
     this.#learners.closeAll();
     this.#context.peerOutbox.listen({ quorum: false, observerMaster: false });
     return this.#leadership.proposals?.entries() ?? [];
+  }
+
+  checkInvariants(): void {
+    const { acceptedEpoch, currentEpoch } = this.#context;
+    const { epoch, phase, proposals } = this.#leadership;
+    invariant(!this.#isStopped, "a stopped leader is the current role");
+    invariant(this.isServing === (proposals !== undefined), "proposals exist outside of the broadcast");
+    invariant(
+      phase === "discovery" ? epoch > acceptedEpoch : epoch <= acceptedEpoch,
+      "the epoch contradicts the phase",
+    );
+    invariant(
+      !this.isServing || this.#roll.isRolling || epoch === currentEpoch,
+      "the leader serves in another epoch than its current one",
+    );
+    invariant(this.isServing || !this.#transfer.holdsWrites, "a leader that does not serve transfers");
+    for (const learner of this.#learners) {
+      invariant(learner.acked <= this.lastProposed, "a learner has acknowledged more than was proposed");
+      if (learner.phase !== "serving") continue;
+      invariant(this.isServing, "a learner serves before its leader");
+      invariant(learner.isForwarding, "a serving learner does not receive the broadcast");
+    }
+    proposals?.checkInvariants();
   }
 }

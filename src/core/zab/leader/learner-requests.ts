@@ -118,7 +118,7 @@ export class LearnerRequests {
   }
 
   /**
-   * Reports to a learner whether a session is alive, and makes the learner its owner. The reply waits for all earlier
+   * Reports to a learner whether a session is alive, and makes the learner its owner. The reply waits for its earlier
    * proposals. A learner matches txns to requests by session and cxid, and a program that resumes a session counts its
    * cxids from the start, so an old txn could be mistaken for a new one.
    */
@@ -130,6 +130,6 @@ export class LearnerRequests {
     writer.writeInt64(session);
     writer.writeBoolean(isValid);
     const packet = encodeWithData(PacketType.REVALIDATE, ZXID_NONE, writer.bytes());
-    this.#leadership.proposals?.reply(learner, packet);
+    this.#leadership.proposals?.reply(learner, packet, session);
   }
 }

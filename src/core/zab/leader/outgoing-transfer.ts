@@ -5,6 +5,7 @@ import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 import { encodeSuccessor, SUCCESSION_OFFER } from "../transfer/transfer-packets.ts";
 
+// Both limits are extended by twice the measured time of a commit.
 /** How long followers may take to reply to the offer. Writes continue meanwhile. */
 export const OFFER_MAX_MS = 2000;
 /** How long writes may be held for a transfer. */
@@ -25,6 +26,8 @@ interface OutgoingTransferDeps {
   readonly learners: ServedLearners;
   /** Whether no proposal and no change of the epoch is in progress. */
   isDrained(): boolean;
+  /** How long the last commit took. */
+  commitTimeMs(): number;
   /** Releases the writes that were held. */
   resume(): void;
   /** Sends a PING to the learners, ahead of the regular one. */
@@ -40,7 +43,8 @@ interface Attempt {
   readonly replies: Map<ServedLearner, boolean>;
   successor: ServedLearner | undefined;
   isDraining: boolean;
-  deadlineMs: number;
+  /** When the offer or the drain began. */
+  beganMs: number;
 }
 
 /** The leader's part of a planned change of leader: offer, drain, name the successor (decision 47). */
@@ -59,7 +63,13 @@ export class OutgoingTransfer {
   }
 
   get nextDeadline(): number {
-    return this.#attempt?.deadlineMs ?? Number.POSITIVE_INFINITY;
+    return this.#attempt === undefined ? Number.POSITIVE_INFINITY : this.#attempt.beganMs + this.#limitMs;
+  }
+
+  /** A follower's reply may wait for the flush in progress, and then for one more. */
+  get #limitMs(): number {
+    const measuredMs = Math.min(2 * this.#deps.commitTimeMs(), this.#context.syncLimitMs);
+    return (this.holdsWrites ? DRAIN_MAX_MS : OFFER_MAX_MS) + Math.round(measuredMs);
   }
 
   /** @param requested the successor, or undefined for the first follower that is ready */
@@ -79,7 +89,7 @@ export class OutgoingTransfer {
         replies: new Map(),
         successor: undefined,
         isDraining: false,
-        deadlineMs: nowMs + OFFER_MAX_MS,
+        beganMs: nowMs,
       };
       if (blocker !== undefined) this.#deps.ping();
       else
@@ -156,12 +166,12 @@ export class OutgoingTransfer {
     const running = this.#followers.filter((each) => replies.has(each));
     const hasCandidate = this.#candidates(requested).some((each) => replies.has(each));
     if (hasCandidate && this.#isQuorum(running)) this.#beginDrain(attempt);
-    else if (this.#context.nowMs >= attempt.deadlineMs) {
+    else if (this.#context.nowMs >= this.nextDeadline) {
       const silent = this.#followers.filter((each) => !replies.has(each)).map(({ sid }) => `server ${sid}`);
       const cause =
         silent.length === 0
           ? "a follower has disconnected"
-          : `${silent.join(", ")} failed to answer within ${OFFER_MAX_MS} ms`;
+          : `${silent.join(", ")} failed to answer within ${this.#limitMs} ms`;
       return `${cause}, so an election might fail`;
     }
     return undefined;
@@ -169,7 +179,7 @@ export class OutgoingTransfer {
 
   #beginDrain(attempt: Attempt): void {
     attempt.isDraining = true;
-    attempt.deadlineMs = this.#context.nowMs + DRAIN_MAX_MS;
+    attempt.beganMs = this.#context.nowMs;
   }
 
   /** Begins to drain once a successor and a quorum have replied. Returns why that will not happen, if it will not. */
@@ -185,9 +195,9 @@ export class OutgoingTransfer {
     attempt.successor = replied.find((each) => candidates.includes(each));
     if (attempt.successor !== undefined && this.#isQuorum(replied, sid)) {
       this.#beginDrain(attempt);
-    } else if (nowMs >= attempt.deadlineMs) {
+    } else if (nowMs >= this.nextDeadline) {
       const silent = attempt.successor === undefined ? who : "a quorum";
-      return `${silent} failed to answer within ${OFFER_MAX_MS} ms (stalled, or a version without hand-over)`;
+      return `${silent} failed to answer within ${this.#limitMs} ms (stalled, or a version without hand-over)`;
     }
     return undefined;
   }
@@ -202,8 +212,8 @@ export class OutgoingTransfer {
       this.#attempt = undefined;
       if (successor === undefined) listener.needsElection(blocker!);
       else this.#direct(successor, listener);
-    } else if (this.#context.nowMs >= attempt.deadlineMs) {
-      this.#abort(attempt, `the writes in flight were not acknowledged within ${DRAIN_MAX_MS} ms`);
+    } else if (this.#context.nowMs >= this.nextDeadline) {
+      this.#abort(attempt, `the writes in flight were not acknowledged within ${this.#limitMs} ms`);
     }
   }
 

@@ -1,5 +1,6 @@
 import { Fifo } from "../../../base/fifo.ts";
 import { invariant } from "../../../base/invariant.ts";
+import type { SessionId } from "../../../protocol/session-id.ts";
 import type { LoggedTxn } from "../../../protocol/txn.ts";
 import { epochOf, type Zxid } from "../../../protocol/zxid.ts";
 import type { Broadcast } from "../../pipeline/txns/broadcast.ts";
@@ -21,6 +22,7 @@ import type { ServedLearner } from "../serving-learners/served-learner.ts";
 /** A proposal that is not committed. */
 export interface Outstanding {
   readonly entry: LogEntry;
+  readonly session: SessionId;
   /**
    * The quorums that it needs: one in each configuration that counted when it was proposed (quorum-protocol 5.4). When
    * an earlier reconfig commits, the old configuration is dropped, because its voters may have left.
@@ -66,6 +68,7 @@ export class Proposals implements Broadcast {
   #systemsOf: QuorumView | undefined;
   #proposed: Zxid;
   #committed: Zxid;
+  #commitTimeMs = 0;
   #isEnded = false;
   #activation: Activation | undefined;
 
@@ -85,6 +88,11 @@ export class Proposals implements Broadcast {
     return this.#proposed;
   }
 
+  /** The time from proposal to commit of the last committed txn. */
+  get commitTimeMs(): number {
+    return this.#commitTimeMs;
+  }
+
   /** Oldest first. */
   get outstanding(): Fifo<Outstanding> {
     return this.#outstanding;
@@ -98,7 +106,7 @@ export class Proposals implements Broadcast {
   }
 
   propose(txn: LoggedTxn, bytesExpected: number): LogEntry {
-    const { zxid } = txn.header;
+    const { zxid, clientId: session } = txn.header;
     const { packet, bytes } = encodeTxnProposal(txn, bytesExpected);
     const entry = { zxid, bytes };
     invariant(zxid === this.#proposed + 1, () => `proposal ${zxid} behind ${this.#proposed}`);
@@ -106,7 +114,13 @@ export class Proposals implements Broadcast {
     this.#proposed = zxid;
     const { lastSeen } = context.view;
     const reconfig = lastSeen?.version === zxid ? lastSeen : undefined;
-    this.#outstanding.push({ entry, systems: this.#currentSystems(), proposedAtMs: context.nowMs, reconfig });
+    this.#outstanding.push({
+      entry,
+      session,
+      systems: this.#currentSystems(),
+      proposedAtMs: context.nowMs,
+      reconfig,
+    });
     context.peerStats.proposed(bytes.length);
     context.append(entry);
     for (const learner of this.#learners) {
@@ -132,15 +146,32 @@ export class Proposals implements Broadcast {
     this.advance();
   }
 
-  /** Sends a reply once all earlier proposals are committed, so that replies keep the order of the requests. */
-  reply(learner: ServedLearner, packet: Packet): void {
-    if (this.#outstanding.length === 0) {
+  /**
+   * Replies to a REVALIDATE in the order of the learner's requests, once the earlier proposals are committed.
+   * @param session limits the wait to this session's proposals, because a commit can outlast a client's connect timeout
+   */
+  reply(learner: ServedLearner, packet: Packet, session?: SessionId): void {
+    const zxid = Math.max(
+      learner.repliedAfter,
+      session === undefined ? this.#proposed : this.#lastOf(session),
+    ) as Zxid;
+    if (zxid <= this.#committed) {
       this.#context.peerOutbox.send(learner.link, packet);
       return;
     }
-    const waiting = this.#replies.get(this.#proposed);
-    if (waiting === undefined) this.#replies.set(this.#proposed, [{ learner, packet }]);
+    learner.repliedAfter = zxid;
+    const waiting = this.#replies.get(zxid);
+    if (waiting === undefined) this.#replies.set(zxid, [{ learner, packet }]);
     else waiting.push({ learner, packet });
+  }
+
+  /** The session's last outstanding proposal, or the last commit if it has none. */
+  #lastOf(session: SessionId): Zxid {
+    for (let at = this.#outstanding.length - 1; at >= 0; at--) {
+      const proposal = this.#outstanding.at(at)!;
+      if (proposal.session.equals(session)) return proposal.entry.zxid;
+    }
+    return this.#committed;
   }
 
   /** Records the latency of a server's acknowledgement of `zxid`, unless that txn is committed already. */
@@ -180,7 +211,8 @@ export class Proposals implements Broadcast {
     const { counters, summaries } = this.#context.peerStats;
     counters.commit_count++;
     counters.request_commit_queued++;
-    summaries.quorum_ack_latency.add(this.#context.nowMs - next.proposedAtMs);
+    this.#commitTimeMs = this.#context.nowMs - next.proposedAtMs;
+    summaries.quorum_ack_latency.add(this.#commitTimeMs);
     if (leader === undefined) this.#announceCommit(entry);
     else this.#announceActivation(entry, leader);
     const waiting = this.#replies.get(zxid);
@@ -248,5 +280,17 @@ export class Proposals implements Broadcast {
     invariant(epochOf(zxid) > epochOf(this.#proposed), `epoch ${zxid} begins behind ${this.#proposed}`);
     this.#proposed = zxid;
     this.#committed = zxid;
+  }
+
+  checkInvariants(): void {
+    invariant(
+      this.#proposed - this.#committed === this.#outstanding.length,
+      "the outstanding proposals do not span from the last commit to the last proposal",
+    );
+    for (const zxid of this.#replies.keys())
+      invariant(
+        zxid > this.#committed && zxid <= this.#proposed,
+        "a reply waits for no outstanding proposal",
+      );
   }
 }

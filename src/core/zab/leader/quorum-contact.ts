@@ -39,18 +39,24 @@ export class QuorumContact implements QuorumAccess {
    * older than they seem. Only replies to PINGs then count, with the time of the PING, until one comes quickly.
    */
   heard(learner: ServedLearner, { type, zxid }: QuorumPacket): void {
-    const { ensemble, nowMs, peerOutbox } = this.#context;
-    const { challenge, isOurs, isObserver, phase } = learner;
+    const { nowMs, peerOutbox } = this.#context;
+    const { challenge } = learner;
     if (challenge !== undefined) {
       if (type !== PacketType.PING || zxid !== challenge.token) return;
       learner.followedAtMs = challenge.sentMs;
       learner.challenge = undefined;
     }
-    const mayLeaveEarly = isOurs && !isObserver && phase === "serving" && ensemble.detectionTimeMs > 0;
-    if (mayLeaveEarly && nowMs - learner.followedAtMs > ensemble.detectionTimeMs * GAP_MAX) {
+    if (this.mayHaveLeft(learner)) {
       learner.challenge = { token: this.#leadership.nextPingToken(), sentMs: nowMs };
       peerOutbox.send(learner.link, encodeBare(PacketType.PING, learner.challenge.token));
     } else learner.followedAtMs = nowMs;
+  }
+
+  /** Whether the learner may have reported this leader as silent since it was last known to follow. */
+  mayHaveLeft({ followedAtMs, isObserver, isOurs, phase }: ServedLearner): boolean {
+    const { ensemble, nowMs } = this.#context;
+    const mayLeaveEarly = isOurs && !isObserver && phase === "serving" && ensemble.detectionTimeMs > 0;
+    return mayLeaveEarly && nowMs - followedAtMs > ensemble.detectionTimeMs * GAP_MAX;
   }
 
   /** @param asking the learner that asks. It counts in any case, because it has asked after the time that matters. */

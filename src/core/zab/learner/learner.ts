@@ -1,5 +1,5 @@
 import { Fifo } from "../../../base/fifo.ts";
-import { unreachable } from "../../../base/invariant.ts";
+import { invariant, unreachable } from "../../../base/invariant.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
@@ -97,6 +97,11 @@ export class Learner implements Role {
   /** The last sign that the leader works. */
   get heardAtMs(): number {
     return this.#link.heardAtMs;
+  }
+
+  /** Whether the leader has sent its first packet. */
+  get hasHeardLeader(): boolean {
+    return this.#epochs.epoch > 0;
   }
 
   get zabPhase(): ZabPhase {
@@ -420,6 +425,21 @@ export class Learner implements Role {
     this.#relay.master?.stop();
     this.#link.close();
     return this.#proposals.entries();
+  }
+
+  checkInvariants(): void {
+    const { acceptedEpoch, currentEpoch } = this.#context;
+    const { hasHistory, id, phase } = this.#link;
+    invariant(!this.#isStopped, "a stopped learner is the current role");
+    invariant((phase === "dialing") === (id === 0), "the link contradicts the phase");
+    invariant(
+      this.#held.length === 0 || this.#holds(this.#held.peek()!.type),
+      "a packet is buffered for no reason",
+    );
+    invariant(this.isServing || this.#relay.master === undefined, "observers are served before clients");
+    if (!hasHistory) return;
+    invariant(this.#epochs.epoch === acceptedEpoch, "the leader's epoch is not the accepted one");
+    invariant(this.#epochs.isChanging || currentEpoch === acceptedEpoch, "the leader's epoch is not current");
   }
 }
 

@@ -69,6 +69,8 @@ export class ServedLearner {
   challenge: { readonly token: Zxid; readonly sentMs: number } | undefined;
   /** The token of the learner's last probe that has been confirmed. The reply may still be queued on the link. */
   confirmedProbe: number | undefined;
+  /** The proposal whose commit the last delayed reply to a REVALIDATE follows. */
+  repliedAfter: Zxid = ZXID_ZERO;
   /** Whether the learner holds clients, which it must disconnect if it gets a snapshot. */
   holdsClients = false;
   /** When the learner connected, in Unix milliseconds. */

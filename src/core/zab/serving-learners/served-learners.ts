@@ -38,6 +38,16 @@ export class ServedLearners {
     return next;
   }
 
+  /** Whether this leader and the learners that meet the condition are a quorum. */
+  formQuorum(condition: (learner: ServedLearner) => boolean): boolean {
+    const { sid, view } = this.#context;
+    const sids = new Set([sid]);
+    for (const learner of this.#byLink.values())
+      if (learner.phase !== "connected" && learner.countsIn(view) && condition(learner))
+        sids.add(learner.sid);
+    return this.#context.isQuorum(sids);
+  }
+
   accepted({ link, remote }: LinkAccepted): void {
     const { nowMs, initLimitMs, turn } = this.#context;
     const learner = new ServedLearner(link, remote, nowMs + initLimitMs, turn.wallMs);

@@ -50,7 +50,7 @@ export class LeaderTransfer {
 
   /** Whether this member is no candidate in the election, so that another one wins. */
   get abstains(): boolean {
-    return this.#abstainsUntilMs !== NEVER;
+    return this.#abstainsUntilMs !== NEVER || this.#context.isStopping;
   }
 
   /** While it abstains, this member still backs a candidate that has this txn, in case a voter has failed. */

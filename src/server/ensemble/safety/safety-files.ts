@@ -5,7 +5,6 @@ import { CHANGE_BOUNDS, readLineage, writeLineage } from "../../../core/zab/line
 import type { StoredLineage } from "../../../core/zab/lineage/lineage-tracker.ts";
 import type { JuteReader } from "../../../protocol/jute-reader.ts";
 import { ZXID_ZERO } from "../../../protocol/zxid.ts";
-import { writeAtomically } from "../../../storage/directory/atomic-file.ts";
 import type { Epochs } from "../../../storage/directory/epoch-rules.ts";
 import { pathIn } from "../../../storage/directory/file-names.ts";
 import {
@@ -14,6 +13,7 @@ import {
   encodeSafetyRecord,
   STANDALONE,
 } from "../../../storage/directory/safety-record.ts";
+import type { FileContent } from "../../../storage/directory/staged-files.ts";
 
 const LINEAGE = "safety.lineage";
 
@@ -61,19 +61,23 @@ export class SafetyFiles {
     };
   }
 
-  /** Called when the data has become a leader's history. It also records this server's address, and its peers'. */
-  async writeLineage(lineage: Lineage, { servers }: Members): Promise<void> {
+  /** Encodes the lineage. The file also records this server's address, and its peers'. */
+  lineageFile(lineage: Lineage, { servers }: Members): FileContent {
     const own = [...servers, ...this.#members].find(({ id }) => id === this.#sid);
     const addresses = own ? [own, ...servers.filter((each) => each !== own)].map(addressOf) : [];
     const bytes = encodeSafetyRecord((writer) => {
       writeLineage(writer, lineage);
       writer.writeString(addresses.join(" "));
     });
+    return { name: LINEAGE, bytes };
+  }
+
+  /** Called when the data has become a leader's history, before its lineage is stored. */
+  async removeStandaloneRecord(): Promise<void> {
     const record = pathIn(this.#directory, STANDALONE);
     if (this.#mayHaveStandalone && (await this.#disk.size(record)) !== undefined)
       await this.#disk.remove(record);
     this.#mayHaveStandalone = false;
-    await writeAtomically(this.#disk, this.#directory, LINEAGE, bytes);
   }
 
   async #read(name: string): Promise<JuteReader | undefined> {

@@ -1,0 +1,29 @@
+import type { PeerOutbox } from "../peer-outbox.ts";
+
+/** Measures on demand how long a flush takes. The log cannot tell: it may be idle, or on another disk than the epochs. */
+export class FlushProbe {
+  readonly #outbox: PeerOutbox;
+  #startedMs: number | undefined;
+  #lastMs = 0;
+
+  constructor(outbox: PeerOutbox) {
+    this.#outbox = outbox;
+  }
+
+  /** Requests a flush, unless one is in progress. */
+  start(nowMs: number): void {
+    if (this.#startedMs !== undefined) return;
+    this.#startedMs = nowMs;
+    this.#outbox.probeFlush();
+  }
+
+  finished(nowMs: number): void {
+    this.#lastMs = nowMs - (this.#startedMs ?? nowMs);
+    this.#startedMs = undefined;
+  }
+
+  /** The duration of the last flush, or the age of the one in progress if that is longer. */
+  durationMs(nowMs: number): number {
+    return Math.max(this.#lastMs, nowMs - (this.#startedMs ?? nowMs));
+  }
+}

@@ -1,0 +1,77 @@
+import { Leader } from "../leader/leader.ts";
+import { Learner } from "../learner/learner.ts";
+import type { PeerContext } from "../peer-context.ts";
+import type { Role } from "../role.ts";
+import { encodeStatus, type StatusMessage } from "./status-message.ts";
+
+const CHECKS_PER_TICK = 4;
+const NEVER = Number.POSITIVE_INFINITY;
+
+/**
+ * Tells a slow leader change from a failed one, between the start of a role and its service. The quorum link is silent
+ * while either side waits for its disk, so a learner queries its leader on the election port.
+ */
+export class JoinMonitor {
+  readonly #context: PeerContext;
+  readonly #leave: (reason: string) => void;
+  #checkAtMs = NEVER;
+  /** How long a named successor may be silent or lack a quorum. An elected leader has `initLimit`, as in Apache. */
+  #limitMs = NEVER;
+  /** When the role began or, on a learner, when its leader last replied. */
+  #heardAtMs = 0;
+
+  /** @param leave ends the current role */
+  constructor(context: PeerContext, leave: (reason: string) => void) {
+    this.#context = context;
+    this.#leave = leave;
+  }
+
+  get nextDeadline(): number {
+    return this.#checkAtMs;
+  }
+
+  /** @param isNamed whether the previous leader has named this role's leader, without an election */
+  roleBegins(isNamed: boolean): void {
+    const { detectionTimeMs, nowMs, roundTrips, syncLimitMs } = this.#context;
+    this.#limitMs = isNamed ? Math.min(2 * (detectionTimeMs + roundTrips.typicalMs), syncLimitMs) : NEVER;
+    this.#heardAtMs = nowMs;
+    this.#scheduleCheck();
+  }
+
+  tick(role: Role | null): void {
+    const { currentEpoch: epoch, hold, nowMs, peerOutbox, sid } = this.#context;
+    if (nowMs < this.#checkAtMs) return;
+    this.#checkAtMs = NEVER;
+    if (role === null || role.isServing) return;
+    this.#scheduleCheck();
+    const isOverdue = nowMs - this.#heardAtMs >= this.#limitMs;
+    const { leaderSid } = role;
+    if (isEstablishing(role)) hold.renew();
+    else if (role instanceof Leader) {
+      if (isOverdue) this.#leave("no quorum is connected to this successor");
+    } else if (role instanceof Learner) {
+      if (isOverdue && !role.hasHeardLeader)
+        this.#leave(`server ${leaderSid} has not taken over, and has been silent for ${this.#limitMs} ms`);
+      else if (hold.isActive || this.#limitMs !== NEVER) {
+        const payload = encodeStatus(sid, { kind: "lagging", leaderSid, epoch, token: 0 });
+        peerOutbox.notify([{ to: leaderSid, payload }]);
+      }
+    }
+  }
+
+  received(from: number, { kind }: StatusMessage, role: Role | null): void {
+    if (from !== role?.leaderSid) return;
+    this.#heardAtMs = this.#context.nowMs;
+    if (kind === "establishing") this.#context.hold.renew();
+  }
+
+  #scheduleCheck(): void {
+    const { nowMs, tickMs } = this.#context;
+    this.#checkAtMs = nowMs + Math.ceil(Math.min(tickMs, this.#limitMs) / CHECKS_PER_TICK);
+  }
+}
+
+/** Whether a quorum is connected to this leader, which does not serve yet. No other leader can serve meanwhile. */
+export function isEstablishing(role: Role | null): boolean {
+  return role instanceof Leader && !role.isServing && role.isQuorumConnected;
+}

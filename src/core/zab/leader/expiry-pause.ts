@@ -1,0 +1,37 @@
+import type { PeerContext } from "../peer-context.ts";
+import type { ServedLearners } from "../serving-learners/served-learners.ts";
+
+/**
+ * Keeps sessions from expiring for time in which this leader was paused or heard from no quorum. Their clients could
+ * not reach it then, or the leases made them wait.
+ */
+export class ExpiryPause {
+  readonly #context: PeerContext;
+  readonly #learners: ServedLearners;
+  #checkedAtMs: number;
+  /** When the current interruption began, or undefined if there is none. */
+  #sinceMs: number | undefined;
+
+  constructor(context: PeerContext, learners: ServedLearners) {
+    this.#context = context;
+    this.#learners = learners;
+    this.#checkedAtMs = context.nowMs;
+  }
+
+  /** Call it at least twice per tick, and before any session expires. */
+  check(): void {
+    const { nowMs, tickMs, server } = this.#context;
+    // A follower replies to two pings in every tick.
+    const recentMs = nowMs - tickMs;
+    const isInterrupted =
+      server !== null && (this.#checkedAtMs < recentMs || !this.#hasHeardQuorum(recentMs));
+    if (isInterrupted) this.#sinceMs ??= Math.min(this.#checkedAtMs, recentMs);
+    if (this.#sinceMs !== undefined) server?.sessions.postponeExpiry(nowMs - this.#sinceMs, nowMs);
+    if (!isInterrupted) this.#sinceMs = undefined;
+    this.#checkedAtMs = nowMs;
+  }
+
+  #hasHeardQuorum(sinceMs: number): boolean {
+    return this.#learners.formQuorum(({ lastContactMs }) => lastContactMs >= sinceMs);
+  }
+}
