@@ -1,4 +1,5 @@
 import { isMainThread } from "node:worker_threads";
+import { runAvailabilitySeeds } from "./availability/comparison.ts";
 import { KNOWN_BUGS, type KnownBug } from "./bugs/planted-bugs.ts";
 import { updateSeeds } from "./bugs/update-seeds.ts";
 import { runMatrix } from "./damage/matrix-command.ts";
@@ -115,13 +116,13 @@ async function main(): Promise<number> {
   if (values.updateSeeds)
     return (await updateSeeds(selectedBugs(), process.cwd(), console.log)) === 0 ? 0 : 1;
   if (values.recovery) return await runRecoveryMatrix(matrixOptions(), recoverySelection());
-  if (values.selfJoin) {
-    if (values.seed === undefined) return await runJoiningSeeds(number("from"), number("seeds"));
-    return await runJoiningSeeds(number("seed"), 1, values.quiet ? undefined : console.log);
-  }
-  if (values.operator) {
-    if (values.seed === undefined) return await runOperatorSeeds(number("from"), number("seeds"));
-    return await runOperatorSeeds(number("seed"), 1, values.quiet ? undefined : console.log);
+  const runSeeds =
+    (values.selfJoin && runJoiningSeeds) ??
+    (values.operator && runOperatorSeeds) ??
+    (values.availability && runAvailabilitySeeds);
+  if (runSeeds !== undefined) {
+    if (values.seed === undefined) return await runSeeds(number("from"), number("seeds"));
+    return await runSeeds(number("seed"), 1, values.quiet ? undefined : console.log);
   }
   if (values.matrix) return await runMatrix(matrixOptions(), matrixCase());
   if (values.bug === "all") return await detectAll();

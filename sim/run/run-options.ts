@@ -60,6 +60,7 @@ interface SimOptions {
   readonly every: string;
   readonly selfJoin?: true;
   readonly operator?: true;
+  readonly availability?: true;
   readonly quiet?: true;
 }
 
@@ -112,6 +113,7 @@ export const values: SimOptions = new Command("npm run sim --")
     "servers with member.seeds create an ensemble, grow, shrink and lose disks; with --seed or --seeds",
   )
   .option("--operator", "an operator mixes up, empties and restores directories; with --seed or --seeds")
+  .option("--availability", "compares sessions and outages with plain Zab's; with --seed or --seeds")
   .option("--quiet", "--seed without its trace")
   .parse()
   .opts<SimOptions>();

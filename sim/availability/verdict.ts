@@ -1,0 +1,83 @@
+// The bounds within which our additions may be worse than plain Zab. docs/internals/timeouts.md explains them.
+import type { Fault, Schedule } from "./schedule.ts";
+import type { RunOutcome } from "./schedule-run.ts";
+import { type ClientOutcome, RECONNECT_DELAY_MS } from "./timed-client.ts";
+
+const HOLD_TIME_MS = 2000;
+const DETECTION_TIME_MS = 1200;
+const TICK_MS = 2000;
+
+/** Whether the session has expired, or its client has been disconnected for a whole timeout. */
+export function isLost({ isExpired, disconnectedMs, timeoutMs }: ClientOutcome): boolean {
+  return isExpired || disconnectedMs >= timeoutMs;
+}
+
+/** Returns one sentence for each client that has fared worse with our additions than the bounds allow. */
+export function regressionsOf(schedule: Schedule, plain: RunOutcome, ours: RunOutcome): string[] {
+  const found = [plain.failure && `plain Zab: ${plain.failure}`, ours.failure];
+  const unconfirmedMs = unconfirmedMsOf(schedule, plain);
+  for (const [at, client] of ours.clients.entries()) {
+    const { name, isExpired, disconnectedMs, outageMs, timeoutMs } = client;
+    const other = plain.clients[at]!;
+    if (isLost(client) && !isLost(other)) {
+      // The two runs may find the client at different places in its list of servers.
+      const attemptMs = timeoutMs / schedule.voters + RECONNECT_DELAY_MS;
+      const allowedMs = Math.max(other.disconnectedMs, unconfirmedMs - timeoutMs / 3) + attemptMs;
+      if (isExpired) found.push(`${name} expired`);
+      else if (disconnectedMs > allowedMs)
+        found.push(`${name} was disconnected for ${disconnectedMs} ms against ${other.disconnectedMs}`);
+    }
+    const electionMs =
+      ours.hasElected && !plain.hasElected ? Math.min(changeMsOf(schedule), other.outageMs) : 0;
+    if (outageMs > other.outageMs + HOLD_TIME_MS + reconnectMsOf(schedule) + electionMs)
+      found.push(`${name} could not write for ${outageMs} ms against ${other.outageMs}`);
+  }
+  return found.filter((each) => each !== undefined);
+}
+
+/** The time from the start of an election until the followers serve. */
+function changeMsOf({ flushMs, roundTripMs }: Schedule): number {
+  return 200 + 3 * flushMs + 6 * roundTripMs;
+}
+
+/** Two connection attempts, and the commit of the txn that records the reconnect. */
+function reconnectMsOf({ flushMs, roundTripMs }: Schedule): number {
+  return 2 * (RECONNECT_DELAY_MS + flushMs + roundTripMs);
+}
+
+/**
+ * How long no leader can confirm sessions. Leases must end then, because a server cannot tell a paused quorum from one
+ * that has expired the session. Plain Zab keeps answering, and so lets two clients hold one lock.
+ */
+function unconfirmedMsOf(schedule: Schedule, plain: RunOutcome): number {
+  const { faults } = schedule;
+  const startMs = Math.min(...faults.map(({ atMs }) => atMs));
+  const endsMs = faults.map(({ atMs, durationMs }) => atMs + durationMs);
+  const blockedMs = Math.max(startMs, ...endsMs.filter((endMs) => !hasQuorum(schedule, endMs - 1))) - startMs;
+  const silences = faults.filter(({ kind, members }) => members[0] === 0 && SILENCING.includes(kind));
+  const isReplaced = silences.some(
+    ({ durationMs }) => durationMs === 0 || durationMs > patienceMsOf(schedule),
+  );
+  if (isReplaced) return blockedMs + patienceMsOf(schedule) + changeMsOf(schedule);
+  const waitedMs = Math.max(blockedMs, ...silences.map(({ durationMs }) => durationMs));
+  return waitedMs + (plain.hasElected && blockedMs > 0 ? TICK_MS + changeMsOf(schedule) : 0);
+}
+
+/** The shortest silence for which a leader is replaced. It may have been heard last one check and round trip earlier. */
+function patienceMsOf({ flushMs, roundTripMs }: Schedule): number {
+  return DETECTION_TIME_MS - 400 + 3 * flushMs + 2 * roundTripMs;
+}
+
+const SILENCING: readonly Fault["kind"][] = ["pause", "partition", "power failure"];
+
+/** Whether the faults at this time leave the first leader its quorum, or let its followers elect another. */
+function hasQuorum({ faults, running, voters }: Schedule, timeMs: number): boolean {
+  const active = faults.filter(
+    ({ atMs, durationMs }) => atMs <= timeMs && (durationMs === 0 || timeMs < atMs + durationMs),
+  );
+  const absent = new Set(
+    active.flatMap(({ kind, members }) => (kind === "cut" || kind === "disk stall" ? [] : members)),
+  );
+  const unable = absent.has(0) ? new Set(active.flatMap(({ members }) => members)) : absent;
+  return running - unable.size > voters / 2;
+}
