@@ -268,6 +268,7 @@ export class Roles {
 
   #startElection(): void {
     const context = this.#context;
+    if (context.isStopping) context.notice("info", "this server is stopping, so it is no candidate");
     this.#election.start(
       {
         sid: context.sid,

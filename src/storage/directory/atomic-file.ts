@@ -32,7 +32,7 @@ export async function writeFlushed(
   disk: Disk,
   path: string,
   content: Uint8Array | ((file: DiskFile) => Promise<void>),
-  mode?: number,
+  mode: FileMode,
 ): Promise<void> {
   const file = await disk.create(path, mode);
   try {

@@ -37,7 +37,7 @@ export class StagedFiles {
   /** Flushes the predicted content in the background. If that fails, {@link replace} tries again and reports it. */
   stage({ name, bytes }: FileContent): Promise<boolean> {
     const isFlushed = Promise.all([this.#staged.get(name)?.isFlushed, this.#replaced])
-      .then(() => writeFlushed(this.#disk, this.#stagedPath(name), bytes))
+      .then(() => this.#write(name, bytes))
       .then(
         () => true,
         () => false,
@@ -82,8 +82,11 @@ export class StagedFiles {
     const found = (await staged?.isFlushed)
       ? await this.#disk.readFile(path).catch(() => undefined)
       : undefined;
-    if (found === undefined || Buffer.compare(found, bytes) !== 0)
-      await writeFlushed(this.#disk, path, bytes);
+    if (found === undefined || Buffer.compare(found, bytes) !== 0) await this.#write(name, bytes);
+  }
+
+  #write(name: string, bytes: Uint8Array): Promise<void> {
+    return writeFlushed(this.#disk, this.#stagedPath(name), bytes, { like: pathIn(this.#directory, name) });
   }
 
   #stagedPath(name: string): string {

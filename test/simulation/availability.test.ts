@@ -1,0 +1,89 @@
+import { expect, it, onTestFinished, vi } from "vitest";
+import { compare } from "../../sim/availability/comparison.ts";
+import { type Fault, type Schedule, scheduleOf } from "../../sim/availability/schedule.ts";
+import { runSchedule } from "../../sim/availability/schedule-run.ts";
+import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
+import { FlushProbe } from "../../src/core/zab/failure-detection/flush-probe.ts";
+import { JoinMonitor } from "../../src/core/zab/failure-detection/join-monitor.ts";
+import { ExpiryPause } from "../../src/core/zab/leader/expiry-pause.ts";
+import { leaderOf, member, start, untilServing } from "./script.ts";
+
+const fault = (kind: Fault["kind"], members: number[], durationMs = 0): Fault => ({
+  kind,
+  members,
+  atMs: 500,
+  durationMs,
+});
+const schedule = (flushMs: number, ...faults: Fault[]): Schedule => ({
+  seed: 1,
+  voters: 3,
+  running: 3,
+  flushMs,
+  roundTripMs: 0,
+  faults,
+});
+
+it.each([
+  [
+    "the leader stops on slow disks",
+    218,
+    () => vi.spyOn(JoinMonitor.prototype, "received").mockReturnValue(),
+  ],
+  [
+    "the leader pauses on slow disks",
+    151,
+    () => vi.spyOn(FlushProbe.prototype, "durationMs").mockReturnValue(0),
+  ],
+  ["the only follower pauses", 65, () => vi.spyOn(ExpiryPause.prototype, "check").mockReturnValue()],
+])("the comparison passes when %s (seed %i), and finds a planted bug", async (_name, seed, plant) => {
+  expect((await compare(scheduleOf(seed))).regressions).toEqual([]);
+  const spy = plant();
+  onTestFinished(() => spy.mockRestore());
+  expect((await compare(scheduleOf(seed))).regressions).not.toEqual([]);
+});
+
+it.each([
+  [
+    "stops while its followers' disks stall for 3 s",
+    4000,
+    schedule(1, fault("stop", [0]), fault("disk stall", [1, 2], 3000)),
+  ],
+  ["stops while flushes take 0.8 s", 6000, schedule(800, fault("stop", [0]))],
+  ["pauses for 2 s while flushes take 1 s", 4500, schedule(1000, fault("pause", [0], 2000))],
+  ["freezes on fast disks", 2000, schedule(1, fault("pause", [0], 4000))],
+])("the followers keep their clients when the leader %s", async (_name, outageMaxMs, faulty) => {
+  const { clients, failure } = await runSchedule(faulty, false);
+  const kept = clients.filter(({ name, timeoutMs }) => !name.startsWith("s3") && timeoutMs >= 10_000);
+  expect([failure, kept.length]).toEqual([undefined, 8]);
+  expect(kept.filter(({ disconnectedMs, outageMs }) => disconnectedMs > 0 || outageMs > outageMaxMs)).toEqual(
+    [],
+  );
+});
+
+it("a leader that has missed the reports of its silence rejoins at once, with its clients", async () => {
+  const { clients, hasElected } = await runSchedule(schedule(1, fault("pause", [0], 2750)), false);
+  const affected = clients.filter(
+    (each) => each.timeoutMs >= 10_000 && (each.disconnectedMs > 0 || each.outageMs > 3400),
+  );
+  expect([hasElected, affected]).toEqual([true, []]);
+});
+
+it("each leader change takes three flushes in series, as Apache's does", () => {
+  const flushMs = 2600;
+  const options = { seed: 1, voters: 5, restartsMembers: false, settings: ["tickTime=2000", "initLimit=5"] };
+  return ScriptedCluster.run(options, async (cluster) => {
+    let sids = [1, 2, 3, 4, 5];
+    start(cluster, ...sids);
+    await untilServing(cluster, ...sids);
+    await cluster.clock.advance(1000);
+    for (const each of cluster.members)
+      each.diskLatencyMs = (operation) => (operation.startsWith("sync") ? flushMs : 0);
+    while (sids.length > 3) {
+      const [leader, beganMs] = [leaderOf(cluster)!, cluster.world.nowMs];
+      member(cluster, leader).kill();
+      sids = sids.filter((sid) => sid !== leader);
+      await untilServing(cluster, ...sids);
+      expect(Math.round((cluster.world.nowMs - beganMs) / flushMs)).toBe(3);
+    }
+  });
+});
