@@ -6,6 +6,8 @@ import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
 import { FlushProbe } from "../../src/core/zab/failure-detection/flush-probe.ts";
 import { JoinMonitor } from "../../src/core/zab/failure-detection/join-monitor.ts";
 import { ExpiryPause } from "../../src/core/zab/leader/expiry-pause.ts";
+import { Leader } from "../../src/core/zab/leader/leader.ts";
+import { Learner } from "../../src/core/zab/learner/learner.ts";
 import { leaderOf, member, start, untilServing } from "./script.ts";
 
 const fault = (kind: Fault["kind"], members: number[], durationMs = 0): Fault => ({
@@ -23,11 +25,18 @@ const schedule = (flushMs: number, ...faults: Fault[]): Schedule => ({
   faults,
 });
 
-it.each([
+/** The followers give up on a slow successor, which does not notice. */
+function abandonSuccessor(): void {
+  vi.spyOn(JoinMonitor.prototype, "received").mockReturnValue();
+  vi.spyOn(Learner.prototype, "hasHeardLeader", "get").mockReturnValue(false);
+  vi.spyOn(Leader.prototype, "isQuorumConnected", "get").mockReturnValue(true);
+}
+
+it.each<[string, number, () => unknown]>([
   [
     "the leader stops on slow disks",
-    218,
-    () => vi.spyOn(JoinMonitor.prototype, "received").mockReturnValue(),
+    153,
+    abandonSuccessor,
   ],
   [
     "the leader pauses on slow disks",
@@ -37,8 +46,8 @@ it.each([
   ["the only follower pauses", 65, () => vi.spyOn(ExpiryPause.prototype, "check").mockReturnValue()],
 ])("the comparison passes when %s (seed %i), and finds a planted bug", async (_name, seed, plant) => {
   expect((await compare(scheduleOf(seed))).regressions).toEqual([]);
-  const spy = plant();
-  onTestFinished(() => spy.mockRestore());
+  plant();
+  onTestFinished(() => void vi.restoreAllMocks());
   expect((await compare(scheduleOf(seed))).regressions).not.toEqual([]);
 });
 

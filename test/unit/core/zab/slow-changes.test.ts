@@ -38,14 +38,13 @@ test("a silent leader also gets three times the measured flush", () => {
   const cluster = servingCluster(3);
   for (const sid of [1, 2]) cluster.slowDisks.add(sid);
   cluster.mute(3);
-  // The first probe begins after half of the detection time.
-  cluster.advance(600);
-  for (let flushes = 0; flushes < 3; flushes++) {
-    cluster.advance(1000);
+  // Each flush takes 1 s. The first begins after half of the detection time, and the others at the next check.
+  for (const ms of [1600, 1200, 1200]) {
+    cluster.advance(ms);
     for (const sid of [1, 2]) cluster.step(sid, { kind: "flushProbed" });
   }
   expect(cluster.peer(1).leaderSid).toBe(3);
-  cluster.advance(700);
+  cluster.advance(300);
   expect(cluster.peer(1).leaderSid).toBe(2);
 });
 
