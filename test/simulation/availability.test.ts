@@ -33,11 +33,7 @@ function abandonSuccessor(): void {
 }
 
 it.each<[string, number, () => unknown]>([
-  [
-    "the leader stops on slow disks",
-    153,
-    abandonSuccessor,
-  ],
+  ["the leader stops on slow disks", 153, abandonSuccessor],
   [
     "the leader pauses on slow disks",
     151,

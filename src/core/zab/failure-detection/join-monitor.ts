@@ -17,8 +17,9 @@ export class JoinMonitor {
   #checkAtMs = NEVER;
   /** How long a named successor may be silent or lack a quorum. An elected leader has `initLimit`, as in Apache. */
   #limitMs = NEVER;
-  /** When the role began or, on a learner, when its leader last replied. */
-  #heardAtMs = 0;
+  /** The time since the role began or its leader last replied. It is counted in checks, so a pause here adds none. */
+  #waitedMs = 0;
+  #hasReplied = false;
 
   /** @param leave ends the current role */
   constructor(context: PeerContext, leave: (reason: string) => void) {
@@ -34,40 +35,45 @@ export class JoinMonitor {
   roleBegins(isNamed: boolean): void {
     const { detectionTimeMs, nowMs, roundTrips, syncLimitMs } = this.#context;
     this.#limitMs = isNamed ? Math.min(2 * (detectionTimeMs + roundTrips.typicalMs), syncLimitMs) : NEVER;
-    this.#heardAtMs = nowMs;
-    this.#scheduleCheck();
+    this.#waitedMs = 0;
+    this.#hasReplied = false;
+    this.#checkAtMs = nowMs + this.#intervalMs;
   }
 
   tick(role: Role | null): void {
-    const { currentEpoch: epoch, hold, nowMs, peerOutbox, sid } = this.#context;
+    const { hold, nowMs } = this.#context;
     if (nowMs < this.#checkAtMs) return;
     this.#checkAtMs = NEVER;
     if (role === null || role.isServing) return;
-    this.#scheduleCheck();
-    const isOverdue = nowMs - this.#heardAtMs >= this.#limitMs;
-    const { leaderSid } = role;
-    if (isEstablishing(role)) hold.renew();
-    else if (role instanceof Leader) {
-      if (isOverdue) this.#leave("no quorum is connected to this successor");
-    } else if (role instanceof Learner) {
-      if (isOverdue && !role.hasHeardLeader)
-        this.#leave(`server ${leaderSid} has not taken over, and has been silent for ${this.#limitMs} ms`);
-      else if (hold.isActive || this.#limitMs !== NEVER) {
-        const payload = encodeStatus(sid, { kind: "lagging", leaderSid, epoch, token: 0 });
-        peerOutbox.notify([{ to: leaderSid, payload }]);
-      }
-    }
+    this.#checkAtMs = nowMs + this.#intervalMs;
+    this.#waitedMs += this.#intervalMs;
+    if (role instanceof Learner) this.#queryLeader(role);
+    else if (isEstablishing(role)) hold.renew();
+    else if (role instanceof Leader && this.#waitedMs >= this.#limitMs)
+      this.#leave("no quorum is connected to this successor");
   }
 
   received(from: number, { kind }: StatusMessage, role: Role | null): void {
     if (from !== role?.leaderSid) return;
-    this.#heardAtMs = this.#context.nowMs;
+    this.#waitedMs = 0;
+    this.#hasReplied = true;
     if (kind === "establishing") this.#context.hold.renew();
   }
 
-  #scheduleCheck(): void {
-    const { nowMs, tickMs } = this.#context;
-    this.#checkAtMs = nowMs + Math.ceil(Math.min(tickMs, this.#limitMs) / CHECKS_PER_TICK);
+  #queryLeader({ hasHeardLeader, leaderSid, zabPhase }: Learner): void {
+    const { currentEpoch: epoch, hold, peerOutbox, sid } = this.#context;
+    const isWatched = this.#limitMs !== NEVER && zabPhase === "discovery";
+    // A leader that sends packets but has never replied may run a version without status messages.
+    if (isWatched && this.#waitedMs >= this.#limitMs && (this.#hasReplied || !hasHeardLeader))
+      this.#leave(`server ${leaderSid} has not taken over, and has been silent for ${this.#waitedMs} ms`);
+    else if (isWatched || hold.isActive) {
+      const payload = encodeStatus(sid, { kind: "lagging", leaderSid, epoch, token: 0 });
+      peerOutbox.notify([{ to: leaderSid, payload }]);
+    }
+  }
+
+  get #intervalMs(): number {
+    return Math.ceil(Math.min(this.#context.tickMs, this.#limitMs) / CHECKS_PER_TICK);
   }
 }
 

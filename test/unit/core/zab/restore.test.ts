@@ -116,10 +116,11 @@ describe("a restore on the leader", () => {
         cluster.crashes = () => false;
         isDone = steps < at;
         if (crashesAll) cluster.start(...down());
-        // A leader that lost both followers while it raised its epoch accepts no writes until it has stepped down.
+        // A leader that lost both followers accepts no writes until it has stepped down.
         cluster.until(() => {
           const sid = cluster.leader();
-          return sid !== undefined && !(cluster.peer(sid).role as Leader).isChangingEpoch;
+          const leader = sid === undefined ? undefined : (cluster.peer(sid).role as Leader);
+          return leader?.isQuorumConnected === true && !leader.isChangingEpoch;
         });
         write(cluster, cluster.leader()!, "/after");
         const served = cluster.peer(cluster.leader()!).database.tree.lookup("/new") >= 0 ? "/new" : "/old";
