@@ -79,7 +79,8 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
       <p class="hint">
         Copies the subtree with its data and ACLs
         {isMove && ", then deletes each original that has not changed meanwhile"}. This is not atomic.
-        Ephemeral znodes are not copied. Container and TTL znodes become persistent.
+        Ephemeral znodes are not copied. Container and TTL znodes become persistent
+        {isMove && " on an Apache or older server"}.
       </p>
       {total !== undefined && (
         <Facts

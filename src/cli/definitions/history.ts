@@ -86,7 +86,7 @@ const undo = historyCommand("undo", {
   group: "history",
   summary: "bring back a deleted subtree, or revert one operation or the changes of a period",
   details:
-    "With only a path, the command reverts its last deletion. A zxid stands for the whole operation that it " +
+    "With only a path, the command restores the subtree as it was before its last deletion began. A zxid stands for the whole operation that it " +
     "belongs to, such as a recursive delete or an import. " +
     "Ephemeral znodes, reconfigurations and redactions are skipped. With --data-dir, the plan is computed " +
     "from the files, and is applied only if you add --server, which can be Apache ZooKeeper.",

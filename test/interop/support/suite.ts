@@ -1,5 +1,7 @@
 import { appendFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { addRule } from "../../../src/actions/rules.ts";
+import { connect } from "../../../src/client/index.ts";
 import { ProxyProcess, USES_PROXY } from "../../support/servers/proxy-process.ts";
 import {
   type ServerKind,
@@ -45,6 +47,17 @@ function record(entry: object): void {
   if (file !== undefined) appendFileSync(file, `${JSON.stringify(entry)}\n`);
 }
 
+/** Adds a rule of each kind that selects no client and no znode of any scenario. */
+async function addUnrelatedRules(address: string): Promise<void> {
+  await using client = await connect(address, { auth: [{ scheme: "digest", auth: "super:secret" }] });
+  for (const rule of [
+    "address 192.0.2.7 requests=1",
+    "identity sasl:unrelated block",
+    "subtree /unrelated read=nobody",
+  ])
+    await addRule(client, { rule });
+}
+
 /**
  * Runs every scenario on our server and on both Apache versions, and compares what clients saw. The result
  * collects the ids of the general divergences that occur while the tests run.
@@ -71,6 +84,7 @@ export function defineDifferentialSuite(
 
     beforeAll(async () => {
       const { address } = await serverOf(SUBJECT);
+      if (process.env.INTEROP_RULES === "1") await addUnrelatedRules(address);
       // The session that follows the membership would show in the zxids.
       if (USES_PROXY) proxy = await ProxyProcess.start(address, "--fixed-servers");
     }, 60_000);
