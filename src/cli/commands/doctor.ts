@@ -18,8 +18,9 @@ import { examineData } from "../../tools/doctor/data/examine-data.ts";
 import { type HostMachine, THIS_MACHINE } from "../../tools/doctor/machine.ts";
 import { MIGRATION_CHECKS } from "../../tools/doctor/migration-checks.ts";
 import { type ReportOptions, reportOf } from "../../tools/doctor/report.ts";
+import { examineRules } from "../../tools/doctor/rule-checks.ts";
 import { CliError } from "../frame/cli-error.ts";
-import { serverOf } from "../frame/connection.ts";
+import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { accessEnsemble, addressesOf, reportBadInput } from "../frame/members.ts";
@@ -105,7 +106,16 @@ async function examine(
     // If the command line names no server, the exit code covers an ensemble on this machine.
     const coversAll = flags.cluster || (isLocal && (args[0] ?? flags.server ?? flags.admin) === undefined);
     const isProbe = !coversAll && named.length < servers.length;
-    return { ...examineLive(servers), ...(isProbe && { ofTarget: examineLive(named).findings }) };
+    const [live, rules] = [
+      examineLive(servers),
+      await examineRules(servers, () => connectOptionsOf(flags, variables)),
+    ];
+    return {
+      ...live,
+      findings: [...live.findings, ...rules.findings],
+      gaps: [...live.gaps, ...rules.gaps],
+      ...(isProbe && { ofTarget: examineLive(named).findings }),
+    };
   }
   if (/(^|[\\/])(log|snapshot)\.[0-9a-f]+(\.\w+)?$/.test(target))
     throw new BadInputError(`${target} is a data file. Name its directory.`);

@@ -13,6 +13,7 @@ import { RECOVERY_CHECKS } from "./data/recovery-checks.ts";
 import { TRAFFIC_CHECKS } from "./data/traffic-checks.ts";
 import { TREE_CHECKS } from "./data/tree-checks.ts";
 import { MIGRATION_CHECKS } from "./migration-checks.ts";
+import { RULE_CHECKS } from "./rule-checks.ts";
 
 /** All checks, under the headings of the manual. */
 export const CATALOGUE: Readonly<Record<string, readonly CheckText[]>> = {
@@ -27,6 +28,7 @@ export const CATALOGUE: Readonly<Record<string, readonly CheckText[]>> = {
   "What the logs have recorded": TRAFFIC_CHECKS,
   "The stored tree": TREE_CHECKS,
   "A running ensemble": ENSEMBLE_CHECKS,
+  "The rules of a running ensemble": RULE_CHECKS,
   "Each running server": SERVER_CHECKS,
   "Resources of each running server": RESOURCE_CHECKS,
   "Differences from Apache ZooKeeper": MIGRATION_CHECKS,

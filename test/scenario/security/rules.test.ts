@@ -133,6 +133,9 @@ test("a restore keeps the present rules, and adds those of another ensemble's ba
     "Exempt from all rules: digest:root; super users.",
   );
   await run(`backup ${backups}`);
+  expect((await runMenagerie(["doctor", server.address, "--advice", "--seconds", "0"])).out).toContain(
+    "Exempt from all rules: digest:root",
+  );
   await run("rule remove 0");
   await run("rule add subtree /new block");
   expect(await run(`restore ${backups} --yes`)).toMatch(
