@@ -27,26 +27,36 @@ interface Search {
 /** Finds the last deletion of a subtree, by any number of sessions. @throws ActionError if there is none */
 export async function subtreeDeletion(sendQuery: SendQuery, root: string): Promise<SubtreeDeletion> {
   const end = await lastDeletion(sendQuery, root).catch(async (error: unknown) => {
-    throw error instanceof ActionError ? await withAdvice(error, sendQuery, root) : error;
+    if (!(error instanceof ActionError)) throw error;
+    throw new ActionError(
+      [error.message, ...(await unfinishedDeletion(sendQuery, root))].join(" "),
+      error.code,
+    );
   });
-  const { changes, start = changeOf(end), notes } = await search(sendQuery, root, end);
+  const { changes, start = changeOf(end), notes } = await search(sendQuery, root, { to: end.zxid });
   const [from, time] = [before(start), timeOf(start)];
   const chosen = `The plan restores ${root} as it was at ${from}, before its deletion began at ${time}`;
-  return { from, to: end.zxid, time, notes: [chosen, ...omissions(root, changes, start), ...notes] };
+  const later = await unfinishedDeletion(sendQuery, root, end.zxid);
+  return {
+    from,
+    to: end.zxid,
+    time,
+    notes: [chosen, ...omissions(root, changes, start), ...notes, ...later],
+  };
 }
 
-/** A deletion that was stopped has not reached its root. */
-async function withAdvice(error: ActionError, sendQuery: SendQuery, root: string): Promise<ActionError> {
-  const { changes, start } = await search(sendQuery, root, undefined);
-  if (start === undefined) return error;
-  const advice = `Znodes below it were deleted from ${timeOf(start)} to ${timeOf(changes.at(-1)!)}. To revert all its changes in that period, run: ${undoCommand(root, start, changes.at(-1)!)}`;
-  return new ActionError(`${error.message} ${advice}`, error.code);
+/** Describes the last deletions below a root that still exists, as when their client was stopped or blocked. */
+async function unfinishedDeletion(sendQuery: SendQuery, root: string, from?: string): Promise<string[]> {
+  const { changes, start } = await search(sendQuery, root, { from });
+  if (start === undefined) return [];
+  const advice = `Znodes below the present ${root} were deleted from ${timeOf(start)} to ${timeOf(changes.at(-1)!)}. To revert all its changes in that period, run: ${undoCommand(root, start, changes.at(-1)!)}`;
+  return [advice];
 }
 
 async function search(
   sendQuery: SendQuery,
   root: string,
-  end: ChangeLine | undefined,
+  period: Pick<HistoryQuery, "from" | "to">,
   step = 0,
 ): Promise<Search> {
   const last = WINDOWS[step]!;
@@ -54,7 +64,7 @@ async function search(
     queryType: "changes",
     path: root,
     depth: -1,
-    to: end?.zxid,
+    ...period,
     last,
     dataBytesMax: 0,
   };
@@ -76,7 +86,7 @@ async function search(
     start.timeMs - Date.parse(range?.fromTime ?? timeOf(changes[0]!)) > PAUSE_MS.betweenAttempts;
   if (isComplete) return { changes, start, notes };
   if (zxids.length >= last && start.zxid <= zxids[last >> 1]! && step + 1 < WINDOWS.length)
-    return search(sendQuery, root, end, step + 1);
+    return search(sendQuery, root, period, step + 1);
   return {
     changes,
     start,

@@ -352,6 +352,14 @@ describe.each(rowsOf(ACL_CHANGES))("a recursive ACL change through the %s", (nam
     },
   );
 
+  test("rejects an entry without its password hash", async () => {
+    const root = await newTree(0);
+    expect([await setAcl(root, "digest:ann:x:cdrwa"), await aclOf(root)]).toEqual([
+      false,
+      "world:anyone:cdrwa",
+    ]);
+  });
+
   test("reaches every znode, and is undone as a whole", async () => {
     const root = await newTree(2);
     expect([await setAcl(root, "world:anyone:cdra"), await aclOf(`${root}/b1/n3`)]).toEqual([
@@ -530,6 +538,26 @@ test("a dry run that loses its connection does not claim to have deleted", async
   };
   const options = { signal: new AbortController().signal, dryRun: true };
   await expect(deleteSubtree(client as unknown as Client, "/any", options)).rejects.toBe(lost);
+});
+
+test("undo PATH names the deletions that it leaves out, with a command that reverts them", async () => {
+  const follow = ({ err }: { err: string }) =>
+    menagerie(.../undo --from \S+ --to \S+ [/\w]+/.exec(err)![0].split(" "), "--yes", "--partial");
+  const root = await newTree(2);
+  await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
+  await follow(await menagerie("undo", root, "--yes"));
+  expect(await size(root)).toBe(23);
+
+  await zk.delete(`${root}/b1/n0`);
+  await zk.set(root, "newer");
+  await anyone.deleteAll(root);
+  const undone = await menagerie("undo", root, "--yes");
+  expect([undone.err, await size(root)]).toEqual([
+    expect.stringMatching(/leaves out 1 earlier deletion.*b1\/n0/),
+    22,
+  ]);
+  await follow(undone);
+  expect([await size(root), (await zk.getText(root)).value]).toEqual([23, "newer"]);
 });
 
 test("undo --txn reverts one txn of an operation", async () => {
