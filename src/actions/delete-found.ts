@@ -85,7 +85,7 @@ export async function planDeletion(
       deletedChildren.set(parent, (deletedChildren.get(parent) ?? 0) + 1);
     }
   }
-  await checkRules(client, "delete", () => deletedChildren.keys());
+  await checkRules(client, "delete", root, () => levels.flat().map(({ path }) => path));
   const count = levels.reduce((sum, { length }) => sum + length, 0);
   return { root, levels, count, kept, unreadable, foundAtMs };
 }

@@ -70,6 +70,10 @@ export const COUNTERS = {
   ensemble_auth_skip: { fedBy: "machine", help: "ensemble authentications with no name to compare" },
 
   unsuccessful_handshake: { fedBy: "transport", help: "TLS handshakes that failed" },
+  abandoned_handshake: {
+    fedBy: "transport",
+    help: "unsuccessful handshakes that the client ended without an alert",
+  },
   tls_handshake_exceeded: { fedBy: "transport", help: "TLS connections rejected by the handshake limit" },
   insecure_admin_count: { fedBy: "admin", help: "plain connections on a unified admin port" },
   snapshot_error_count: { fedBy: "admin", help: "failed snapshot commands" },

@@ -9,6 +9,8 @@ export class HandshakeCounts {
   /** Handshakes that have begun and not ended, including those that wait in the queue. */
   outstanding = 0;
   failed = 0;
+  /** The failed ones in which the client closed the connection without an alert. */
+  abandoned = 0;
   /** Rejected by `netty.server.outstandingHandshake.limit`. */
   exceeded = 0;
   /** Dropped by `netty.server.earlyDropSecureConnectionHandshakes`. */
@@ -61,6 +63,7 @@ export function runHandshake(socket: Socket, tls: ClientPortTls, { opened, rejec
       if (code === TOO_MANY) counts.exceeded++;
       else if (code === NOT_SERVING.code) counts.droppedEarly++;
       else if (code !== "NO_BYTES") counts.failed++;
+      if (code === "CLOSED") counts.abandoned++;
       rejected(reason, code === "NO_BYTES" || code === NOT_SERVING.code);
     },
   });

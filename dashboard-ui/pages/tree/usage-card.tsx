@@ -46,19 +46,22 @@ export function UsageCard({ path }: { path: string }) {
         {typeof state === "object" && <Summary report={state} />}
       </div>
       {typeof state === "object" && (
-        <Table label="Largest subtrees" columns={["Subtree", "Znodes", "Data"]} numbersFrom={1}>
-          {state.subtrees.map((row) => (
-            <tr key={row.path}>
-              <td>
-                <div style={{ paddingLeft: `${Math.min(row.depth, 8) * 14}px` }}>
-                  <PathLink path={row.path} />
-                </div>
-              </td>
-              <td class="number">{count(row.znodes)}</td>
-              <td class="number">{bytes(row.bytes)}</td>
-            </tr>
-          ))}
-        </Table>
+        <details class="usage-table">
+          <summary>Largest subtrees</summary>
+          <Table label="Largest subtrees" columns={["Subtree", "Znodes", "Data"]} numbersFrom={1}>
+            {state.subtrees.map((row) => (
+              <tr key={row.path}>
+                <td>
+                  <div style={{ paddingLeft: `${Math.min(row.depth, 8) * 14}px` }}>
+                    <PathLink path={row.path} />
+                  </div>
+                </td>
+                <td class="number">{count(row.znodes)}</td>
+                <td class="number">{bytes(row.bytes)}</td>
+              </tr>
+            ))}
+          </Table>
+        </details>
       )}
     </Card>
   );

@@ -20,13 +20,16 @@ function znodeOf({ data, stat }: GetResult): Znode {
   return { stat: statOf(stat), data: data === null ? null : bufferOf(data).toString("base64") };
 }
 
-/** Uses getAcl, because older Apache servers reply to `exists` without checking the ACL. */
+/**
+ * Uses getAcl, because older Apache servers reply to `exists` without checking the ACL. Pages probe for znodes that are
+ * usually missing, so `exists` comes first: only its NONODE does not count as a failed request.
+ */
 export function readStats(client: Client, paths: readonly string[]): Promise<StatResult[]> {
   return Promise.all(
-    paths.map((path) =>
-      validatePath(path) === undefined
+    paths.map(async (path) =>
+      validatePath(path) === undefined && (await client.exists(path).catch(absence)) !== null
         ? client.getAcl(path).then(({ stat }) => statOf(stat), absence)
-        : ("NONODE" as const),
+        : "NONODE",
     ),
   );
 }
@@ -48,13 +51,7 @@ export async function readZnode(client: Client, path: string): Promise<Responses
 
 /** Several znodes; null for each one that is missing or forbidden. */
 export async function readMany(client: Client, paths: readonly string[]): Promise<(Znode | null)[]> {
-  // Pages probe for applications, and only `exists` of a missing znode does not count as a failed request.
-  const stats = await Promise.all(
-    paths.map(
-      async (path) =>
-        (validatePath(path) === undefined && (await client.exists(path).catch(absence))) || "NONODE",
-    ),
-  );
+  const stats = await readStats(client, paths);
   const sized = paths.flatMap((path, index) =>
     typeof stats[index] === "object" ? [{ path, stat: stats[index] }] : [],
   );

@@ -11,7 +11,8 @@ export function headlinesOf(findings: readonly Finding[], members: readonly Memb
   };
   const headlines = findings
     .filter(({ level }) => level !== "advice")
-    .map(({ id, level, problems, meaning, fix }): HealthFinding => {
+    .map(({ id, level, problems: all, meaning, fix }): HealthFinding => {
+      const problems = withoutRepeats(all, members);
       const { title, status } = isAllDown && id === "server-unreachable" ? allDown : condition(id);
       const [, first, rest] = /^(.*?)(?:\. |\.?$)(.*)/s.exec(problems[0]!)!;
       const more = problems.length > 1 ? ` (and ${problems.length - 1} more)` : "";
@@ -27,4 +28,14 @@ export function headlinesOf(findings: readonly Finding[], members: readonly Memb
   const rank = ({ level, status }: HealthFinding): number =>
     level === "warn" ? 2 : Number(status === "Degraded");
   return headlines.sort((a, b) => rank(a) - rank(b));
+}
+
+/** Members share their tree and often their settings, so a problem that all of them have is stated once. */
+function withoutRepeats(problems: readonly string[], members: readonly MemberStatus[]): string[] {
+  const merged = problems.map((problem) => {
+    const text = problem.slice(problem.indexOf(": "));
+    const isShared = members.length > 1 && members.every(({ name }) => problems.includes(name + text));
+    return isShared ? `Every server${text}` : problem;
+  });
+  return [...new Set(merged)];
 }

@@ -1,3 +1,4 @@
+import { counted } from "../../base/text.ts";
 import { COUNTER_MAX } from "../../protocol/zxid.ts";
 import { hasDigestMismatch, hasRequestBacklog, STORM_PER_S } from "../health-rules.ts";
 import { isApache, releaseOf } from "../server-state.ts";
@@ -44,6 +45,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   },
   {
     id: "critical-thread-failed",
+    title: "A server has had an unrecoverable error",
     level: "error",
     when: "A server has counted an unrecoverable error since its start.",
     meaning: "A thread that processes requests has died, most often because of a full disk or heap.",
@@ -239,6 +241,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   },
   {
     id: "connections-rejected",
+    title: "Connections are rejected",
     level: "warning",
     when: "A server rejected connections between the readings.",
     meaning: "Clients run into maxClientCnxns, maxCnxns or the connection throttle.",
@@ -273,6 +276,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   },
   {
     id: "sessions-expiring",
+    title: "Sessions are expiring",
     level: "warning",
     when: "Over one session per second expired between the readings.",
     meaning: "Clients crash, pause or lose the network, and with that their locks and ephemerals.",
@@ -288,6 +292,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   },
   {
     id: "logins-failing",
+    title: "Logins are failing",
     level: "warning",
     when: "Authentications failed between the readings.",
     meaning: "A client has wrong or expired credentials, or somebody is guessing.",
@@ -297,6 +302,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   },
   {
     id: "clients-of-other-ensemble",
+    title: "Clients of another ensemble connect",
     level: "warning",
     when: "Clients asked for another ensemble name between the readings.",
     meaning: "A connect string or a DNS record of another ensemble leads to this server.",
@@ -311,11 +317,22 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     meaning:
       "A client has a certificate that is expired or not trusted, or speaks no TLS on the secure port.",
     fix: "Find its address and the reason in the server's log.",
-    alerts: [{ name: "HandshakesFailing", expr: "rate(unsuccessful_handshake[5m]) > 0", for: "15m" }],
-    find: rising("unsuccessful_handshake"),
+    alerts: [
+      {
+        name: "HandshakesFailing",
+        expr: "rate((unsuccessful_handshake - abandoned_handshake)[5m:]) > 0",
+        for: "15m",
+      },
+    ],
+    find: (server) => {
+      // A client that probes several servers abandons the handshakes that it no longer needs.
+      const count = growth(server, "unsuccessful_handshake") - (growth(server, "abandoned_handshake") || 0);
+      return count > 0 && `${counted(count, "TLS handshake")} failed in ${server.seconds} s.`;
+    },
   },
   {
     id: "requests-shed",
+    title: "Requests are rejected because of overload",
     level: "warning",
     when: "A server refused requests because of overload between the readings.",
     meaning: "Clients get THROTTLEDOP or lose their connection.",
@@ -368,8 +385,8 @@ function limitedClients(server: ServerFacts): string[] {
   const named = (server.limited ?? []).map(
     ({ address, identity, rule }) => `${`${address} ${identity}`.trim()} is held back by "${rule}".`,
   );
-  const counted = rising("client_limit_delays")(server);
-  return named.length > 0 || !counted ? named : [counted];
+  const delays = rising("client_limit_delays")(server);
+  return named.length > 0 || !delays ? named : [delays];
 }
 
 function rising(name: string, perSecondMax = 0): (server: ServerFacts) => string | false {

@@ -90,6 +90,7 @@ export class ServerMetrics {
     registry.bindCounter("connection_rejected", () => counters.connection_rejected + this.rejectedAtAccept);
     registry.bindCounter("digest_mismatches_count", () => this.#digestMismatches);
     registry.bindCounter("unsuccessful_handshake", () => this.handshakes.failed);
+    registry.bindCounter("abandoned_handshake", () => this.handshakes.abandoned);
     registry.bindCounter("tls_handshake_exceeded", () => this.handshakes.exceeded);
     registry.bindCounter("cnxn_closed_without_zk_server_running", () => this.handshakes.droppedEarly);
     registry.registerGauges(serverGauges(sources, this.handshakes));

@@ -122,6 +122,7 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
     examineServers(servers.map((server) => ({ ...server, numbers: new Proxy(server.numbers, { get }) })));
     expect(isReported.size).toBeGreaterThan(20);
     const own = [
+      "abandoned_handshake",
       "backup_failures",
       "backup_missed_intervals",
       "client_limit_delays",

@@ -118,7 +118,7 @@ const FAULTS: Record<string, Fault> = {
   },
   "tree-memory-low": {
     text: "memory limit",
-    logged: "treeMemoryLimit",
+    logged: "the tree is short of memory",
     settings: () => ({ treeMemoryLimit: "100000" }),
     provoke: creating(op.create("/app/big", { data: Buffer.alloc(85_000) })),
   },
@@ -227,7 +227,7 @@ test("every resource has a fault here, except the descriptors, which need a proc
 
 test("the probes of the dashboard and the commands are not failing requests", async () => {
   const { address, dashboard } = await start({});
-  await dashboard.call("read", { paths: ["/hbaseid"] });
+  for (const name of ["stats", "read"] as const) await dashboard.call(name, { paths: ["/hbaseid"] });
   await dashboard.call("quota", { path: "/zookeeper" });
   await expect(dashboard.pieces("children", { path: "/brokers" })).rejects.toThrow("NONODE");
   for (const line of ["status --cluster", "top --once", "doctor", "sessions", "du", "find /"])

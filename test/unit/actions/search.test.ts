@@ -1,9 +1,18 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { applyDeletion, planDeletion } from "../../../src/actions/delete-found.ts";
 import { type FindCriteria, findZnodes } from "../../../src/actions/find.ts";
+import { addRule } from "../../../src/actions/rules.ts";
 import { measureUsage } from "../../../src/actions/usage.ts";
 import { pauseTimer } from "../../../src/base/real-time.ts";
-import { type Client, connect, OPEN_ACL, op, Perms, READ_ACL } from "../../../src/client/index.ts";
+import {
+  type Client,
+  CREATOR_ACL,
+  connect,
+  OPEN_ACL,
+  op,
+  Perms,
+  READ_ACL,
+} from "../../../src/client/index.ts";
 import { DELETE_UNCHANGED, SCAN_CHILDREN } from "../../../src/protocol/children-scan.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { range } from "../../support/data/storage.ts";
@@ -101,6 +110,21 @@ test("du reads thousands of children in a few bounded pages", async () => {
   const scans = vi.spyOn(zk, SCAN_CHILDREN);
   expect((await measureUsage(zk, "/wide", { signal })).subtrees[0]!.znodes).toBe(9001);
   expect(scans).toHaveBeenCalledTimes(2);
+});
+
+test("rules hide subtrees and forbid deletions, and are not listed themselves", async () => {
+  for (const path of ["/hidden", "/fixed"]) await createMany(path, 2, "abc");
+  const admin = await server.connect({ auth: [{ scheme: "digest", auth: "root:s3cr3t" }] });
+  await admin.setAcl("/", [...CREATOR_ACL, { ...OPEN_ACL[0]!, perms: Perms.read | Perms.delete }]);
+  await addRule(admin, { rule: "subtree /hidden read=nobody" });
+  await addRule(admin, { rule: "subtree /fixed write=nobody" });
+  const { subtrees, unreadable } = await measureUsage(zk, "/", { signal });
+  expect([subtrees[0], unreadable]).toMatchObject([
+    { znodes: 7, bytes: 6 },
+    { count: 1, paths: ["/hidden"] },
+  ]);
+  expect(await found("/", { name: "1" })).toEqual(["/fixed/1"]);
+  await expect(planDeletion(zk, "/", { name: "1" }, { signal })).rejects.toThrow("a rule");
 });
 
 test("paths are relative to a chroot", async () => {

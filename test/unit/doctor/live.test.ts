@@ -1,4 +1,5 @@
 import { writeFileSync } from "node:fs";
+import { createConnection } from "node:net";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { safetyLines } from "../../../src/admin/safety-report.ts";
@@ -455,6 +456,28 @@ describe("the doctor on running servers", () => {
     const { gaps } = await examine([{ ...member, word }]);
     expect(gaps[0]).toContain("The query mntr failed (no answer)");
     expect(gaps.join()).not.toContain("whitelist");
+  });
+
+  it("takes an abandoned TLS handshake for no failure", async () => {
+    const store = join(newDirectory(), "key.pem");
+    writeFileSync(store, new TestCa().issue("server"));
+    const { server, port } = await startInProcessServer({
+      secureClientPort: "0",
+      secureClientPortAddress: "127.0.0.1",
+      "ssl.keyStore.location": store,
+    });
+    const examination = await examine([at(port)], () => {
+      createConnection(server.secureClientPort!, "127.0.0.1")
+        .on("error", () => {})
+        .end("\x16\x03")
+        .resume();
+      return until(
+        "it is counted",
+        async () => (await at(port).word("mntr")).includes("unsuccessful_handshake\t1"),
+        30_000,
+      );
+    });
+    expect(idsOf(examination, ...UNAVOIDABLE)).toEqual([]);
   });
 
   it("takes clients that arrive and stay for no reconnect storm", async () => {

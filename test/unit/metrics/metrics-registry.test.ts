@@ -37,6 +37,7 @@ describe("names", () => {
       "fair_share_waits",
       "tree_memory_bytes",
       "tree_memory_limit_bytes",
+      "abandoned_handshake",
       "tree_memory_rejected_writes",
       "rule_count",
       "rule_damaged_count",

@@ -13,6 +13,8 @@ import {
   weightOf,
 } from "../../../protocol/children-scan.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { CONFIG_PATH } from "../../../protocol/path.ts";
+import { unlistedChildOf } from "../../access/rules/unlisted.ts";
 import { Perms } from "../../auth/perms.ts";
 import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
 import type { ReadContext } from "../operation.ts";
@@ -42,6 +44,7 @@ class ChildrenScan {
   readonly #context: ReadContext;
   readonly #request: ScanRequest;
   readonly #isRuled: boolean;
+  readonly #unlisted: NodeRef;
   readonly #page = emptyPage();
   readonly #largest: ScannedChild[] = [];
   readonly #denied: NodeRef[] = [];
@@ -52,6 +55,7 @@ class ChildrenScan {
   constructor(context: ReadContext, request: ScanRequest) {
     this.#context = context;
     this.#request = request;
+    this.#unlisted = unlistedChildOf(context.tree, CONFIG_PATH);
     this.#isRuled = context.access.set.deniesReads;
   }
 
@@ -116,6 +120,7 @@ class ChildrenScan {
   }
 
   #mayRead(node: NodeRef): boolean {
+    if (node === this.#unlisted) return false;
     const context = this.#context;
     const path = this.#isRuled ? context.tree.pathOf(node) : undefined;
     this.#work += path === undefined ? 1 : RULE_WORK + Math.floor(path.length / NAME_BYTES_PER_WORK);
@@ -127,6 +132,8 @@ class ChildrenScan {
   #entry(node: NodeRef, { znodes, bytes }: Size, isPartial: boolean): ScannedChild {
     const { tree } = this.#context;
     this.#work += ENTRY_WORK + Math.floor(tree.nameLength(node) / NAME_BYTES_PER_WORK);
-    return { name: tree.nameOf(node), znodes, bytes, children: tree.numChildren(node), isPartial };
+    const children =
+      tree.numChildren(node) - Number(this.#unlisted !== NO_NODE && tree.parent(this.#unlisted) === node);
+    return { name: tree.nameOf(node), znodes, bytes, children, isPartial };
   }
 }
