@@ -1,4 +1,7 @@
-import { connect } from "menagerie";
+import { rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect, connectLazily } from "menagerie";
 import { liveConfig } from "menagerie/recipes";
 import { z } from "zod";
 import type { ExampleContext } from "./example-context.ts";
@@ -6,12 +9,18 @@ import type { ExampleContext } from "./example-context.ts";
 const Settings = z.object({ database: z.string(), pool: z.number().int().positive() });
 
 export default async function configurationCentre({ servers, print }: ExampleContext): Promise<void> {
-  await using shop = await connect(servers, { name: "shop" });
-  await using config = await liveConfig(shop, "/config/shop", {
-    schema: Settings,
-    default: { database: "localhost", pool: 1 },
-    onError: () => print("  the shop reports an invalid value"),
-  });
+  // A service keeps this file in a directory that outlasts its restarts.
+  const cacheFile = join(tmpdir(), `shop-${crypto.randomUUID()}.json`);
+  await using shop = connectLazily(servers, { name: "shop" });
+  const start = () =>
+    liveConfig(shop, "/config/shop", {
+      schema: Settings,
+      default: { database: "localhost", pool: 1 },
+      cacheFile,
+      onInvalid: "reject",
+      onError: () => print("  the shop reports an invalid value"),
+    });
+  await using config = await start();
   config.on((value, previous) => print(`  pool: ${previous.pool} -> ${value.pool}`));
 
   await using operator = await connect(servers, { name: "operator" });
@@ -25,5 +34,8 @@ export default async function configurationCentre({ servers, print }: ExampleCon
   };
   await step("settings are stored", () => operator.putJson("/config/shop", { database: "db1", pool: 10 }));
   await step("a mistake is stored", () => operator.putJson("/config/shop", { database: "db2", pool: -5 }));
-  await step("the settings are deleted", () => operator.deleteAll("/config"));
+  await using restarted = await start();
+  print(`after a restart, the shop uses ${JSON.stringify(restarted.value)} from its ${restarted.source}`);
+  await Promise.all([config.close(), restarted.close()]);
+  await Promise.all([operator.deleteAll("/config"), rm(cacheFile)]);
 }

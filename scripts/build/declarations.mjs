@@ -59,8 +59,7 @@ async function finish(out) {
   for (const directory of [out, join(out, CHUNKS)]) {
     for (const name of await readdir(directory)) {
       if (!name.endsWith(".d.ts")) continue;
-      // A private member would make the classes of `menagerie` and `menagerie-client` incompatible types.
-      const written = (await readFile(join(directory, name), "utf8")).replace(/^[ \t]*#private;\n/gm, "");
+      const written = structural(await readFile(join(directory, name), "utf8"));
       const text = written.replace(/^([ \t]*)(.*[;{]) (?=\/\*\*.*\*\/$)/gm, "$1$2\n$1");
       const commonJs = text.replace(/(["']\.[^"'\n]*)\.js(?=["'])/g, "$1.cjs");
       // An ES module can re-export the types of a CommonJS one, so the package holds them only once.
@@ -70,4 +69,12 @@ async function finish(out) {
       await writeFile(join(directory, name.replace(/\.d\.ts$/, ".d.cts")), commonJs);
     }
   }
+}
+
+/** Removes what makes a type nominal, so that the types of `menagerie` and `menagerie-client` are interchangeable. */
+function structural(declarations) {
+  return declarations
+    .replace(/^[ \t]*#private;\n/gm, "")
+    .replace(/^([ \t]*)protected (?=readonly )/gm, "$1")
+    .replace(/^declare const (\w+): unique symbol;/gm, 'declare const $1: "menagerie.$1";');
 }

@@ -5,6 +5,7 @@ import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, layout } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { resumeAfterDenial } from "./internal/denials.ts";
 import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import {
   deleteEphemeral,
@@ -64,7 +65,7 @@ export class DoubleBarrier {
     // A waiting member holds nothing yet, so after a session expiry it can simply enter again.
     while (this.#own === undefined) {
       try {
-        this.#own = await this.#enterOnce(deadline);
+        this.#own = await resumeAfterDenial(deadline, () => this.#enterOnce(deadline));
       } catch (error) {
         if (!isSessionRenewed(this.#client, error)) throw error;
       }

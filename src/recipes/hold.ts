@@ -128,10 +128,14 @@ export class Hold implements AsyncDisposable {
     await this.#released;
   }
 
-  /** @internal Releases a hold whose znode the holder has deleted in a txn of its own. */
-  releaseDeleted(): void {
-    this.#released ??= Promise.resolve();
-    this.abandon();
+  /** @internal Releases the hold if `deletion` succeeds, a txn of the holder that deletes the znode. */
+  releaseBy(deletion: Promise<unknown>): Promise<void> {
+    const released = deletion.then(() => {
+      this.#released ??= Promise.resolve();
+      this.abandon();
+    });
+    this.#deletion.ownDeletion = released.catch(() => {});
+    return released;
   }
 
   /** @internal Watches for the deletion of the znode at once, for a hold that is expected to last. */

@@ -106,19 +106,19 @@ export class LiveConfig<T> implements AsyncDisposable {
 
   /** @internal */
   async load(deadline: Deadline): Promise<void> {
-    if (this.#file !== undefined) await deadline.until(this.#readFile(this.#file));
+    if (this.#file !== undefined) await this.#readFile(this.#file);
     if (this.#current === undefined) {
       await this.#follow(deadline);
       if (this.#current === undefined) throw this.#error;
       return;
     }
     const what = `reading the configuration ${this.path}`;
-    const { signal, deadlineMs } = deadline.options;
+    const { signal, deadlineMs = START_WAIT_MS } = this.#options;
     const untilClosed = new Deadline(what, { signal: this.#closed.signal });
     const following = new Denials(what, this.#options).retry(() => this.#follow(untilClosed), untilClosed);
     following.catch(() => {});
     try {
-      await new Deadline(what, { signal, deadlineMs: Math.min(deadlineMs!, START_WAIT_MS) }).until(following);
+      await new Deadline(what, { signal, deadlineMs: Math.min(deadlineMs, START_WAIT_MS) }).until(following);
     } catch (error) {
       if (!(error instanceof DeadlineError)) throw error;
       const cause = new DeadlineError(`${this.path} cannot be read yet`, "not-applied");

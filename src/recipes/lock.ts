@@ -5,6 +5,7 @@ import { HOLD, Hold, type HoldOptions } from "./hold.ts";
 import { checkClientAndPath, type Layout, layout } from "./internal/argument-schemas.ts";
 import { Contention, type ContentionRules, nextLower } from "./internal/contention.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { resumeAfterDenial } from "./internal/denials.ts";
 
 export const LOCK = options({
   /** Whether to name the znodes as Curator or as kazoo does, to interoperate with that library. Default: "curator". */
@@ -109,7 +110,8 @@ export class Lock {
   }
 
   async #acquire(deadline: Deadline): Promise<Hold> {
-    return new Hold(this.#client, await this.#contention.acquire(deadline), this.#hold);
+    const place = await resumeAfterDenial(deadline, () => this.#contention.acquire(deadline));
+    return new Hold(this.#client, place, this.#hold);
   }
 
   /** Acquires the lock if it is free. Resolves with undefined if another contender holds it or is waiting for it. */

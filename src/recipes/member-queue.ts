@@ -5,6 +5,7 @@ import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { resumeAfterDenial } from "./internal/denials.ts";
 import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import { deleteEphemeral, isSession, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
@@ -55,14 +56,23 @@ export class MemberQueue {
   ): Promise<{ readonly path: string; leave(): Promise<void> } & AsyncDisposable> {
     const { data, ...wait } = MEMBER_QUEUE_JOIN.read(options, "MemberQueue.join");
     const deadline = new Deadline(`gathering at ${this.path}`, wait);
-    const prefix = `member-${crypto.randomUUID()}-`;
-    const create = { prefix, mode: "ephemeral-sequential", data } as const;
+    const joinOnce = async () => {
+      const prefix = `member-${crypto.randomUUID()}-`;
+      const create = { prefix, mode: "ephemeral-sequential", data } as const;
+      const own = await createOwned(this.#client, this.path, create, deadline);
+      const leave = (): Promise<void> => deleteEphemeral(this.#client, own.path, own.stat.ephemeralOwner);
+      return (
+        (await this.#gathered(own, leave, deadline)) && {
+          path: own.path,
+          leave,
+          [Symbol.asyncDispose]: leave,
+        }
+      );
+    };
     for (;;) {
       try {
-        const own = await createOwned(this.#client, this.path, create, deadline);
-        const leave = (): Promise<void> => deleteEphemeral(this.#client, own.path, own.stat.ephemeralOwner);
-        if (await this.#gathered(own, leave, deadline))
-          return { path: own.path, leave, [Symbol.asyncDispose]: leave };
+        const member = await resumeAfterDenial(deadline, joinOnce);
+        if (member) return member;
       } catch (error) {
         // If the session expired during the wait, join again with the new session.
         if (!isSessionRenewed(this.#client, error)) throw error;

@@ -5,6 +5,7 @@ import { Hold } from "./hold.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Contention, type ContentionRules, contenderPrefix, nextLower } from "./internal/contention.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { resumeAfterDenial } from "./internal/denials.ts";
 import { createOwned } from "./internal/owned-znode.ts";
 import { retry } from "./internal/retry.ts";
 import { LOCK, type LockOptions } from "./lock.ts";
@@ -104,7 +105,8 @@ export class ReadWriteLock {
     const isContender = (name: string): boolean => READER.test(name) || WRITER.test(name);
     const rules = { layout, marker: MARKERS[layout][kind], blockerOf, isContender };
     const contention = new Contention(this.#client, this.path, rules, data);
-    const place = await contention.acquire(new Deadline(`the ${kind} lock ${this.path}`, options));
+    const deadline = new Deadline(`the ${kind} lock ${this.path}`, options);
+    const place = await resumeAfterDenial(deadline, () => contention.acquire(deadline));
     return new Hold(this.#client, place, { onSuspended });
   }
 }

@@ -5,6 +5,7 @@ import { childOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
 import { checkClientAndPath, count } from "./internal/argument-schemas.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { resumeAfterDenial } from "./internal/denials.ts";
 import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
 import { deleteEphemeral, isSessionExpired, retryAcrossSessions } from "./internal/retry.ts";
 import { type Wakeup, waitFor } from "./internal/wakeup.ts";
@@ -66,6 +67,10 @@ export class Semaphore {
   /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
     const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.acquire");
+    return resumeAfterDenial(deadline, () => this.#acquire(deadline));
+  }
+
+  async #acquire(deadline: Deadline): Promise<Hold> {
     for (;;) {
       try {
         await this.#check(deadline);

@@ -91,7 +91,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
         throw unsure;
       }
       try {
-        await this.#client.multi(
+        const deletion = this.#client.multi(
           [
             op.delete(this.#hold.path, { version: 0 }),
             op.delete(this.path, { version: this.#version }),
@@ -99,7 +99,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
           ],
           deadline.options,
         );
-        this.#hold.releaseDeleted();
+        await this.#hold.releaseBy(deletion);
         return true;
       } catch (error) {
         const isReplaced = isCode(error, "BADVERSION") && (error as KeeperError).index === 1;

@@ -5,6 +5,7 @@ import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, checkNoOptions, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { resumeAfterDenial } from "./internal/denials.ts";
 import { isInterrupted, retryAcrossSessions } from "./internal/retry.ts";
 import { waitFor } from "./internal/wakeup.ts";
 import { mapCalls, readIfExists, readStat, readZnode } from "./internal/znode-calls.ts";
@@ -94,7 +95,7 @@ export class TwoPhaseCommit {
   async decide(options: WaitOptions = {}): Promise<Vote> {
     const deadline = startDeadline(`the votes of ${this.path}`, options, "TwoPhaseCommit.decide");
     try {
-      return await this.#write(await this.#count(deadline), deadline);
+      return await this.#write(await resumeAfterDenial(deadline, () => this.#count(deadline)), deadline);
     } catch (error) {
       if (!(error instanceof DeadlineError || error instanceof AbortedError)) throw error;
       return this.#write("abort", new Deadline(`aborting ${this.path}`, { deadlineMs: ABORT_DEADLINE_MS }));

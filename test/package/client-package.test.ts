@@ -1,4 +1,4 @@
-import { readdir, readFile, stat } from "node:fs/promises";
+import { readdir, readFile, stat, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { startTestServer } from "../../src/testing/index.ts";
@@ -57,17 +57,44 @@ test("its types resolve for import and require", async () => {
     // @ts-expect-error
     export const wrong = (zk: Client) => zk.put("/a", 1);`;
   for (const file of ["typed.mts", "typed.cts"]) await project.write(file, program);
-  const options = [
-    "--noEmit",
-    "--strict",
-    "--skipLibCheck",
-    "--module",
-    "nodenext",
-    "--types",
-    "node",
-    "--typeRoots",
-    join(ROOT, "node_modules/@types"),
-  ];
-  const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
-  await run(process.execPath, [tsc, ...options, "typed.mts", "typed.cts"], { cwd: project.directory });
+  await compile("--noEmit", "typed.mts", "typed.cts");
 });
+
+test("its recipes, errors and types mix with those of the main package", async () => {
+  await symlink(clone, join(project.directory, "node_modules/menagerie"), "junction");
+  const program = `import * as main from "menagerie";
+    import * as mainRecipes from "menagerie/recipes";
+    import { startTestServer } from "menagerie/testing";
+    import * as small from "menagerie-client";
+    import * as smallRecipes from "menagerie-client/recipes";
+    const server = await startTestServer();
+    const pairs: [typeof main & typeof small, typeof mainRecipes & typeof smallRecipes, small.Client][] = [
+      [small, smallRecipes, await server.connect()],
+      [main, mainRecipes, await small.connect(server.connectString)],
+    ];
+    for (const [{ Client, KeeperError, ClosedError }, { Queue }, zk] of pairs) {
+      const error = await zk.get("/missing").catch((error) => error);
+      server.pause();
+      const taken = new Queue(zk, "/queue").take();
+      const suspended = zk.when("suspended");
+      await server.dropConnections();
+      await suspended;
+      server.resume();
+      await server.expireSession(zk.session!.id);
+      await new Queue(zk, "/queue").put("item", { onLoss: "again" });
+      console.log((await taken).length, zk instanceof Client, error instanceof KeeperError, error instanceof ClosedError);
+      await zk.close();
+    }
+    await server.close();`;
+  await project.write("mixed.mts", program);
+  await compile("mixed.mts");
+  const printed = await run(nodes.oldest, ["mixed.mjs"], { cwd: project.directory });
+  expect(printed).toBe("4 true true false\n".repeat(2));
+});
+
+function compile(...args: string[]): Promise<string> {
+  const types = ["--types", "node", "--typeRoots", join(ROOT, "node_modules/@types")];
+  const options = ["--strict", "--skipLibCheck", "--module", "nodenext", ...types];
+  const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
+  return run(process.execPath, [tsc, ...options, ...args], { cwd: project.directory });
+}

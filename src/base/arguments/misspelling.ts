@@ -14,6 +14,7 @@ const API_NAMES: ReadonlySet<string> = new Set([
   "onClose",
   "onLoss",
   "session",
+  "timeoutMs",
   "version",
 ]);
 

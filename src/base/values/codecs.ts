@@ -22,7 +22,11 @@ export function decodeJson(path: string, data: Uint8Array | null): unknown {
     return JSON.parse(text);
   } catch {
     if (text === "") throw new InvalidDataError("the znode is empty", path);
-    throw new InvalidDataError(`the data is not JSON (at ${jsonErrorPlace(text)})`, path);
+    const { position, line, column } = jsonErrorPlace(text);
+    // Plain text has no place that could be corrected.
+    const isPlainText = position === 0 && !/[{[]/.test(text);
+    const place = isPlainText ? "" : ` (at position ${position}, line ${line}, column ${column})`;
+    throw new InvalidDataError(`the data is not JSON${place}`, path);
   }
 }
 

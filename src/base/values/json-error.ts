@@ -3,10 +3,10 @@ const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const STRING_PART = /[ !#-[\]-\uffff]+|\\["\\/bfnrt]|\\u[\da-fA-F]{4}/y;
 
 /** Says where a text stops being JSON. The messages of `JSON.parse` often lack that, and quote what may be a secret. */
-export function jsonErrorPlace(text: string): string {
+export function jsonErrorPlace(text: string): { position: number; line: number; column: number } {
   const position = errorPosition(text);
   const lines = text.slice(0, position).split(/\r\n?|\n/);
-  return `position ${position}, line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
+  return { position, line: lines.length, column: lines.at(-1)!.length + 1 };
 }
 
 function errorPosition(text: string): number {

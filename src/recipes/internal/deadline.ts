@@ -24,13 +24,16 @@ export function startDeadline(what: string, options: WaitOptions, call: string):
 
 /** Applies one deadline and one AbortSignal to all the client calls and waits that make up a recipe operation. */
 export class Deadline {
-  readonly #what: string;
+  /** Names the operation in messages. */
+  readonly what: string;
+  /** Whether the operation has got as far as waiting for another client. */
+  hasWaited = false;
   readonly #signal: AbortSignal | undefined;
   readonly #untilMs: number;
 
   /** @param what names the operation in the error message "… was given up" */
   constructor(what: string, options: WaitOptions = {}) {
-    this.#what = what;
+    this.what = what;
     this.#signal = options.signal;
     this.#untilMs = performance.now() + (options.deadlineMs ?? Number.POSITIVE_INFINITY);
   }
@@ -89,10 +92,10 @@ export class Deadline {
   }
 
   #aborted(): AbortedError {
-    return new AbortedError(`${this.#what} was given up: aborted`, "not-applied", this.#signal?.reason);
+    return new AbortedError(`${this.what} was given up: aborted`, "not-applied", this.#signal?.reason);
   }
 
   #late(): DeadlineError {
-    return new DeadlineError(`${this.#what} was given up: the deadline has passed`, "not-applied");
+    return new DeadlineError(`${this.what} was given up: the deadline has passed`, "not-applied");
   }
 }

@@ -14,6 +14,8 @@ export class DeletionWatch {
   readonly #znode: OwnedZnode;
   readonly #onLost: (reason: Loss) => void;
   readonly #timer: ReturnType<typeof setTimeout>;
+  /** A request of the holder that deletes the znode. Its reply follows the event, and makes a read unnecessary. */
+  ownDeletion: Promise<unknown> | undefined;
   #state: "waiting" | "watching" | "stopped" = "waiting";
 
   constructor(client: Client, znode: OwnedZnode, onLost: (reason: Loss) => void) {
@@ -50,6 +52,7 @@ export class DeletionWatch {
     const { path, stat } = this.#znode;
     // `exists` would leave a watch on a name that is never created again.
     const options = { watch: this.#check, deadlineMs: Number.POSITIVE_INFINITY };
+    if (this.ownDeletion !== undefined) await this.ownDeletion;
     try {
       return await retry(async () => {
         if (this.#state !== "watching") return undefined;

@@ -1,3 +1,4 @@
+import type { KeeperError } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { Deadline } from "./deadline.ts";
 import { type ErrorOptions, report } from "./report.ts";
@@ -33,15 +34,24 @@ export class Denials {
     this.#count = 0;
   }
 
-  /** Calls `work` until it is not denied, or until `isAwaited` says that a caller will receive the error. */
-  async retry<T>(work: () => Promise<T>, deadline: Deadline, isAwaited?: () => boolean): Promise<T> {
+  /** Calls `work` until it is not denied, or until a denial `isFinal`. */
+  async retry<T>(
+    work: () => Promise<T>,
+    deadline: Deadline,
+    isFinal?: (error: KeeperError) => boolean,
+  ): Promise<T> {
     for (this.reset(); ; ) {
       try {
         return await work();
       } catch (error) {
-        if (!isDenied(error) || isAwaited?.()) throw error;
+        if (!isDenied(error) || isFinal?.(error as KeeperError)) throw error;
         await this.pause(error, deadline);
       }
     }
   }
+}
+
+/** Runs an operation that waits for other clients. If it is denied after it has begun to wait, it starts again. */
+export function resumeAfterDenial<T>(deadline: Deadline, operation: () => Promise<T>): Promise<T> {
+  return new Denials(deadline.what, {}).retry(operation, deadline, () => !deadline.hasWaited);
 }

@@ -7,6 +7,8 @@ import { SortedNames } from "./sorted-names.ts";
 const SEQUENCE_DIGITS = 10;
 /** Testing for one name takes about as many bytes as listing this many. */
 const TEST_COST = 3;
+/** How many items other consumers may take during one round trip without causing a new listing. */
+const LOOKAHEAD = 4;
 
 /** Where a consumer starts to claim items. */
 export interface QueueHead {
@@ -99,7 +101,7 @@ export class QueueIndex {
       if (isInOrder && gone > position)
         return { after: this.available.all[gone - 1] ?? "", isContended: true };
       if (!isInOrder || (head !== undefined && !isAvailable(head)))
-        return this.#reconcile(Math.max(0, gone, position) + skippedCount + 1, deadline);
+        return this.#reconcile(Math.max(0, gone, position) + skippedCount + LOOKAHEAD, deadline);
       for (const name of this.available.shift(position)) this.#unavailable.add(name);
       return FIRST;
     }
@@ -133,8 +135,9 @@ export class QueueIndex {
       if (locked.has(name)) this.#unavailable.add(name);
       else this.available.add(name);
     }
-    // An item with a new priority cannot be guessed.
-    return this.available.all.length + this.#unavailable.size < this.#itemCount ? undefined : FIRST;
+    for (const name of locked) if (this.available.delete(name)) this.#unavailable.add(name);
+    // Otherwise an item has a new priority, or one further back was deleted.
+    return this.available.all.length + this.#unavailable.size === this.#itemCount ? FIRST : undefined;
   }
 
   async #sample(

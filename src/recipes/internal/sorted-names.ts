@@ -20,9 +20,10 @@ export class SortedNames {
     if (this.#names[at - 1] !== name) this.#names.splice(at, 0, name);
   }
 
-  delete(name: string): void {
+  /** Returns whether the set had the name. */
+  delete(name: string): boolean {
     const at = this.#countUpTo(name) - 1;
-    if (this.#names[at] === name) this.#names.splice(at, 1);
+    return this.#names[at] === name && this.#names.splice(at, 1).length > 0;
   }
 
   /** Removes and returns the first `count` names. */

@@ -1,5 +1,6 @@
-import type { Client, Watch } from "../../client/index.ts";
+import type { Client, KeeperError, Watch } from "../../client/index.ts";
 import type { Deadline } from "./deadline.ts";
+import { Denials } from "./denials.ts";
 import { retryAcrossSessions } from "./retry.ts";
 
 /**
@@ -37,6 +38,11 @@ export class Wakeup {
     return this.notify;
   }
 
+  /** Whether an error concerns the watched znodes or the whole session, rather than another znode. */
+  isConcerned({ path }: KeeperError): boolean {
+    return path === undefined || this.#paths.has(path) || this.#watches.some((watch) => watch.path === path);
+  }
+
   readonly notify = (): void => {
     this.#isNotified = true;
     this.#resolve?.();
@@ -45,6 +51,7 @@ export class Wakeup {
 
   /** Resolves at the next notification, or immediately if there has been one since the last wait. */
   async wait(deadline: Deadline): Promise<void> {
+    deadline.hasWaited = true;
     if (!this.#isNotified) {
       try {
         await deadline.until(
@@ -85,11 +92,14 @@ export async function waitFor<T>(
   const wakeup = new Wakeup();
   const stop = wakeup.notifyOnEnd(client);
   try {
-    for (;;) {
-      const result = await probe(wakeup);
-      if (result !== undefined) return result;
+    let result = await probe(wakeup);
+    while (result === undefined) {
       await wakeup.wait(deadline);
+      // The ACL of a new znode, such as a queue's item, is an error for the caller.
+      const isFinal = (error: KeeperError): boolean => !wakeup.isConcerned(error);
+      result = await new Denials(deadline.what, {}).retry(() => probe(wakeup), deadline, isFinal);
     }
+    return result;
   } finally {
     stop();
   }

@@ -74,6 +74,13 @@ describe("JSON", () => {
     expect((await zk.getJson(`/${name}`, { schema })).value).toEqual({ pool: 10 });
   });
 
+  it("creates the parents of an initial value on request", async () => {
+    const view = zk.namespace("/no-parents");
+    const update = (parents: boolean) => view.updateJson("/a/b", (n) => n + 1, { initial: 1, parents });
+    await expect(update(false)).rejects.toThrow("the option parents");
+    expect((await update(true)).value).toBe(2);
+  });
+
   it("accepts a byte order mark, and does not quote data that it rejects", async () => {
     await zk.create("/windows", { data: '\uFEFF{"a":1}\r\n' });
     expect((await zk.getJson("/windows")).value).toEqual({ a: 1 });

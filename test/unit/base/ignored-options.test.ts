@@ -1,8 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Fields, Options } from "../../../src/base/arguments/index.ts";
+import { options } from "../../../src/base/arguments/index.ts";
 import { IF_ABSENT } from "../../../src/client/bulk/bulk-options.ts";
 import { ACL_VERSION, CREATE, VERSION, WATCH } from "../../../src/client/call-options.ts";
 import { CONNECT, resolveOptions } from "../../../src/client/options.ts";
+import { WORK } from "../../../src/recipes/queue-worker.ts";
 
 let warnings: string[];
 beforeEach(() => {
@@ -53,6 +55,8 @@ it.each<[string, Options<Fields>, object, object, string]>([
   ["no boolean", CREATE, { ephemeral: "no" }, {}, '"ephemeral": use mode'],
   ["impossible", IF_ABSENT, { sequential: true }, {}, '"sequential": use mode'],
   ["another call's", ACL_VERSION, { version: 1 }, {}, '"version"'],
+  ["no such option", options({}), { timeout: 5 }, {}, '"timeout": its options are none'],
+  ["a worker's time limit", WORK, { timeout: 5 }, {}, '"timeout": use timeoutMs'],
   ["no unit", CREATE, { timeout: 5 }, {}, '"timeout": use deadlineMs'],
   ["invalid new option", CONNECT, { name: 42 }, {}, '"name": name must be a string'],
   ["misspelt new option", CREATE, { parent: true }, {}, '"parent"'],

@@ -238,6 +238,24 @@ export function typedRecipesSuite(world: SuiteWorld): void {
       ]);
     });
 
+    it("keeps the order of a long queue, and runs a delayed and a failed job", async () => {
+      const { zk, path } = await begin();
+      const queue = new WorkerQueue<number | string>(zk, path);
+      const numbers = Array.from({ length: 60 }, (_, n) => n);
+      await Promise.all(numbers.map((n) => queue.put(n)));
+      const handled: unknown[] = [];
+      await using _ = queue.work(async (job, { id, attempt }) => {
+        if (job === 3) await queue.put(60);
+        if (job === 5) await queue.put("urgent", { priority: 1 });
+        if (job === 7) await queue.put("delayed", { priority: 200, delayMs: 1 });
+        if (job !== "delayed") return handled.push(job);
+        if (attempt === 1) throw new Error("failed");
+        return handled.push((await zk.exists(`${path}/delayed/entries/${id}`))?.aversion);
+      }, FAST);
+      await queue.drained();
+      expect(handled).toEqual([...numbers.slice(0, 6), "urgent", ...numbers.slice(6), 60, 1]);
+    });
+
     it("runs a crashed worker's job again, but not a job that crashes every worker", async () => {
       const { zk, path, errors } = await begin();
       const queue = new WorkerQueue(zk, path, { onError: errors.take });

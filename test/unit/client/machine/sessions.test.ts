@@ -52,6 +52,45 @@ describe("expired sessions", () => {
   });
 });
 
+describe("servers that close every handshake", () => {
+  const SEEN = 100;
+  const suspended = () => {
+    const zk = new MachineClient({ servers: THREE }).connect();
+    zk.reply(zk.call(OpCode.delete, "/a", { number: -1 }).xid, SEEN, 0);
+    zk.lose().nowMs += 9000;
+    return zk;
+  };
+  /** The next server rejects the session. It replies to the check with `zxid`, or has no quorum. */
+  const check = (zk: MachineClient, zxid: number | undefined, err = 0): void => {
+    expect(zk.open()).toMatchObject({ sessionId: SESSION_ID, lastZxidSeen: SEEN });
+    expect(zk.lose().open()).toMatchObject({ sessionId: Int64.ZERO, lastZxidSeen: 0, readOnly: false });
+    if (zxid === undefined) return void zk.lose();
+    const sent = zk.accept({ sessionId: new Int64(9, 9) }).takeSent();
+    expect(sent.map(({ type }) => type)).toEqual([OpCode.sync, OpCode.closeSession]);
+    for (const { xid } of sent) zk.reply(xid, zxid, err);
+  };
+
+  it("expire the session once most of them prove a rollback", () => {
+    const zk = suspended();
+    check(zk, 5);
+    check(zk, 7);
+    expect(zk.states).toEqual(["connected", "suspended", "expired", "connecting"]);
+    expect(zk.open()).toMatchObject({ sessionId: Int64.ZERO, lastZxidSeen: 0 });
+  });
+
+  it.each([
+    ["they have no quorum", [undefined, undefined, undefined], 0],
+    ["they only lag", [SEEN, SEEN + 1, SEEN + 2], 0],
+    ["one was started empty and alone", [5, undefined, undefined], 0],
+    ["they reject the sync", [5, 5, 5], -102],
+  ])("keep the session and get no call if %s", (_, zxids, err) => {
+    const zk = suspended();
+    zk.call(OpCode.getData, "/a");
+    for (const zxid of [...zxids, ...zxids]) check(zk, zxid, err);
+    expect(zk.connect().states).toEqual(["connected", "suspended", "connected"]);
+  });
+});
+
 describe("closing", () => {
   it("closes the session after the calls that were sent", () => {
     const zk = new MachineClient().connect();

@@ -1,0 +1,168 @@
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { z } from "zod";
+import { type Client, parseAcl } from "../../../src/client/index.ts";
+import { LockingQueue, type QueueWorker, type WorkerEvent, WorkerQueue } from "../../../src/recipes/index.ts";
+import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
+import { eventually } from "../../support/servers/recipe-world.ts";
+
+const FAST = { backoff: { initialMs: 1, maxMs: 1 } };
+let server: TestServer;
+let root: Client;
+let zk: Client;
+let count = 0;
+
+beforeAll(async () => {
+  server = await startTestServer();
+  root = await server.connect();
+});
+beforeEach(() => void (zk = root.namespace(`/test-${count++}`)));
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+afterAll(() => server.close());
+
+function eventsOf<T>(worker: QueueWorker<T>): WorkerEvent[] {
+  const events: WorkerEvent[] = [];
+  worker.on((event) => events.push(event));
+  return events;
+}
+
+async function roundTrips(): Promise<void> {
+  for (let trip = 0; trip < 30; trip++) await zk.exists("/");
+}
+
+it.each([
+  ["two interrupted attempts runs alone", 0, 1],
+  ["two failed attempts runs beside others", 2, 3],
+])("a job with %s", async (_, failures, runningMax) => {
+  const queue = new WorkerQueue<number>(zk, "/q");
+  const [, id] = [await queue.put(0), await queue.put(1), await queue.put(2)];
+  for (let attempt = 0; attempt < 2; attempt++) await zk.set(`/q/entries/${id}`, "1");
+  for (let n = 0; n < failures; n++) await zk.setAcl(`/q/entries/${id}`, parseAcl("world:anyone:cdrwa"));
+  await server.advanceClock(1);
+  const seen: number[] = [];
+  let running = 0;
+  const handler = async (): Promise<void> => {
+    seen.push(++running);
+    await roundTrips();
+    running--;
+  };
+  await using _worker = queue.work(handler, { concurrency: 3, ...FAST });
+  await queue.drained();
+  expect(Math.max(...seen)).toBe(runningMax);
+});
+
+it.each([0, 1])(
+  "an older schema leaves the jobs of a newer one untouched, with a delay of %i ms",
+  async (delayMs) => {
+    const onError = vi.fn();
+    const newer = new WorkerQueue(zk, "/q");
+    for (let n = 0; n < 20; n++) await newer.put("new", { delayMs });
+    await newer.put(1, { delayMs });
+    await using older = new WorkerQueue(zk, "/q", { schema: z.number(), onError }).work(() => {});
+    await new Promise((resolve) => older.on(resolve));
+    const attempts: number[] = [];
+    await using _ = newer.work((_, { attempt }) => attempts.push(attempt));
+    await newer.drained();
+    expect([attempts, onError.mock.calls.length, await newer.deadLetters()]).toEqual([
+      Array(20).fill(1),
+      20,
+      [],
+    ]);
+  },
+);
+
+it("an invalid job becomes a dead letter on request, and an unreadable one delays no other", async () => {
+  const onError = vi.fn();
+  await zk.createAll("/q/entries");
+  await zk.create("/q/entries/entry-100-", {
+    mode: "persistent-sequential",
+    acl: parseAcl("world:anyone:a"),
+  });
+  await new WorkerQueue(zk, "/q").put("text");
+  await using worker = new WorkerQueue(zk, "/q", { schema: z.number(), onError }).work(() => {}, {
+    onInvalid: "dead",
+  });
+  expect(await new Promise((resolve) => worker.on(resolve))).toMatchObject({ type: "dead", attempt: 0 });
+  expect(onError.mock.calls).toMatchObject([[{ code: "NOAUTH" }]]);
+});
+
+it.each([0, 1])(
+  "a job that hangs fails at its time limit, and is retried by its id (delay %i ms)",
+  async (delayMs) => {
+    const queue = new WorkerQueue(zk, "/q");
+    const id = await queue.put(1, { delayMs });
+    const signals: AbortSignal[] = [];
+    const worker = queue.work((_, { signal }) => new Promise(() => signals.push(signal)), {
+      timeoutMs: 1,
+      attemptsMax: 2,
+      ...FAST,
+    });
+    const events = eventsOf(worker);
+    await queue.drained();
+    await worker.stop();
+    expect(signals.map(({ reason }) => reason.name)).toEqual(["DeadlineError", "DeadlineError"]);
+    expect(events).toMatchObject([
+      { type: "failed", id },
+      { type: "dead", id },
+    ]);
+    expect([await queue.retry(id), await queue.retry(id), await queue.size()]).toEqual([true, false, 1]);
+  },
+);
+
+it("a delayed job starts when it is due, and is hidden from consumers that know no delays", async () => {
+  vi.useFakeTimers({ toFake: ["Date", "setTimeout", "clearTimeout"] });
+  const queue = new WorkerQueue(zk, "/q");
+  const handled: unknown[] = [];
+  await using _ = queue.work((job) => handled.push(job));
+  await roundTrips();
+  await queue.put("later", { delayMs: 200, priority: 1 });
+  await queue.put("sooner", { delayMs: 100 });
+  expect([await queue.size(), await new LockingQueue(zk, "/q").size()]).toEqual([2, 0]);
+  for (const [ms, expected] of [
+    [99, []],
+    [1, ["sooner"]],
+    [100, ["sooner", "later"]],
+  ] as const) {
+    vi.advanceTimersByTime(ms);
+    await roundTrips();
+    expect(handled).toEqual(expected);
+  }
+});
+
+it("an explicit first delay is not cut to the default of the longest", async () => {
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  const queue = new WorkerQueue(zk, "/q");
+  await queue.put(1);
+  await using _ = queue.work(() => Promise.reject(new Error("failed")), { backoff: { initialMs: 600_000 } });
+  await roundTrips();
+  expect(timers.mock.calls.map(([, ms]) => ms)).toContain(600_000);
+});
+
+it("a handler that succeeds after its lock was lost is reported", async () => {
+  const queue = new WorkerQueue(zk, "/q");
+  await queue.put(1);
+  const worker = queue.work((_, { id, attempt }) => attempt === 1 && zk.delete(`/q/taken/${id}`), FAST);
+  const events = eventsOf(worker);
+  await queue.drained();
+  await worker.stop();
+  expect(events).toMatchObject([{ type: "failed", error: { name: "LostError" } }, { type: "completed" }]);
+});
+
+it("stop returns while the server is down", async () => {
+  await using own = await startTestServer();
+  const client = await own.connect({ sessionTimeoutMs: 60_000 });
+  const queue = new WorkerQueue(client, "/q");
+  await queue.put(1);
+  const worker = queue.work(async () => {
+    own.pause();
+    await own.dropConnections();
+  });
+  await client.when("suspended");
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const stopped = vi.fn();
+  void worker.stop().then(stopped);
+  await eventually(async () => (await vi.advanceTimersByTimeAsync(500)) && stopped.mock.calls.length > 0);
+  expect(client.state).toBe("suspended");
+});
