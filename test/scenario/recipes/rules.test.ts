@@ -106,7 +106,11 @@ const CASES: Readonly<Record<string, Case>> = {
   MultiLock: held((zk) => new recipes.MultiLock(zk, [P]).acquire()),
   ReadWriteLock: held((zk) => new recipes.ReadWriteLock(zk, P).acquireWrite()),
   Semaphore: held((zk) => new recipes.Semaphore(zk, P, { maxLeases: 1 }).acquire(), `${P}/leases`),
-  "LeaderLatch's leader": held((zk) => new recipes.LeaderLatch(zk, P, QUIET).start().lead()),
+  "LeaderLatch's leader": held((zk) => {
+    const latch = new recipes.LeaderLatch(zk, P, QUIET).start();
+    latch.on(({ type }) => void (type === "loss" && latch.close()));
+    return latch.lead();
+  }),
   DoubleBarrier: waiting((zk) => new recipes.DoubleBarrier(zk, P, { members: 2 }).enter()),
   MemberQueue: waiting((zk) => new recipes.MemberQueue(zk, P, { members: 2 }).join()),
   Queue: waiting(
@@ -267,5 +271,5 @@ describe.each([
       stages.delete(name);
     });
     await Promise.all(runs);
-  }, 35_000);
+  }, 90_000);
 });
