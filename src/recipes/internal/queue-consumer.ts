@@ -70,8 +70,9 @@ export class QueueConsumer {
     this.#backoff.started();
     const result = await this.#search(claimer, deadline, wakeup);
     if (result === undefined && wakeup !== undefined) {
-      // A new item woke this consumer, and another one took it.
-      if (this.#waiting.has(wakeup) && this.#createdCount > createdBefore) this.#backoff.collided();
+      // Another consumer took the new item that woke this one, or is working through items that this one skips.
+      const isWasted = this.#createdCount > createdBefore || this.#skipped.size > LISTED_TO_TAKE_MAX;
+      if (this.#waiting.has(wakeup) && isWasted) this.#backoff.collided();
       this.#waiting.add(wakeup);
     }
     return result;
