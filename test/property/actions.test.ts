@@ -193,7 +193,8 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
       const restored = [...(await run.read()).keys()].filter((path) => before.has(path)).length;
       expectExact(run, result, restored, run.touched.size + Number(run.scenario.variant));
       if (run.scenario.rule?.effect === "write=nobody") return expect(restored).toBe(0);
-      await undo(run.client(false), { yes: true, partial: true }).catch((error) =>
+      const [, from, to] = /--from (\w+) --to (\w+)/.exec(result.message) ?? [];
+      await undo(run.client(false), { yes: true, partial: true, from, to }).catch((error) =>
         expect([error.code, run.touched.size > 0]).toEqual(["CONFLICT", true]),
       );
     }

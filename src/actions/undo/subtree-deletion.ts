@@ -49,7 +49,7 @@ export async function subtreeDeletion(sendQuery: SendQuery, root: string): Promi
 async function unfinishedDeletion(sendQuery: SendQuery, root: string, from?: string): Promise<string[]> {
   const { changes, start } = await search(sendQuery, root, { from });
   if (start === undefined) return [];
-  const advice = `Znodes below the present ${root} were deleted from ${timeOf(start)} to ${timeOf(changes.at(-1)!)}. To revert all its changes in that period, run: ${undoCommand(root, start, changes.at(-1)!)}`;
+  const advice = `Znodes below the present ${root} were deleted from ${timeOf(start)} to ${timeOf(changes.at(-1)!)}. To revert all its changes in that period, run ${undoCommand(root, start, changes.at(-1)!)}`;
   return [advice];
 }
 
@@ -109,10 +109,10 @@ function* omissions(root: string, changes: readonly SubtreeChange[], start: Subt
     const first = earlier.find(
       ({ timeMs }, at) => timeMs - (earlier[at + 1]?.timeMs ?? -Infinity) > PAUSE_MS.withinAttempt,
     )!;
-    yield `It leaves out ${counted(earlier.length, "earlier deletion")}, the last at ${timeOf(earlier[0]!)}: ${listed(earlier.map(({ path }) => path))}. To go back to ${timeOf(first)}, run: ${undoCommand(root, first, changes.at(-1)!)}`;
+    yield `It leaves out ${counted(earlier.length, "earlier deletion")}, the last at ${timeOf(earlier[0]!)}: ${listed(earlier.map(({ path }) => path))}. To go back to ${timeOf(first)}, run ${undoCommand(root, first, changes.at(-1)!)}`;
   }
   if (written.size > 0)
-    yield `It leaves out what was written to ${counted(written.size, "znode")} during the deletion: ${listed([...written])}. To see those writes, run: menagerie history ${shellWord(root)} -R --from ${before(start)}`;
+    yield `It leaves out what was written to ${counted(written.size, "znode")} during the deletion: ${listed([...written])}. To see those writes, run \`menagerie history ${shellWord(root)} -R --from ${before(start)}\``;
 }
 
 function changeOf({ zxid, time, session, path, kind, cause, after }: ChangeLine): SubtreeChange {
@@ -129,7 +129,7 @@ function changeOf({ zxid, time, session, path, kind, cause, after }: ChangeLine)
 }
 
 function undoCommand(root: string, first: SubtreeChange, last: SubtreeChange): string {
-  return `menagerie undo --from ${before(first)} --to ${zxidText(last.zxid as Zxid)} ${shellWord(root)}`;
+  return `\`menagerie undo --from ${before(first)} --to ${zxidText(last.zxid as Zxid)} ${shellWord(root)}\``;
 }
 
 function before({ zxid }: SubtreeChange): string {

@@ -110,7 +110,7 @@ async function showPlan(
     printLine(
       {
         type: "note",
-        text: `To restore a znode with its missing parents, run: menagerie undo ${shellWord(orphan)}`,
+        text: `To restore a znode with its missing parents, run \`menagerie undo ${shellWord(orphan)}\``,
       },
       context,
     );
