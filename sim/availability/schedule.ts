@@ -51,6 +51,10 @@ export function scheduleOf(seed: number): Schedule {
   const canLoseOne = running - 1 > voters / 2;
   const faults = [canLoseOne && rng.below(2) === 0 ? exit(500) : interruption(500)];
   if (rng.below(2) === 0) faults.push(interruption(pick(rng, [500, rng.below(1000)])));
+  // Apache's exit takes no time in the simulator, so a pause could interrupt only ours.
+  const [first, second] = faults as [Fault, Fault?];
+  if (first.kind === "stop" && second?.kind === "pause" && second.members.includes(first.members[0]!))
+    faults.pop();
   return { seed, voters, running, flushMs, roundTripMs, faults };
 }
 

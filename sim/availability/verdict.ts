@@ -55,17 +55,17 @@ function unconfirmedMsOf(schedule: Schedule, plain: RunOutcome): number {
   const endsMs = faults.map(({ atMs, durationMs }) => atMs + durationMs);
   const blockedMs = Math.max(startMs, ...endsMs.filter((endMs) => !hasQuorum(schedule, endMs - 1))) - startMs;
   const silences = faults.filter(({ kind, members }) => members[0] === 0 && SILENCING.includes(kind));
-  const isReplaced = silences.some(
-    ({ durationMs }) => durationMs === 0 || durationMs > patienceMsOf(schedule),
-  );
+  // The leader may have been heard last two checks and a round trip before its silence began.
+  const toleratedMs = patienceMsOf(schedule) - DETECTION_TIME_MS / 3 - schedule.roundTripMs;
+  const isReplaced = silences.some(({ durationMs }) => durationMs === 0 || durationMs > toleratedMs);
   if (isReplaced) return blockedMs + patienceMsOf(schedule) + changeMsOf(schedule);
   const waitedMs = Math.max(blockedMs, ...silences.map(({ durationMs }) => durationMs));
   return waitedMs + (plain.hasElected && blockedMs > 0 ? TICK_MS + changeMsOf(schedule) : 0);
 }
 
-/** The shortest silence for which a leader is replaced. It may have been heard last one check and round trip earlier. */
+/** How long followers wait for a silent leader. */
 function patienceMsOf({ flushMs, roundTripMs }: Schedule): number {
-  return DETECTION_TIME_MS - 400 + 3 * flushMs + 2 * roundTripMs;
+  return DETECTION_TIME_MS + 3 * (flushMs + roundTripMs);
 }
 
 const SILENCING: readonly Fault["kind"][] = ["pause", "partition", "power failure"];

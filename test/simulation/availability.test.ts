@@ -65,6 +65,10 @@ it.each([
   );
 });
 
+it("a reconnect that waits for a quorum keeps its session alive (seed 311)", async () => {
+  expect((await compare(scheduleOf(311))).regressions).toEqual([]);
+});
+
 it("a leader that has missed the reports of its silence rejoins at once, with its clients", async () => {
   const { clients, hasElected } = await runSchedule(schedule(1, fault("pause", [0], 2750)), false);
   const affected = clients.filter(

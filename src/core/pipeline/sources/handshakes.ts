@@ -175,6 +175,7 @@ export class Handshakes {
     // A leader that has lost contact with its quorum may have been replaced by one that has expired the session.
     const sinceMs = turn.elapsedMs - timeoutMs * RESUME_CONTACT;
     if (quorum !== undefined && !session.isLocal && !quorum.hasContactSince(sinceMs)) {
+      sessions.touch(session, turn.elapsedMs);
       this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
       quorum.whenContactSince(sinceMs, () => this.revalidated(sessionId, !session.isClosing));
       return;

@@ -66,12 +66,12 @@ export class LearnerClients {
     return undefined;
   }
 
-  /** Restarts the timeout of a session that a learner reports as active. */
-  touch(id: SessionId, timeoutMs: number): void {
+  /** Restarts the timeout of a session that a learner reports as active, or wants to resume. */
+  touch(id: SessionId, timeoutMs?: number): void {
     const { sessions, turn } = this.#context;
     const session = sessions.get(id);
     if (session === undefined || session.isLocal) return;
-    session.timeoutMs = timeoutMs;
+    session.timeoutMs = timeoutMs ?? session.timeoutMs;
     sessions.touch(session, turn.elapsedMs);
   }
 

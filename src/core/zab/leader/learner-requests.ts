@@ -90,6 +90,8 @@ export class LearnerRequests {
     const reader = new JuteReader(data);
     const session = reader.readInt64();
     const timeoutOrSid = reader.readInt();
+    // The client has returned in time, however long its reply has to wait.
+    if (!session.isZero()) this.#context.server?.learnerClients.touch(session);
     if (this.#holdsWrites() && !(session.isZero() && timeoutOrSid === (learner.sid | 0))) {
       const kept = new Uint8Array(data);
       this.#held.push({ learner, handle: () => this.revalidate(learner, kept) });
