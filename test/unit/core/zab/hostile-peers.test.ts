@@ -289,7 +289,7 @@ describe("a misbehaving leader: none of its state is adopted", () => {
   ])("F52: with data of epoch %i, the rejection of epoch 11 reports %s", (current, advice) => {
     const cluster = new PeerCluster(membershipOf(2));
     Object.assign(cluster.store(1), { accepted: 12, current });
-    const zxid = makeZxid(11, 1);
+    const zxid = makeZxid(10, 1);
     cluster.store(1).log.push({ zxid, bytes: encodeTxn(logged(zxid, createBody("/data"))) });
     const leaders = cluster.impersonate(2);
     cluster.start(1);
