@@ -29,10 +29,6 @@ export class MoveAttempts {
     this.#round = this.#ordered(ready ?? servers());
   }
 
-  get rejections(): number {
-    return this.#rejections.length;
-  }
-
   /** Returns the next server of this round. */
   next(): DialTarget | undefined {
     return this.#round.shift();
@@ -48,7 +44,7 @@ export class MoveAttempts {
       (server) => this.#rejectionsBy(server) * servers.length < SERVERS_MIN,
     );
     const hasOthers = this.#round.some((server) => targetKeyOf(server) !== this.#left);
-    const isFutile = !hasOthers && this.rejections > 0 && this.#rounds >= LAST_SERVER_ROUNDS;
+    const isFutile = !hasOthers && this.#rejections.length > 0 && this.#rounds >= LAST_SERVER_ROUNDS;
     if (this.#round.length === 0 || (isFutile && !isPatient)) return undefined;
     return PAUSES_MS[this.#rounds++] ?? (isPatient ? PAUSES_MS.at(-1) : undefined);
   }

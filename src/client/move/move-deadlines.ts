@@ -3,7 +3,6 @@ import type { ConnectRequest } from "../../protocol/records/proto.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const MOVE_MS_MAX = 5_000;
-const ATTEMPT_MS_MAX = 10_000;
 /** By default, servers raise a shorter session timeout to this. */
 const TIMEOUT_MS_MIN = 4_000;
 // These are fractions of the session's timeout.
@@ -76,14 +75,10 @@ export class MoveDeadlines {
 
 /**
  * How long a server may take for the handshake, and again for the login, with which a proxied connection begins.
- * A new session waits for the disks, so it gets as long as from a direct client. A resumed one has little time left.
+ * A new session waits for the disks, whereas a resumed one has little time left. Each timeout doubles the next, in
+ * case all servers are slow.
  */
-export function firstAttemptMs(
-  { sessionId, timeOut }: ConnectRequest,
-  servers: number,
-  failures: number,
-): number {
-  const timeoutMs = Math.max(timeOut, TIMEOUT_MS_MIN);
-  const resumeMs = (Math.min(timeoutMs * MOVE, MOVE_MS_MAX) / 2) * 2 ** failures;
-  return Math.min(sessionId.isZero() ? timeoutMs / Math.min(servers, 3) : resumeMs, ATTEMPT_MS_MAX);
+export function firstAttemptMs({ sessionId, timeOut }: ConnectRequest, timeouts: number): number {
+  const newSessionMs = Math.min(Math.max(timeOut, TIMEOUT_MS_MIN) * MOVE, MOVE_MS_MAX);
+  return (sessionId.isZero() ? newSessionMs : newSessionMs / 2) * 2 ** Math.min(timeouts, 2);
 }

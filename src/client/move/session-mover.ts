@@ -62,6 +62,7 @@ export class SessionMover {
   #isOpen = false;
   /** The servers to try if the first one fails. */
   #fallbacks: MoveAttempts | undefined;
+  #firstTimeouts = 0;
   #move: Move | undefined;
   /** When the server announced its stop. The move begins when every request has its reply. */
   #plannedMs: number | undefined;
@@ -443,6 +444,7 @@ export class SessionMover {
       this.#end(failure);
       return;
     }
+    if (failure.kind === "timeout") this.#firstTimeouts++;
     // These came from the server that has failed, perhaps for another session.
     this.#deadlines.leaseEndsMs = 0;
     this.#plannedMs = undefined;
@@ -460,12 +462,10 @@ export class SessionMover {
 
   /** Starts the deadline of a handshake or a login. Our own client times its first connection itself. */
   #limitStep(): void {
-    const { isProxied, servers } = this.#options;
     const { request } = this.#negotiation;
     if (this.#move !== undefined) this.#stepEndsMs = this.#nowMs + this.#move.attemptMs;
-    else if (isProxied === true && request !== undefined)
-      this.#stepEndsMs =
-        this.#nowMs + firstAttemptMs(request, servers().length, this.#fallbacks?.rejections ?? 0);
+    else if (this.#options.isProxied === true && request !== undefined)
+      this.#stepEndsMs = this.#nowMs + firstAttemptMs(request, this.#firstTimeouts);
   }
 
   #tryNext(move: Move): void {
