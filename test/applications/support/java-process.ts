@@ -55,13 +55,17 @@ export class JavaProcess {
 
   /** Resolves when the log contains `text`; fails at once if the JVM exits before. */
   async logged(text: string): Promise<void> {
-    const isLogged = (): boolean => readFileSync(this.#logFile, "utf8").includes(text);
+    const isLogged = (): boolean => this.log().includes(text);
     await until(`the JVM logs "${text}"`, () => !this.#isRunning || isLogged(), DEADLINE_MS);
     if (!this.#isRunning) throw new Error(`the JVM exited\n${this.logTail()}`);
   }
 
+  log(): string {
+    return readFileSync(this.#logFile, "utf8");
+  }
+
   logTail(): string {
-    return `--- ${this.#logFile}\n${readFileSync(this.#logFile, "utf8").slice(-4000)}`;
+    return `--- ${this.#logFile}\n${this.log().slice(-4000)}`;
   }
 
   /** Orderly shutdown. */
