@@ -46,7 +46,7 @@ function unnoticed(
       for (let i = 0; i < (op.isApache ? APACHE_FAULTS : faults); i++) {
         if (order.length === 0) order = [...(await op.followers()), await op.leader()];
         const id = order.shift()!;
-        // Uneven pauses let some faults strike during rebalancing, and some before it.
+        // Uneven pauses let some faults strike just after a member has returned.
         await op.wait((i * 370) % 1500);
         observed.push({ ...(await clients.observe()), pauseMs: 0 });
         await fault(op, id);
@@ -61,20 +61,13 @@ function unnoticed(
         op.measure(what, counts[i] ?? idle.disconnected);
         op.expect((counts[i] ?? idle.disconnected) === 0, `${what}: 0`);
       }
-      if (proxy !== undefined) await expectEvenSpread(op, proxy);
+      if (proxy !== undefined) {
+        op.measure("moves by the proxy", await proxy.figure("Moves"));
+        op.note(proxy.log);
+      }
       await endAfterClients(op, idle);
     },
   };
-}
-
-async function expectEvenSpread(op: Operator, proxy: ProxyProcess): Promise<void> {
-  const isEven = async (): Promise<boolean> => {
-    const spread = await proxy.spread();
-    return spread.length === op.ids.length && Math.max(...spread) - Math.min(...spread) <= 1;
-  };
-  op.expect(await eventually(op, isEven), "the proxy spreads its sessions evenly again");
-  op.measure("moves by the proxy", await proxy.figure("Moves"));
-  op.note(proxy.log);
 }
 
 /** The proxy ends with the drill's steps, so its sessions are judged now. */

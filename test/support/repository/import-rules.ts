@@ -70,6 +70,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     "backup",
     "server",
     "client",
+    "proxy",
   ],
 };
 

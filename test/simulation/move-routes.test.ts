@@ -1,0 +1,83 @@
+import { expect, it } from "vitest";
+import { compareRoutes, type RouteTrial, trialOf } from "../../sim/moves/compare-routes.ts";
+import { ROUTE_FAULTS } from "../../sim/moves/route-faults.ts";
+import { regressionsOf } from "../../sim/moves/route-outcome.ts";
+import { APP, onSecuredCluster } from "../../sim/moves/secured-cluster.ts";
+import { PROXY, startVirtualProxy } from "../../sim/moves/virtual-relays.ts";
+import { hostOf } from "../../sim/world.ts";
+import { leaderOf, until } from "./script.ts";
+
+const SEEDS = Number(process.env.ROUTE_SEEDS ?? Object.keys(ROUTE_FAULTS).length);
+const USUAL = { seed: 1, faultMs: 0, timeoutMs: 10_000, voters: 3, isBalanced: false };
+
+it.each(Array.from({ length: SEEDS }, (_, at) => trialOf(at + 1)))(
+  "moving and proxied clients are no worse off than direct ones: seed $seed, $fault",
+  async (trial) => {
+    const outcomes = await compareRoutes(trial);
+    expect(regressionsOf(trial.timeoutMs, outcomes), JSON.stringify({ trial, outcomes })).toEqual([]);
+  },
+);
+
+it.each([4000, 12_000, 40_000])(
+  "idle and busy sessions of %i ms leave a dead machine within 3 s",
+  (sessionTimeoutMs) =>
+    onSecuredCluster(1, 3, async (cluster) => {
+      const dead = cluster.members.find(({ sid }) => sid !== leaderOf(cluster))!;
+      const proxy = await startVirtualProxy(cluster, [1, 2, 3], { credentials: { sasl: APP } });
+      const options = { sessionTimeoutMs, sasl: APP, serverOrder: "asListed" } as const;
+      const clients = [];
+      for (const isBusy of [false, true]) {
+        const group = [
+          cluster.client([dead.sid, 1, 2, 3], { ...options, movesSession: true }),
+          ...[1, 2, 3].map(() => cluster.client([PROXY], options)),
+        ];
+        if (isBusy)
+          for (const each of group) void each.repeat(100, async (client) => void (await client.exists("/")));
+        clients.push(...group.map(({ client }) => client));
+        await cluster.clock.advance(1100);
+      }
+      const noticed: string[] = [];
+      for (const client of clients) client.on("state", (state) => noticed.push(state));
+      dead.powerFailed("lost");
+      await cluster.clock.advance(3000);
+      expect(clients.filter(({ server }) => server?.startsWith(dead.host))).toEqual([]);
+      expect([proxy.status().counters.moves, noticed]).toEqual([2, []]);
+    }),
+);
+
+it.each<Partial<RouteTrial> & Pick<RouteTrial, "fault"> & { moves: number }>([
+  { fault: "all disks are slow", faultMs: 12_000, timeoutMs: 30_000, moves: 0 },
+  { fault: "a follower lags", faultMs: 3000, timeoutMs: 30_000, moves: 0 },
+  { fault: "all disks are slow and the leader is killed", faultMs: 800, timeoutMs: 30_000, moves: 2 },
+  { fault: "a follower loses power", isBalanced: true, moves: 2 },
+])("only the sessions of a dead server move, unnoticed, if $fault", async ({ moves, ...trial }) => {
+  expect(await compareRoutes({ ...USUAL, ...trial })).toMatchObject({
+    proxyMoves: moves,
+    moving: { disconnects: 0 },
+    proxied: { disconnects: 0 },
+  });
+});
+
+it("the proxy keeps the pipelined requests of several clients intact for a move", () =>
+  onSecuredCluster(1, 3, async (cluster) => {
+    const proxy = await startVirtualProxy(cluster, [1, 2, 3]);
+    const clients = [1, 2, 3].map(() => cluster.client([PROXY]));
+    await until(cluster, "all can move", () => proxy.status().movableSessions === 3);
+    const dead = cluster.members.find(({ sid }) => sid !== leaderOf(cluster))!;
+    cluster.network.cut(hostOf(PROXY), dead.host);
+    const [sent, created]: [string[], string[]] = [[], []];
+    for (let round = 0; round < 5; round++) {
+      for (const { client, name } of clients) {
+        sent.push(`/${name}-${round}`);
+        client.create(sent.at(-1)!).then(
+          ({ path }) => created.push(path),
+          (error) => created.push(String(error)),
+        );
+      }
+      await cluster.clock.advance(5);
+    }
+    dead.kill();
+    await until(cluster, "all are answered", () => created.length === sent.length);
+    expect(created.sort()).toEqual(sent.sort());
+    expect(proxy.status()).toMatchObject({ movableSessions: 3, counters: { moves: 1, failedMoves: 0 } });
+  }));
