@@ -74,17 +74,10 @@ export function otherMembers(named: readonly ServerListing[], usesTls: boolean):
   if (source === undefined) return undefined;
   const { members, serverId } = source.listing!;
   if (named.length >= members.length) return { others: [], unlocated: [] };
-  const addressOf = ({ id, host, port, securePort }: ListedMember): ServerAddress | undefined => {
-    const listed = usesTls ? securePort : port;
-    if (host === null) return undefined;
-    if (listed !== null) return { host, port: listed };
-    // A TLS port may be unified with the plain one, or be set outside the line.
-    const own = members.find((member) => member.id === serverId);
-    if (usesTls && port !== null && own?.port === source.server.port) return { host, port };
-    const isShared = members.some((other) => other.id !== id && other.host === host);
-    return isShared ? undefined : { host, port: source.server.port };
-  };
-  const located = members.map((member) => ({ id: member.id, address: addressOf(member) }));
+  const located = members.map((member) => ({
+    id: member.id,
+    address: clientAddressOf(member, source.listing!, source.server, usesTls),
+  }));
   // Through a tunnel, or from another machine, a member's loopback address would lead somewhere else.
   const isSameMachine =
     isLoopback(source.server.host) && located.some(({ address }) => address?.port === source.server.port);
@@ -107,6 +100,25 @@ export function otherMembers(named: readonly ServerListing[], usesTls: boolean):
     others: rest.flatMap(({ id, address }) => (isUsable(address) ? { id, ...address } : [])),
     unlocated: rest.flatMap(({ id, address }) => (isUsable(address) ? [] : id)),
   };
+}
+
+/** Where clients reach a member. One without a listed port has that of `source`, unless that could be another member's. */
+export function clientAddressOf(
+  { id, host, port, securePort }: ListedMember,
+  { members, serverId }: EnsembleListing,
+  source: ServerAddress,
+  usesTls: boolean,
+): ServerAddress | undefined {
+  const listed = usesTls ? securePort : port;
+  if (host === null) return undefined;
+  if (listed !== null) return { host, port: listed };
+  // A TLS port may be unified with the plain one, or be set outside the line.
+  const isUnified = members.some(
+    (member) => member.id === (serverId ?? member.id) && member.port === source.port,
+  );
+  if (usesTls && port !== null && isUnified) return { host, port };
+  const isShared = members.some((other) => other.id !== id && other.host === host);
+  return isShared ? undefined : { host, port: source.port };
 }
 
 /** The address as a key, which is the same for `localhost` and `127.0.0.1`. */

@@ -1,3 +1,4 @@
+import { listedMembers } from "../../admin/listed-members.ts";
 import { performance, sleep } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
 import { connect } from "../../client/connect.ts";
@@ -13,7 +14,10 @@ import {
 import { isServingMember } from "../../core/members/member-status.ts";
 import { type Members, MembershipError, memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
 import { formatServerLine, parseServerLine } from "../../core/quorum/server-line.ts";
+import { ignoreFailure } from "../../monitor/commands.ts";
+import { clientAddressOf, readListing } from "../../monitor/find-members.ts";
 import { memberAt } from "../../monitor/remote-member.ts";
+import type { EnsembleListing } from "../../protocol/admin-location.ts";
 import { zxidText, zxidToHex } from "../../protocol/zxid.ts";
 import { isWildcardHost } from "../../server/ensemble/wildcard-hosts.ts";
 import { MemberEditor } from "../../server/joining/member-editor.ts";
@@ -141,7 +145,16 @@ async function withEditor(
   // The configuration is outside of any chroot.
   const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });
   const status = async (server: ServerSpec, members: Members): Promise<string> => {
-    const address = clientAddressOf(server, members, options.tls !== undefined, provided[0]!.port);
+    const addressIn = (listing: EnsembleListing | undefined): ServerAddress | undefined => {
+      const member = listing?.members.find(({ id }) => id === server.id);
+      return member && clientAddressOf(member, listing!, provided[0]!, options.tls !== undefined);
+    };
+    // A server may know client ports that the configuration lacks.
+    const address =
+      addressIn({ members: listedMembers(members.servers) }) ??
+      addressIn(
+        await readListing(memberAt({ ...provided[0]!, adminUrl: undefined }, options)).catch(ignoreFailure),
+      );
     return address === undefined ? "" : memberAt({ ...address, adminUrl: undefined }, options).word("srvr");
   };
   try {
@@ -152,22 +165,6 @@ async function withEditor(
   } finally {
     await client.close();
   }
-}
-
-/** A line without a client port is assumed to have the usual one, unless that could lead to another member. */
-function clientAddressOf(
-  server: ServerSpec,
-  { servers }: Members,
-  usesTls: boolean,
-  usualPort: number,
-): ServerAddress | undefined {
-  const { host } = server.addresses[0]!;
-  const listed = usesTls ? (server.secureClient ?? server.client) : server.client;
-  if (listed !== null && !isWildcardHost(listed.host)) return listed;
-  if (isWildcardHost(host)) return undefined;
-  if (listed !== null) return { host, port: listed.port };
-  const isShared = servers.some((other) => other !== server && other.addresses[0]!.host === host);
-  return isShared ? undefined : { host, port: usualPort };
 }
 
 const EXPLANATIONS: Readonly<Record<string, string>> = {
