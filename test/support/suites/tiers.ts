@@ -17,9 +17,25 @@ export function inFullTier<const T>(...cases: T[]): T[] {
 
 /** The first tier of folders and files of test/. The most specific entry applies, and the default is `ci`. */
 export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
-  quick: ["unit", "repo", "golden", "fault", "docs", "scenario/build", "scenario/client", "scenario/proxy"],
+  quick: ["unit", "repo", "golden", "docs", "scenario/build", "scenario/client", "scenario/proxy"],
   // Parts of the quick folders that take several CPU seconds.
-  ci: ["docs/commands"],
+  ci: [
+    "docs/commands",
+    "docs/examples",
+    "docs/recipe-pages",
+    "golden/shell-session",
+    "scenario/client/connections",
+    "scenario/client/testing-examples",
+    "unit/backup",
+    "unit/core/memory/memory-guard",
+    "unit/core/pipeline/long-paths",
+    "unit/core/zab/faults/lost-links",
+    "unit/core/zab/session-leases",
+    "unit/doctor",
+    "unit/history",
+    "unit/testing",
+    "unit/transport/tls",
+  ],
   // Each comment names what covers the same behaviour in `ci`.
   full: [
     "docs/commands/quick-pages", // package/commands
