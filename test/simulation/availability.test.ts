@@ -4,7 +4,6 @@ import { type Fault, type Schedule, scheduleOf } from "../../sim/availability/sc
 import { runSchedule } from "../../sim/availability/schedule-run.ts";
 import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
 import { FlushProbe } from "../../src/core/zab/failure-detection/flush-probe.ts";
-import { JoinMonitor } from "../../src/core/zab/failure-detection/join-monitor.ts";
 import { ExpiryPause } from "../../src/core/zab/leader/expiry-pause.ts";
 import { Leader } from "../../src/core/zab/leader/leader.ts";
 import { Learner } from "../../src/core/zab/learner/learner.ts";
@@ -27,8 +26,7 @@ const schedule = (flushMs: number, ...faults: Fault[]): Schedule => ({
 
 /** The followers give up on a slow successor, which does not notice. */
 function abandonSuccessor(): void {
-  vi.spyOn(JoinMonitor.prototype, "received").mockReturnValue();
-  vi.spyOn(Learner.prototype, "hasHeardLeader", "get").mockReturnValue(false);
+  vi.spyOn(Learner.prototype, "phase", "get").mockReturnValue("dialing");
   vi.spyOn(Leader.prototype, "isQuorumConnected", "get").mockReturnValue(true);
 }
 
@@ -65,8 +63,11 @@ it.each([
   );
 });
 
-it("a reconnect that waits for a quorum keeps its session alive (seed 311)", async () => {
-  expect((await compare(scheduleOf(311))).regressions).toEqual([]);
+it.each([
+  ["a reconnect waits for a quorum", 311],
+  ["a follower cannot reach the successor", 1339],
+])("the comparison passes when %s (seed %i)", async (_name, seed) => {
+  expect((await compare(scheduleOf(seed))).regressions).toEqual([]);
 });
 
 it("a leader that has missed the reports of its silence rejoins at once, with its clients", async () => {

@@ -54,17 +54,18 @@ export class JoinMonitor {
   }
 
   received(from: number, { kind }: StatusMessage, role: Role | null): void {
-    if (from !== role?.leaderSid) return;
+    // A leader that gives up closes its links, which a learner that is still dialling would not notice.
+    if (!(role instanceof Learner) || from !== role.leaderSid || role.phase === "dialing") return;
     this.#waitedMs = 0;
     this.#hasReplied = true;
     if (kind === "establishing") this.#context.hold.renew();
   }
 
-  #queryLeader({ hasHeardLeader, leaderSid, zabPhase }: Learner): void {
+  #queryLeader({ leaderSid, phase, zabPhase }: Learner): void {
     const { currentEpoch: epoch, hold, peerOutbox, sid } = this.#context;
     const isWatched = this.#limitMs !== NEVER && zabPhase === "discovery";
     // A leader that sends packets but has never replied may run a version without status messages.
-    if (isWatched && this.#waitedMs >= this.#limitMs && (this.#hasReplied || !hasHeardLeader))
+    if (isWatched && this.#waitedMs >= this.#limitMs && (this.#hasReplied || phase !== "acknowledged"))
       this.#leave(`server ${leaderSid} has not taken over, and has been silent for ${this.#waitedMs} ms`);
     else if (isWatched || hold.isActive) {
       const payload = encodeStatus(sid, { kind: "lagging", leaderSid, epoch, token: 0 });

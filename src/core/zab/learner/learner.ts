@@ -30,7 +30,7 @@ import { CatchUp } from "./catch-up.ts";
 import { ClientRelay } from "./client-relay.ts";
 import { EpochAcceptance } from "./epoch-acceptance.ts";
 import { LeaderDial } from "./leader-dial.ts";
-import { LeaderLink } from "./leader-link.ts";
+import { type FollowPhase, LeaderLink } from "./leader-link.ts";
 import { ReceivedProposals } from "./received-proposals.ts";
 
 const NO_OBSERVERS: ReadonlyMap<LinkId, ServedLearner> = new Map();
@@ -99,9 +99,8 @@ export class Learner implements Role {
     return this.#link.heardAtMs;
   }
 
-  /** Whether the leader has sent its first packet. */
-  get hasHeardLeader(): boolean {
-    return this.#epochs.epoch > 0;
+  get phase(): FollowPhase {
+    return this.#link.phase;
   }
 
   get zabPhase(): ZabPhase {
