@@ -62,7 +62,7 @@ export class EnsembleMonitor {
     await (waitsForAll ? refresh : briefly(refresh));
     const time = wallMs();
     const members = this.#withLag(
-      windows.map(({ status }) => status),
+      monitors.map(({ status }) => status),
       time,
     ).map((member, at, all) => ({
       ...member,
@@ -71,7 +71,7 @@ export class EnsembleMonitor {
     }));
     const events = monitors.flatMap((monitor) => monitor.events.toReversed()).sort((a, b) => b.time - a.time);
     const facts = windows.map((window, at) => ({
-      ...window.facts,
+      ...window.facts(),
       reportedRole: window.monitor.member.isPeer ? members[at]!.reportedRole : undefined,
     }));
     const { findings, gaps } = examineServers(facts);

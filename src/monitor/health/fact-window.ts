@@ -1,7 +1,7 @@
 import { shared } from "../../base/pacing.ts";
 import { isServing } from "../health-rules.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
-import type { MemberFacts, MemberStatus } from "../types.ts";
+import type { MemberFacts } from "../types.ts";
 import { readSetup, type ServerSetup, unknownSetup } from "./read-server.ts";
 import type { ServerFacts } from "./server-checks.ts";
 
@@ -22,20 +22,11 @@ export class FactWindow {
     this.monitor = monitor;
   }
 
-  get facts(): ServerFacts {
-    const current = this.monitor.facts;
-    const last = this.#readings.at(-1);
-    const { name, address, time } = current;
-    const isKnown = last !== undefined && time - last.time < 2 * WINDOW_MS;
-    const now: MemberFacts = isKnown ? last : { name, address, time, role: "unknown", numbers: {} };
-    const before = isKnown ? this.#readings[0]! : now;
+  /** The facts so far. A setup that is slow to read does not delay the findings about roles and metrics. */
+  facts(): ServerFacts {
+    const now = this.#record();
+    const before = this.#readings[0] ?? now;
     return { ...now, ...this.#setup, before, seconds: Math.round((now.time - before.time) / 100) / 10 };
-  }
-
-  /** The role is unknown until the member has been examined, so that no tool calls it healthy before. */
-  get status(): MemberStatus {
-    const { status } = this.monitor;
-    return this.facts.role === "unknown" ? { ...status, role: "unknown" } : status;
   }
 
   /** Makes the next update read the setup again. */
@@ -45,18 +36,26 @@ export class FactWindow {
 
   async #update(): Promise<void> {
     await this.monitor.refresh();
+    const now = this.#record();
+    if (!isServing(now) || now.time - this.#setupTime < WINDOW_MS) return;
+    this.#setupTime = now.time;
+    this.#setup = await readSetup(this.monitor);
+  }
+
+  #record(): MemberFacts {
     const now = this.monitor.facts;
     const last = this.#readings.at(-1);
-    if (now.time === last?.time) return;
     const hasRestarted = (now.numbers.uptime ?? 0) < (last?.numbers.uptime ?? 0);
     // Readings from before an election or a restart say nothing about the server in its new role.
-    const isNew = isServing(now) && (now.role !== last?.role || hasRestarted);
-    if (isNew || (isServing(now) && now.time - this.#setupTime >= WINDOW_MS)) {
-      this.#setup = await readSetup(this.monitor);
-      this.#setupTime = now.time;
+    if (now.role === "unknown" || (isServing(now) && (now.role !== last?.role || hasRestarted))) {
+      this.#readings = [];
+      this.#setup = unknownSetup();
+      this.expireSetup();
     }
-    const kept = isNew ? [] : this.#readings.filter(({ time }) => time > now.time - 2 * WINDOW_MS);
+    if (now.role === "unknown") return now;
+    const kept = this.#readings.filter(({ time }) => time > now.time - 2 * WINDOW_MS && time < now.time);
     const start = kept.findLastIndex(({ time }) => time <= now.time - WINDOW_MS);
     this.#readings = [...kept.slice(Math.max(0, start)), now];
+    return now;
   }
 }

@@ -27,13 +27,15 @@ const PARTS: Readonly<Record<string, (server: ServerDetails) => string | false>>
 
 /** What could not be examined, and why. Each entry continues "Not examined:". */
 export function* gapsOf(servers: readonly ServerDetails[]): Iterable<string> {
-  const serving = servers.filter(isServing);
+  const serving = servers.filter((server) => isServing(server) && !server.isPending);
   for (const [part, reasonOf] of Object.entries(PARTS)) {
     for (const reason of new Set(serving.map(reasonOf))) {
       const names = serving.filter((server) => reasonOf(server) === reason).map(({ name }) => name);
       if (reason !== false) yield `${part} of ${names.join(", ")}. ${reason}.`;
     }
   }
+  for (const { name, isPending } of servers.filter(isServing))
+    if (isPending) yield `the settings of ${name}. They are being read.`;
   for (const { name, role, reportedRole, problem } of servers) {
     if (reportedRole !== undefined) yield `${name}, which serves according to the other members: ${problem}.`;
     if (role === "unknown" && problem === undefined) yield `${name}. It has not responded yet.`;

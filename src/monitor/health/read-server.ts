@@ -26,6 +26,8 @@ export interface ServerDetails extends MemberFacts, ServerSetup {}
 export interface ServerSetup
   extends Pick<ServerReport, "membership">,
     Pick<MemberMonitor, "wordFailures" | "adminFailure"> {
+  /** True until it has been read. */
+  readonly isPending?: true;
   readonly settings: FileSettings;
   readonly options: OptionValues;
   readonly environment: ReadonlyMap<string, string>;
@@ -46,6 +48,7 @@ export async function readDetails(member: Member): Promise<ServerDetails> {
 /** The setup of a server that has not been read. */
 export function unknownSetup(): ServerSetup {
   return {
+    isPending: true,
     membership: undefined,
     settings: new Map(),
     options: optionValues(new OptionReader(new Map(), new Map())),

@@ -1,20 +1,27 @@
 import { Buffer } from "node:buffer";
-import { type BulkMultiOp, writeBulkMulti } from "../bulk-multi.ts";
 import type { JuteReader } from "../jute-reader.ts";
 import type { JuteWriter } from "../jute-writer.ts";
 import {
+  APACHE_PARTS,
   MULTI_HEADER_BYTES,
+  type MultiOp,
   type MultiRequest,
   type MultiResult,
+  partsOf,
   readMultiRequest,
   readMultiResponse,
   writeMultiRequest,
   writeMultiResponse,
+  writeParts,
 } from "../multi.ts";
 import type { Codec } from "../record.ts";
+import { checkStat } from "./bulk/reads.ts";
 import type { CallArguments } from "./call-arguments.ts";
 import { getData } from "./get-data.ts";
 import type { Operation } from "./operation.ts";
+
+/** The client sends a checkStat only to a server that has offered it. */
+const SENT_PARTS = new Map([...APACHE_PARTS, ...partsOf("write", [checkStat])]);
 
 const request: Codec<MultiRequest> = {
   bytesMin: MULTI_HEADER_BYTES,
@@ -27,8 +34,8 @@ const reply: Codec<readonly MultiResult[]> = {
   write: writeMultiResponse,
 };
 
-function writeParts(writer: JuteWriter, { extra }: CallArguments): void {
-  writeBulkMulti(writer, extra as readonly BulkMultiOp[]);
+function writeOperations(writer: JuteWriter, { extra }: CallArguments): void {
+  writeParts(writer, extra as readonly MultiOp[], SENT_PARTS);
 }
 
 function readResults(reader: JuteReader): readonly MultiResult[] {
@@ -48,7 +55,7 @@ export const multi = {
   audit: "multiOperation",
   request,
   reply,
-  write: writeParts,
+  write: writeOperations,
   read: readResults,
 } as const satisfies Operation;
 
@@ -61,6 +68,6 @@ export const multiRead = {
   audit: null,
   request,
   reply,
-  write: writeParts,
+  write: writeOperations,
   read: readResults,
 } as const satisfies Operation;

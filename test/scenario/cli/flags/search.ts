@@ -52,9 +52,9 @@ export default {
     async "--rate"(t) {
       await t.zk.create(`${t.path}/c`);
       await t.zk.create(`${t.path}/d`);
-      await t.ok(`find ${t.path} --delete --yes --rate 1`);
-      // One pause precedes each txn.
-      expect(t.pauses).toHaveLength(2);
+      const [, first] = /undo (0x\w+)/.exec(await t.ok(`find ${t.path} --delete --yes --rate 1`))!;
+      // At this rate each znode takes a txn of its own.
+      expect((await t.zk.exists(t.path))!.pzxid).toBeGreaterThan(Number(first));
     },
   },
 } satisfies FlagCases;
