@@ -210,3 +210,13 @@ it("younger foreign files without a lineage do not win an election", SLOW, () =>
     await site.expectServing([1]);
   }),
 );
+
+it("a member without a lineage joins a leader whose last vote is older than the first write", SLOW, () =>
+  Site.run({}, async (site) => {
+    await site.restart("23 1");
+    await site.write();
+    await site.replace(site.first, asApache(site.files(site.first)));
+    site.first.start();
+    await site.expectServing();
+  }),
+);

@@ -8,7 +8,7 @@ import { shortLivedWriter } from "../../protocol/short-lived.ts";
 import { type LoggedTxn, writeTxn } from "../../protocol/txn.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { ChangeBounds, Lineage, LineageOffer } from "./lineage/lineage.ts";
-import { CHANGE_BOUNDS, readLineage, writeLineage } from "./lineage/lineage-codec.ts";
+import { CHANGE_BOUNDS, OFFERED_TREE, readLineage, writeLineage } from "./lineage/lineage-codec.ts";
 import type { SafetyReason } from "./lineage/safety-status.ts";
 import type { DurablePacket, Packet } from "./peer-io.ts";
 
@@ -142,6 +142,7 @@ export function encodeLeaderInfo(epoch: number, offer?: LineageOffer): DurablePa
   if (offer !== undefined) {
     writer.writeZxid(offer.lastProposed);
     writeLineage(writer, offer);
+    if (offer.tree !== undefined) OFFERED_TREE.write(writer, offer.tree);
   }
   return encodeDurable(PacketType.LEADERINFO, makeZxid(epoch, 0), writer.bytes());
 }
@@ -152,7 +153,8 @@ export function decodeLeaderInfo(data: Uint8Array | null): { isOurs: boolean; of
   const reader = new JuteReader(data);
   const isOurs = reader.readInt() === PROTOCOL_VERSION_OURS;
   if (!isOurs || data.length === 4) return { isOurs };
-  return { isOurs, offer: { lastProposed: reader.readZxid(), ...readLineage(reader) } };
+  const offer = { lastProposed: reader.readZxid(), ...readLineage(reader) };
+  return { isOurs, offer: { ...offer, tree: reader.remaining > 0 ? OFFERED_TREE.read(reader) : undefined } };
 }
 
 /** Encodes a DECLINE. Without a `reason`, the learner would follow, but has accepted a higher epoch. */

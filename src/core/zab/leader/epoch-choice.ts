@@ -3,6 +3,7 @@ import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { isKnown, votersOf } from "../../quorum/quorum-view.ts";
 import { epochId, type History, lostTxn, mayHaveJoined } from "../lineage/lineage.ts";
+import { rootSampleOf } from "../lineage/tree-evidence.ts";
 import { decodeLearnerInfo, encodeLeaderInfo, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
@@ -142,7 +143,9 @@ export class EpochChoice {
     learner.deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
     const { epoch, lastProposed, phase } = this.#deps.leadership;
     const lineage = learner.isOurs ? this.#context.lineage?.latest : undefined;
-    const offer = lineage && { ...lineage, lastProposed };
+    const { database, history } = this.#context;
+    const tree = lineage && { root: rootSampleOf(database), lastChange: history.lastChange ?? lastProposed };
+    const offer = lineage && { ...lineage, lastProposed, tree };
     const packet = encodeLeaderInfo(epoch, offer);
     // The epoch of a serving leader is on its disk, so the learner need not wait for the txns that are being flushed.
     if (phase === "broadcast") this.#context.peerOutbox.send(learner.link, Uint8Array.from(packet));

@@ -21,7 +21,7 @@ export function checkLeader(
 ): HistoryVerdict {
   const guess = guessedHistory(sid, epoch, offer?.lastProposed);
   if (offer === undefined) return judge(own.history, guess);
-  const { root, lastChange } = own.lineage?.announced.get(sid) ?? {};
+  const { root = own.lineage?.announcedRoots.get(sid), lastChange } = offer.tree ?? {};
   const ownRoot = root && !own.isDamaged ? rootSampleOf(own.database) : undefined;
   return judge({ ...own.history, root: ownRoot }, { ...guess, lineage: offer, root, lastChange });
 }

@@ -9,6 +9,7 @@ import {
   type History,
   JOINED_MAX,
   type Lineage,
+  type LineageOffer,
   PROVENANCES,
   SAMPLED_MAX,
 } from "./lineage.ts";
@@ -33,6 +34,10 @@ const Holdings = record("Holdings", {
 const oldest = list(record("Znode", { czxid: zxid, ctime: long }), SAMPLED_MAX);
 const RootSample = record("RootSample", { zxid, hasDeleted: flag, oldest });
 const Changes = record("Changes", { lastChange: zxid, committedChange: zxid });
+export const OFFERED_TREE: Codec<NonNullable<LineageOffer["tree"]>> = record("OfferedTree", {
+  root: RootSample,
+  lastChange: zxid,
+});
 export const CHANGE_BOUNDS: Codec<ChangeBounds> = record("ChangeBounds", { min: zxid, max: zxid });
 
 export function writeLineage(writer: JuteWriter, lineage: Lineage): void {

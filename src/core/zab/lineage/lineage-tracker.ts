@@ -33,8 +33,8 @@ export class LineageTracker {
   committed: Zxid;
   committedChange: ChangeBounds | undefined;
   authorship: Authorship;
-  /** The history in each member's last vote, which shows more of its tree than LEADERINFO does. */
-  readonly announced = new Map<number, History>();
+  /** The sample in each member's last vote, for a leader that offers none. A resent vote can be arbitrarily old. */
+  readonly announcedRoots = new Map<number, History["root"]>();
   /** Set from the rejection of a history until this member serves again. */
   rejection: HistoryRejection | undefined;
   /** Set while the ensemble is halted. */

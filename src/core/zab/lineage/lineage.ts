@@ -43,6 +43,8 @@ export interface ChangeBounds {
 /** What a leader sends to a learner before it synchronizes it. */
 export interface LineageOffer extends Lineage {
   readonly lastProposed: Zxid;
+  /** Earlier releases and observer masters omit it. */
+  readonly tree?: { readonly root: RootSample; readonly lastChange: Zxid } | undefined;
 }
 
 /** Whether the server that last synchronized a data directory is in the configuration of the one that reads it. */

@@ -129,7 +129,7 @@ export class ObserverMaster {
     learner.phase = "informed";
     const lineage = learner.isOurs ? this.#context.lineage?.lineage : undefined;
     // A follower may be behind its observer, so it sets no upper bound for the epoch's txns.
-    const offer = lineage && { ...lineage, lastProposed: makeZxid(this.#epoch + 1, 0) };
+    const offer = lineage && { ...lineage, lastProposed: makeZxid(this.#epoch + 1, 0), tree: undefined };
     this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(this.#epoch, offer));
   }
 

@@ -164,7 +164,7 @@ export class VoteScreen {
     const { machine, ports, step } = this.#context;
     const { sid } = sender.history;
     this.#senders.set(sid, sender);
-    machine.lineage!.announced.set(sid, sender.history);
+    machine.lineage!.announcedRoots.set(sid, sender.history.root);
     if (!before?.isIgnored && this.#isApart(sender)) {
       ports.log.warn(
         {},
