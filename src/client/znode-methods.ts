@@ -6,10 +6,12 @@ import {
   DELETE_UNCHANGED,
   type GuardedZnode,
   SCAN_CHILDREN,
+  type ScanPage,
   type ScanRequest,
 } from "../protocol/children-scan.ts";
 import { isCode } from "../protocol/is-code.ts";
 import type { ACL, Stat } from "../protocol/records/data.ts";
+import type { Zxid } from "../protocol/zxid.ts";
 import * as bulk from "./bulk/bulk-calls.ts";
 import type {
   ChildrenPage,
@@ -313,12 +315,12 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /** @internal */
-  [SCAN_CHILDREN](request: ScanRequest, options: CallOptions): ReturnType<typeof scanChildren> {
+  [SCAN_CHILDREN](request: ScanRequest, options: CallOptions): Promise<ScanPage | undefined> {
     return scanChildren(this.#context, request, options);
   }
 
   /** @internal */
-  [DELETE_UNCHANGED](znodes: readonly GuardedZnode[]): ReturnType<typeof deleteUnchanged> {
+  [DELETE_UNCHANGED](znodes: readonly GuardedZnode[]): Promise<Zxid> {
     return deleteUnchanged(this.#context, znodes, {});
   }
 

@@ -1,9 +1,9 @@
 // The export format. The dashboard's pages use this file too, so it must not depend on Node.js.
 
+import { jsonErrorPlace } from "../../base/values/json-error.ts";
 import { childOf, validatePath } from "../../protocol/path.ts";
 import { splitAclEntry } from "../acl-entry.ts";
 import { ActionError } from "../action-error.ts";
-import { brokenLine } from "./broken-line.ts";
 import { convertForeignExport } from "./foreign-exports.ts";
 
 export const EXPORT_FORMAT = "menagerie-znodes/1";
@@ -58,7 +58,7 @@ export function parseExport(text: string, name: string): SubtreeExport {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    const reason = `line ${brokenLine(text)}: ${(error as Error).message}`;
+    const reason = `line ${jsonErrorPlace(text).line}: ${(error as Error).message}`;
     throw new ImportError(`${name} is not JSON, ${reason}. Fix that line, or export again`);
   }
   const foreign = convertForeignExport(value);

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import { grantsMore } from "../../../src/actions/acl-entry.ts";
-import { brokenLine } from "../../../src/actions/export/broken-line.ts";
 import { exportLines, readExport } from "../../../src/actions/export/export-file.ts";
 import { EXPORT_FORMAT, parseExport, relativePath } from "../../../src/actions/export/export-format.ts";
 import { aclFromEntries, dataOf } from "../../../src/actions/znode-values.ts";
@@ -45,7 +44,6 @@ test.each([
   ['{"a" 1,\n"b": 2\n}', 1],
   ['{\r\n"a": [\r\n1', 3],
 ])("the broken line of %j is %i", (text, line) => {
-  expect(brokenLine(text)).toBe(line);
   expect(() => parseExport(text, "f")).toThrow(`f is not JSON, line ${line}: `);
 });
 
