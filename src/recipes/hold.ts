@@ -128,12 +128,15 @@ export class Hold implements AsyncDisposable {
     await this.#released;
   }
 
+  /** @internal Releases a hold whose znode the holder has deleted in a txn of its own. */
+  releaseDeleted(): void {
+    this.#released ??= Promise.resolve();
+    this.abandon();
+  }
+
   /** @internal Releases the hold if `deletion` succeeds, a txn of the holder that deletes the znode. */
   releaseBy(deletion: Promise<unknown>): Promise<void> {
-    const released = deletion.then(() => {
-      this.#released ??= Promise.resolve();
-      this.abandon();
-    });
+    const released = deletion.then(() => this.releaseDeleted());
     this.#deletion.ownDeletion = released.catch(() => {});
     return released;
   }
