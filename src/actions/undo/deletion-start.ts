@@ -30,6 +30,8 @@ export function deletionStart(root: string, changes: readonly SubtreeChange[]): 
   const reverted = new Set<string>();
   /** What a start at the current change would bring back and revert, compared with `start`. */
   const [gained, lost, deleted] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  /** The sessions that have created some of `lost`. A session that builds the subtree is not yet deleting it. */
+  const builders = new Set<string>();
   let [start, returning, hasNewData, isEarlierRoot] = [changes.at(-1)!, 0, false, false];
   for (const change of changes.toReversed()) {
     const { path, kind, session, timeMs, zxid } = change;
@@ -37,6 +39,7 @@ export function deletionStart(root: string, changes: readonly SubtreeChange[]): 
     if (kind === "create" || kind === "update") {
       if (!deleted.has(path) && (kind === "create" || !reverted.has(path))) lost.add(path);
       if (kind === "create") gained.delete(path);
+      if (kind === "create" && lost.has(path)) builders.add(session);
       hasNewData ||= change.hasData && lost.has(path);
       isEarlierRoot ||= kind === "create" && path === root;
       // Between two attempts, an application may recreate its empty parents. Anything more is a new subtree.
@@ -50,7 +53,8 @@ export function deletionStart(root: string, changes: readonly SubtreeChange[]): 
       attempt?.isStepwise === true && attempt.first.timeMs - timeMs <= PAUSE_MS.withinAttempt;
     if (turnover.includes(change, isContinued)) continue;
     if (!lost.has(path)) gained.add(path);
-    const tolerance = isContinued ? TOLERANCE.base + TOLERANCE.share * returning : 0;
+    const tolerance =
+      isContinued && !builders.has(session) ? TOLERANCE.base + TOLERANCE.share * returning : 0;
     if (isEarlierRoot ? lost.size > 0 : lost.size >= gained.size + tolerance) continue;
     attempts.set(session, {
       first: change,
@@ -58,7 +62,7 @@ export function deletionStart(root: string, changes: readonly SubtreeChange[]): 
     });
     [start, returning, hasNewData, isEarlierRoot] = [change, returning + gained.size, false, false];
     for (const each of lost) reverted.add(each);
-    for (const set of [gained, lost, deleted]) set.clear();
+    for (const set of [gained, lost, deleted, builders]) set.clear();
   }
   return start;
 }

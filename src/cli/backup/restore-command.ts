@@ -117,10 +117,10 @@ async function printChanges(current: Database, restored: Database, context: Back
   }
   const { create: creates, change: changes, delete: deletes } = counts;
   if (Math.max(creates, changes, deletes) > listedMax) print("  and more: --dry-run lists all");
-  if (rewound.length > 0) print(`Sequence counters that go back: ${listed(rewound)}.`);
   const endedSessions = [...current.sessions.keys()].filter((key) => !restored.sessions.has(key)).length;
   const text = `Znodes: ${creates} to create, ${changes} to change, ${deletes} to delete. Sessions that end: ${endedSessions}.`;
   print(text, { creates, changes, deletes, endedSessions });
+  if (rewound.length > 0) print(`Sequence counters that go back: ${listed(rewound)}.`);
 }
 
 async function isConfirmed({ prompt, warn }: BackupContext): Promise<boolean> {

@@ -133,7 +133,7 @@ test("a restore keeps the present rules, and adds those of another ensemble's ba
     "Exempt from all rules: digest:root; super users.",
   );
   await run(`backup ${backups}`);
-  expect((await runMenagerie(["doctor", server.address, "--advice", "--seconds", "0.1"])).out).toContain(
+  expect((await runMenagerie(["doctor", server.address, "--advice", "--seconds", "1"])).out).toContain(
     "Exempt from all rules: digest:root",
   );
   await run("rule remove 0");

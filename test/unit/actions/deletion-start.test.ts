@@ -20,6 +20,8 @@ test.each([
   ["spans a fast producer", `!${times(30, (at) => `a-/${at} b+/${30 + at}`)} ${removal("a", 30, 30)} a-`],
   ["spans the server's removal of a container", "!a-/c/1 60 s~/c 60 s~"],
   ["spans an application that recreates its parents", "!a-/c/1 a-/c a- b* b*/c a-/c a-"],
+  ["keeps a znode that replaced a deleted one", "a-/1 a+/2 !a-/2 a-"],
+  ["spans a znode that the deleter creates", "!a-/1 a-/2 a+/3 a-/3 a-"],
   ["stops at a new subtree", "a-/1 a-/2 a- b* b*/3 !a-/3 a-"],
   ["stops at a restored subtree", "a-/1 a-/2 a- b* b+/1 !a-/1 a-"],
   ["keeps newer values rather than one deleted znode", "a-/1 a=/2 a=/3 !b-/2 b-/3 b-"],
