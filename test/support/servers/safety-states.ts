@@ -1,9 +1,8 @@
 // Brings real members into the states in which they protect data (docs/guides/recovery.md).
-import { writeFileSync } from "node:fs";
+import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../../src/client/index.ts";
 import type { InProcessEnsemble } from "./in-process-ensemble.ts";
-import { startInProcessServer } from "./test-server.ts";
 
 /** Starts one member. */
 type Start = (id: number) => Promise<void>;
@@ -28,14 +27,24 @@ export async function halt(ensemble: InProcessEnsemble, start: Start): Promise<v
   await ensemble.until("all halt", () => ensemble.ids.every((id) => stateOf(ensemble, id) === "halted"));
 }
 
-/** Server 1 starts with a standalone server's data, while 2 and 3 serve. All members must be new and stopped at first. */
+/** Server 1 starts with another ensemble's data, while 2 and 3 serve. All members must be new and stopped at first. */
 export async function stayOut(ensemble: InProcessEnsemble, start: Start): Promise<void> {
-  const { server, port } = await startInProcessServer({ dataDir: ensemble.member(1).dataDir });
-  await write(port, "/standalone");
-  await server.close();
-  await Promise.all([2, 3].map(start));
+  const { dataDir } = ensemble.member(1);
+  const [files, foreign] = [join(dataDir, "version-2"), `${dataDir}-foreign`];
+  const serve = async (path: string): Promise<void> => {
+    await Promise.all([1, 2, 3].map(start));
+    await ensemble.untilServing();
+    await write(ensemble.member(1).clientPort, path);
+  };
+  await serve("/foreign");
+  await Promise.all([1, 2, 3].map((id) => ensemble.stop(id)));
+  renameSync(files, foreign);
+  for (const id of [2, 3]) ensemble.wipe(id);
+  await serve("/ensemble");
+  await ensemble.stop(1);
   await ensemble.untilServing();
-  await write(ensemble.member(2).clientPort, "/ensemble");
+  rmSync(files, { recursive: true });
+  renameSync(foreign, files);
   await start(1);
   await ensemble.until("server 1 stays out", () => stateOf(ensemble, 1) === "staying-out");
 }
