@@ -51,13 +51,7 @@ ln -s . menagerie
     hosts: { "zk1:2181": "localhost:2184" },
     text: serverOf("zookeeper", 2184),
   },
-  "docs/guides/overload.md": {
-    text: `${serverOf("zookeeper", 2181, "admin.enableServer=true\nadmin.serverPort=8080")}
-\`\`\`sh
-echo my-s3cr3t | menagerie init-admin root
-\`\`\`
-`,
-  },
+  "docs/guides/overload.md": initialised(1),
   "docs/guides/monitoring.md": initialised(1),
   // The page shows two ways to restore, and by default a server accepts one restore in five minutes.
   "docs/guides/backup.md": initialised(1, {
@@ -71,7 +65,7 @@ echo my-s3cr3t | menagerie init-admin root
     hosts: { "prod:2181": "localhost:2181", "staging:2181": "localhost:2182" },
     text: `${serverOf("prod", 2181)}${serverOf("staging", 2182)}`,
   },
-  "docs/guides/rules.md": { text: serverOf("zookeeper", 2181) },
+  "docs/guides/rules.md": initialised(1),
   "docs/guides/recovery.md": { text: serverOf("zookeeper", 2181) },
   "docs/reference/shell.md": {
     hosts: { "old:2181": "localhost:2181", "new:2181": "localhost:2182" },

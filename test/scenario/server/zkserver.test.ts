@@ -473,7 +473,7 @@ describe("an incomplete installation", () => {
   });
 
   test("without Node", async () => {
-    const { code, stderr } = await zkServerWith({ NODE: "no-such-node" }, "start");
+    const { code, stderr } = await zkServerWith({ NODE: "/no/such/node" }, "start");
     expect(code).toBe(1);
     expect(stderr).toMatch(/^Error: node could not be found in PATH\..*\n.*NODE=\S+ in \S+java\.env/);
   });
