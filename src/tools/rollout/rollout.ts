@@ -49,7 +49,8 @@ interface RolloutPlan {
 }
 
 /** Enough for an election that is under way, and short enough to report a failed member promptly. */
-const ELECTION_MS = 5000;
+const PLAN_ATTEMPTS = 3;
+const PLAN_PAUSE_MS = 2000;
 
 /** Runs one command for each member. Its methods throw {@link RolloutStoppedError} and BadInputError. */
 export class Rollout {
@@ -67,13 +68,13 @@ export class Rollout {
 
   /** The steps in their present order. It waits only briefly for an ensemble in which they could not begin. */
   async plan(): Promise<RolloutPlan> {
-    const deadlineMs = this.#ports.elapsedMs() + Math.min(ELECTION_MS, this.#options.timeoutMs);
-    for (; ; await this.#ports.sleep(POLL_MS)) {
+    for (let attempt = 1; ; attempt++) {
       try {
         return this.#planFrom(await this.#ports.read());
       } catch (error) {
-        if (!(error instanceof RolloutStoppedError) || this.#ports.elapsedMs() >= deadlineMs) throw error;
+        if (!(error instanceof RolloutStoppedError) || attempt === PLAN_ATTEMPTS) throw error;
       }
+      await this.#ports.sleep(PLAN_PAUSE_MS);
     }
   }
 

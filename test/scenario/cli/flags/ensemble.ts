@@ -2,7 +2,12 @@
 import { existsSync, readFileSync } from "node:fs";
 import { expect } from "vitest";
 import { PlanDirectory } from "../../../../src/tools/migrate/plan-directory.ts";
-import type { CommandCases, FlagCase, FlagCases } from "../../../support/cli/flag-cases.ts";
+import {
+  type CommandCases,
+  connectionCases,
+  type FlagCase,
+  type FlagCases,
+} from "../../../support/cli/flag-cases.ts";
 import type { FlagWorld } from "../../../support/cli/flag-world.ts";
 import { until } from "../../../support/until.ts";
 
@@ -44,6 +49,13 @@ function withJmx(t: FlagWorld): string {
   return `--config-file ${t.file("zoo.cfg", `dataDir=${t.dir}/data\nclientPort=2181\n`)}`;
 }
 
+/** A rollout opens its sessions only once it reaches every member. */
+const rolloutCases = connectionCases(async (t, flags) => {
+  const relays = await Promise.all((await t.useEnsemble()).ports.map((port) => t.relay(port)));
+  await t.ok(`rollout --server ${relays} --skip 1,2,3 ${flags} -- true`);
+  return t.connections;
+});
+
 export default {
   "leader transfer": {
     needsEnsemble: true,
@@ -78,6 +90,8 @@ export default {
   rollout: {
     needsEnsemble: true,
     line: () => "rollout --skip 2,3 -- true",
+    "--auth": rolloutCases["--auth"]!,
+    "--auth-file": rolloutCases["--auth-file"]!,
     "--dry-run": plans("rollout --dry-run -- false {id}", "Would run for server 1"),
     "--skip": plans("rollout --skip 1,3 -- test {id} = 2", "[1/1]"),
     async "--timeout"(t) {
