@@ -31,7 +31,7 @@ export function makeScratchCopy(mutants: readonly Mutant[]): string {
   for (const name of COPIED) cpSync(name, join(tree, name), { recursive: true });
   // With the transpiled sources of the last test run, only the mutated files are transpiled again.
   if (existsSync(".cache/native")) cpSync(".cache/native", join(tree, ".cache/native"), { recursive: true });
-  symlinkSync(resolve("node_modules"), join(tree, "node_modules"));
+  for (const name of ["node_modules", "dist"]) symlinkSync(resolve(name), join(tree, name));
   mkdirSync(join(tree, "tmp"));
   writeFileSync(join(tree, "mutant-ids.json"), JSON.stringify(mutants.map(({ id }) => id)));
   for (const file of new Set(mutants.map((mutant) => mutant.file)))

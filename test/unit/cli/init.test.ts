@@ -109,6 +109,15 @@ test("nothing is overwritten, and an added host gets the next id and the saved s
   });
 });
 
+test("an added host gets its own instructions, and the last id is 254", async () => {
+  const { directory, init, read } = workspace();
+  await init("a.example");
+  writeFileSync(join(directory, "quorum-certs/server-ids/253"), "b.example\n");
+  await init("--add", "c.example");
+  expect(read("c.example/README.txt")).toContain("menagerie member add 254 ");
+  expect((await init("--add", "d.example")).err).toContain("ids end at 254");
+});
+
 test("a used data directory is rejected for a first and for an added host, and nothing is written", async () => {
   const { directory, init, contents } = workspace();
   const data = join(directory, "../data");
