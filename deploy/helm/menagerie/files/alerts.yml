@@ -192,7 +192,7 @@ groups:
           summary: "{{ $labels.instance }}: Clients asked for another ensemble name."
           description: A connect string or a DNS record of another ensemble leads to this server. Correct that address, or ensembleAuthName.
       - alert: MenagerieHandshakesFailing
-        expr: rate(unsuccessful_handshake[5m]) > 0
+        expr: rate((unsuccessful_handshake - abandoned_handshake)[5m:]) > 0
         for: 15m
         labels:
           severity: warning
