@@ -8,7 +8,10 @@ import type { SafetyStatus } from "../../../src/core/zab/lineage/safety-status.t
 import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
 import type { Examination } from "../../../src/monitor/health/check.ts";
 import { condition } from "../../../src/monitor/health/conditions.ts";
+import { ENSEMBLE_CHECKS } from "../../../src/monitor/health/ensemble-checks.ts";
 import { examineServers, observeServers } from "../../../src/monitor/health/examine-servers.ts";
+import { RESOURCE_CHECKS } from "../../../src/monitor/health/resource-checks.ts";
+import { SERVER_CHECKS } from "../../../src/monitor/health/server-checks.ts";
 import type { Member } from "../../../src/monitor/member.ts";
 import { MemberMonitor } from "../../../src/monitor/member-monitor.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
@@ -17,7 +20,6 @@ import {
   startTestEnsemble,
   type TestEnsemble,
 } from "../../../src/testing/index.ts";
-import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import { createSampler } from "../../../src/tools/top/sampler.ts";
 import { WireClient } from "../../support/clients/wire-client.ts";
 import { range } from "../../support/data/storage.ts";
@@ -431,7 +433,7 @@ describe("the doctor on running servers", () => {
   });
 
   it("has a fault for every check", () => {
-    expect(untested(Object.values(CATALOGUE).slice(10, 13), faults)).toEqual([]);
+    expect(untested([ENSEMBLE_CHECKS, SERVER_CHECKS, RESOURCE_CHECKS], faults)).toEqual([]);
   });
 
   it("reports nothing for a healthy ensemble", async () => {
