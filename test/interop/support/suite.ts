@@ -84,7 +84,9 @@ export function defineDifferentialSuite(
 
     beforeAll(async () => {
       const { address } = await serverOf(SUBJECT);
-      if (process.env.INTEROP_RULES === "1") await addUnrelatedRules(address);
+      // With another digest algorithm, the super user cannot log in.
+      if (process.env.INTEROP_RULES === "1" && !JSON.stringify(options).includes("digestAlg"))
+        await addUnrelatedRules(address);
       // The session that follows the membership would show in the zxids.
       if (USES_PROXY) proxy = await ProxyProcess.start(address, "--fixed-servers");
     }, 60_000);

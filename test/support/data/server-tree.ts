@@ -1,4 +1,5 @@
 import { type Client, connect, KeeperError, type Stat } from "../../../src/client/index.ts";
+import { RULES_PATH } from "../../../src/protocol/rules.ts";
 
 export interface TreeNode {
   readonly path: string;
@@ -16,6 +17,8 @@ export async function readServerTree(address: string): Promise<ServerTree> {
     await client.sync("/");
     const nodes = new Map<string, TreeNode>();
     await readBelow(client, "/", nodes);
+    // Only Apache and older members list this znode.
+    await readBelow(client, RULES_PATH, nodes);
     return nodes;
   } finally {
     await client.close();
@@ -27,6 +30,8 @@ async function readBelow(client: Client, path: string, nodes: Map<string, TreeNo
   try {
     const [{ data, stat }, { children }] = await Promise.all([client.get(path), client.children(path)]);
     nodes.set(path, { path, data: Buffer.from(data ?? []).toString(), stat });
+    // Only administrators may read the rules.
+    if (path === RULES_PATH) return;
     const prefix = path === "/" ? "/" : `${path}/`;
     await Promise.all(children.sort().map((name) => readBelow(client, prefix + name, nodes)));
   } catch (error) {

@@ -6,8 +6,8 @@ import { RULES_PATH } from "../../../protocol/rules.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
 
-/** The offsets of two fields from the end of a Stat. */
-const [CVERSION_BACK, NUM_CHILDREN_BACK] = [32, 12];
+/** The offsets of fields from the end of a Stat. */
+const [CVERSION_BACK, NUM_CHILDREN_BACK, PZXID_BACK] = [32, 12, 8];
 
 /** The child of `path` that no list shows, or NO_NODE. */
 export function unlistedChildOf(tree: DataTree, path: string | null): NodeRef {
@@ -40,4 +40,7 @@ export function writeListedStat(tree: DataTree, node: NodeRef, path: string | nu
   const { cversion, numChildren } = tree.stat(node);
   body.setInt(body.length - CVERSION_BACK, cversion - 1);
   body.setInt(body.length - NUM_CHILDREN_BACK, numChildren - 1);
+  if (cversion > 1) return;
+  body.reset(body.length - PZXID_BACK);
+  body.writeLong(tree.czxid(node));
 }

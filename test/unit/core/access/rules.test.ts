@@ -446,7 +446,7 @@ it("no list or count shows the znodes of the rules", () => {
     "getAllChildrenNumber",
   ] as const)
     expect([count(name, "/zookeeper"), count(name, "/zookeeper/config")], name).toEqual([2, 0]);
-  expect(zk.data(other, "/zookeeper/config").stat).toMatchObject({ numChildren: 0, cversion: 0 });
+  expect(zk.data(other, "/zookeeper/config").stat).toMatchObject({ numChildren: 0, cversion: 0, pzxid: 0 });
 });
 
 it("a trial gets the leader's verdict from any member, without a txn", () => {
