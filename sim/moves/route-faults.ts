@@ -54,6 +54,10 @@ export const ROUTE_FAULTS = {
     slowDisks(context);
     context.leader.kill();
   },
+  "all disks are slow and a follower is killed"(context) {
+    slowDisks(context);
+    context.cluster.clock.after(context.ms / 2, () => context.followers[0].kill());
+  },
 } satisfies Record<string, (context: FaultContext) => void>;
 
 export type RouteFault = keyof typeof ROUTE_FAULTS;

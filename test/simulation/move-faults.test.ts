@@ -278,6 +278,17 @@ it("a ping is answered only by a server, and a planned move waits for the replie
     expect(application.frames).toHaveLength(2);
   }));
 
+it("a ping that was sent during a move does not wait for a write that must be sent again", () =>
+  moveScene(async ({ application: connect, cluster, followers, until }) => {
+    const application = await connect();
+    cluster.network.cut(application.name, hostOf(followers[0]));
+    const xid = application.send("create", creation("/a"));
+    application.breakAfter();
+    application.send("ping", undefined, Xid.ping);
+    await until("both are answered", () => application.frames.length === 2);
+    expect(application.frames.map((frame) => frame.readInt32BE(0))).toEqual([Xid.ping, xid]);
+  }));
+
 it("a local session moves only after its upgrade", () =>
   moveScene(
     async ({ application: connect, interrupt, until }) => {

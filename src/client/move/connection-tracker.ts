@@ -261,10 +261,13 @@ export class ConnectionTracker implements WatchChanges {
     if (frame.length > headerBytes) out.writeBuffer(frame.bytes());
   }
 
-  /** The requests and pings that are still pending after the replay, as whole frames. */
+  /**
+   * What is still pending after the replay, as whole frames. Pings go first, because the application has already waited
+   * for the move, and could time out behind a slow write.
+   */
   encodePending(): Uint8Array {
     const out = new JuteWriter();
-    for (const { frame } of [...this.#sent, ...this.#pings]) out.writeBuffer(frame);
+    for (const { frame } of [...this.#pings, ...this.#sent]) out.writeBuffer(frame);
     return out.bytes();
   }
 

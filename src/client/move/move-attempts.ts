@@ -29,6 +29,13 @@ export class MoveAttempts {
     this.#round = this.#ordered(ready ?? servers());
   }
 
+  /** Whether the next connection to an address may reach another server than the last one did. */
+  get mayBeBalanced(): boolean {
+    return (
+      this.#servers().length < SERVERS_MIN || this.#round.some((server) => targetKeyOf(server) === this.#left)
+    );
+  }
+
   /** Returns the next server of this round. */
   next(): DialTarget | undefined {
     return this.#round.shift();

@@ -4,7 +4,7 @@ import type { DialTarget } from "../machine/server-list.ts";
 import type { MoveAttempts } from "./move-attempts.ts";
 import type { MoveDeadlines } from "./move-deadlines.ts";
 
-/** After a probe, a server must send something within twice the probe's duration plus this. */
+/** Behind a load balancer, a server must send something within twice the probe's duration plus this. */
 const CONTACT_MS = 200;
 /** That time grows with each attempt, in case the servers have become busier since. */
 const CONTACT_GROWTH = 1.25;
@@ -41,7 +41,8 @@ export class Move {
     this.#cause = start.cause;
     this.#attempts = attempts;
     this.#deadlines = deadlines;
-    this.#contactMs = CONTACT_MS + 2 * (start.probeMs ?? Number.POSITIVE_INFINITY);
+    const probeMs = attempts.mayBeBalanced ? start.probeMs : undefined;
+    this.#contactMs = CONTACT_MS + 2 * (probeMs ?? Number.POSITIVE_INFINITY);
     this.endsMs = deadlines.moveEndsMs(nowMs, start.isPreviousOpen);
   }
 

@@ -5,8 +5,10 @@ import type { ClientLink, ClientPorts } from "../client-ports.ts";
 import type { DialTarget } from "../machine/server-list.ts";
 import { targetKeyOf } from "./move-attempts.ts";
 
-/** The deadline of a probe. */
-const PROBE_MS = 2_000;
+/** The deadline of a probe. It is long, because a server that has just lost a peer may be very busy. */
+const PROBE_MS = 6_000;
+/** After this time without a reply, another probe is sent beside the pending ones. */
+const REPEAT_MS = 2_000;
 /** The pending probes, shared among the addresses. A load balancer may pass several in a row to a dead machine. */
 const PENDING_MAX = 5;
 
@@ -28,8 +30,9 @@ export class ServerProbes {
   send(servers: readonly DialTarget[], nowMs: number): void {
     for (const [link, { sentMs }] of this.#pending) if (nowMs - sentMs >= PROBE_MS) this.#end(link);
     for (const server of servers) {
-      const { length } = [...this.#pending.values()].filter(({ key }) => key === targetKeyOf(server));
-      if (length === 0 || (length + 1) * servers.length <= PENDING_MAX) this.#probe(server, nowMs);
+      const pending = [...this.#pending.values()].filter(({ key }) => key === targetKeyOf(server));
+      const isDue = pending.every(({ sentMs }) => nowMs - sentMs >= REPEAT_MS);
+      if (isDue || (pending.length + 1) * servers.length <= PENDING_MAX) this.#probe(server, nowMs);
     }
   }
 

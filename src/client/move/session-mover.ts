@@ -189,7 +189,9 @@ export class SessionMover {
     }
     if (this.#phase === "relaying")
       return this.#gate.passes(frame, this.#plannedMs !== undefined, this.#nowMs);
-    this.#gate.hold(frame);
+    // During a move, a ping joins the pending ones, which are sent after the replay.
+    if (this.#move === undefined) this.#gate.hold(frame);
+    else this.#gate.passes(frame, true, this.#nowMs);
     return false;
   };
 
