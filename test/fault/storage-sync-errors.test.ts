@@ -1,6 +1,6 @@
 // Power failures are tested on the virtual disk. This file checks that the real disk issues the sync calls, and how it
 // handles errors that Linux does not return here.
-import { fstatSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { fstatSync, mkdtempSync, readFileSync, rmSync, statSync, write } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -35,6 +35,18 @@ async function diskWith(replacements: object) {
     vi.doUnmock("node:fs");
   }
 }
+
+test("a short write is continued at the right position", async () => {
+  const disk = await diskWith({
+    write: (fd: number, bytes: Buffer, offset: number, length: number, position: number, done: () => void) =>
+      write(fd, bytes, offset, Math.min(length, 3), position, done),
+  });
+  const path = join(newDirectory(), "log.1");
+  const file = await disk.createDurable(path);
+  onTestFinished(() => file.close());
+  await file.write(Buffer.from("a whole txn"), 1);
+  expect(readFileSync(path, "utf8")).toBe("\0a whole txn");
+});
 
 test("without O_DSYNC, a durable write completes only after its sync has succeeded", async () => {
   pretendPlatform("darwin");

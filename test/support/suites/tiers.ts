@@ -50,11 +50,11 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "interop/reliability/linearizability", // the checkers of the simulator and of interop/ensemble
     "interop/reliability/memory-cap", // scenario/ensemble/memory-limit
     "package/git-url", // package/packed, package/checkout
-    "site/browser", // docs/links
-    // `ci` does not cover these: exhausted file descriptors, the single executable, Bun and Deno.
+    // `ci` does not cover these: exhausted file descriptors, the single executable, Bun and Deno, the built site.
     "interop/reliability/limits",
     "interop/tools/executable",
     "package/runtimes",
+    "site/browser",
   ],
 };
 
