@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
@@ -22,7 +22,10 @@ export function isFresh(file) {
 export function setup(project) {
   const buildIfStale = () => {
     if (isFresh("client.js")) return;
-    execFileSync(process.execPath, [join(ROOT, "scripts/build.mjs"), "--no-types"], { stdio: "inherit" });
+    const args = [join(ROOT, "scripts/build.mjs"), "--no-types"];
+    if (spawnSync(process.execPath, args, { stdio: "inherit" }).status === 0) return;
+    // With its module cache on, vitest cannot format a stack that has a frame of a global setup.
+    throw Object.assign(new Error("the build failed"), { stack: "" });
   };
   buildIfStale();
   project.onTestsRerun(buildIfStale);
