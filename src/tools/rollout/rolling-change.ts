@@ -28,7 +28,7 @@ export interface Steps {
 /** A check or a command has failed. At most one server is out of service because of the run. */
 export class RolloutStoppedError extends Error {}
 
-export const POLL_MS = 500;
+const POLL_MS = 500;
 /** How often a wait repeats its reason. */
 const PROGRESS_MS = 15_000;
 

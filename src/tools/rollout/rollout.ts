@@ -15,7 +15,6 @@ import {
 } from "./readiness.ts";
 import {
   type Pace,
-  POLL_MS,
   RollingChange,
   type RollingPorts,
   RolloutStoppedError,
