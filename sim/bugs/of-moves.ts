@@ -27,7 +27,7 @@ export const BUGS_OF_MOVES: readonly KnownBug[] = [
     name: "moved-write-sent-twice",
     ...OF_MOVES,
     detectedBy: ["exactly-once"],
-    seed: 1,
+    seed: 2,
     patch: () => patched(JournalIndex.prototype, { recordsOf: () => [] }),
   },
   {

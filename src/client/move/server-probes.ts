@@ -7,8 +7,8 @@ import { targetKeyOf } from "./move-attempts.ts";
 
 /** The deadline of a probe. It is long, because a server that has just lost a peer may be very busy. */
 const PROBE_MS = 6_000;
-/** After this time without a reply, another probe is sent beside the pending ones. */
-const REPEAT_MS = 2_000;
+/** After this time per address without a reply, another probe is sent beside the pending ones. */
+const REPEAT_MS = 700;
 /** The pending probes, shared among the addresses. A load balancer may pass several in a row to a dead machine. */
 const PENDING_MAX = 5;
 
@@ -31,7 +31,7 @@ export class ServerProbes {
     for (const [link, { sentMs }] of this.#pending) if (nowMs - sentMs >= PROBE_MS) this.#end(link);
     for (const server of servers) {
       const pending = [...this.#pending.values()].filter(({ key }) => key === targetKeyOf(server));
-      const isDue = pending.every(({ sentMs }) => nowMs - sentMs >= REPEAT_MS);
+      const isDue = pending.every(({ sentMs }) => nowMs - sentMs >= REPEAT_MS * servers.length);
       if (isDue || (pending.length + 1) * servers.length <= PENDING_MAX) this.#probe(server, nowMs);
     }
   }
