@@ -1,5 +1,9 @@
-// What the ACL of / means for the rules.
-import type { ACL } from "./records/data.ts";
+// What the ACL of / means for the rules. The dashboard's pages use this file too, so it must not depend on Node.js.
+
+interface ACL {
+  readonly perms: number;
+  readonly id: { readonly scheme: string | null; readonly id: string | null };
+}
 
 const [ADMIN, ALL] = [16, 31];
 
