@@ -13,12 +13,7 @@ import {
   type States,
   unreportedState,
 } from "./readiness.ts";
-import {
-  type Pace,
-  RollingChange,
-  type RollingPorts,
-  RolloutStoppedError,
-} from "./rolling-change.ts";
+import { type Pace, RollingChange, type RollingPorts, RolloutStoppedError } from "./rolling-change.ts";
 
 /** What `menagerie rollout` is to do. */
 export interface RolloutOptions extends Pace {

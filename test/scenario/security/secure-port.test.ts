@@ -1,13 +1,14 @@
 import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect as connectTcp } from "node:net";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { status } from "../../../src/cli/commands/status.ts";
 import { parseCall, scriptEnvironment } from "../../../src/cli/script-environment.ts";
 import { connect, Perms } from "../../../src/client/index.ts";
 import { writeJks } from "../../../src/transport/tls/stores/jks.ts";
 import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { badKeyStores } from "../../support/security/test-ca.ts";
+import { until } from "../../support/until.ts";
 
 const alicePem = testCa.issue("alice");
 const alice = tlsAs(alicePem);
@@ -88,14 +89,22 @@ describe("the secure port", () => {
     await (await connect(secure, { tls: alice })).close();
   });
 
-  it("reloads a revocation list without a restart, and keeps its connections", async () => {
+  it("reloads a revocation list without a restart, and closes only the revoked connections", async () => {
     const files = { "ssl.crl.location": testCa.revocationList([]) };
     const { secure, write, expectLine } = await secureServer({ "client.certReload": "true" }, files);
-    await using before = await connect(secure, { tls: alice });
+    await using revoked = await connect(secure, { tls: alice, failover: "reconnect" });
+    await using other = await connect(secure, {
+      tls: tlsAs(testCa.issue("bob", { use: "client" })),
+      failover: "reconnect",
+    });
+    const states: string[] = [];
+    other.on("state", (state) => states.push(state));
     write("ssl.crl.location", testCa.revocationList([alicePem]));
     await expectLine(/reloaded the files of ssl/);
     expect(await firstFailure(secure, alice)).toContain("has been revoked");
-    await before.get("/");
+    await until("the revoked connection is closed", () => revoked.state !== "connected");
+    await other.get("/");
+    expect(states).toEqual([]);
   });
 
   it("answers zkServer.sh status, with the server's stores or those of CLIENT_JVMFLAGS", async () => {
@@ -106,16 +115,16 @@ describe("the secure port", () => {
       ...paths,
     };
     const text = Object.entries(entries).map((entry) => entry.join("=").replaceAll("\\", "/"));
-    const environment = scriptEnvironment(parseCall(["status", write("zoo", text.join("\n"))]), {});
-    const run = async () => {
+    const call = parseCall(["status", write("zoo", text.join("\n"))]);
+    const run = async (variables = {}) => {
+      const environment = scriptEnvironment(call, variables);
       const messages: string[] = [];
       const print = (line: string) => void messages.push(line);
       return `${await status({ environment, output: { out: print, err: print } })} ${messages.join("")}`;
     };
     expect(await run()).toMatch(/^0 .*Client SSL: true.\nMode: standalone\n$/s);
-    vi.stubEnv("CLIENT_JVMFLAGS", `-Dzookeeper.ssl.trustStore.location=${paths["ssl.trustStore.location"]}`);
-    onTestFinished(() => void vi.unstubAllEnvs());
-    expect(await run()).toMatch(/^1 .*it requires a certificate/s);
+    const CLIENT_JVMFLAGS = `-Dzookeeper.ssl.trustStore.location=${paths["ssl.trustStore.location"]}`;
+    expect(await run({ CLIENT_JVMFLAGS })).toMatch(/^1 .*it requires a certificate/s);
   });
 });
 
