@@ -19,13 +19,13 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     source: "S10, F13",
     detectedBy: ["ack-epoch"],
     seed: 1,
-    wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => path.includes("/acceptedEpoch") }),
+    wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => path.includes("acceptedEpoch") }),
   },
   {
     name: "trunc-keeps-snapshots",
     source: "ZOOKEEPER-4837, -1549",
     detectedBy: UNCUT,
-    seed: 5,
+    seed: 2,
     mutate: snapshotOfUncommitted,
     wrapDisk: (disk) => lyingDisk(disk, { remove: (path) => /\/snapshot\.[0-9a-f]+$/.test(path) }),
   },
@@ -33,7 +33,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "cut-not-synced",
     source: "F66",
     detectedBy: UNCUT,
-    seed: 1,
+    seed: 2,
     wrapDisk: (disk) => lyingDisk(disk, { truncate: (path) => path.includes("/log.") }),
   },
   {
@@ -61,7 +61,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "configuration-not-synced",
     source: "S23, quorum-protocol 5.2",
     detectedBy: ["membership"],
-    seed: 6,
+    seed: 8,
     wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => path.endsWith("zoo.cfg.tmp") }),
   },
   {
@@ -76,7 +76,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "stopped-role-appends",
     source: "ZOOKEEPER-4712, -4541, -4502",
     detectedBy: ["votes", "ack-epoch", "alive"],
-    seed: 5,
+    seed: 3,
     mutate: stoppedRoleAppends,
   },
   {

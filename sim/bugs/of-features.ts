@@ -67,7 +67,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
         },
     ),
   },
-  { ...OF_REPAIR, name: "damaged-server-votes", seed: 1, mutate: votesWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-votes", seed: 2, mutate: votesWithNothing },
   { ...OF_REPAIR, name: "damaged-server-counts", seed: 57, mutate: countsWithNothing },
   {
     ...OF_REPAIR,
@@ -85,7 +85,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
   {
     ...OF_REPAIR,
     name: "damaged-files-deleted",
-    seed: 1,
+    seed: 4,
     patch: replacing(
       SetAside.prototype,
       "move",

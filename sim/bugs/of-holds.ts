@@ -87,7 +87,7 @@ export const BUGS_OF_HOLDS: readonly KnownBug[] = [
     name: "answer-from-truncated-proposal",
     source: "decision 45",
     detectedBy: ["exactly-once", "committed-order"],
-    seed: 9,
+    seed: 2,
     patch: keepsTruncated,
   },
   {

@@ -31,13 +31,13 @@ function abandonSuccessor(): void {
 }
 
 it.each<[string, number, () => unknown]>([
-  ["the leader stops on slow disks", 153, abandonSuccessor],
+  ["the leader stops on slow disks", 223, abandonSuccessor],
   [
     "the leader pauses on slow disks",
     151,
     () => vi.spyOn(FlushProbe.prototype, "durationMs").mockReturnValue(0),
   ],
-  ["the only follower pauses", 65, () => vi.spyOn(ExpiryPause.prototype, "check").mockReturnValue()],
+  ["the followers pause", 57, () => vi.spyOn(ExpiryPause.prototype, "check").mockReturnValue()],
 ])("the comparison passes when %s (seed %i), and finds a planted bug", async (_name, seed, plant) => {
   expect((await compare(scheduleOf(seed))).regressions).toEqual([]);
   plant();
