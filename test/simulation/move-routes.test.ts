@@ -58,6 +58,12 @@ it.each<Partial<RouteTrial> & Pick<RouteTrial, "fault"> & { moves: number }>([
   });
 });
 
+it("the proxy gets new sessions from an ensemble whose commits take 6 s", async () => {
+  const fault = "a follower lags and another is killed";
+  const { proxied } = await compareRoutes({ ...USUAL, fault, faultMs: 6000, timeoutMs: 30_000 });
+  expect(proxied.connectMs).toBeLessThan(20_000);
+});
+
 it("the proxy keeps the pipelined requests of several clients intact for a move", () =>
   onSecuredCluster(1, 3, async (cluster) => {
     const proxy = await startVirtualProxy(cluster, [1, 2, 3]);

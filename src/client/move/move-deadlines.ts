@@ -3,6 +3,8 @@ import type { ConnectRequest } from "../../protocol/records/proto.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const MOVE_MS_MAX = 5_000;
+/** As for a direct client. With less, a slow ensemble would admit direct clients only. */
+const NEW_SESSION_MS_MAX = 10_000;
 /** By default, servers raise a shorter session timeout to this. */
 const TIMEOUT_MS_MIN = 4_000;
 // These are fractions of the session's timeout.
@@ -79,6 +81,7 @@ export class MoveDeadlines {
  * case all servers are slow.
  */
 export function firstAttemptMs({ sessionId, timeOut }: ConnectRequest, timeouts: number): number {
-  const newSessionMs = Math.min(Math.max(timeOut, TIMEOUT_MS_MIN) * MOVE, MOVE_MS_MAX);
-  return (sessionId.isZero() ? newSessionMs : newSessionMs / 2) * 2 ** Math.min(timeouts, 2);
+  const thirdMs = Math.max(timeOut, TIMEOUT_MS_MIN) / 3;
+  const ms = sessionId.isZero() ? Math.min(thirdMs, NEW_SESSION_MS_MAX) : Math.min(thirdMs, MOVE_MS_MAX) / 2;
+  return ms * 2 ** Math.min(timeouts, 2);
 }
