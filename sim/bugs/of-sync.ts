@@ -89,7 +89,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 50,
+    seed: 40,
     mutate: truncKeepsLaterEpoch,
   },
   {
