@@ -74,6 +74,7 @@ export class QueueIndex {
     // Bounds the memory of a queue that never gets short.
     if (this.#unavailable.size > 2 * this.#stat.numChildren) return undefined;
     let position = 0;
+    let availableHead: string | undefined;
     for (let isFirst = true; ; isFirst = false) {
       const [previous, head] = [this.available.all[position - 1], this.available.all[position]];
       const boundary = [previous, head].filter((name) => name !== undefined);
@@ -89,12 +90,16 @@ export class QueueIndex {
 
       const gone = this.available.all.length - (this.#itemCount - sample.lockCount);
       const isCurrent = gone === position && creationCount(sample.stat) === this.#nextSequence;
+      const isAvailable = (name: string): boolean => sample.existing.has(name) && !sample.locked.has(name);
       if (isFirst && !isCurrent && gone >= 0) {
+        if (head !== undefined && isAvailable(head)) availableHead = head;
         position = gone;
         continue;
       }
-      const isAvailable = (name: string): boolean => sample.existing.has(name) && !sample.locked.has(name);
+      // The first sample disproves the counters if an item that they give as gone was available.
+      const skipsHead = availableHead !== undefined && previous !== undefined && availableHead <= previous;
       const isInOrder =
+        !skipsHead &&
         gone >= position &&
         added.length === newCount &&
         (previous === undefined || (!isAvailable(previous) && this.available.all[position - 1] === previous));

@@ -45,6 +45,24 @@ it.each([1, 2, 3])("each take gets the first available item (seed %i)", async (s
   }
 });
 
+it("the first item is not overtaken when later ones are deleted", async () => {
+  const paths = await fill("/deleted/entries", 100);
+  const queue = new LockingQueue(zk, "/deleted");
+  await queue.take();
+  for (const at of [2, 90]) await zk.delete(paths[at]!);
+  expect((await queue.take()).path).toBe(paths[1]);
+});
+
+it("the first item is not overtaken when another consumer releases several", async () => {
+  const paths = await fill("/released/entries", 100);
+  const [queue, other] = [new LockingQueue(zk, "/released"), new LockingQueue(zk, "/released")];
+  await queue.take();
+  const held: TakenItem[] = [];
+  while (held.length < 4) held.push(await other.take());
+  for (const at of [0, 2]) await held[at]!.release();
+  expect((await queue.take()).path).toBe(paths[1]);
+});
+
 /** Counts a view's reads, and the names that they list or test. */
 function countingView() {
   const view = zk.namespace("/");
