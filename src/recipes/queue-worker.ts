@@ -1,4 +1,12 @@
-import { integer, lenient, type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
+import {
+  integer,
+  lenient,
+  type OptionsOf,
+  oneOf,
+  options,
+  type Schema,
+  typed,
+} from "../base/arguments/index.ts";
 import { Emitter } from "../base/emitter.ts";
 import { TIMEOUT_MS_MAX } from "../base/real-time.ts";
 import { type Client, DeadlineError, type Zxid } from "../client/index.ts";
@@ -14,7 +22,17 @@ import type { ValueOptions } from "./internal/value-format.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 import { LostError } from "./lost-error.ts";
 
-const duration = integer({ from: 1, to: TIMEOUT_MS_MAX - 1, unit: "ms" });
+const duration: Schema<number> = integer({ from: 1, to: TIMEOUT_MS_MAX - 1, unit: "ms" });
+
+type TimeLimit<T> = number | ((value: T) => number | undefined);
+
+const timeLimit = typed<TimeLimit<never>>(
+  `a whole number of ms, 1 … ${TIMEOUT_MS_MAX - 1}, or a function`,
+  (value) =>
+    typeof value === "number"
+      ? Number.isInteger(value) && value >= 1 && value < TIMEOUT_MS_MAX
+      : typeof value === "function",
+);
 
 const BACKOFF = options({
   /** The delay after the first failure. Default: 1000. */
@@ -30,16 +48,25 @@ export const WORK = options({
   attemptsMax: integer({ from: 1 }).default(5),
   /** The delay before a job's next attempt. It doubles each time. Default: `{ initialMs: 1000, maxMs: 60000 }`. */
   backoff: BACKOFF.defaultText("`{ initialMs: 1000, maxMs: 60000 }`"),
-  /** The time limit of an attempt. When it passes, `job.signal` aborts and the attempt has failed. Default: no limit. */
-  timeoutMs: lenient(duration.defaultText("no limit")),
   /**
-   * What to do with a job that this worker's schema or codec rejects: "leave" it to other workers and report it to
-   * `onError`, or make it a "dead" letter. Default: "leave".
+   * The time limit of an attempt, or a function that returns it for a job's value. When it passes, `job.signal` aborts
+   * and the attempt has failed. Default: no limit.
    */
-  onInvalid: lenient(oneOf("leave", "dead").defaultText('"leave"')),
+  timeoutMs: lenient(timeLimit.defaultText("no limit")),
+  /**
+   * What to do with a job that this worker's schema or codec rejects: make it a "dead" letter, "leave" it to other
+   * workers, or "wait" for them until the queue has been idle for five minutes. Default: "wait".
+   */
+  onInvalid: lenient(oneOf("wait", "leave", "dead").defaultText('"wait"')),
 });
 /** Options for {@link WorkerQueue.work}. Give all workers of a queue the same `attemptsMax` and `backoff`. */
-export interface WorkOptions extends OptionsOf<typeof WORK> {}
+export interface WorkOptions<T = unknown> extends OptionsOf<typeof WORK> {
+  /**
+   * The time limit of an attempt, or a function that returns it for a job's value. When it passes, `job.signal` aborts
+   * and the attempt has failed. Default: no limit.
+   */
+  readonly timeoutMs?: TimeLimit<T> | undefined;
+}
 
 /** One attempt at a job. */
 export interface Job {
@@ -106,7 +133,7 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
   readonly #concurrency: number;
   readonly #attemptsMax: number;
   readonly #backoff: { readonly initialMs: number; readonly maxMs: number };
-  readonly #timeoutMs: number | undefined;
+  readonly #timeoutMs: TimeLimit<T> | undefined;
   readonly #events = new Emitter<WorkerEvent>();
   readonly #slotFreed = new Wakeup();
   /** Has a controller for each attempt that is running. */
@@ -119,7 +146,7 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
   readonly #done: Promise<void>;
 
   /** @internal */
-  constructor(queue: WorkerContext<T>, handler: JobHandler<T>, options: WorkOptions) {
+  constructor(queue: WorkerContext<T>, handler: JobHandler<T>, options: WorkOptions<T>) {
     const { concurrency, attemptsMax, backoff, timeoutMs, onInvalid } = WORK.read(
       options,
       "WorkerQueue.work",
@@ -130,8 +157,8 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
     this.#attemptsMax = attemptsMax;
     const { initialMs, maxMs = Math.max(60_000, initialMs) } = BACKOFF.read(backoff, "WorkerQueue.work");
     this.#backoff = { initialMs, maxMs };
-    this.#timeoutMs = timeoutMs;
-    this.#done = this.#takeJobs(new JobSource(queue.client, queue.path, queue.options, onInvalid !== "dead"));
+    this.#timeoutMs = timeoutMs as TimeLimit<T> | undefined;
+    this.#done = this.#takeJobs(new JobSource(queue.client, queue.path, queue.options, onInvalid ?? "wait"));
   }
 
   /** Calls `listener` with a {@link WorkerEvent} after each attempt. Returns a function that removes the listener. */
@@ -273,11 +300,11 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
 
   /** Runs the handler within the time limit. Resolves with undefined if it succeeds. */
   async #handle(value: T, job: Job, controller: AbortController): Promise<Failure | undefined> {
-    const timeoutMs = this.#timeoutMs;
+    const limit = this.#timeoutMs;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const handled = new Promise<Failure | undefined>((resolve) => {
       const fail = (error: unknown): void => resolve({ error, wasAborted: job.signal.aborted });
-      const timeOut = (): void => {
+      const timeOut = (timeoutMs: number): void => {
         const error = new DeadlineError(
           `the job ${job.id} exceeded its time limit of ${timeoutMs} ms`,
           "unknown",
@@ -285,8 +312,15 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
         fail(error);
         controller.abort(error);
       };
-      if (timeoutMs !== undefined) timer = setTimeout(timeOut, timeoutMs);
-      (async () => this.#handler(value, job))().then(() => resolve(undefined), fail);
+      const run = async (): Promise<unknown> => {
+        const timeoutMs = typeof limit === "function" ? limit(value) : limit;
+        if (timeoutMs !== undefined) {
+          duration.check(timeoutMs, "WorkerQueue.work", "the result of timeoutMs");
+          timer = setTimeout(timeOut, timeoutMs, timeoutMs);
+        }
+        return this.#handler(value, job);
+      };
+      run().then(() => resolve(undefined), fail);
     });
     this.#handlers.add(handled);
     await handled;

@@ -91,7 +91,7 @@ export class WorkerQueue<T = unknown> {
   }
 
   /** Starts a worker that calls `handler` with each job and its {@link Job}, and returns that worker. */
-  work(handler: JobHandler<T>, options: WorkOptions = {}): QueueWorker<T> {
+  work(handler: JobHandler<T>, options: WorkOptions<T> = {}): QueueWorker<T> {
     aFunction.check(handler, "WorkerQueue.work", "handler");
     const context = {
       client: this.#client,

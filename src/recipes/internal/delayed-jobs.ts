@@ -72,7 +72,7 @@ export class DelayedJobs {
 
   close(): void {
     clearTimeout(this.#timer);
-    this.#client.unwatch(this.#path, this.#invalidate);
+    this.#client.unwatch(this.#path, this.invalidate);
     void this.#watch?.close();
   }
 
@@ -114,9 +114,9 @@ export class DelayedJobs {
   async #list(deadline: Deadline): Promise<void> {
     const [client, path] = [this.#client, this.#path];
     if (this.#watch === undefined) {
-      const exists = () => client.exists(path, { ...deadline.options, watch: this.#invalidate });
+      const exists = () => client.exists(path, { ...deadline.options, watch: this.invalidate });
       if ((await retryAcrossSessions(client, exists)) === null) return;
-      client.unwatch(path, this.#invalidate);
+      client.unwatch(path, this.invalidate);
       const watch = () => client.watch(path, { ...deadline.options, mode: "persistent-recursive" });
       this.#watch = await retryAcrossSessions(client, watch);
       this.#watch.on((event) => this.#record(event));
@@ -134,7 +134,8 @@ export class DelayedJobs {
     this.#notify();
   }
 
-  readonly #invalidate = (): void => {
+  /** Makes the next claim list the jobs, including those that were skipped. */
+  readonly invalidate = (): void => {
     this.#events = undefined;
     this.#notify();
   };

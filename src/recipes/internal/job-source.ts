@@ -1,6 +1,7 @@
 import { type Client, type GetResult, InvalidDataError, type KeeperError } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { TakenItem } from "../taken-item.ts";
 import type { Deadline } from "./deadline.ts";
 import { DelayedJobs } from "./delayed-jobs.ts";
@@ -10,27 +11,36 @@ import { type Claimer, QueueConsumer } from "./queue-consumer.ts";
 import { KAZOO_PRIORITY, kazooQueue } from "./queue-layout.ts";
 import { ValueFormat, type ValueOptions } from "./value-format.ts";
 import { Wakeup } from "./wakeup.ts";
-import { readZnode } from "./znode-calls.ts";
+import { readStat, readZnode } from "./znode-calls.ts";
 
 /** A locked job, with its value or with the error that makes it a dead letter. */
 export type TakenJob<T> = TakenItem<{ readonly value: T } | { readonly error: unknown }>;
+
+type InvalidJobPolicy = "wait" | "leave" | "dead";
+
+/** How long a queue has to be idle before a worker concludes that no other accepts the jobs that it has rejected. */
+const IDLE_MS = 300_000;
 
 /** Finds and locks the jobs of one worker. */
 export class JobSource<T> {
   readonly #client: Client;
   readonly #path: string;
   readonly #format: ValueFormat<T>;
-  readonly #leavesInvalid: boolean;
+  readonly #onInvalid: InvalidJobPolicy;
   readonly #invalid: InvalidItems;
-  readonly #entries: QueueConsumer;
+  #entries: QueueConsumer;
   readonly #delayed: DelayedJobs;
   readonly #changed = new Wakeup();
+  /** The highest mzxid of a rejected job. */
+  #rejectedZxid: Zxid = ZXID_ZERO;
+  /** Rejected jobs up to this mzxid become dead letters. */
+  #abandonedZxid: Zxid = ZXID_ZERO;
 
-  constructor(client: Client, path: string, options: ValueOptions<T>, leavesInvalid: boolean) {
+  constructor(client: Client, path: string, options: ValueOptions<T>, onInvalid: InvalidJobPolicy) {
     this.#client = client;
     this.#path = path;
     this.#format = new ValueFormat(options);
-    this.#leavesInvalid = leavesInvalid && (options.schema ?? options.codec) !== undefined;
+    this.#onInvalid = (options.schema ?? options.codec) === undefined ? "dead" : onInvalid;
     this.#invalid = new InvalidItems("a job is left to other workers", options);
     this.#entries = new QueueConsumer(client, lockingPaths(path), kazooQueue);
     this.#delayed = new DelayedJobs(client, childOf(path, "delayed"), this.#changed.notify);
@@ -55,7 +65,14 @@ export class JobSource<T> {
         }
         job ??= await this.#delayed.claim(delayed, deadline);
         if (job !== undefined) return job;
-        await this.#changed.wait(deadline);
+        if (this.#onInvalid !== "wait" || this.#rejectedZxid <= this.#abandonedZxid)
+          await this.#changed.wait(deadline);
+        else if (await this.#staysIdle(deadline)) {
+          this.#abandonedZxid = this.#rejectedZxid;
+          this.#entries = new QueueConsumer(this.#client, lockingPaths(this.#path), kazooQueue);
+          this.#delayed.invalidate();
+          mayHaveEntries = true;
+        }
       }
     } finally {
       stop();
@@ -66,12 +83,32 @@ export class JobSource<T> {
     this.#delayed.close();
   }
 
+  /** Waits for a change. Resolves with true if there is none for `IDLE_MS`, and no worker is busy with a job. */
+  async #staysIdle(deadline: Deadline): Promise<boolean> {
+    let isIdle = false;
+    const timer = setTimeout(() => {
+      isIdle = this.#client.state === "connected";
+      this.#changed.notify();
+    }, IDLE_MS);
+    // An outage also stops the other workers, so it does not count.
+    const off = this.#client.on("state", this.#changed.notify);
+    try {
+      await this.#changed.wait(deadline);
+    } finally {
+      clearTimeout(timer);
+      off();
+    }
+    for (const queue of [this.#path, childOf(this.#path, "delayed")])
+      isIdle &&= !(await readStat(this.#client, lockingPaths(queue).locks, deadline))?.numChildren;
+    return isIdle;
+  }
+
   #claimer(queue: string, deadline: Deadline, onReleased?: (name: string) => void): Claimer<TakenJob<T>> {
     const paths = lockingPaths(queue);
     return async (name, wasSkipped) => {
       const locking = {
         ...paths,
-        decodesFirst: this.#leavesInvalid || wasSkipped,
+        decodesFirst: this.#onInvalid !== "dead" || wasSkipped,
         decode: this.#decode,
         onReleased,
       };
@@ -98,7 +135,8 @@ export class JobSource<T> {
       // No version of a schema accepts data that is not JSON.
       const isMalformed =
         error instanceof InvalidDataError && error.issues.length === 0 && error.cause === undefined;
-      if (!this.#leavesInvalid || isMalformed) return [{ error }];
+      if (this.#onInvalid === "dead" || isMalformed || stat.mzxid <= this.#abandonedZxid) return [{ error }];
+      if (stat.mzxid > this.#rejectedZxid) this.#rejectedZxid = stat.mzxid;
       this.#invalid.report(`${stat.czxid} ${path}`, error);
       return undefined;
     }

@@ -73,6 +73,49 @@ it.each([0, 1])(
   },
 );
 
+it.each([0, 1])(
+  "a job that no worker accepts becomes a dead letter in an idle queue (delay %i ms)",
+  async (delayMs) => {
+    const timers = vi.spyOn(globalThis, "setTimeout");
+    const endIdleTime = async (): Promise<void> => {
+      await roundTrips();
+      timers.mock.calls.findLast(([, ms]) => ms === 300_000)![0]();
+      await roundTrips();
+    };
+    const onError = vi.fn();
+    const queue = new WorkerQueue(zk, "/q", { schema: z.number(), onError });
+    await queue.put(1);
+    const running = await new LockingQueue(zk, "/q").take();
+    for (let n = 0; n < 20; n++) await new WorkerQueue(zk, "/q").put("text", { delayMs });
+    await using _ = queue.work(() => {});
+    await eventually(async () => onError.mock.calls.length === 20);
+    await endIdleTime();
+    expect(await queue.deadLetters()).toEqual([]);
+    timers.mockClear();
+    await running.consume();
+    await eventually(async () => timers.mock.calls.some(([, ms]) => ms === 300_000));
+    await eventually(async () => (await endIdleTime().then(() => queue.size())) === 0);
+    expect(await queue.deadLetters()).toHaveLength(20);
+  },
+);
+
+it("each job can have its own time limit", async () => {
+  const queue = new WorkerQueue<{ limitMs?: number }>(zk, "/q");
+  for (const job of [{ limitMs: 1 }, {}, { limitMs: -1 }]) await queue.put(job);
+  const worker = queue.work(({ limitMs }) => (limitMs ? new Promise(() => {}) : roundTrips()), {
+    timeoutMs: ({ limitMs }) => limitMs,
+    attemptsMax: 1,
+  });
+  const events = eventsOf(worker);
+  await queue.drained();
+  await worker.stop();
+  expect(events).toMatchObject([
+    { error: { name: "DeadlineError" } },
+    { type: "completed" },
+    { error: { name: "MisuseError" } },
+  ]);
+});
+
 it("an invalid job becomes a dead letter on request, and an unreadable one delays no other", async () => {
   const onError = vi.fn();
   await zk.createAll("/q/entries");
