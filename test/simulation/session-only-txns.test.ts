@@ -11,6 +11,12 @@ const SLOW = { timeout: 120_000 };
 const ORDERS = ["1 2 3", "2 1 3", "2 3 1", "123"];
 /** Every restart of a follower then leaves it without a log. */
 const WITHOUT_LOGS = ["forceSnapshotSync=true"];
+/** As in an ensemble from `menagerie init`, the first leader sets the ACL of the root. */
+const WITH_ADMINISTRATOR = [
+  "reconfigEnabled=true",
+  "admin.initialAdministrator=CN=admin",
+  "authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider",
+];
 
 class Site extends OperatedEnsemble {
   static run(
@@ -98,6 +104,26 @@ describe.each([
       }),
   );
 
+  it.each([
+    ["2 3 1", []],
+    ["2 3 1", WITHOUT_LOGS],
+    ["123", WITHOUT_LOGS],
+  ])("restored data replaces an installation with an initial administrator (%s, %j)", (order, settings) =>
+    Site.run({ settings: [...WITH_ADMINISTRATOR, ...settings] }, async (site) => {
+      for (let count = 0; count < 2; count++) await site.restart();
+      const { tree } = site.first.database!;
+      expect(tree.aversion(tree.lookup("/"))).toBe(1);
+      const installed = site.members.map((each) => convert(site.files(each)));
+      await site.wipe();
+      await site.restart();
+      await site.write();
+      await site.replace(site.first, convert(site.files(site.first)));
+      for (const at of [1, 2]) await site.replace(site.members[at]!, installed[at]!);
+      await site.restart(order);
+      await site.expectServing();
+    }),
+  );
+
   it.each(ORDERS)("volumes that differ by sessions all serve, in the order %s", (order) =>
     Site.run({ observers: 1 }, async (site) => {
       await site.restart("1234");
@@ -180,6 +206,7 @@ describe.each([
     ["a set", (client) => client.set("/w0", "new")],
     ["a delete", (client) => client.delete("/w0")],
     ["a setACL", (client) => client.setAcl("/w0", OPEN_ACL)],
+    ["the first setACL of the root", (client) => client.setAcl("/", OPEN_ACL)],
     ["an ephemeral create", (client) => client.create("/lock", { mode: "ephemeral" })],
   ])("halts an ensemble that has lost %s", (_, calls) =>
     Site.run({ settings }, async (site) => {

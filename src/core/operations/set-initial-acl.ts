@@ -22,6 +22,16 @@ export function initialAclOf(subject: string): ACL[] {
   ];
 }
 
+/** Whether the ACL of `/` has been set once, to the initial ACL of some subject. */
+export function hasInitialAcl(tree: DataTree): boolean {
+  const root = tree.lookup(ROOT_PATH);
+  if (tree.aversion(root) !== 1) return false;
+  const acl = tree.acl(root);
+  const textOf = (entries: readonly ACL[]): string =>
+    JSON.stringify(entries.map(({ perms, id }) => [perms, id.scheme, id.id]));
+  return textOf(acl) === textOf(initialAclOf(acl[0]?.id.id ?? ""));
+}
+
 /** A setACL without a session, for `admin.initialAdministrator`. Only the server itself may request it. */
 export const setInitialAcl = writeOperation("setACL", {
   prepare(context, reader) {

@@ -1,11 +1,18 @@
 import { OpCode } from "../../protocol/opcode.ts";
-import type { TxnBody } from "../../protocol/txn.ts";
+import { ROOT_PATH } from "../../protocol/path.ts";
+import { NO_SESSION } from "../../protocol/session-id.ts";
+import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
 
 /**
  * Whether a txn is a client's change to a znode (decision 44). Deleting a closed session's ephemerals or an expired
- * container is not, because a leader that lacks the txn repeats the deletion.
+ * container is not, and neither is setting the initial ACL of the root, because a leader that lacks the txn repeats it.
  */
-export function changesZnodes(body: TxnBody): boolean {
+export function changesZnodes({ header, body }: Pick<LoggedTxn, "header" | "body">): boolean {
+  const isFirstRootAcl = body.type === OpCode.setACL && body.path === ROOT_PATH && body.version === 1;
+  return isFirstRootAcl ? header.clientId.key !== NO_SESSION.key : isChange(body);
+}
+
+function isChange(body: TxnBody): boolean {
   switch (body.type) {
     case OpCode.createSession:
     case OpCode.closeSession:
@@ -14,7 +21,7 @@ export function changesZnodes(body: TxnBody): boolean {
     case OpCode.error:
       return false;
     case OpCode.multi:
-      return body.txns.some(changesZnodes) && body.txns.every(({ type }) => type !== OpCode.error);
+      return body.txns.some(isChange) && body.txns.every(({ type }) => type !== OpCode.error);
     default:
       return true;
   }

@@ -70,7 +70,7 @@ export class ClientHold {
 
   /** The last of those txns that changes a znode. */
   get lastUndecidedChange(): Zxid | undefined {
-    return this.#undecided.findLast(({ bytes }) => changesZnodes(decodeTxn(bytes, bytes.length).body))?.zxid;
+    return this.#undecided.findLast(({ bytes }) => changesZnodes(decodeTxn(bytes, bytes.length)))?.zxid;
   }
 
   /** The watches that the next server must be created with. */

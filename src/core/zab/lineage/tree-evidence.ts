@@ -1,6 +1,7 @@
 // What a database reveals about its history, without a lineage.
 import { decodeTxn } from "../../../protocol/txn.ts";
 import { counterOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
+import { hasInitialAcl } from "../../operations/set-initial-acl.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { Database } from "../../tree/database.ts";
 import { CONFIG_PATH } from "../../tree/path.ts";
@@ -39,9 +40,11 @@ export function lastChangeInSnapshot(
 ): ChangeBounds {
   const config = tree.lookup(CONFIG_PATH);
   const max = snapshotZxid || tree.lastProcessedZxid;
+  // Only the record shows whether a client has set that ACL instead of the leader.
+  const claimedRoot = !recorded?.max && hasInitialAcl(tree) ? tree.lookup("/") : NO_NODE;
   let [mzxid, pzxid, isChanged] = [0, 0, false];
   visitZnodes(tree, (node) => {
-    isChanged ||= tree.aversion(node) > 0 || tree.cversion(node) !== 0;
+    isChanged ||= (node !== claimedRoot && tree.aversion(node) > 0) || tree.cversion(node) !== 0;
     // Every server sets this znode locally, to a version that is a txn only after a reconfig.
     if (node !== config || counterOf(tree.mzxid(node)) !== 0) mzxid = Math.max(mzxid, tree.mzxid(node));
     // A later one is from the end of a session.
