@@ -20,7 +20,7 @@ const WITH_ADMINISTRATOR = [
 
 class Site extends OperatedEnsemble {
   static run(
-    options: { settings?: string[]; observers?: number },
+    options: { settings?: string[]; observers?: number; seed?: number },
     script: (site: Site) => Promise<void>,
   ): Promise<void> {
     const all = { seed: 1, checkers: [], restartsMembers: false, ...options };
@@ -177,6 +177,32 @@ describe("a former standalone server", SLOW, () => {
       await site.expectServing();
     }),
   );
+
+  it.each([1, 2, 3, 4, 5, 6])("gets no help from a voter that has missed the first write (seed %i)", (seed) =>
+    Site.run({ seed }, async (site) => {
+      await site.restart();
+      site.members[1]!.kill();
+      await site.write();
+      await site.replace(site.first, new Map());
+      await site.runStandalone(site.first, () => site.create([site.first]));
+      await site.restart();
+      await site.expectServing([1]);
+    }),
+  );
+
+  it("joins an ensemble whose first write arrives before its empty leader can step down", () =>
+    Site.run({ seed: 21 }, async (site) => {
+      const { clock } = site.cluster;
+      await site.runStandalone(site.first, () => site.create([site.first]));
+      await site.restart("23");
+      const { client } = site.cluster.client([2, 3]);
+      await clock.runUntil(client.exists("/"));
+      site.first.start();
+      await clock.advance(20);
+      site.writes.push(site.nextPath());
+      await clock.runUntil(client.create(site.writes[0]!).then(() => client.close()));
+      await site.expectServing([1]);
+    }));
 
   it("reports its test znode if another one wins", () =>
     Site.run({}, async (site) => {

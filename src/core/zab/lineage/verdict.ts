@@ -201,6 +201,8 @@ export function isRejected(
   other: History,
   isServing: boolean,
 ): boolean {
+  // A former standalone server rejects only an empty ensemble, which a client may have written to since.
+  if (isStandalone(own) && other.lastChange !== undefined && !isEmpty(other)) return false;
   const [first] = epochs;
   // The epochs of Apache servers have no ids, so only their numbers can tell.
   const matches = ({ epoch, id }: EpochStart, rejected: EpochStart): boolean =>

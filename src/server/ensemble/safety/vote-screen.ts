@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { decodeNotification, encodeNotification } from "../../../core/election/notification.ts";
 import type { ElectionVote } from "../../../core/election/vote.ts";
 import { containsAllQuorums, isKnown, votersOf } from "../../../core/quorum/quorum-view.ts";
-import { supersedes } from "../../../core/zab/lineage/compare-histories.ts";
+import { areRelated, shareZnode, supersedes } from "../../../core/zab/lineage/compare-histories.ts";
 import { changesOnly, guessedHistory, type History, isEmpty } from "../../../core/zab/lineage/lineage.ts";
 import { readHistory, writeHistory } from "../../../core/zab/lineage/lineage-codec.ts";
 import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../../core/zab/lineage/verdict.ts";
@@ -142,12 +142,27 @@ export class VoteScreen {
     if (own === undefined) return false;
     if (lineage!.rejection && isRejected(lineage!.rejection, own, history, vote.state !== "looking"))
       return true;
+    if (vote.state === "looking" && this.#wouldReplaceData(history, own)) return true;
     // An empty member fits any history, so it sides with the members against data from elsewhere.
     const sides = isEmpty(own) && history.provenance === "non-member";
     const others = sides ? [...this.#senders.values()].map((each) => each.history) : [];
     const apart = ["foreign", "diverged", ...(vote.state === "looking" ? ["suspect"] : [])];
     return [own, ...others.filter(({ provenance }) => provenance === "member")].some((each) =>
       apart.includes(relationOf(each, history)),
+    );
+  }
+
+  /** Whether this member is empty only because it lags, so that `other` would replace its ensemble's data. */
+  #wouldReplaceData(other: History, own: History): boolean {
+    if (!supersedes(other, own)) return false;
+    return [...this.#senders.values()].some(
+      ({ history: peer }) =>
+        peer.sid !== other.sid &&
+        peer.lastChange !== undefined &&
+        !isEmpty(peer) &&
+        areRelated(own.lineage, peer.lineage) &&
+        !areRelated(other.lineage, peer.lineage) &&
+        !shareZnode(other, peer),
     );
   }
 
@@ -196,7 +211,7 @@ export class VoteScreen {
   /** Responds to a voter's history before a leader is elected. Returns whether this member must search again. */
   #respond({ history, vote }: Sender): boolean {
     const { history: own, lineage, view, server } = this.#context.machine;
-    if (own === undefined) return false;
+    if (own === undefined || this.#wouldReplaceData(history, own)) return false;
     const relation = relationOf(own, history);
     if (relation === "behind") {
       lineage!.yieldedEpoch = supersedes(history, own) ? 0 : Math.max(0, history.currentEpoch - 1);
