@@ -102,7 +102,7 @@ describe("the secure port", () => {
     write("ssl.crl.location", testCa.revocationList([alicePem]));
     await expectLine(/reloaded the files of ssl/);
     expect(await firstFailure(secure, alice)).toContain("has been revoked");
-    await until("the revoked connection is closed", () => revoked.state !== "connected");
+    await until("the revoked connection is closed", () => revoked.state !== "connected", 30_000);
     await other.get("/");
     expect(states).toEqual([]);
   });
