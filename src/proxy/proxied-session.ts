@@ -27,6 +27,8 @@ const REQUEST_OVERHEAD_BYTES = 200;
 export const REPLY_BYTES_TO_PAUSE = 1024 * 1024;
 /** A session whose watched paths take more than this can no longer move. */
 const WATCH_BYTES_MAX = 64 * 1024 * 1024;
+/** The servers' health is checked when a client's handshake takes longer than this. */
+const SLOW_HANDSHAKE_MS = 200;
 
 const REQUEST_HEADER_BYTES = 8;
 const LAST_ZXID_AT = 4;
@@ -280,7 +282,21 @@ export class ProxiedSession {
     if (this.#phase === "connected") pool.recheck();
     this.#leaveServer();
     this.#server = pool.dialled(target, this);
-    return (this.#socket = dialer.dial(target, handler));
+    this.#socket = dialer.dial(target, handler);
+    this.#watchHandshake(this.#socket, handler);
+    return this.#socket;
+  }
+
+  /** A new session has a long deadline, because it waits for the disks. A health check reveals a dead machine sooner. */
+  #watchHandshake(socket: ServerLink, handler: ClientLinkHandler): void {
+    const { pool, timer } = this.#context;
+    timer.after(SLOW_HANDSHAKE_MS, () => {
+      if (socket !== this.#socket || this.#phase !== "connecting") return;
+      pool.recheck();
+      if (this.#server?.health === "silent" && pool.has("serving"))
+        handler.closed({ kind: "lost", message: this.#server.problem });
+      else this.#watchHandshake(socket, handler);
+    });
   }
 
   #leaveServer(): void {

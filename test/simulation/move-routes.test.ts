@@ -64,6 +64,19 @@ it("the proxy gets new sessions from an ensemble whose commits take 6 s", async 
   expect(proxied.connectMs).toBeLessThan(20_000);
 });
 
+it.each(["dead", "paused"])("a new proxied session leaves a %s machine within 3 s", (state) =>
+  onSecuredCluster(1, 3, async (cluster) => {
+    await startVirtualProxy(cluster, [1, 2, 3]);
+    await cluster.clock.advance(1000);
+    const silent = cluster.members.find(({ sid }) => sid !== leaderOf(cluster))!;
+    if (state === "dead") silent.powerFailed("lost");
+    else silent.pause();
+    const clients = [1, 2, 3].map(() => cluster.client([PROXY], { sessionTimeoutMs: 30_000 }).client);
+    await cluster.clock.advance(3000);
+    expect(clients.map((client) => client.state)).toEqual(["connected", "connected", "connected"]);
+  }),
+);
+
 it("the proxy keeps the pipelined requests of several clients intact for a move", () =>
   onSecuredCluster(1, 3, async (cluster) => {
     const proxy = await startVirtualProxy(cluster, [1, 2, 3]);
