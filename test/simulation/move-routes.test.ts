@@ -64,6 +64,12 @@ it("the proxy gets new sessions from an ensemble whose commits take 6 s", async 
   expect(proxied.connectMs).toBeLessThan(20_000);
 });
 
+it("the proxy gets new sessions through a balancer if they take most of their timeout", async () => {
+  const trial = { ...USUAL, faultMs: 7800, timeoutMs: 4000, isBalanced: true };
+  const { proxied } = await compareRoutes({ ...trial, fault: "all disks are slow" });
+  expect(proxied.connectMs).toBeLessThan(trial.timeoutMs);
+});
+
 it.each(["dead", "paused"])("a new proxied session leaves a %s machine within 3 s", (state) =>
   onSecuredCluster(1, 3, async (cluster) => {
     await startVirtualProxy(cluster, [1, 2, 3]);

@@ -77,11 +77,13 @@ export class MoveDeadlines {
 
 /**
  * How long a server may take for the handshake, and again for the login, with which a proxied connection begins.
- * A new session waits for the disks, whereas a resumed one has little time left. Each timeout doubles the next, in
- * case all servers are slow.
+ * A new session waits for the disks, and divides its timeout among the addresses as a direct client does. A resumed
+ * one has little time left. Each timeout doubles the next, in case all servers are slow.
  */
-export function firstAttemptMs({ sessionId, timeOut }: ConnectRequest, timeouts: number): number {
-  const thirdMs = Math.max(timeOut, TIMEOUT_MS_MIN) / 3;
-  const ms = sessionId.isZero() ? Math.min(thirdMs, NEW_SESSION_MS_MAX) : Math.min(thirdMs, MOVE_MS_MAX) / 2;
+export function firstAttemptMs(request: ConnectRequest, addresses: number, timeouts: number): number {
+  const timeoutMs = Math.max(request.timeOut, TIMEOUT_MS_MIN);
+  const ms = request.sessionId.isZero()
+    ? Math.min(timeoutMs / Math.min(addresses, 3), NEW_SESSION_MS_MAX)
+    : Math.min(timeoutMs * MOVE, MOVE_MS_MAX) / 2;
   return ms * 2 ** Math.min(timeouts, 2);
 }

@@ -467,7 +467,8 @@ export class SessionMover {
     const { request } = this.#negotiation;
     if (this.#move !== undefined) this.#stepEndsMs = this.#nowMs + this.#move.attemptMs;
     else if (this.#options.isProxied === true && request !== undefined)
-      this.#stepEndsMs = this.#nowMs + firstAttemptMs(request, this.#firstTimeouts);
+      this.#stepEndsMs =
+        this.#nowMs + firstAttemptMs(request, this.#options.servers().length, this.#firstTimeouts);
   }
 
   #tryNext(move: Move): void {
