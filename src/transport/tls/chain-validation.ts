@@ -76,7 +76,8 @@ export function unsupportedExtension(certificate: X509Certificate): string | und
   return found && (CONSTRAINTS[found.oid] ?? `the critical extension ${oneLine(found.oid)}`);
 }
 
-function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
+/** Whether the certificate has the name and the signature of this issuer. */
+export function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
   const isNamed = certificate.issuer === issuer.subject || certificate.checkIssued(issuer);
   return isNamed && certificate.verify(issuer.publicKey);
 }

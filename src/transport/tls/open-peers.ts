@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import type { PeerCertificate, TLSSocket } from "node:tls";
-import type { RevocationList } from "./revocation-status.ts";
+import { hasSigned, type Trust } from "./chain-validation.ts";
 
 interface Peer extends Pick<PeerCertificate, "raw" | "serialNumber"> {
   readonly sockets: Set<TLSSocket>;
@@ -21,16 +21,19 @@ export class OpenPeers {
   }
 
   /**
-   * Closes the connections whose certificates are listed, and returns their subjects. A list that is missing or has
-   * expired closes none, so that a wrong file cannot stop a serving ensemble.
+   * Closes the connections whose certificates are listed, and returns their subjects. Unlike a handshake, this needs
+   * no current list, so that a wrong file cannot stop a serving ensemble.
    */
-  closeRevoked(lists: readonly RevocationList[]): string[] {
+  closeRevoked({ anchors, revocationLists: lists }: Trust): string[] {
     const subjects: string[] = [];
     for (const { raw, serialNumber, sockets } of this.#peers.values()) {
       // Parsing the certificates of thousands of clients would stall the server.
       if (!lists.some((list) => list.hasSerialNumber(serialNumber))) continue;
       const certificate = new X509Certificate(raw);
-      if (!lists.some((list) => list.covers(certificate) && list.lists(certificate))) continue;
+      // A CA and its successor can share their name and serial numbers. An intermediate CA is known only by name.
+      const issuer = anchors.find((anchor) => hasSigned(anchor, certificate));
+      const signed = lists.filter((list) => issuer === undefined || list.isSignedBy(issuer));
+      if (!signed.some((list) => list.covers(certificate) && list.lists(certificate))) continue;
       for (const socket of sockets) socket.destroy();
       subjects.push(certificate.subject);
     }

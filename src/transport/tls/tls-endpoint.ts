@@ -129,7 +129,9 @@ export class TlsEndpoint implements TlsAcceptor {
   }
 
   #closeRevoked(): void {
-    for (const subject of this.#peers.closeRevoked(this.#context.current.trust?.revocationLists ?? []))
+    const { trust } = this.#context.current;
+    if (trust === undefined) return;
+    for (const subject of this.#peers.closeRevoked(trust))
       this.#options.log.warn({ subject }, "closed the connections of a revoked certificate");
   }
 

@@ -7,7 +7,7 @@ import { parseCall, scriptEnvironment } from "../../../src/cli/script-environmen
 import { connect, Perms } from "../../../src/client/index.ts";
 import { writeJks } from "../../../src/transport/tls/stores/jks.ts";
 import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
-import { badKeyStores } from "../../support/security/test-ca.ts";
+import { badKeyStores, TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
 
 const alicePem = testCa.issue("alice");
@@ -105,6 +105,16 @@ describe("the secure port", () => {
     await until("the revoked connection is closed", () => revoked.state !== "connected", 30_000);
     await other.get("/");
     expect(states).toEqual([]);
+  });
+
+  it("keeps a connection whose serial number another CA of the same name has revoked", async () => {
+    const files = { "ssl.crl.location": testCa.revocationList([]) };
+    const { secure, write, lines, expectLine } = await secureServer({ "client.certReload": "true" }, files);
+    await using zk = await connect(secure, { tls: alice, failover: "reconnect" });
+    write("ssl.crl.location", testCa.revocationList([]) + new TestCa().revocationList([alicePem]));
+    await expectLine(/reloaded the files of ssl/);
+    expect(lines.join("\n")).not.toContain("revoked certificate");
+    await zk.get("/");
   });
 
   it("answers zkServer.sh status, with the server's stores or those of CLIENT_JVMFLAGS", async () => {
