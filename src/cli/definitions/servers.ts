@@ -103,7 +103,7 @@ const check = defineCommand<{ strict?: boolean; configDir?: string; accept: stri
   details:
     "The command reports invalid settings, options that have no effect, and relevant differences from " +
     "Apache ZooKeeper. It reads the same files and variables as a start, including the JAAS file and the stores. " +
-    "It runs java.env and zookeeper-env.sh if you or root own them, and otherwise only reads their assignments. It cannot see " +
+    "It runs java.env and zookeeper-env.sh if only you or root can change them, and otherwise only reads their assignments. It cannot see " +
     "the certificates of clients, or which jobs call the AdminServer. --accept does not apply to settings " +
     "that would prevent the server from starting.",
   args: [

@@ -11,8 +11,8 @@ const APPLIED_VARIABLE = "MENAGERIE_ENV_DIR";
 const INSPECTION_TIMEOUT_MS = 10_000;
 
 /**
- * Why the files are read. `start` runs them, as Apache's scripts do. `inspect` runs only those of root and the current
- * user, so that a check gives no other user the caller's rights. `copy` is for another host's files, and runs nothing.
+ * Why the files are read. `start` runs them, as Apache's scripts do. `inspect` runs them only if no other user but root
+ * can change them, so that a check gives nobody the caller's rights. `copy` is for another host's files, and runs nothing.
  */
 export type Purpose = "start" | "inspect" | "copy";
 
@@ -63,13 +63,23 @@ export function applyEnvironmentFiles(
     return { variables: provided, gaps: [], failures: [] };
   const variables = { ...provided, ZOOCFGDIR: directory, [APPLIED_VARIABLE]: resolve(directory) };
   const readable = files.filter((file) => shellText(file) !== undefined);
-  const mayRun = purpose === "start" || (purpose === "inspect" && readable.every(isOwn));
+  const mayRun = purpose === "start" || (purpose === "inspect" && readable.every(isProtected));
   const ran = mayRun && process.platform !== "win32" ? run(readable, variables, purpose) : undefined;
   return ran ?? parse(readable, variables);
 }
 
 function isOwn(file: string): boolean {
   return [lstatSync(file), statSync(file)].every(({ uid }) => uid === 0 || uid === process.geteuid?.());
+}
+
+/** Whoever can write to a directory can replace its files, unless it has the sticky bit. */
+function isProtected(file: string): boolean {
+  return [file, dirname(file), dirname(realpathSync(file))].every((path) => {
+    const { mode, gid } = statSync(path);
+    // With a private group for each user, files are group-writable by default.
+    const isWritable = (mode & (gid === 0 || gid === process.getegid?.() ? 0o002 : 0o022)) !== 0;
+    return isOwn(path) && (!isWritable || (path !== file && (mode & 0o1000) !== 0));
+  });
 }
 
 /** In a shared directory such as /tmp, any user could have put the file beside a configuration. */

@@ -1,4 +1,4 @@
-import { chownSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { privateTmpWarning } from "../../../src/cli/private-tmp.ts";
@@ -46,6 +46,13 @@ test("an inspection does not run another user's file", () => {
   if (process.geteuid!() === 0) chownSync(join(directory, "java.env"), 4242, 0);
   const user = vi.spyOn(process as Required<typeof process>, "geteuid").mockReturnValue(4243);
   onTestFinished(() => user.mockRestore());
+  expect(inspectHost(file, {}).flags).toEqual(["-Da=1"]);
+  expect(existsSync(join(directory, "ran"))).toBe(false);
+});
+
+test.each(["java.env", "."])("an inspection runs nothing if other users can write to %s", (name) => {
+  const { file, directory } = host({ "java.env": 'JVMFLAGS=-Da=1\n: >"$ZOOCFGDIR/ran"' });
+  chmodSync(join(directory, name), 0o777);
   expect(inspectHost(file, {}).flags).toEqual(["-Da=1"]);
   expect(existsSync(join(directory, "ran"))).toBe(false);
 });
