@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { IncompleteError } from "../../src/actions/action-error.ts";
 import { deleteSubtree } from "../../src/actions/delete.ts";
 import { importSubtree } from "../../src/actions/import/import-subtree.ts";
+import { IMPORT_BATCH_MAX } from "../../src/actions/import/import-target.ts";
 import { moveSubtree } from "../../src/actions/move.ts";
 import { removeRules } from "../../src/actions/rules.ts";
 import { planAclChange, writeAcls } from "../../src/actions/set-acl.ts";
@@ -147,12 +148,15 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
 
   async import(run) {
     const paths = [...(run.scenario.variant ? run.model : lasting(run.model)).keys(), "/new", "/new/leaf"];
+    // The import's batch size is fixed, so some files exceed it.
+    if (run.scenario.batchSize === 1) for (let at = 0; at < IMPORT_BATCH_MAX; at++) paths.push(`/new/${at}`);
     const file = { root: run.root, znodes: paths.map((path) => ({ path, data: "imported" })) };
+    const warnings: string[] = [];
     const options = {
       root: run.root,
       existing: "overwrite",
       signal: run.controller.signal,
-      onWarning() {},
+      onWarning: (text: string) => void warnings.push(text),
     } as const;
     const hasEphemeral = paths.some((path) => run.model.get(path)?.mode === "ephemeral");
     await run.govern();
@@ -162,7 +166,12 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     const written = [...tree.values()].filter(({ data }) => data === "imported").length;
     if (hasEphemeral) expect([String(result), written]).toEqual([expect.stringContaining("ephemeral"), 0]);
     else if (result instanceof Error) expectExact(run, result, written, run.touched.size);
-    else for (const path of paths) expect(["imported", "changed"], path).toContain(tree.get(path)?.data);
+    else {
+      for (const path of paths)
+        if (tree.has(path)) expect(["imported", "changed"], path).toContain(tree.get(path)!.data);
+        else expect(run.touched).toContain(path);
+      expect(warnings.join().includes("already deleted")).toBe(paths.some((path) => !tree.has(path)));
+    }
   },
 
   async undo(run) {

@@ -35,7 +35,7 @@ export interface ImportPlan {
   readonly writes: readonly ImportWrite[];
   /** The sequence counters to raise after the writes. */
   readonly raises: readonly ImportWrite[];
-  /** The znodes that must exist in the end, and must not be ephemeral. */
+  /** The znodes that are checked in the end. */
   readonly expected?: readonly string[];
 }
 
@@ -137,7 +137,7 @@ export function decide(
 
 /**
  * Applies a plan level by level, parents first, and then its counters. Yields the number of writes done so far.
- * @throws {@link PostconditionError} if an expected znode is missing afterwards
+ * @throws {@link PostconditionError} if another client has deleted the whole import, or made a znode of it ephemeral
  */
 export async function* applyImport(
   target: ImportTarget,
@@ -159,14 +159,21 @@ export async function* applyImport(
     warnings.push(
       `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
     );
-  const missing: string[] = [];
+  const [missing, replaced]: [string[], string[]] = [[], []];
   for await (const [{ path }, found] of inspect(
     target,
     expected.map((path) => ({ path, data: null })),
     signal,
   ))
-    if (found === "missing" || (typeof found === "object" && found.isEphemeral)) missing.push(path);
-  if (missing.length > 0) throw new PostconditionError(missing, "deleted");
+    if (found === "missing") missing.push(path);
+    else if (typeof found === "object" && found.isEphemeral) replaced.push(path);
+  if (replaced.length > 0) throw new PostconditionError(replaced, "created the ephemeral znode");
+  if (missing.length === 0) return;
+  if (missing.length === expected.length) throw new PostconditionError(missing, "deleted");
+  // Not a failure: a script that retried the import would run the consumed jobs twice.
+  warnings.push(
+    `Another client has already deleted ${listed(missing)}. Unless that is intended, stop it and import again`,
+  );
 }
 
 function levelsOf(writes: readonly ImportWrite[]): ImportWrite[][] {
