@@ -67,6 +67,22 @@ export function deletionStart(root: string, changes: readonly SubtreeChange[]): 
   return start;
 }
 
+/** The sessions whose deletions below `root` are mostly an application's normal work. */
+export function consumersOf(root: string, changes: readonly SubtreeChange[]): Set<string> {
+  const deleters = new Map<string, string>();
+  // A restored znode replaces nothing, so that a repeated undo finds the same deletion.
+  const unrestored = changes.filter(({ kind, path, session }) => {
+    if (kind === "delete") deleters.set(path, session);
+    return kind !== "create" || (deleters.get(path) ?? session) === session;
+  });
+  const turnover = new Turnover(root, unrestored);
+  return new Set(
+    changes.flatMap(({ kind, session }) =>
+      kind === "delete" && turnover.isConsumer(session) ? session : [],
+    ),
+  );
+}
+
 /** The deletions that belong to an application's normal work, such as finished jobs that new ones have replaced. */
 class Turnover {
   readonly #replaced = new Set<SubtreeChange>();
@@ -100,10 +116,15 @@ class Turnover {
 
   /** @param isContinued whether its session goes on to delete the subtree */
   includes(change: SubtreeChange, isContinued: boolean): boolean {
-    const { all, replaced } = this.#counts.get(change.session)!;
+    const { replaced } = this.#counts.get(change.session)!;
     const isLast = change.session === this.#lastSession;
     if (isContinued && (replaced < TURNOVER_MIN || (isLast && this.#isLastOnlyDeleting))) return false;
-    return this.#replaced.has(change) || (!isLast && 2 * replaced > all);
+    return this.#replaced.has(change) || (!isLast && this.isConsumer(change.session));
+  }
+
+  isConsumer(session: string): boolean {
+    const { all, replaced } = this.#counts.get(session)!;
+    return 2 * replaced > all;
   }
 }
 

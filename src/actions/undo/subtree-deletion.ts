@@ -2,7 +2,7 @@ import { counted, shellWord } from "../../base/text.ts";
 import type { ChangeLine, HistoryQuery, RangeLine } from "../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { ActionError, listed } from "../action-error.ts";
-import { deletionStart, PAUSE_MS, type SubtreeChange } from "./deletion-start.ts";
+import { consumersOf, deletionStart, PAUSE_MS, type SubtreeChange } from "./deletion-start.ts";
 import { lastDeletion, type SendQuery } from "./last-deletion.ts";
 
 /** How many of the subtree's changes are searched. The window grows while the deletion fills most of it. */
@@ -16,6 +16,8 @@ export interface SubtreeDeletion {
   readonly time: string;
   /** The chosen point in time and what it leaves out, as sentences without a full stop. */
   readonly notes: readonly string[];
+  /** If the root was left in place, the znodes to restore. The others keep what was written to them in the period. */
+  readonly paths?: ReadonlySet<string>;
 }
 
 interface Search {
@@ -45,6 +47,39 @@ export async function subtreeDeletion(sendQuery: SendQuery, root: string): Promi
   };
 }
 
+/** Finds a deletion that stopped before it reached the root, as when its client was blocked. */
+export async function partialDeletion(
+  sendQuery: SendQuery,
+  root: string,
+): Promise<SubtreeDeletion | undefined> {
+  let consumers = new Set<string>();
+  const { changes, start, notes } = await search(sendQuery, root, {}, (_, all) => {
+    consumers = consumersOf(root, all);
+    return all.findLastIndex(({ kind, session }) => kind === "delete" && !consumers.has(session));
+  });
+  if (start === undefined) return undefined;
+  const [paths, consumed] = [new Set<string>(), new Set<string>()];
+  for (const { zxid, kind, path, session } of changes)
+    if (kind === "create") paths.delete(path);
+    else if (kind !== "update" && zxid >= start.zxid)
+      (kind === "delete" && consumers.has(session) ? consumed : paths).add(path);
+  const [from, time, end] = [before(start), timeOf(start), changes.at(-1)!];
+  const chosen = `${root} still exists. The plan restores the znodes below it that were deleted from ${time} to ${timeOf(end)}, as they were at ${from}, and changes no others`;
+  const finished = `It leaves out ${counted(consumed.size, "deletion")} by sessions that seem to consume a queue: ${listed([...consumed])}. To revert the whole period, run ${undoCommand(root, start, end)}`;
+  const affected = changes.filter(({ zxid, path }) => zxid < start.zxid || paths.has(path));
+  return {
+    from,
+    to: zxidText(end.zxid as Zxid),
+    time,
+    paths,
+    notes: [chosen, ...(consumed.size > 0 ? [finished] : []), ...omissions(root, affected, start), ...notes],
+  };
+}
+
+function lastDeletionIndex(root: string, changes: readonly SubtreeChange[]): number {
+  return changes.findLastIndex(({ kind, path }) => kind === "delete" || (kind === "reap" && path === root));
+}
+
 /** Describes the last deletions below a root that still exists, as when their client was stopped or blocked. */
 async function unfinishedDeletion(sendQuery: SendQuery, root: string, from?: string): Promise<string[]> {
   const { changes, start } = await search(sendQuery, root, { from });
@@ -57,6 +92,7 @@ async function search(
   sendQuery: SendQuery,
   root: string,
   period: Pick<HistoryQuery, "from" | "to">,
+  endOf = lastDeletionIndex,
   step = 0,
 ): Promise<Search> {
   const last = WINDOWS[step]!;
@@ -77,8 +113,7 @@ async function search(
     zxids.push(Number(line.zxid));
     if (line.path === root || (line.before ?? line.after)?.mode !== "ephemeral") changes.push(changeOf(line));
   }
-  changes.length =
-    1 + changes.findLastIndex(({ kind, path }) => kind === "delete" || (kind === "reap" && path === root));
+  changes.length = 1 + endOf(root, changes);
   if (changes.length === 0) return { changes, start: undefined, notes };
   const start = deletionStart(root, changes);
   const isComplete =
@@ -86,7 +121,7 @@ async function search(
     start.timeMs - Date.parse(range?.fromTime ?? timeOf(changes[0]!)) > PAUSE_MS.betweenAttempts;
   if (isComplete) return { changes, start, notes };
   if (zxids.length >= last && start.zxid <= zxids[last >> 1]! && step + 1 < WINDOWS.length)
-    return search(sendQuery, root, period, step + 1);
+    return search(sendQuery, root, period, endOf, step + 1);
   return {
     changes,
     start,

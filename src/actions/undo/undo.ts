@@ -1,6 +1,6 @@
 import { inParallel } from "../../base/concurrency.ts";
 import { type Client, KeeperError } from "../../client/index.ts";
-import { counterOf } from "../../protocol/counter-marker.ts";
+import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, RangeLine, StepLine } from "../../protocol/history.ts";
 import { ActionError, PostconditionError } from "../action-error.ts";
 import { statOf } from "../sequence-counter.ts";
@@ -91,7 +91,7 @@ export async function applyUndo(
   root: string,
   { steps, schedule }: UndoPlan,
   { signal, confirm, onProgress }: UndoOptions,
-): Promise<Pick<UndoWriter, "applied" | "failedRaises">> {
+): Promise<Pick<UndoWriter, "applied" | "failedRaises"> & { readonly consumed: readonly string[] }> {
   const txns = txnsOf(schedule, client);
   // One txn is atomic, so the server's own check is enough.
   const warnings = await checkUndo(client, txns.length > 1 ? txns : [], signal).catch((error: unknown) => {
@@ -103,8 +103,8 @@ export async function applyUndo(
   try {
     await writer.verify(steps);
     await writer.run(root, txns);
-    if (txns.length > 1) await checkResult(client, steps);
-    return writer;
+    const consumed = txns.length > 1 ? await checkResult(client, steps) : [];
+    return { applied: writer.applied, failedRaises: writer.failedRaises, consumed };
   } catch (error) {
     throw new UndoStoppedError(error, writer);
   }
@@ -112,9 +112,10 @@ export async function applyUndo(
 
 /**
  * The client that deleted the znodes may still be running. Newer values are the applications' own, and the server may
- * reap containers and TTL znodes at any time, so neither is a failure.
+ * reap containers and TTL znodes at any time, and a worker may consume a restored job, so none of these is a failure.
+ * Resolves with the consumed jobs.
  */
-async function checkResult(client: Client, steps: readonly StepLine[]): Promise<void> {
+async function checkResult(client: Client, steps: readonly StepLine[]): Promise<string[]> {
   const paths = [...new Set(steps.flatMap(({ path, after }) => (after?.mode === "persistent" ? path : [])))];
   await client.sync("/");
   const isMissing = await inParallel(
@@ -122,5 +123,8 @@ async function checkResult(client: Client, steps: readonly StepLine[]): Promise<
     async (path) => (await client.exists(path).catch(absence)) === null,
   );
   const missing = paths.filter((_, at) => isMissing[at]);
-  if (missing.length > 0) throw new PostconditionError(missing, "deleted");
+  const isJob = (path: string): boolean =>
+    path.split("/").some((name) => trailingSequence(name) !== undefined);
+  if (!missing.every(isJob)) throw new PostconditionError(missing, "deleted");
+  return missing;
 }

@@ -1,4 +1,5 @@
-import { PostconditionError } from "../../actions/action-error.ts";
+import { listed, PostconditionError } from "../../actions/action-error.ts";
+import type { SubtreeDeletion } from "../../actions/undo/subtree-deletion.ts";
 import { applyUndo, dryRunUndo, planUndo, type UndoPlan, UndoStoppedError } from "../../actions/undo/undo.ts";
 import type { Raise } from "../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../actions/undo/undo-writer.ts";
@@ -26,15 +27,15 @@ export async function undo(
   query: HistoryQuery,
   options: HistoricalOptions,
   context: HistoricalContext,
-  choice: readonly string[] = [],
+  choice: Pick<SubtreeDeletion, "notes" | "paths"> = { notes: [] },
 ): Promise<void> {
   const { client, console, isJson, signal } = context;
-  const plan = await showPlan(query, isJson || options.dryRun === true, context);
+  const plan = await showPlan(query, choice.paths, isJson || options.dryRun === true, context);
   const { steps, schedule } = plan;
   const { conflict: conflicts, hidden } = plan.counts;
   const raises = new Set([...schedule.early, ...schedule.late].flatMap(({ raise }) => raise ?? []));
   const note = (text: string) => printLine({ type: "note", text }, context);
-  for (const text of [...notesAbout(plan, [...raises]), ...choice]) note(text);
+  for (const text of [...notesAbout(plan, [...raises]), ...choice.notes]) note(text);
   // An interrupted undo may have left nothing but counters.
   const count = steps.length || raises.size;
   const finish = (applied: number, text: string, rejection?: string) =>
@@ -59,7 +60,9 @@ export async function undo(
     if (options.yes) throw new CliError(text);
     return finish(0, text);
   }
-  const resume = resumeAdvice(query, plan);
+  const resume = resumeAdvice(
+    query.zxid === undefined && choice.paths === undefined ? plan.range : undefined,
+  );
   let progress: Awaited<ReturnType<typeof progressOf>> | undefined;
   const done = await applyUndo(client, query.path, plan, {
     signal,
@@ -77,6 +80,10 @@ export async function undo(
       throw error instanceof UndoStoppedError ? failureOf(error, steps.length, resume) : error;
     })
     .finally(() => progress?.end());
+  if (done.consumed.length > 0)
+    note(
+      `Another client has already deleted ${listed(done.consumed)} again. Unless that is intended, stop it and ${resume}`,
+    );
   reportCounters(done.failedRaises, done.applied, context);
   const applied = steps.length || raises.size - done.failedRaises.length;
   finish(applied, `Undone with ${counted(applied, "change")}.`);
@@ -84,6 +91,7 @@ export async function undo(
 
 async function showPlan(
   query: HistoryQuery,
+  paths: SubtreeDeletion["paths"],
   showsAll: boolean,
   context: HistoricalContext,
 ): Promise<UndoPlan> {
@@ -91,7 +99,8 @@ async function showPlan(
   const held: { line: HistoryLine; position: number }[] = [];
   let orphan: string | undefined;
   const { client } = context;
-  const lines = planWithAncestors(context.sendQuery, query);
+  const all = planWithAncestors(context.sendQuery, query);
+  const lines = paths === undefined ? all : restrictedTo(paths, all);
   const plan = await planUndo(client, client ? applyRedactions(lines, client) : lines, (line) => {
     if (line.type === "range" && query.zxid !== undefined) return;
     if (line.type === "conflict" && line.reason === PARENT_GONE) orphan ??= line.path;
@@ -117,6 +126,14 @@ async function showPlan(
   return plan;
 }
 
+async function* restrictedTo(
+  paths: ReadonlySet<string>,
+  lines: AsyncIterable<HistoryLine>,
+): AsyncIterable<HistoryLine> {
+  for await (const line of lines)
+    if ((line.type !== "step" && line.type !== "conflict") || paths.has(line.path)) yield line;
+}
+
 function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): Generator<string> {
   for (const { path, counter } of raises.slice(0, SAMPLE_LINES))
     yield `The sequence counter of ${path} is raised to ${counter}`;
@@ -133,9 +150,8 @@ function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): G
 }
 
 /** Without a fixed range, a second run would also revert what others have written in the meantime. */
-function resumeAdvice({ zxid }: HistoryQuery, { range }: UndoPlan): string {
-  const zxids =
-    zxid === undefined && range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";
+function resumeAdvice(range: UndoPlan["range"]): string {
+  const zxids = range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";
   return `run the same command again${zxids} to continue`;
 }
 

@@ -540,14 +540,24 @@ test("a dry run that loses its connection does not claim to have deleted", async
   await expect(deleteSubtree(client as unknown as Client, "/any", options)).rejects.toBe(lost);
 });
 
+test("undo PATH restores a deletion that stopped midway, and keeps the applications' writes", async () => {
+  const root = await newTree(3);
+  const enqueue = async (job: number) => void (await zk.create(`${root}/b2/job${job}`));
+  await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
+  await zk.set(root, "newer");
+  await enqueue(0);
+  await zk.delete(`${root}/b2/n0`);
+  await anyone.deleteAll(`${root}/b1`, { batchSize: 1 });
+  for (const job of [1, 2, 3]) await enqueue(job).then(() => zk.delete(`${root}/b2/n${job}`));
+  expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 22 changes");
+  expect((await menagerie("undo", root, "--yes")).out).toContain("nothing to undo");
+  expect([await size(root), (await zk.getText(root)).value]).toEqual([34, "newer"]);
+});
+
 test("undo PATH names the deletions that it leaves out, with a command that reverts them", async () => {
   const follow = ({ err }: { err: string }) =>
     menagerie(.../undo --from \S+ --to \S+ [/\w]+/.exec(err)![0].split(" "), "--yes", "--partial");
   const root = await newTree(2);
-  await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
-  await follow(await menagerie("undo", root, "--yes"));
-  expect(await size(root)).toBe(23);
-
   await zk.delete(`${root}/b1/n0`);
   await zk.set(root, "newer");
   await anyone.deleteAll(root);
