@@ -70,6 +70,7 @@ export const EXCEPTIONS: readonly ReleaseException[] = [
   ...except("The test spies on, or calls, code that the package does not export.", { kind: "test" }, [
     first("scenario/client-network.test.ts", 12),
     second("scenario/client-network.test.ts", 13),
+    { commit: "3f77f50c", file: "scenario/client/network.test.ts", lines: [13] },
     first("unit/client/texts.test.ts", 74),
     second("unit/client/texts.test.ts", 75, 111),
     first("unit/testing/test-server.test.ts", 98),

@@ -47,9 +47,10 @@ test("sessions leave a stopping member with their logins, and new ones use it af
 
   await using admin = await connect(addressOf(leader));
   await using proxied = await connect(proxy.address);
-  const [real, watched] = [await admin.config(), await proxied.config({ watch() {} })];
+  const [real, watched] = [await proxied.config(), await proxied.config({ watch() {} })];
   expect(real.text).toContain(";");
-  expect(await proxied.config()).toEqual(real);
+  // Each server sets the mtime of this znode from its own clock.
+  expect(await admin.config()).toEqual({ ...real, stat: { ...real.stat, mtime: expect.any(Number) } });
   expect(watched.text).toBe(real.text.replace(/;.*/g, ""));
   expect(watched.stat).toEqual({ ...real.stat, dataLength: watched.text.length });
   await proxied.close();

@@ -67,7 +67,10 @@ export default {
   },
   tree: {
     line: (t) => `tree ${t.path}`,
-    "--levels": prints("tree --levels 1", /^PATH\n├── a\n└── b\n\n2 znodes below PATH\n$/),
+    "--levels": prints(
+      "tree --levels 1",
+      /^PATH\n├── a \[1 not shown\]\n└── b\n\n2 znodes below PATH shown\nLeft out: 1 znode .*\n$/,
+    ),
     "--stat": prints("tree --stat", /^PATH \(4 B, version 0\)\n├── a \(0 B, version 0\)\n│ {3}└── deep /),
     "--at": readsThePast("tree"),
   },
