@@ -7,19 +7,24 @@ import { formatAddress, type ServerAddress } from "../connect-string.ts";
 import { Call } from "./call.ts";
 import type { RequestFlow } from "./request-flow.ts";
 
-const SYNC_XID = 2;
-const CLOSE_XID = 3;
+const WRITE_XID = 2;
+const SYNC_XID = 3;
+const CLOSE_XID = 4;
+/** A multi that changes nothing. It is committed as a txn even if an ACL denies the check. */
+const EMPTY_WRITE = [{ type: OpCode.check, path: "/", version: -1 }] as const;
 
 /**
  * Decides whether the ensemble was rebuilt or restored to a state before the client's last zxid. Its servers then close
  * every handshake without a reply, exactly like a server that lags or has no quorum.
  *
- * To tell these apart, the client opens a temporary session and sends a sync. That succeeds only with a quorum, and the
- * reply has a zxid at least as high as every earlier commit. A lower zxid than the client's proves a rollback.
+ * To tell these apart, the client opens a temporary session and sends a write and a sync. The sync's reply then has a
+ * zxid at least as high as every earlier commit, so a lower zxid than the client's proves a rollback. The write proves
+ * the quorum: a deposed Apache leader and its followers still open local sessions and reply to a sync.
  */
 export class RollbackCheck {
   readonly #rolledBack = new Set<string>();
   #zxid: Zxid = ZXID_ZERO;
+  #hasQuorum = false;
   #startsMs = Number.POSITIVE_INFINITY;
 
   /** Records the loss of a connection. Elections and restarts are normally over within the session timeout. */
@@ -33,9 +38,11 @@ export class RollbackCheck {
     return nowMs >= this.#startsMs;
   }
 
-  /** Sends the sync, and ends the temporary session. */
+  /** Sends the write and the sync, and ends the temporary session. */
   send(flow: RequestFlow, nowMs: number): void {
     this.#zxid = ZXID_ZERO;
+    this.#hasQuorum = false;
+    flow.encode(new Call(OpCode.multi, null, { extra: EMPTY_WRITE }), WRITE_XID, nowMs);
     flow.encode(new Call(OpCode.sync, "/"), SYNC_XID, nowMs);
     flow.encode(new Call(OpCode.closeSession, null), CLOSE_XID, nowMs);
   }
@@ -46,7 +53,8 @@ export class RollbackCheck {
    */
   received(frame: Uint8Array): Zxid | undefined {
     const { xid, zxid, err } = ReplyHeader.read(new JuteReader(frame));
-    if (xid === SYNC_XID && err === ErrorCode.OK) this.#zxid = zxid;
+    if (xid === WRITE_XID) this.#hasQuorum = err === ErrorCode.OK;
+    if (xid === SYNC_XID && this.#hasQuorum && err === ErrorCode.OK) this.#zxid = zxid;
     return xid === CLOSE_XID ? this.#zxid : undefined;
   }
 

@@ -66,7 +66,7 @@ describe("servers that close every handshake", () => {
     expect(zk.lose().open()).toMatchObject({ sessionId: Int64.ZERO, lastZxidSeen: 0, readOnly: false });
     if (zxid === undefined) return void zk.lose();
     const sent = zk.accept({ sessionId: new Int64(9, 9) }).takeSent();
-    expect(sent.map(({ type }) => type)).toEqual([OpCode.sync, OpCode.closeSession]);
+    expect(sent.map(({ type }) => type)).toEqual([OpCode.multi, OpCode.sync, OpCode.closeSession]);
     for (const { xid } of sent) zk.reply(xid, zxid, err);
   };
 
@@ -77,6 +77,22 @@ describe("servers that close every handshake", () => {
     expect(zk.states).toEqual(["connected", "suspended", "expired", "connecting"]);
     expect(zk.open()).toMatchObject({ sessionId: Int64.ZERO, lastZxidSeen: 0 });
   });
+
+  it.each(["never commit", "throttle"])(
+    "keep the session if they open local sessions but %s writes",
+    (mode) => {
+      const zk = suspended();
+      for (let attempt = 0; attempt < 6; attempt++) {
+        expect(zk.open()).toMatchObject({ sessionId: SESSION_ID, lastZxidSeen: SEEN });
+        zk.lose().open();
+        for (const { xid, type } of zk.accept({ sessionId: new Int64(9, 9) }).takeSent()) {
+          if (type !== OpCode.multi) zk.reply(xid, 5, 0);
+          else if (mode === "throttle") zk.reply(xid, 5, -127);
+        }
+      }
+      expect(zk.connect().states).toEqual(["connected", "suspended", "connected"]);
+    },
+  );
 
   it.each([
     ["they have no quorum", [undefined, undefined, undefined], 0],
