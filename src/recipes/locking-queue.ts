@@ -49,7 +49,6 @@ export class LockingQueue<T = Uint8Array> {
         const items = [data ?? new Uint8Array(0)];
         return values.isTyped ? values.read(at, stat.mzxid, () => items) : (items as T[]);
       },
-      onReleased: (name) => this.#consumer.released(name),
     };
   }
 

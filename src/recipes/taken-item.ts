@@ -38,16 +38,9 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   readonly #hold: Hold;
   /** The version that a worker has written. A new item has another, even if it has this name after a deletion. */
   #version: number | undefined;
-  readonly #onReleased: () => void;
 
   /** @internal */
-  constructor(
-    client: Client,
-    { path, data, value, stat }: Entry<T>,
-    lock: OwnedZnode,
-    onReleased: () => void,
-  ) {
-    this.#onReleased = onReleased;
+  constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode) {
     this.value = value;
     this.stat = stat;
     this.takenAtMs = lock.stat.ctime;
@@ -153,7 +146,6 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
 
   /** Unlocks the item without removing it, so that another consumer can take it. */
   release(): Promise<void> {
-    if (this.#hold.isHeld) this.#onReleased();
     return this.#hold.release();
   }
 

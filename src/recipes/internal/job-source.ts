@@ -42,12 +42,12 @@ export class JobSource<T> {
     this.#format = new ValueFormat(options);
     this.#onInvalid = (options.schema ?? options.codec) === undefined ? "dead" : onInvalid;
     this.#invalid = new InvalidItems("a job is left to other workers", options);
-    this.#entries = new QueueConsumer(client, lockingPaths(path), kazooQueue);
+    this.#entries = this.#newConsumer();
     this.#delayed = new DelayedJobs(client, childOf(path, "delayed"), this.#changed.notify);
   }
 
   async take(deadline: Deadline): Promise<TakenJob<T>> {
-    const entry = this.#claimer(this.#path, deadline, (name) => this.#entries.released(name));
+    const entry = this.#claimer(this.#path, deadline);
     const delayed = this.#claimer(childOf(this.#path, "delayed"), deadline);
     let mayHaveEntries = true;
     const entriesChanged = new Wakeup(() => {
@@ -69,7 +69,7 @@ export class JobSource<T> {
           await this.#changed.wait(deadline);
         else if (await this.#staysIdle(deadline)) {
           this.#abandonedZxid = this.#rejectedZxid;
-          this.#entries = new QueueConsumer(this.#client, lockingPaths(this.#path), kazooQueue);
+          this.#entries = this.#newConsumer();
           this.#delayed.invalidate();
           mayHaveEntries = true;
         }
@@ -81,6 +81,10 @@ export class JobSource<T> {
 
   close(): void {
     this.#delayed.close();
+  }
+
+  #newConsumer(): QueueConsumer {
+    return new QueueConsumer(this.#client, lockingPaths(this.#path), kazooQueue, { cachesSkipped: true });
   }
 
   /** Waits for a change. Resolves with true if there is none for `IDLE_MS`, and no worker is busy with a job. */
@@ -103,14 +107,13 @@ export class JobSource<T> {
     return isIdle;
   }
 
-  #claimer(queue: string, deadline: Deadline, onReleased?: (name: string) => void): Claimer<TakenJob<T>> {
+  #claimer(queue: string, deadline: Deadline): Claimer<TakenJob<T>> {
     const paths = lockingPaths(queue);
     return async (name, wasSkipped) => {
       const locking = {
         ...paths,
         decodesFirst: this.#onInvalid !== "dead" || wasSkipped,
         decode: this.#decode,
-        onReleased,
       };
       try {
         return await lockItem(this.#client, locking, name, deadline);

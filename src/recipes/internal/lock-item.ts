@@ -21,13 +21,12 @@ export interface ItemLocking<T> {
   readonly decodesFirst: boolean;
   /** Resolves with the value as the only element, or with undefined to skip the item. */
   readonly decode: (path: string, stored: GetResult) => Promise<readonly T[] | undefined>;
-  readonly onReleased?: ((name: string) => void) | undefined;
 }
 
 /** Locks and reads an item in the layout of kazoo's LockingQueue. */
 export async function lockItem<T>(
   client: Client,
-  { items, locks, decodesFirst, decode, onReleased }: ItemLocking<T>,
+  { items, locks, decodesFirst, decode }: ItemLocking<T>,
   name: string,
   deadline: Deadline,
 ): Promise<Claim<TakenItem<T>>> {
@@ -44,7 +43,7 @@ export async function lockItem<T>(
     if (stored.stat.mzxid !== early?.stat.mzxid) values = await decode(path, stored);
     if (values !== undefined) {
       const entry = { path, data: stored.data ?? new Uint8Array(0), value: values[0]!, stat: stored.stat };
-      return { item: new TakenItem(client, entry, lock, () => onReleased?.(name)) };
+      return { item: new TakenItem(client, entry, lock) };
     }
     await deleteEphemeral(client, lock.path, lock.stat.ephemeralOwner);
     return "skipped";

@@ -2,7 +2,7 @@ import type { Client } from "../../client/index.ts";
 import { CollisionBackoff } from "./collision-backoff.ts";
 import type { Deadline } from "./deadline.ts";
 import { Mutex } from "./mutex.ts";
-import { FIRST, type QueueHead, QueueIndex } from "./queue-index.ts";
+import { QueueIndex } from "./queue-index.ts";
 import { itemsToTake, type QueueLayout } from "./queue-layout.ts";
 import { type QueuePaths, QueueReads } from "./queue-reads.ts";
 import { creationCount } from "./sequence-end.ts";
@@ -16,9 +16,9 @@ export type Claimer<R> = (name: string, wasSkipped: boolean) => Promise<Claim<R>
 /** Up to these lengths, a listing is the cheapest way to find an item, and to wait for one. */
 const LISTED_TO_TAKE_MAX = 16;
 const LISTED_TO_WAIT_MAX = 200;
-/** After this many misses the consumer locates the head again. */
+/** After this many misses the consumer updates its index again. */
 const MISSES_MAX = 2;
-/** Two changes out of order can cancel out in the counters, and a skipped item may be repaired. A listing finds both. */
+/** A listing drops the names of deleted items, and finds cached skipped items that have been repaired. */
 const INDEX_AGE_MS_MAX = 300_000;
 
 /** Claims the first available item of a queue, at a cost that does not grow with the queue's length. */
@@ -28,15 +28,16 @@ export class QueueConsumer {
   readonly #layout: QueueLayout;
   readonly #mutex = new Mutex();
   readonly #backoff = new CollisionBackoff();
-  /** Items that this process has unlocked. The index must not change while a claim is using it. */
-  readonly #released: string[] = [];
+  readonly #cachesSkipped: boolean;
   /** The calls that have found no item and are waiting. */
   readonly #waiting = new WeakSet<Wakeup>();
   #skipped = new Set<string>();
   #index: QueueIndex | undefined;
   #listedMs = 0;
 
-  constructor(client: Client, paths: QueuePaths, layout: QueueLayout) {
+  /** With `cachesSkipped`, a skipped item of a long queue is not read again for each claim. */
+  constructor(client: Client, paths: QueuePaths, layout: QueueLayout, { cachesSkipped = false } = {}) {
+    this.#cachesSkipped = cachesSkipped;
     this.#reads = new QueueReads(client, paths);
     this.#path = paths.items;
     this.#layout = layout;
@@ -44,11 +45,7 @@ export class QueueConsumer {
 
   /** The item that was next at the last claim. */
   get nextName(): string | undefined {
-    return this.#index?.available.all.find((name) => !this.#skipped.has(name));
-  }
-
-  released(name: string): void {
-    this.#released.push(name);
+    return this.#index?.first(1, this.#skipped)[0];
   }
 
   /** Resolves with undefined if no item is available. `wakeup` is then notified when that may have changed. */
@@ -84,13 +81,12 @@ export class QueueConsumer {
 
   async #search<R>(claimer: Claimer<R>, deadline: Deadline, wakeup?: Wakeup): Promise<Found<R>> {
     const index = this.#index;
-    for (const name of this.#released.splice(0)) index?.markAvailable(name);
     const isRecent = performance.now() < this.#listedMs + INDEX_AGE_MS_MAX;
     const isIndexed = index !== undefined && isRecent && index.stat.numChildren > LISTED_TO_TAKE_MAX;
     while (isIndexed) {
-      const head = await index.locateHead(this.#skipped.size, deadline);
-      if (head === undefined) break;
-      const result = await this.#claimFrom(index, head, claimer, this.#skipped);
+      const update = await index.update(this.#skipped, deadline);
+      if (update === "stale") break;
+      const result = await this.#claimFrom(index, claimer, this.#skipped, update === "contended");
       if (result !== undefined) return result;
       if (wakeup === undefined || index.stat.numChildren <= LISTED_TO_WAIT_MAX) break;
       if (!(await this.#reads.watch(deadline, wakeup))) return undefined;
@@ -108,29 +104,30 @@ export class QueueConsumer {
     this.#skipped = new Set(keepsSkipped ? names.filter((name) => wasSkipped.has(name)) : []);
     if (!keepsSkipped) this.#listedMs = performance.now();
     this.#index = new QueueIndex(this.#reads, listed.stat, names, locked);
-    return this.#claimFrom(this.#index, FIRST, claimer, wasSkipped);
+    return this.#claimFrom(this.#index, claimer, wasSkipped);
   }
 
   async #claimFrom<R>(
     index: QueueIndex,
-    head: QueueHead,
     claimer: Claimer<R>,
     wasSkipped: ReadonlySet<string>,
+    isContended = false,
   ): Promise<Found<R>> {
-    const { available } = index;
     let result: Found<R>;
     let misses = 0;
-    for (let name = available.after(head.after); name !== undefined; name = available.after(name)) {
-      const claim = this.#skipped.has(name) ? "skipped" : await claimer(name, wasSkipped.has(name));
+    for (const name of index.candidates()) {
+      const isCached = this.#cachesSkipped && this.#skipped.has(name);
+      const claim = isCached ? "skipped" : await claimer(name, wasSkipped.has(name));
       if (claim === "skipped") {
         this.#skipped.add(name);
         continue;
       }
-      index.markUnavailable(name);
+      this.#skipped.delete(name);
+      index.markClaimed(name);
       result = claim;
       if (claim !== "missed" || ++misses === MISSES_MAX) break;
     }
-    if (misses > 0 || head.isContended) this.#backoff.collided();
+    if (misses > 0 || isContended) this.#backoff.collided();
     else if (result !== undefined) this.#backoff.succeeded();
     return result;
   }

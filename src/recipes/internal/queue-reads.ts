@@ -20,13 +20,12 @@ export interface QueuePaths {
   readonly locks?: string | undefined;
 }
 
-/** A queue's counters, and the state of some of its items. */
+/** A queue's counters and locks, and which of the tested items exist. */
 export interface QueueSample {
   /** The Stat of the items' parent. */
   readonly stat: Stat;
-  readonly lockCount: number;
   readonly existing: ReadonlySet<string>;
-  readonly locked: ReadonlySet<string>;
+  readonly locked: Set<string>;
 }
 
 const BATCH = { count: 1000, bytes: 128 * 1024, bytesOf: ({ path }: ReadOp) => path.length };
@@ -65,29 +64,18 @@ export class QueueReads {
     return wakeup.follow(this.#client, locks === undefined ? [items] : [items, locks], deadline);
   }
 
-  /** Tests which of these items and locks exist. Resolves with undefined if the caller has to list the queue. */
-  async sample(
-    itemNames: readonly string[],
-    lockNames: readonly string[],
-    deadline: Deadline,
-  ): Promise<QueueSample | undefined> {
+  /** Lists the locks and tests which of these items exist. Resolves with undefined if the caller has to list the queue. */
+  async sample(names: readonly string[], deadline: Deadline): Promise<QueueSample | undefined> {
     const { items, locks } = this.#paths;
     // A multiRead has no `exists`, and `get` would return the item's data.
-    const tests = (parent: string, names: readonly string[]) =>
-      names.map((name) => op.children(childOf(parent, name)));
-    const ofLocks = locks === undefined ? [] : [...tests(locks, lockNames), op.get(locks)];
-    const results = await this.#read([...tests(items, itemNames), ...ofLocks, op.get(items)], deadline);
+    const tests = names.map((name) => op.children(childOf(items, name)));
+    const ofLocks = locks === undefined ? [] : [op.children(locks)];
+    const results = await this.#read([...tests, ...ofLocks, op.get(items)], deadline);
     const stat = statOf(results.pop());
-    const lockCount = locks === undefined ? 0 : statOf(results.pop())?.numChildren;
-    if (stat === undefined || lockCount === undefined) return undefined;
+    const locked = locks === undefined ? [] : childrenOf(results.pop());
+    if (stat === undefined || locked === undefined) return undefined;
     const exists = results.map((result) => result.isOk || result.error.code !== "NONODE");
-    const existing = new Set(itemNames.filter((_, at) => exists[at]));
-    return {
-      stat,
-      lockCount,
-      existing,
-      locked: new Set(lockNames.filter((_, at) => exists[itemNames.length + at])),
-    };
+    return { stat, existing: new Set(names.filter((_, at) => exists[at])), locked: new Set(locked) };
   }
 
   async #read(operations: readonly ReadOp[], deadline: Deadline): Promise<ReadResult<ReadOp>[]> {
@@ -101,6 +89,10 @@ export class QueueReads {
     }
     return results;
   }
+}
+
+function childrenOf(result: ReadResult<ReadOp> | undefined): readonly string[] | undefined {
+  return result !== undefined && "children" in result ? result.children : undefined;
 }
 
 function statOf(result: ReadResult<ReadOp> | undefined): Stat | undefined {

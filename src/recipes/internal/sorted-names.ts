@@ -20,15 +20,9 @@ export class SortedNames {
     if (this.#names[at - 1] !== name) this.#names.splice(at, 0, name);
   }
 
-  /** Returns whether the set had the name. */
-  delete(name: string): boolean {
+  delete(name: string): void {
     const at = this.#countUpTo(name) - 1;
-    return this.#names[at] === name && this.#names.splice(at, 1).length > 0;
-  }
-
-  /** Removes and returns the first `count` names. */
-  shift(count: number): string[] {
-    return this.#names.splice(0, count);
+    if (this.#names[at] === name) this.#names.splice(at, 1);
   }
 
   #countUpTo(name: string): number {

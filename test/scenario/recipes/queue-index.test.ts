@@ -2,7 +2,14 @@
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { createPrng } from "../../../src/base/prng.ts";
 import { type Client, op } from "../../../src/client/index.ts";
-import { LockingQueue, PriorityQueue, type TakenItem, WorkerQueue } from "../../../src/recipes/index.ts";
+import {
+  jsonCodec,
+  LockingQueue,
+  PriorityQueue,
+  Queue,
+  type TakenItem,
+  WorkerQueue,
+} from "../../../src/recipes/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 
 let server: TestServer;
@@ -19,30 +26,74 @@ async function fill(parent: string, count: number): Promise<string[]> {
   return (await zk.multi(Array.from({ length: count }, () => create))).map(({ path }) => path);
 }
 
-// Two disturbances between the takes of one consumer can cancel out, so every consumer takes an item after each.
-it.each([1, 2, 3])("each take gets the first available item (seed %i)", async (seed) => {
+// The model is the sorted list of the items that exist and have no lock.
+it.each([1, 2, 3, 4, 5, 6])("each take gets the first available item (seed %i)", async (seed) => {
   const rng = createPrng(seed);
-  const available = await fill(`/order-${seed}/entries`, 500);
-  const queues = [1, 2, 3].map(() => new LockingQueue(zk, `/order-${seed}`));
-  const held: TakenItem[] = [];
-  const draw = <T>(from: T[]): T => from.splice(rng.below(from.length), 1)[0]!;
-  for (let round = 0; round < 60; round++) {
-    for (const turns = [...queues, queues[rng.below(3)]!]; turns.length > 0; ) {
-      held.push(await draw(turns).take());
-      expect(held.at(-1)!.path, `round ${round}`).toBe(available.sort().shift());
-      if (held.length > 5) await draw(held).consume();
+  const [path, hasLocks] = [`/order-${seed}`, seed > 2];
+  const available = await fill(`${path}/entries`, 500);
+  const { view } = countingView();
+  const [held, deleted]: [TakenItem[], string[]] = [[], []];
+  const consumers = [1, 2, 3].map(() =>
+    hasLocks ? new LockingQueue(view, path) : new Queue(view, `${path}/entries`, { layout: "kazoo" }),
+  );
+  const draw = <T>(from: T[], among = from.length): T => from.splice(rng.below(among), 1)[0]!;
+  const put = async (priority: number) =>
+    available.push(await new LockingQueue(zk, path).put("", { priority }));
+  const remove = (item: string) => zk.delete(item).then(() => deleted.push(item));
+  const unlock = async (how: (item: TakenItem) => Promise<unknown>): Promise<void> => {
+    if (held.length === 0) return;
+    const item = draw(held);
+    available.push(item.path);
+    await how(item);
+  };
+  const common = [
+    () => remove(draw(available)),
+    () => remove(draw(available, 4)),
+    () => put(100),
+    () => held.length > 3 && draw(held).consume(),
+    () => unlock((item) => item.release()),
+    () => unlock((item) => zk.delete(item.path.replace("entries", "taken"))),
+  ];
+  const rare = [
+    () => put(draw([5, 50, 99, 200])),
+    () => zk.create(`${path}/entries/other-`, { mode: "persistent-sequential" }),
+    async () => deleted.length > 0 && available.push((await zk.create(draw(deleted))).path),
+  ];
+  const TAKES = 150;
+  for (let take = 0; take < TAKES; take++) {
+    const item = await consumers[rng.below(3)]!.take();
+    const first = available.sort().shift()!;
+    if (item instanceof Uint8Array) expect(await zk.exists(first), `take ${take}`).toBeNull();
+    else {
+      expect(item.path, `take ${take}`).toBe(first);
+      held.push(item);
     }
-    const choice = rng.below(5);
-    if (choice === 0) await zk.delete(draw(available));
-    else if (choice < 3) {
-      const item = draw(held);
-      available.push(item.path);
-      await item.release();
-    } else {
-      for (let left = rng.below(8); left > 0; left--)
-        available.push(await queues[0]!.put("", { priority: draw([5, 100, 100, 200]) }));
-    }
+    for (let left = rng.below(5); left > 0; left--) await draw([...(rng.below(25) === 0 ? rare : common)])();
   }
+  const listings = vi.mocked(view.children).mock.calls.filter(([parent]) => parent.endsWith("entries"));
+  expect(listings.length).toBeLessThan(TAKES / 2);
+});
+
+it("a repaired item keeps its place", async () => {
+  const paths = await fill("/repaired/entries", 100);
+  await zk.set(paths[0]!, "{");
+  const queue = new LockingQueue(zk, "/repaired", { codec: jsonCodec(), onError() {} });
+  expect((await queue.take()).path).toBe(paths[1]);
+  await zk.set(paths[0]!, "1");
+  expect((await queue.take()).path).toBe(paths[0]);
+});
+
+it("a worker next takes a job whose lock was lost while another job was deleted", async () => {
+  const paths = await fill("/lost/entries", 100);
+  const other = await server.connect();
+  await new LockingQueue(other, "/lost").take();
+  const queue = new WorkerQueue(zk, "/lost");
+  const started: string[] = [];
+  await using _ = queue.work(async (_, { id }) => {
+    if (started.push(`/lost/entries/${id}`) === 2) await Promise.all([other.close(), zk.delete(paths[90]!)]);
+  });
+  await queue.drained();
+  expect(started.slice(0, 4)).toEqual([1, 2, 0, 3].map((at) => paths[at]));
 });
 
 it("the first item is not overtaken when later ones are deleted", async () => {
