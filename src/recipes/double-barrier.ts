@@ -65,7 +65,7 @@ export class DoubleBarrier {
     // A waiting member holds nothing yet, so after a session expiry it can simply enter again.
     while (this.#own === undefined) {
       try {
-        this.#own = await resumeAfterDenial(deadline, () => this.#enterOnce(deadline));
+        this.#own = await resumeAfterDenial(this.#client, deadline, () => this.#enterOnce(deadline));
       } catch (error) {
         if (!isSessionRenewed(this.#client, error)) throw error;
       }

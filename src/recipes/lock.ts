@@ -110,7 +110,7 @@ export class Lock {
   }
 
   async #acquire(deadline: Deadline): Promise<Hold> {
-    const place = await resumeAfterDenial(deadline, () => this.#contention.acquire(deadline));
+    const place = await resumeAfterDenial(this.#client, deadline, () => this.#contention.acquire(deadline));
     return new Hold(this.#client, place, this.#hold);
   }
 

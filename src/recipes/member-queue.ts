@@ -71,7 +71,7 @@ export class MemberQueue {
     };
     for (;;) {
       try {
-        const member = await resumeAfterDenial(deadline, joinOnce);
+        const member = await resumeAfterDenial(this.#client, deadline, joinOnce);
         if (member) return member;
       } catch (error) {
         // If the session expired during the wait, join again with the new session.

@@ -106,7 +106,7 @@ export class ReadWriteLock {
     const rules = { layout, marker: MARKERS[layout][kind], blockerOf, isContender };
     const contention = new Contention(this.#client, this.path, rules, data);
     const deadline = new Deadline(`the ${kind} lock ${this.path}`, options);
-    const place = await resumeAfterDenial(deadline, () => contention.acquire(deadline));
+    const place = await resumeAfterDenial(this.#client, deadline, () => contention.acquire(deadline));
     return new Hold(this.#client, place, { onSuspended });
   }
 }

@@ -67,7 +67,7 @@ export class Semaphore {
   /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
   async acquire(options: WaitOptions = {}): Promise<Hold> {
     const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.acquire");
-    return resumeAfterDenial(deadline, () => this.#acquire(deadline));
+    return resumeAfterDenial(this.#client, deadline, () => this.#acquire(deadline));
   }
 
   async #acquire(deadline: Deadline): Promise<Hold> {

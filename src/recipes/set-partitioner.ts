@@ -173,7 +173,11 @@ export class SetPartitioner implements AsyncDisposable {
     try {
       while (!this.#stop.signal.aborted) {
         try {
-          await denials.retry(() => this.#round(deadline), deadline);
+          await denials.retry(
+            () => this.#round(deadline),
+            deadline,
+            (error) => this.#waiters.isAwaited && denials.isFromAcl(this.#client, error, deadline),
+          );
         } catch (error) {
           if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
           else if (!isSessionExpired(error)) throw error;

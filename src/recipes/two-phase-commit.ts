@@ -95,7 +95,10 @@ export class TwoPhaseCommit {
   async decide(options: WaitOptions = {}): Promise<Vote> {
     const deadline = startDeadline(`the votes of ${this.path}`, options, "TwoPhaseCommit.decide");
     try {
-      return await this.#write(await resumeAfterDenial(deadline, () => this.#count(deadline)), deadline);
+      return await this.#write(
+        await resumeAfterDenial(this.#client, deadline, () => this.#count(deadline)),
+        deadline,
+      );
     } catch (error) {
       if (!(error instanceof DeadlineError || error instanceof AbortedError)) throw error;
       return this.#write("abort", new Deadline(`aborting ${this.path}`, { deadlineMs: ABORT_DEADLINE_MS }));

@@ -1,4 +1,4 @@
-import type { Client } from "../../client/index.ts";
+import type { Client, KeeperError } from "../../client/index.ts";
 import { Hold, type HoldOptions } from "../hold.ts";
 import { Contention, type ContentionRules, PositionLostError } from "./contention.ts";
 import { Deadline } from "./deadline.ts";
@@ -8,7 +8,7 @@ import type { ErrorOptions } from "./report.ts";
 import { BUSY_PAUSE_MS, isSession, isSessionExpired, isTransient, retry } from "./retry.ts";
 
 export interface CampaignOptions extends HoldOptions, ErrorOptions {
-  /** Whether a call is waiting for leadership. It gets the error if the first attempt to join is denied. */
+  /** Whether a call is waiting for leadership. It gets the error if an ACL denies a request, or the first join is denied. */
   readonly isAwaited: () => boolean;
   readonly id: string;
   readonly rules: ContentionRules;
@@ -72,6 +72,9 @@ export class Campaign {
   /** Waits until this process is elected. Reuses the previous term's znode if it is still in the queue. */
   async #elected(before: OwnedZnode | undefined, deadline: Deadline): Promise<OwnedZnode> {
     const denials = new Denials(`the election ${this.#base}`, this.#options);
+    const isFinal = (error: KeeperError) =>
+      this.#options.isAwaited() &&
+      (!this.#contention.hasJoined || denials.isFromAcl(this.#client, error, deadline));
     for (;;) {
       try {
         await deadline.until(connectedAgain(this.#client));
@@ -81,8 +84,7 @@ export class Campaign {
       } catch (error) {
         if (error instanceof CampaignEndedError) throw error.cause;
         if (this.isStopped) throw error;
-        const retriesDenial = this.#contention.hasJoined || !this.#options.isAwaited();
-        if (isDenied(error) && retriesDenial) await denials.pause(error, deadline);
+        if (isDenied(error) && !(await isFinal(error as KeeperError))) await denials.pause(error, deadline);
         else if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
         else if (isSessionExpired(error) || error instanceof PositionLostError) before = undefined;
         else throw error;

@@ -1,7 +1,9 @@
-import type { KeeperError } from "../../client/index.ts";
+import { type Client, KeeperError } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { Deadline } from "./deadline.ts";
 import { type ErrorOptions, report } from "./report.ts";
+import { retryAcrossSessions } from "./retry.ts";
+import { hexGuid } from "./znode-path.ts";
 
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 2000;
@@ -11,19 +13,57 @@ export function isDenied(error: unknown): boolean {
   return isCode(error, "NOAUTH", "QUOTAEXCEEDED", "APIERROR");
 }
 
+/** Denials that are known to come from an ACL, so that an enclosing retry loop does not repeat the work. */
+const aclDenials = new WeakSet<KeeperError>();
+
+/** A rule is checked before the znode is looked up, so unlike an ACL it also denies access to a missing znode. */
+async function isDeniedByRule(
+  client: Client,
+  { path = "/" }: KeeperError,
+  deadline: Deadline,
+): Promise<boolean> {
+  const missing = `${path.replace(/\/$/, "")}/rule-probe-${hexGuid()}`;
+  try {
+    await retryAcrossSessions(client, () => client.exists(missing, deadline.options));
+    // A restriction may deny only writes.
+    await retryAcrossSessions(client, () => client.set(missing, "", deadline.options));
+    return false;
+  } catch (error) {
+    if (!(error instanceof KeeperError)) throw error;
+    return error.code === "NOAUTH";
+  }
+}
+
 /** Paces background work that the servers deny, and reports each series of denials once. No event marks their end. */
 export class Denials {
   readonly #what: string;
   readonly #options: ErrorOptions;
   #count = 0;
+  /** Whether no rule explained the last denial. The rule may have just ended, so the work gets one more attempt. */
+  #suspectsAcl = false;
+  #skipsPause = false;
 
   constructor(what: string, options: ErrorOptions) {
     this.#what = what;
     this.#options = options;
   }
 
+  /** Whether an ACL causes the denials, rather than a rule or a limit. A waiting call then rejects. */
+  async isFromAcl(client: Client, error: KeeperError, deadline: Deadline): Promise<boolean> {
+    if (aclDenials.has(error)) return true;
+    const isUnexplained = error.code === "NOAUTH" && !(await isDeniedByRule(client, error, deadline));
+    if (isUnexplained && this.#suspectsAcl) aclDenials.add(error);
+    this.#suspectsAcl = isUnexplained;
+    this.#skipsPause = isUnexplained;
+    return aclDenials.has(error);
+  }
+
   /** Resolves when the work should be tried again. */
-  pause(error: unknown, deadline: Deadline): Promise<void> {
+  async pause(error: unknown, deadline: Deadline): Promise<void> {
+    if (this.#skipsPause) {
+      this.#skipsPause = false;
+      return;
+    }
     if (this.#count === 0)
       report(`${this.#what} is paused until the servers permit it`, error, this.#options);
     return deadline.pause(Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** this.#count++));
@@ -32,26 +72,33 @@ export class Denials {
   /** Records that the work has succeeded. */
   reset(): void {
     this.#count = 0;
+    this.#suspectsAcl = false;
   }
 
   /** Calls `work` until it is not denied, or until a denial `isFinal`. */
   async retry<T>(
     work: () => Promise<T>,
     deadline: Deadline,
-    isFinal?: (error: KeeperError) => boolean,
+    isFinal?: (error: KeeperError) => boolean | Promise<boolean>,
   ): Promise<T> {
     for (this.reset(); ; ) {
       try {
         return await work();
       } catch (error) {
-        if (!isDenied(error) || isFinal?.(error as KeeperError)) throw error;
+        if (!isDenied(error) || (await isFinal?.(error as KeeperError))) throw error;
         await this.pause(error, deadline);
       }
     }
   }
 }
 
-/** Runs an operation that waits for other clients. If it is denied after it has begun to wait, it starts again. */
-export function resumeAfterDenial<T>(deadline: Deadline, operation: () => Promise<T>): Promise<T> {
-  return new Denials(deadline.what, {}).retry(operation, deadline, () => !deadline.hasWaited);
+/** Runs an operation that waits for other clients. If a rule or a limit denies it once it has waited, it starts again. */
+export function resumeAfterDenial<T>(
+  client: Client,
+  deadline: Deadline,
+  operation: () => Promise<T>,
+): Promise<T> {
+  const denials = new Denials(deadline.what, {});
+  const isFinal = (error: KeeperError) => !deadline.hasWaited || denials.isFromAcl(client, error, deadline);
+  return denials.retry(operation, deadline, isFinal);
 }

@@ -1,6 +1,6 @@
-import type { Client, KeeperError, Watch } from "../../client/index.ts";
+import type { Client, Watch } from "../../client/index.ts";
 import type { Deadline } from "./deadline.ts";
-import { Denials } from "./denials.ts";
+import { resumeAfterDenial } from "./denials.ts";
 import { retryAcrossSessions } from "./retry.ts";
 
 /**
@@ -21,8 +21,8 @@ export class Wakeup {
 
   /** Adds persistent watches that notify, unless it has done so before. Resolves with whether it has added them. */
   async follow(client: Client, paths: readonly string[], deadline: Deadline): Promise<boolean> {
-    if (this.#watches.length > 0) return false;
-    for (const path of paths) {
+    if (this.#watches.length === paths.length) return false;
+    for (const path of paths.slice(this.#watches.length)) {
       const watch = await retryAcrossSessions(client, () =>
         client.watch(path, { mode: "persistent", ...deadline.options }),
       );
@@ -36,11 +36,6 @@ export class Wakeup {
   at(path: string): () => void {
     this.#paths.add(path);
     return this.notify;
-  }
-
-  /** Whether an error concerns the watched znodes or the whole session, rather than another znode. */
-  isConcerned({ path }: KeeperError): boolean {
-    return path === undefined || this.#paths.has(path) || this.#watches.some((watch) => watch.path === path);
   }
 
   readonly notify = (): void => {
@@ -95,9 +90,7 @@ export async function waitFor<T>(
     let result = await probe(wakeup);
     while (result === undefined) {
       await wakeup.wait(deadline);
-      // The ACL of a new znode, such as a queue's item, is an error for the caller.
-      const isFinal = (error: KeeperError): boolean => !wakeup.isConcerned(error);
-      result = await new Denials(deadline.what, {}).retry(() => probe(wakeup), deadline, isFinal);
+      result = await resumeAfterDenial(client, deadline, () => probe(wakeup));
     }
     return result;
   } finally {

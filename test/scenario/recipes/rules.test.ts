@@ -2,9 +2,9 @@
 import { createHash } from "node:crypto";
 import { describe, expect, it, onTestFailed } from "vitest";
 import { addRule, removeRules } from "../../../src/actions/rules.ts";
-import type { Client } from "../../../src/client/index.ts";
+import { type Client, Perms } from "../../../src/client/index.ts";
 import * as recipes from "../../../src/recipes/index.ts";
-import { startTestServer } from "../../../src/testing/index.ts";
+import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { until } from "../../support/until.ts";
 
 interface World {
@@ -209,6 +209,51 @@ it("the table has every recipe", () => {
   ).toEqual(results);
 });
 
+function startWithSuperUser(): Promise<TestServer> {
+  const digest = createHash("sha1").update("super:s3cr3t").digest("base64");
+  return startTestServer({
+    settings: { extendedTypesEnabled: "true", "DigestAuthenticationProvider.superDigest": `super:${digest}` },
+  });
+}
+
+describe("a waiting call", () => {
+  const WAITS: Readonly<Record<string, (zk: Client) => Promise<unknown>>> = {
+    lock: (zk) => new recipes.Lock(zk, P).acquire(),
+    latch: (zk) => new recipes.LeaderLatch(zk, P, QUIET).start().lead(),
+    queue: (zk) => new recipes.Queue(zk, P).take(),
+    barrier: (zk) => new recipes.DoubleBarrier(zk, P, { members: 3 }).enter(),
+  };
+  const steps = async (zk: Client): Promise<void> => {
+    for (let step = 0; step < 30; step++) await zk.exists("/");
+  };
+
+  it.each(Object.entries(WAITS))("of a %s rejects when an ACL denies it", async (_, wait) => {
+    await using server = await startTestServer();
+    const [other, zk] = [await server.connect(), await server.connect()];
+    wait(other).catch(() => {});
+    await steps(other);
+    const result = wait(zk).catch((error: unknown) => error);
+    await steps(zk);
+    await other.setAcl(P, [{ perms: Perms.admin, id: { scheme: "world", id: "anyone" } }]);
+    await server.expireSession(zk.session!.id);
+    expect(await result).toMatchObject({ code: "NOAUTH" });
+  });
+
+  it("resumes after a restriction of writes", async () => {
+    await using server = await startWithSuperUser();
+    const [admin, zk] = [await server.connect(), await server.connect()];
+    await admin.addAuth("digest", "super:s3cr3t");
+    const taken = new recipes.Queue(zk, P, JSON_VALUES).take();
+    await steps(zk);
+    const id = await addRule(admin, { rule: `subtree ${P} write=nobody` });
+    await new recipes.Queue(admin, P, JSON_VALUES).put(7);
+    await steps(zk);
+    expect(await new recipes.Queue(admin, P).size()).toBe(1);
+    await removeRules(admin, [id]);
+    expect(await taken).toBe(7);
+  });
+});
+
 /** Returns a function whose promises resolve after every case has called it and `action` has run. */
 function barrier(action: () => Promise<unknown>): () => Promise<unknown> {
   let left = Object.keys(CASES).length;
@@ -226,13 +271,7 @@ describe.each([
   ["a restriction", "subtree /app read=nobody", true],
 ])("after %s", (_, rule, denies) => {
   it("every recipe resumes", async () => {
-    const digest = createHash("sha1").update("super:s3cr3t").digest("base64");
-    await using server = await startTestServer({
-      settings: {
-        extendedTypesEnabled: "true",
-        "DigestAuthenticationProvider.superDigest": `super:${digest}`,
-      },
-    });
+    await using server = await startWithSuperUser();
     const admin = await server.connect();
     await admin.addAuth("digest", "super:s3cr3t");
     let id: string;
