@@ -21,7 +21,7 @@ export function isOnRequestPath(path) {
 }
 
 /**
- * Rewrites the classes of a TypeScript module to the form that V8 runs fastest (docs/internals/decisions/0031): the
+ * Rewrites the classes of a TypeScript module to the form that V8 runs fastest (decision 31): the
  * constructor assigns every field, and a private `#name` becomes the ordinary `$name`. A derived class keeps its private
  * names, which could collide with those of its base. Every line keeps its number.
  */

@@ -33,7 +33,7 @@ export interface Restored {
   readonly warnings: readonly string[];
 }
 
-/** What `menagerie backup` requests from a server. docs/internals/backup-format.md describes the responses. */
+/** What `menagerie backup` requests from a server. docs/internals/backups.md describes the responses. */
 export type BackupQuery =
   | { readonly part: "checkpoint" | "snapshot" }
   | { readonly part: "txns"; readonly after: Zxid; readonly through: Zxid };

@@ -14,7 +14,7 @@ const UNBUILT: BuildInfo = { version: "0.0.0", revision: "source", builtAt: "197
 
 const build = typeof MENAGERIE_BUILD === "undefined" ? UNBUILT : MENAGERIE_BUILD;
 
-/** The ZooKeeper release whose behaviour tools and clients may expect (docs/internals/decisions/0021-version-string.md). */
+/** The ZooKeeper release whose behaviour tools and clients may expect (decision 21). */
 export const ZOOKEEPER_VERSION = "3.9.4";
 
 /** This package's own version. */

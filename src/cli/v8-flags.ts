@@ -1,7 +1,7 @@
 import { setFlagsFromString } from "node:v8";
 import { allowForcedCollections } from "../server/memory/garbage-collector.ts";
 
-/** The V8 flags of every server. They change only heuristics; docs/internals/decisions/0031 has their gains. */
+/** The V8 flags of every server. They change only heuristics; decision 31 has their gains. */
 export const SERVER_FLAGS: readonly string[] = [
   // A request passes through many small functions, and by default V8 stops inlining after 920 bytes of bytecode.
   "--max-inlined-bytecode-size-cumulative=3000",

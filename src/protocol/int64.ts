@@ -8,7 +8,7 @@ const hexDigits: Schema<string> = typed(
 
 /**
  * A signed 64-bit integer as two 32-bit halves, immutable. Used where all 64 bits matter and a double would
- * lose some: session ids, ephemeral owners, tree digests. BigInt is kept off the hot path (docs/internals/decisions/0002).
+ * lose some: session ids, ephemeral owners, tree digests. BigInt is kept off the hot path (decision 2).
  * Compare with {@link equals} or by {@link key}, never with `===`.
  */
 export class Int64 {

@@ -1,4 +1,4 @@
-// The extension by which a session moves between servers (docs/internals/protocol/session-move.md).
+// The extension by which a session moves between servers (docs/internals/session-moves.md).
 import { Buffer } from "node:buffer";
 import { OFFER_PATH_PREFIX } from "./bulk-discovery.ts";
 import { encodeConnectRequest } from "./handshake.ts";

@@ -91,7 +91,7 @@ export function readWithType(
  * Builds a record's codec. Fields are encoded in order, without tags, padding or a length (client-protocol 1.2).
  *
  * @param spelledOut the same layout as two functions, for the few records that every write uses. V8 cannot optimize the
- * loop below, because all records share it (docs/internals/decisions/0031).
+ * loop below, because all records share it (decision 31).
  */
 export function record<L extends Record<string, unknown>>(
   name: string,

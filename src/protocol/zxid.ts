@@ -5,7 +5,7 @@ import { type Schema, typed } from "../base/arguments/index.ts";
  *
  * A zxid is held in a double, which is exact below 2^53, that is, for epochs below 2^21. Reaching that would take four
  * years of one election per minute. A larger zxid from a peer or a disk causes an explicit error instead of being
- * rounded (docs/internals/decisions/0002).
+ * rounded (decision 2).
  */
 declare const zxidBrand: unique symbol;
 /** A transaction id. Later transactions have greater zxids. At run time it is an ordinary number. */

@@ -9,7 +9,7 @@ const WORDS_BYTES_MIN = 768;
 
 /**
  * Computes Adler-32 (RFC 1950) as an unsigned number. Pass an earlier result as `seed` to continue it. The log has one
- * checksum per record, and a snapshot has a running checksum over the whole file. docs/internals/decisions/0011 explains why it
+ * checksum per record, and a snapshot has a running checksum over the whole file. Decision 11 explains why it
  * is not taken from a library.
  */
 export function adlerOf(bytes: Uint8Array, seed: number = ADLER_START): number {

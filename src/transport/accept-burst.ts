@@ -5,7 +5,7 @@ export const BURST_CONNECTIONS_MAX = 32;
 
 /**
  * Gathers connections that arrive one right after the other. Node.js accepts only one in each turn of the event loop, so
- * each new session would otherwise get its own packets and its own write to the log (docs/internals/decisions/0030).
+ * each new session would otherwise get its own packets and its own write to the log (decision 30).
  */
 export class AcceptBurst<T> {
   readonly #timer: Timer;

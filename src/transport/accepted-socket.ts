@@ -11,7 +11,7 @@ export type OnBytes = (bytes: Buffer) => void;
 
 /**
  * Makes accepted sockets read into one shared buffer. With a `data` listener each read would allocate 64 KiB and pass
- * through a stream, which is a quarter of the cost of a small request (docs/internals/decisions/0030).
+ * through a stream, which is a quarter of the cost of a small request (decision 30).
  *
  * Node offers `onread` only when a socket is created, and it creates accepted sockets itself. So we move the handle of
  * the paused, accepted socket to a new socket.

@@ -16,7 +16,7 @@ const COPIED_REST_BYTES_MAX = 64 * 1024;
 
 /**
  * An accepted TCP connection without Node's stream, which takes memory for each idle client and time for each
- * reset (docs/internals/decisions/0030). It gets a stream only for a write that is not completed at once.
+ * reset (decision 30). It gets a stream only for a write that is not completed at once.
  */
 export class LeanSocket extends EventEmitter implements ClientSocket {
   /** Undefined if the peer left while the connection waited to be accepted. */

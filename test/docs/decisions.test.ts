@@ -1,30 +1,30 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { docsPath, readDocs } from "../support/repository/generated-section.ts";
+import { readDocs, tableRows } from "../support/repository/generated-section.ts";
 
-const records = readdirSync(docsPath("internals/decisions"))
-  .filter((name) => name !== "README.md")
-  .sort()
-  .map((name) => ({
-    name,
-    number: name.slice(0, 4),
-    heading: readDocs(`internals/decisions/${name}`).split("\n")[0]!,
-  }));
+const ROOT = new URL("../../", import.meta.url);
+const rows = tableRows(readDocs("internals/decisions.md"));
+const numbers = rows.map(([number]) => Number(number));
 
-it("every decision record has a unique number, and the heading `# NNNN: Title`", () => {
-  expect(records.length).toBeGreaterThan(20);
-  expect(new Set(records.map(({ number }) => number)).size).toBe(records.length);
-  for (const { name, number, heading } of records) {
-    expect(name).toMatch(/^\d{4}-[a-z0-9-]+\.md$/);
-    expect(heading).toMatch(new RegExp(`^# ${number}: \\S`));
-  }
+it("the index lists each decision once, in order, with a link to its text", () => {
+  expect(rows.length).toBeGreaterThan(20);
+  expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
+  for (const [, subject] of rows) expect(subject).toMatch(/^\[.+\]\(.+\.md.*\)$/);
 });
 
-it("the index lists every decision record with its title, in order", () => {
-  const rows = readDocs("internals/decisions/README.md").match(/^\| \[.*$/gm);
-  expect(rows).toEqual(
-    records.map(
-      ({ name, number, heading }) => `| [${number}](${name}) | ${heading.replace(/^# \d+: /, "")} |`,
-    ),
-  );
+it("every decision that a comment or a page cites is in the index", () => {
+  const citations = ["src", "sim", "test", "scripts", "docs"]
+    .flatMap((folder) =>
+      readdirSync(new URL(folder, ROOT), { recursive: true, encoding: "utf8" }).map(
+        (name) => `${folder}/${name}`,
+      ),
+    )
+    .filter((file) => /\.(?:ts|mjs|md)$/.test(file))
+    .flatMap((file) =>
+      [...readFileSync(new URL(file, ROOT), "utf8").matchAll(/\bdecisions?[\s*/]+(\d+)/gi)].map(
+        ([, number]) => ({ file, number: Number(number) }),
+      ),
+    );
+  expect(citations.length).toBeGreaterThan(50);
+  expect(citations.filter(({ number }) => !numbers.includes(number))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import type { Secret } from "../../base/secret.ts";
 import { BackupRejectedError, damaged, notABackup } from "../backup-rejected-error.ts";
 import { int32 } from "./byte-stream.ts";
 
-/** The size of the unencrypted start of a part. docs/internals/backup-format.md has its layout. */
+/** The size of the unencrypted start of a part. docs/internals/backups.md has its layout. */
 export const PREAMBLE_BYTES = 80;
 /** The size of the checksum or authentication tag that ends a frame. */
 export const TAG_BYTES = 16;

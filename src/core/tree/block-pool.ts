@@ -97,7 +97,7 @@ class Region {
 /**
  * Allocates the blocks of a tree that are accessed element by element, for which a resizable buffer is too slow. The C
  * allocator would keep their memory after a deletion, so in a large tree they share regions that it does return
- * (docs/internals/compaction.md).
+ * (docs/internals/tree.md).
  */
 export class BlockPool {
   readonly #regions: Region[] = [];

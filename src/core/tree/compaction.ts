@@ -13,7 +13,7 @@ const FREE_SHARE_MAX = 1 / 16;
 const FREE_BYTES_MIN = 1024 * 1024;
 
 /**
- * Gives back the memory that deleted znodes have left between the others, in short steps (docs/internals/compaction.md).
+ * Gives back the memory that deleted znodes have left between the others, in short steps (docs/internals/tree.md).
  * It changes no row number and nothing that a client can see, so snapshots and other walks may span any number of steps.
  */
 export class Compaction {

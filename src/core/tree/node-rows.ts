@@ -95,7 +95,7 @@ export interface RetiredSiblings {
  *
  * A persistent leaf that was never changed has a stat that follows from its czxid and ctime, so its row has only 44
  * bytes. A row gets an extension of 64 bytes when a field is first set to a value that the row cannot express. That
- * saves a fifth of a server's memory for a large tree of small znodes (docs/internals/decisions/0005).
+ * saves a fifth of a server's memory for a large tree of small znodes (decision 5).
  */
 export class NodeRows {
   readonly #rows: RowTable;

@@ -15,7 +15,7 @@ const NO_BYTES = Buffer.alloc(0);
 
 /**
  * Loads a run of siblings straight from the bytes of a snapshot, without a string, a buffer and a stat object for each.
- * docs/internals/decisions/0006 has the gain.
+ * Decision 6 has the gain.
  *
  * It reports no errors. It stops before any znode that is not ordinary, and `TreeLoader.node` then deals with that one:
  * another parent, a path that is not ASCII or was seen before, an unknown ACL, a special owner, or an invalid field.

@@ -13,7 +13,7 @@ export interface SnapshotIntervalOptions {
 }
 
 /**
- * Keeps a burst of small writes from rewriting a large tree again and again (docs/internals/decisions/0006).
+ * Keeps a burst of small writes from rewriting a large tree again and again (decision 6).
  *
  * A snapshot that is due waits until the minimum interval after the previous one is over, or until the log since then
  * is as large as that snapshot. So a burst writes about as many bytes of snapshots as of logs, however large the tree

@@ -10,7 +10,7 @@ import { isOutOfSpace } from "../disk-errors.ts";
  * start at the same time, at least one sees the other, and the one with the smaller file name has priority.
  *
  * To show that it is alive, a process listens on a socket next to its lock file. No other process can take that socket
- * over, and the kernel closes it when the process dies. `docs/internals/decisions/0042` explains this choice and its limits.
+ * over, and the kernel closes it when the process dies. Decision 42 explains this choice and its limits.
  */
 
 /** What a lock file records about the process that created it. */

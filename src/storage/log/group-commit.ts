@@ -12,7 +12,7 @@ const SKIPS_MAX = 256;
 const WRITES_REMEMBERED = 4;
 
 /**
- * Decides how long a batch waits before it is written (docs/internals/decisions/0032).
+ * Decides how long a batch waits before it is written (decision 32).
  *
  * Most clients send their next write as soon as the last one is acknowledged. If the disk starts again at once, they
  * just miss it, and each of their writes takes two rounds of the disk. So a batch waits until as many records have

@@ -7,7 +7,7 @@ import { LOG_HEADER_BYTES } from "./log-format.ts";
 const GROW_MARGIN_BYTES = 4096;
 /**
  * How many zeros are physically written ahead of the records. Overwriting allocated blocks needs no update of the
- * file's block list, which makes a durable write about a third faster (docs/internals/decisions/0010).
+ * file's block list, which makes a durable write about a third faster (decision 10).
  */
 const ZERO_AHEAD_BYTES = 256 * 1024;
 /** Batches of this size use up the zeros so fast that writing everything twice costs more than it saves. */

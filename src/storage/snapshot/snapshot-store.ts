@@ -22,7 +22,7 @@ const SLICE_BYTES = 64 * 1024;
 const WRITE_BYTES = 256 * 1024;
 /**
  * The file is flushed after this many bytes, because a write to the txn log waits for the flush that is in progress.
- * With 16 MiB, the p99 of writes during a snapshot is more than twice as long (docs/internals/decisions/0006).
+ * With 16 MiB, the p99 of writes during a snapshot is more than twice as long (decision 6).
  */
 const SYNC_BYTES = 1024 * 1024;
 

@@ -11,7 +11,7 @@ export interface PathEntry {
 
 /**
  * Finds entries by their path, with open addressing. A Map is several times slower for entries that come and go: it
- * hashes each new string in the runtime, and keeps replacing its table (docs/internals/decisions/0031).
+ * hashes each new string in the runtime, and keeps replacing its table (decision 31).
  */
 export class PathTable<T extends PathEntry> {
   #slots = emptySlots<T>(SLOTS_MIN);
