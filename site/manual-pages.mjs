@@ -8,10 +8,17 @@ import { PAGES, ROOT, sitePath } from "./paths.mjs";
 const CODE_OR_LINK =
   /^```.*?^```|`[^`]*`|\[((?:`[^`]*`|[^\][`])*)\]\((?![a-z]+:|#)([^)\s#]+)(#[^)\s]*)?\)/gms;
 
+/** The manual names the pages that the package omits by their path. The site has those pages, so it links to them. */
+function linkIfPage(page, code, published) {
+  const [, path, anchor = ""] = /^`([\w/-]+\.md)(#[\w-]+)?`$/.exec(code) ?? [];
+  if (!published.has(path)) return code;
+  return `[\`${path}\`](${sitePath(posix.relative(posix.dirname(page), path))}${anchor})`;
+}
+
 /** Points links at index pages. A link to a file that only a checkout has, such as a source file, becomes text. */
 function withSiteLinks(page, text, published) {
   return text.replace(CODE_OR_LINK, (match, label, target, anchor = "") => {
-    if (target === undefined) return match;
+    if (target === undefined) return linkIfPage(page, match, published);
     const resolve = (path) => posix.join(posix.dirname(page), path);
     const found = [target, posix.join(target, "README.md")].find((path) => published.has(resolve(path)));
     if (found !== undefined) return `[${label}](${sitePath(found)}${anchor})`;

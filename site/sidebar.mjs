@@ -45,7 +45,8 @@ export function sidebar() {
   let group;
   for (const [, hashes, heading, text, path] of lines) {
     if (hashes === undefined) {
-      group.items.push(item(text.replaceAll("`", ""), posix.join("docs", path), listed));
+      const page = posix.join("docs", path);
+      group.items.push(item(text.endsWith(".md`") ? titleOf(page) : text.replaceAll("`", ""), page, listed));
     } else {
       // The theme expands the subgroup of the current page.
       group = { text: heading, items: [], ...(hashes === "###" && { collapsed: true }) };

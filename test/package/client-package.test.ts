@@ -2,6 +2,7 @@ import { readdir, readFile, stat, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { startTestServer } from "../../src/testing/index.ts";
+import { deadLinks, pagesBelow } from "../support/repository/markdown-links.ts";
 import { Project } from "./support/project.ts";
 import { run } from "./support/run.ts";
 
@@ -29,6 +30,10 @@ test("the client's package installs alone, in less than 700 kB, with the licence
   );
   expect(files.reduce((sum, file) => sum + (file.isFile() ? file.size : 0), 0)).toBeLessThan(700_000);
   expect(await readFile(join(installed, "dist/THIRD-PARTY-LICENCES.txt"), "utf8")).toContain("node-forge");
+});
+
+test("its pages have no dead link", () => {
+  expect(deadLinks(installed, pagesBelow(installed))).toEqual([]);
 });
 
 test("its README's program runs with import, and require loads the same classes and every file", async () => {

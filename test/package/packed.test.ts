@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
+import { deadLinks, pagesBelow } from "../support/repository/markdown-links.ts";
 import { Project } from "./support/project.ts";
 import { run } from "./support/run.ts";
 
@@ -43,6 +44,12 @@ describe("the package", () => {
   test("has the manual without its internals", async () => {
     expect(await readdir(packed("docs"))).toEqual(expect.arrayContaining(["guides", "reference"]));
     expect(await readdir(packed("docs"))).not.toContain("internals");
+  });
+
+  test("has no page with a dead link", () => {
+    const pages = pagesBelow(packed("."));
+    expect(pages.length).toBeGreaterThan(50);
+    expect(deadLinks(packed("."), pages)).toEqual([]);
   });
 
   test("includes the full licence text of everything that it bundles", async () => {

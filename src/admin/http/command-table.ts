@@ -38,7 +38,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   client_limits: clientLimits,
   /** Ports, directories, tick time and limits. */
   configuration,
-  /** Only for other members: [confirms](../internals/security.md#calls-between-members) that a call came from this server. */
+  /** Only for other members: confirms that a call came from this server. */
   confirm_call: confirmCall,
   /** Resets the statistics of every connection. */
   connection_stat_reset: connectionStatReset,

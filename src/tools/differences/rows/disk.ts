@@ -7,7 +7,7 @@ export const DISK_ROWS: readonly Difference[] = [
     case: "epochs above 2,097,151",
     apache: "allowed",
     menagerie: "rejected with an explicit error",
-    why: "[a zxid must fit in a JavaScript number](internals/tree.md#64-bit-values-without-bigint)",
+    why: "a zxid must fit in a JavaScript number",
     check: epochLimit,
   },
   {
