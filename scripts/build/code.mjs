@@ -3,6 +3,7 @@ import { isBuiltin } from "node:module";
 import { basename, dirname, join, relative, sep } from "node:path";
 import { transform } from "esbuild";
 import { rolldown } from "rolldown";
+import { minifySync } from "rolldown/utils";
 import { rejectUnresolved, SMALL } from "../bundle-options.mjs";
 import { compiler, LINKER, TARGET } from "./compile.mjs";
 import { inlineKerberosHelper } from "./kerberos-helper.mjs";
@@ -38,6 +39,8 @@ const OWN_URL = `process.getBuiltinModule("node:url")
 /** The code that runs inside applications, whose developers read it in stack traces and debuggers. */
 const READABLE = /[\\/]src[\\/](client|recipes|testing)[\\/]/;
 
+const hasReadableCode = (moduleIds) => moduleIds.some((id) => READABLE.test(id));
+
 const VENDOR_MARK = "vendored:";
 
 /** Keeps vendored packages out of the bundle. {@link link} replaces each marker with the file's path. */
@@ -46,6 +49,25 @@ const vendored = {
   resolveId: {
     filter: { id: new RegExp(`^(${Object.keys(VENDORED).join("|")})$|/built-pages\\.ts$`) },
     handler: (id) => ({ id: VENDOR_MARK + (id in VENDORED ? id : PAGES_MODULE), external: true }),
+  },
+};
+
+/** A letter that stands for `#`, because the minifier has no option to keep the names of private methods. */
+const PRIVATE_MARK = "\u01c2";
+
+/** Links each chunk and shortens its local names. Functions, classes and methods keep their names for stack traces. */
+const finishChunks = {
+  name: "finish-chunks",
+  renderChunk(code, { fileName, moduleIds }) {
+    if (hasReadableCode(moduleIds)) return { code: link(code), map: null };
+    const result = minifySync(`${fileName}.cjs`, link(code).replace(/#(?=[A-Za-z_])/g, PRIVATE_MARK), {
+      compress: false,
+      mangle: { toplevel: false, keepNames: true },
+      codegen: { removeWhitespace: false },
+      sourcemap: true,
+    });
+    if (result.errors.length > 0) throw new Error(result.errors.map(({ message }) => message).join("\n"));
+    return { code: result.code.replaceAll(PRIVATE_MARK, "#"), map: result.map };
   },
 };
 
@@ -73,7 +95,7 @@ async function bundle(root, define) {
     input: { ...PROGRAMS, ...LIBRARIES },
     external: Object.keys(peerDependencies),
     transform: { target: TARGET, define: { ...define, "import.meta.url": OWN_URL } },
-    plugins: [vendored, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS)), compiler],
+    plugins: [vendored, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS)), compiler, finishChunks],
     onLog: rejectUnresolved,
   });
   try {
@@ -82,6 +104,8 @@ async function bundle(root, define) {
       strict: true,
       sourcemap: "hidden",
       sourcemapExcludeSources: true,
+      // The declarations have the same comments.
+      comments: { jsdoc: false },
       keepNames: true,
       esModule: true,
       // Test frameworks that run CommonJS reject `import()`.
@@ -97,9 +121,9 @@ async function bundle(root, define) {
 
 async function writeChunk(out, { fileName, name, code, map, isEntry, exports, moduleIds }) {
   const isProgram = isEntry && name in PROGRAMS;
-  const isReadable = moduleIds.some((id) => READABLE.test(id));
+  const isReadable = hasReadableCode(moduleIds);
   const inputMap = map ? `\n//# sourceMappingURL=${map.toUrl()}` : "";
-  const result = await transform(link(code) + inputMap, {
+  const result = await transform(code + inputMap, {
     sourcefile: basename(fileName),
     ...(!isReadable && SMALL),
     ...(isProgram && { banner: "#!/usr/bin/env node" }),

@@ -1,7 +1,6 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { deadLinks, pagesBelow } from "../support/repository/markdown-links.ts";
@@ -33,12 +32,7 @@ describe("the package", () => {
   });
 
   test("is small", async () => {
-    const maps = (await readdir(packed("dist"), { recursive: true })).filter((name) => name.endsWith(".map"));
-    const mapBytes = gzipSync(
-      Buffer.concat(await Promise.all(maps.map((name) => readFile(packed(`dist/${name}`))))),
-    ).length;
-    expect(mapBytes).toBeLessThan(200_000);
-    expect((await stat(tarball)).size - mapBytes).toBeLessThan(1_900_000);
+    expect((await stat(tarball)).size).toBeLessThan(1_900_000);
   });
 
   test("has the manual without its internals", async () => {
