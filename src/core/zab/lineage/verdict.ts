@@ -58,6 +58,9 @@ export function judge(own: History, leader: History): HistoryVerdict {
   const verdict = judgeTxns(own, leader);
   if (verdict.kind === "reject" || own.lastZxid <= ZXID_ZERO) return verdict;
   if (areRelated(own.lineage, leader.lineage) || !hasIds(leader.lineage)) return verdict;
+  // Two empty followers of an Apache leader have no znode to differ in, and a snapshot would disconnect held clients.
+  const shareEpoch = own.lineage.epochs.some((start) => hasEpoch(leader.lineage, start));
+  if (shareEpoch && isEmpty(own) && isEmpty(leader)) return verdict;
   // Without a common epoch, equal zxids may name different txns.
   if (isEmpty(own)) return replaceAll("uncommitted");
   if (haveConflictingZnodes(own, leader)) return replaceAll("doubtful");
