@@ -26,16 +26,48 @@ interface Search {
   readonly notes: readonly string[];
 }
 
-/** Finds the last deletion of a subtree, by any number of sessions. @throws ActionError if there is none */
-export async function subtreeDeletion(sendQuery: SendQuery, root: string): Promise<SubtreeDeletion> {
-  const end = await lastDeletion(sendQuery, root).catch(async (error: unknown) => {
-    if (!(error instanceof ActionError)) throw error;
-    throw new ActionError(
-      [error.message, ...(await unfinishedDeletion(sendQuery, root))].join(" "),
-      error.code,
+/**
+ * Finds the last deletion of a subtree, by any number of sessions.
+ * @param allowsPartial whether the caller can undo a deletion that left the root in place
+ * @throws ActionError if there is none
+ */
+export async function subtreeDeletion(
+  sendQuery: SendQuery,
+  root: string,
+  allowsPartial = false,
+): Promise<SubtreeDeletion> {
+  const rejection = async (reason: string, from?: string): Promise<ActionError> =>
+    new ActionError([reason, ...(await unfinishedDeletion(sendQuery, root, from))].join(" "), "PASTUNKNOWN");
+  const end = await lastDeletion(sendQuery, root).catch((error: unknown) =>
+    error instanceof ActionError ? error : Promise.reject(error),
+  );
+  if (end instanceof ActionError)
+    return (
+      (allowsPartial && (await partialDeletion(sendQuery, root))) ||
+      Promise.reject(await rejection(end.message))
     );
-  });
   const { changes, start = changeOf(end), notes } = await search(sendQuery, root, { to: end.zxid });
+  const newer = await partialDeletion(sendQuery, root, end.zxid);
+  // Undoing the older deletion again would bring back outdated values.
+  if (
+    newer !== undefined &&
+    (await wasReverted(
+      sendQuery,
+      root,
+      changes.filter(({ zxid }) => zxid >= start.zxid),
+      end.zxid,
+    ))
+  ) {
+    const older = `${root} was also deleted at ${timeOf(start)}, and most of its znodes were created again`;
+    if (!allowsPartial) throw await rejection(`${older}.`, end.zxid);
+    return {
+      ...newer,
+      notes: [
+        ...newer.notes,
+        `${older}. To undo that deletion, run ${undoCommand(root, start, changeOf(end))}`,
+      ],
+    };
+  }
   const [from, time] = [before(start), timeOf(start)];
   const chosen = `The plan restores ${root} as it was at ${from}, before its deletion began at ${time}`;
   const later = await unfinishedDeletion(sendQuery, root, end.zxid);
@@ -47,13 +79,28 @@ export async function subtreeDeletion(sendQuery: SendQuery, root: string): Promi
   };
 }
 
-/** Finds a deletion that stopped before it reached the root, as when its client was blocked. */
-export async function partialDeletion(
+/** Whether most of the znodes that these changes deleted were created again after `from`. */
+async function wasReverted(
   sendQuery: SendQuery,
   root: string,
+  changes: readonly SubtreeChange[],
+  from: string,
+): Promise<boolean> {
+  const later = await search(sendQuery, root, { from });
+  // Any later change shows that the znode existed again, even if its creation precedes the searched window.
+  const existed = new Set(later.changes.map(({ path }) => path));
+  const deleted = changes.filter(({ kind }) => kind === "delete");
+  return 2 * deleted.filter(({ path }) => existed.has(path)).length > deleted.length;
+}
+
+/** Finds a deletion that stopped before it reached the root, as when its client was blocked. */
+async function partialDeletion(
+  sendQuery: SendQuery,
+  root: string,
+  after?: string,
 ): Promise<SubtreeDeletion | undefined> {
   let consumers = new Set<string>();
-  const { changes, start, notes } = await search(sendQuery, root, {}, (_, all) => {
+  const { changes, start, notes } = await search(sendQuery, root, { from: after }, (_, all) => {
     consumers = consumersOf(root, all);
     return all.findLastIndex(({ kind, session }) => kind === "delete" && !consumers.has(session));
   });

@@ -1,6 +1,5 @@
-import { ActionError } from "../../actions/action-error.ts";
 import { lastDeletion } from "../../actions/undo/last-deletion.ts";
-import { partialDeletion, subtreeDeletion } from "../../actions/undo/subtree-deletion.ts";
+import { subtreeDeletion } from "../../actions/undo/subtree-deletion.ts";
 import type { Client } from "../../client/client.ts";
 import { parsePointInTime } from "../../history/point-in-time.ts";
 import type { HistoryQuery } from "../../protocol/history.ts";
@@ -53,13 +52,7 @@ async function runUndo({ args, options }: HistoricalArgs, context: HistoricalCon
   checkCount("undo", args, 1, hasZxid ? 2 : 1);
   const path = checkPath(hasZxid ? (args[1] ?? "/") : args[0]!);
   if (!isRange && !hasZxid && !options.txn && options.to === undefined) {
-    const { from, to, ...choice } = await subtreeDeletion(context.sendQuery, path).catch(
-      async (error: unknown) => {
-        const partial =
-          error instanceof ActionError ? await partialDeletion(context.sendQuery, path) : undefined;
-        return partial ?? Promise.reject(error);
-      },
-    );
+    const { from, to, ...choice } = await subtreeDeletion(context.sendQuery, path, true);
     return undo({ queryType: "undo", path, from, to }, options, context, choice);
   }
   const zxid = isRange ? undefined : hasZxid ? args[0] : (await lastDeletion(context.sendQuery, path)).zxid;

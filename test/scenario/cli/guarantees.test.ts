@@ -554,6 +554,17 @@ test("undo PATH restores a deletion that stopped midway, and keeps the applicati
   expect([await size(root), (await zk.getText(root)).value]).toEqual([34, "newer"]);
 });
 
+test("undo PATH prefers a recent partial deletion to an older one that was undone", async () => {
+  const root = await newTree(2);
+  await anyone.deleteAll(root);
+  await menagerie("undo", root, "--yes");
+  await zk.set(`${root}/b0/n0`, "newer");
+  await zk.create(`${root}/b0/added`);
+  await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
+  expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 12 changes");
+  expect([await size(root), (await zk.getText(`${root}/b0/n0`)).value]).toEqual([24, "newer"]);
+});
+
 test("undo PATH names the deletions that it leaves out, with a command that reverts them", async () => {
   const follow = ({ err }: { err: string }) =>
     menagerie(.../undo --from \S+ --to \S+ [/\w]+/.exec(err)![0].split(" "), "--yes", "--partial");
