@@ -15,7 +15,8 @@ const NO_PATH = "null";
 export interface TxnApplierDeps {
   readonly changes: TreeChanges;
   readonly options: DataTreeOptions;
-  stat(row: NodeRef): Stat;
+  /** The Stat for the reply to a write. */
+  stat(row: NodeRef, path: string | null): Stat;
   ephemeralsOf(session: SessionId): readonly string[];
 }
 
@@ -103,7 +104,9 @@ export class TxnApplier {
   }
 
   #changed(body: TxnBody & { readonly path: string | null }, row: ChangeResult): TxnResult {
-    return row < 0 ? failed(body, row) : result(body.type, 0, body.path, this.#parts.stat(row), null);
+    return row < 0
+      ? failed(body, row)
+      : result(body.type, 0, body.path, this.#parts.stat(row, body.path), null);
   }
 
   /** Applies a multi. An operation can fail here only in replay over a fuzzy snapshot, so the others still run. */

@@ -1,6 +1,7 @@
 import type { Int64 } from "../../protocol/int64.ts";
 import type { ACL } from "../../protocol/records/data.ts";
 import type { TxnDigest, TxnHeader } from "../../protocol/records/txn.ts";
+import { RULES_PATH } from "../../protocol/rules.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { TxnBody } from "../../protocol/txn.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
@@ -11,6 +12,7 @@ import { Compaction } from "./compaction.ts";
 import { DIGEST_VERSION } from "./digest.ts";
 import { DigestTracker } from "./digest-tracker.ts";
 import { ExactSnapshotSource } from "./exact-snapshot-source.ts";
+import { listedStat } from "./listed-stat.ts";
 import { INDEX_ENTRY_BYTES, SET_ENTRIES_MAX } from "./memory-costs.ts";
 import type { SiblingRun } from "./node-rows.ts";
 import { OwnerRules } from "./owner.ts";
@@ -64,7 +66,8 @@ export class DataTree extends ZnodeReader {
     this.#applier = new TxnApplier({
       changes: this.#changes,
       options,
-      stat: (row) => this.stat(row),
+      stat: (row, path) =>
+        path === CONFIG_PATH && this.lookup(RULES_PATH) >= 0 ? listedStat(this.stat(row)) : this.stat(row),
       ephemeralsOf: (session) => this.ephemeralsOf(session),
     });
     this.loader = new TreeLoader(parts, this.#changes, ownerRules, options);

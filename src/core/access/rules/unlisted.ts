@@ -2,12 +2,11 @@
 // program that walks the tree would fail there.
 import type { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { CONFIG_PATH } from "../../../protocol/path.ts";
+import { Stat } from "../../../protocol/records/data.ts";
 import { RULES_PATH } from "../../../protocol/rules.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
+import { listedStat } from "../../tree/listed-stat.ts";
 import { NO_NODE, type NodeRef } from "../../tree/tree-types.ts";
-
-/** The offsets of fields from the end of a Stat. */
-const [CVERSION_BACK, NUM_CHILDREN_BACK, PZXID_BACK] = [32, 12, 8];
 
 /** The child of `path` that no list shows, or NO_NODE. */
 export function unlistedChildOf(tree: DataTree, path: string | null): NodeRef {
@@ -35,12 +34,6 @@ export function writeListedNames(
 
 /** Writes the Stat of the znode at `path`, which counts only the listed children. */
 export function writeListedStat(tree: DataTree, node: NodeRef, path: string | null, body: JuteWriter): void {
-  tree.writeStat(node, body);
-  if (unlistedChildOf(tree, path) === NO_NODE) return;
-  const { cversion, numChildren } = tree.stat(node);
-  body.setInt(body.length - CVERSION_BACK, cversion - 1);
-  body.setInt(body.length - NUM_CHILDREN_BACK, numChildren - 1);
-  if (cversion > 1) return;
-  body.reset(body.length - PZXID_BACK);
-  body.writeLong(tree.czxid(node));
+  if (unlistedChildOf(tree, path) === NO_NODE) tree.writeStat(node, body);
+  else Stat.write(body, listedStat(tree.stat(node)));
 }

@@ -433,7 +433,7 @@ describe("an address range in the ACL of /", () => {
 });
 
 it("no list or count shows the znodes of the rules", () => {
-  const { admin, other } = start();
+  const { harness, admin, other } = start();
   storeRule(admin, "address 192.0.2.9 requests=1");
   const count = (name: OpName, path: string) => other.call(OpCode[name], READS[name]!(path)).body.readInt();
   for (const name of [
@@ -447,6 +447,12 @@ it("no list or count shows the znodes of the rules", () => {
   ] as const)
     expect([count(name, "/zookeeper"), count(name, "/zookeeper/config")], name).toEqual([2, 0]);
   expect(zk.data(other, "/zookeeper/config").stat).toMatchObject({ numChildren: 0, cversion: 0, pzxid: 0 });
+  const header = { clientId: other.sessionId, cxid: 1, zxid: 99 as Zxid, time: 1, type: OpCode.setData };
+  const body = { type: OpCode.setData, path: "/zookeeper/config", data: null, version: 0 } as const;
+  expect(harness.machine.database.tree.apply(header, body, NO_CHANGE_SINK).stat).toMatchObject({
+    numChildren: 0,
+    cversion: 0,
+  });
 });
 
 it("a trial gets the leader's verdict from any member, without a txn", () => {
