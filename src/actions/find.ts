@@ -11,7 +11,7 @@ import { TreeScan } from "./walk/tree-scan.ts";
 export interface FindCriteria {
   /** A glob for the whole name. */
   readonly name?: string | undefined;
-  /** The age is that of the data. A znode whose children are known to have changed since is not older. */
+  /** Both the data and the last change of children must be known to be older. */
   readonly olderThanMs?: number | undefined;
   readonly newerThanMs?: number | undefined;
   readonly largerThanBytes?: number | undefined;
@@ -51,7 +51,8 @@ export async function findZnodes(
   const nowMs = wallMs();
   const { olderThanMs, kinds = [] } = criteria;
   const cutoffMs = olderThanMs === undefined ? Number.POSITIVE_INFINITY : nowMs - olderThanMs;
-  // A change of children has a zxid but no time. It is recent if it follows any txn that is known to be recent.
+  // A change of children has a zxid but no time. It is old only if an old txn follows it and no recent one precedes it.
+  let lastOldZxid = 0;
   let firstRecentZxid = Number.POSITIVE_INFINITY;
   const undecided: FoundZnode[][] = [];
   const scan = new TreeScan(client, 0, options);
@@ -63,6 +64,7 @@ export async function findZnodes(
     const found: FoundZnode[] = [];
     for (const entry of page.entries) {
       const { ctime, czxid, mtime, mzxid } = entry.stat!;
+      if (ctime <= cutoffMs) lastOldZxid = Math.max(lastOldZxid, mtime <= cutoffMs ? mzxid : czxid);
       if (mtime > cutoffMs) firstRecentZxid = Math.min(firstRecentZxid, ctime > cutoffMs ? czxid : mzxid);
       else if (matches(entry, criteria, nowMs))
         found.push({
@@ -75,7 +77,8 @@ export async function findZnodes(
     if (olderThanMs === undefined) options.onFound(found);
     else if (found.length > 0) undecided.push(found);
   }
-  for (const found of undecided) options.onFound(found.filter(({ pzxid }) => pzxid < firstRecentZxid));
+  for (const found of undecided)
+    options.onFound(found.filter(({ pzxid }) => pzxid <= lastOldZxid && pzxid < firstRecentZxid));
   return scan.denied;
 }
 

@@ -51,7 +51,7 @@ export const find = defineCommand<FindFlags>({
     },
     {
       syntax: "--older-than <duration>",
-      description: "last modified before this, such as 30m or 7d",
+      description: "known to be unchanged, children included, for this long, such as 30m or 7d",
       parse: ageMs,
     },
     { syntax: "--newer-than <duration>", description: "last modified within this time", parse: ageMs },
