@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { nextTurn } from "../../base/pacing.ts";
-import type { Client } from "../../client/index.ts";
+import { type Client, type GetResult, Perms } from "../../client/index.ts";
 import {
   DENIED_PATHS_MAX,
   type Denied,
@@ -97,15 +97,22 @@ export class TreeScan {
     this.hasScans = false;
   }
 
+  /** Avoids `exists`, to which older Apache servers reply without checking the ACL. */
+  async #readableStat(path: string): Promise<Pick<GetResult, "stat">> {
+    const result = await this.#client.getAcl(path);
+    // ADMIN alone also permits getAcl.
+    const provesRead = result.acl.every(({ perms }) => (perms & (Perms.read | Perms.admin)) !== Perms.admin);
+    return provesRead ? result : { stat: (await this.#client.get(path)).stat };
+  }
+
   async *#plainPages(parent: string): AsyncIterable<ScanStep> {
     const [client, { signal }] = [this.#client, this.#options];
     for await (const { children, cursor } of client.childrenPages(parent, {
       pageSize: PLAIN_PAGE_SIZE,
       signal,
     })) {
-      // Older Apache servers reply to `exists` without checking the ACL.
       const results = await Promise.all(
-        children.map((name) => client.getAcl(childOf(parent, name)).catch(absence)),
+        children.map((name) => this.#readableStat(childOf(parent, name)).catch(absence)),
       );
       const page = emptyPage();
       for (const [at, result] of results.entries()) {
