@@ -103,7 +103,7 @@ export async function applyDeletion(
   const { signal, znodesPerSecond, onProgress, onDeleted } = options;
   if (count === 0) return 0;
   if (levels.some((level) => level.some(({ cversion }) => cversion !== 0)))
-    await sleep(Math.max(0, foundAtMs + QUIET_MS - performance.now()));
+    await sleep(Math.max(0, foundAtMs + QUIET_MS - performance.now()), signal);
   const limits = {
     count: Math.min(BATCH_ZNODES, znodesPerSecond),
     bytes: BATCH_BYTES,
@@ -113,7 +113,7 @@ export async function applyDeletion(
     let [done, pauseMs] = [0, 0];
     report(done, count);
     for (const batch of levels.flatMap((level) => [...batches(level, limits)])) {
-      await sleep(pauseMs);
+      await sleep(pauseMs, signal);
       signal.throwIfAborted();
       const startMs = performance.now();
       // Each child that this plan has deleted has raised the cversion by one.

@@ -40,12 +40,20 @@ export function localZone(): string | undefined {
 
 /** The timer of {@link sleep}. A test replaces it to observe and skip the pauses of a command. */
 export const pauseTimer = {
-  start: (callback: () => void, ms: number): void => void setTimeout(callback, ms),
+  start: (callback: () => void, ms: number, signal?: AbortSignal): void => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", end);
+      callback();
+    };
+    const timer = setTimeout(end, signal?.aborted ? 0 : ms);
+    signal?.addEventListener("abort", end);
+  },
 };
 
-/** Resolves after `ms` milliseconds of real time. */
-export function sleep(ms: number): Promise<void> {
-  return new Promise((resolve) => pauseTimer.start(resolve, ms));
+/** Resolves after `ms` milliseconds of real time, or as soon as `signal` is aborted. */
+export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => pauseTimer.start(resolve, ms, signal));
 }
 
 /** The longest delay of Node's timers. A longer one would fire at once. */

@@ -96,6 +96,12 @@ describe.each(["with", "without"])("on a server %s scans", (mode) => {
     await expect(measureUsage(zk, "/a/b/secret", { signal })).rejects.toMatchObject({ code: "NOAUTH" });
   });
 
+  test("the ADMIN permission does not replace READ", async () => {
+    await createMany("/a", 2);
+    await zk.setAcl("/a/1", [{ ...OPEN_ACL[0]!, perms: Perms.admin }]);
+    expect(await found("/a")).toEqual(["/a/2"]);
+  });
+
   test("containers are selected only where the server reveals them", async () => {
     await zk.create("/box", { mode: "container" });
     const result = await found("/", { kinds: ["container"] }).catch(String);
@@ -137,13 +143,13 @@ test("paths are relative to a chroot", async () => {
   expect((await zk.children("/app")).children).toEqual(["2"]);
 });
 
-test("an old parent is not old if its children have changed after a recent txn", async () => {
+test("a parent is old only if an old txn follows the last change of its children", async () => {
   await createMany("/locks", 2);
   const use = async (path: string) => zk.delete((await zk.create(`${path}/lock`)).path);
   await use("/locks/1");
+  await zk.set("/locks/2", "");
   await server.advanceClock(7_200_000);
   zk = await server.connect();
-  await zk.create("/locks/new");
   await use("/locks/2");
   // The server's clock is two hours ahead of the action's.
   expect(await found("/locks", { olderThanMs: -3_600_000 })).toEqual(["/locks/1"]);
@@ -182,6 +188,17 @@ describe("deleting the matches", () => {
     expect(pauses).toHaveLength(4);
     expect(await remove({ kinds: ["ephemeral"] })).toBe(1);
     expect(await found("/")).toEqual(["/held", "/zookeeper", "/zookeeper/config", "/zookeeper/quota"]);
+  });
+
+  test("ends a pause when it is interrupted", async () => {
+    await createMany("/a", 1);
+    const plan = { ...(await planDeletion(zk, "/", {}, { signal })), foundAtMs: 1e9 };
+    vi.restoreAllMocks();
+    const interruption = new AbortController();
+    const deletion = applyDeletion(zk, plan, { signal: interruption.signal, znodesPerSecond: 1 });
+    interruption.abort();
+    await expect(deletion).rejects.toThrow();
+    expect(await found("/a")).toEqual(["/a/1"]);
   });
 
   test("changes nothing if an ACL forbids a part", async () => {
