@@ -138,7 +138,7 @@ async function deleteBatch(
   onDeleted: DeletionOptions["onDeleted"],
 ): Promise<readonly GuardedZnode[]> {
   for (let znodes = batch; ; ) {
-    // This spares a failed txn for each changed znode, and on Apache it is the only check besides the version.
+    // This spares a failed txn for each changed znode, and on Apache most fields have no other check.
     const [, stats] = await Promise.all([client.sync("/"), statsOf(client, znodes)]);
     znodes = znodes.filter((znode, at) =>
       GUARDED_FIELDS.every((field) => stats[at]?.[field] === znode[field]),
@@ -150,7 +150,8 @@ async function deleteBatch(
       return znodes;
     } catch (error) {
       const changed = error instanceof KeeperError ? znodes.findIndex(({ path }) => path === error.path) : -1;
-      if (changed < 0 || !isCode(error, "BADVERSION", "NOTEMPTY", "NONODE")) throw error;
+      if (changed < 0 || !isCode(error, "BADVERSION", "NOTEMPTY", "NONODE", "NOCHILDRENFOREPHEMERALS"))
+        throw error;
       znodes = znodes.toSpliced(changed, 1);
     }
   }

@@ -50,7 +50,10 @@ export interface ScannedStat {
 
 /** The fields that change with a znode's data, ACL and children, or when it is created again. */
 export const GUARDED_FIELDS = ["czxid", "version", "cversion", "aversion"] as const;
-export type GuardedZnode = Pick<ScannedStat, (typeof GUARDED_FIELDS)[number]> & { readonly path: string };
+export type GuardedZnode = Pick<ScannedStat, (typeof GUARDED_FIELDS)[number]> & {
+  readonly path: string;
+  readonly kind?: ZnodeKind;
+};
 
 export interface ScannedChild extends Size {
   readonly name: string;

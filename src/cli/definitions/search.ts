@@ -41,7 +41,7 @@ export const find = defineCommand<FindFlags>({
   group: "data",
   summary: "list or delete the znodes below a path that meet all given criteria",
   details:
-    "--delete spares every znode that has changed since it matched, and ephemerals unless --kind names them. The exit code is 1 if some znodes could not be read.",
+    "--delete spares every znode that has changed since it matched, and ephemerals unless --kind names them. On Apache, a change in the last round trip can go unnoticed. The exit code is 1 if some znodes could not be read.",
   args: [PATH],
   flags: [
     {

@@ -4,6 +4,7 @@ import { type FindCriteria, findZnodes } from "../../../src/actions/find.ts";
 import { addRule } from "../../../src/actions/rules.ts";
 import { measureUsage } from "../../../src/actions/usage.ts";
 import { pauseTimer } from "../../../src/base/real-time.ts";
+import { NOT_OFFERED, ServerOffer } from "../../../src/client/bulk/server-offer.ts";
 import {
   type Client,
   CREATOR_ACL,
@@ -199,6 +200,19 @@ describe("deleting the matches", () => {
     interruption.abort();
     await expect(deletion).rejects.toThrow();
     expect(await found("/a")).toEqual(["/a/1"]);
+  });
+
+  test("without checkStat, spares a new ephemeral and needs no CREATE permission", async () => {
+    await createMany("/locks", 3);
+    vi.spyOn(ServerOffer.prototype, "submit").mockResolvedValue(NOT_OFFERED);
+    const send = zk[DELETE_UNCHANGED].bind(zk);
+    vi.spyOn(zk, DELETE_UNCHANGED).mockImplementationOnce((znodes) =>
+      CHANGES["was created again"]!().then(() => send(znodes)),
+    );
+    expect(await remove({})).toBe(2);
+    await zk.create("/locks/fixed", { acl: READ_ACL });
+    expect(await remove({})).toBe(1);
+    expect(await found("/locks")).toEqual(["/locks/1"]);
   });
 
   test("changes nothing if an ACL forbids a part", async () => {
