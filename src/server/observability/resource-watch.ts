@@ -36,8 +36,11 @@ type Reader = "log" | "authenticated" | "anonymous";
 /** Measures what runs out or expires on this server, for its metrics, its log and the tools. */
 export class ResourceWatch {
   readonly #context: ResourceContext;
-  /** The conditions that were logged: when, and whether their end has been logged since. */
-  readonly #logged = new Map<string, { readonly atMs: number; hasEnded: boolean }>();
+  /** The conditions that were logged: when, with which problems, and whether their end has been logged since. */
+  readonly #logged = new Map<
+    string,
+    { readonly atMs: number; readonly problems: readonly string[]; hasEnded: boolean }
+  >();
   #disks: () => readonly DiskSpace[] = () => [];
   #descriptorsMax = 0;
 
@@ -69,15 +72,16 @@ export class ResourceWatch {
     return Object.fromEntries(findings.map(({ id, problems }) => [id, problems]));
   }
 
-  /** A lasting condition is logged daily, and one that comes and goes at most hourly. */
+  /** A lasting condition is logged daily, and one that recurs or has a new problem at most hourly. */
   #log(): void {
     const { log, clock } = this.#context.ports;
     const nowMs = clock.now().elapsedMs;
     const findings = this.#examine("log").filter(({ id }) => !LOGGED_ELSEWHERE.includes(id));
     for (const { id, level, problems, meaning, fix } of findings) {
       const last = this.#logged.get(id);
-      if (last !== undefined && nowMs - last.atMs < (last.hasEnded ? HOUR_MS : DAY_MS)) continue;
-      this.#logged.set(id, { atMs: nowMs, hasEnded: false });
+      const isKnown = last?.hasEnded === false && problems.every((each) => last.problems.includes(each));
+      if (last !== undefined && nowMs - last.atMs < (isKnown ? DAY_MS : HOUR_MS)) continue;
+      this.#logged.set(id, { atMs: nowMs, problems, hasEnded: false });
       log[level === "error" ? "error" : "warn"]({ condition: id }, [...problems, meaning, fix].join(" "));
     }
     for (const [id, last] of this.#logged) {
