@@ -23,8 +23,11 @@ export interface Size {
   bytes: number;
 }
 
-/** A page starts at a czxid, and skips `offset` children that have exactly that czxid. */
-export type ScanPosition = readonly [czxid: number, offset: number];
+/**
+ * A page starts at a czxid. Among the children with exactly that czxid it starts at `name`, because a delete shifts
+ * offsets. If that child no longer exists, it skips `offset` of them.
+ */
+export type ScanPosition = readonly [czxid: number, offset: number, name?: string];
 
 export interface ScanRequest {
   readonly path: string;
@@ -115,11 +118,14 @@ export function scanPath({ path, top, from }: ScanRequest): string {
 /** Returns undefined for any other path. */
 export function parseScanPath(text: string): ScanRequest | undefined {
   const at = text.indexOf(MARK);
-  const numbers = at < 0 ? null : /^(\d{1,4}),(\d{1,16}),(\d{1,10})$/.exec(text.slice(at + MARK.length));
-  if (numbers === null) return undefined;
+  const fields =
+    at < 0 ? null : /^(\d{1,4}),(\d{1,16}),(\d{1,10})(?:,([^/]+))?$/.exec(text.slice(at + MARK.length));
+  if (fields === null) return undefined;
+  const [, top, czxid, offset, name] = fields;
+  const from = [Number(czxid), Number(offset)] as const;
   return {
     path: text.slice(0, at) || "/",
-    top: Number(numbers[1]),
-    from: [Number(numbers[2]), Number(numbers[3])],
+    top: Number(top),
+    from: name === undefined ? from : [...from, name],
   };
 }

@@ -119,6 +119,23 @@ test("du reads thousands of children in a few bounded pages", async () => {
   expect(scans).toHaveBeenCalledTimes(2);
 });
 
+test.each([
+  ["an earlier sibling is deleted", -5, false],
+  ["a later sibling is deleted", 5, false],
+  ["the next child is deleted", 0, false],
+  ["the next child is recreated", 0, true],
+])("a scan resumes inside one multi after %s", async (_, distance, isRecreated) => {
+  const names = range(1, 1500).map((at) => `${at}, "é"\u2028`);
+  await zk.multi([op.create("/a"), ...names.map((name) => op.create(`/a/${name}`))]);
+  const first = (await zk[SCAN_CHILDREN]({ path: "/a", top: 0, from: [0, 0] }, {}))!;
+  const deleted = names[first.entries.length + distance]!;
+  await zk.delete(`/a/${deleted}`);
+  if (isRecreated) await zk.create(`/a/${deleted}`);
+  const second = (await zk[SCAN_CHILDREN]({ path: "/a", top: 0, from: first.next! }, {}))!;
+  const unread = names.slice(first.entries.length).filter((name) => name !== deleted);
+  expect(second.entries.map(({ name }) => name)).toEqual(isRecreated ? [...unread, deleted] : unread);
+});
+
 test("rules hide subtrees and forbid deletions, and are not listed themselves", async () => {
   for (const path of ["/hidden", "/fixed"]) await createMany(path, 2, "abc");
   const admin = await server.connect({ auth: [{ scheme: "digest", auth: "root:s3cr3t" }] });

@@ -62,7 +62,10 @@ class ChildrenScan {
   read(parent: NodeRef): ScanPage {
     const { tree } = this.#context;
     const page = this.#page;
-    const [fromCzxid, skipped] = this.#request.from;
+    const [fromCzxid, skipped, name] = this.#request.from;
+    const first = name === undefined ? NO_NODE : tree.child(parent, name);
+    const hasFirst = first !== NO_NODE && tree.czxid(first) === fromCzxid;
+    let hasStarted = false;
     let czxid = fromCzxid;
     let offset = 0;
     tree.visitChildrenByAge(parent, fromCzxid, (child) => {
@@ -71,10 +74,12 @@ class ChildrenScan {
         offset = 0;
       }
       if (this.#work >= PAGE_WORK * (offset === 0 ? 1 : OVERRUN)) {
-        page.next = [czxid, offset];
+        page.next = offset === 0 ? [czxid, 0] : [czxid, offset, tree.nameOf(child)];
         return false;
       }
-      if (offset++ >= skipped || czxid !== fromCzxid) this.#add(child);
+      hasStarted ||= czxid !== fromCzxid || (hasFirst ? child === first : offset >= skipped);
+      if (hasStarted) this.#add(child);
+      offset++;
       return true;
     });
     tree.countVisits(this.#work);
