@@ -73,6 +73,15 @@ describe("two voters with an oracle", () => {
     expect(client.reply().err).toBe(0);
   });
 
+  test("a leader that is alone expires sessions", () => {
+    const cluster = leaveAlone(pair(), 2);
+    const { sessions } = cluster.peer(2).database;
+    cluster.drop(cluster.connect(2, 4 * TICK_MS));
+    expect(sessions.size).toBe(1);
+    cluster.advance(6 * TICK_MS);
+    expect(sessions.size).toBe(0);
+  });
+
   test("a grant does not replace the acknowledgement of a partner that has come back", () => {
     const cluster = leaveAlone(pair(), 2);
     startServing(cluster, 1);
