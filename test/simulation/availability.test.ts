@@ -66,6 +66,7 @@ it.each([
 it.each([
   ["a reconnect waits for a quorum", 311],
   ["a follower cannot reach the successor", 1339],
+  ["an overdue acknowledgement arrives before the next ping", 1965],
 ])("the comparison passes when %s (seed %i)", async (_name, seed) => {
   expect((await compare(scheduleOf(seed))).regressions).toEqual([]);
 });

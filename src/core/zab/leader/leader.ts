@@ -420,7 +420,7 @@ export class Leader implements Role {
       this.#end.ended(`no quorum has joined this leader within initLimit (${initLimitMs} ms)`);
       return;
     }
-    this.#learners.closeLate();
+    this.#learners.closeLate(nowMs >= this.#nextPingMs);
     if (this.#roll.isOverdue) {
       this.#end.ended("the change of the epoch was not acknowledged in time");
       return;

@@ -301,7 +301,7 @@ export class ObserverMaster {
 
   tick(): void {
     const { nowMs, tickMs, lastZxid } = this.#context;
-    this.#learners.closeLate();
+    this.#learners.closeLate(nowMs >= this.#nextPingMs);
     if (nowMs < this.#nextPingMs) return;
     this.#nextPingMs = nowMs + tickMs / 2;
     this.#learners.ping(lastZxid);

@@ -103,13 +103,16 @@ export class ServedLearners {
     }
   }
 
-  /** Disconnects learners that have been silent for too long or whose acknowledgement is overdue. */
-  closeLate(): void {
+  /**
+   * Disconnects learners that have been silent for too long or whose acknowledgement is overdue. As in Apache,
+   * acknowledgements are checked only when a ping is due, so that other timers do not disconnect a learner sooner.
+   */
+  closeLate(isPingDue: boolean): void {
     const { nowMs, syncLimitMs } = this.#context;
     for (const learner of [...this.#byLink.values()]) {
       if (nowMs >= learner.deadlineMs)
         this.close(learner, `nothing was received from it for ${nowMs - learner.lastContactMs} ms`);
-      else if (learner.phase === "serving" && learner.isLate(nowMs, syncLimitMs)) {
+      else if (isPingDue && learner.phase === "serving" && learner.isLate(nowMs, syncLimitMs)) {
         this.close(learner, `a proposal was not acknowledged within syncLimit (${syncLimitMs} ms)`);
       }
     }
