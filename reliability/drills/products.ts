@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, renameSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { REPOSITORY } from "../../test/support/repository/root.ts";
 import type { ServerKind } from "../../test/support/servers/server-process.ts";
@@ -33,14 +33,14 @@ export function productOf(name: string): DrilledProduct {
   return { kind: "menagerie", checkout };
 }
 
-/** Builds a commit from the git history with today's packages, once. Other products need no build. */
+/** Builds a commit from the git history with its own packages, once. Other products need no build. */
 export function buildProduct(name: string): void {
   if (!isCommit(name) || existsSync(join(BUILDS, name))) return;
   mkdirSync(BUILDS, { recursive: true });
   const directory = mkdtempSync(join(BUILDS, "building-"));
   const archive = execFileSync("git", ["archive", name], { cwd: REPOSITORY, maxBuffer: 2 ** 30 });
   execFileSync("tar", ["-x", "-C", directory], { input: archive });
-  symlinkSync(join(REPOSITORY, "node_modules"), join(directory, "node_modules"));
+  execFileSync("npm", ["ci", "--ignore-scripts"], { cwd: directory });
   execFileSync(process.execPath, ["scripts/build.mjs", "--no-types"], { cwd: directory });
   renameSync(directory, join(BUILDS, name));
 }
