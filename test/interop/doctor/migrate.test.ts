@@ -66,10 +66,12 @@ async function expectSilentDoctor(): Promise<void> {
   const results = await Promise.all(
     targets.map((target) => menagerie("doctor", ...target, "--json", "--ignore", OF_THE_MACHINE)),
   );
-  for (const { code, text } of results) {
+  for (const [index, { code, text }] of results.entries()) {
     const { findings, gaps } = JSON.parse(text) as Examination;
     expect([findings, code]).toEqual([[], 0]);
-    expect(gaps.filter((gap) => !/^(most settings|the membership) of/.test(gap))).toEqual([]);
+    const others = gaps.filter((gap) => !/^(most settings|the membership) of/.test(gap));
+    const isLiveApache = index === 0 && ensemble.member(1).kind !== "menagerie";
+    expect(others).toEqual(isLiveApache ? [expect.stringMatching(/^the certificates, backups, disks/)] : []);
   }
 }
 
