@@ -35,9 +35,9 @@ export const STEPS = {
   simulation: suite("simulation", ["unit"], HALF_THE_CORES),
   package: suite("package", ["simulation", "newest"], HALF_THE_CORES),
   site: suite("site", ["package"], HALF_THE_CORES),
-  // The drills compare downtimes, so they run alone.
+  // The drills compare downtimes, so they run alone and one at a time.
   drills: {
-    command: ["npm", "run", "prove", "--", "drills", "--quick", "--jobs", "2"],
+    command: ["npm", "run", "prove", "--", "drills", "--quick"],
     needs: ["build", "peers"],
     after: ["site", "interop"],
   },
