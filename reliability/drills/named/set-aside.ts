@@ -22,7 +22,11 @@ export const DRILLS: readonly Drill[] = [
         op.hazards.isolate(await op.leader());
         await op.wait(3000);
         op.heal();
-        await op.settle();
+        // A deposed leader still reports its role until the first packets arrive.
+        await eventually(
+          op,
+          async () => [...(await op.site.roles()).values()].sort().join() === "follower,follower,leader",
+        );
       }
       const isSetAside = [1, 2, 3].some((id) => op.server(id).log().includes("is set aside in version-2"));
       op.expect(isSetAside, "a former leader has set its uncommitted txns aside");
