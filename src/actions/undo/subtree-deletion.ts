@@ -7,6 +7,8 @@ import { lastDeletion, type SendQuery } from "./last-deletion.ts";
 
 /** How many of the subtree's changes are searched. The window grows while the deletion fills most of it. */
 const WINDOWS = [20_000, 200_000, 1_000_000];
+/** How many deleted znodes are examined to decide whether their deletion was reverted. */
+const SAMPLE_MAX = 15;
 
 /** The period in which a subtree was deleted. */
 export interface SubtreeDeletion {
@@ -53,7 +55,6 @@ export async function subtreeDeletion(
     newer !== undefined &&
     (await wasReverted(
       sendQuery,
-      root,
       changes.filter(({ zxid }) => zxid >= start.zxid),
       end.zxid,
     ))
@@ -79,18 +80,22 @@ export async function subtreeDeletion(
   };
 }
 
-/** Whether most of the znodes that these changes deleted were created again after `from`. */
+/**
+ * Whether most of the znodes that these changes deleted were created again after `from`. Each sampled znode has a query
+ * of its own, because the writes of a busy subtree could push its creation out of any window.
+ */
 async function wasReverted(
   sendQuery: SendQuery,
-  root: string,
   changes: readonly SubtreeChange[],
   from: string,
 ): Promise<boolean> {
-  const later = await search(sendQuery, root, { from });
-  // Any later change shows that the znode existed again, even if its creation precedes the searched window.
-  const existed = new Set(later.changes.map(({ path }) => path));
   const deleted = changes.filter(({ kind }) => kind === "delete");
-  return 2 * deleted.filter(({ path }) => existed.has(path)).length > deleted.length;
+  const sample = deleted.filter((_, at) => at % Math.ceil(deleted.length / SAMPLE_MAX) === 0);
+  const existed = new Set<string>();
+  for (const { path } of sample)
+    for await (const line of sendQuery({ queryType: "changes", path, from, last: 1, dataBytesMax: 0 }))
+      if (line.type === "change" && Number(line.zxid) > Number(from)) existed.add(path);
+  return 2 * existed.size > sample.length;
 }
 
 /** Finds a deletion that stopped before it reached the root, as when its client was blocked. */

@@ -555,14 +555,17 @@ test("undo PATH restores a deletion that stopped midway, and keeps the applicati
 });
 
 test("undo PATH prefers a recent partial deletion to an older one that was undone", async () => {
-  const root = await newTree(2);
+  const root = await newTree(3);
   await anyone.deleteAll(root);
   await menagerie("undo", root, "--yes");
   await zk.set(`${root}/b0/n0`, "newer");
   await zk.create(`${root}/b0/added`);
+  // These push the first undo out of the window of changes that is searched.
+  for (let round = 0; round < 21; round++)
+    await Promise.all(Array.from({ length: 1000 }, () => zk.set(`${root}/b1`, "beat")));
   await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
   expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 12 changes");
-  expect([await size(root), (await zk.getText(`${root}/b0/n0`)).value]).toEqual([24, "newer"]);
+  expect([await size(root), (await zk.getText(`${root}/b0/n0`)).value]).toEqual([35, "newer"]);
 });
 
 test("undo PATH names the deletions that it leaves out, with a command that reverts them", async () => {
