@@ -40,7 +40,8 @@ export function buildProduct(name: string): void {
   const directory = mkdtempSync(join(BUILDS, "building-"));
   const archive = execFileSync("git", ["archive", name], { cwd: REPOSITORY, maxBuffer: 2 ** 30 });
   execFileSync("tar", ["-x", "-C", directory], { input: archive });
-  execFileSync("npm", ["ci", "--ignore-scripts"], { cwd: directory });
+  // `npm ci` rejects the first release, whose lock file omits the packages of other platforms.
+  execFileSync("npm", ["install", "--ignore-scripts"], { cwd: directory });
   execFileSync(process.execPath, ["scripts/build.mjs", "--no-types"], { cwd: directory });
   renameSync(directory, join(BUILDS, name));
 }
