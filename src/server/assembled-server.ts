@@ -28,6 +28,8 @@ export interface EnsembleLinks {
   beginStop(): void;
   /** Whether requests of clients are waiting for a new leader. */
   holdsClients(): boolean;
+  /** Whether this member has no leader, or leads without links to a quorum. */
+  lacksQuorum(): boolean;
   /** Transfers the leadership if this member has it. Resolves when that has succeeded or failed. */
   resign(): Promise<void>;
   /** Closes all links and ports. */

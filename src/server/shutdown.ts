@@ -122,8 +122,11 @@ class ClientRelease {
 
   #isFinished({ id, outputBytes }: ClientConnection): boolean {
     if (!this.#isWaiting) return true;
+    const { ensemble } = this.#context;
+    // Without a quorum, this server's restart may be what the service is waiting for.
+    if (this.#waitedMs >= STEP_MAX_MS && ensemble?.lacksQuorum() === true) return true;
     // A hold hides the connections, and ends by its own limits.
-    if (this.#context.ensemble?.holdsClients() === true) return false;
+    if (ensemble?.holdsClients() === true) return false;
     const connection = this.#context.machine().connections.get(id);
     if (connection === undefined || !(hasPendingRequests(connection) || outputBytes > 0)) return true;
     return this.#waitedMs >= connection.silenceLimitMs * SESSION_WAIT_MAX;

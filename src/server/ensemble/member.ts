@@ -3,6 +3,7 @@ import { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
 import { isKnown } from "../../core/quorum/quorum-view.ts";
 import { busyPings } from "../../core/zab/failure-detection/busy-ping.ts";
 import { statusIn } from "../../core/zab/failure-detection/status-message.ts";
+import { Leader } from "../../core/zab/leader/leader.ts";
 import { Peer } from "../../core/zab/peer.ts";
 import type { PeerInput, PeerReady } from "../../core/zab/peer-io.ts";
 import { bindPeerStats } from "../../metrics/machine-metrics.ts";
@@ -88,6 +89,8 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
     beginStop: () => transfers.beginStop(),
     resign: () => transfers.resign(),
     holdsClients: () => machine.isHolding,
+    lacksQuorum: () =>
+      machine.role instanceof Leader ? !machine.role.isQuorumConnected : machine.role === null,
     async end() {
       transfers.close();
       exchange.close();

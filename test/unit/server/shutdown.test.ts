@@ -20,7 +20,7 @@ interface Client {
 }
 
 /** Stops a server with these clients, whose sessions have a timeout of 6 s. `steps` records what happens when. */
-function stop(role: string, clients: Client[], resignMs = 0) {
+function stop(role: string, clients: Client[], resignMs = 0, links = {}) {
   vi.useFakeTimers({ now: 0 });
   onTestFinished(() => void vi.useRealTimers());
   const steps = new Map<string, number>();
@@ -39,7 +39,7 @@ function stop(role: string, clients: Client[], resignMs = 0) {
   };
   const context = {
     machine: () => ({ role, connections }),
-    ensemble: { beginStop() {}, holdsClients: () => false, resign },
+    ensemble: { beginStop() {}, holdsClients: () => false, lacksQuorum: () => false, resign, ...links },
     gateway: { connections: () => sockets, closeAll: async () => step("close")() },
   } as unknown as Parameters<typeof finishClients>[0];
   void finishClients(context, { clock, timer }, LIMIT_MS);
@@ -86,4 +86,13 @@ it("a slow hand-over delays the clients by half a second, and the stop waits for
   expect([...steps.keys()]).toEqual(["resign", "release 0"]);
   await vi.advanceTimersByTimeAsync(2600);
   expect(steps.get("close")).toBeGreaterThanOrEqual(3000);
+});
+
+it.each([false, true])("a member without a quorum stops within 300 ms (holding: %s)", async (isHolding) => {
+  const steps = stop("leader", [{ queue: [1] }], 0, {
+    lacksQuorum: () => true,
+    holdsClients: () => isHolding,
+  });
+  await vi.advanceTimersByTimeAsync(300);
+  expect([...steps.keys()]).toEqual(["resign", "release 0", "close"]);
 });
