@@ -20,11 +20,14 @@ export const ZOOKEEPER_VERSION = "3.9.4";
 /** This package's own version. */
 export const MENAGERIE_VERSION: string = build.version;
 
+/** The commit that this package was built from. */
+export const COMMIT: string = build.revision;
+
 /** The build time as `yyyy-MM-dd HH:mm UTC`. */
 const BUILT_AT = `${build.builtAt} UTC`;
 
 /**
- * The version in Apache's `x.y.z-QUALIFIER` format, such as `3.9.4-menagerie-0.2.0`. Existing parsers accept only
+ * The version in Apache's `x.y.z-QUALIFIER` format, such as `3.9.4-menagerie-0.3.0`. Existing parsers accept only
  * letters, digits, dots and hyphens.
  */
 export const VERSION = `${ZOOKEEPER_VERSION}-menagerie-${MENAGERIE_VERSION}`;
@@ -33,7 +36,7 @@ export const VERSION = `${ZOOKEEPER_VERSION}-menagerie-${MENAGERIE_VERSION}`;
  * What `srvr`, `stat`, `envi`, `mntr` and the admin commands print: `<version>-<revision>, built on <date>` (operations
  * 1.5).
  */
-export const VERSION_TEXT = `${VERSION}-${build.revision}, built on ${BUILT_AT}`;
+export const VERSION_TEXT = `${VERSION}-${COMMIT}, built on ${BUILT_AT}`;
 
 /** The line that `zkServer.sh version` prints. */
 export const VERSION_LINE = `Apache ZooKeeper, version ${VERSION} ${BUILT_AT}`;

@@ -1,4 +1,4 @@
-import { MENAGERIE_VERSION, ZOOKEEPER_VERSION } from "../../base/version.ts";
+import { COMMIT, MENAGERIE_VERSION, ZOOKEEPER_VERSION } from "../../base/version.ts";
 import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG } from "../frame/flags.ts";
 import { BACKUP_COMMANDS } from "./backup.ts";
@@ -25,12 +25,14 @@ const version = defineCommand<{ json?: boolean }>({
   flags: [JSON_FLAG],
   examples: ["menagerie version"],
   async run({ flags, output }) {
-    output.out(`${flags.json ? JSON.stringify({ version: MENAGERIE_VERSION }) : VERSION_TEXT}\n`);
+    output.out(
+      `${flags.json ? JSON.stringify({ version: MENAGERIE_VERSION, commit: COMMIT }) : VERSION_TEXT}\n`,
+    );
     return 0;
   },
 });
 
-const VERSION_TEXT = `menagerie ${MENAGERIE_VERSION} (compatible with ZooKeeper ${ZOOKEEPER_VERSION})`;
+const VERSION_TEXT = `menagerie ${MENAGERIE_VERSION} (compatible with ZooKeeper ${ZOOKEEPER_VERSION}), commit ${COMMIT}`;
 
 /** The `menagerie` program with all its commands. Within a group, help lists them in this order. */
 export const PROGRAM: CommandDefinition = {

@@ -158,12 +158,12 @@ test.each([
   expect(outcome.stderr).toContain(reported);
 });
 
-test("--version names both versions", async () => {
+test("--version names both versions and the commit", async () => {
   const { stdout } = await checkout.run(process.execPath, [
     checkout.path("dist/bin/menagerie.js"),
     "--version",
   ]);
-  expect(stdout).toMatch(/^menagerie \d\S+ \(compatible with ZooKeeper 3\.9\.4\)/);
+  expect(stdout).toMatch(/^menagerie \d\S+ \(compatible with ZooKeeper 3\.9\.4\), commit [\da-f]{7,}\n/);
 });
 
 test("menagerie server start and stop behave as in zkServer.sh", async () => {
