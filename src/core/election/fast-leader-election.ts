@@ -4,7 +4,7 @@ import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { MembershipRules } from "../quorum/build-membership.ts";
 import { type Membership, MembershipError, sameMembers } from "../quorum/membership.ts";
 import { formatMembership, parseMembershipText } from "../quorum/membership-text.ts";
-import { type QuorumView, votersOf } from "../quorum/quorum-view.ts";
+import { containsAllQuorums, type QuorumView, votersOf } from "../quorum/quorum-view.ts";
 import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
 import { type ElectionReply, ElectionReplyLimit } from "./reply-limit.ts";
@@ -82,8 +82,10 @@ export class FastLeaderElection {
   readonly #lookingPeers = new Set<number>();
   /** See {@link historyOf}. */
   readonly #histories = new Map<number, Candidate>();
-  /** The last vote of each voter during this search, unless the voter has become unreachable since. */
+  /** The last vote of each voter since this search began, unless the search has found the voter unreachable since. */
   readonly #received = new Map<number, ElectionVote>();
+  /** The result of the last search, until the leader serves. */
+  #result: ElectionVote | undefined;
   /** Apache's logical clock. It keeps its value from one search to the next. */
   #round = 0;
   #intervalMs = 0;
@@ -107,7 +109,7 @@ export class FastLeaderElection {
   start(self: ElectionSelf, nowMs: number): void {
     this.#adopt(self);
     this.#decided = undefined;
-    this.#serving = undefined;
+    this.#serving = this.#result = undefined;
     this.#search = new ElectionRound(self, this.#round + 1, this.#options.rules?.hasOracle);
     this.#round = this.#search.round;
     this.#intervalMs = this.#options.minIntervalMs;
@@ -167,6 +169,20 @@ export class FastLeaderElection {
     return this.#search?.isBacked === false;
   }
 
+  /**
+   * Whether so many voters have left the elected leader that the rest are no quorum. Those that have left cannot return
+   * either, because they join only a leader that a quorum follows.
+   */
+  get isAbandoned(): boolean {
+    if (this.#result === undefined || this.#options.rules?.hasOracle === true) return false;
+    const { leader, electionEpoch } = this.#result;
+    const backers = new Set([leader]);
+    for (const [sid, vote] of this.#received)
+      if (vote.leader === leader && (vote.state !== "looking" || vote.electionEpoch === electionEpoch))
+        backers.add(sid);
+    return !containsAllQuorums(this.#self!.view, backers);
+  }
+
   get proposedLeader(): number | undefined {
     return this.#search?.vote.leader;
   }
@@ -210,8 +226,10 @@ export class FastLeaderElection {
     if (search !== null && this.#offersOtherMembers(fromSid, notification, self)) return;
     if (!voters.has(fromSid)) {
       this.#replyToNonVoter(fromSid, notification, nowMs);
-    } else if (search !== null) {
-      this.#received.set(fromSid, notification);
+      return;
+    }
+    this.#received.set(fromSid, notification);
+    if (search !== null) {
       if (notification.leader === fromSid) this.#noteHistory(notification);
       this.#count(search, fromSid, notification, nowMs);
     } else if (this.#serving !== undefined && notification.state === "looking") {
@@ -366,6 +384,7 @@ export class FastLeaderElection {
   #decide(search: ElectionRound, vote: ElectionVote, unsentTo = this.#send.map(({ to }) => to)): void {
     this.#round = search.round;
     this.setServing(vote.state, vote);
+    this.#result = vote;
     this.#decided = { state: vote.state, vote };
     const waiting = new Set(unsentTo.filter((to) => this.#lookingPeers.has(to)));
     this.#send = [];
@@ -395,6 +414,7 @@ export class FastLeaderElection {
 
   #endSearch(): void {
     this.#search = null;
+    this.#result = undefined;
     this.#unreached.clear();
     this.#repeatAtMs = this.#retryAtMs = this.#finishAtMs = Number.POSITIVE_INFINITY;
   }

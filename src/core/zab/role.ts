@@ -34,7 +34,7 @@ export interface Role {
   /** Called when the log has become durable up to `PeerContext.durable`. */
   persisted(): void;
   /** Called when another voter is found to be looking for a leader. */
-  disloyal?(): void;
+  disloyal?(isAbandoned: boolean): void;
   checkInvariants?(): void;
   /** Releases the role's links and ports. Returns the entries that it logged but did not apply, oldest first. */
   stop(): readonly LogEntry[];

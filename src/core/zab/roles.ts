@@ -206,11 +206,12 @@ export class Roles {
       for (const message of output.malformed)
         this.#context.notice("warn", `malformed notification of ${message}`);
       for (const { from, reason } of output.invalid) this.#context.peerOutbox.endElectionLink(from, reason);
-      if (output.disloyalVoters.length > 0) this.#current?.disloyal?.();
       const hasChanged = this.#elected(output);
+      const { isAbandoned } = this.#election;
+      if (isAbandoned || output.disloyalVoters.length > 0) this.#current?.disloyal?.(isAbandoned);
       // Send after the role change, because entering a role discards all queued notifications.
       if (output.send.length > 0 && !this.#between.isNow) this.#context.peerOutbox.notify(output.send);
-      if (!hasChanged) return;
+      if (!hasChanged && !isAbandoned) return;
     }
   }
 

@@ -447,8 +447,15 @@ export class Leader implements Role {
     if (this.#contact.release() || hasSynced) this.#context.server?.commitsAdvanced();
   }
 
-  /** A voter is looking for a leader. Steps down if no epoch was agreed within `leader.maxTimeToWaitForEpoch`. */
-  disloyal(): void {
+  /**
+   * A voter is looking for a leader. Steps down if no quorum can join any more, or if no epoch was agreed within
+   * `leader.maxTimeToWaitForEpoch`.
+   */
+  disloyal(isAbandoned: boolean): void {
+    if (isAbandoned && !this.isQuorumConnected) {
+      this.#end.ended("the voters that elected this server look for another leader");
+      return;
+    }
     const { ensemble, nowMs, peerStats } = this.#context;
     const { waitForEpochMaxMs } = ensemble;
     if (waitForEpochMaxMs < 0 || this.zabPhase !== "discovery") return;
