@@ -73,6 +73,8 @@ class RestoringLeader implements Role {
     this.#end = end;
     this.#zxid = nextZxid(leader.lastProposed);
     this.#giveUpAtMs = context.nowMs + context.initLimitMs;
+    // The log accepts no txn while the snapshot is installed.
+    leader.sendProposals();
     context.stopServer();
     database.tree.lastProcessedZxid = database.lastChangeZxid = this.#zxid;
     context.database = database;

@@ -160,6 +160,11 @@ export class Outbox {
     this.#append.push(entry);
   }
 
+  /** Whether this turn writes to the log, so that another entry would share that flush. */
+  get hasAppends(): boolean {
+    return this.#append.length > 0;
+  }
+
   /** Asks the host to pause or resume reading from the connection's socket. */
   setReading(connection: Connection, isPaused: boolean): void {
     if (connection.isReadingPaused === isPaused) return;

@@ -156,7 +156,13 @@ export class Leader implements Role {
 
   /** Starts a transfer to `successor`, or to any follower that is ready. The leader must be serving. */
   startTransfer(successor: number | undefined, listener: TransferListener): void {
+    this.sendProposals();
     this.#transfer.start(successor, listener);
+  }
+
+  /** Logs and sends the proposals that wait for their batch. */
+  sendProposals(): void {
+    this.#leadership.proposals?.send();
   }
 
   /** Whether new writes wait, because this leader is about to name its successor. */
@@ -173,6 +179,7 @@ export class Leader implements Role {
     return Math.min(
       this.#nextPingMs,
       this.#leadership.deadlineMs,
+      this.#leadership.proposals?.nextDeadline ?? Number.POSITIVE_INFINITY,
       this.#learners.nextDeadline,
       this.#roll.nextDeadline,
       this.#transfer.nextDeadline,
@@ -306,7 +313,7 @@ export class Leader implements Role {
       if (isNewInformation) this.#advance();
       return;
     }
-    if (zxid > this.lastProposed) {
+    if (zxid > (this.#leadership.proposals?.sent ?? this.lastProposed)) {
       this.#learners.close(learner, `ACK of ${zxidText(zxid)}, which was never proposed`);
       return;
     }
@@ -413,6 +420,7 @@ export class Leader implements Role {
   // Time
 
   tick(): void {
+    this.#leadership.proposals?.sendIfDue();
     const { nowMs, tickMs, initLimitMs, server } = this.#context;
     if (nowMs >= this.#nextPingMs || (server !== null && nowMs >= server.sessions.nextDeadline))
       this.#expiryPause.check();
@@ -472,6 +480,7 @@ export class Leader implements Role {
     this.#syncs.stop();
     this.#transfer.stop();
     this.#learners.closeAll();
+    this.sendProposals();
     this.#context.peerOutbox.listen({ quorum: false, observerMaster: false });
     return this.#leadership.proposals?.entries() ?? [];
   }

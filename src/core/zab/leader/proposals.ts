@@ -18,17 +18,20 @@ import {
 import type { PeerContext } from "../peer-context.ts";
 import type { Packet } from "../peer-io.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import { BatchPacer } from "./batch-pacer.ts";
 
 /** A proposal that is not committed. */
 export interface Outstanding {
   readonly entry: LogEntry;
+  readonly packet: Packet;
   readonly session: SessionId;
   /**
    * The quorums that it needs: one in each configuration that counted when it was proposed (quorum-protocol 5.4). When
    * an earlier reconfig commits, the old configuration is dropped, because its voters may have left.
    */
   systems: readonly QuorumSystem[];
-  readonly proposedAtMs: number;
+  /** When it went to the logs. */
+  sentAtMs: number;
   /** The new configuration if this is a reconfig, otherwise undefined. */
   readonly reconfig: Membership | undefined;
 }
@@ -55,7 +58,8 @@ export interface Activation {
 
 /**
  * The leader's broadcast (quorum-protocol 4.4). Each txn is encoded once, and goes to the followers and to the leader's
- * log. It is committed when all of its quorums have it on disk and all earlier txns are committed.
+ * log when the {@link BatchPacer} allows. It is committed when all of its quorums have it on disk and all earlier txns
+ * are committed.
  */
 export class Proposals implements Broadcast {
   readonly #context: PeerContext;
@@ -64,6 +68,9 @@ export class Proposals implements Broadcast {
   readonly #outstanding = new Fifo<Outstanding>();
   /** Replies that wait for the commit of a proposal. */
   readonly #replies = new Map<Zxid, PendingPacket[]>();
+  readonly #pacer = new BatchPacer();
+  /** How many proposals at the end of `#outstanding` are in no log yet, because they wait for their batch. */
+  #unsent = 0;
   #systems: readonly QuorumSystem[] = [];
   #systemsOf: QuorumView | undefined;
   #proposed: Zxid;
@@ -88,9 +95,19 @@ export class Proposals implements Broadcast {
     return this.#proposed;
   }
 
+  /** The last proposal that a follower can have received. */
+  get sent(): Zxid {
+    return (this.#proposed - this.#unsent) as Zxid;
+  }
+
   /** The time from proposal to commit of the last committed txn. */
   get commitTimeMs(): number {
     return this.#commitTimeMs;
+  }
+
+  /** When {@link sendIfDue} must be called. */
+  get nextDeadline(): number {
+    return this.#unsent > 0 ? this.#pacer.sendAtMs : Number.POSITIVE_INFINITY;
   }
 
   /** Oldest first. */
@@ -101,7 +118,8 @@ export class Proposals implements Broadcast {
   /** The txns that are in the leader's log but not committed, oldest first. */
   entries(): LogEntry[] {
     const entries: LogEntry[] = [];
-    for (let at = 0; at < this.#outstanding.length; at++) entries.push(this.#outstanding.at(at)!.entry);
+    const logged = this.#outstanding.length - this.#unsent;
+    for (let at = 0; at < logged; at++) entries.push(this.#outstanding.at(at)!.entry);
     return entries;
   }
 
@@ -116,19 +134,40 @@ export class Proposals implements Broadcast {
     const reconfig = lastSeen?.version === zxid ? lastSeen : undefined;
     this.#outstanding.push({
       entry,
+      packet,
       session,
       systems: this.#currentSystems(),
-      proposedAtMs: context.nowMs,
+      sentAtMs: context.nowMs,
       reconfig,
     });
     context.peerStats.proposed(bytes.length);
-    context.append(entry);
-    for (const learner of this.#learners) {
-      if (!learner.isForwarding || learner.isObserver) continue;
-      learner.proposed(zxid, context.nowMs);
-      context.peerOutbox.send(learner.link, packet);
-    }
+    this.#unsent++;
+    this.#pacer.proposed(session, zxid, context.nowMs);
+    // A reconfig must reach the log before its configuration is stored, which this turn does (fault scenario F46).
+    if (reconfig !== undefined || context.outbox.hasAppends) this.send();
+    else this.sendIfDue();
     return entry;
+  }
+
+  sendIfDue(): void {
+    if (this.#context.nowMs >= this.nextDeadline) this.send();
+  }
+
+  /** Sends the proposals that wait for their batch to the leader's log and to the followers. */
+  send(): void {
+    if (this.#unsent === 0) return;
+    const context = this.#context;
+    for (; this.#unsent > 0; this.#unsent--) {
+      const proposal = this.#outstanding.at(this.#outstanding.length - this.#unsent)!;
+      proposal.sentAtMs = context.nowMs;
+      context.append(proposal.entry);
+      for (const learner of this.#learners) {
+        if (!learner.isForwarding || learner.isObserver) continue;
+        learner.proposed(proposal.entry.zxid, context.nowMs);
+        context.peerOutbox.send(learner.link, proposal.packet);
+      }
+    }
+    this.#pacer.sent(this.#proposed, context.nowMs);
   }
 
   #currentSystems(): readonly QuorumSystem[] {
@@ -142,6 +181,7 @@ export class Proposals implements Broadcast {
 
   /** Counts the leader's own acknowledgement after a write to its log. */
   persisted(): void {
+    this.#pacer.persisted(this.#context.durable, this.#context.nowMs);
     this.countAck(this.#context.sid, this.#context.durable);
     this.advance();
   }
@@ -179,15 +219,17 @@ export class Proposals implements Broadcast {
     const first = this.#outstanding.peek();
     if (first === undefined || zxid < first.entry.zxid) return;
     const acked = this.#outstanding.at(zxid - first.entry.zxid);
-    if (acked !== undefined) this.#context.peerStats.acked(sid, this.#context.nowMs - acked.proposedAtMs);
+    if (acked !== undefined) this.#context.peerStats.acked(sid, this.#context.nowMs - acked.sentAtMs);
   }
 
   /** Commits whatever has its quorums, in order. */
   advance(): void {
-    for (let next = this.#outstanding.peek(); next !== undefined; next = this.#outstanding.peek()) {
-      if (this.#isEnded || !this.#hasQuorums(next)) return;
+    while (this.#outstanding.length > this.#unsent) {
+      const next = this.#outstanding.peek()!;
+      if (this.#isEnded || !this.#hasQuorums(next)) break;
       this.#commit(next);
     }
+    this.sendIfDue();
   }
 
   #hasQuorums({ entry: { zxid }, systems }: Outstanding): boolean {
@@ -211,7 +253,8 @@ export class Proposals implements Broadcast {
     const { counters, summaries } = this.#context.peerStats;
     counters.commit_count++;
     counters.request_commit_queued++;
-    this.#commitTimeMs = this.#context.nowMs - next.proposedAtMs;
+    this.#commitTimeMs = this.#context.nowMs - next.sentAtMs;
+    this.#pacer.committed(next.session, zxid, next.sentAtMs, this.#context.nowMs);
     summaries.quorum_ack_latency.add(this.#commitTimeMs);
     if (leader === undefined) this.#announceCommit(entry);
     else this.#announceActivation(entry, leader);

@@ -1,0 +1,63 @@
+import { describe, expect, it } from "vitest";
+import { type ModelOptions, PacingModel } from "../../../support/zab/pacing-model.ts";
+
+type Load = ModelOptions["load"];
+
+/** Each client keeps `depth` writes outstanding, and pauses for up to `thinkMs` after a reply. */
+function closedLoop(clients: number, { thinkMs = 0.1, depth = 1 } = {}): Load {
+  return (model) => {
+    const next = (client: number): void =>
+      model.after(thinkMs * model.random(), () => model.write(client, () => next(client)));
+    for (let at = 0; at < clients * depth; at++) next(at % clients);
+  };
+}
+
+/** Twelve clients write in turn, regardless of the replies. */
+function openLoop(intervalMs: (random: number) => number): Load {
+  return (model) => {
+    const next = (client: number): void => {
+      model.write(client % 12);
+      model.after(intervalMs(model.random()), () => next(client + 1));
+    };
+    next(0);
+  };
+}
+
+/** The mean latency with pacing, relative to that without. */
+function latencyRatio(options: ModelOptions): number {
+  return new PacingModel(options, true).run() / new PacingModel(options, false).run();
+}
+
+describe.each([2.3, 8, 50])("pacing with flushes of %d ms", (ms) => {
+  const flushMs = [ms, ms, ms];
+
+  it.each([3, 12, 50])("gives %d synchronous clients one flush per write", (clients) => {
+    const options = { flushMs, load: closedLoop(clients) };
+    expect(new PacingModel(options, false).run()).toBeGreaterThan(1.5 * ms);
+    expect(new PacingModel(options, true).run()).toBeLessThan(1.1 * ms + 0.4);
+  });
+
+  it("does not wait for a follower's stalled disk", () => {
+    expect(latencyRatio({ flushMs: [ms, ms, 1e9], load: closedLoop(12) })).toBeLessThan(0.7);
+  });
+
+  it.each<[string, Partial<ModelOptions>]>([
+    ["a lone client", { load: closedLoop(1) }],
+    ["pipelined clients", { load: closedLoop(3, { depth: 8 }) }],
+    ["clients with long pauses", { load: closedLoop(12, { thinkMs: 4 * ms }) }],
+    ["a high steady rate", { load: openLoop(() => ms / 20) }],
+    ["random arrivals", { load: openLoop((random) => -Math.log(random) * ms) }],
+    ["a network that is slower than the disks", { hopMs: 2 * ms }],
+    ["a leader whose disk is the only slow one", { flushMs: [4 * ms, 0.2, 0.2], hopMs: 1 }],
+  ])("changes nothing for %s", (_, options) => {
+    expect(latencyRatio({ flushMs, load: closedLoop(12), ...options })).toBe(1);
+  });
+
+  it("is suspended for a steady rate that only resembles returning clients", () => {
+    expect(latencyRatio({ flushMs, load: openLoop(() => ms / 6) })).toBeLessThan(1.02);
+  });
+});
+
+it.each([0.2, 1, 200, 4000])("does not pace flushes of %d ms", (ms) => {
+  expect(latencyRatio({ flushMs: [ms, ms, ms], load: closedLoop(12) })).toBe(1);
+});
