@@ -8,13 +8,14 @@ const FLUSH_MS_MIN = 1.5;
 /** On a slower disk, a delay of one flush could matter to a timeout. */
 const FLUSH_MS_MAX = 100;
 /** A prompt write arrives within this many flush times after its session's previous write was committed. */
-const RETURN_FLUSHES = 0.5;
-/** It also arrives within this many after that write was sent, which excludes a network that is slower than the disks. */
+const RETURN_FLUSHES = 0.7;
+/** It also arrives within this many after that write was sent, which excludes slow networks. */
 const DEADLINE_FLUSHES = 2.5;
 /** Batches are paced while this share of the recent writes is prompt. */
 const PROMPT_SHARE_MIN = 0.8;
 /** A synchronous write takes about this many flush times without pacing. A longer mean cycle suspends pacing. */
-const CYCLE_FLUSHES_MAX = 1.75;
+const CYCLE_FLUSHES_MAX = 1.7;
+const CYCLE_FLUSHES_INITIAL = 1.5;
 const SUSPENSION_FLUSHES = 200;
 /** The weight of a new sample in the moving averages. */
 const SAMPLE_WEIGHT = 1 / 32;
@@ -48,7 +49,7 @@ export class BatchPacer {
   #sentAtMs = 0;
   #promptShare = 0;
   /** The mean time between two paced batches, in flush times. */
-  #cycleFlushes = 1 + RETURN_FLUSHES;
+  #cycleFlushes = CYCLE_FLUSHES_INITIAL;
   #suspendedUntilMs = NO_WAIT;
   #isPacing = false;
   #isIdle = true;
@@ -113,7 +114,7 @@ export class BatchPacer {
   }
 
   #msOf(flushes: number): number {
-    return Math.ceil(this.#flushTime.ms * flushes);
+    return Math.round(this.#flushTime.ms * flushes);
   }
 
   #endCycle(nowMs: number): void {

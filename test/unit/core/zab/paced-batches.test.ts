@@ -38,9 +38,9 @@ describe("a proposal that waits for its batch", () => {
     expect(early.reply().err).toBe(0);
   });
 
-  it("waits for half a flush if that client stays away, and the next proposal does not wait", () => {
+  it("waits for less than a flush if that client stays away, and the next proposal does not wait", () => {
     const { cluster, early, logged } = withWaitingProposal();
-    cluster.advance(FLUSH_MS / 2);
+    cluster.advance(FLUSH_MS * 0.7);
     expect(logged()).toEqual([0, 0, 0]);
     cluster.advance(1);
     expect(early.reply().err).toBe(0);
