@@ -68,7 +68,11 @@ export class BatchPacer {
     const isPrompt = previous !== undefined && nowMs <= previous.returnByMs;
     if (previous !== undefined) this.#forget(previous);
     this.#promptShare += (Number(isPrompt) - this.#promptShare) * SAMPLE_WEIGHT;
-    if (this.#promptShare < PROMPT_SHARE_MIN) this.#isPacing = false;
+    if (this.#isPacing && this.#promptShare < PROMPT_SHARE_MIN) {
+      // An abandoned cycle counts as the longest, or a load near the threshold would be delayed again and again.
+      this.#countCycle(DEADLINE_FLUSHES, nowMs);
+      this.#isPacing = false;
+    }
     if (!this.#suitsDisk) return;
     this.#latest.set(session, { session, zxid, isPrompt, returnByMs: NO_WAIT });
     if (isPrompt) this.#returned++;
@@ -76,7 +80,11 @@ export class BatchPacer {
 
   /** All proposals, the last of which is `zxid`, have been sent. */
   sent(zxid: Zxid, nowMs: number): void {
-    if (this.#isPacing && (this.#isIdle || nowMs >= this.#deadlineMs)) this.#endCycle(nowMs);
+    if (this.#isPacing && (this.#isIdle || nowMs >= this.#deadlineMs)) {
+      this.#countCycle(Math.min((nowMs - this.#sentAtMs) / this.#flushTime.ms, DEADLINE_FLUSHES), nowMs);
+      // If this batch queues behind an overdue flush, later proposals can still join it.
+      if (!this.#isIdle) this.#isPacing = false;
+    }
     this.#expire(nowMs);
     this.#flushTime.appended(zxid, nowMs);
     this.#sent = zxid;
@@ -117,13 +125,11 @@ export class BatchPacer {
     return Math.round(this.#flushTime.ms * flushes);
   }
 
-  #endCycle(nowMs: number): void {
-    const flushes = Math.min((nowMs - this.#sentAtMs) / this.#flushTime.ms, DEADLINE_FLUSHES);
+  #countCycle(flushes: number, nowMs: number): void {
     this.#cycleFlushes += (flushes - this.#cycleFlushes) * SAMPLE_WEIGHT;
-    const isTooSlow = Math.min(flushes, this.#cycleFlushes) > CYCLE_FLUSHES_MAX;
-    if (isTooSlow) this.#suspendedUntilMs = nowMs + this.#msOf(SUSPENSION_FLUSHES);
-    // If this batch queues behind an overdue flush, later proposals can still join it.
-    if (isTooSlow || !this.#isIdle) this.#isPacing = false;
+    if (Math.min(flushes, this.#cycleFlushes) <= CYCLE_FLUSHES_MAX) return;
+    this.#suspendedUntilMs = nowMs + this.#msOf(SUSPENSION_FLUSHES);
+    this.#isPacing = false;
   }
 
   #expire(nowMs: number): void {
