@@ -5,12 +5,16 @@ import { NO_NODE, type NodeRef } from "./tree-types.ts";
 const LANDMARK_BITS = 10;
 /** The first children of a znode are never landmarks, so small znodes take no memory here. */
 const CHILDREN_MIN = 256;
+/** One step of a sort reads or moves this many children, which takes about a millisecond. */
+const SORT_STEP = 32_768;
 
 /** The children that a znode had at one time, by czxid. Entries of deleted children are skipped when visited. */
 interface SortedChildren {
   readonly rows: Int32Array;
   readonly czxids: Float64Array;
 }
+
+type Sort = Generator<void, SortedChildren>;
 
 /**
  * Visits a znode's children in the order of their czxids, from any czxid on, without walking over the earlier ones.
@@ -22,8 +26,8 @@ interface SortedChildren {
 export class ChildOrder {
   readonly #rows: NodeRows;
   readonly #landmarks = new Map<NodeRef, NodeRef[]>();
-  /** The znodes whose children are out of order, with their index if it has been built. */
-  readonly #unsorted = new Map<NodeRef, SortedChildren | null>();
+  /** The znodes whose children are out of order, with their index or the sort that is building it. */
+  readonly #unsorted = new Map<NodeRef, SortedChildren | Sort | null>();
   #lastMarked: NodeRef = NO_NODE;
 
   constructor(rows: NodeRows) {
@@ -82,7 +86,7 @@ export class ChildOrder {
         if (this.#isStillChild(parent, rows[at]!, czxids[at]!) && !visit(rows[at]!)) return;
       }
       // The children that were created after the index are in order, at the end of the list.
-      linkedFrom = Math.max(czxidMin, czxids.at(-1)! + 1);
+      linkedFrom = Math.max(czxidMin, (czxids.at(-1) ?? -1) + 1);
     }
     const landmarks = this.#landmarks.get(parent) ?? [];
     const after = firstAtLeast(landmarks.length, (i) => this.#czxid(landmarks[i]!), linkedFrom);
@@ -92,9 +96,24 @@ export class ChildOrder {
     }
   }
 
+  /**
+   * Does a bounded part of the sort that a visit would need. Returns true once none is left.
+   * @param czxidMax the highest czxid in the tree
+   */
+  sortStep(parent: NodeRef, czxidMax: number): boolean {
+    if (!this.#unsorted.has(parent)) return true;
+    const sort = this.#unsorted.get(parent) ?? this.#sort(parent, czxidMax);
+    if ("rows" in sort) return true;
+    const step = sort.next();
+    this.#unsorted.set(parent, step.done ? step.value : sort);
+    this.#lastMarked = NO_NODE;
+    return step.done === true;
+  }
+
   #sorted(parent: NodeRef): SortedChildren {
     const count = this.#rows.int(parent, IntField.numChildren);
-    let sorted = this.#unsorted.get(parent) ?? this.#sort(parent, count);
+    while (!this.sortStep(parent, Number.POSITIVE_INFINITY));
+    let sorted = this.#unsorted.get(parent) as SortedChildren;
     if (sorted.rows.length > 2 * count) {
       const { rows, czxids } = sorted;
       // The last entry stays even if it is stale, because it marks where the children in order begin.
@@ -103,28 +122,27 @@ export class ChildOrder {
       sorted = { rows: rows.filter(isKept), czxids: czxids.filter(isKept) };
     }
     this.#unsorted.set(parent, sorted);
-    this.#lastMarked = NO_NODE;
     return sorted;
   }
 
-  #sort(parent: NodeRef, count: number): SortedChildren {
-    const linked = new Int32Array(count);
-    const czxids = new Float64Array(count);
-    let row = this.#rows.int(parent, IntField.firstChild);
-    for (let at = 0; at < count; at++, row = this.#rows.fixed(row, IntField.nextSibling)) {
-      linked[at] = row;
-      czxids[at] = this.#czxid(row);
+  /** Children may come and go between the steps. New ones have a czxid above `czxidMax`, and are left out. */
+  *#sort(parent: NodeRef, czxidMax: number): Sort {
+    const { rows, czxids } = newIndex(this.#rows.int(parent, IntField.numChildren));
+    let count = 0;
+    for (let read = 1; ; read++) {
+      if (read % SORT_STEP === 0) {
+        yield;
+        while (count > 0 && !this.#isStillChild(parent, rows[count - 1]!, czxids[count - 1]!)) count--;
+      }
+      const row =
+        count === 0
+          ? this.#rows.int(parent, IntField.firstChild)
+          : this.#rows.fixed(rows[count - 1]!, IntField.nextSibling);
+      if (row === NO_NODE || this.#czxid(row) > czxidMax) break;
+      rows[count] = row;
+      czxids[count++] = this.#czxid(row);
     }
-    // Sorting plain numbers and then placing each row is several times faster than sorting with a comparator.
-    czxids.sort();
-    const rows = new Int32Array(count);
-    const placed = new Int32Array(count);
-    const czxidAt = (at: number): number => czxids[at]!;
-    for (const child of linked) {
-      const first = firstAtLeast(count, czxidAt, this.#czxid(child));
-      rows[first + placed[first]!++] = child;
-    }
-    return { rows, czxids };
+    return yield* mergeSort({ rows: rows.subarray(0, count), czxids: czxids.subarray(0, count) });
   }
 
   #isStillChild(parent: NodeRef, row: NodeRef, czxid: number): boolean {
@@ -138,6 +156,30 @@ export class ChildOrder {
   #czxid(row: NodeRef): number {
     return this.#rows.double(row, DoubleField.czxid);
   }
+}
+
+function newIndex(count: number): SortedChildren {
+  return { rows: new Int32Array(count), czxids: new Float64Array(count) };
+}
+
+/** A stable sort by czxid. The built-in sorts cannot pause. */
+function* mergeSort(children: SortedChildren): Sort {
+  const count = children.rows.length;
+  let [from, to, moved] = [children, newIndex(count), 0];
+  for (let width = 1; width < count; width *= 2, [from, to] = [to, from]) {
+    for (let at = 0; at < count; ) {
+      const middle = Math.min(at + width, count);
+      const end = Math.min(middle + width, count);
+      for (let left = at, right = middle; at < end; at++) {
+        const isLeft = right === end || (left < middle && from.czxids[left]! <= from.czxids[right]!);
+        const next = isLeft ? left++ : right++;
+        to.rows[at] = from.rows[next]!;
+        to.czxids[at] = from.czxids[next]!;
+        if (++moved % SORT_STEP === 0) yield;
+      }
+    }
+  }
+  return from;
 }
 
 /** The row number is hashed, because parents that are filled in turns get rows in a regular pattern. */

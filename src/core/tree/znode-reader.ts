@@ -199,6 +199,11 @@ export class ZnodeReader {
     this.store.order.visit(n, czxidMin, visit);
   }
 
+  /** Does a bounded part of the sort that {@link visitChildrenByAge} may need. Returns true once none is left. */
+  sortChildrenStep(n: NodeRef): boolean {
+    return this.store.order.sortStep(n, this.store.czxidMax);
+  }
+
   /** The length of the name in bytes. */
   nameLength(n: NodeRef): number {
     return this.store.nameLength(n);

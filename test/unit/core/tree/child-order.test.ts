@@ -62,3 +62,19 @@ test("a page at the end of 200,000 children does not walk over them", () => {
   );
   expect(reads.mock.calls.length).toBeLessThan(3000);
 });
+
+test("a sort in steps misses no child while others come and go", () => {
+  const rng = createPrng(7);
+  const family = new Family();
+  const { store, czxids } = family;
+  for (let i = 0; i < 40_000; i++) family.add(1 + rng.below(30_000));
+  let steps = 0;
+  while (!store.order.sortStep(store.root, store.czxidMax)) {
+    // The first step ends among these.
+    if (steps++ === 0) for (const row of [...czxids.keys()].slice(32_000, 33_000)) family.remove(row);
+    for (let i = 0; i < 1500; i++) family.add(30_000 + steps);
+  }
+  expect(steps).toBeGreaterThan(10);
+  const expected = [...czxids].sort((a, b) => a[1] - b[1]).map(([row]) => row);
+  expect(family.page(0, Number.POSITIVE_INFINITY).join()).toBe(expected.join());
+});
