@@ -1,20 +1,14 @@
 import { batches } from "../base/batches.ts";
 import { performance, sleep } from "../base/real-time.ts";
-import { type Client, KeeperError } from "../client/index.ts";
-import {
-  DELETE_UNCHANGED,
-  type Denied,
-  GUARDED_FIELDS,
-  type GuardedZnode,
-} from "../protocol/children-scan.ts";
-import { isCode } from "../protocol/is-code.ts";
+import type { Client } from "../client/index.ts";
+import type { Denied, GuardedZnode } from "../protocol/children-scan.ts";
 import { parentOf } from "../protocol/path.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { ActionError } from "./action-error.ts";
 import { type FindCriteria, type FoundZnode, findZnodes } from "./find.ts";
+import { guardedDelete, statsOf } from "./guarded-delete.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
 import { checkRules, Permissions } from "./permissions.ts";
-import { absence } from "./walk/paced-walk.ts";
 
 /** The parent of a busy lock is empty between two holders. It must stay unchanged for this long to be deleted. */
 const QUIET_MS = 3000;
@@ -118,7 +112,8 @@ export async function applyDeletion(
       const startMs = performance.now();
       // Each child that this plan has deleted has raised the cversion by one.
       const expected = batch.map((each) => ({ ...each, cversion: (each.cversion + each.children) | 0 }));
-      const deleted = await deleteBatch(client, expected, onDeleted);
+      const { znodes: deleted, zxid } = await guardedDelete(client, expected);
+      if (zxid !== undefined) onDeleted?.(zxidText(zxid));
       done += deleted.length;
       report(done, count);
       await verifyDeleted(client, deleted);
@@ -131,43 +126,9 @@ export async function applyDeletion(
   return (await asOneOperation(client, root, () => trackWrites(client, writes, write))).done;
 }
 
-/** Resolves with the znodes that it has deleted. */
-async function deleteBatch(
-  client: Client,
-  batch: readonly GuardedZnode[],
-  onDeleted: DeletionOptions["onDeleted"],
-): Promise<readonly GuardedZnode[]> {
-  for (let znodes = batch; ; ) {
-    // This spares a failed txn for each changed znode, and on Apache most fields have no other check.
-    const [, stats] = await Promise.all([client.sync("/"), statsOf(client, znodes)]);
-    znodes = znodes.filter((znode, at) =>
-      GUARDED_FIELDS.every((field) => stats[at]?.[field] === znode[field]),
-    );
-    if (znodes.length === 0) return znodes;
-    try {
-      const zxid = await client[DELETE_UNCHANGED](znodes);
-      onDeleted?.(zxidText(zxid));
-      return znodes;
-    } catch (error) {
-      const changed = error instanceof KeeperError ? znodes.findIndex(({ path }) => path === error.path) : -1;
-      if (changed < 0 || !isCode(error, "BADVERSION", "NOTEMPTY", "NONODE", "NOCHILDRENFOREPHEMERALS"))
-        throw error;
-      znodes = znodes.toSpliced(changed, 1);
-    }
-  }
-}
-
 async function verifyDeleted(client: Client, znodes: readonly GuardedZnode[]): Promise<void> {
   const stats = await statsOf(client, znodes);
   const left = znodes.find(({ czxid }, at) => stats[at]?.czxid === czxid);
   if (left !== undefined)
     throw new ActionError(`${left.path} still exists, although the server has confirmed its deletion.`);
-}
-
-async function statsOf(
-  client: Client,
-  znodes: readonly GuardedZnode[],
-): Promise<(Omit<GuardedZnode, "path"> | null)[]> {
-  const stats = await Promise.all(znodes.map(({ path }) => client.exists(path).catch(absence)));
-  return stats.map((stat) => (typeof stat === "string" ? null : stat));
 }

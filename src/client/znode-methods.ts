@@ -320,7 +320,7 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /** @internal */
-  [DELETE_UNCHANGED](znodes: readonly GuardedZnode[]): Promise<Zxid> {
+  [DELETE_UNCHANGED](znodes: readonly GuardedZnode[]): Promise<Zxid | undefined> {
     return deleteUnchanged(this.#context, znodes, {});
   }
 

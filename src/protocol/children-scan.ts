@@ -24,10 +24,10 @@ export interface Size {
 }
 
 /**
- * A page starts at a czxid. Among the children with exactly that czxid it starts at `name`, because a delete shifts
- * offsets. If that child no longer exists, it skips `offset` of them.
+ * A page starts at a czxid, and among the children of that txn at a hash of their names. Unlike an offset, the hash
+ * is not shifted by deletes, and is the same on every server.
  */
-export type ScanPosition = readonly [czxid: number, offset: number, name?: string];
+export type ScanPosition = readonly [czxid: number, nameHash: number];
 
 export interface ScanRequest {
   readonly path: string;
@@ -118,14 +118,8 @@ export function scanPath({ path, top, from }: ScanRequest): string {
 /** Returns undefined for any other path. */
 export function parseScanPath(text: string): ScanRequest | undefined {
   const at = text.indexOf(MARK);
-  const fields =
-    at < 0 ? null : /^(\d{1,4}),(\d{1,16}),(\d{1,10})(?:,([^/]+))?$/.exec(text.slice(at + MARK.length));
+  const fields = at < 0 ? null : /^(\d{1,4}),(\d{1,16}),(\d{1,10})$/.exec(text.slice(at + MARK.length));
   if (fields === null) return undefined;
-  const [, top, czxid, offset, name] = fields;
-  const from = [Number(czxid), Number(offset)] as const;
-  return {
-    path: text.slice(0, at) || "/",
-    top: Number(top),
-    from: name === undefined ? from : [...from, name],
-  };
+  const [, top, czxid, nameHash] = fields;
+  return { path: text.slice(0, at) || "/", top: Number(top), from: [Number(czxid), Number(nameHash)] };
 }

@@ -6,7 +6,6 @@ import {
   type ScanRequest,
   scanPath,
 } from "../../protocol/children-scan.ts";
-import { ErrorCode } from "../../protocol/error-code.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { MultiResult } from "../../protocol/multi.ts";
 import { OpCode } from "../../protocol/opcode.ts";
@@ -21,13 +20,6 @@ import { op } from "../operations.ts";
 import type { GetResult } from "../types.ts";
 import { NOT_OFFERED } from "./server-offer.ts";
 
-const PROBE_NAME = "menagerie-probe";
-const PROBE_REJECTIONS: readonly number[] = [
-  ErrorCode.NOAUTH,
-  ErrorCode.QUOTAEXCEEDED,
-  ErrorCode.INVALIDACL,
-  ErrorCode.NODEEXISTS,
-];
 const UNCHECKED = {
   mzxid: -1,
   ctime: -1,
@@ -58,15 +50,15 @@ export async function scanChildren(
 }
 
 /**
- * Deletes leaves in one txn, and resolves with its zxid. A server with checkStat compares all guarded fields in that
- * txn, and any other only the version and that no ephemeral has replaced the znode.
+ * Deletes leaves in a txn that compares their guarded fields. Resolves with its zxid, or with undefined if the server
+ * has no checkStat.
  * @throws KeeperError with the path of the first znode that differs
  */
 export async function deleteUnchanged(
-  { client: { chroot }, dispatcher, offer }: CallContext,
+  { client: { chroot }, offer }: CallContext,
   znodes: readonly GuardedZnode[],
   options: CallOptions,
-): Promise<Zxid> {
+): Promise<Zxid | undefined> {
   const deletes = znodes.map(({ path, version }) => op.delete(path, { version }));
   const plain = deletes.map((each) => wireOp(each, chroot));
   const checks = znodes.map(
@@ -77,28 +69,10 @@ export async function deleteUnchanged(
       stat: { ...UNCHECKED, czxid, version, cversion, aversion },
     }),
   );
-  let call = new Call(OpCode.multi, null, { extra: [...checks, ...plain] });
+  const call = new Call(OpCode.multi, null, { extra: [...checks, ...plain] });
   // Inside a multi the leader decides a checkStat, so it depends on the offer of the bulk writes.
-  let results = await offer.submit<readonly MultiResult[]>(call, options, OpCode.tryRemove);
-  if (results === NOT_OFFERED) {
-    // An ephemeral cannot have children, so a child that exists only within the txn proves that a znode is none.
-    const probed = deletes.filter((_, at) => znodes[at]!.kind !== "ephemeral");
-    const probes = probed.flatMap(({ path }) => [
-      wireOp(op.create(`${path}/${PROBE_NAME}`), chroot),
-      wireOp(op.delete(`${path}/${PROBE_NAME}`), chroot),
-    ]);
-    call = new Call(OpCode.multi, null, { extra: [...probes, ...plain] });
-    results = await dispatcher.submit<readonly MultiResult[]>(call, options);
-    const isForbidden = results.some(
-      (each) => each.type === OpCode.error && PROBE_REJECTIONS.includes(each.err),
-    );
-    if (!isForbidden) {
-      writeResults([...probed.flatMap((each) => [each, each]), ...deletes], results, chroot, call.zxid);
-      return call.zxid;
-    }
-    call = new Call(OpCode.multi, null, { extra: plain });
-    results = await dispatcher.submit<readonly MultiResult[]>(call, options);
-  }
+  const results = await offer.submit<readonly MultiResult[]>(call, options, OpCode.tryRemove);
+  if (results === NOT_OFFERED) return undefined;
   writeResults([...deletes, ...deletes], results, chroot, call.zxid);
   return call.zxid;
 }

@@ -3,7 +3,10 @@ import { applyDeletion, planDeletion } from "../../../src/actions/delete-found.t
 import { measureUsage } from "../../../src/actions/usage.ts";
 import { connect, op } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { DELETE_RACES } from "../../support/clients/delete-races.ts";
 import { range } from "../../support/data/storage.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import { appears, BASE, readHolders, runPeer, section, sharedServer, TIMEOUT_MS } from "./shared-world.ts";
 
 const ROUNDS = 30;
@@ -47,3 +50,20 @@ describe.each(["menagerie", "apache-3.9"] as const)("find --delete on %s", (kind
     TIMEOUT_MS,
   );
 });
+
+it(
+  "find --delete on Apache spares what changes at the last moment, and can be undone",
+  async () => {
+    await using server = await startServerProcess("apache-3.9");
+    await using zk = await connect(server.address);
+    for (const [at, [, race]] of DELETE_RACES.entries()) await race(zk, `/race${at}`);
+
+    await zk.createAll("/old/a/b", { data: "kept" });
+    const run = (line: string) => runMenagerie(`${line} --yes --server ${server.address}`.split(" "));
+    const [, undo] = /run: menagerie (undo .*)/.exec((await run("find /old --name * --delete")).out)!;
+    expect(await zk.countDescendants("/old")).toBe(0);
+    expect(await run(`${undo} --data-dir ${server.dataDir}`)).toMatchObject({ code: 0 });
+    expect([await zk.countDescendants("/old"), (await zk.getText("/old/a/b")).value]).toEqual([2, "kept"]);
+  },
+  TIMEOUT_MS,
+);

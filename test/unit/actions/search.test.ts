@@ -14,8 +14,9 @@ import {
   Perms,
   READ_ACL,
 } from "../../../src/client/index.ts";
-import { DELETE_UNCHANGED, SCAN_CHILDREN } from "../../../src/protocol/children-scan.ts";
+import { DELETE_UNCHANGED, SCAN_CHILDREN, type ScanPosition } from "../../../src/protocol/children-scan.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
+import { DELETE_RACES } from "../../support/clients/delete-races.ts";
 import { range } from "../../support/data/storage.ts";
 
 const signal = new AbortController().signal;
@@ -119,21 +120,19 @@ test("du reads thousands of children in a few bounded pages", async () => {
   expect(scans).toHaveBeenCalledTimes(2);
 });
 
-test.each([
-  ["an earlier sibling is deleted", -5, false],
-  ["a later sibling is deleted", 5, false],
-  ["the next child is deleted", 0, false],
-  ["the next child is recreated", 0, true],
-])("a scan resumes inside one multi after %s", async (_, distance, isRecreated) => {
+test("a scan of one large multi returns each child once, although siblings are deleted between its pages", async () => {
   const names = range(1, 1500).map((at) => `${at}, "é"\u2028`);
   await zk.multi([op.create("/a"), ...names.map((name) => op.create(`/a/${name}`))]);
-  const first = (await zk[SCAN_CHILDREN]({ path: "/a", top: 0, from: [0, 0] }, {}))!;
-  const deleted = names[first.entries.length + distance]!;
-  await zk.delete(`/a/${deleted}`);
-  if (isRecreated) await zk.create(`/a/${deleted}`);
-  const second = (await zk[SCAN_CHILDREN]({ path: "/a", top: 0, from: first.next! }, {}))!;
-  const unread = names.slice(first.entries.length).filter((name) => name !== deleted);
-  expect(second.entries.map(({ name }) => name)).toEqual(isRecreated ? [...unread, deleted] : unread);
+  const read = async (from: ScanPosition) => (await zk[SCAN_CHILDREN]({ path: "/a", top: 0, from }, {}))!;
+  const [seen, unread]: [string[], string[]] = [[], []];
+  for (let page = await read([0, 0]); ; page = await read(page.next)) {
+    seen.push(...page.entries.map(({ name }) => name));
+    if (page.next === undefined) break;
+    unread.push((await read(page.next)).entries[0]!.name);
+    await zk.multi([...seen.slice(-2), unread.at(-1)].map((name) => op.delete(`/a/${name}`)));
+  }
+  expect(unread.length).toBeGreaterThan(0);
+  expect([...seen, ...unread].sort()).toEqual(names.sort());
 });
 
 test("rules hide subtrees and forbid deletions, and are not listed themselves", async () => {
@@ -219,17 +218,18 @@ describe("deleting the matches", () => {
     expect(await found("/a")).toEqual(["/a/1"]);
   });
 
-  test("without checkStat, spares a new ephemeral and needs no CREATE permission", async () => {
-    await createMany("/locks", 3);
-    vi.spyOn(ServerOffer.prototype, "submit").mockResolvedValue(NOT_OFFERED);
-    const send = zk[DELETE_UNCHANGED].bind(zk);
-    vi.spyOn(zk, DELETE_UNCHANGED).mockImplementationOnce((znodes) =>
-      CHANGES["was created again"]!().then(() => send(znodes)),
-    );
-    expect(await remove({})).toBe(2);
-    await zk.create("/locks/fixed", { acl: READ_ACL });
-    expect(await remove({})).toBe(1);
-    expect(await found("/locks")).toEqual(["/locks/1"]);
+  describe("without checkStat", () => {
+    beforeEach(() => void vi.spyOn(ServerOffer.prototype, "submit").mockResolvedValue(NOT_OFFERED));
+
+    test.each(DELETE_RACES)("spares %s", (_, race) => race(zk, "/races"));
+
+    test("deletes nothing that it cannot guard", async () => {
+      await zk.create("/a");
+      await zk.create("/a/fixed", { acl: READ_ACL });
+      await zk.setAcl("/a", [{ ...OPEN_ACL[0]!, perms: Perms.read | Perms.delete }]);
+      await expect(remove({})).rejects.toThrow("a child of /a is unchanged");
+      expect(await found("/a")).toEqual(["/a/fixed"]);
+    });
   });
 
   test("changes nothing if an ACL forbids a part", async () => {

@@ -23,12 +23,15 @@ import { readable } from "./lists.ts";
 
 /** A page is full after this much work, counted in visited znodes. That takes about a millisecond. */
 const PAGE_WORK = 8192;
-/** The work of encoding an entry besides its name, and of checking a path against the rules. */
+/** The work of encoding an entry besides its name, of checking a path against the rules, and of hashing a name. */
 const ENTRY_WORK = 24;
 const RULE_WORK = 8;
+const HASH_WORK = 4;
 const NAME_BYTES_PER_WORK = 8;
-/** A full page grows up to this factor to end between two txns, because a delete shifts an offset within one. */
-const OVERRUN = 4;
+/** The children of one txn are split over pages only if they may take more work than this. */
+const UNSPLIT_WORK = 2 * PAGE_WORK;
+/** A sort key is a 28-bit hash times this, plus an index. */
+const INDEXES = 2 ** 25;
 
 /** Serves the getData of a scan. Returns false, and writes nothing, for any other path. */
 export function serveScan(context: ReadContext, path: string): boolean {
@@ -62,31 +65,67 @@ class ChildrenScan {
   read(parent: NodeRef): ScanPage {
     const { tree } = this.#context;
     const page = this.#page;
-    const [fromCzxid, skipped, name] = this.#request.from;
-    const first = name === undefined ? NO_NODE : tree.child(parent, name);
-    const hasFirst = first !== NO_NODE && tree.czxid(first) === fromCzxid;
-    let hasStarted = false;
-    let czxid = fromCzxid;
-    let offset = 0;
-    tree.visitChildrenByAge(parent, fromCzxid, (child) => {
-      if (tree.czxid(child) !== czxid) {
-        czxid = tree.czxid(child);
-        offset = 0;
-      }
-      if (this.#work >= PAGE_WORK * (offset === 0 ? 1 : OVERRUN)) {
-        page.next = offset === 0 ? [czxid, 0] : [czxid, offset, tree.nameOf(child)];
-        return false;
-      }
-      hasStarted ||= czxid !== fromCzxid || (hasFirst ? child === first : offset >= skipped);
-      if (hasStarted) this.#add(child);
-      offset++;
-      return true;
-    });
+    if (tree.sortChildrenStep(parent)) this.#addChildren(parent);
+    else [page.next, this.#work] = [this.#request.from, PAGE_WORK];
     tree.countVisits(this.#work);
     page.entries.push(...this.#largest);
     page.denied.count = this.#denied.length;
     for (const node of this.#denied.slice(0, DENIED_PATHS_MAX)) page.denied.paths.push(tree.pathOf(node));
     return page;
+  }
+
+  #addChildren(parent: NodeRef): void {
+    const { tree } = this.#context;
+    const page = this.#page;
+    let [czxid, hashMin] = this.#request.from;
+    let ofTxn: NodeRef[] = [];
+    tree.visitChildrenByAge(parent, czxid, (child) => {
+      if (tree.czxid(child) === czxid) return ofTxn.push(child) > 0;
+      this.#addTxn(ofTxn, hashMin);
+      ofTxn = [child];
+      czxid = tree.czxid(child);
+      hashMin = 0;
+      if (this.#work >= PAGE_WORK) page.next ??= [czxid, 0];
+      return page.next === undefined;
+    });
+    if (page.next === undefined) this.#addTxn(ofTxn, hashMin);
+  }
+
+  /** Adds the children that one txn has created, and sets `next` if the page fills up among them. */
+  #addTxn(children: readonly NodeRef[], hashMin: number): void {
+    if (hashMin === 0 && (children.length === 1 || this.#expectedWork(children) <= UNSPLIT_WORK)) {
+      for (const child of children) this.#add(child);
+      return;
+    }
+    const { tree } = this.#context;
+    const keys = new Float64Array(children.map((child, at) => nameHash(tree.nameOf(child)) * INDEXES + at));
+    tree.countVisits(HASH_WORK * children.length);
+    let lastHash = hashMin;
+    for (const key of keys.sort()) {
+      const hash = Math.floor(key / INDEXES);
+      if (hash < hashMin) continue;
+      if (hash > lastHash && this.#work >= PAGE_WORK) {
+        this.#page.next = [tree.czxid(children[0]!), hash];
+        return;
+      }
+      lastHash = hash;
+      this.#add(children[key - hash * INDEXES]!);
+    }
+  }
+
+  #expectedWork(children: readonly NodeRef[]): number {
+    const { tree } = this.#context;
+    const visit = this.#isRuled ? RULE_WORK : 1;
+    let work = 0;
+    for (const child of children) {
+      if (this.#request.top === 0) work += visit + this.#entryWork(child);
+      else work += tree.numChildren(child) > 0 ? visit * SUMMED_ZNODES_MAX : visit;
+    }
+    return work;
+  }
+
+  #entryWork(node: NodeRef): number {
+    return ENTRY_WORK + Math.floor(this.#context.tree.nameLength(node) / NAME_BYTES_PER_WORK);
   }
 
   #add(child: NodeRef): void {
@@ -136,9 +175,16 @@ class ChildrenScan {
 
   #entry(node: NodeRef, { znodes, bytes }: Size, isPartial: boolean): ScannedChild {
     const { tree } = this.#context;
-    this.#work += ENTRY_WORK + Math.floor(tree.nameLength(node) / NAME_BYTES_PER_WORK);
+    this.#work += this.#entryWork(node);
     const children =
       tree.numChildren(node) - Number(this.#unlisted !== NO_NODE && tree.parent(this.#unlisted) === node);
     return { name: tree.nameOf(node), znodes, bytes, children, isPartial };
   }
+}
+
+/** The top 28 bits of FNV-1a. */
+function nameHash(name: string): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193);
+  return hash >>> 4;
 }

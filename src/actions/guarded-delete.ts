@@ -1,0 +1,158 @@
+// A multi on Apache can compare only a znode's version, which a recreated znode shares. Two guards make up for that:
+// - A pin is an ephemeral child. While it exists, its parent cannot have been deleted.
+// - A counter check creates a sequential child and deletes the name that it expects. It fails the txn if any other
+//   child has been created since the Stat was read.
+import { type Client, KeeperError, op, type Stat, type WriteOp } from "../client/index.ts";
+import { DELETE_UNCHANGED, GUARDED_FIELDS, type GuardedZnode } from "../protocol/children-scan.ts";
+import { isCode } from "../protocol/is-code.ts";
+import { childOf, parentOf } from "../protocol/path.ts";
+import type { Zxid } from "../protocol/zxid.ts";
+import { ActionError, tolerating } from "./action-error.ts";
+import { absence } from "./walk/paced-walk.ts";
+
+const CHANGES = ["BADVERSION", "NOTEMPTY", "NONODE", "NOCHILDRENFOREPHEMERALS"] as const;
+const REJECTIONS = ["NOAUTH", "QUOTAEXCEEDED", "INVALIDACL", "EPHEMERALONLOCALSESSION"] as const;
+/** How many txns may fail in a row although none of the znodes has changed. */
+const ATTEMPTS_MAX = 50;
+/** Pinning changes a znode's children three times. */
+const PIN_CVERSIONS = 3;
+
+/** The znodes that one txn has deleted. */
+export interface Deletion {
+  readonly znodes: readonly GuardedZnode[];
+  readonly zxid?: Zxid | undefined;
+}
+
+/**
+ * Deletes those of the leaves that are unchanged, in one txn.
+ * @throws ActionError if the server permits no guard
+ */
+export async function guardedDelete(client: Client, leaves: readonly GuardedZnode[]): Promise<Deletion> {
+  const { znodes, zxid } = await withUnchanged(client, leaves, (znodes) => client[DELETE_UNCHANGED](znodes));
+  if (zxid !== undefined || znodes.length === 0) return { znodes, zxid };
+  const pins = new Map<string, string>();
+  try {
+    const pinned = znodes.some(({ kind }) => kind === "ephemeral")
+      ? undefined
+      : await pin(client, znodes, pins);
+    if (pinned === undefined) return await deleteByParents(client, znodes);
+    return await withUnchanged(client, pinned, async (unchanged) => {
+      const zxid = await commit(
+        client,
+        unchanged.flatMap(({ path, version, cversion }) => [
+          ...counterCheck(client, path, { cversion, numChildren: 1 }),
+          op.delete(pins.get(path)!),
+          op.delete(path, { version }),
+        ]),
+      );
+      for (const { path } of unchanged) pins.delete(path);
+      return zxid;
+    });
+  } finally {
+    // Without a connection, the pins end with the session.
+    if (client.state === "connected")
+      await Promise.all([...pins.values()].map((path) => tolerating("NONODE", client.delete(path))));
+  }
+}
+
+/** Resolves with null for a znode that is missing or may not be read. */
+export async function statsOf(
+  client: Client,
+  znodes: readonly { readonly path: string }[],
+): Promise<(Stat | null)[]> {
+  const stats = await Promise.all(znodes.map(({ path }) => client.exists(path).catch(absence)));
+  return stats.map((stat) => (typeof stat === "string" ? null : stat));
+}
+
+/** Repeats a txn without the znodes that have changed. The Stats of `parents` are read before theirs. */
+async function withUnchanged(
+  client: Client,
+  candidates: readonly GuardedZnode[],
+  write: (znodes: readonly GuardedZnode[], parentStats: (Stat | null)[]) => Promise<Zxid | undefined>,
+  parents: readonly { readonly path: string }[] = [],
+): Promise<Deletion> {
+  let znodes = candidates;
+  for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
+    const reads = [client.sync("/"), statsOf(client, parents), statsOf(client, znodes)] as const;
+    const [, parentStats, stats] = await Promise.all(reads);
+    znodes = znodes.filter((znode, at) =>
+      GUARDED_FIELDS.every((field) => stats[at]?.[field] === znode[field]),
+    );
+    if (znodes.length === 0) return { znodes };
+    if (znodes.length < stats.length) attempts = 0;
+    try {
+      return { znodes, zxid: await write(znodes, parentStats) };
+    } catch (error) {
+      if (!isCode(error, ...CHANGES)) throw error;
+    }
+  }
+  throw unguarded(znodes[0]!.path, "its siblings are created too quickly. Try again");
+}
+
+/** Fills `pins`, and resolves with the pinned znodes as they should now be, or with undefined if pins are forbidden. */
+async function pin(
+  client: Client,
+  candidates: readonly GuardedZnode[],
+  pins: Map<string, string>,
+): Promise<GuardedZnode[] | undefined> {
+  const write = async (znodes: readonly GuardedZnode[]): Promise<undefined> => {
+    const results = await client.multi(
+      znodes.flatMap(({ path, cversion }) => [
+        // This also proves that the ACL lets the pin be deleted.
+        ...counterCheck(client, path, { cversion, numChildren: 0 }),
+        op.create(guardPrefix(client, path), { mode: "ephemeral-sequential" }),
+      ]),
+    );
+    for (const result of results) if (result.type === "create") pins.set(parentOf(result.path)!, result.path);
+  };
+  try {
+    const { znodes } = await withUnchanged(client, candidates, write);
+    return znodes.map((znode) => ({ ...znode, cversion: (znode.cversion + PIN_CVERSIONS) | 0 }));
+  } catch (error) {
+    if (isCode(error, ...REJECTIONS)) return undefined;
+    throw error;
+  }
+}
+
+/** Guards znodes that cannot have a pin by the counters of their parents, which a recreation raises. */
+async function deleteByParents(client: Client, candidates: readonly GuardedZnode[]): Promise<Deletion> {
+  const parents = [...new Set(candidates.map(({ path }) => parentOf(path)!))].map((path) => ({ path }));
+  const write = (znodes: readonly GuardedZnode[], stats: (Stat | null)[]): Promise<Zxid | undefined> => {
+    const needed = new Set(znodes.map(({ path }) => parentOf(path)));
+    const checks = parents.flatMap(({ path }, at) => {
+      if (!needed.has(path)) return [];
+      if (stats[at] === null) throw unguarded(`a child of ${path}`, "that parent may not be read");
+      return counterCheck(client, path, stats[at]!);
+    });
+    return commit(client, [...checks, ...znodes.map(({ path, version }) => op.delete(path, { version }))]);
+  };
+  return withUnchanged(client, candidates, write, parents).catch((error: unknown) => {
+    if (!(error instanceof KeeperError) || !isCode(error, ...REJECTIONS)) throw error;
+    const reason = `a temporary child is rejected with ${error.code}. Check the ACL and the quota of that parent`;
+    throw unguarded(`a child of ${parentOf(error.path!)}`, reason);
+  });
+}
+
+/** Resolves with the zxid of a txn that begins with a counter check, unless an old server omits it. */
+async function commit(client: Client, operations: readonly WriteOp[]): Promise<Zxid | undefined> {
+  const [first] = await client.multi(operations);
+  return first?.type === "create" ? first.stat?.czxid : undefined;
+}
+
+function counterCheck(client: Client, path: string, stat: Pick<Stat, "cversion" | "numChildren">): WriteOp[] {
+  const prefix = guardPrefix(client, path);
+  // A cversion counts creations and deletions, and a sequence number only creations.
+  const next = String((stat.cversion + stat.numChildren) >>> 1).padStart(10, "0");
+  return [
+    op.create(prefix, { mode: "persistent-sequential", result: "pathAndStat" }),
+    op.delete(prefix + next),
+  ];
+}
+
+function guardPrefix({ session }: Client, path: string): string {
+  return childOf(path, `menagerie-guard-${session?.id}-`);
+}
+
+function unguarded(subject: string, reason: string): ActionError {
+  return new ActionError(`This server cannot confirm that ${subject} is unchanged, because ${reason}.`);
+}
