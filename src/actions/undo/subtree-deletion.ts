@@ -89,13 +89,27 @@ async function wasReverted(
   changes: readonly SubtreeChange[],
   from: string,
 ): Promise<boolean> {
-  const deleted = changes.filter(({ kind }) => kind === "delete");
-  const sample = deleted.filter((_, at) => at % Math.ceil(deleted.length / SAMPLE_MAX) === 0);
+  // An undo does not restore what was created during the deletion.
+  const [created, deleted] = [new Set<string>(), new Set<string>()];
+  for (const { kind, path } of changes)
+    if (kind === "create") created.add(path);
+    else if (kind === "delete" && !created.has(path)) deleted.add(path);
+  const sample = sampleOf([...deleted]);
   const existed = new Set<string>();
-  for (const { path } of sample)
+  for (const path of sample)
     for await (const line of sendQuery({ queryType: "changes", path, from, last: 1, dataBytesMax: 0 }))
       if (line.type === "change" && Number(line.zxid) > Number(from)) existed.add(path);
   return 2 * existed.size > sample.length;
+}
+
+/** Takes one path from each equal part. A fixed stride could pick the same child of every parent in a regular tree. */
+function sampleOf(paths: readonly string[]): readonly string[] {
+  if (paths.length <= SAMPLE_MAX) return paths;
+  const startOf = (part: number): number => Math.floor((part * paths.length) / SAMPLE_MAX);
+  return Array.from({ length: SAMPLE_MAX }, (_, part) => {
+    const offset = ((part * Math.SQRT2) % 1) * (startOf(part + 1) - startOf(part));
+    return paths[startOf(part) + Math.floor(offset)]!;
+  });
 }
 
 /** Finds a deletion that stopped before it reached the root, as when its client was blocked. */

@@ -19,6 +19,7 @@ import {
   DELETES,
   type FrontEnds,
   IMPORTS,
+  MATCH_DELETES,
   MOVES,
   READS,
   startFrontEnds,
@@ -186,6 +187,20 @@ describe.each(rowsOf({ library, ...DELETES }))("a recursive delete through the %
   });
 });
 
+describe.each(rowsOf(MATCH_DELETES))("a deletion of matches through the %s", (_name, remove) => {
+  test("deletes nothing if one of them may not be deleted", async () => {
+    const root = await newTree(2);
+    await protect(`${root}/b1`, "crw");
+    expect([await remove(root, "n*"), await size(root)]).toEqual([false, 23]);
+  });
+
+  test("is undone as a whole by any of its zxids", async () => {
+    const root = await newTree(30);
+    expect([await remove(root, "n*"), await size(root)]).toEqual([true, 31]);
+    expect([await undoAll(root, (await zxidsOf(root))[2]!), await size(root)]).toEqual([true, 331]);
+  });
+});
+
 describe.each(rowsOf(UNDOS))("an undo through the %s", (name, undo) => {
   test.each(["path", "zxid"])(
     "restores a subtree that was deleted znode by znode, given its %s",
@@ -325,6 +340,7 @@ test("an action changes nothing if a rule restricts a part of its subtree", asyn
   await addRule(zk, { rule: "subtree /t/z write=nobody" });
   const failures = [
     ...Object.values(DELETES).map((remove) => () => remove(ruled, "/t")),
+    ...Object.values(MATCH_DELETES).map((remove) => () => remove(ruled, "/t", "*")),
     ...Object.values(MOVES).map((move) => () => move(ruled, "/t", "/u")),
     ...Object.values(UNDOS).map((undo) => () => undo(ruled, "/t", { from })),
     ...["menagerie", "dashboard"].map((name) => () => ACL_CHANGES[name]!(ruled, "/t", "world:anyone:cdra")),
@@ -566,6 +582,17 @@ test("undo PATH prefers a recent partial deletion to an older one that was undon
   await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
   expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 12 changes");
   expect([await size(root), (await zk.getText(`${root}/b0/n0`)).value]).toEqual([35, "newer"]);
+});
+
+test("undo PATH does not take one recreated znode in each branch for an undone deletion", async () => {
+  const root = await newTree(14);
+  const tops = Array.from({ length: 14 }, (_, at) => `${root}/b${at}`);
+  const paths = tops.flatMap((top) => [...Array.from({ length: 10 }, (_, at) => `${top}/n${at}`), top]);
+  await anyone.multi([...paths, root].map((path) => op.delete(path)));
+  await zk.multi([root, ...tops, ...tops.map((top) => `${top}/n0`)].map((path) => op.create(path)));
+  await anyone.delete(`${root}/b0/n0`);
+  const { out, err } = await menagerie("undo", root, "--dry-run");
+  expect(out + err).toContain("before its deletion began");
 });
 
 test("undo PATH names the deletions that it leaves out, with a command that reverts them", async () => {

@@ -125,6 +125,10 @@ export const DELETES: Table<[path: string]> = {
   "HTTP API": async (at, path) => (await at.api(`DELETE /v1/znodes${path}?recursive`)).message,
 };
 
+export const MATCH_DELETES: Table<[path: string, name: string]> = {
+  menagerie: (at, path, name) => printed(at.menagerie("find", path, "--name", name, "--delete", "--yes")),
+};
+
 /** Without a zxid or a point in time, each brings back the deleted subtree. */
 export const UNDOS: Table<[path: string, what?: { zxid?: string | undefined; from?: string }]> = {
   menagerie: (at, path, what) => printed(at.menagerie(...undoLine(path, what))),
