@@ -1,22 +1,25 @@
 import { mkdirSync, promises, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, vi } from "vitest";
 import { pauseTimer } from "../../../src/base/real-time.ts";
 import { type Client, connect, op } from "../../../src/client/index.ts";
-import { RESOURCE_CHECKS } from "../../../src/monitor/health/resource-checks.ts";
 import { processMemory } from "../../../src/server/memory/process-budget.ts";
 import { nodeTimer } from "../../../src/server/node-ports.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { WireClient } from "../../support/clients/wire-client.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
 import { range } from "../../support/data/storage.ts";
+import { freePort } from "../../support/free-port.ts";
 import { TestCa, validDays } from "../../support/security/test-ca.ts";
+import { startServerProcess } from "../../support/servers/server-process.ts";
 import {
   startInProcessServer,
   stopInProcessServers,
   temporaryDirectory,
 } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
+import type { Incident, Row } from "./incident.ts";
 
 type Settings = Record<string, string>;
 
@@ -37,11 +40,14 @@ interface Fault {
 }
 
 const DEADLINE_MS = 60_000;
+const ADMIN = { "admin.enableServer": "true", "admin.serverPort": "0", "admin.serverAddress": "127.0.0.1" };
+const clients: Client[] = [];
 const ca = new TestCa();
 const FILES = { key: ca.issue("server"), trust: ca.pem, crl: ca.revocationList([]) };
 
 afterEach(async () => {
   vi.restoreAllMocks();
+  await Promise.all(clients.splice(0).map((client) => client.close()));
   await stopInProcessServers();
 });
 
@@ -163,74 +169,120 @@ const FAULTS: Record<string, Fault> = {
   },
 };
 
-async function start(settings: Settings) {
+export async function start(settings: Settings) {
   // The server's periodic checks and the tools' pauses are shortened.
   const timer = {
     ...nodeTimer,
     after: (ms: number, run: () => void) => nodeTimer.after(ms === 5000 ? 50 : ms, run),
   };
   vi.spyOn(pauseTimer, "start").mockImplementation((resume) => resume());
-  const admin = { "admin.enableServer": "true", "admin.serverPort": "0", "admin.serverAddress": "127.0.0.1" };
-  const { server, port, log } = await startInProcessServer({ ...admin, ...settings }, { timer });
+  const { server, port, log } = await startInProcessServer({ ...ADMIN, ...settings }, { timer });
   await server.ready();
   return { server, log, address: `127.0.0.1:${port}`, dashboard: new DashboardCaller(server.adminPort!) };
 }
 
-test.each(Object.entries(FAULTS))(
-  "the log and every tool report %s until the cause is removed",
-  async (title, fault) => {
-    const directory = temporaryDirectory("health");
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-    const at = (name: string): string => join(directory, name);
-    writeAll(at, FILES);
-    const { server, log, address, dashboard } = await start((await fault.settings?.(at)) ?? {});
-    await using zk = await connect(address);
-    const command = (line: string) => async () =>
-      JSON.parse((await runMenagerie(`${line} --json --server ${address}`.split(" "))).out);
-    const tools = {
-      dashboard: () => dashboard.call("overview"),
-      status: command("status"),
-      "status without the AdminServer": command("status --admin none"),
-      top: command("top"),
-      doctor: command("doctor"),
-    };
-    const expectAll = async (holds: (findings: string) => boolean): Promise<void> => {
-      for (const [name, read] of Object.entries(tools))
-        await until(name, async () => holds(JSON.stringify((await read()).findings)), DEADLINE_MS, 200);
-    };
-    const ids = title.split(" ");
+/** Runs the real commands. While the cause lasts, a tool's report counts only if it has `text`. */
+function incident(
+  address: string,
+  dashboard: DashboardCaller,
+  text: string,
+  recover: () => unknown,
+): Incident {
+  const command = async (line: string) =>
+    JSON.parse((await runMenagerie(`${line} --json --server ${address}`.split(" "))).out);
+  let wanted = text;
+  const idsIn = ({ findings }: { findings: readonly { id?: string | undefined }[] }) =>
+    JSON.stringify(findings).includes(wanted) ? findings.map(({ id }) => id) : [];
+  return {
+    reports: async () => ({
+      dashboard: idsIn(await dashboard.call("overview")),
+      status: idsIn(await command("status")),
+      "status without the AdminServer": idsIn(await command("status --admin none")),
+      top: idsIn(await command("top")),
+      doctor: idsIn(await command("doctor")),
+    }),
+    async removeCause() {
+      const verdict = expect.stringMatching(/warning|error/);
+      expect(await command("status")).toMatchObject({ healthy: true, verdict, gaps: [] });
+      wanted = "";
+      await recover();
+    },
+  };
+}
 
-    const recover = await fault.provoke({ zk, at, securePort: server.secureClientPort! });
-    await until(
-      "the log",
-      () => log.lines.some(({ message }) => message.includes(fault.logged ?? fault.text)),
-      DEADLINE_MS,
-    );
-    await expectAll((findings) => [...ids, fault.text].every((part) => findings.includes(part)));
-    expect(await tools.status()).toMatchObject({
-      healthy: true,
-      verdict: expect.stringMatching(/warning|error/),
-      gaps: [],
-    });
+async function provoke(fault: Fault): Promise<Incident> {
+  const directory = temporaryDirectory("health");
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const at = (name: string): string => join(directory, name);
+  writeAll(at, FILES);
+  const { server, log, address, dashboard } = await start((await fault.settings?.(at)) ?? {});
+  const zk = await connect(address);
+  clients.push(zk);
+  const recover = await fault.provoke({ zk, at, securePort: server.secureClientPort! });
+  const isLogged = () => log.lines.some(({ message }) => message.includes(fault.logged ?? fault.text));
+  await until("the log", isLogged, DEADLINE_MS);
+  return incident(address, dashboard, fault.text, recover);
+}
 
-    await recover();
-    await expectAll((findings) => !ids.some((id) => findings.includes(id)));
-  },
-);
+async function useUpDescriptors(): Promise<Incident> {
+  const adminPort = await freePort();
+  const server = await startServerProcess("menagerie", {
+    launcher: ["sh", "-c", 'ulimit -n 1024 && exec "$@"', "sh"],
+    config: { ...ADMIN, "admin.serverPort": adminPort, maxClientCnxns: 0, tickTime: 30_000 },
+  });
+  onTestFinished(() => server.dispose());
+  vi.spyOn(pauseTimer, "start").mockImplementation((resume) => resume());
+  const sessions: WireClient[] = [];
+  while (sessions.length < 860)
+    sessions.push(...(await Promise.all(range(1, 20).map(() => WireClient.connect(server.port)))));
+  const text = "of 1024 file descriptors";
+  await until("the log", () => server.log().includes(text), DEADLINE_MS);
+  return incident(server.address, new DashboardCaller(adminPort), text, () => {
+    for (const session of sessions) session.destroy();
+  });
+}
 
-test("every resource has a fault here, except the descriptors, which need a process of their own", () => {
-  const provoked = Object.keys(FAULTS).join(" ").split(" ");
-  expect(RESOURCE_CHECKS.map(({ id }) => id).filter((id) => !provoked.includes(id))).toEqual([
-    "descriptors-nearly-used",
+const RISKY: Record<string, Settings> = {
+  "force-sync-off": { forceSync: "no" },
+  "digest-off": { "digest.enabled": "false" },
+  "empty-snapshot-trusted": { "snapshot.trust.empty": "true" },
+  "session-timeout-forced-long": { minSessionTimeout: "600000", maxSessionTimeout: "600000" },
+  "snapshots-too-frequent": { snapCount: "10" },
+  "purge-too-rare": { "autopurge.purgeInterval": "400" },
+  "acls-skipped": { skipACL: "yes" },
+};
+
+/** Settings need the AdminServer, and change only with a new start. */
+async function misconfigure(): Promise<Incident> {
+  let started = await start(Object.assign({}, ...Object.values(RISKY)));
+  return {
+    async reports() {
+      const { address, dashboard, server } = started;
+      const { "status without the AdminServer": _, ...tools } = await incident(
+        address,
+        dashboard,
+        "",
+        () => {},
+      ).reports();
+      const page = await (await fetch(`http://127.0.0.1:${server.adminPort}/metrics`)).text();
+      return { ...tools, metrics: page.match(/(?<=^menagerie_finding\{.*condition=")[\w-]+/gm) ?? [] };
+    },
+    async removeCause() {
+      started = await start({ forceSync: "yes" });
+    },
+  };
+}
+
+export const SERVER_FAULTS: Row[] = [
+  ["risky settings", Object.keys(RISKY), misconfigure],
+  ...Object.entries(FAULTS).map(
+    ([title, fault]): Row => [`${title} on a real server`, title.split(" "), () => provoke(fault)],
+  ),
+];
+// Only Linux reports the descriptors of a process.
+if (process.platform === "linux")
+  SERVER_FAULTS.push([
+    "a process that runs out of descriptors",
+    ["descriptors-nearly-used"],
+    useUpDescriptors,
   ]);
-});
-
-test("the probes of the dashboard and the commands are not failing requests", async () => {
-  const { address, dashboard } = await start({});
-  for (const name of ["stats", "read"] as const) await dashboard.call(name, { paths: ["/hbaseid"] });
-  await dashboard.call("quota", { path: "/zookeeper" });
-  await expect(dashboard.pieces("children", { path: "/brokers" })).rejects.toThrow("NONODE");
-  for (const line of ["status --cluster", "top --once", "doctor", "sessions", "du", "find /"])
-    await runMenagerie(`${line} --server ${address}`.split(" "));
-  expect((await dashboard.call("traffic")).error_paths).toEqual([]);
-});

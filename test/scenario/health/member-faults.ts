@@ -1,17 +1,14 @@
+// Faults of roles, load and settings. Importing this file starts its ensembles for the test file.
 import { writeFileSync } from "node:fs";
-import { createConnection } from "node:net";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, vi } from "vitest";
 import { safetyLines } from "../../../src/admin/safety-report.ts";
 import { type ConnectOptions, connect, connectLazily } from "../../../src/client/index.ts";
 import type { SafetyStatus } from "../../../src/core/zab/lineage/safety-status.ts";
 import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
 import type { Examination } from "../../../src/monitor/health/check.ts";
 import { condition } from "../../../src/monitor/health/conditions.ts";
-import { ENSEMBLE_CHECKS } from "../../../src/monitor/health/ensemble-checks.ts";
 import { examineServers, observeServers } from "../../../src/monitor/health/examine-servers.ts";
-import { RESOURCE_CHECKS } from "../../../src/monitor/health/resource-checks.ts";
-import { SERVER_CHECKS } from "../../../src/monitor/health/server-checks.ts";
 import type { Member } from "../../../src/monitor/member.ts";
 import { MemberMonitor } from "../../../src/monitor/member-monitor.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
@@ -26,7 +23,8 @@ import { range } from "../../support/data/storage.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
-import { directories, expectedBy, idsOf, untested } from "./helpers.ts";
+import { directories, expectedBy, idsOf } from "../../unit/doctor/helpers.ts";
+import type { Incident, Row } from "./incident.ts";
 
 type Faults = Record<string, () => Promise<Examination>>;
 type Settings = Record<string, string>;
@@ -39,7 +37,7 @@ const SETTINGS = {
   maxClientCnxns: "60",
 };
 /** These depend on the machine that runs the tests, or on the whitelist that they need. */
-const UNAVOIDABLE = [
+export const UNAVOIDABLE = [
   "runs-as-root",
   "server-disk-nearly-full",
   "fsync-slow",
@@ -47,11 +45,12 @@ const UNAVOIDABLE = [
   "reads-slow",
   "costly-words-open",
 ];
-const newDirectory = directories();
-const at = (port: number, adminUrl?: string): Member => memberAt({ host: "127.0.0.1", port, adminUrl }, {});
+export const newDirectory = directories();
+export const at = (port: number, adminUrl?: string): Member =>
+  memberAt({ host: "127.0.0.1", port, adminUrl }, {});
 
 /** Ensembles of three: with all members, with two, with one, and with one that has a read-only mode. */
-let healthy: TestEnsemble;
+export let healthy: TestEnsemble;
 let weakened: TestEnsemble;
 let lost: TestEnsemble;
 let readOnly: TestEnsemble;
@@ -94,14 +93,14 @@ function sidsOf(ensemble: TestEnsemble, role: string): number[] {
   return ensemble.sids.filter((sid) => ensemble.server(sid).role === role);
 }
 
-function running(ensemble: TestEnsemble): Member[] {
+export function running(ensemble: TestEnsemble): Member[] {
   return ensemble.sids
     .map((sid) => ensemble.server(sid))
     .filter(({ isRunning }) => isRunning)
     .map(({ port }) => at(port));
 }
 
-function leaderOf(ensemble: TestEnsemble): Member {
+export function leaderOf(ensemble: TestEnsemble): Member {
   return at(ensemble.server(sidsOf(ensemble, "leader")[0]!).port);
 }
 
@@ -129,7 +128,7 @@ class Pollers {
   }
 
   /** The ids of each tool's findings. */
-  async after(ms: number): Promise<unknown[][]> {
+  async after(ms: number): Promise<Record<string, unknown[]>> {
     this.#time += ms;
     const time = this.#time;
     using _ = vi.spyOn(MemberMonitor.prototype, "facts", "get").mockImplementation(function (
@@ -139,15 +138,16 @@ class Pollers {
     });
     for (const each of this.#monitors) each.expire();
     this.#monitors = await this.#monitor.monitors();
-    return [await this.#monitor.overview(true), await this.#top()].map(({ findings }) =>
-      findings.map(({ id }) => id),
-    );
+    return {
+      "status and dashboard": (await this.#monitor.overview(true)).findings.map(({ id }) => id),
+      top: (await this.#top()).findings.map(({ id }) => id),
+    };
   }
 }
 
 let pollers: Pollers;
 
-async function examine(members: Member[], between: () => unknown = () => {}): Promise<Examination> {
+export async function examine(members: Member[], between: () => unknown = () => {}): Promise<Examination> {
   pollers = new Pollers(members);
   await pollers.after(0);
   return examineServers(await observeServers(members, () => Promise.resolve(between()).then(() => 1)));
@@ -159,7 +159,7 @@ async function single(settings: Settings = {}) {
   return server;
 }
 
-async function withAdmin(settings: Settings = {}): Promise<Member> {
+export async function withAdmin(settings: Settings = {}): Promise<Member> {
   const { server, port } = await startInProcessServer({
     "admin.enableServer": "true",
     "admin.serverPort": "0",
@@ -172,7 +172,7 @@ async function withAdmin(settings: Settings = {}): Promise<Member> {
 }
 
 /** Examines a single server on which something happens between the readings. */
-async function during(
+export async function during(
   settings: Settings,
   act: (server: Awaited<ReturnType<typeof single>>) => Promise<unknown>,
 ) {
@@ -277,7 +277,7 @@ const REAL: Faults = {
 };
 
 /** Replaces the values of lines in the real responses of one member of the healthy ensemble. */
-function edited(
+export function edited(
   role: string,
   values: Record<string, string | number>,
   between = async (_member: Member) => {},
@@ -387,7 +387,7 @@ const EDITED: Faults = {
   "reads-slow": edited("follower", { zk_cnt_readlatency: 50, zk_sum_readlatency: 50_000 }),
   "pause-longer-than-session": edited("follower", { zk_max_jvm_pause_time_ms: 9000 }),
   "init-limit-nearly-used": edited("follower", { zk_max_follower_sync_time: 35_000 }),
-  // scenario/admin/health.test.ts causes these for real.
+  // server-faults.ts causes these for real. Here the tools have only the gauges.
   "certificate-expired": withGauges({ certificate_expiry_time: 1 }),
   "certificate-expiring": withGauges({ certificate_expiry_time: IN_29_DAYS }),
   "authority-expiring": withGauges({ authority_expiry_time: IN_29_DAYS }),
@@ -407,89 +407,82 @@ const EDITED: Faults = {
   "watches-leaking": edited("follower", { zk_watch_count: 500_000 }),
 };
 
-describe("the doctor on running servers", () => {
-  const faults = { ...REAL, ...EDITED };
+/** Adds lines to the `conf` of a healthy member, or replaces its membership. Many of them would stop a test ensemble. */
+function configured(settings: string, servers?: readonly string[]): () => Promise<Examination> {
+  const lines = `${settings.replaceAll(" ", "\n")}\n`;
+  const members = servers?.map((host, at) => `server.${at + 1}=${host}:${2001 + at}:${3001 + at}\n`).join("");
+  const edit = (conf: string): string => {
+    const [options, membership] = conf.split("membership:");
+    return members
+      ? `${options}membership:\n${members}${lines}`
+      : `${options}${lines}membership:${membership}`;
+  };
+  return () => {
+    const member = at(healthy.server(sidsOf(healthy, "follower")[0]!).port);
+    return examine([{ ...member, word: (word) => member.word(word).then(word === "conf" ? edit : String) }]);
+  };
+}
 
-  it.each(Object.entries(faults))(
-    "reports %s, as the other tools do until it ends",
-    async (title, examineFault) => {
-      const examination = await examineFault();
+const hosts = (count: number): string[] => range(1, count).map((id) => `zk${id}.invalid`);
+
+const CONFIGURED: Faults = {
+  "tick-too-short": configured("tickTime=90"),
+  "sync-limit-short": configured("tickTime=400 syncLimit=2 initLimit=100"),
+  "sync-limit-long": configured("initLimit=100 syncLimit=100"),
+  "init-limit-below-sync-limit": configured("syncLimit=30"),
+  "session-timeout-below-tick": configured("tickTime=5000"),
+  "session-timeout-capped": configured("minSessionTimeout=3000 maxSessionTimeout=3000"),
+  "max-buffer-small": configured("jute.maxbuffer=4096"),
+  "max-buffer-large": configured("jute.maxbuffer=100000000"),
+  "snapshots-too-rare": configured("snapCount=1000000000"),
+  "preallocation-huge": configured("preAllocSize=4194304"),
+  "flush-delay-long": configured("flushDelay=1000"),
+  "snapshot-sync-forced": configured("forceSnapshotSync=true"),
+  "local-sessions-not-upgraded": configured("localSessionsEnabled=true"),
+  "connections-unlimited": configured("maxClientCnxns=0"),
+  "costly-words-open": configured("4lw.commands.whitelist=*"),
+  "whitelist-malformed": configured("4lw.commands.whitelist=ruok;mntr"),
+  "forwarded-address-trusted": configured("IPAuthenticationProvider.usexforwardedfor=true"),
+  "quorum-sasl-optional": configured("quorum.auth.enableSasl=true"),
+  "quorum-tls-optional": configured("sslQuorum=true portUnification=true"),
+  "quorum-peers-unverified": configured("sslQuorum=true ssl.quorum.hostnameVerification=false"),
+  "tls-protocol-obsolete": configured("ssl.enabledProtocols=TLSv1.1,TLSv1.2"),
+  "two-voters": configured("", hosts(2)),
+  "even-voters": configured("", hosts(4)),
+  "many-voters": configured("", hosts(9)),
+  "voter-indispensable": configured("group.1=1:2:3 weight.1=3", hosts(3)),
+  "quorum-on-one-host": configured("", [...hosts(2), ...hosts(1)]),
+  "member-on-loopback": configured("", [...hosts(2), "localhost"]),
+  "peer-on-wildcard": configured("", [...hosts(4), "0.0.0.0"]),
+  "server-id-too-large": configured("server.1003=zk3.invalid:2888:3888", hosts(2)),
+};
+
+/** These end when healthy servers take over the addresses of the faulty ones. */
+export const MEMBER_FAULTS: Row[] = Object.entries({ ...REAL, ...EDITED, ...CONFIGURED }).map(
+  ([title, fault]) => {
+    const id = title.split(" ")[0]!;
+    const provoke = async (): Promise<Incident> => {
+      let examination = await fault();
       expect(idsOf(examination, ...UNAVOIDABLE.filter((id) => id !== title))).toEqual(expectedBy(title));
       expect(JSON.stringify(examination)).not.toMatch(/undefined|NaN|\[object/);
-      const id = title.split(" ")[0]!;
-      if (condition(id).level === "advice") return;
       // Connections are listed only every ten seconds.
-      for (const ids of await pollers.after(id === "host-near-connection-limit" ? 10_000 : 1000))
-        expect(ids).toContain(id);
-      pollers.targets = running(healthy);
-      for (const ids of await pollers.after(30_000)) expect(ids).not.toContain(id);
-    },
-  );
-
-  it("does not blame the CPU for the time that reads have waited for a limit", async () => {
-    const slowReads = { zk_cnt_readlatency: 50, zk_sum_readlatency: 50_000 };
-    const { findings } = await edited("follower", { ...slowReads, zk_client_limit_delays: 50 })();
-    expect(findings.map(({ id }) => id)).not.toContain("reads-slow");
-  });
-
-  it("has a fault for every check", () => {
-    expect(untested([ENSEMBLE_CHECKS, SERVER_CHECKS, RESOURCE_CHECKS], faults)).toEqual([]);
-  });
-
-  it("reports nothing for a healthy ensemble", async () => {
-    expect(idsOf(await examine(running(healthy)), "runs-as-root")).toEqual([]);
-    const intact = await edited("leader", {
-      "user.name": "zookeeper",
-      zk_cnt_fsynctime: 50,
-      zk_sum_fsynctime: 5000,
-    })();
-    expect(JSON.stringify(intact.findings)).not.toContain(`${leaderOf(healthy).name}:`);
-  });
-
-  it("checks the settings that an AdminServer reports", async () => {
-    const examination = await examine([await withAdmin({ forceSync: "no" })]);
-    expect([idsOf(examination, ...UNAVOIDABLE), examination.gaps]).toEqual([["force-sync-off"], []]);
-  });
-
-  it("does not blame the whitelist for a query that has failed", async () => {
-    const member = leaderOf(healthy);
-    const word = (name: string) =>
-      name === "srvr" ? member.word(name) : Promise.reject(new Error("no answer"));
-    const { gaps } = await examine([{ ...member, word }]);
-    expect(gaps[0]).toContain("The query mntr failed (no answer)");
-    expect(gaps.join()).not.toContain("whitelist");
-  });
-
-  it("takes an abandoned TLS handshake for no failure", async () => {
-    const store = join(newDirectory(), "key.pem");
-    writeFileSync(store, new TestCa().issue("server"));
-    const { server, port } = await startInProcessServer({
-      secureClientPort: "0",
-      secureClientPortAddress: "127.0.0.1",
-      "ssl.keyStore.location": store,
-    });
-    const examination = await examine([at(port)], () => {
-      createConnection(server.secureClientPort!, "127.0.0.1")
-        .on("error", () => {})
-        .end("\x16\x03")
-        .resume();
-      return until(
-        "it is counted",
-        async () => (await at(port).word("mntr")).includes("unsuccessful_handshake\t1"),
-        30_000,
-      );
-    });
-    expect(idsOf(examination, ...UNAVOIDABLE)).toEqual([]);
-  });
-
-  it("takes clients that arrive and stay for no reconnect storm", async () => {
-    const examination = await during({}, (server) => Promise.all(range(1, 30).map(() => server.connect())));
-    expect(idsOf(examination, ...UNAVOIDABLE)).toEqual([]);
-  });
-
-  it("reports what it could not examine", async () => {
-    const { findings, gaps } = await during({ "4lw.commands.whitelist": "srvr" }, async () => {});
-    expect([findings, gaps[0]]).toEqual([[], expect.stringContaining("Add mntr to 4lw.commands.whitelist")]);
-    expect((await examine([leaderOf(healthy)])).gaps).toContain("2 of the 3 members. Name all of them.");
-  });
-});
+      let polled = await pollers.after(id === "host-near-connection-limit" ? 10_000 : 1000);
+      return {
+        // Only the doctor shows advice.
+        reports: async () => ({
+          doctor: idsOf(examination),
+          ...(condition(id).level !== "advice" && polled),
+        }),
+        async removeCause() {
+          pollers.targets = running(healthy).map((member) => ({
+            ...member,
+            word: async (word) => (await member.word(word)).replace("user.name=root", "user.name=zookeeper"),
+          }));
+          polled = await pollers.after(30_000);
+          examination = examineServers(await observeServers(pollers.targets, async () => 1));
+        },
+      };
+    };
+    return [title, [id], provoke];
+  },
+);
