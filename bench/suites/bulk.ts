@@ -32,10 +32,11 @@ async function libraryOf({ options }: BenchContext, name: SubjectName): Promise<
 async function fill({ op }: Library, zk: Client, parent: string, count: number): Promise<void> {
   const data = new Uint8Array(100);
   await zk.create(parent);
-  for (let start = 0; start < count; start += 500) {
+  await forEachIndex(Math.ceil(count / 500), 4, (batch) => {
+    const start = 500 * batch;
     const length = Math.min(500, count - start);
-    await zk.multi(Array.from({ length }, (_, i) => op.create(`${parent}/child-${start + i}`, { data })));
-  }
+    return zk.multi(Array.from({ length }, (_, i) => op.create(`${parent}/child-${start + i}`, { data })));
+  });
 }
 
 /** Like `timeAndStall`, for work that must visit `expected` znodes. */
