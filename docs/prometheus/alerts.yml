@@ -54,6 +54,24 @@ groups:
           condition: server-unreachable
           summary: Prometheus finds no server of {{ $labels.job }}
           description: "It is down or hangs, or the address is not its client port. If it is down, the last line of its log says why: remove the cause, and start it. Otherwise check the address and the network."
+      - alert: MenagerieSeveralLeaders
+        expr: count by (job) (menagerie_info{role="leader"}) > 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          condition: several-leaders
+          summary: "{{ $labels.job }} has {{ $value }} leaders"
+          description: If this lasts longer than syncLimit, they are separate ensembles with separate data. Compare their server lines. Stop the clients and save both trees before you merge the servers with menagerie recover.
+      - alert: MenagerieStandaloneAmongMembers
+        expr: menagerie_info{role="standalone"} and on (job) count by (job) (znode_count) > 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          condition: standalone-among-members
+          summary: "{{ $labels.instance }}: One of several servers is standalone."
+          description: It replicates nothing. Clients with this list of servers see different trees. If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this server up, stop it, give it the ensemble's server lines, and empty it by menagerie recover with --discard.
       - alert: MenagerieFollowerMissing
         expr: synced_followers < quorum_size - 1
         for: 5m
@@ -72,6 +90,51 @@ groups:
           condition: follower-without-vote
           summary: "{{ $labels.instance }}: The leader has a follower that is not in the membership."
           description: That server calls itself a follower, but adds nothing to the fault tolerance. Add it with reconfig, or stop it if it was removed.
+      - alert: MenagerieServerIdRepeated
+        expr: count by (job, server_id) (menagerie_info{role=~"leader|follower|observer"}) > 1
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          condition: server-id-repeated
+          summary: Several servers of {{ $labels.job }} have the id {{ $labels.server_id }}
+          description: A machine was cloned with its myid, or both addresses lead to the same server. Name each server once. Stop a clone, and give it an id of its own.
+      - alert: MenagerieMembershipsDiffer
+        expr: count by (job, key) (count by (job, key, value) (menagerie_shared_setting{group="membership"})) > 1
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          condition: memberships-differ
+          summary: The servers of {{ $labels.job }} differ in {{ $labels.key }}
+          description: "They count quorums differently, so two leaders may be elected at once. Finish the change of membership: give all servers the same lines, and restart them one by one."
+      - alert: MenagerieTimeoutsDiffer
+        expr: count by (job, key) (count by (job, key, value) (menagerie_shared_setting{group="timeouts"})) > 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          condition: timeouts-differ
+          summary: The servers of {{ $labels.job }} differ in {{ $labels.key }}
+          description: Timeouts change with the leader and with the server of a client, so failures seem random. Use the same values on all members.
+      - alert: MenagerieFeaturesDiffer
+        expr: count by (job, key) (count by (job, key, value) (menagerie_shared_setting{group="features"})) > 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          condition: features-differ
+          summary: The servers of {{ $labels.job }} differ in {{ $labels.key }}
+          description: One server accepts what another refuses. A follower may be unable to apply the leader's writes. Use the same values on all members, also in their -D flags.
+      - alert: MenagerieRulesNotEnforced
+        expr: (znode_count unless rule_count) and on (job) rule_count > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          condition: rules-not-enforced
+          summary: "{{ $labels.instance }}: The ensemble has rules, and an Apache or older member."
+          description: A client evades limits, blocks and restrictions by connecting to that member. Upgrade or migrate the member, or keep clients away from it.
       - alert: MenagerieRuleDamaged
         expr: rule_damaged_count > 0
         labels:
@@ -80,6 +143,24 @@ groups:
           condition: rule-damaged
           summary: "{{ $labels.instance }}: A member cannot read a stored rule."
           description: The rule has no effect there. It is damaged, or a newer release has written it. Find it with menagerie rule list, remove it, and add it again.
+      - alert: MenagerieServerBehind
+        expr: menagerie_last_zxid < on (job) group_left () max by (job) (min_over_time(menagerie_last_zxid[3m]) and menagerie_last_zxid % 2 ^ 32 > 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          condition: server-behind
+          summary: "{{ $labels.instance }} is minutes behind another member"
+          description: Its clients read old data and get their watch events late. Check its disk, its CPU and its network to the leader.
+      - alert: MenagerieTreesDiffer
+        expr: stddev by (job) (znode_count and menagerie_last_zxid == on (job) group_left () max by (job) (menagerie_last_zxid)) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          condition: trees-differ
+          summary: Members of {{ $labels.job }} have different numbers of znodes at the same zxid
+          description: Their data has diverged, so the answer to a read depends on the server. Export and compare the trees to find the member that is wrong. Stop this member, and compare it with the others by menagerie recover. Use its --discard only while the others serve without this one; see docs/guides/recovery.md.
       - alert: MenagerieFrequentElections
         expr: increase(election_time_count[15m]) >= 3
         labels:
@@ -96,6 +177,23 @@ groups:
           condition: digest-mismatch
           summary: "{{ $labels.instance }}: A server has counted a digest mismatch since its start."
           description: "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong. An Apache follower or observer is healthy if a write does not raise its count. If several members report this, back up each and compare the trees first. For the wrong member: Stop this member, and compare it with the others by menagerie recover. Use its --discard only while the others serve without this one; see docs/guides/recovery.md."
+      - alert: MenagerieUnrecoverableError
+        expr: unrecoverable_error_count > 0
+        labels:
+          severity: critical
+        annotations:
+          condition: critical-thread-failed
+          summary: "{{ $labels.instance }}: A server has counted an unrecoverable error since its start."
+          description: A thread that processes requests has died, most often because of a full disk or heap. Search its log for "Severe unrecoverable error", remove the cause, and restart it.
+      - alert: MenagerieHeapTooSmall
+        expr: approximate_data_size > on (job, instance) jvm_memory_bytes_max{area="heap"} / 3 unless on (job, instance) menagerie_info
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          condition: heap-too-small
+          summary: "{{ $labels.instance }}: The paths and data of an Apache server are over a third of its largest heap."
+          description: The tree needs much more than that in memory. Garbage collection will cause pauses, and then a crash. Raise ZK_SERVER_HEAP on all members, or delete data.
       - alert: MenagerieRequestsPilingUp
         expr: outstanding_requests > 500
         for: 2m
@@ -362,3 +460,12 @@ groups:
           condition: quota-nearly-used
           summary: /{{ $labels.key }} uses more than 90 % of its quota
           description: Beyond an enforced hard limit, writes fail. Beyond a soft limit, the server only logs warnings. Delete what is not needed, or raise the quota with setquota.
+      - alert: MenagerieFinding
+        expr: menagerie_finding
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          condition: "{{ $labels.condition }}"
+          summary: "{{ $labels.instance }} reports {{ $labels.condition }}"
+          description: "{{ $labels.advice }}"

@@ -4,6 +4,19 @@ const HEADER = `# Alert rules for Menagerie, generated from its health condition
 # They expect the scrape job "zookeeper". In MenagerieBackupOverdue, 3600 is backup.interval in seconds.
 `;
 
+/** The rule for all conditions that a server evaluates itself. */
+const FINDING = {
+  alert: "MenagerieFinding",
+  expr: "menagerie_finding",
+  for: "15m",
+  labels: { severity: "warning" },
+  annotations: {
+    condition: "{{ $labels.condition }}",
+    summary: "{{ $labels.instance }} reports {{ $labels.condition }}",
+    description: "{{ $labels.advice }}",
+  },
+};
+
 /** The Prometheus rule file. An alert that several conditions share has the text of the first. */
 export function alertRules({ CONDITIONS }) {
   const rules = new Map();
@@ -23,6 +36,7 @@ export function alertRules({ CONDITIONS }) {
     }
   }
   return (
-    HEADER + stringify({ groups: [{ name: "menagerie", rules: [...rules.values()] }] }, { lineWidth: 0 })
+    HEADER +
+    stringify({ groups: [{ name: "menagerie", rules: [...rules.values(), FINDING] }] }, { lineWidth: 0 })
   );
 }

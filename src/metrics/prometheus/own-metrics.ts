@@ -23,6 +23,13 @@ interface HoldReadings {
   readonly durationMs: Summary;
 }
 
+/** What the alerts on settings, and on differences between members, need. */
+export interface HealthReadings {
+  readonly findings: readonly Labels[];
+  readonly settings: readonly Labels[];
+  readonly lastZxid: number;
+}
+
 /** The sources of the metrics that Apache does not have. */
 export interface OwnReadings {
   readonly version: string;
@@ -33,6 +40,8 @@ export interface OwnReadings {
   readonly safety?: Labels | undefined;
   /** Null while the server has no current tree. */
   readonly highSequenceCounter: number | null;
+  /** Undefined while the server does not serve. */
+  readonly health?: HealthReadings | undefined;
   /** The file systems of `dataDir` and `dataLogDir`. */
   readonly disks?: readonly { directory: string; free_bytes: number; total_bytes: number }[] | undefined;
   /** Undefined on a standalone server. */
@@ -72,9 +81,27 @@ export function stateMetrics(
 
 /** The metrics that Apache does not have. Unlike summaries, histograms can be added up across servers. */
 export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
-  const { highSequenceCounter, disks = [] } = readings;
+  const { highSequenceCounter, health, disks = [] } = readings;
   return [
     ...stateMetrics(readings),
+    {
+      name: "menagerie_finding",
+      help: "1 for each warning of the doctor that depends on this server's settings (labels: condition, advice)",
+      type: "gauge",
+      samples: health?.findings.map((labels) => ({ labels, value: 1 })) ?? [],
+    },
+    {
+      name: "menagerie_shared_setting",
+      help: "1 for each setting that all members should share (labels: group, key, value)",
+      type: "gauge",
+      samples: health?.settings.map((labels) => ({ labels, value: 1 })) ?? [],
+    },
+    {
+      name: "menagerie_last_zxid",
+      help: "the zxid of the last applied txn",
+      type: "gauge",
+      samples: health === undefined ? [] : [{ value: health.lastZxid }],
+    },
     {
       name: "menagerie_high_sequence_counter",
       help: "the highest sequence counter of any znode, or 0 while all are below 1,000,000,000",

@@ -20,7 +20,7 @@ export interface CheckText {
   readonly title?: string;
   /** The dashboard's label for an ensemble in this condition. By default it follows from the level. */
   readonly status?: string;
-  /** Absent if Menagerie's metrics cannot show the condition, as with settings. */
+  /** Absent for advice, and for a warning that servers export as `menagerie_finding`, which has one rule for all. */
   readonly alerts?: readonly Alert[];
 }
 

@@ -16,21 +16,11 @@ import { releaseOf } from "../server-state.ts";
 import type { MemberRole, MemberStatus } from "../types.ts";
 import type { Alert, Check } from "./check.ts";
 import { voterCount, votingText } from "./membership-checks.ts";
-import type { OptionValues } from "./option-values.ts";
 import { hasAdminServer } from "./read-server.ts";
 import { RESYNC, type ServerFacts } from "./server-checks.ts";
+import { FEATURES, TIMEOUTS } from "./shared-settings.ts";
 
 type Servers = readonly ServerFacts[];
-
-const TIMEOUT_KEYS = ["tickTime", "initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout"];
-
-/** The options that decide whether a server accepts a request. */
-const FEATURES: Readonly<Record<string, (options: OptionValues) => number | boolean>> = {
-  "jute.maxbuffer": ({ requests }) => requests.juteMaxBufferBytes,
-  extendedTypesEnabled: ({ tree }) => tree.hasExtendedTypes,
-  enforceQuota: ({ tree }) => tree.enforcesQuota,
-  skipACL: ({ auth }) => auth.skipsAcl,
-};
 
 const NOT_WRITABLE: Alert = {
   name: "NoQuorum",
@@ -160,6 +150,14 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
       "Compare their server lines. Stop the clients and save both trees before you merge the servers " +
       "with menagerie recover.",
     title: "Multiple leaders",
+    alerts: [
+      {
+        name: "SeveralLeaders",
+        expr: 'count by (job) (menagerie_info{role="leader"}) > 1',
+        for: "2m",
+        summary: "{{ $labels.job }} has {{ $value }} leaders",
+      },
+    ],
     find: (servers) =>
       conflictingLeaders(servers, ({ previousRole, before }) => previousRole ?? before.role).map(roleText),
   },
@@ -172,6 +170,13 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
       "If it is meant to be alone, examine it alone. If the others are an ensemble with the right data, back this " +
       "server up, stop it, give it the ensemble's server lines, and empty it by menagerie recover with --discard.",
     title: "A standalone server is among the members",
+    alerts: [
+      {
+        name: "StandaloneAmongMembers",
+        expr: 'menagerie_info{role="standalone"} and on (job) count by (job) (znode_count) > 1',
+        for: "5m",
+      },
+    ],
     find: (servers) => standaloneAmong(servers).map(roleText),
   },
   {
@@ -218,6 +223,14 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "A machine was cloned with its myid, or both addresses lead to the same server.",
     fix: "Name each server once. Stop a clone, and give it an id of its own.",
     title: "Several servers have the same id",
+    alerts: [
+      {
+        name: "ServerIdRepeated",
+        expr: 'count by (job, server_id) (menagerie_info{role=~"leader|follower|observer"}) > 1',
+        for: "10m",
+        summary: "Several servers of {{ $labels.job }} have the id {{ $labels.server_id }}",
+      },
+    ],
     find: (servers) =>
       withRole(servers, "leader", "follower", "observer").map(
         (server, _, all) =>
@@ -233,6 +246,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "They count quorums differently, so two leaders may be elected at once.",
     fix: "Finish the change of membership: give all servers the same lines, and restart them one by one.",
     title: "The servers disagree about the membership",
+    alerts: [settingsDiffer("MembershipsDiffer", "membership")],
     find: (servers) => differences(servers, ({ membership }) => membership && votingText(membership)),
   },
   {
@@ -242,8 +256,9 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "Timeouts change with the leader and with the server of a client, so failures seem random.",
     fix: "Use the same values on all members.",
     title: "The servers have different timeouts",
+    alerts: [settingsDiffer("TimeoutsDiffer", "timeouts")],
     find: (servers) =>
-      TIMEOUT_KEYS.flatMap((key) =>
+      Object.keys(TIMEOUTS).flatMap((key) =>
         differences(servers, ({ settings }) => settings.get(key) && `${key}=${settings.get(key)!.value}`),
       ),
   },
@@ -255,6 +270,7 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
       "One server accepts what another refuses. A follower may be unable to apply the leader's writes.",
     fix: "Use the same values on all members, also in their -D flags.",
     title: "The servers accept different requests",
+    alerts: [settingsDiffer("FeaturesDiffer", "features")],
     find: (servers) =>
       Object.entries(FEATURES).flatMap(([key, read]) =>
         differences(servers, (server) =>
@@ -276,6 +292,13 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "The ensemble has rules, and an Apache or older member.",
     meaning: "A client evades limits, blocks and restrictions by connecting to that member.",
     fix: COVERAGE_FIX,
+    alerts: [
+      {
+        name: "RulesNotEnforced",
+        expr: "(znode_count unless rule_count) and on (job) rule_count > 0",
+        for: "15m",
+      },
+    ],
     find: (servers) =>
       ruleCountOf(servers) > 0 &&
       membersWithoutRules(servers).map((server) => `${server.name} (${releaseOf(server)}) enforces no rule.`),
@@ -299,6 +322,14 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     when: "In the second reading, a member has not reached the leader's zxid of the first.",
     meaning: "Its clients read old data and get their watch events late.",
     fix: "Check its disk, its CPU and its network to the leader.",
+    alerts: [
+      {
+        name: "ServerBehind",
+        expr: "menagerie_last_zxid < on (job) group_left () max by (job) (min_over_time(menagerie_last_zxid[3m]) and menagerie_last_zxid % 2 ^ 32 > 0)",
+        for: "5m",
+        summary: "{{ $labels.instance }} is minutes behind another member",
+      },
+    ],
     find: (servers) =>
       withRole(servers, "leader").flatMap((leader) =>
         servers.map(
@@ -317,6 +348,14 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     meaning: "Their data has diverged, so the answer to a read depends on the server.",
     fix: `Export and compare the trees to find the member that is wrong. ${RESYNC}`,
     title: "The servers have different trees",
+    alerts: [
+      {
+        name: "TreesDiffer",
+        expr: "stddev by (job) (znode_count and menagerie_last_zxid == on (job) group_left () max by (job) (menagerie_last_zxid)) > 0",
+        for: "5m",
+        summary: "Members of {{ $labels.job }} have different numbers of znodes at the same zxid",
+      },
+    ],
     find: (servers) => {
       const resting = withRole(servers, "leader", "follower", "observer").filter(
         ({ zxid, numbers, before, seconds }) =>
@@ -367,6 +406,16 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
     },
   },
 ];
+
+/** It waits long enough for a rolling change of the setting. */
+function settingsDiffer(name: string, group: string): Alert {
+  return {
+    name,
+    expr: `count by (job, key) (count by (job, key, value) (menagerie_shared_setting{group="${group}"})) > 1`,
+    for: "30m",
+    summary: "The servers of {{ $labels.job }} differ in {{ $labels.key }}",
+  };
+}
 
 function withRole(servers: Servers, ...roles: readonly MemberRole[]): Servers {
   return servers.filter(({ role }) => roles.includes(role));

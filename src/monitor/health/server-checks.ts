@@ -3,7 +3,8 @@ import { COUNTER_MAX } from "../../protocol/zxid.ts";
 import { hasDigestMismatch, hasRequestBacklog, STORM_PER_S } from "../health-rules.ts";
 import { isApache, releaseOf } from "../server-state.ts";
 import type { MemberFacts } from "../types.ts";
-import type { Check } from "./check.ts";
+import type { Alert, Check } from "./check.ts";
+import { LIMIT_CHECKS } from "./limit-checks.ts";
 import type { ServerDetails } from "./read-server.ts";
 import { MIB, mebibytes } from "./units.ts";
 
@@ -11,6 +12,8 @@ import { MIB, mebibytes } from "./units.ts";
 export const RESYNC =
   "Stop this member, and compare it with the others by menagerie recover. Use its --discard only while the others " +
   "serve without this one; see docs/guides/recovery.md.";
+
+const DIGEST_MISMATCH: Alert = { name: "DigestMismatch", expr: "digest_mismatches_count > 0" };
 
 /** Two readings of one server. */
 export interface ServerFacts extends ServerDetails {
@@ -28,7 +31,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     meaning:
       "Its tree differs from the leader's. If all followers report this, the leader is the one that is wrong.",
     fix: `An Apache follower or observer is healthy if a write does not raise its count. If several members report this, back up each and compare the trees first. For the wrong member: ${RESYNC}`,
-    alerts: [{ name: "DigestMismatch", expr: "digest_mismatches_count > 0" }],
+    alerts: [DIGEST_MISMATCH],
     find: (server) =>
       hasDigestMismatch(server) &&
       `Its data differs from the leader's. digest_mismatches_count is ${server.numbers.digest_mismatches_count}.`,
@@ -39,6 +42,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "An Apache server has counted digest mismatches, but none for the txns between the readings.",
     meaning: "A healthy Apache member counts some while it completes a snapshot from its leader.",
     fix: "Nothing is wrong unless a successful write raises the count on a follower or an observer. A restart resets it.",
+    alerts: [DIGEST_MISMATCH],
     find: ({ hasDigestRecovered = false, numbers }) =>
       hasDigestRecovered &&
       `It has past digest mismatches. digest_mismatches_count stays at ${numbers.digest_mismatches_count}.`,
@@ -50,6 +54,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A server has counted an unrecoverable error since its start.",
     meaning: "A thread that processes requests has died, most often because of a full disk or heap.",
     fix: 'Search its log for "Severe unrecoverable error", remove the cause, and restart it.',
+    alerts: [{ name: "UnrecoverableError", expr: "unrecoverable_error_count > 0" }],
     find: ({ numbers: { unrecoverable_error_count: count = 0 } }) =>
       count > 0 && `unrecoverable_error_count is ${count}.`,
   },
@@ -59,6 +64,8 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "A server runs Apache ZooKeeper before 3.8.",
     meaning: "These releases get no more fixes, not even for security.",
     fix: "Upgrade the members one by one, or see menagerie migrate plan.",
+    // Apache exports no version.
+    alerts: [],
     find: (server) => isApache(server, "3.8.0") && `It runs ${releaseOf(server)}.`,
   },
   {
@@ -77,6 +84,8 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "An Apache leader has used over 90 % of the zxids of its epoch.",
     meaning: "When they run out it forces an election, which disconnects all clients.",
     fix: "Restart the leader at a time of your choice.",
+    // Apache exports no zxid.
+    alerts: [],
     find: (server) =>
       server.role === "leader" &&
       isApache(server) &&
@@ -90,6 +99,13 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     meaning:
       "The tree needs much more than that in memory. Garbage collection will cause pauses, and then a crash.",
     fix: "Raise ZK_SERVER_HEAP on all members, or delete data.",
+    alerts: [
+      {
+        name: "HeapTooSmall",
+        expr: 'approximate_data_size > on (job, instance) jvm_memory_bytes_max{area="heap"} / 3 unless on (job, instance) menagerie_info',
+        for: "15m",
+      },
+    ],
     find: (server) => {
       const {
         environment,
@@ -202,43 +218,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     find: ({ numbers, pauseMs: ms = numbers.max_jvm_pause_time_ms ?? 0, options: { sessions } }) =>
       sessions.timeoutMinMs > 0 && ms > sessions.timeoutMinMs && `It has paused for ${ms} ms.`,
   },
-  {
-    id: "init-limit-nearly-used",
-    level: "warning",
-    when: "A sync with the leader, or an average snapshot, has taken over 70 % of initLimit.",
-    meaning: "With a little more data, a member that needs a snapshot can never join again.",
-    fix: "Raise initLimit on all members.",
-    find: ({ numbers, options }) => {
-      const limitMs = options.ensemble.initLimitTicks * options.sessions.tickTimeMs;
-      const ms = Math.max(numbers.max_follower_sync_time ?? 0, numbers.avg_snapshottime ?? 0);
-      return (
-        limitMs > 0 &&
-        ms > 0.7 * limitMs &&
-        `It needed ${Math.round(ms)} ms, and initLimit amounts to ${limitMs} ms.`
-      );
-    },
-  },
-  {
-    id: "host-near-connection-limit",
-    level: "warning",
-    when: "One client address uses over 80 % of maxClientCnxns.",
-    meaning: "Its further connections will be closed without an explanation.",
-    fix: "Look for a client that does not close its sessions. For a proxy or NAT, raise maxClientCnxns.",
-    find: ({ connections = [], settings }) => {
-      const limit = Number(settings.get("maxClientCnxns")?.value ?? 0);
-      const counts = new Map<string, number>();
-      for (const { remote_socket_address: address } of connections) {
-        const host = address.replace(/:\d+$/, "");
-        counts.set(host, (counts.get(host) ?? 0) + 1);
-      }
-      return (
-        limit > 0 &&
-        [...counts].map(
-          ([host, count]) => count > 0.8 * limit && `${host} has ${count} of ${limit} connections.`,
-        )
-      );
-    },
-  },
+  ...LIMIT_CHECKS,
   {
     id: "connections-rejected",
     title: "Connections are rejected",
@@ -345,15 +325,6 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
       },
     ],
     find: (server) => ["throttled_ops", "large_requests_rejected"].map((name) => rising(name)(server)),
-  },
-  {
-    id: "response-near-limit",
-    level: "warning",
-    when: "A server has sent a response above 80 % of jute.maxbuffer, or of its default without --admin.",
-    meaning: "A Java client drops its connection when a response exceeds its own limit.",
-    fix: "Find the large znode or list of children with menagerie du. Afterwards, srst resets the maximum.",
-    find: ({ numbers: { max_client_response_size: bytes = 0 }, options }) =>
-      bytes > 0.8 * options.requests.juteMaxBufferBytes && `Its largest response had ${bytes} bytes.`,
   },
   {
     id: "watches-leaking",

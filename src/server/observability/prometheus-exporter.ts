@@ -20,6 +20,7 @@ import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import type { ClientServices } from "../clients/client-services.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 import { repeat } from "../timers.ts";
+import { healthReadings } from "./health-readings.ts";
 import { openMetricsTls } from "./metrics-tls.ts";
 import { StageTimes } from "./stage-times.ts";
 import { errorMetric, trafficMetrics } from "./traffic/traffic-metrics.ts";
@@ -102,7 +103,8 @@ export class PrometheusExporter {
     const { config, ports, view, traffic, machine, hold, disks } = this.#server;
     const { registry } = this.#server.metrics;
     const isServing = view.isServing();
-    for (const family of registry.families()) {
+    const families = [...registry.families()];
+    for (const family of families) {
       // Without a quorum there is no current tree, and a `znode_count` of an empty one would look like lost data.
       if (isServing || family.type !== "gauge" || family.name in SET_ASIDE_GAUGES) yield apacheMetric(family);
     }
@@ -113,6 +115,7 @@ export class PrometheusExporter {
       serverId: config.files.serverId,
       role: isServing ? view.serverState() : null,
       highSequenceCounter: isServing ? machine().database.tree.highSequenceCounter : null,
+      health: isServing ? healthReadings(this.#server, families) : undefined,
       disks: disks(),
       holds: hold?.stats,
       eventLoopLagMs: this.#eventLoopLagMs,

@@ -55,6 +55,16 @@ function setQuota(address: string, ...args: string[]): void {
   });
 }
 
+/** Serves a page of metrics, and resolves with its port. */
+async function serve(page: () => string): Promise<number> {
+  const exporter = createServer((_, response) =>
+    response.setHeader("content-type", "text/plain; version=0.0.4").end(page()),
+  );
+  await once(exporter.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void exporter.close());
+  return (exporter.address() as AddressInfo).port;
+}
+
 async function watchAlerts(ports: readonly number[]) {
   const { count } = await startPrometheus(ports);
   const isFiring = async (name: string, filter = "") =>
@@ -275,14 +285,9 @@ it("alerts fire for edited metrics of a real server", async () => {
   });
   const page = `${await (await fetch(`http://127.0.0.1:${server.metricsPort}/metrics`)).text()}synced_non_voting_followers 0\n`;
   const values: Record<string, number> = {};
-  const exporter = createServer((_, response) =>
-    response
-      .setHeader("content-type", "text/plain; version=0.0.4")
-      .end(page.replace(/^(\w+) .*/gm, (line, name) => (name in values ? `${name} ${values[name]}` : line))),
-  );
-  await once(exporter.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void exporter.close());
-  const { fires, scrapes } = await watchAlerts([(exporter.address() as AddressInfo).port]);
+  const edited = () =>
+    page.replace(/^(\w+) .*/gm, (line, name) => (name in values ? `${name} ${values[name]}` : line));
+  const { fires, scrapes } = await watchAlerts([await serve(edited)]);
   await scrapes();
   const soon = Date.now() / 1000 + 29 * 86_400;
   const stages: Record<string, Record<string, number>>[] = [
@@ -314,6 +319,67 @@ it("alerts fire for edited metrics of a real server", async () => {
   for (const stage of stages)
     await Promise.all(
       Object.entries(stage).map(([name, edits]) => fires(name, () => Object.assign(values, edits))),
+    );
+});
+
+it("an alert fires for a finding that depends on a setting", async () => {
+  const { server, port } = await startInProcessServer({ ...EXPORTER, maxClientCnxns: "2" });
+  const { fires } = await watchAlerts([server.metricsPort!]);
+  const filter = 'and ALERTS{condition="host-near-connection-limit"}';
+  const connectTwo = () => Promise.all([1, 2].map(() => client(`127.0.0.1:${port}`)));
+  await fires("Finding", connectTwo, { before: filter, after: filter });
+});
+
+it("alerts fire for members that differ, in the edited metrics of a real ensemble", async () => {
+  const { ensemble, ports } = await startEnsemble();
+  await (await connect(ensemble.connectString)).close();
+  let pages: string[] = [];
+  await until(
+    "all members have the same zxid",
+    async () => {
+      pages = await Promise.all(
+        ports.map(async (port) => (await fetch(`http://127.0.0.1:${port}/metrics`)).text()),
+      );
+      return new Set(pages.map((page) => /^menagerie_last_zxid .*/m.exec(page)![0])).size === 1;
+    },
+    30_000,
+  );
+  const { fires, scrapes } = await watchAlerts(
+    await Promise.all(pages.map((_, at) => serve(() => pages[at]!))),
+  );
+  await scrapes();
+  const value = (name: string) => new RegExp(`(?<=^${name} ).*`, "m");
+  // The first and the last page are those of followers.
+  const stages: Record<string, [page: number, from: string | RegExp, to: string][]>[] = [
+    {
+      SeveralLeaders: [[0, 'role="follower"', 'role="leader"']],
+      ServerIdRepeated: [[0, 'server_id="1"', 'server_id="2"']],
+      StandaloneAmongMembers: [[2, 'role="follower"', 'role="standalone"']],
+      MembershipsDiffer: [[0, "participant 3", "observer 3"]],
+      TimeoutsDiffer: [[0, 'key="tickTime",value="', "$&1"]],
+      FeaturesDiffer: [[0, 'key="jute.maxbuffer",value="', "$&1"]],
+      RulesNotEnforced: [
+        [0, /^rule_count .*\n/m, ""],
+        [1, value("rule_count"), "1"],
+      ],
+      TreesDiffer: [[0, value("znode_count"), "77"]],
+      ServerBehind: [[2, value("menagerie_last_zxid"), "1"]],
+      UnrecoverableError: [[0, value("unrecoverable_error_count"), "1"]],
+    },
+    {
+      HeapTooSmall: [
+        [0, /^menagerie_info.*\n/m, ""],
+        [0, value("approximate_data_size"), "1e12"],
+      ],
+    },
+  ];
+  for (const stage of stages)
+    await Promise.all(
+      Object.entries(stage).map(([name, edits]) =>
+        fires(name, () => {
+          for (const [at, from, to] of edits) pages[at] = pages[at]!.replace(from, to);
+        }),
+      ),
     );
 });
 

@@ -1,0 +1,59 @@
+import type { Summary } from "../../base/summary.ts";
+import { parseMembershipText } from "../../core/quorum/membership-text.ts";
+import type { MetricFamily } from "../../metrics/metric-family.ts";
+import type { HealthReadings } from "../../metrics/prometheus/own-metrics.ts";
+import { runChecks } from "../../monitor/health/check.ts";
+import { LIMIT_CHECKS, type LimitFacts } from "../../monitor/health/limit-checks.ts";
+import { MEMBERSHIP_CHECKS, votingText } from "../../monitor/health/membership-checks.ts";
+import { SECURITY_CHECKS } from "../../monitor/health/security-checks.ts";
+import { SETTING_CHECKS } from "../../monitor/health/setting-checks.ts";
+import { FEATURES, TIMEOUTS } from "../../monitor/health/shared-settings.ts";
+import type { ClientServices } from "../clients/client-services.ts";
+
+type Server = Pick<ClientServices, "config" | "view" | "machine">;
+
+/** Prometheus cannot read settings, so a serving server evaluates the conditions that depend on them. */
+export function healthReadings(server: Server, families: readonly MetricFamily[]): HealthReadings {
+  const { config, view, machine } = server;
+  const lines = view.quorum()?.membership;
+  const membership =
+    lines && parseMembershipText(lines.join("\n"), { allowsSeveralAddresses: true, hasOracle: false });
+  const member = { ownId: config.files.serverId, hasOracle: config.ensemble.oraclePath !== null };
+  const findings = [
+    ...runChecks([...SETTING_CHECKS, ...SECURITY_CHECKS], config),
+    ...runChecks(LIMIT_CHECKS, limitFacts(server, families)),
+    ...(membership ? runChecks(MEMBERSHIP_CHECKS, { ...member, membership }) : []),
+  ];
+  const settings = Object.entries({ timeouts: TIMEOUTS, features: FEATURES }).flatMap(([group, readers]) =>
+    Object.entries(readers).map(([key, read]) => ({ group, key, value: String(read(config)) })),
+  );
+  if (membership) settings.push({ group: "membership", key: "server.N", value: votingText(membership) });
+  return {
+    findings: findings
+      .filter(({ level }) => level !== "advice")
+      .map(({ id, meaning, fix }) => ({ condition: id, advice: `${meaning} ${fix}` })),
+    settings,
+    lastZxid: machine().database.lastProcessedZxid,
+  };
+}
+
+function limitFacts({ config, machine }: Server, families: readonly MetricFamily[]): LimitFacts {
+  const { stats, connections } = machine();
+  const summary = (name: string): Summary | undefined => {
+    const family = families.find((each) => each.name === name);
+    return family?.type === "summary" ? [...family.series][0]?.[1] : undefined;
+  };
+  const limit = config.clients.cnxnsPerAddressMax;
+  return {
+    options: config,
+    settings: new Map([["maxClientCnxns", { value: String(limit) }]]),
+    numbers: {
+      max_follower_sync_time: summary("follower_sync_time")?.max ?? 0,
+      avg_snapshottime: summary("snapshottime")?.mean ?? 0,
+      max_client_response_size: stats.maxResponseBytes,
+    },
+    connections: Array.from(limit > 0 ? connections.values() : [], ({ peerAddress }) => ({
+      remote_socket_address: `${peerAddress}:0`,
+    })),
+  };
+}
