@@ -25,7 +25,16 @@ function unit(name: string, dependencies: readonly string[], service: readonly s
   ].join("\n")}\n`;
 }
 
-/** A server's unit. Without its paths, the directories in zoo.cfg may be anywhere, so the unit protects none. */
+/** For a server whose paths are unknown. Existing installations often have their files in /home or /usr/local. */
+const GENERIC_DIRECTORIES = [
+  "StateDirectory=zookeeper",
+  "StateDirectoryMode=0750",
+  "ProtectSystem=full",
+  "# Add any other directory in /etc or /usr that the server writes to.",
+  "ReadWritePaths=-/etc/zookeeper -/usr/local",
+];
+
+/** A server's unit. */
 export function serverUnit(paths?: HostPaths): string {
   const { configDir = "/etc/zookeeper", dataDir = "/var/lib/zookeeper" } = paths ?? {};
   return unit(
@@ -42,7 +51,7 @@ export function serverUnit(paths?: HostPaths): string {
       `ExecStart=/opt/menagerie/bin/zkServer --config ${quoted(configDir)} start-foreground`,
       "# A private /tmp would be deleted at every stop, with any data in it.",
       "PrivateTmp=false",
-      ...(paths === undefined ? ["StateDirectory=zookeeper", "StateDirectoryMode=0750"] : protection(paths)),
+      ...(paths === undefined ? GENERIC_DIRECTORIES : protection(paths)),
     ],
   );
 }
