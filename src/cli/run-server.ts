@@ -10,6 +10,7 @@ import { ExitCode, ServerFailure } from "../server/startup/exit-code.ts";
 import { diagnosticReport } from "./diagnostic-report.ts";
 import { endOnSignal, stopSignals } from "./end-on-signal.ts";
 import { RELAUNCHED_VARIABLE } from "./enter-environment.ts";
+import { listInJps } from "./jps-entry.ts";
 import { LogOutput, standardStream } from "./log-output.ts";
 import { outFileRotation } from "./out-file.ts";
 import type { Output } from "./output.ts";
@@ -17,6 +18,7 @@ import { watchParent } from "./parent-watch.ts";
 import { pinCode } from "./pin-code.ts";
 import { privateTmpWarning } from "./private-tmp.ts";
 import { announceReady } from "./readiness.ts";
+import { SERVER_MAIN } from "./server-command.ts";
 import { sourceStack } from "./source-stack.ts";
 import { SystemdNotifier } from "./systemd-notifier.ts";
 import { tuneV8 } from "./v8-flags.ts";
@@ -49,6 +51,7 @@ export async function runServer(
     const allFlags = jvmFlagsOf(process.env, flags);
     config = readConfig(allFlags, args);
     ignored = ignoredSettings(config.files.configFile, process.env, allFlags);
+    if (!allFlags.includes("-XX:-UsePerfData")) listInJps([SERVER_MAIN, ...args].join(" "));
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     output.err(`${EXIT_MESSAGES[ExitCode.invalidInvocation]}\n${error.message}\n`);

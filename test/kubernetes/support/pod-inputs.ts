@@ -97,9 +97,7 @@ export class PodVolumes {
         this.#paths.set(name, path);
       }
       if (secret) {
-        const isAbsent =
-          secret.optional && !sources.secrets.some(({ metadata }) => metadata.name === secret.secretName);
-        const all = isAbsent ? {} : secretData(named(sources.secrets, secret.secretName));
+        const all = secretData(named(sources.secrets, secret.secretName));
         const chosen = secret.items?.map(({ key, path }: KubeObject) => [path, entryOf(all, key)]);
         this.#project(name, chosen ? Object.fromEntries(chosen) : all, secret.defaultMode);
       }

@@ -80,16 +80,13 @@ env:
 
 {{/*
 Arguments: the name of the volume, the name of the Secret, and the keys that the pod waits for, by the names of Secrets.
-The pod starts without those under "optional Secrets". 288 is the mode 0440.
+288 is the mode 0440.
 */}}
 {{- define "menagerie.secretVolume" -}}
 - name: {{ first . }}
   secret:
     secretName: {{ index . 1 | quote }}
     defaultMode: 288
-    {{- if hasKey (get (last .) "optional Secrets" | default dict) (index . 1) }}
-    optional: true
-    {{- end }}
     {{- with get (last .) (index . 1) }}
     items:
       {{- range . }}

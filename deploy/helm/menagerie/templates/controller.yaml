@@ -28,7 +28,7 @@ rules:
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-config], verbs: [get] }
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-install], verbs: [get, patch] }
   {{- with $passwords }}
-  - { apiGroups: [""], resources: [secrets], resourceNames: {{ keys . | sortAlpha | toJson }}, verbs: [get, create, patch] }
+  - { apiGroups: [""], resources: [secrets], resourceNames: {{ keys . | sortAlpha | toJson }}, verbs: [get, patch] }
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -112,7 +112,7 @@ spec:
           volumeMounts: {{- include "menagerie.serverMounts" . | nindent 12 }}
       volumes:
         - { name: data, emptyDir: {} }
-        {{- include "menagerie.serverVolumes" (list . (dict "optional Secrets" $passwords)) | nindent 8 }}
+        {{- include "menagerie.serverVolumes" (list . dict) | nindent 8 }}
         {{- range .Values.extraVolumes }}
         {{- /* A single server's claim may allow only one node or pod, and the controller must not take it. */}}
         {{- $isExclusive := and .persistentVolumeClaim (eq (int $.Values.replicas) 1) }}

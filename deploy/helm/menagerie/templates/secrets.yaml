@@ -1,5 +1,3 @@
-{{- /* A rendering has no Secrets, because a sync that replaces objects would empty them. The controller creates them. */}}
-{{- if not (include "menagerie.defersPasswords" .) }}
 {{- range $name, $keys := include "menagerie.generatedPasswords" . | fromYaml }}
 ---
 apiVersion: v1
@@ -10,6 +8,7 @@ kind: Secret
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+{{- if not (include "menagerie.defersPasswords" $) }}
 {{- $stored := (lookup "v1" "Secret" $.Release.Namespace $name).data | default dict }}
 {{- $data := dict }}
 {{- range $keys }}
