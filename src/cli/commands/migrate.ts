@@ -14,6 +14,7 @@ import { PlanDirectory } from "../../tools/migrate/plan-directory.ts";
 import { planLines } from "../../tools/migrate/plan-text.ts";
 import { printable } from "../../tools/printable.ts";
 import { RolloutStoppedError } from "../../tools/rollout/rolling-change.ts";
+import { RolloutLock } from "../../tools/rollout/rollout-lock.ts";
 import { runCommand } from "../../tools/rollout/run-command.ts";
 import { serverPoolOf } from "../../tools/rollout/server-pool.ts";
 import { CliError } from "../frame/cli-error.ts";
@@ -84,6 +85,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
     if (named.length !== plan.servers.length)
       throw new BadInputError("Each server in plan.json needs one address of its own.");
     const members = named.map((server) => memberAt(server, client));
+    const ensembleLock = new RolloutLock(client, print);
     const migration = new Migration(plan, options, {
       ...serverPoolOf(members, client),
       print: (line) => print(line),
@@ -92,6 +94,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       rejectedClients: (address) => rejectedClients(address, client),
       readStep: () => directory.readStep(),
       writeStep: (step) => directory.writeStep(step),
+      lock: (servers) => ensembleLock.acquire(servers),
       elapsedMs: performance.now,
       sleep,
     });
@@ -112,6 +115,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       const lines = [`Stopped. ${error.message}`, ...nextSteps(path, plan, await directory.readStep())];
       throw new CliError(lines.map(printable).join("\n"), 1, "STOPPED");
     } finally {
+      await ensembleLock.release();
       await lock.release();
     }
   });

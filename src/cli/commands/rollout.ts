@@ -3,6 +3,7 @@ import { shellWords } from "../../base/shell-words.ts";
 import { printable } from "../../tools/printable.ts";
 import { RolloutStoppedError } from "../../tools/rollout/rolling-change.ts";
 import { Rollout } from "../../tools/rollout/rollout.ts";
+import { RolloutLock } from "../../tools/rollout/rollout-lock.ts";
 import { runCommand } from "../../tools/rollout/run-command.ts";
 import { serverPoolOf } from "../../tools/rollout/server-pool.ts";
 import { NOT_EXAMINED } from "../definitions/monitor.ts";
@@ -41,12 +42,14 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
       logsIn: true,
     });
     const [skippedIds, timeoutMs] = [[...new Set(flags.skip)], flags.timeout * 1000];
+    const lock = new RolloutLock(client, print);
     const change = new Rollout(
       { template, skippedIds, timeoutMs, settleMs: flags.settle * 1000 },
       {
         ...serverPoolOf(await ensemble.all(), client),
         // The output of the operator's command is not JSON.
         execute: (command) => runCommand(command, timeoutMs, flags.json ? 2 : 1),
+        lock: (addresses) => lock.acquire(addresses),
         elapsedMs: performance.now,
         sleep,
         print,
@@ -79,6 +82,7 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
       throw new CliError(report(`Stopped. ${error.message}`), CliExit.failed, "STOPPED");
     } finally {
       for (const signal of SIGNALS) process.off(signal, interrupted);
+      await lock.release();
     }
   });
 }

@@ -5,6 +5,8 @@ import type { ServerPool } from "./server-pool.ts";
 
 /** Everything outside of a rolling change's own logic. */
 export interface RollingPorts extends ServerPool {
+  /** Acquires or confirms the ensemble's lock through these servers. Resolves with the reason to wait, if any. */
+  lock(addresses: readonly string[]): Promise<string | undefined>;
   elapsedMs(): number;
   sleep(ms: number): Promise<void>;
   print(line: string): void;
@@ -34,7 +36,8 @@ const PROGRESS_MS = 15_000;
 
 /**
  * The loop of `rollout` and `migrate`. A member is only ever changed right after a reading in which the others were
- * healthy, in sync, and a quorum without it. Its methods throw {@link RolloutStoppedError}.
+ * healthy, in sync, and a quorum without it, and that was taken under the lock. Its methods throw
+ * {@link RolloutStoppedError}.
  */
 export class RollingChange {
   readonly #problemsOf: (all: States) => string[];
@@ -69,6 +72,9 @@ export class RollingChange {
         ? problems
         : (await Promise.all(all.filter(isServing).map((state) => this.#probe(state)))).flat();
     });
+    await this.until("this change has the lock", async (all) =>
+      [(await this.#ports.lock(all.map(({ address }) => address))) ?? []].flat(),
+    );
     return this.until("all servers are in sync", (all) => [
       ...this.#problemsOf(all),
       ...all

@@ -4,11 +4,12 @@ import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { rejectedClients } from "../../../src/tools/migrate/admission.ts";
+import { RolloutLock } from "../../../src/tools/rollout/rollout-lock.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { startServerProcess } from "../../support/servers/server-process.ts";
 
-it("restarts a mixed ensemble that allows only srvr, and resumes as advised after a failure", async () => {
+it("restarts a mixed ensemble that allows only srvr, resumes as advised, and excludes a second rollout", async () => {
   await using ensemble = await EnsembleProcesses.start(
     {
       members: ["menagerie", "apache-3.9", "menagerie"],
@@ -19,6 +20,7 @@ it("restarts a mixed ensemble that allows only srvr, and resumes as advised afte
   await using zk = await connect(ensemble.connectString, { sessionTimeoutMs: 60_000 });
   await zk.create("/owner", { mode: "ephemeral" });
   const calls: string[] = [];
+  let rival: unknown;
   // A stand-in for ssh and systemctl, whose second call fails.
   const control = createServer(async ({ url }, response) => {
     const member = ensemble.member(Number(url!.slice(1)));
@@ -26,6 +28,8 @@ it("restarts a mixed ensemble that allows only srvr, and resumes as advised afte
       ensemble.members.map((each) => each.sendCommand("srvr").catch(() => "")),
     );
     calls.push(`${member.sid} of ${replies.filter((reply) => reply.includes("Mode: ")).length}`);
+    // By the last call, the lock has outlived a restart.
+    if (calls.length === 4) rival = await rollout("--timeout", "1");
     if (calls.length === 2) response.statusCode = 500;
     else await member.stop().then(() => member.launch());
     response.end();
@@ -55,8 +59,14 @@ it("restarts a mixed ensemble that allows only srvr, and resumes as advised afte
   expect([code, err]).toEqual([1, expect.stringContaining("server 3 ended with exit code 1")]);
   expect(await rollout(.../--skip [\d,]+/.exec(err)![0].split(" "))).toMatchObject({ code: 0 });
   expect(calls).toEqual(["1 of 3", "3 of 3", "3 of 3", "2 of 3"]);
+  expect(rival).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/Another rollout.*No command was run/s),
+  });
   await using reader = await connect(ensemble.member(2).address);
   expect(await reader.exists("/owner")).not.toBeNull();
+  await reader.sync("/");
+  expect(await reader.exists("/zookeeper/rollout")).toBeNull();
 });
 
 it.each(["apache-3.9", "menagerie"] as const)("a migration sees that %s requires a login", async (kind) => {
@@ -67,4 +77,10 @@ it.each(["apache-3.9", "menagerie"] as const)("a migration sees that %s requires
     },
   });
   expect(await rejectedClients(server.address, {})).toContain("without a login");
+  // A client that may not have the lock is warned, and not held up.
+  const warnings: string[] = [];
+  const lock = new RolloutLock({}, (message) => warnings.push(message));
+  onTestFinished(() => lock.release());
+  for (const _step of [1, 2]) expect(await lock.acquire([server.address])).toBeUndefined();
+  expect(warnings).toHaveLength(1);
 });

@@ -33,6 +33,7 @@ export class ModelEnsemble {
   /** Called before each action of the migration. */
   beforeAction = (): void => {};
   probe = async (_address: string): Promise<void> => {};
+  lock = async (): Promise<string | undefined> => undefined;
   #nowMs = 0;
   #step: OpenStep | null = null;
   readonly #readyAtMs = new Map<number, number>();
@@ -60,6 +61,7 @@ export class ModelEnsemble {
         writeStep: (step) => act(() => void (this.#step = step)),
         readStep: async () => this.#step,
         probe: this.probe,
+        lock: this.lock,
         rejectedClients: async (address) => this.rejected[this.programs.get(Number(address[2]))!],
         elapsedMs: () => this.#nowMs,
         sleep: async (ms) => void (this.#nowMs += ms),
@@ -76,6 +78,7 @@ export class ModelEnsemble {
         read: async () => this.states(),
         execute: async ([id]) => this.#execute(`stop Apache ${id}`) ?? this.#execute(`start Apache ${id}`),
         probe: this.probe,
+        lock: this.lock,
         elapsedMs: () => this.#nowMs,
         sleep: async (ms) => void (this.#nowMs += ms),
         print: () => {},

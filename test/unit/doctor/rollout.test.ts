@@ -28,6 +28,18 @@ it.each([
   expect(model.commands).toEqual([]);
 });
 
+it.each(["", "4"])("changes no member without the lock, after changing %j", async (before) => {
+  for (const run of [
+    (model: ModelEnsemble) => model.rollout().run(),
+    (model: ModelEnsemble) => model.run(),
+  ]) {
+    const model = new ModelEnsemble();
+    model.lock = async () => (stopped(model) === before ? "Another rollout holds it." : undefined);
+    await expect(run(model)).rejects.toThrow("Another rollout");
+    expect(stopped(model)).toBe(before);
+  }
+});
+
 it("skips members, which may be down if the quorum can spare them", async () => {
   const model = new ModelEnsemble();
   model.programs.delete(4);
