@@ -26,7 +26,8 @@ import {
 /**
  * `menagerie check [--config DIR] [cfgfile]`: validates a configuration without starting a server. It prints the
  * notices and errors that a server would, and resolves with the exit code that the server would use. It also
- * reports the differences from Apache that affect the set-up, and with `strict` fails if one of them would break it.
+ * fails for TLS settings with which the server would start but not serve. It reports the differences from Apache that
+ * affect the set-up, and with `strict` fails if one of them would break it.
  */
 export async function check(
   call: Pick<ScriptInvocation, "configDir" | "configName"> & {

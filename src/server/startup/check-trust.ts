@@ -9,7 +9,7 @@ import type { TlsSettings } from "../../transport/tls/tls-settings.ts";
 
 /** A TLS setting with which a server starts, and then rejects its peers or all clients. */
 export interface TrustProblem {
-  /** `unusual` can be right if the members have different CAs. */
+  /** `unusual` does no harm if the members have different CAs, or there is only one member. */
   readonly kind: "revocation" | "certificate" | "unusual";
   readonly message: string;
 }
@@ -28,11 +28,12 @@ export async function trustProblems(
   if (ensemble.isDistributed && ensemble.hasTls) {
     const { trust, chain } = await read(tls.quorum, "ssl.quorum.", nowMs);
     const roles = tls.quorum.clientAuth === "none" ? (["server"] as const) : (["server", "client"] as const);
-    if (trust !== undefined)
-      problems.push(
-        listProblem(trust, "ssl.quorum.", "its peers", nowMs) ??
-          chainProblem(chain, trust, roles, peerCount, nowMs),
-      );
+    const problem =
+      trust &&
+      (listProblem(trust, "ssl.quorum.", "its peers", nowMs) ??
+        chainProblem(chain, trust, roles, peerCount, nowMs));
+    const isAlone = ensemble.membership?.servers.length === 1;
+    problems.push(problem && isAlone ? { ...problem, kind: "unusual" } : problem);
   }
   return problems.filter((problem) => problem !== undefined);
 }

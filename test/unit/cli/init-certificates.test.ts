@@ -49,6 +49,12 @@ test.each([
   expect(await check()).toMatchObject({ code: 2, err: expect.stringContaining(message) });
 });
 
+test("check only warns of the quorum's TLS settings while the member has no peers", async () => {
+  const { path, check } = await initialised(LOCAL.slice(0, 1));
+  appendFileSync(path("127.0.0.1/zoo.cfg"), `ssl.quorum.crl.location=${path("127.0.0.1/tls/crl.pem")}\n`);
+  expect(await check()).toMatchObject({ code: 0, out: expect.stringContaining("would reject its peers") });
+});
+
 test("a client's settings have the ensemble's port", async () => {
   expect((await (await initialised(LOCAL)).certs("client", "app")).out).toContain("127.0.0.1:2001,");
 });
