@@ -23,6 +23,7 @@ afterAll(async () => {
 
 const serversOf = (count: number) => Array.from({ length: count }, (_, ordinal) => hostOf("zk", ordinal));
 const manifest = () => join(cluster.directory, "rendering.yaml");
+const kubectl = (...args: string[]) => cluster.api.run("kubectl", ...args, "--filename", manifest());
 const passwords = () => Promise.all([cluster.secret("zk-auth"), cluster.secret("zk-users")]);
 
 /** Renders the chart without the cluster, and applies it on the server's side, as Flux does. */
@@ -31,7 +32,7 @@ async function sync(...changes: string[]): Promise<void> {
   const rendering = await cluster.api.run("helm", ...RENDER, ...values);
   expect(rendering).not.toContain("helm.sh/hook");
   writeFileSync(manifest(), rendering);
-  await cluster.api.run("kubectl", "apply", "--server-side", "--filename", manifest());
+  await kubectl("apply", "--server-side");
 }
 
 async function expectHealthy(count: number): Promise<void> {
@@ -59,7 +60,7 @@ test("another sync finds no drift and changes nothing", async () => {
   ];
   const before = await state();
   await sync();
-  expect(await cluster.api.run("kubectl", "diff", "--server-side", "--filename", manifest())).toBe("");
+  expect(await kubectl("diff", "--server-side")).toBe("");
   await expectHealthy(3);
   expect(await state()).toEqual(before);
 });
@@ -95,4 +96,33 @@ test("a sync scales to one server, and back to three", async () => {
     await sync(`--set=replicas=${count}`);
     await expectHealthy(count);
   }
+});
+
+test("a sync that prunes keeps the passwords and their copies", async () => {
+  const secrets = async () => (await cluster.api.list("secrets")).map(({ data }) => data);
+  const before = await secrets();
+  await kubectl("apply", "--prune", "--selector=app.kubernetes.io/instance=zk");
+  expect(before).toHaveLength(4);
+  expect(await secrets()).toEqual(before);
+});
+
+test("a sync that replaces the objects keeps the passwords", async () => {
+  const before = await passwords();
+  await cluster.awaitController("in secrets/zk-users.", () => kubectl("replace"));
+  expect(await passwords()).toEqual(before);
+  await expectHealthy(3);
+});
+
+test("passwords that are in use are not generated again, even if their copy is lost too", async () => {
+  const { data } = await cluster.api.call("GET", "secrets/zk-users");
+  const patch = (value: object | null, ...names: string[]) =>
+    cluster.api.run("kubectl", "patch", "secret", ...names, "--patch", JSON.stringify({ data: value }));
+  const scale = (count: number) =>
+    cluster.api.run("kubectl", "scale", "deployment/zk-controller", `--replicas=${count}`);
+  await scale(0);
+  await cluster.api.run("kubectl", "delete", "pod", "--selector=app.kubernetes.io/component=controller");
+  await patch(null, "zk-users", "zk-users-copy");
+  await cluster.awaitController("The Secret zk-users is empty", () => scale(1));
+  await patch(data, "zk-users");
+  await expectHealthy(3);
 });

@@ -168,8 +168,9 @@ test("a rendering is the same every time, and has no hook but the test", () => {
   const objects = render(VALUE_SETS.everything);
   expect(render(VALUE_SETS.everything, "--is-upgrade")).toEqual(objects);
   expect(JSON.stringify(objects)).not.toMatch(/"bootstrapUntil":/);
-  // A sync that replaces objects would empty a Secret.
-  expect(render({}).map(({ kind }) => kind)).not.toContain("Secret");
+  // A sync that prunes would delete the Secrets of earlier renderings, and one that replaces would empty their copies.
+  const secrets = render({}).filter(({ kind }) => kind === "Secret");
+  expect(secrets.map(({ metadata }) => metadata.name)).toEqual(["zk-auth", "zk-users"]);
   expect(objects.flatMap(({ metadata }) => metadata.annotations?.["helm.sh/hook"] ?? [])).toEqual(["test"]);
   expect(podsOf(VALUE_SETS["no controller and no hooks"])).toHaveLength(1);
 });

@@ -8,7 +8,7 @@ import { srvr } from "./srvr.mjs";
 const COMMAND_TIMEOUT_MS = 60_000;
 /** A rejected configuration can become valid when the kubelet updates a Secret. */
 const RECHECK_MS = 15_000;
-const IDLE_STEPS_PER_CHECK = 15;
+const IDLE_STEPS_PER_CHECK = 3;
 
 /**
  * Runs commands with the functions of common.sh.

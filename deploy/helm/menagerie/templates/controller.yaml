@@ -29,6 +29,9 @@ rules:
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-install], verbs: [get, patch] }
   {{- with $passwords }}
   - { apiGroups: [""], resources: [secrets], resourceNames: {{ keys . | sortAlpha | toJson }}, verbs: [get, patch] }
+  {{- $copies := list }}
+  {{- range keys . | sortAlpha }}{{ $copies = append $copies (print . "-copy") }}{{ end }}
+  - { apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $copies }}, verbs: [get, create, patch] }
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
