@@ -36,6 +36,7 @@ const PROGRAMS = [
   { command: "git", package: "git" },
   { command: "systemd-analyze", package: "systemd" },
   { command: "chromium", package: "chromium" },
+  { command: "pk12util", package: "libnss3-tools" },
   { command: "promtool", package: "prometheus" },
 ];
 
@@ -71,7 +72,16 @@ function updatePackageLists(peer, env) {
 
 /** Apache ZooKeeper 3.8 with its C client, and the compilers, from the distribution's packages. */
 export function installDebianPackages() {
-  const missing = missingPackages();
+  install(missingPackages);
+}
+
+/** @param {Record<string, string>} packages the package of each command */
+export function installPrograms(packages) {
+  install(() => Object.entries(packages).flatMap(([command, name]) => (hasCommand(command) ? [] : name)));
+}
+
+function install(findMissing) {
+  const missing = findMissing();
   if (missing.length === 0) return;
   const peer = `Debian packages ${missing.join(" ")}`;
   if (!hasCommand("apt-get"))
@@ -94,7 +104,7 @@ export function installDebianPackages() {
       timeoutMs: 1_200_000,
     },
   );
-  const still = missingPackages();
+  const still = findMissing();
   if (still.length > 0)
     throw new PeerInstallError(peer, `still missing after installation: ${still.join(" ")}`);
 }

@@ -8,8 +8,12 @@ export const NARROW = { width: 390, height: 800 };
 /** Only guards against hangs. No test checks how long something takes. */
 export const TIMEOUT_MS = 45_000;
 
-/** Starts the Chromium that CHROMIUM names, or the one on PATH, without its background traffic. */
 export function launchChromium(): Promise<Browser> {
+  return chromium.launch(chromiumOptions());
+}
+
+/** The Chromium that CHROMIUM names, or the one on PATH, without its background traffic. */
+export function chromiumOptions(): { executablePath: string; args: string[] } {
   const onPath = (process.env.PATH ?? "").split(delimiter).map((folder) => join(folder, "chromium"));
   const executablePath = process.env.CHROMIUM ?? onPath.find((file) => existsSync(file));
   if (executablePath === undefined)
@@ -20,7 +24,7 @@ export function launchChromium(): Promise<Browser> {
     "--font-render-hinting=none",
     ...disabled.map((name) => `--disable-${name}`),
   ];
-  return chromium.launch({ executablePath, args });
+  return { executablePath, args };
 }
 
 /** A browser tab on a dashboard, with an empty cache. */
@@ -30,7 +34,7 @@ export class Tab implements AsyncDisposable {
   readonly problems: string[] = [];
   readonly #url: string;
 
-  private constructor(page: Page, url: string) {
+  constructor(page: Page, url: string) {
     this.page = page;
     this.#url = url;
     page.setDefaultTimeout(TIMEOUT_MS);
