@@ -23,7 +23,8 @@ function readArguments() {
     if (unknown.length > 0) throw new Error(`unknown step: ${unknown.join(", ")}`);
     const [, part, parts] = /^([1-9]\d*)\/(\d+)$/.exec(values.shard ?? "1/1") ?? [];
     if (!(Number(part) <= Number(parts))) throw new Error("--shard takes a part and a count, such as 1/3");
-    return { ...values, selected: positionals.length > 0 ? positionals : Object.keys(STEPS) };
+    const ofTier = Object.keys(STEPS).filter((name) => values.full || !STEPS[name].isFull);
+    return { ...values, selected: positionals.length > 0 ? positionals : ofTier };
   } catch (error) {
     console.error(
       `${error.message}\nusage: .ci/run [--full] [--shard I/N] [${Object.keys(STEPS).join("] [")}]`,

@@ -2,6 +2,7 @@
 //
 //   needs     steps that must have passed; otherwise this one fails without running
 //   after     steps that must have ended, to limit the load or because both use a well-known port
+//   isFull    whether the step runs only with --full, or when it is named
 //   report    the arguments that make the command write vitest's JSON report to a file
 
 import { availableParallelism } from "node:os";
@@ -41,4 +42,5 @@ export const STEPS = {
     needs: ["build", "peers"],
     after: ["site", "interop"],
   },
+  deployment: { ...suite("deployment", ["drills"]), isFull: true },
 };

@@ -41,6 +41,22 @@ jobs:
       - if: env.FULL
         run: .ci/run --full unit integration
 
+  deployment:
+    if: github.event_name == 'schedule' || github.ref_type == 'tag'
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    # The suite creates mounts and namespaces.
+    container:
+      image: node:20-bookworm
+      options: --init --privileged
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global --add safe.directory '*'
+      - run: .ci/run --full install build deployment
+
   checks:
     name: ${{ matrix.steps }}
     runs-on: ubuntu-latest

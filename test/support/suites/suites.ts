@@ -14,6 +14,7 @@ export const SUITES = {
   releases: ["releases"],
   interop: ["interop"],
   applications: ["applications"],
+  deployment: ["deployment"],
   kubernetes: ["kubernetes"],
   windows: ["windows"],
 } as const;

@@ -1,0 +1,54 @@
+import { afterAll, expect, test } from "vitest";
+import { until } from "../support/until.ts";
+import { type Build, EARLIER } from "./support/files.ts";
+import { Images, type RunningContainer } from "./support/images.ts";
+import { DEADLINE_MS } from "./support/run.ts";
+
+const images = new Images();
+const written: string[] = [];
+let container: RunningContainer;
+
+afterAll(async () => {
+  await container?.stop("SIGKILL").catch(() => {});
+  images.remove();
+});
+
+/** Starts a new container on the volumes, checks that it has exactly the acknowledged writes, and adds one. */
+async function startAndWrite(build: Build): Promise<void> {
+  container = await images.start(build);
+  const status = await until(
+    "the server serves",
+    () => container.exec("zkServer.sh status"),
+    DEADLINE_MS,
+    500,
+  );
+  expect(status).toContain("Mode: standalone");
+  expect((await container.exec("menagerie ls -1 /")).split("\n")).toEqual([...written, "zookeeper"]);
+  await container.exec(`zkCli.sh create /${written.length}`);
+  written.push(String(written.length));
+}
+
+test(`the image takes over the volumes of ${EARLIER}`, async () => {
+  await images.build(EARLIER);
+  await startAndWrite(EARLIER);
+  await container.stop("SIGTERM");
+  await images.build("current");
+  await startAndWrite("current");
+});
+
+test("the server is process 1, has dropped root, and passes the usual health checks", async () => {
+  expect(await container.exec("ps -ww -o uid=,args= 1")).toMatch(/^ *1000 \S*node .*QuorumPeerMain/);
+  expect(await container.exec("echo srvr | nc localhost 2181")).toContain("Mode: standalone");
+  for (const program of ["curl -fsS", "wget -qO-"])
+    expect(JSON.parse(await container.exec(`${program} localhost:8080/commands/ruok`)).error).toBeNull();
+});
+
+test("a killed container loses no write", async () => {
+  await expect(container.stop("SIGKILL")).rejects.toThrow();
+  await startAndWrite("current");
+});
+
+test(`a container stops cleanly, and ${EARLIER} can take its volumes back`, async () => {
+  expect(await container.stop("SIGTERM")).toContain("the server is shutting down");
+  await startAndWrite(EARLIER);
+});

@@ -1,0 +1,193 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { type Client, type ConnectOptions, connect } from "../../src/client/index.ts";
+import { fourLetterWord } from "../support/servers/four-letter-word.ts";
+import { until } from "../support/until.ts";
+import { type Build, EARLIER, packedIn } from "./support/files.ts";
+import { Guest } from "./support/guest.ts";
+import { DEADLINE_MS } from "./support/run.ts";
+
+const [PLAIN_PORT, TLS_PORT] = [2182, 2281];
+const UNITS = "/opt/menagerie/lib/node_modules/menagerie/deploy";
+const MIB = 2 ** 20;
+
+const guest = new Guest();
+/** The acknowledged writes of the present installation. */
+let written: string[] = [];
+
+beforeAll(() => guest.start([PLAIN_PORT, TLS_PORT]));
+afterEach(async ({ task }) => {
+  if (task.result?.state === "fail") console.log(await guest.run("journalctl --lines 60"));
+});
+afterAll(() => guest.stop());
+
+const eventually = <T>(what: string, probe: () => Promise<T | false>) =>
+  until(what, probe, DEADLINE_MS, 1000);
+const property = (name: string, unit = "zookeeper") => guest.run(`systemctl show -P ${name} ${unit}`);
+const menagerie = (build: Build, line: string) =>
+  guest.operate(`node "$1/package/dist/bin/menagerie.js" ${line}`, packedIn(build));
+
+function certificateOf(name: string): { ca: string; cert: string; key: string } {
+  const read = (file: string) => readFileSync(join(guest.directory, "ensemble/certs", name, file), "utf8");
+  return { ca: read("truststore.pem"), cert: read("keystore.pem"), key: read("keystore.pem") };
+}
+
+function session(port: number, options: ConnectOptions = {}): Promise<Client> {
+  const deadlines = { sessionTimeoutMs: DEADLINE_MS, connectDeadlineMs: DEADLINE_MS };
+  return connect(`127.0.0.1:${guest.port(port)}`, { ...deadlines, ...options });
+}
+
+const asAdmin = () => session(TLS_PORT, { tls: certificateOf("admin") });
+
+/** Checks that the server has exactly the acknowledged writes, and adds one. */
+async function verifyAndWrite(opening: Promise<Client>): Promise<void> {
+  await using zk = await opening;
+  if (written.length === 0) await zk.create("/writes");
+  expect((await zk.getChildren("/writes")).toSorted()).toEqual(written);
+  await zk.create(`/writes/${written.length}`);
+  written.push(String(written.length));
+}
+
+async function installPackage(build: Build): Promise<void> {
+  await guest.operate('scp "$1"/*.tgz guest:menagerie.tgz', packedIn(build));
+  await guest.run(
+    "npm install --global --prefix /opt/menagerie --offline --no-update-notifier ./menagerie.tgz",
+  );
+}
+
+/** Runs the commands in a command's output that begin with one of these programs. */
+async function follow(advice: string, programs: string): Promise<void> {
+  await guest.operate(advice.match(new RegExp(`^  (${programs}) .*`, "gm"))!.join("\n"));
+}
+
+async function removeServer(): Promise<void> {
+  await guest.run(`systemctl disable --now zookeeper
+    rm -r /etc/zookeeper /var/lib/zookeeper /var/backups/zookeeper /etc/systemd/system/zookeeper.service
+    systemctl daemon-reload`);
+  await guest.operate("rm -r ensemble");
+  written = [];
+}
+
+describe(`a server from the init of ${EARLIER}`, () => {
+  test("is installed with the printed commands", async () => {
+    await installPackage(EARLIER);
+    await follow(await menagerie(EARLIER, "init guest"), "scp|ssh");
+    await verifyAndWrite(asAdmin());
+  });
+
+  test("serves while the current package replaces its own", async () => {
+    await installPackage("current");
+    await verifyAndWrite(asAdmin());
+  });
+
+  test("restarts once to get its revocation lists, and keeps its data", async () => {
+    const pid = await property("MainPID");
+    await follow(await menagerie("current", "certs revoke --dir ensemble"), "sh");
+    expect(await property("MainPID")).not.toBe(pid);
+    await verifyAndWrite(asAdmin());
+  });
+
+  test("then rejects a revoked certificate without a restart", async () => {
+    const pid = await property("MainPID");
+    const reply = (name: string) =>
+      fourLetterWord(guest.port(TLS_PORT), "ruok", DEADLINE_MS, "127.0.0.1", certificateOf(name)).catch(
+        () => "",
+      );
+    await menagerie("current", "certs client billing --dir ensemble");
+    expect(await reply("billing")).toBe("imok");
+    await follow(await menagerie("current", "certs revoke billing --dir ensemble"), "sh");
+    await eventually("the certificate is rejected", async () => (await reply("billing")) === "");
+    expect([await reply("admin"), await property("MainPID")]).toEqual(["imok", pid]);
+  });
+});
+
+describe("a server from init", () => {
+  beforeAll(removeServer);
+
+  test("is installed with the printed commands, and keeps its configuration private", async () => {
+    await follow(await menagerie("current", "init guest"), "scp|ssh");
+    await verifyAndWrite(asAdmin());
+    await eventually("systemd shows that it serves", async () =>
+      /^Serving/.test(await property("StatusText")),
+    );
+    expect(await guest.run("stat -c '%U %a' /etc/zookeeper/zoo.cfg{,.bak} | uniq")).toBe("zookeeper 600");
+  });
+
+  test("is restarted after a crash", async () => {
+    await guest.run("systemctl kill --signal KILL zookeeper");
+    await verifyAndWrite(asAdmin());
+    expect(await property("NRestarts")).toBe("1");
+  });
+
+  test("starts with its data after a reboot", async () => {
+    await guest.reboot();
+    await verifyAndWrite(asAdmin());
+    expect(await guest.run("journalctl --boot -1 --unit zookeeper --lines 5")).toContain(
+      "Deactivated successfully",
+    );
+  });
+});
+
+describe("the units in deploy/", () => {
+  beforeAll(async () => {
+    await removeServer();
+    await guest.run(`cp ${UNITS}/*.service /etc/systemd/system/
+      install -d -o zookeeper /etc/zookeeper
+      cd /etc/zookeeper
+      printf '%s\\n' dataDir=/tmp/zookeeper clientPort=${PLAIN_PORT} maxSessionTimeout=${DEADLINE_MS} >zoo.cfg
+      printf '%s\\n' ZK_SERVER_HEAP=300 SERVER_JVMFLAGS=-Dzookeeper.4lw.commands.whitelist=ruok >java.env
+      systemctl start zookeeper`);
+  });
+
+  test("apply java.env", async () => {
+    await verifyAndWrite(session(PLAIN_PORT));
+    expect(await fourLetterWord(guest.port(PLAIN_PORT), "ruok", DEADLINE_MS)).toBe("imok");
+    expect(await guest.run(`cat /proc/${await property("MainPID")}/environ`)).toContain("old-space-size=300");
+    await guest.run("rm /etc/zookeeper/java.env");
+  });
+
+  test("protect the system's directories, but not the usual ones of a server", async () => {
+    const probe = "find /etc /usr /etc/zookeeper /usr/local /home -maxdepth 0 ! -writable";
+    expect(await guest.run(`nsenter --mount --target ${await property("MainPID")} ${probe}`)).toBe(
+      "/etc\n/usr",
+    );
+  });
+
+  test.each(["MemoryHigh=256M MemoryMax=infinity", "MemoryHigh=infinity MemoryMax=256M"])(
+    "keep the data in /tmp over a restart, and under %s reject what does not fit",
+    async (limits) => {
+      await guest.run(`systemctl set-property zookeeper ${limits}; systemctl restart zookeeper`);
+      await verifyAndWrite(session(PLAIN_PORT));
+      await using zk = await session(PLAIN_PORT);
+      const paths: string[] = [];
+      const fill = async () => {
+        while (paths.length < 256) {
+          await zk.create(`/large-${paths.length}`, new Uint8Array(MIB / 2));
+          paths.push(`/large-${paths.length}`);
+        }
+      };
+      await expect(fill()).rejects.toMatchObject({ code: "APIERROR" });
+      // The limit is 32 MiB.
+      expect(paths.length).toBeGreaterThan(48);
+      expect(paths.length).toBeLessThanOrEqual(64);
+      await Promise.all(paths.map((path) => zk.delete(path)));
+      await verifyAndWrite(session(PLAIN_PORT));
+      expect(await property("NRestarts")).toBe("0");
+    },
+  );
+
+  test("start the proxy as soon as its port is free", async () => {
+    await guest.run(`echo MENAGERIE_SERVER=127.0.0.1:${PLAIN_PORT} >/etc/zookeeper/proxy.env
+      systemd-run --unit occupant --socket-property ListenStream=127.0.0.1:2181 true`);
+    await expect(guest.run("systemctl start menagerie-proxy")).rejects.toThrow("exited with error code");
+    await guest.run("systemctl stop occupant.socket");
+    await eventually(
+      "the proxy runs",
+      async () => (await property("SubState", "menagerie-proxy")) === "running",
+    );
+    expect(await guest.run("/opt/menagerie/bin/menagerie ls -1 /writes --server 127.0.0.1:2181")).toBe(
+      written.join("\n"),
+    );
+  });
+});

@@ -1,0 +1,20 @@
+import { defineConfig } from "vitest/config";
+import { PACKAGE_NAMES } from "../support/package-names.ts";
+import { FRESH_BUILD, filesOf } from "../support/suites/suites.ts";
+
+/** The units under real systemd, and the image. */
+export default defineConfig({
+  resolve: { alias: PACKAGE_NAMES },
+  test: {
+    root: new URL("../..", import.meta.url).pathname,
+    ...filesOf("deployment"),
+    globalSetup: [FRESH_BUILD, "test/deployment/support/prepare.mjs"],
+    setupFiles: ["test/support/secret-watch.ts"],
+    maxWorkers: 2,
+    // Each test continues with the installation that the previous one has left.
+    bail: 1,
+    reporters: ["verbose"],
+    testTimeout: 1_200_000,
+    hookTimeout: 1_200_000,
+  },
+});
