@@ -22,6 +22,18 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "is what runs this test",
   },
   {
+    page: "docs/guides/history.md",
+    command: "menagerie get /config --at 0x100000006",
+    why: "has a zxid from earlier output",
+    instead: "menagerie get /config --at $(menagerie history /config --json | grep -m1 pool=10 | jq -r .zxid)",
+  },
+  {
+    page: "docs/guides/recovery.md",
+    command: "snapshot=snapshot.200000000",
+    why: "has a name from earlier output",
+    instead: "snapshot=$(ls -t ensemble/127.0.0.1/version-2 | grep -m1 ^snapshot)",
+  },
+  {
     page: "docs/guides/proxy.md",
     command: "menagerie proxy --server zk1:2181,zk2:2181,zk3:2181 --listen 127.0.0.1:2181",
     why: "runs until Ctrl-C and needs those servers; test/interop/clients/proxy.test.ts runs it",

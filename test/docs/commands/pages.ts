@@ -10,6 +10,7 @@ const SLOW = new Set([
   "docs/guides/backup.md",
   "docs/internals/benchmarks.md",
   "docs/guides/maintenance.md",
+  "docs/guides/recovery.md",
   "docs/guides/security.md",
   "docs/guides/upgrading.md",
   "docs/internals/simulation.md",

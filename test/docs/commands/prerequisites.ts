@@ -20,7 +20,7 @@ zkServer start /etc/${name}/zoo.cfg
 \`\`\`
 `;
 
-const INIT_HOSTS = { "//zk1:": "//127.0.0.1:", "ssh zk1 ": "ssh 127.0.0.1 " };
+const INIT_HOSTS = { "//zk1:": "//127.0.0.1:", "zk1:2281": "127.0.0.1:2281", "zk3:2281": "127.0.0.3:2281" };
 
 /** The ensemble from `menagerie init`, with `admin.env` loaded. */
 const initialised = (size: number, { before = "", after = "" } = {}): Prerequisites => ({
@@ -44,9 +44,7 @@ ln -s . menagerie
 \`\`\`
 `,
   },
-  "docs/guides/history.md": {
-    text: serverOf("zookeeper", 2181, "admin.enableServer=true\nadmin.serverPort=8080"),
-  },
+  "docs/guides/history.md": initialised(1),
   "docs/guides/security.md": {
     hosts: { "zk1:2181": "localhost:2184" },
     text: serverOf("zookeeper", 2184),
@@ -62,11 +60,11 @@ ln -s . menagerie
   "docs/guides/maintenance.md": initialised(3, { after: "menagerie certs client billing --dir ensemble" }),
   "docs/guides/upgrading.md": initialised(3, { after: "touch menagerie-0.3.0.tgz" }),
   "docs/guides/command-line.md": {
-    hosts: { "prod:2181": "localhost:2181", "staging:2181": "localhost:2182" },
-    text: `${serverOf("prod", 2181)}${serverOf("staging", 2182)}`,
+    hosts: { ...INIT_HOSTS, "staging:2181": "localhost:2182" },
+    text: `${serverOf("staging", 2182)}${initialised(1).text}`,
   },
   "docs/guides/rules.md": initialised(1),
-  "docs/guides/recovery.md": { text: serverOf("zookeeper", 2181) },
+  "docs/guides/recovery.md": initialised(3, { after: "menagerie create /app blue" }),
   "docs/reference/shell.md": {
     hosts: { "old:2181": "localhost:2181", "new:2181": "localhost:2182" },
     text: `${serverOf("old", 2181)}${serverOf("new", 2182)}

@@ -7,7 +7,7 @@ const REPOSITORY = join(import.meta.dirname, "../../..");
  * reader already has the permissions.
  */
 export const otherPrograms = (node: string): Readonly<Record<string, string>> => ({
-  sudo: '#!/bin/sh\nexec "$@"\n',
+  sudo: '#!/bin/sh\n[ "$1" != -u ] || shift 2\nexec "$@"\n',
   nc: `#!${node}
 const [host, port] = process.argv.slice(2).filter((word) => !word.startsWith("-"));
 const socket = require("node:net").connect(Number(port), host);
@@ -71,7 +71,7 @@ case "$*" in
 esac
 `,
     zkServer: `#!/bin/sh\n${run("zk-server")} "$@"\n`,
-    // The hosts of the ensemble from `init` are loopback addresses, and each has its folder in place of /etc/zookeeper.
+    // The hosts of the ensemble from `init` are loopback addresses, and each has its configuration and data in its folder.
     "start-ensemble": `#!/bin/sh -e
 menagerie init $(seq -f 127.0.0.%g "$1") --ports ${["2281", "2888", "3888", "8443", "7443"].map((port) => ports.get(port))}
 for host in $(seq -f 127.0.0.%g "$1"); do ssh "$host" systemctl start zookeeper & done
@@ -80,9 +80,9 @@ wait
 for host in $(echo "$MENAGERIE_SERVER" | tr , ' '); do menagerie cli -server "$host" -waitforconnection sync /; done
 `,
     ssh: `#!/bin/sh
-export HOST_DIR="${root}/ensemble/$1"
+export HOST_DIR="${root}/ensemble/$(echo "$1" | sed s/^zk/127.0.0./)"
 shift
-exec sh -c "$(echo "$*" | sed -e "s|${root}/system/etc/zookeeper|$HOST_DIR|g" -e "s|${root}/system/opt/menagerie/bin/||g")"
+exec sh -c "$(echo "$*" | sed -e "s|${root}/system/etc/zookeeper|$HOST_DIR|g" -e "s|${root}/system/var/lib/zookeeper|$HOST_DIR|g" -e "s|${root}/system/opt/menagerie/bin/||g")"
 `,
     scp: `#!/bin/sh\nexec cp "$1" "${root}/ensemble/\${2%:}"\n`,
     systemctl: '#!/bin/sh\nZOO_LOG_DIR=$HOST_DIR/logs exec zkServer --config "$HOST_DIR" "$1"\n',
