@@ -51,7 +51,7 @@ export class RolloutLock {
   async #acquireWith(client: Client): Promise<string | undefined> {
     await client.sync(LOCK_PATH);
     if ((await client.exists(LOCK_PATH)) === null)
-      await client.create(LOCK_PATH, `process ${process.pid} on ${hostname()}`, { mode: "ephemeral" });
+      await client.create(LOCK_PATH, { data: `process ${process.pid} on ${hostname()}`, mode: "ephemeral" });
     const { data, stat } = await client.get(LOCK_PATH);
     if (stat.ephemeralOwner.equals(client.session!.id)) return undefined;
     return `Another rollout or migration holds ${LOCK_PATH}: ${new TextDecoder().decode(data?.subarray(0, 300))}.`;
