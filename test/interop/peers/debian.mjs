@@ -34,6 +34,8 @@ const PROGRAMS = [
   { command: "c++", package: "build-essential" },
   { command: "make", package: "build-essential" },
   { command: "git", package: "git" },
+  { command: "curl", package: "curl" },
+  { command: "openssl", package: "openssl" },
   { command: "systemd-analyze", package: "systemd" },
   { command: "chromium", package: "chromium" },
   { command: "pk12util", package: "libnss3-tools" },
