@@ -1,15 +1,13 @@
 // Runs an example: npm run example -- NAME [--servers HOST:PORT[,…]] [arguments]
 //
 // By default it gets its own in-process, in-memory server. With --servers it works in /examples/NAME on those servers.
-// The example is bundled with the sources of this checkout, so no build is needed.
+// Examples import the package by its name, which resolves to dist/.
 
-import { mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Command } from "commander";
-import { build } from "esbuild";
-import { NODE_BUNDLE } from "./bundle-options.mjs";
+import { bundleTool } from "./build/compile.mjs";
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const EXAMPLES = join(ROOT, "examples");
@@ -24,28 +22,11 @@ async function names() {
     .map((file) => file.slice(0, -3));
 }
 
-/** The example and `menagerie/testing` in one bundle, so that both have the same client. */
 async function load(name) {
-  const directory = await mkdtemp(join(tmpdir(), "menagerie-example-"));
-  const outfile = join(directory, "example.mjs");
-  try {
-    await build({
-      stdin: {
-        contents: `export { default as run } from "./examples/${name}.ts"; export { emptyPlace } from "./examples/example-context.ts"; export { startTestServer } from "menagerie/testing";`,
-        resolveDir: ROOT,
-      },
-      alias: {
-        "menagerie/testing": join(ROOT, "src/testing/index.ts"),
-        "menagerie/recipes": join(ROOT, "src/recipes/index.ts"),
-        menagerie: join(ROOT, "src/client/index.ts"),
-      },
-      outfile,
-      ...NODE_BUNDLE,
-    });
-    return await import(pathToFileURL(outfile).href);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  const outfile = join(ROOT, `.cache/examples/${name}-${process.pid}.mjs`);
+  const contents = `export { default as run } from "./${name}.ts"; export * from "./example-context.ts";`;
+  await bundleTool({ stdin: { contents, resolveDir: EXAMPLES }, external: ["menagerie"], outfile });
+  return import(pathToFileURL(outfile).href).finally(() => rm(outfile));
 }
 
 // Every other option, `--help` included, belongs to the example.
@@ -65,8 +46,8 @@ if (name === undefined || !(await names()).includes(name)) {
   );
   process.exit(2);
 }
-const { run, emptyPlace, startTestServer } = await load(name);
-const own = servers === undefined ? await startTestServer() : undefined;
+const { run, emptyPlace } = await load(name);
+const own = servers === undefined ? await (await import("menagerie/testing")).startTestServer() : undefined;
 const end = new AbortController();
 process.once("SIGINT", () => end.abort());
 try {

@@ -13,8 +13,6 @@ await build({
   ...LINKER,
   plugins: [compiler],
   external: (id) => !id.startsWith(".") && !id.endsWith(".ts"),
-  // Node defines these two globals as getters, which the simulator would call for every event.
-  transform: { inject: { Buffer: ["node:buffer", "Buffer"], process: "node:process" } },
   output: { dir: dirname(program), entryFileNames: "sim.mjs", chunkFileNames: "[name].mjs", sourcemap: true },
 });
 const options = process.argv.slice(2);

@@ -9,8 +9,9 @@ import { dirname, join, posix, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { transform } from "esbuild";
 import { minifySync } from "rolldown/utils";
-import { NODE_BUNDLE, SMALL } from "../bundle-options.mjs";
+import { SMALL } from "../bundle-options.mjs";
 import { bundledPackages } from "./bundled-packages.mjs";
+import { TARGET } from "./compile.mjs";
 import { writeLicences } from "./licences.mjs";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -54,7 +55,7 @@ async function minify(path, text) {
     mangle: { toplevel: true, keepNames: true },
   });
   if (errors.length > 0) throw new Error(errors.map(({ message }) => message).join("\n"));
-  return (await transform(code, { ...SMALL, target: NODE_BUNDLE.target })).code;
+  return (await transform(code, { ...SMALL, target: TARGET })).code;
 }
 
 /** Editors show the doc comments of declarations, but never their indentation or the bundler's region marks. */

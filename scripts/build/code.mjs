@@ -62,7 +62,7 @@ const finishChunks = {
     if (hasReadableCode(moduleIds)) return { code: link(code), map: null };
     const result = minifySync(`${fileName}.cjs`, link(code).replace(/#(?=[A-Za-z_])/g, PRIVATE_MARK), {
       compress: false,
-      mangle: { toplevel: false, keepNames: true },
+      mangle: { toplevel: true, keepNames: true },
       codegen: { removeWhitespace: false },
       sourcemap: true,
     });
@@ -134,7 +134,7 @@ async function writeChunk(out, { fileName, name, code, map, isEntry, exports, mo
   // The package has no sources, so a link to the map would hide readable code from a debugger.
   const mapLink = isReadable ? "" : `//# sourceMappingURL=${basename(fileName)}.map\n`;
   await write(join(out, fileName), result.code + mapLink, isProgram ? 0o755 : 0o644);
-  await write(join(out, `${fileName}.map`), lineMap(JSON.parse(result.map)));
+  await write(join(out, `${fileName}.map`), lineMap(JSON.parse(result.map), result.code));
   if (isProgram || !isEntry) return;
   await write(join(out, `${name}.cjs`), `module.exports = require("./${fileName}");\n`);
   await write(join(out, `${name}.js`), `export {\n${exports.join(",\n")}\n} from "./${fileName}";\n`);
@@ -151,7 +151,7 @@ function link(code) {
     // A bundled package may have a variable named `process`, as commander does.
     return isBuiltin(id) ? `globalThis.process.getBuiltinModule("${id}")` : call;
   });
-  // The bundler declares classes with `var`. V8 can treat a class as a constant only if it is declared as one.
+  // The bundler declares classes with `var`. Only a constant can be exported without a getter.
   return (
     linked
       // The minifier would rename the second `A` of `const A = class A`, and users see that name.

@@ -40,8 +40,8 @@ export const LINKER = {
   checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
 };
 
-/** Bundles a program of the tests or benchmarks into `.mjs` files. `options` are esbuild's. */
-export function bundleTool(options) {
+/** Bundles a helper program, such as a benchmark, into `.mjs` files. `options` are esbuild's. */
+export function bundleTool({ plugins = [], ...options }) {
   const load = async ({ path }) => ({
     contents: (await compileModule(await readFile(path, "utf8"), path, "inline")).code,
   });
@@ -53,7 +53,7 @@ export function bundleTool(options) {
     packages: "external",
     outExtension: { ".js": ".mjs" },
     logLevel: "warning",
-    plugins: [{ name: "compile", setup: ({ onLoad }) => onLoad({ filter: SOURCE }, load) }],
+    plugins: [...plugins, { name: "compile", setup: ({ onLoad }) => onLoad({ filter: SOURCE }, load) }],
     ...options,
   });
 }

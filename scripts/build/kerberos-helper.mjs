@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
-import { build } from "esbuild";
-import { NODE_BUNDLE, SMALL } from "../bundle-options.mjs";
+import { SMALL } from "../bundle-options.mjs";
+import { bundleTool } from "./compile.mjs";
 
 /** A rolldown plugin that replaces `helper-program.ts` with the compiled Kerberos helper as a string literal. */
 export const inlineKerberosHelper = {
@@ -8,8 +8,7 @@ export const inlineKerberosHelper = {
   load: {
     filter: { id: /[\\/]kerberos[\\/]helper-program\.ts$/ },
     async handler(id) {
-      const { outputFiles } = await build({
-        ...NODE_BUNDLE,
+      const { outputFiles } = await bundleTool({
         ...SMALL,
         stdin: {
           contents: 'import { runHelper } from "./helper-process.ts"; runHelper();',

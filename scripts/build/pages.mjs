@@ -1,5 +1,6 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join, relative, sep } from "node:path";
+import { brotliCompressSync } from "node:zlib";
 import { build } from "esbuild";
 import { rolldown } from "rolldown";
 import { rejectUnresolved } from "../bundle-options.mjs";
@@ -37,9 +38,11 @@ export async function buildPages(root, out) {
   const chunks = await buildScripts(root);
   for (const { fileName, code } of chunks) files[fileName] = code;
   await mkdir(join(out, "vendor"), { recursive: true });
+  const packed = brotliCompressSync(JSON.stringify(files)).toString("base64");
   await writeFile(
     join(out, `vendor/${PAGES_MODULE}.cjs`),
-    `module.exports = ${JSON.stringify(files, null, 1)};\n`,
+    `const packed = Buffer.from("${packed}", "base64");\n` +
+      'module.exports = JSON.parse(process.getBuiltinModule("node:zlib").brotliDecompressSync(packed));\n',
   );
   const modules = chunks.flatMap(({ moduleIds }) =>
     moduleIds.map((id) => relative(root, id).replaceAll(sep, "/")),

@@ -1,5 +1,7 @@
+import { isBuiltin } from "node:module";
 import { build } from "esbuild";
-import { NODE_BUNDLE, SMALL } from "../bundle-options.mjs";
+import { SMALL } from "../bundle-options.mjs";
+import { TARGET } from "./compile.mjs";
 
 /** Large packages that are loaded on demand, with their entry points. Each becomes one file. */
 export const VENDORED = {
@@ -8,8 +10,14 @@ export const VENDORED = {
   "node-forge": "./scripts/build/node-forge-parts.cjs",
 };
 
-/** Unused parts of fastify, which make up most of its size: the schema compilers, request injection and the logger. */
-const UNUSED = ["@fastify/ajv-compiler", "@fastify/fast-json-stringify-compiler", "light-my-request", "pino"];
+/** Unused parts of fastify, most of its size: schema compilers, request injection, logger and plugin version checks. */
+const UNUSED = [
+  "@fastify/ajv-compiler",
+  "@fastify/fast-json-stringify-compiler",
+  "light-my-request",
+  "pino",
+  "semver",
+];
 
 const withoutUnused = {
   name: "without-unused",
@@ -22,15 +30,34 @@ const withoutUnused = {
   },
 };
 
+/**
+ * Bundled CommonJS packages load Node's modules with `require`, which is missing in ES modules and in users' bundles of
+ * them. This plugin uses `process.getBuiltinModule` instead, which works in every format.
+ */
+const nodeModulesOfTheProcess = {
+  name: "node-modules-of-the-process",
+  setup(build) {
+    build.onResolve({ filter: /./ }, ({ path, kind }) =>
+      kind === "require-call" && isBuiltin(path) ? { path, namespace: "node-module" } : undefined,
+    );
+    build.onLoad({ filter: /./, namespace: "node-module" }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule(${JSON.stringify(path)});`,
+    }));
+  },
+};
+
 /** Builds the vendored packages into `out`/vendor, and returns the files that are in them. */
 export async function buildVendored(root, out) {
   const { metafile } = await build({
-    ...NODE_BUNDLE,
+    bundle: true,
+    platform: "node",
+    target: TARGET,
+    logLevel: "warning",
     ...SMALL,
     absWorkingDir: root,
     outdir: `${out}/vendor`,
     metafile: true,
-    plugins: [...NODE_BUNDLE.plugins, withoutUnused],
+    plugins: [nodeModulesOfTheProcess, withoutUnused],
     minifyIdentifiers: true,
     entryPoints: VENDORED,
     format: "cjs",

@@ -2,8 +2,8 @@
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { build } from "esbuild";
 import { parseSync, Visitor } from "rolldown/utils";
+import { bundleTool, compileModule } from "../build/compile.mjs";
 
 export const ROOT = join(import.meta.dirname, "../..");
 
@@ -63,7 +63,7 @@ const commentsOfRows = {
         },
       }).visit(program);
       copyTo(source.length);
-      return { contents, loader: "ts" };
+      return { contents: (await compileModule(contents, path)).code };
     });
   },
 };
@@ -78,12 +78,10 @@ const withoutLazyImports = {
 
 /** Resolves with the exports of all the modules. */
 export async function loadSources() {
-  const { outputFiles } = await build({
+  const { outputFiles } = await bundleTool({
     absWorkingDir: ROOT,
     stdin: { contents: MODULES.map((path) => `export * from "./src/${path}";`).join("\n"), resolveDir: ROOT },
-    bundle: true,
-    format: "esm",
-    platform: "node",
+    packages: "bundle",
     write: false,
     // Commander is CommonJS, and a module from a data: URL has no `require` of its own.
     banner: {
