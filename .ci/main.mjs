@@ -14,6 +14,9 @@ const OUTPUT = resolve(".cache/ci");
 const TAIL_LINES = 150;
 const PROGRESS_MS = 60_000;
 const SLOWEST_FILES = 30;
+/** The steps that `--shard` divides. Vitest rejects more shards than files, so the others run whole in the first. */
+const SHARDED = ["unit", "integration", "releases", "newest", "interop", "simulation"];
+const PREPARATIONS = Object.values(STEPS).flatMap(({ needs = [] }) => needs);
 
 function readArguments() {
   try {
@@ -24,7 +27,8 @@ function readArguments() {
     const [, part, parts] = /^([1-9]\d*)\/(\d+)$/.exec(values.shard ?? "1/1") ?? [];
     if (!(Number(part) <= Number(parts))) throw new Error("--shard takes a part and a count, such as 1/3");
     const ofTier = Object.keys(STEPS).filter((name) => values.full || !STEPS[name].isFull);
-    return { ...values, selected: positionals.length > 0 ? positionals : ofTier };
+    const isInPart = (name) => part === "1" || SHARDED.includes(name) || PREPARATIONS.includes(name);
+    return { ...values, selected: positionals.length > 0 ? positionals : ofTier.filter(isInPart) };
   } catch (error) {
     console.error(
       `${error.message}\nusage: .ci/run [--full] [--shard I/N] [${Object.keys(STEPS).join("] [")}]`,
@@ -63,7 +67,8 @@ async function runStep(name, failedNeeds) {
   const files = ["log", "json", "times", "cpu"].map((extension) => resolve(OUTPUT, `${name}.${extension}`));
   for (const file of files) rmSync(file, { force: true });
   const [logFile, reportFile, timesFile, cpuFile] = files;
-  const args = report === undefined ? [] : [...report(reportFile), ...(shard ? [`--shard=${shard}`] : [])];
+  const args = report?.(reportFile) ?? [];
+  if (shard && SHARDED.includes(name)) args.push(`--shard=${shard}`);
   const env = { ...process.env, TEST_TIER: tier, TEST_CPU_LOG: cpuFile };
   console.log(`== ${name} starts at ${secondsSince(startMs)} s: ${command.join(" ")}`);
   const beginMs = performance.now();
