@@ -117,9 +117,11 @@ async function tryMutants(): Promise<boolean> {
     : { noticed: {}, tried: {} };
   const save = (): void => writeFileSync(path, JSON.stringify(progress));
   const campaign = { runner, progress, budgetMs: options.budget * 1000, confirms: options.confirm, save };
+  const reasons = JSON.parse(readFileSync("reliability/mutation/reasons.json", "utf8"));
   for (const { area, mutants } of samples) {
     for (const files of groupsOf(area)) {
-      const alive = mutants.filter(({ id }) => !(id in progress.noticed));
+      // An equivalent mutant would run against every group.
+      const alive = mutants.filter(({ id }) => !(id in progress.noticed || /^Equivalent:/.test(reasons[id])));
       if (alive.length === 0) break;
       const possible = places.get(area as AreaName)!.length;
       console.log(
@@ -131,7 +133,6 @@ async function tryMutants(): Promise<boolean> {
   progress.firstPass ??= Object.keys(progress.noticed);
   save();
   console.log(`${path} lists the test that killed each mutant.`);
-  const reasons = JSON.parse(readFileSync("reliability/mutation/reasons.json", "utf8"));
   return report(samples, progress, reasons, Math.min(...areas.map((area) => AREAS[area].scoreMin)));
 }
 

@@ -48,7 +48,7 @@ export const AREAS = {
   proxy: feature(/^src\/proxy\//, /^test\/(unit|scenario)\/proxy\//),
   move: feature(
     /^src\/client\/move\//,
-    /^test\/(unit\/(client|testing)\/.*move|simulation\/move-)/,
+    /^test\/(unit\/(client|testing)\/.*mov(e|ing)|simulation\/move-)/,
     /^test\/scenario\/(proxy\/|ensemble\/session-move)/,
   ),
   storage: feature(

@@ -7,6 +7,7 @@ import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { MoveNotice, writeMoveNotice, writeMoveTrailer } from "../../../src/protocol/move-wire.ts";
 import { NO_SESSION } from "../../../src/protocol/session-id.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
+import { ManualPorts } from "../../support/core/manual-ports.ts";
 
 const HANDSHAKE = { protocolVersion: 0, timeOut: 4000, passwd: new Uint8Array(16), readOnly: false };
 const BYTES_MAX = 2 ** 20;
@@ -28,25 +29,34 @@ function accept(handler: ClientLinkHandler, ...notices: MoveNotice[]): void {
   handler.received(writer.take());
 }
 
-it("keeps the latest connection open if the server that a session arrives at asks it to leave at once", () => {
+function opened(): ManualPorts {
   const servers = ["a", "b", "c"].map((host) => ({ host, port: 2181 }));
-  const links: { handler: ClientLinkHandler; isOpen: boolean }[] = [];
+  const ports = new ManualPorts();
   const limits = { requestBytesMax: BYTES_MAX, replyBytesMax: BYTES_MAX, watchBytesMax: BYTES_MAX };
-  const link = new MovingLink(
-    { server: servers[0]!, servers: () => servers, ...limits },
-    {
-      clock: { now: () => ({ elapsedMs: 0, wallMs: 0 }) },
-      timer: { after: () => () => {}, soon() {} },
-      dial(_server, handler) {
-        const dialled = { handler, isOpen: true };
-        links.push(dialled);
-        return { write() {}, close: () => (dialled.isOpen = false) };
-      },
-    },
-    { opened() {}, received() {}, closed: ({ message }) => expect.unreachable(message) },
-  );
+  const link = new MovingLink({ server: servers[0]!, servers: () => servers, ...limits }, ports, {
+    opened() {},
+    received() {},
+    closed: ({ message }) => expect.unreachable(message),
+  });
   link.write(framed(encodeConnectRequest({ ...HANDSHAKE, lastZxidSeen: ZXID_ZERO, sessionId: NO_SESSION })));
-  const open = () => links.map(({ isOpen }) => isOpen);
+  return ports;
+}
+
+it("probes the other servers before two announced heartbeats have been missed", () => {
+  const ports = opened();
+  const { handler } = ports.dialed[0]!;
+  accept(handler, MoveNotice.position);
+  const writer = new JuteWriter();
+  writeMoveNotice(writer, MoveNotice.heartbeat, ZXID_ZERO, 200);
+  handler.received(writer.take());
+  while (ports.dialed.length === 1 && ports.nowMs < 400) ports.tick();
+  expect(ports.nowMs).toBeGreaterThan(200);
+  expect(ports.nowMs).toBeLessThan(400);
+});
+
+it("keeps the latest connection open if the server that a session arrives at asks it to leave at once", () => {
+  const links = opened().dialed;
+  const open = () => links.map(({ isClosed }) => !isClosed);
 
   accept(links[0]!.handler, MoveNotice.position, MoveNotice.leave);
   expect(open()).toEqual([true, true]);

@@ -46,6 +46,16 @@ test("a hold that ends within the step in which it began closes the server's con
   expect([client.isClosed, hold.isActive, hold.defer([])]).toEqual([true, false, false]);
 });
 
+test("an abandoned hold no longer withholds the output of later connections", () => {
+  const { hold, member } = begun();
+  hold.settle();
+  hold.release("a test");
+  member.outbox.take();
+  const connection = { id: 99, output: null, sharedOutput: null } as never;
+  member.outbox.writer(connection).writeInt(1);
+  expect(member.outbox.take().output).toMatchObject([{ connection: 99 }]);
+});
+
 test.each([true, false])(
   "a hold passes on to the next role whether bulk writes were offered (%s)",
   (offersBulkWrites) => {

@@ -379,3 +379,11 @@ describe("lengths", () => {
     expect(end.detail).toContain(`a record of ${second.bytes.length} bytes with a damaged length`);
   });
 });
+
+it("an unwritten sector right after a damaged record does not make that record torn", () => {
+  const dataBytes = 1024 - padded([1, 2, 3], 0, fill(0)).starts[2]!;
+  const { bytes, starts } = padded(range(1, 6), 5000, fill(dataBytes));
+  expect(starts[2]).toBe(1024);
+  bytes.fill(0x11, 900, 910).fill(0, 1024, 1536);
+  expect(scanLog(bytes).end).toMatchObject({ kind: "corrupt", offset: starts[1] });
+});

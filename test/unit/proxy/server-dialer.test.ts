@@ -1,0 +1,16 @@
+import { expect, test } from "vitest";
+import { ServerDialer } from "../../../src/proxy/server-dialer.ts";
+import { ManualPorts } from "../../support/core/manual-ports.ts";
+
+test.each([
+  ["", "silent"],
+  ["Mode: follower\n", "serving"],
+])("a health check ends after 2 s if the server sends %j and does not close", async (reply, health) => {
+  const ports = new ManualPorts();
+  const result = new ServerDialer(ports as never, () => {}).check({ host: "a", port: 2181 });
+  const link = ports.dialed[0]!;
+  link.handler.received(Buffer.from(reply));
+  while (ports.timers.size > 0) ports.tick();
+  expect([ports.nowMs, link.isClosed]).toEqual([2000, true]);
+  expect(await result).toMatchObject({ health });
+});
