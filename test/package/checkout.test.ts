@@ -1,9 +1,8 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, inject, test } from "vitest";
 import { sendFourLetterWord } from "../../src/transport/four-letter-client.ts";
+import { RunningProgram } from "../support/processes/running-program.ts";
 import { environment, run } from "./support/run.ts";
 
 const { clone, nodes } = inject("place");
@@ -29,17 +28,13 @@ test("npm ci without development tools, on the newest Node: npm start serves, an
   expect(await status()).toBe("");
 
   const args = ["start", "--", "--port", "0", "--admin-port", "0"];
-  const server = spawn("npm", args, { cwd: clone, env: environment(place), detached: true });
-  let output = "";
-  for (const stream of [server.stdout, server.stderr]) stream.on("data", (text) => (output += text));
-  try {
-    await expect.poll(() => output, { timeout: 60_000 }).toMatch(/Ready: .*\n/);
-    const port = Number(/127\.0\.0\.1:(\d+)/.exec(output)?.[1]);
-    expect(await sendFourLetterWord("127.0.0.1", port, "srvr", 10_000)).toContain("Mode: standalone");
-  } finally {
-    // npm and the server that it started.
-    process.kill(-server.pid!, "SIGINT");
-    await once(server, "exit");
-  }
+  const server = new RunningProgram(["npm", ...args], {
+    cwd: clone,
+    env: environment(place),
+    detached: true,
+  });
+  const [, port] = await server.prints(/Ready: .*?127\.0\.0\.1:(\d+).*\n/);
+  expect(await sendFourLetterWord("127.0.0.1", Number(port), "srvr", 10_000)).toContain("Mode: standalone");
+  await server.end("SIGINT");
   expect(await status()).toBe("");
 });

@@ -1,11 +1,10 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { transform } from "esbuild";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { RunningProgram } from "../support/processes/running-program.ts";
 import { Project } from "./support/project.ts";
 import { environment, run } from "./support/run.ts";
 
@@ -14,17 +13,12 @@ const place = { node: nodes.newest };
 
 let project: Project;
 let messages: string;
-const processes: ChildProcess[] = [];
 
 beforeAll(async () => {
   project = await Project.create();
   messages = await project.install(`git+${pathToFileURL(clone)}`, nodes.newest);
 });
 afterAll(async () => {
-  for (const child of processes) {
-    child.kill("SIGINT");
-    await once(child, "exit");
-  }
   await project.remove();
 });
 
@@ -59,24 +53,21 @@ test("its programs serve, and the first example of the manual and the shell talk
   const { directory: cwd } = project;
   const args = ["server", "--quickstart", "--port", "0", "--admin-port", "0"];
   const bin = (name: string): string => join(cwd, "node_modules/.bin", name);
-  const server = spawn(bin("menagerie"), args, { cwd, env: environment(place) });
-  processes.push(server);
-  const [ready] = (await once(server.stdout, "data")) as [Buffer];
-  const [address] = /127\.0\.0\.1:\d+/.exec(String(ready)) ?? [];
-  expect(address, String(ready)).toBeDefined();
+  const server = new RunningProgram([bin("menagerie"), ...args], { cwd, env: environment(place) });
+  const [address] = await server.prints(/127\.0\.0\.1:\d+(?=\D)/);
 
   const page = await readFile(join(cwd, "node_modules/menagerie/docs/getting-started/quickstart.md"), "utf8");
   const [, example] = /```ts\n(.*?)```/s.exec(page) ?? [];
   const { code } = await transform(example!, { loader: "ts" });
-  await project.write("hello.mjs", code.replace("127.0.0.1:2181", address!));
+  await project.write("hello.mjs", code.replace("127.0.0.1:2181", address));
   for (const node of [nodes.oldest, nodes.newest]) {
     const output = await run(node, ["hello.mjs"], { cwd, node });
     expect(output).toContain("postgres://old");
     expect(output).toContain("dataChanged /config/db");
   }
-  expect(await run(bin("zkCli"), ["-server", address!, "ls", "/"], { cwd, ...place })).toContain(
+  expect(await run(bin("zkCli"), ["-server", address, "ls", "/"], { cwd, ...place })).toContain(
     "[zookeeper]",
   );
   const script = join(cwd, "node_modules/menagerie/bin/zkCli.sh");
-  expect(await run(script, ["-server", address!, "ls", "/"], { cwd, ...place })).toContain("[zookeeper]");
+  expect(await run(script, ["-server", address, "ls", "/"], { cwd, ...place })).toContain("[zookeeper]");
 });

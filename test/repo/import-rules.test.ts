@@ -22,6 +22,11 @@ describe("the import rules", () => {
     },
   );
 
+  it("keep test/support independent of the benchmarks and the reliability tools", () => {
+    const imports = sourceFiles("test/support").flatMap((file) => file.imports);
+    expect(imports.filter(({ target }) => /^(bench|reliability)\//.test(target ?? ""))).toEqual([]);
+  });
+
   it("allow no cycle in the benchmarks and the reliability tools", () => {
     expect(cycles(sourceFiles("bench", "reliability"))).toEqual([]);
   });

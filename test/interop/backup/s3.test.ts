@@ -1,4 +1,4 @@
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
@@ -7,6 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { RunningProgram } from "../../support/processes/running-program.ts";
 import { until } from "../../support/until.ts";
 import { menagerie, scratch, serveWithAdmin } from "./backup-world.ts";
 
@@ -22,19 +23,8 @@ beforeAll(async () => {
 /** Serves the folders of `directory` as buckets, and returns the endpoint. */
 async function startS3(directory: string): Promise<string> {
   const options = ["--addr", "127.0.0.1:0", "--auth-key", "test-id,test-key", "--config", ""];
-  const child = spawn(peers.rclone, ["serve", "s3", directory, ...options], {
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  const ended = once(child, "exit");
-  onTestFinished(async () => {
-    child.kill("SIGKILL");
-    await ended;
-  });
-  let log = "";
-  child.stderr.on("data", (text) => {
-    log += text;
-  });
-  return until("the S3 server listens", async () => /http:\/\/127\.0\.0\.1:\d+(?=\D)/.exec(log)?.[0], 60_000);
+  const server = new RunningProgram([peers.rclone, "serve", "s3", directory, ...options]);
+  return (await server.prints(/http:\/\/127\.0\.0\.1:\d+(?=\D)/))[0];
 }
 
 /**

@@ -1,8 +1,8 @@
-import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { beforeAll, onTestFinished } from "vitest";
+import { beforeAll } from "vitest";
 import { type Client, connect } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
+import { RunningProgram } from "../../support/processes/running-program.ts";
 import { type ServerKind, startServerProcess } from "../../support/servers/server-process.ts";
 import { peers } from "../support/peers.ts";
 
@@ -26,29 +26,18 @@ function commandOf(peer: PeerLibrary, args: readonly string[]): string[] {
 }
 
 /** Runs a real peer in its own process. Resolves when it reports completion, and rejects with its error output. */
-export function runPeer(peer: PeerLibrary, address: string, recipe: string, rounds: number): Promise<void> {
-  const [program, ...args] = commandOf(peer, [address, recipe, String(rounds)]);
+export async function runPeer(
+  peer: PeerLibrary,
+  address: string,
+  recipe: string,
+  rounds: number,
+): Promise<void> {
+  const command = commandOf(peer, [address, recipe, String(rounds)]);
   const env = { ...process.env, PYTHONPATH: peers().pythonPath };
-  const child = spawn(program!, args, { env, stdio: ["ignore", "pipe", "pipe"] });
-  const kill = (): void => void child.kill("SIGKILL");
-  const timer = setTimeout(kill, TIMEOUT_MS);
-  // If our side fails, nothing waits for the peer, which must not outlive the test.
-  onTestFinished(kill);
-  process.once("exit", kill);
-  let stdout = "";
-  let stderr = "";
-  child.stdout.on("data", (bytes) => (stdout += bytes));
-  child.stderr.on("data", (bytes) => (stderr += bytes));
-  return new Promise((resolve, reject) => {
-    child.once("error", reject);
-    child.once("close", (code) => {
-      clearTimeout(timer);
-      process.off("exit", kill);
-      if (code === 0 && stdout.trimEnd().endsWith("done")) resolve();
-      else
-        reject(new Error(`${peer} ${recipe}: exit ${code}\n${stdout.slice(-1000)}\n${stderr.slice(-4000)}`));
-    });
-  });
+  const program = new RunningProgram(command, { env, timeout: TIMEOUT_MS, killSignal: "SIGKILL" });
+  const code = await program.exited;
+  if (code !== 0 || !program.stdout.trimEnd().endsWith("done"))
+    throw new Error(`${peer} ${recipe}: exit ${code}\n${program.output.slice(-5000)}`);
 }
 
 /** A server, our client, and the znodes in which both sides count. */

@@ -13,7 +13,8 @@ import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { rejectedClients } from "../../../src/tools/migrate/admission.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
-import { initialise, OF_THE_MACHINE } from "../../support/servers/initialised-ensemble.ts";
+import { ProductionSetup } from "../../support/ensemble/production-setup.ts";
+import { OF_THE_MACHINE } from "../../support/servers/machine-checks.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
@@ -26,14 +27,15 @@ async function started(hosts: readonly string[]) {
     await Promise.all(servers.map((server) => server.close()));
     rmSync(directory, { recursive: true });
   });
-  const written = await initialise(directory, hosts);
+  const written = await ProductionSetup.write(directory, hosts);
+  const asAdmin = (...args: string[]) => runMenagerie(args, { variables: written.variables });
   const start = async (host: string) =>
     servers.push(await startServer(loadConfig(join(directory, host, "zoo.cfg")), { log: SILENT_LOG }));
   const succeeds = (...args: string[]) =>
     until(
       args.join(" "),
       async () => {
-        const { code, out, err } = await written.asAdmin(...args);
+        const { code, out, err } = await asAdmin(...args);
         if (code !== 0) throw new Error(out + err);
         return out;
       },
@@ -43,7 +45,7 @@ async function started(hosts: readonly string[]) {
   await Promise.all(hosts.map(start));
   await succeeds("status", "--cluster");
   expect(await succeeds("acl", "get", "/")).toContain("CN=admin");
-  return { ...written, directory, start, succeeds };
+  return { ...written, pemOf: (name: string) => written.pemOf(name), asAdmin, start, succeeds };
 }
 
 test("three servers run exactly as written, with every promised feature", { timeout: 180_000 }, async () => {

@@ -1,10 +1,9 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/pid-file.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { freeze } from "../../support/processes/freeze.ts";
+import { RunningProgram } from "../../support/processes/running-program.ts";
 import { Checkout } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
@@ -22,26 +21,12 @@ afterEach(() => {
   checkout.remove("data-ensemble");
 });
 
-class Ensemble {
-  readonly child: ChildProcess;
-  readonly exited: Promise<unknown[]>;
-  output = "";
-
+class Ensemble extends RunningProgram {
   constructor(...args: string[]) {
-    const program = checkout.path("dist/bin/menagerie.js");
-    this.child = spawn(process.execPath, [program, "ensemble", ...args], { cwd: checkout.root });
-    this.exited = once(this.child, "close");
-    for (const stream of [this.child.stdout, this.child.stderr]) {
-      stream?.on("data", (piece) => {
-        this.output += piece;
-      });
-    }
+    super([process.execPath, checkout.path("dist/bin/menagerie.js"), "ensemble", ...args], {
+      cwd: checkout.root,
+    });
     running.push(this);
-  }
-
-  async prints(text: RegExp): Promise<RegExpExecArray> {
-    await expect.poll(() => this.output, { timeout: 25_000 }).toMatch(text);
-    return text.exec(this.output)!;
   }
 
   pids(): number[] {
@@ -75,7 +60,7 @@ describe("menagerie ensemble", () => {
     await expect.poll(() => Object.values(ensemble.roles()), { timeout: 25_000 }).toContain("leader");
     const pids = ensemble.pids();
     ensemble.child.kill("SIGINT");
-    expect(await ensemble.exited).toEqual([0, null]);
+    expect(await ensemble.exited).toBe(0);
     expect(ensemble.output).not.toContain("started manually");
     expect(ensemble.output).toMatch(/All servers have ended\.\n$/);
     expect(pids.filter(isAlive)).toEqual([]);
@@ -102,7 +87,7 @@ describe("menagerie ensemble", () => {
     try {
       await expect.poll(() => ensemble.roles()[follower], { timeout: 25_000 }).toBe("follower");
       ensemble.child.kill("SIGINT");
-      expect(await ensemble.exited).toEqual([0, null]);
+      expect(await ensemble.exited).toBe(0);
       expect(ensemble.output).toContain(`server ${follower}: keeps running, because it was started manually`);
     } finally {
       expect(await zkServer("stop")).toMatchObject({ code: 0 });
@@ -128,7 +113,7 @@ describe("menagerie ensemble", () => {
     [["3", "--base-port", "70000"], '--base-port is "70000": it must be 1 to'],
   ])("refuses %j", async (args, reported) => {
     const ensemble = new Ensemble(...args);
-    expect(await ensemble.exited).toEqual([2, null]);
+    expect(await ensemble.exited).toBe(2);
     expect(ensemble.output).toContain(reported);
     expect(existsSync(checkout.path("data-ensemble"))).toBe(false);
   });
@@ -138,21 +123,21 @@ describe("menagerie ensemble", () => {
     await expect.poll(() => one.roles(), { timeout: 25_000 }).toEqual({ 1: "leader" });
     const port = /127\.0\.0\.1:(\d+)/.exec(one.output)![1]!;
     const other = new Ensemble("3");
-    expect(await other.exited).toEqual([2, null]);
+    expect(await other.exited).toBe(2);
     expect(other.output).toContain('holds an ensemble of 1: start it with "menagerie ensemble 1"');
     const twice = new Ensemble("1");
-    expect(await twice.exited).toEqual([2, null]);
+    expect(await twice.exited).toBe(2);
     expect(twice.output).toMatch(
       new RegExp(`^port ${port} of 127.0.0.1 is in use: the ensemble in .*data-ensemble runs already`),
     );
     expect(readFileSync(checkout.path("data-ensemble/1/server.log"), "utf8")).not.toContain("FATAL");
     const busy = new Ensemble("3", "--dir", "elsewhere", "--base-port", port);
-    expect(await busy.exited).toEqual([2, null]);
+    expect(await busy.exited).toBe(2);
     expect(busy.output).toContain(`port ${port} of 127.0.0.1 is in use`);
     // Its quorum port is the client port that is in use.
     const base = Number(port) - 707;
     const between = new Ensemble("2", "--dir", "elsewhere", "--base-port", String(base));
-    expect(await between.exited).toEqual([2, null]);
+    expect(await between.exited).toBe(2);
     expect(between.output).toContain(
       `port ${port} of 127.0.0.1 is in use. Ports ${base} to ${base + 1} would be for clients, ` +
         `${port} to ${base + 708} and ${base + 1707} to ${base + 1708} between the servers:`,

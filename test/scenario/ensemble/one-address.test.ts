@@ -5,7 +5,7 @@ import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { freePort } from "../../support/free-port.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
-import { OF_THE_MACHINE } from "../../support/servers/initialised-ensemble.ts";
+import { OF_THE_MACHINE } from "../../support/servers/machine-checks.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 

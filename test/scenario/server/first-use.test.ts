@@ -1,10 +1,10 @@
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { freeBasePort } from "../../support/free-port.ts";
+import { RunningProgram } from "../../support/processes/running-program.ts";
 import { Checkout } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
@@ -15,18 +15,12 @@ afterAll(() => checkout.remove());
 
 /** Starts the built command, and waits until it has printed all of `signs`. */
 async function start(args: readonly string[], ...signs: RegExp[]) {
-  const child = spawn(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...args], {
+  const program = new RunningProgram([process.execPath, checkout.path("dist/bin/menagerie.js"), ...args], {
     cwd: checkout.root,
   });
-  const closed = once(child, "close");
-  onTestFinished(async () => {
-    child.kill("SIGINT");
-    await closed;
-  });
-  let output = "";
-  for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
-  for (const sign of signs) await expect.poll(() => output, { timeout: 60_000 }).toMatch(sign);
-  const servers = /clients to ([\d.:,]+\d)/.exec(output)![1]!.split(",");
+  onTestFinished(async () => void (await program.end("SIGINT")));
+  for (const sign of signs) await program.prints(sign);
+  const servers = /clients to ([\d.:,]+\d)/.exec(program.output)![1]!.split(",");
   // The first server stands in for the default address, which a test cannot bind.
   const variables = { MENAGERIE_SERVER: servers[0]! };
   const run = (line: string, input = "") =>
@@ -36,7 +30,13 @@ async function start(args: readonly string[], ...signs: RegExp[]) {
     expect(code, `${line}\n${out}${err}`).toBe(0);
     return out;
   };
-  return { servers, run, succeeds, url: /http:\/\/[\d.:]+/.exec(output)![0], output: () => output };
+  return {
+    servers,
+    run,
+    succeeds,
+    url: /http:\/\/[\d.:]+/.exec(program.output)![0],
+    output: () => program.output,
+  };
 }
 
 const quickstart = (data: string, ...args: string[]) =>

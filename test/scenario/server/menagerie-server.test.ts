@@ -1,40 +1,28 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { RunningProgram } from "../../support/processes/running-program.ts";
 import { Checkout, freePort } from "../../support/repository/checkout.ts";
 import { until } from "../../support/until.ts";
 
 let checkout: Checkout;
-const processes: ChildProcess[] = [];
 
 beforeAll(async () => {
   checkout = await Checkout.create();
 });
 afterAll(() => checkout.remove());
-afterEach(() => {
-  for (const child of processes.splice(0)) child.kill("SIGKILL");
-  checkout.remove("data");
-});
+beforeEach(() => checkout.remove("data"));
 
-function menagerie(...args: string[]): ChildProcess {
-  const child = spawn(process.execPath, [checkout.path("dist/bin/menagerie.js"), ...args], {
+const menagerie = (...args: string[]) =>
+  new RunningProgram([process.execPath, checkout.path("dist/bin/menagerie.js"), ...args], {
     cwd: checkout.root,
   });
-  processes.push(child);
-  return child;
-}
 
 /** Resolves with standard output once it has this many lines. */
-async function firstLines(child: ChildProcess, lines: number): Promise<string> {
-  let text = "";
-  for await (const piece of child.stdout ?? []) {
-    text += piece;
-    if (text.split("\n").length > lines) break;
-  }
-  return text;
+async function firstLines(child: RunningProgram, lines: number): Promise<string> {
+  return (await child.prints(new RegExp(`^(.*\\n){${lines}}`), "stdout")).input;
 }
 
 /** The result of connecting to this address. Every 127.x.x.x address is local. */
@@ -68,8 +56,7 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
       error: unknown;
     };
     expect(answer.error).toBeNull();
-    child.kill("SIGINT");
-    expect(await once(child, "exit")).toEqual([0, null]);
+    expect(await child.end("SIGINT")).toBe(0);
     expect(existsSync(checkout.path("data/version-2"))).toBe(true);
   });
 
@@ -117,23 +104,15 @@ For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
     const port = await freePort();
     const file = checkout.write("own.cfg", `dataDir=${checkout.path("data")}\nclientPort=${port}\n`);
     const child = menagerie("server", "--quickstart", file);
-    let output = "";
-    child.stdout?.on("data", (piece) => {
-      output += piece;
-    });
-    await expect.poll(() => output, { timeout: 20_000 }).toContain("serving clients");
+    await child.prints(/serving clients/, "stdout");
     expect(await isServed("127.0.0.2", port)).toBe(true);
   });
 });
 
 test("the args port datadir ticktime maxcnxns also start a server", async () => {
   const child = menagerie("server", "0", "./data", "500", "7", "-Dzookeeper.4lw.commands.whitelist=conf");
-  let output = "";
-  child.stdout?.on("data", (piece) => {
-    output += piece;
-  });
-  await expect.poll(() => output, { timeout: 20_000 }).toContain("serving clients");
-  const port = Number(/port=(\d+)/.exec(output)?.[1]);
+  await child.prints(/serving clients/, "stdout");
+  const port = Number(/port=(\d+)/.exec(child.stdout)?.[1]);
   const conf = await sendFourLetterWord("127.0.0.1", port, "conf", 5000);
   expect(conf).toContain("tickTime=500\nmaxClientCnxns=7\nminSessionTimeout=1000\n");
 });

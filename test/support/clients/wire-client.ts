@@ -58,7 +58,6 @@ export class WireClient {
   readonly #replies = new Map<number, Waiting<Reply>[]>();
   readonly #events: WatcherEvent[] = [];
   readonly #eventWaiters: Waiting<WatcherEvent>[] = [];
-  readonly #rawWaiters: Waiting<Buffer>[] = [];
   #isFramed = false;
   #handshaking: Waiting<Buffer> | undefined;
   #text = "";
@@ -162,11 +161,6 @@ export class WireClient {
     return this.#events;
   }
 
-  /** The next frame that is neither a watch event nor an awaited reply. */
-  nextRawFrame(): Promise<Buffer> {
-    return new Promise((resolve, reject) => this.#rawWaiters.push({ resolve, reject }));
-  }
-
   ping(): Promise<Reply> {
     return this.request(OpCode.ping, undefined, undefined, Xid.ping);
   }
@@ -214,7 +208,6 @@ export class WireClient {
     const waiter = waiters?.shift();
     if (waiters?.length === 0) this.#replies.delete(xid);
     if (waiter !== undefined) waiter.resolve({ xid, zxid, err, body: bytes.subarray(reader.position) });
-    else this.#rawWaiters.shift()?.resolve(bytes);
   }
 
   #event(event: WatcherEvent): void {
@@ -224,11 +217,7 @@ export class WireClient {
   }
 
   #fail(error: Error): void {
-    const waiting: Waiting<never>[] = [
-      ...this.#eventWaiters,
-      ...this.#rawWaiters,
-      ...[...this.#replies.values()].flat(),
-    ];
+    const waiting: Waiting<never>[] = [...this.#eventWaiters, ...[...this.#replies.values()].flat()];
     if (this.#handshaking !== undefined) waiting.push(this.#handshaking);
     this.#replies.clear();
     for (const { reject } of waiting) reject(error);

@@ -14,10 +14,12 @@ const PORT_OFFSETS = [0, 1, 2, 3, 4];
 const PROGRAM = join(REPOSITORY, "dist/bin/menagerie.js");
 const DEADLINE_MS = 120_000;
 
-/** The unchanged output of `menagerie init` for three loopback addresses, and what an installation runs beside it. */
+/** The unchanged output of `menagerie init` for loopback addresses, and what an installation runs beside it. */
 export class ProductionSetup {
   readonly directory: string;
+  readonly port: number;
   readonly adminPort: number;
+  readonly metricsPort: number;
   readonly members: ServerProcess[] = [];
   /** The variables of admin.env. */
   readonly variables: Record<string, string> = {};
@@ -28,15 +30,17 @@ export class ProductionSetup {
 
   private constructor(directory: string, port: number) {
     this.directory = directory;
+    this.port = port;
     this.adminPort = port + 3;
+    this.metricsPort = port + 4;
   }
 
-  static async write(directory: string): Promise<ProductionSetup> {
+  static async write(directory: string, hosts: readonly string[] = HOSTS): Promise<ProductionSetup> {
     const port = await freeBasePort(PORT_OFFSETS);
     const setup = new ProductionSetup(directory, port);
     await setup.asAdmin(
       "init",
-      ...HOSTS,
+      ...hosts,
       "--dir",
       directory,
       "--ports",
@@ -46,7 +50,7 @@ export class ProductionSetup {
       /^export (\w+)=(.*)$/gm,
     ))
       setup.variables[name!] = value!;
-    for (const [index, host] of HOSTS.entries()) {
+    for (const [index, host] of hosts.entries()) {
       const line = {
         sid: index + 1,
         role: "participant",

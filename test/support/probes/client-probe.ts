@@ -9,10 +9,9 @@
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as wait } from "node:timers/promises";
-import { REPOSITORY } from "../../../bench/paths.ts";
 
 const { connect }: typeof import("../../../src/client/index.ts") = await import(
-  join(REPOSITORY, "dist/client.js")
+  join(process.cwd(), "dist/client.js")
 );
 
 /** The workloads of the proxy ask for moves. Those of leader changes measure the servers alone. */

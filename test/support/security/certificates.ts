@@ -48,11 +48,6 @@ export class Certificates {
     writeFileSync(this.path(`${name}-store.pem`), this.read(`${name}.key`) + this.read(`${name}.pem`));
   }
 
-  /** For a server on this machine. */
-  issueServer(name = "server"): void {
-    this.issue(name, { extensions: ["subjectAltName=DNS:localhost,IP:127.0.0.1"] });
-  }
-
   /** Our client's `tls` option, with the CA and the certificate of `name`. */
   client(name?: string): { ca: string; cert?: string; key?: string } {
     const ca = this.read("ca.pem");
