@@ -144,21 +144,15 @@ it.each([
     }),
 );
 
-it(
-  "an empty member gives a voter that is still starting the time to bring its writes",
-  { timeout: 120_000 },
-  () =>
-    withEnsemble(3, ["tickTime=500"], async (ensemble) => {
-      const [complete, behind, replaced] = ensemble.members as [VirtualMember, VirtualMember, VirtualMember];
-      await restart(ensemble, ensemble.members);
-      behind.kill();
-      await ensemble.settle();
-      await ensemble.write();
-      complete.kill();
-      await ensemble.replace(replaced, new Map());
-      for (const member of [behind, replaced]) member.start();
-      await ensemble.cluster.clock.advance(800);
-      complete.start();
-      await ensemble.settle();
-    }),
+it("an empty member does not wait for an absent voter", { timeout: 120_000 }, () =>
+  withEnsemble(3, ["tickTime=2000"], async (ensemble) => {
+    const running = ensemble.members.slice(0, 2);
+    await restart(ensemble, ensemble.members);
+    await ensemble.write();
+    for (const member of ensemble.members) member.kill();
+    await ensemble.replace(running[0]!, new Map());
+    for (const member of running) member.start();
+    await ensemble.cluster.clock.advance(500);
+    expect(running.map((each) => ensemble.served(each))).toEqual([ensemble.writes, ensemble.writes]);
+  }),
 );

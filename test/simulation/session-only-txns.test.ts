@@ -11,6 +11,7 @@ const SLOW = { timeout: 120_000 };
 const ORDERS = ["1 2 3", "2 1 3", "2 3 1", "123"];
 /** Every restart of a follower then leaves it without a log. */
 const WITHOUT_LOGS = ["forceSnapshotSync=true"];
+const WITH_RECONFIG = ["reconfigEnabled=true", "skipACL=yes"];
 /** As in an ensemble from `menagerie init`, the first leader sets the ACL of the root. */
 const WITH_ADMINISTRATOR = [
   "reconfigEnabled=true",
@@ -20,7 +21,7 @@ const WITH_ADMINISTRATOR = [
 
 class Site extends OperatedEnsemble {
   static run(
-    options: { settings?: string[]; observers?: number; seed?: number },
+    options: { settings?: string[]; observers?: number; seed?: number; write?: (line: string) => void },
     script: (site: Site) => Promise<void>,
   ): Promise<void> {
     const all = { seed: 1, checkers: [], restartsMembers: false, ...options };
@@ -124,25 +125,44 @@ describe.each([
     }),
   );
 
-  it.each(ORDERS)("volumes that differ by sessions all serve, in the order %s", (order) =>
-    Site.run({ observers: 1 }, async (site) => {
-      await site.restart("1234");
-      await site.write();
-      const volumes = new Map<VirtualMember, Files>();
-      const copy = (member: VirtualMember) => volumes.set(member, convert(site.files(member)));
-      await site.session(async (client) => {
-        await client.create("/ephemeral", { mode: "ephemeral" });
-        await new Promise<void>((resolve) => site.cluster.clock.after(300, resolve));
-        for (const member of site.voters) copy(member);
-      });
-      await site.healthCheck();
-      copy(site.members[3]!);
-      for (let count = 0; count < 2; count++) await site.restart();
-      copy(site.first);
-      for (const [member, files] of volumes) await site.replace(member, files);
-      await site.restart(`${order} 4`);
-      await site.expectServing();
-    }),
+  it.each([[[]], [WITHOUT_LOGS]])(
+    "restored data replaces an installation that has had a reconfig (%j)",
+    (settings) =>
+      Site.run({ settings: [...WITH_RECONFIG, ...settings], observers: 1 }, async (site) => {
+        await site.restart();
+        await site.write();
+        const restored = convert(site.files(site.first));
+        await site.wipe();
+        await site.restart();
+        await site.session((client) => client.reconfig({ leaving: ["4"] }));
+        await site.restart();
+        await site.replace(site.first, restored);
+        await site.restart("2 3 1");
+        await site.write();
+      }),
+  );
+
+  it.each([...ORDERS.map((order) => ({ order, elections: 2 })), { order: "2 3 1", elections: 1 }])(
+    "volumes that differ by sessions and $elections elections all serve, in the order $order",
+    ({ order, elections }) =>
+      Site.run({ observers: 1 }, async (site) => {
+        await site.restart("1234");
+        await site.write();
+        const volumes = new Map<VirtualMember, Files>();
+        const copy = (member: VirtualMember) => volumes.set(member, convert(site.files(member)));
+        await site.session(async (client) => {
+          await client.create("/ephemeral", { mode: "ephemeral" });
+          await new Promise<void>((resolve) => site.cluster.clock.after(300, resolve));
+          for (const member of site.voters) copy(member);
+        });
+        await site.healthCheck();
+        copy(site.members[3]!);
+        for (let count = 0; count < elections; count++) await site.restart();
+        copy(site.first);
+        for (const [member, files] of volumes) await site.replace(member, files);
+        await site.restart(`${order} 4`);
+        await site.expectServing();
+      }),
   );
 
   it.each(ORDERS)("a member of an empty installation joins, in the order %s", (order) =>
@@ -188,6 +208,52 @@ describe("a former standalone server", SLOW, () => {
       await site.restart();
       await site.expectServing([1]);
     }),
+  );
+
+  // Apache elects the empty voter instead, and then truncates the write.
+  it("cannot replace the first write on its only holder, which was down during the election", () =>
+    Site.run({}, async (site) => {
+      const holder = site.members[2]!;
+      await site.restart();
+      site.members[1]!.kill();
+      await site.write();
+      await site.replace(site.first, new Map());
+      await site.runStandalone(site.first, () => site.create([site.first]));
+      const files = asApache(site.files(holder));
+      await site.restart("12 3");
+      expect(holder.peer!.safety?.server).toBe(holder.sid);
+      expect(asApache(site.files(holder))).toEqual(files);
+    }));
+
+  it("joins an empty ensemble as an observer, and reports its data", () =>
+    Site.run({ observers: 1 }, async (site) => {
+      await site.runStandalone(site.first, () => site.create([site.first]));
+      await site.replace(site.members[3]!, site.files(site.first));
+      await site.replace(site.first, new Map());
+      await site.restart("123 4");
+      await site.expectServing([4]);
+    }));
+
+  it.each(Array.from({ length: 40 }, (_, n) => n + 1))(
+    "replaces an empty leader on slow disks in one election, and logs no error (seed %i)",
+    async (seed) => {
+      const lines: string[] = [];
+      await Site.run(
+        { seed, settings: ["tickTime=500"], write: (line) => lines.push(line) },
+        async (site) => {
+          await site.runStandalone(site.first, async () => site.writes.push(await site.create([site.first])));
+          await site.restart("23");
+          for (const each of site.members)
+            each.diskLatencyMs = (operation) => (/^sync/.test(operation) ? 200 : 0);
+          site.first.start();
+          await site.settle();
+        },
+      );
+      expect(lines.filter((line) => line.includes("server 1 has data"))).not.toEqual([]);
+      expect(lines.filter((line) => /stays out|initLimit \(|cannot connect to leader/.test(line))).toEqual(
+        [],
+      );
+    },
   );
 
   it("joins an ensemble whose first write arrives before its empty leader can step down", () =>
@@ -263,6 +329,39 @@ it("younger foreign files without a lineage do not win an election", SLOW, () =>
     await site.expectServing([1]);
   }),
 );
+
+describe.each([1, 4])("in an ensemble that began on Apache, foreign files of %i epochs", SLOW, (epochs) => {
+  /** Gives server 1 the highest zxid, and returns the foreign writes. */
+  async function mixUp(site: Site): Promise<string[]> {
+    for (let count = 0; count < epochs; count++) {
+      await site.restart();
+      for (const _ of [1, 2]) await site.write();
+    }
+    const [foreign, writes] = [site.files(site.first), site.writes.splice(0)];
+    await site.wipe();
+    await site.restart();
+    await site.write();
+    const real = site.files(site.first);
+    for (const each of site.members) await site.replace(each, asApache(each === site.first ? foreign : real));
+    return writes;
+  }
+
+  it.each([1, 2, 3])("lose against a quorum with the real data (seed %i)", (seed) =>
+    Site.run({ seed }, async (site) => {
+      await mixUp(site);
+      await site.restart();
+      await site.settle(site.members.slice(1));
+      expect(site.hasDoubt(site.first) || site.first.peer!.safety?.state === "staying-out").toBe(true);
+    }),
+  );
+
+  it("win as on Apache if the quorum needs them, and the real data is set aside and reported", () =>
+    Site.run({}, async (site) => {
+      site.writes = await mixUp(site);
+      await site.restart("12 3");
+      await site.expectServing([2, 3]);
+    }));
+});
 
 it("a member without a lineage joins a leader whose last vote is older than the first write", SLOW, () =>
   Site.run({}, async (site) => {

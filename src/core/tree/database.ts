@@ -126,7 +126,7 @@ export class Database {
     if (this.observers.size > 0) for (const observe of this.observers) observed = observe(txn, observed);
     const isJournaled = this.journal?.begin(txn) === true;
     const result = this.tree.apply(header, body, observed);
-    if (changesZnodes(txn)) this.lastChangeZxid = header.zxid;
+    if (changesZnodes(txn, this.tree)) this.lastChangeZxid = header.zxid;
     if (concernsRules(body)) this.rulesVersion++;
     if (isJournaled) this.journal!.end(result);
     this.tree.checkDigest(header.zxid, txn.digest);

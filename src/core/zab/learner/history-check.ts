@@ -21,7 +21,10 @@ export function checkLeader(
 ): HistoryVerdict {
   const guess = guessedHistory(sid, epoch, offer?.lastProposed);
   if (offer === undefined) return judge(own.history, guess);
-  const { root = own.lineage?.announcedRoots.get(sid), lastChange } = offer.tree ?? {};
+  const root = offer.tree?.root ?? own.lineage?.announcedRoots.get(sid);
+  // An observer cannot bring a standalone server's data into an empty ensemble, so it joins as if that had data.
+  const cannotWin = own.learnerType === "observer" && isStandalone(own.history);
+  const lastChange = cannotWin ? undefined : offer.tree?.lastChange;
   const ownRoot = root && !own.isDamaged ? rootSampleOf(own.database) : undefined;
   return judge({ ...own.history, root: ownRoot }, { ...guess, lineage: offer, root, lastChange });
 }

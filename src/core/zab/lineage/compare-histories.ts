@@ -27,10 +27,11 @@ export function originOf({ epochs: [first] }: Lineage): EpochStart | undefined {
   return first?.base === ZXID_ZERO && first.isUnverified ? first : undefined;
 }
 
-/** Whether the two histories have txns, and cannot have a common past. */
-export function haveOtherOrigins(a: History, b: History): boolean {
+/** Whether the two histories have txns, and their origins, times or addresses suggest that they have no common past. */
+export function suggestOtherOrigins(a: History, b: History): boolean {
   if (a.lastZxid <= ZXID_ZERO || b.lastZxid <= ZXID_ZERO || areRelated(a.lineage, b.lineage)) return false;
   if (originOf(a.lineage) && originOf(b.lineage)) return true;
+  if (shareZnode(a, b)) return false;
   if (predates(a.lineage, b.lineage) || predates(b.lineage, a.lineage)) return true;
   // A long absence or an Apache leader also leaves no common epoch, but then both were written by members.
   const haveIds = hasIds(a.lineage) && hasIds(b.lineage);
@@ -42,9 +43,33 @@ export function hasIds({ epochs }: Lineage): boolean {
   return epochs.some(({ id }) => id !== 0);
 }
 
-/** Whether the two histories hold the data of two different ensembles. */
+/**
+ * Whether the two histories are of two ensembles: both began from nothing, or one did and has none of the other's oldest
+ * znodes. Times and addresses alone never suffice.
+ */
 export function areForeign(a: History, b: History): boolean {
-  return [a, b].every((each) => !isEmpty(each) && !isStandalone(each)) && haveOtherOrigins(a, b);
+  if (!haveEnsembleData(a, b) || !suggestOtherOrigins(a, b)) return false;
+  const [founded, other] = originOf(a.lineage) ? [a, b] : [b, a];
+  if (!originOf(founded.lineage)) return false;
+  return originOf(other.lineage) !== undefined || Boolean(founded.root && other.root?.oldest.length);
+}
+
+/** Whether times, addresses or znodes suggest that the two histories are of two ensembles. */
+export function areSuspect(a: History, b: History): boolean {
+  return haveEnsembleData(a, b) && (suggestOtherOrigins(a, b) || haveDisjointTrees(a, b));
+}
+
+/** Whether the trees differ although Menagerie has founded one history, which thus inherited no tree from Apache. */
+export function contradictOrigin(a: History, b: History): boolean {
+  return haveEnsembleData(a, b) && [a, b].some(({ lineage }) => originOf(lineage)) && haveDisjointTrees(a, b);
+}
+
+function haveEnsembleData(a: History, b: History): boolean {
+  return [a, b].every((each) => !isEmpty(each) && !isStandalone(each));
+}
+
+function haveDisjointTrees(a: History, b: History): boolean {
+  return haveConflictingZnodes(a, b) && !shareZnode(a, b);
 }
 
 /**
@@ -92,15 +117,11 @@ function hasZxid({ root, lineage }: History, zxid: Zxid): boolean {
   );
 }
 
-/** Whether `a` had txns before `b` began without any. */
+/** Whether `a` had txns before `b` began without any, if the clocks were right. */
 function predates(a: Lineage, b: Lineage): boolean {
   const origin = originOf(b);
   if (origin === undefined) return false;
-  if (a.inherited !== undefined) {
-    // Within an epoch, both times are from one clock.
-    const start = startOf(b, epochOf(a.inherited.zxid)) ?? origin;
-    return start.id !== 0 && a.inherited.wallMs < Math.min(electedAtMs(start), electedAtMs(origin));
-  }
+  if (a.inherited !== undefined) return a.inherited.wallMs < electedAtMs(origin);
   const first = a.epochs.find(({ id, base }) => id !== 0 && base > ZXID_ZERO);
   return first !== undefined && electedAtMs(first) < electedAtMs(origin);
 }
@@ -108,11 +129,16 @@ function predates(a: Lineage, b: Lineage): boolean {
 /** Whether `other` used the number of an epoch of `own` for another election. Its zxids then name other txns. */
 export function reuses(other: Lineage, own: Lineage, epoch: number): boolean {
   const [theirs, ours] = [startOf(other, epoch), startOf(own, epoch)];
-  if (theirs === undefined || theirs.id === 0) return false;
-  if (ours !== undefined) return ours.id !== 0 && ours.id !== theirs.id;
-  // One leader has taken both times, and it cannot have written a txn before it was elected.
-  const { inherited: txn } = own;
-  return txn !== undefined && epochOf(txn.zxid) === epoch && txn.wallMs < electedAtMs(theirs);
+  return Boolean(theirs?.id && ours?.id) && theirs!.id !== ours!.id;
+}
+
+/**
+ * The epoch of `other` that was elected after data without a lineage got a txn of that number. Either the number was
+ * used twice, or the leader's clock was set back.
+ */
+export function electedAfter({ inherited: txn }: Lineage, other: Lineage): EpochStart | undefined {
+  const start = txn && startOf(other, epochOf(txn.zxid));
+  return start?.id && txn!.wallMs < electedAtMs(start) ? start : undefined;
 }
 
 /** Whether the lineage reaches back far enough to show if its history has this txn. */

@@ -35,7 +35,7 @@ export class LineageTracker {
   authorship: Authorship;
   /** The sample in each member's last vote, for a leader that offers none. A resent vote can be arbitrarily old. */
   readonly announcedRoots = new Map<number, History["root"]>();
-  /** Set from the rejection of a history until this member serves again. */
+  /** Set from the rejection of a history until this member enters another epoch. */
   rejection: HistoryRejection | undefined;
   /** Set while the ensemble is halted. */
   halt: SafetyStatus | undefined;
@@ -88,7 +88,9 @@ export class LineageTracker {
 
   /** Why this member does not serve, if that is to protect data. */
   status(sid: number): SafetyStatus | undefined {
-    if (this.halt !== undefined || this.rejection === undefined) return this.halt;
+    // An Apache leader's epoch has no id, and its sync may still be rejected.
+    const isEnteringEpoch = Boolean(this.#next?.epochs.at(-1)?.id);
+    if (this.halt !== undefined || this.rejection === undefined || isEnteringEpoch) return this.halt;
     const { reason, detail } = this.rejection;
     return { state: "staying-out", reason, server: sid, detail };
   }
@@ -133,7 +135,7 @@ export class LineageTracker {
   /** The member has the history of the epoch that it was entering. Returns the lineage to store. */
   enter(): Lineage {
     this.#stored = this.lineage = this.latest;
-    this.#next = undefined;
+    this.#next = this.rejection = undefined;
     this.authorship = { provenance: "member", isNative: true };
     return this.lineage;
   }

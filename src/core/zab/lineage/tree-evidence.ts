@@ -2,6 +2,7 @@
 import { decodeTxn } from "../../../protocol/txn.ts";
 import { counterOf, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { hasInitialAcl } from "../../operations/set-initial-acl.ts";
+import { isUsed } from "../../tree/changes-znodes.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { Database } from "../../tree/database.ts";
 import { CONFIG_PATH } from "../../tree/path.ts";
@@ -46,7 +47,8 @@ export function lastChangeInSnapshot(
   visitZnodes(tree, (node) => {
     isChanged ||= (node !== claimedRoot && tree.aversion(node) > 0) || tree.cversion(node) !== 0;
     // Every server sets this znode locally, to a version that is a txn only after a reconfig.
-    if (node !== config || counterOf(tree.mzxid(node)) !== 0) mzxid = Math.max(mzxid, tree.mzxid(node));
+    if (node !== config || (counterOf(tree.mzxid(node)) !== 0 && isUsed(tree)))
+      mzxid = Math.max(mzxid, tree.mzxid(node));
     // A later one is from the end of a session.
     if (tree.pzxid(node) <= max) pzxid = Math.max(pzxid, tree.pzxid(node));
   });

@@ -4,16 +4,19 @@ import type { DroppedTxns } from "../peer-io.ts";
 import {
   areForeign,
   areRelated,
+  areSuspect,
+  contradictOrigin,
   covers,
+  electedAfter,
   hasCommittedBeyond,
   hasIds,
   haveConflictingZnodes,
-  haveOtherOrigins,
   lastShared,
   originOf,
   provesLossIn,
   reuses,
   shareZnode,
+  suggestOtherOrigins,
   supersedes,
   txnAtOrBelow,
 } from "./compare-histories.ts";
@@ -56,14 +59,19 @@ export type HistoryVerdict = Join | HistoryRejection;
 export function judge(own: History, leader: History): HistoryVerdict {
   if (areForeign(own, leader) || supersedes(own, leader)) return otherEnsemble(own, leader);
   const verdict = judgeTxns(own, leader);
-  if (verdict.kind === "reject" || own.lastZxid <= ZXID_ZERO) return verdict;
+  const isSuspect = areSuspect(own, leader);
+  // The missing txns may be another ensemble's, so they do not prove a loss in this one.
+  if (verdict.kind === "reject") return isSuspect ? otherEnsemble(own, leader) : verdict;
+  if (own.lastZxid <= ZXID_ZERO) return verdict;
   if (areRelated(own.lineage, leader.lineage) || !hasIds(leader.lineage)) return verdict;
   // Two empty followers of an Apache leader have no znode to differ in, and a snapshot would disconnect held clients.
   const shareEpoch = own.lineage.epochs.some((start) => hasEpoch(leader.lineage, start));
   if (shareEpoch && isEmpty(own) && isEmpty(leader)) return verdict;
   // Without a common epoch, equal zxids may name different txns.
   if (isEmpty(own)) return replaceAll("uncommitted");
-  if (haveConflictingZnodes(own, leader)) return replaceAll("doubtful");
+  if (isSuspect || haveConflictingZnodes(own, leader)) return replaceAll("doubtful");
+  const reused = electedAfter(own.lineage, leader.lineage);
+  if (reused) return replaceAll(hasChangesAfter(own, reused.base) ? "doubtful" : "unknown");
   return isStandalone(own) && own.root && !shareZnode(own, leader) ? replaceAll("doubtful") : verdict;
 }
 
@@ -161,17 +169,17 @@ export function aheadOfEnsemble(
  * How two servers stand to each other in an election. While every disk keeps its data, they are `compatible`.
  *
  * - `foreign`: they belong to different ensembles.
- * - `suspect`: only their znodes suggest that. Neither elects the other, but each joins the other's quorum.
+ * - `conflicting`: their trees cannot have one origin. Neither elects the other, but each joins the other's quorum.
  * - `diverged`: each has committed changes that the other's history leaves out.
  * - `behind`: `own` has less to lose, but its vote could win.
  */
-export type Relation = "compatible" | "foreign" | "suspect" | "diverged" | "behind";
+export type Relation = "compatible" | "foreign" | "conflicting" | "diverged" | "behind";
 
 export function relationOf(own: History, other: History): Relation {
   if (areForeign(own, other)) return "foreign";
   if (own.lastZxid > ZXID_ZERO && supersedes(other, own)) {
     const couldWin = (own.currentEpoch - other.currentEpoch || own.lastZxid - other.lastZxid) >= 0;
-    return couldWin || haveOtherOrigins(own, other) ? "behind" : "compatible";
+    return couldWin || suggestOtherOrigins(own, other) ? "behind" : "compatible";
   }
   const isRelated = areRelated(own.lineage, other.lineage);
   const areMembers = isRelated && own.provenance !== "non-member" && other.provenance !== "non-member";
@@ -179,19 +187,13 @@ export function relationOf(own: History, other: History): Relation {
   const lacksChanges = provesLossIn(theirs, own);
   const areApart = hasCommittedBeyond(ours, other) && hasCommittedBeyond(theirs, own);
   if (areApart && (lacksChanges || provesLossIn(ours, other))) return areMembers ? "diverged" : "foreign";
-  if (isSuspect(own, other) || isSuspect(other, own)) return "suspect";
+  if (contradictOrigin(own, other)) return "conflicting";
   const lacksTxns = lacksChanges || (provesLossIn(other, own) && !hasCommittedBeyond(own, other));
   const isUnused = !isRelated && own.lastZxid === ZXID_ZERO && originOf(own.lineage) !== undefined;
   const isBehind = isUnused
     ? other.lastZxid > ZXID_ZERO
     : lacksTxns && (areMembers || own.standaloneAfter !== undefined);
   return isBehind && own.currentEpoch >= other.currentEpoch && own.currentEpoch > 0 ? "behind" : "compatible";
-}
-
-/** An ensemble that Menagerie has founded cannot have inherited different trees from Apache. */
-function isSuspect(a: History, b: History): boolean {
-  if (isEmpty(a) || isEmpty(b) || isStandalone(a) || originOf(b.lineage) === undefined) return false;
-  return haveConflictingZnodes(a, b) && !shareZnode(a, b);
 }
 
 /**

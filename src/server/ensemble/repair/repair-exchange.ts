@@ -91,7 +91,6 @@ export class RepairExchange {
   close(): void {
     this.#isClosed = true;
     this.#cancelTick?.();
-    this.#screen.stop();
   }
 
   async #serve(to: number, first: RepairMessage): Promise<void> {

@@ -17,6 +17,7 @@ export class SafetyHalt {
   /** For how many more ticks another voter's objection, and the confirmation of this member's, remain valid. */
   #objectionTicks = 0;
   #confirmationTicks = 0;
+  #wasOut = false;
   #logged = { state: "", atMs: 0 };
 
   constructor(context: RepairContext) {
@@ -72,7 +73,10 @@ export class SafetyHalt {
       step({ kind: "resume" });
     }
     if (this.#objectionTicks + this.#confirmationTicks === 0) machine.lineage!.halt = undefined;
-    this.#log();
+    // A voter that rejects an empty leader stays out only for the election that it then wins.
+    const isOut = machine.safety?.state === "staying-out";
+    if (!isOut || (this.#wasOut && machine.state !== "leading")) this.#log();
+    this.#wasOut = isOut;
   }
 
   /** Only a voter may ask the others to halt. */

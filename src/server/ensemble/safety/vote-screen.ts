@@ -2,7 +2,12 @@ import { Buffer } from "node:buffer";
 import { decodeNotification, encodeNotification } from "../../../core/election/notification.ts";
 import type { ElectionVote } from "../../../core/election/vote.ts";
 import { containsAllQuorums, isKnown, votersOf } from "../../../core/quorum/quorum-view.ts";
-import { areRelated, shareZnode, supersedes } from "../../../core/zab/lineage/compare-histories.ts";
+import {
+  areRelated,
+  areSuspect,
+  shareZnode,
+  supersedes,
+} from "../../../core/zab/lineage/compare-histories.ts";
 import { changesOnly, guessedHistory, type History, isEmpty } from "../../../core/zab/lineage/lineage.ts";
 import { readHistory, writeHistory } from "../../../core/zab/lineage/lineage-codec.ts";
 import { aheadOfEnsemble, isRejected, otherEnsemble, relationOf } from "../../../core/zab/lineage/verdict.ts";
@@ -13,8 +18,8 @@ import { ZXID_NONE, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { type RepairContext, validityTicks } from "../repair/repair-context.ts";
 import { asVersion1, claimIn, type RepairMessage, withRepairMessage } from "../repair/repair-wire.ts";
 
-/** How long an empty member gives absent voters. It is less than the time that Apache needs to start. */
-const ABSENT_VOTERS_MS = 1000;
+/** For how many ticks a vote shows that its sender takes part in the election. The first may be about to end. */
+const VOTE_TICKS = 2;
 /** How often an empty leader steps down for a voter with data, which may be unable to win. */
 const STEP_DOWNS_MAX = 3;
 
@@ -25,6 +30,8 @@ interface Sender {
   /** The notification, until it is passed on to the state machine. */
   held?: NotificationReceived | undefined;
   isIgnored?: boolean;
+  /** Positive while the sender is known to be looking for a leader. */
+  lookingTicks: number;
   /** The txn that a leader must have because this voter is damaged and can still read it, and for how long. */
   claim?: { readonly zxid: Zxid; ticksLeft: number } | undefined;
 }
@@ -32,14 +39,12 @@ interface Sender {
 /**
  * Decides which votes reach the state machine, and when (decision 44). Votes carry their sender's history. A vote from
  * or to a server with an incompatible one is replaced by an abstention, so that each history can form its own quorum.
- * A vote for a candidate that may lack acknowledged txns is held back while a better one can be expected.
+ * A vote for a candidate that may lack acknowledged txns is held back while a damaged voter has them.
  */
 export class VoteScreen {
   readonly #context: RepairContext;
   readonly #holdsForRepair: () => boolean | undefined;
   readonly #senders = new Map<number, Sender>();
-  #cancelWait: (() => void) | undefined;
-  #hasWaited = false;
   #hasWarned = false;
   #stepDowns = 0;
 
@@ -67,12 +72,13 @@ export class VoteScreen {
   admits(input: NotificationReceived, vote: ElectionVote, message: RepairMessage | undefined): boolean {
     const { machine, step } = this.#context;
     const { from } = input;
-    const sender: Sender = { vote, history: this.#historyIn(from, vote, message) };
+    const isLooking = vote.state === "looking";
+    const history = this.#historyIn(from, vote, message);
+    const sender: Sender = { vote, history, lookingTicks: isLooking ? VOTE_TICKS : 0 };
     const before = this.#senders.get(from);
     const isMember = isKnown(from, machine.view);
     sender.isIgnored = this.#ignores(sender);
     if (isMember) this.#note(sender, before);
-    const isLooking = vote.state === "looking";
     if (sender.isIgnored || (isLooking && this.#senders.get(vote.leader)?.isIgnored)) {
       if (isLooking) step({ ...input, payload: abstention(from, vote) });
       return false;
@@ -100,23 +106,23 @@ export class VoteScreen {
 
   unreachable(sid: number): void {
     const sender = this.#senders.get(sid);
-    if (sender !== undefined) sender.held = undefined;
+    if (sender === undefined) return;
+    sender.held = undefined;
+    sender.lookingTicks = 0;
   }
 
   tick(): void {
-    for (const sender of this.#senders.values())
+    for (const sender of this.#senders.values()) {
+      sender.lookingTicks--;
       if (sender.claim !== undefined && --sender.claim.ticksLeft === 0) sender.claim = undefined;
+    }
     this.release();
   }
 
-  stop(): void {
-    this.#cancelWait?.();
-  }
-
-  /** Whether a damaged voter has more than this candidate, or this member is empty and an absent voter may have. */
+  /** Whether a damaged voter has more than this candidate. */
   #expectsBetter({ state, zxid, peerEpoch }: ElectionVote): boolean {
-    const { machine, config, ports } = this.#context;
-    const { lastZxid, currentEpoch, view, sid } = machine;
+    const { machine, ports } = this.#context;
+    const { lastZxid, currentEpoch } = machine;
     const required = Math.max(...[...this.#senders.values()].map(({ claim }) => claim?.zxid ?? ZXID_NONE));
     if (state !== "looking" || zxid === ZXID_NONE) return false;
     // A member that is a better candidate itself never adopts this vote, but it must learn the voter's round.
@@ -128,13 +134,7 @@ export class VoteScreen {
       this.#hasWarned = true;
       return true;
     }
-    if (currentEpoch > 0 || peerEpoch === 0 || this.#hasWaited) return false;
-    if ([...votersOf(view)].every((each) => each === sid || this.#senders.has(each))) return false;
-    this.#cancelWait ??= ports.timer.after(Math.min(ABSENT_VOTERS_MS, 2 * config.sessions.tickTimeMs), () => {
-      this.#hasWaited = true;
-      this.release();
-    });
-    return true;
+    return false;
   }
 
   #isApart({ history, vote }: Sender): boolean {
@@ -142,14 +142,32 @@ export class VoteScreen {
     if (own === undefined) return false;
     if (lineage!.rejection && isRejected(lineage!.rejection, own, history, vote.state !== "looking"))
       return true;
-    if (vote.state === "looking" && this.#wouldReplaceData(history, own)) return true;
+    const isLooking = vote.state === "looking";
+    if (isLooking && (this.#wouldReplaceData(history, own) || this.#isSuspectMinority(history, own)))
+      return true;
     // An empty member fits any history, so it sides with the members against data from elsewhere.
     const sides = isEmpty(own) && history.provenance === "non-member";
     const others = sides ? [...this.#senders.values()].map((each) => each.history) : [];
-    const apart = ["foreign", "diverged", ...(vote.state === "looking" ? ["suspect"] : [])];
+    const apart = ["foreign", "diverged", ...(isLooking ? ["conflicting"] : [])];
     return [own, ...others.filter(({ provenance }) => provenance === "member")].some((each) =>
       apart.includes(relationOf(each, history)),
     );
+  }
+
+  get #lookingVoters(): History[] {
+    const voters = votersOf(this.#context.machine.view);
+    return [...this.#senders]
+      .filter(([sid, { lookingTicks }]) => lookingTicks > 0 && voters.has(sid))
+      .map(([, { history }]) => history);
+  }
+
+  /** A suspicion must not prevent a quorum, so it excludes a vote only while the other voters form one. */
+  #isSuspectMinority(other: History, own: History): boolean {
+    if (!areSuspect(own, other)) return false;
+    const agreeing = this.#lookingVoters
+      .filter((each) => areSuspect(each, other) && !areSuspect(each, own))
+      .map(({ sid }) => sid);
+    return containsAllQuorums(this.#context.machine.view, new Set([own.sid, ...agreeing]));
   }
 
   /** Whether this member is empty only because it lags, so that `other` would replace its ensemble's data. */
@@ -168,11 +186,16 @@ export class VoteScreen {
 
   /** A server that is behind votes again with a lower epoch. Its first vote must not be adopted in the meantime. */
   #ignores(sender: Sender): boolean {
-    const { history: own, view, sid, isDamaged } = this.#context.machine;
+    const { history: own, view, sid, isDamaged, lineage } = this.#context.machine;
     const { history, vote } = sender;
     if (this.#isApart(sender)) return true;
     const willYield = !history.isGuessed && vote.state === "looking" && votersOf(view).has(sid) && !isDamaged;
-    return willYield && own !== undefined && relationOf(history, own) === "behind";
+    if (!willYield || own === undefined) return false;
+    // A member that has yielded would adopt that vote too, and then follow a candidate that has withdrawn.
+    const others = lineage!.yieldedEpoch === undefined ? [] : this.#lookingVoters;
+    return [own, ...others].some(
+      (each) => each.sid !== history.sid && relationOf(history, each) === "behind",
+    );
   }
 
   #note(sender: Sender, before: Sender | undefined): void {
@@ -180,7 +203,7 @@ export class VoteScreen {
     const { sid } = sender.history;
     this.#senders.set(sid, sender);
     machine.lineage!.announcedRoots.set(sid, sender.history.root);
-    if (!before?.isIgnored && this.#isApart(sender)) {
+    if (!before?.isIgnored && sender.vote.leader !== machine.sid && this.#isApart(sender)) {
       ports.log.warn(
         {},
         `the votes of server ${sid} do not count here: its data belongs to another ensemble, or has diverged from ` +
@@ -191,12 +214,23 @@ export class VoteScreen {
     if (machine.state === "leading") this.#stepDownIfEmpty(sender);
     if (machine.role !== null) return;
     if (this.#respond(sender)) step({ kind: "revote" });
+    else if (this.#hasLeftRound(sender, before)) step({ kind: "revote", ifSupporting: machine.sid });
     for (const [ifSupporting, each] of this.#senders) {
       if (!this.#ignores(each)) continue;
       each.isIgnored = true;
       each.held = undefined;
       step({ kind: "revote", ifSupporting });
     }
+  }
+
+  /**
+   * Whether an empty supporter has moved on to the round that another one began by yielding. A candidate with a quorum
+   * ignores later rounds, so the empty members would elect each other.
+   */
+  #hasLeftRound({ history, vote }: Sender, before: Sender | undefined): boolean {
+    const { history: own, sid } = this.#context.machine;
+    if (own === undefined || before?.vote.leader !== sid || vote.leader === sid) return false;
+    return vote.electionEpoch > before.vote.electionEpoch && supersedes(own, history);
   }
 
   /** An empty installation elects again once a voter with data has rejected it, which that voter's abstention shows. */

@@ -50,6 +50,11 @@ function migrated(lastZxid: Zxid, currentEpoch: number, wallMs?: number): Histor
   return { sid: 1, lineage, currentEpoch, lastZxid, committed: ZXID_ZERO, provenance: "unknown" };
 }
 
+/** The second txn has created a znode at `ctime`. */
+function withZnode(own: History, ctime: number): History {
+  return { ...own, root: { zxid: own.lastZxid, hasDeleted: false, oldest: [{ czxid: z(1, 2), ctime }] } };
+}
+
 const joins = (evidence: string, after: Zxid, needsSnapshot = false) => ({
   dropped: { evidence, after },
   needsSnapshot,
@@ -107,6 +112,30 @@ describe("a member joins", () => {
       migrated(z(1, 9), 1, 1200),
       history([ORIGIN, start(2, z(1, 20))]),
       joins("uncommitted", z(1, 9)),
+    ],
+    [
+      "in doubt if only the clock suggests another ensemble",
+      migrated(z(1, 9), 1, 900),
+      history([OTHER_ORIGIN]),
+      joins("doubtful", ZXID_ZERO, true),
+    ],
+    [
+      "in doubt with a common znode, if the leader's clock was set back",
+      withZnode(migrated(z(1, 9), 1, 900), 50_100),
+      withZnode(history([OTHER_ORIGIN]), 50_100),
+      joins("doubtful", ZXID_ZERO, true),
+    ],
+    [
+      "in doubt if only its address suggests another ensemble",
+      { ...MEMBER, provenance: "non-member" },
+      history([start(4, z(3, 7))]),
+      joins("doubtful", ZXID_ZERO, true),
+    ],
+    [
+      "without doubt from another address if it has a common znode",
+      withZnode({ ...MEMBER, provenance: "non-member" }, 1100),
+      withZnode(history([start(4, z(3, 7))]), 1100),
+      joins("unknown", ZXID_ZERO),
     ],
     [
       "with data older than the lineage",
@@ -186,12 +215,6 @@ describe("a member rejects a leader", () => {
       staysOut("other-ensemble"),
     ],
     [
-      "the same if the lineage does not reach back to the origin",
-      { ...MEMBER, provenance: "non-member" },
-      history([start(4, z(3, 7))]),
-      staysOut("other-ensemble"),
-    ],
-    [
       "if its files are of a clone",
       { ...MEMBER, provenance: "non-member" },
       lacking,
@@ -199,9 +222,9 @@ describe("a member rejects a leader", () => {
     ],
     ["if Apache's files are of a later epoch", migrated(z(3, 9), 3), restarted, staysOut("other-ensemble")],
     [
-      "if Apache's files are older than the ensemble",
-      migrated(z(1, 9), 1, 900),
-      restarted,
+      "if Apache's files are older than the ensemble, and a zxid has created different znodes",
+      withZnode(migrated(z(1, 9), 1, 900), 800),
+      withZnode(restarted, 50_100),
       staysOut("other-ensemble"),
     ],
     [
