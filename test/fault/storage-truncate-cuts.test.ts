@@ -1,9 +1,11 @@
 import { describe, expect, it } from "vitest";
-import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
+import { VirtualClock } from "../../sim/virtual/virtual-clock.ts";
+import { type CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
+import { LOG_HEADER_BYTES } from "../../src/storage/log/log-format.ts";
 import { truncateLog } from "../../src/storage/log/log-truncate.ts";
 import { setsOn, zxidsInSet } from "../support/data/set-aside.ts";
-import { logBytes, payloadOf, range, recoverZxids, zx } from "../support/data/storage.ts";
+import { logBytes, openDirectory, payloadOf, range, recoverZxids, zx } from "../support/data/storage.ts";
 import { HISTORY_LAST, writeHistory } from "../support/data/storage-history.ts";
 
 /**
@@ -86,3 +88,48 @@ describe("a power failure at every write boundary of a truncation in pieces", ()
     expect(lengths.size).toBeGreaterThan(3);
   });
 });
+
+describe.each(["uncommitted", "doubtful"] as const)(
+  "concurrent flushes of two directories, for %s txns",
+  (state) => {
+    /** Runs a truncation whose flushes end in the order that the seed selects. */
+    async function truncate(source: VirtualDisk, to: number, seed: number, cutAt: number) {
+      const [clock, rng] = [new VirtualClock(), createPrng(seed)];
+      const delay = async (operation: string): Promise<void> => {
+        if (operation.startsWith("sync"))
+          await new Promise<void>((done) => clock.after(1 + rng.below(9), done));
+      };
+      const disk = new VirtualDisk({ rng, delay });
+      for (const path of source.paths())
+        disk.put(path.replace(/^\/data(?=.*log\.)/, "/logs"), source.get(path)!);
+      const directory = await clock.runUntil(openDirectory(disk, "/data", "/logs"));
+      disk.cutPowerAt(disk.changes + cutAt);
+      const drop = { state, after: zx(to), last: zx(HISTORY_LAST) };
+      await clock.runUntil(
+        truncateLog({ disk, directory, zxid: zx(to), drop }).catch(({ code }) => expect(code).toBe("EPOWER")),
+      );
+      const isDone = !disk.isOff;
+      const rebooted = disk.reboot("lost");
+      const merged = new VirtualDisk({ rng });
+      for (const path of rebooted.paths()) merged.put(path.replace("/logs", "/data"), rebooted.get(path)!);
+      return { isDone, disk: merged };
+    }
+
+    it.each([58, 45])("a power failure during a truncation to %i destroys no txn", async (to) => {
+      const source = (await writeHistory([20, 40])).disk;
+      const records = logBytes(range(to + 1, HISTORY_LAST), payloadOf).subarray(LOG_HEADER_BYTES);
+      for (const seed of range(1, 8)) {
+        for (let cutAt = 0; ; cutAt++) {
+          const { isDone, disk } = await truncate(source, to, seed, cutAt);
+          const { lastZxid } = await recoverZxids(disk);
+          expect(isDone ? [to] : [to, HISTORY_LAST]).toContain(lastZxid);
+          expect(disk.paths().some((path) => Buffer.from(disk.get(path)!).includes(records))).toBe(true);
+          const marked = setsOn(disk).find((set) => set.state === state);
+          if (isDone || (state === "doubtful" && (lastZxid === to || marked !== undefined)))
+            expect(await zxidsInSet(disk, marked!)).toEqual(range(1, HISTORY_LAST));
+          if (isDone) break;
+        }
+      }
+    });
+  },
+);

@@ -75,7 +75,8 @@ export class SetAsideWatch {
     await this.#refresh();
     if (this.#sets.some((set) => set.name === name && isExpendable(set)))
       log.info({ files: `${name}.*` }, "the previous history of this server is set aside in version-2");
-    for (const set of await surplusSets(this.#files, this.#sets)) await this.#remove(set);
+    // The sync does not wait for these deletions. The next change repeats any that fail.
+    void this.#owner.exclusively(() => this.#removeSurplus()).catch(() => undefined);
     this.#schedule(0);
   }
 
@@ -135,6 +136,10 @@ export class SetAsideWatch {
   async #lacks(folder: string, bytes: number): Promise<boolean> {
     const space = await this.#measure?.(folder);
     return space != null && space.freeBytes < bytes + Math.min(RESERVE_BYTES, space.totalBytes / 10);
+  }
+
+  async #removeSurplus(): Promise<void> {
+    for (const set of await surplusSets(this.#files, this.#sets)) await this.#remove(set);
   }
 
   async #remove(set: SetFiles): Promise<void> {

@@ -84,10 +84,13 @@ export class StorageFactory {
   /**
    * Recovers the data, after completing the installation of a snapshot if a crash interrupted one.
    *
-   * @param canRepair whether the caller discards a tree that lacks txns between two epochs, and reports that itself
+   * @param options.canRepair whether the caller discards a tree that lacks txns between two epochs, and reports that itself
    * @throws StartRejectedError if this data must not be served
    */
-  async recover(directory: DataDirectory, canRepair = false): Promise<Recovered<Database>> {
+  async recover(
+    directory: DataDirectory,
+    { canRepair = false, isFlushed = false } = {},
+  ): Promise<Recovered<Database>> {
     const { storage } = this.#config;
     const { disk, clock, log } = this.#ports;
     const { fieldBytesMax, recordBytesMax } = this;
@@ -110,6 +113,7 @@ export class StorageFactory {
       recordBytesMax,
       fieldBytesMax,
       isLastZxidWritten: storage.writesLastProcessedZxid,
+      isFlushed,
     });
     if (canRepair && recovered.epochGap !== undefined) return recovered;
     for (const report of held) report();

@@ -157,7 +157,7 @@ export class StorageManager {
     await storage.setAside.change(async (set) => {
       await prepareInstall(files, this.#repair?.damagedFiles.set ?? set, drop);
       await storage.snapshots.writeForInstall(database.snapshotSource());
-      await completeInstall(files);
+      await completeInstall({ ...files, isFlushed: true });
     });
     await this.#repair?.replaced(zxid);
     snapshots.written(zxid);
@@ -200,7 +200,7 @@ export class StorageManager {
   /** Damage that has appeared since the start stops the server. Its next start repairs it. */
   async #recover(): Promise<Recovered<Database>> {
     const { directory, storageFactory } = this.#options.storage;
-    const { recovered, damage } = await diagnose(storageFactory.recover(directory));
+    const { recovered, damage } = await diagnose(storageFactory.recover(directory, { isFlushed: true }));
     if (damage === undefined) return recovered!;
     // A loss in the middle of the log leaves its last zxid unchanged.
     const isInside =

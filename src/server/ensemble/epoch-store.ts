@@ -28,6 +28,12 @@ export class EpochStore {
     this.#stage(epochFile("acceptedEpoch", this.#nextEpoch));
   }
 
+  /** A member that has missed an epoch learns from a candidate's which one comes next. */
+  candidateSeen(epoch: number): void {
+    if (epoch > this.#peer.acceptedEpoch && epoch < EPOCH_MAX)
+      this.#stage(epochFile("acceptedEpoch", epoch + 1));
+  }
+
   async store({ accepted, lineage, current }: NonNullable<PeerReady["epochs"]>): Promise<void> {
     if (accepted !== undefined) {
       this.#stage(this.#lineageFile(lineage ?? this.#peer.lineage!.latest));

@@ -50,7 +50,8 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
   };
   const network: MemberNetwork = new MemberNetwork({ ...context, step: received }, storage.storageManager);
   const notify = (to: number, payload: Uint8Array): void => network.notify(to, payload);
-  const exchange = new RepairExchange({ ...context, notify }, server.storage.repair);
+  const candidateSeen = (epoch: number): void => storage.epochs.candidateSeen(epoch);
+  const exchange = new RepairExchange({ ...context, notify, candidateSeen }, server.storage.repair);
   const commits = new CommitRecorder(ports, server.storage.directory.snapDir, machine.lineage!);
   const transfers = new LeaderTransfers(machine, step);
   const clients = connectMemberClients(

@@ -46,3 +46,9 @@ export async function writeFlushed(
   }
   await file.close();
 }
+
+/** Waits for concurrent disk operations. Unlike `Promise.all`, it leaves none running when another has failed. */
+export async function allFinished(operations: readonly (Promise<unknown> | undefined)[]): Promise<void> {
+  await Promise.allSettled(operations);
+  await Promise.all(operations);
+}

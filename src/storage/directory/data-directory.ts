@@ -1,6 +1,7 @@
 import { type Disk, DiskError, type DiskLock } from "../../base/ports.ts";
 import { diskAdvice, isOutOfSpace } from "../disk-errors.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
+import { allFinished } from "./atomic-file.ts";
 import { isLogFileName, isSnapshotFileName, pathIn } from "./file-names.ts";
 
 /** A server's storage directories, validated and locked by {@link openDataDirectory}. */
@@ -91,8 +92,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
  * file in the page cache only. Whoever acts on what it lists must call this, or a power failure could undo that change.
  */
 export async function settleNames(disk: Disk, { snapDir, logDir }: DataDirectory): Promise<void> {
-  await disk.syncDirectory(snapDir);
-  if (logDir !== snapDir) await disk.syncDirectory(logDir);
+  await allFinished([...new Set([snapDir, logDir])].map((each) => disk.syncDirectory(each)));
 }
 
 async function requireDirectory(

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import type { Disk } from "../../base/ports.ts";
-import { writeFlushed } from "./atomic-file.ts";
+import type { Disk, DiskFile } from "../../base/ports.ts";
+import { allFinished, writeFlushed } from "./atomic-file.ts";
 import { pathIn } from "./file-names.ts";
 
 /** No start reads a file with this prefix, so it may be deleted at any time. */
@@ -14,6 +14,8 @@ export interface FileContent {
 
 interface Staged {
   readonly bytes: Uint8Array;
+  /** Resolves when only the flush remains, which a new prediction need not wait for. */
+  readonly written: Promise<void>;
   /** Whether the bytes have become durable. It never rejects. */
   readonly isFlushed: Promise<boolean>;
 }
@@ -36,13 +38,19 @@ export class StagedFiles {
 
   /** Flushes the predicted content in the background. If that fails, {@link replace} tries again and reports it. */
   stage({ name, bytes }: FileContent): Promise<boolean> {
-    const isFlushed = Promise.all([this.#staged.get(name)?.isFlushed, this.#replaced])
-      .then(() => this.#write(name, bytes))
-      .then(
-        () => true,
-        () => false,
-      );
-    this.#staged.set(name, { bytes, isFlushed });
+    const earlier = this.#staged.get(name);
+    let resolve!: () => void;
+    const written = new Promise<void>((done) => {
+      resolve = done;
+    });
+    const write = Promise.all([earlier?.written, this.#replaced])
+      .then(() => this.#write(name, (file) => file.write(bytes, 0).then(resolve)))
+      .finally(resolve);
+    const isFlushed = allFinished([earlier?.isFlushed, write]).then(
+      () => true,
+      () => false,
+    );
+    this.#staged.set(name, { bytes, written, isFlushed });
     return isFlushed;
   }
 
@@ -65,10 +73,7 @@ export class StagedFiles {
   }
 
   async #replace(files: readonly FileContent[]): Promise<void> {
-    const flushes = files.map((file) => this.#flush(file));
-    // A failure must not leave the write of another file running.
-    await Promise.allSettled(flushes);
-    await Promise.all(flushes);
+    await allFinished(files.map((file) => this.#flush(file)));
     for (const { name } of files)
       await this.#disk.rename(this.#stagedPath(name), pathIn(this.#directory, name));
     await this.#disk.syncDirectory(this.#directory);
@@ -85,8 +90,8 @@ export class StagedFiles {
     if (found === undefined || Buffer.compare(found, bytes) !== 0) await this.#write(name, bytes);
   }
 
-  #write(name: string, bytes: Uint8Array): Promise<void> {
-    return writeFlushed(this.#disk, this.#stagedPath(name), bytes, { like: pathIn(this.#directory, name) });
+  #write(name: string, content: Uint8Array | ((file: DiskFile) => Promise<void>)): Promise<void> {
+    return writeFlushed(this.#disk, this.#stagedPath(name), content, { like: pathIn(this.#directory, name) });
   }
 
   #stagedPath(name: string): string {

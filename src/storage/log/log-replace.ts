@@ -1,6 +1,6 @@
 import type { DiskFile } from "../../base/ports.ts";
-import { writeAtomically } from "../directory/atomic-file.ts";
-import { pathIn } from "../directory/file-names.ts";
+import { writeFlushed } from "../directory/atomic-file.ts";
+import { pathIn, TEMPORARY_SUFFIX } from "../directory/file-names.ts";
 import type { ServerFiles } from "../set-aside/set-aside.ts";
 
 /** Creates or replaces a log file atomically and durably. Hard links to the old file keep their content. */
@@ -10,8 +10,8 @@ export async function replaceLog(
   write: (file: DiskFile) => Promise<void>,
 ): Promise<void> {
   // Apache and older tools would take `log.<zxid>.tmp` for a log file, so the new file starts under another name.
-  const draft = `mended.${name}`;
-  await writeAtomically(disk, logDir, draft, write, { like: pathIn(logDir, name) });
+  const draft = `mended.${name}${TEMPORARY_SUFFIX}`;
+  await writeFlushed(disk, pathIn(logDir, draft), write, { like: pathIn(logDir, name) });
   await disk.rename(pathIn(logDir, draft), pathIn(logDir, name));
   await disk.syncDirectory(logDir);
 }

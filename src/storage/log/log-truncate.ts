@@ -1,4 +1,5 @@
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
+import { allFinished } from "../directory/atomic-file.ts";
 import { settleNames } from "../directory/data-directory.ts";
 import {
   logName,
@@ -97,9 +98,9 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
     if (!isOutOfSpace(error) || drop.state !== "uncommitted") throw error;
     options.onDiskFull?.();
   };
-  let rest: Cut | undefined;
+  let marked: { readonly rest: Cut | undefined } | undefined;
   if (changed.length > 0) {
-    rest = await keepHistory(options, set, drop, snapshots, { ...plan, cut }, kept).catch(
+    marked = await keepHistory(options, set, drop, snapshots, { ...plan, cut }, kept).catch(
       async (error: unknown) => {
         // A marked set may already hold the only copy of some records.
         const begun = isOutOfSpace(error)
@@ -110,20 +111,31 @@ export async function truncateLog(options: TruncateOptions): Promise<void> {
       },
     );
   }
-  for (const { name } of newer) await disk.remove(pathIn(snapDir, name)).catch(unlessMissing);
-  if (newer.length > 0) await disk.syncDirectory(snapDir);
-  for (const name of plan.empty) {
-    await disk.remove(pathIn(logDir, name)).catch(unlessMissing);
-    await disk.syncDirectory(logDir);
-  }
-  while (rest !== undefined) {
-    await clearLogTail(disk, logDir, { ...plan, empty: [], torn: [{ name: rest.name, offset: rest.end! }] });
-    rest = await keepRecords(options, set, rest, kept).catch(giveUp);
-  }
-  if (!cut?.isShared) return await clearLogTail(disk, logDir, { ...plan, empty: [] });
-  await replaceLog(options, cut.name, (file) =>
-    copyBytes(disk, pathIn(logDir, cut.name), file, { end: cut.records[0]!.offset }),
-  );
+  const removeRecords = async (): Promise<void> => {
+    for (const { name } of newer) await disk.remove(pathIn(snapDir, name)).catch(unlessMissing);
+    if (newer.length > 0) await disk.syncDirectory(snapDir);
+    for (const name of plan.empty) {
+      await disk.remove(pathIn(logDir, name)).catch(unlessMissing);
+      await disk.syncDirectory(logDir);
+    }
+    for (let rest = marked?.rest; rest !== undefined; ) {
+      await clearLogTail(disk, logDir, {
+        ...plan,
+        empty: [],
+        torn: [{ name: rest.name, offset: rest.end! }],
+      });
+      rest = await keepRecords(options, set, rest, kept).catch(giveUp);
+      await disk.syncDirectory(logDir);
+    }
+    if (!cut?.isShared) return await clearLogTail(disk, logDir, { ...plan, empty: [] });
+    await replaceLog(options, cut.name, (file) =>
+      copyBytes(disk, pathIn(logDir, cut.name), file, { end: cut.records[0]!.offset }),
+    );
+  };
+  const flushed = marked && set.flush(drop.state);
+  // The records are durable by now. Only those that may have been acknowledged must also wait for their marker.
+  if (drop.state !== "uncommitted" || marked?.rest !== undefined) await flushed;
+  await allFinished([flushed, removeRecords()]);
 }
 
 /**
@@ -164,7 +176,7 @@ async function keepHistory(
   snapshots: readonly SnapshotName[],
   { cut, empty }: Plan,
   kept: readonly string[],
-): Promise<Cut | undefined> {
+): Promise<{ readonly rest: Cut | undefined }> {
   const { disk, directory, zxid } = options;
   const newer = snapshots.filter((snapshot) => snapshot.zxid > zxid);
   const base = snapshots.slice(newer.length, newer.length + BASE_SNAPSHOTS);
@@ -179,9 +191,10 @@ async function keepHistory(
   for (const name of new Set([...removed, ...[...base, ...logs].map(({ name }) => name)]))
     await keep(name).catch(unlessMissing);
   const rest = cut && (await keepRecords(options, set, cut, kept));
-  if (kept.includes(drop.state)) await settleNames(disk, directory);
-  else await set.mark(drop);
-  return rest;
+  // Otherwise the copy of the records has flushed the links.
+  if (cut === undefined || kept.length > 0) await settleNames(disk, directory);
+  if (!kept.includes(drop.state)) await set.mark(drop);
+  return { rest };
 }
 
 /** Copies as many of the last records as fit into a log of the set, and returns the others. */

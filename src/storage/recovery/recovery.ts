@@ -43,6 +43,8 @@ export interface RecoverOptions<T> {
   readonly fieldBytesMax?: number;
   /** `serializeLastProcessedZxid.enabled` (default true). It applies if recovery writes the first snapshot. */
   readonly isLastZxidWritten?: boolean;
+  /** This process has already made the files durable, so they are not flushed again. */
+  readonly isFlushed?: boolean;
 }
 
 export interface Recovered<T> {
@@ -142,10 +144,11 @@ async function recoverFrom<T extends Target>(
     context: { snapshot: search.loaded?.file, skipped: search.skipped },
   });
   // The server will claim to have everything it just read, so that must be on disk and not only in the page cache.
-  await Promise.all([
-    replayed.end && settleLog(disk, directory.logDir, replayed.end),
-    settleNames(disk, directory),
-  ]);
+  if (!options.isFlushed)
+    await Promise.all([
+      replayed.end && settleLog(disk, directory.logDir, replayed.end),
+      settleNames(disk, directory),
+    ]);
   return {
     target,
     lastZxid: replayed.tail.lastZxid,

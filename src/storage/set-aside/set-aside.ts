@@ -2,10 +2,10 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { type Disk, DiskError, type DiskFile } from "../../base/ports.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
-import { writeAtomically } from "../directory/atomic-file.ts";
+import { allFinished, writeAtomically, writeFlushed } from "../directory/atomic-file.ts";
 import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
 import { fileChunks } from "../directory/file-chunks.ts";
-import { isLogFileName, pathIn } from "../directory/file-names.ts";
+import { isLogFileName, pathIn, TEMPORARY_SUFFIX } from "../directory/file-names.ts";
 import { isOutOfSpace, unlessMissing } from "../disk-errors.ts";
 import { type SetFiles, type SetState, setsIn } from "./set-names.ts";
 
@@ -77,11 +77,11 @@ export class SetAside {
   async move(files: readonly string[]): Promise<void> {
     for (const file of files)
       await this.#disk.rename(this.originalPathOf(file), this.pathOf(file)).catch(unlessMissing);
-    for (const directory of new Set(files.map((file) => this.#directoryOf(file))))
-      await this.#disk.syncDirectory(directory);
+    const directories = new Set(files.map((file) => this.#directoryOf(file)));
+    await allFinished([...directories].map((each) => this.#disk.syncDirectory(each)));
   }
 
-  /** Adds a hard link to a file, which is durable after {@link mark}. Returns false if the file system has none. */
+  /** Adds a hard link to a file, which is durable after the next flush. Returns false if the file system has none. */
   async link(file: string): Promise<boolean> {
     if (this.#disk.link === undefined) return false;
     try {
@@ -95,31 +95,46 @@ export class SetAside {
 
   /** Adds a durable copy of a file, or of its first `bytes`. */
   copy(file: string, bytes?: number): Promise<void> {
-    return this.write(file, (to) => copyBytes(this.#disk, this.originalPathOf(file), to, { end: bytes }));
+    return writeAtomically(this.#disk, this.#directoryOf(file), `${this.name}.${file}`, (to) =>
+      copyBytes(this.#disk, this.originalPathOf(file), to, { end: bytes }),
+    );
   }
 
-  /** Adds a new file, durably and atomically. */
-  write(file: string, content: (to: DiskFile) => Promise<void>): Promise<void> {
-    return writeAtomically(this.#disk, this.#directoryOf(file), `${this.name}.${file}`, content);
-  }
-
-  /** Makes the set durable and then writes its marker, whose name starts with `prefix` if it is still pending. */
-  async mark({ state, after, last }: Drop, prefix = ""): Promise<void> {
-    const { snapDir } = this.#directory;
-    await settleNames(this.#disk, this.#directory);
-    const file = await this.#disk.create(pathIn(snapDir, `${prefix}${this.name}.${state}`));
-    const writeZxids = async (): Promise<void> => {
-      try {
-        await file.write(Buffer.from(`${JSON.stringify({ after, last })}\n`), 0);
-        await file.sync();
-      } catch (error) {
-        if (!isOutOfSpace(error)) throw error;
-      } finally {
-        await file.close();
-      }
+  /**
+   * Adds a new file atomically, and makes the earlier links durable in the same flush. Until the next flush, a power
+   * failure can leave the complete file under its temporary name.
+   */
+  async write(file: string, content: (to: DiskFile) => Promise<void>): Promise<void> {
+    const path = this.pathOf(file);
+    let names: Promise<void> | undefined;
+    const write = async (to: DiskFile): Promise<void> => {
+      await content(to);
+      names = settleNames(this.#disk, this.#directory);
+      // It is awaited once the file is flushed.
+      names.catch(() => undefined);
     };
-    // The name says all that is essential, so it does not wait for the content, which may not even fit.
-    await Promise.all([writeZxids(), this.#disk.syncDirectory(snapDir)]);
+    await writeFlushed(this.#disk, path + TEMPORARY_SUFFIX, write, { like: path }).finally(() => names);
+    await this.#disk.rename(path + TEMPORARY_SUFFIX, path);
+  }
+
+  /** Writes the marker, which is durable after {@link flush}. Its name starts with `prefix` if it is still pending. */
+  async mark({ state, after, last }: Drop, prefix = ""): Promise<void> {
+    const file = await this.#disk.create(this.#markerPath(state, prefix));
+    const bytes = Buffer.from(`${JSON.stringify({ after, last })}\n`);
+    await file
+      .write(bytes, 0)
+      .catch(unlessOutOfSpace)
+      .finally(() => file.close());
+  }
+
+  /** Makes the marker and the names of all files durable. */
+  async flush(state: SetState, prefix = ""): Promise<void> {
+    const file = await this.#disk.openWrite(this.#markerPath(state, prefix));
+    const content = file
+      .sync()
+      .catch(unlessOutOfSpace)
+      .finally(() => file.close());
+    await allFinished([content, settleNames(this.#disk, this.#directory)]);
   }
 
   /** Reads the marker. A crash or a full disk can leave it without zxids. */
@@ -144,9 +159,18 @@ export class SetAside {
     return paths;
   }
 
+  #markerPath(state: SetState, prefix: string): string {
+    return pathIn(this.#directory.snapDir, `${prefix}${this.name}.${state}`);
+  }
+
   #directoryOf(file: string): string {
     return isLogFileName(file) ? this.#directory.logDir : this.#directory.snapDir;
   }
+}
+
+/** A marker's name says all that is essential, so its content need not fit. */
+function unlessOutOfSpace(error: unknown): void {
+  if (!isOutOfSpace(error)) throw error;
 }
 
 /** Lists a server's sets, oldest first. */

@@ -11,6 +11,8 @@ const PENDING = "install.";
 export interface CompleteInstallOptions extends ServerFiles {
   /** Names the set if {@link prepareInstall} has not, as after a crash of an earlier release. */
   readonly wallMs?: number;
+  /** This process has begun the install, and has flushed all that it wrote. */
+  readonly isFlushed?: boolean;
 }
 
 /**
@@ -22,6 +24,7 @@ export async function prepareInstall(files: ServerFiles, set: SetAside, drop: Dr
   for (const { name, state } of pendingSets(await disk.list(directory.snapDir)))
     await disk.remove(pathIn(directory.snapDir, `${PENDING}${name}.${state}`)).catch(unlessMissing);
   await set.mark(drop, PENDING);
+  await set.flush(drop.state, PENDING);
 }
 
 /**
@@ -43,7 +46,7 @@ export async function completeInstall(options: CompleteInstallOptions): Promise<
   const { name, zxid, compression } = install;
   // If a killed process began this install, a power failure could otherwise lose the snapshot after the log has been
   // moved, or bring the log back after the snapshot has its final name.
-  await settleNames(disk, directory);
+  if (!options.isFlushed) await settleNames(disk, directory);
   await setOldFilesAside(options);
   await disk.rename(pathIn(snapDir, name), pathIn(snapDir, snapshotName(zxid, compression)));
   await disk.syncDirectory(snapDir);

@@ -8,7 +8,6 @@ import { truncateLog } from "../../../src/storage/log/log-truncate.ts";
 import { DamagedFiles } from "../../../src/storage/repair/damaged-files.ts";
 import type { LogHole } from "../../../src/storage/repair/log-hole.ts";
 import { purge } from "../../../src/storage/retention.ts";
-import { SetAside, UNKNOWN_DROP } from "../../../src/storage/set-aside/set-aside.ts";
 import { completeInstall } from "../../../src/storage/snapshot/snapshot-install.ts";
 import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
 import { livePaths } from "../../support/data/set-aside.ts";
@@ -116,16 +115,4 @@ test("a purged snapshot does not reappear", async () => {
     await store.write(Object.assign(new ZxidDatabase(), { zxid }).snapshotSource());
   await purge({ disk, directory, snapRetainCount: 3 });
   expect(disk.reboot("lost").paths()).toEqual([2, 3, 4].map((zxid) => `${DIRECTORY}/snapshot.${zxid}`));
-});
-
-test("a set has a marker only once its links in the log directory are durable", async () => {
-  const disk = diskWith("/logs/version-2/log.1");
-  const set = new SetAside({ disk, directory: await openDirectory(disk, "/data", "/logs") }, "set");
-  await set.link("log.1");
-  await set.mark(UNKNOWN_DROP);
-  expect(disk.reboot("lost").paths()).toEqual([
-    `${DIRECTORY}/set.unknown`,
-    "/logs/version-2/log.1",
-    "/logs/version-2/set.log.1",
-  ]);
 });

@@ -134,7 +134,11 @@ describe("a running server", () => {
     const clock = new VirtualClock();
     const log = { ...SILENT_LOG, error: vi.fn() };
     const files = { disk, directory: await openDirectory(disk) };
-    const watch = new SetAsideWatch(files, { clock, timer: clock, log }, new DirectoryOwner());
+    const owner = new DirectoryOwner();
+    const watch = new SetAsideWatch(files, { clock, timer: clock, log }, owner);
+    /** Also waits for the deletions that follow. */
+    const change: SetAsideWatch["change"] = (work) =>
+      owner.replace(() => watch.change(work)).then(() => owner.exclusively(async () => {}));
     const remove = disk.remove.bind(disk);
     disk.remove = (path) => {
       expect.soft(() => watch.checkInvariants()).not.toThrow();
@@ -143,7 +147,7 @@ describe("a running server", () => {
     await watch.load();
     watch.start(freeBytes && (async () => ({ freeBytes: freeBytes(), totalBytes: 2 ** 40 })));
     const wait = () => clock.runUntil(new Promise<void>((resolve) => clock.after(3000, resolve)));
-    return { watch, log, files, wait };
+    return { watch, change, log, files, wait };
   }
 
   it("reports a doubtful set from an earlier run once, until it is acknowledged", async () => {
@@ -165,10 +169,10 @@ describe("a running server", () => {
       putSet(disk, setName("dropped", 1), "doubtful"),
       putSet(disk, setName("dropped", 2), "unknown"),
     ];
-    const { watch, log } = await watching(disk);
+    const { change, log } = await watching(disk);
     const made: string[] = [];
     for (const _ of range(1, 20))
-      await watch.change(async (set) => void made.push(putSet(disk, set.name, "uncommitted")));
+      await change(async (set) => void made.push(putSet(disk, set.name, "uncommitted")));
     expect(setsOn(disk).map(({ name }) => name)).toEqual([...kept, ...made.slice(-SETS_PER_STATE_MAX)]);
     expect(log.error).toHaveBeenCalledOnce();
   });
@@ -177,8 +181,8 @@ describe("a running server", () => {
     const disk = newDisk();
     const replaced = putSet(disk, setName("dropped", 1));
     disk.put(`${DIR}/${replaced}.unknown`, Buffer.from('{"after":0,"last":9}\n'));
-    const { watch } = await watching(disk);
-    for (const _ of range(1, 20)) await watch.change(async (set) => void putSet(disk, set.name, "unknown"));
+    const { change } = await watching(disk);
+    for (const _ of range(1, 20)) await change(async (set) => void putSet(disk, set.name, "unknown"));
     const names = setsOn(disk).map(({ name }) => name);
     expect([names[0], names.length]).toEqual([replaced, 1 + SETS_PER_STATE_MAX]);
   });

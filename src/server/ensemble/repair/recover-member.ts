@@ -27,7 +27,7 @@ export async function recoverMember(
     new (await modulesOf(ports).dataRepair()).DataRepair(storageFactory, directory, ports);
   const interrupted = (await epochs.isFenced()) ? await createRepair() : undefined;
   const canRepair = hasOtherVoters(config) && (await remembersEpochs(epochs));
-  const diagnosis = await diagnose(storageFactory.recover(directory, canRepair));
+  const diagnosis = await diagnose(storageFactory.recover(directory, { canRepair }));
   if (diagnosis.damage !== undefined && canRepair) {
     const repair = interrupted ?? (await createRepair());
     return { recovered: await repair.begin(diagnosis.damage), repair };

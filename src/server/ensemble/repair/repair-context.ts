@@ -8,6 +8,8 @@ export interface RepairContext
   extends Pick<MemberContext, "config" | "ports" | "storage" | "timeline" | "machine" | "step"> {
   /** Sends on the election link to a member. */
   readonly notify: (to: number, payload: Uint8Array) => void;
+  /** Reports the epoch of a candidate in the current election. */
+  readonly candidateSeen: (epoch: number) => void;
 }
 
 /** For how many ticks a message counts that its sender repeats on every tick. */

@@ -64,6 +64,7 @@ export class RepairExchange {
       const request = message?.kind === "lineage" ? undefined : message;
       if (isMember) this.#halt.voteReceived(from);
       if (this.#screen.admits(input, vote, message) && isMember) {
+        if (vote.state === "looking") this.#context.candidateSeen(vote.peerEpoch);
         if (request !== undefined) void this.#serve(from, request);
         this.#fetcher?.notified(from, vote, request);
       }
