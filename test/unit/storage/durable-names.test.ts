@@ -101,7 +101,7 @@ test("txns that a killed process has truncated do not return after a recovery wi
   await recoverZxids(disk, { directory });
   disk.put("/logs/version-2/log.1", logBytes([1]));
   // The truncation is interrupted after it has deleted the only log file.
-  disk.inject({ operation: "syncDirectory", path: /logs/, code: "EIO", skip: 1, times: 1 });
+  disk.inject({ operation: "syncDirectory", path: /logs/, code: "EIO", skip: 2, times: 1 });
   await expect(truncateLog({ disk, directory, zxid: ZXID_ZERO })).rejects.toMatchObject({ code: "EIO" });
   expect((await recoverZxids(disk, { directory })).lastZxid).toBe(0);
   expect(livePaths(disk.reboot("lost"))).toEqual([`${DIRECTORY}/snapshot.0`]);
