@@ -1,6 +1,8 @@
 import { lstatSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 
+/** The reader maps whole pages, of any size. */
+const FILE_BYTES = 65_536;
 const PROLOGUE_BYTES = 32;
 const ENTRY_HEADER_BYTES = 20;
 
@@ -47,7 +49,7 @@ function perfData(counters: Readonly<Record<string, string>>): Buffer {
   bytes.writeInt32BE(bytes.length, 8);
   bytes.writeInt32BE(PROLOGUE_BYTES, 24);
   bytes.writeInt32BE(entries.length, 28);
-  return bytes;
+  return Buffer.concat([bytes], FILE_BYTES);
 }
 
 function stringEntry(name: string, value: string): Buffer {
