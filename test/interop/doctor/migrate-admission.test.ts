@@ -22,6 +22,7 @@ it("stops a server that has lost the -D flags of Apache's service, and resumes a
     "java.security.auth.login.config": jaas,
     "zookeeper.authProvider.1": "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
     "zookeeper.sessionRequireClientSASLAuth": "true",
+    "zookeeper.fips-mode": "false",
   };
   await using ensemble = await EnsembleProcesses.start({
     members: ["apache-3.9", "menagerie", "menagerie"],
@@ -51,7 +52,7 @@ it("stops a server that has lost the -D flags of Apache's service, and resumes a
   );
   expect(planned.code, planned.out + planned.err).toBe(0);
 
-  expect(await migrate("run", plan, "--settle", "0")).toMatchObject({
+  expect(await migrate("run", plan, "--settle", "0", "--timeout", "90")).toMatchObject({
     code: 1,
     err: expect.stringMatching(/Server 1 admits a client without a login.*SERVER_JVMFLAGS in the java.env/),
   });
@@ -59,7 +60,7 @@ it("stops a server that has lost the -D flags of Apache's service, and resumes a
 
   const flags = Object.entries(systemProperties).map(([name, value]) => `-D${name}=${value}`);
   writeFileSync(join(server.directory, "java.env"), `SERVER_JVMFLAGS="${flags.join(" ")}"\n`);
-  expect(await migrate("run", plan, "--settle", "0")).toMatchObject({ code: 0, err: "" });
+  expect(await migrate("run", plan, "--settle", "0", "--timeout", "90")).toMatchObject({ code: 0, err: "" });
   expect(await server.sendCommand("srvr")).toContain("menagerie");
   expect(await rejectedClients(server.address, {})).toContain("without a login");
 });
