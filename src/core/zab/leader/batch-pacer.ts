@@ -15,8 +15,9 @@ const DEADLINE_FLUSHES = 2.5;
 const PROMPT_SHARE_MIN = 0.8;
 /** A synchronous write takes about this many flush times without pacing. A longer mean cycle suspends pacing. */
 const CYCLE_FLUSHES_MAX = 1.7;
-const CYCLE_FLUSHES_INITIAL = 1.5;
-const SUSPENSION_FLUSHES = 200;
+/** Each attempt begins with this mean, so that a few slow cycles do not end it. */
+const CYCLE_FLUSHES_INITIAL = 1.6;
+const SUSPENSION_FLUSHES = 300;
 /** The weight of a new sample in the moving averages. */
 const SAMPLE_WEIGHT = 1 / 32;
 
@@ -63,6 +64,8 @@ export class BatchPacer {
   /** A write has been given its zxid. */
   proposed(id: SessionId, zxid: Zxid, nowMs: number): void {
     if (this.#latest.size === 0 && !this.#suitsDisk) return;
+    // A pause of all clients has delayed nothing, so it does not count as a slow cycle.
+    if (zxid === this.#sent + 1 && nowMs >= this.#deadlineMs) this.#isPacing = false;
     const session = id.key;
     const previous = this.#latest.get(session);
     const isPrompt = previous !== undefined && nowMs <= previous.returnByMs;
@@ -127,7 +130,8 @@ export class BatchPacer {
 
   #countCycle(flushes: number, nowMs: number): void {
     this.#cycleFlushes += (flushes - this.#cycleFlushes) * SAMPLE_WEIGHT;
-    if (Math.min(flushes, this.#cycleFlushes) <= CYCLE_FLUSHES_MAX) return;
+    if (this.#cycleFlushes <= CYCLE_FLUSHES_MAX) return;
+    this.#cycleFlushes = CYCLE_FLUSHES_INITIAL;
     this.#suspendedUntilMs = nowMs + this.#msOf(SUSPENSION_FLUSHES);
     this.#isPacing = false;
   }

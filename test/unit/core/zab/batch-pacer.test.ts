@@ -37,6 +37,17 @@ describe.each([2.3, 8, 50])("pacing with flushes of %d ms", (ms) => {
     expect(new PacingModel(options, true).run()).toBeLessThan(1.1 * ms + 0.4);
   });
 
+  it("resumes for bursts of synchronous writes after a load that has suspended it", () => {
+    const load: Load = (model) => {
+      for (let at = 0; at < 600; at++) model.after((at * ms) / 6, () => model.write(at % 12));
+      const burst = (client: number, left: number): void =>
+        model.write(client, () => left > 1 && burst(client, left - 1));
+      for (let round = 3; round < 30; round++)
+        for (const client of [0, 1, 2]) model.after(round * 150 * ms, () => burst(client, 50));
+    };
+    expect(latencyRatio({ flushMs, load })).toBeLessThan(0.8);
+  });
+
   it("does not wait for a follower's stalled disk", () => {
     expect(latencyRatio({ flushMs: [ms, ms, 1e9], load: closedLoop(12) })).toBeLessThan(0.7);
   });
