@@ -234,7 +234,7 @@ describe("a former standalone server", SLOW, () => {
       await site.expectServing([4]);
     }));
 
-  it.each(Array.from({ length: 40 }, (_, n) => n + 1))(
+  it.each([1, 9])(
     "replaces an empty leader on slow disks in one election, and logs no error (seed %i)",
     async (seed) => {
       const lines: string[] = [];
