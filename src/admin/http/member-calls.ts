@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { scaleTimeout } from "../../base/scale-timeout.ts";
 import type { MemberLocation } from "../insights.ts";
 import { fetchCommand } from "./admin-client.ts";
 import type { AdminTls } from "./https.ts";
@@ -14,10 +15,12 @@ const FOR_MEMBERS = ["top_traffic", "authors", "rule_reports", "dump", "wchc"];
 export class MemberCalls {
   readonly #locations: () => readonly MemberLocation[];
   readonly #tls: AdminTls | undefined;
+  readonly #tickMs: number | undefined;
   /** The receiver of each call in progress, by token. */
   readonly #pending = new Map<string, number>();
 
-  constructor(locations: () => readonly MemberLocation[], tls: AdminTls | undefined) {
+  constructor(locations: () => readonly MemberLocation[], tls: AdminTls | undefined, tickMs?: number) {
+    this.#tickMs = tickMs;
     this.#locations = locations;
     this.#tls = tls;
   }
@@ -34,7 +37,7 @@ export class MemberCalls {
     serverId: number,
     name: string,
     parameters: URLSearchParams,
-    timeoutMs = TIMEOUT_MS,
+    limitMs = TIMEOUT_MS,
   ): Promise<string> {
     const url = this.#locations().find((member) => member.server_id === serverId)?.admin_url;
     if (url === undefined) throw new Error(`The ensemble has no server ${serverId}`);
@@ -45,6 +48,7 @@ export class MemberCalls {
       throw new Error(
         `${target.origin} cannot be queried: set admin.portUnification or admin.forceHttps here too`,
       );
+    const timeoutMs = scaleTimeout(limitMs, this.#tickMs);
     const token = randomUUID();
     const identity = FOR_MEMBERS.includes(name) ? { authorization: `member ${this.#ownId()}:${token}` } : {};
     this.#pending.set(token, serverId);

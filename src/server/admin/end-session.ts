@@ -1,4 +1,5 @@
 import type { EndSessionOutcome, HttpCaller } from "../../admin/dashboard-host.ts";
+import { scaleTimeout } from "../../base/scale-timeout.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { sleep } from "../timers.ts";
 import type { AdminContext } from "./admin-context.ts";
@@ -16,10 +17,13 @@ export async function endSession(context: AdminContext, id: SessionId, caller: H
   return outcome;
 }
 
-async function end({ gateway, machine, ports, isRunning }: AdminContext, id: SessionId): Promise<Outcome> {
+async function end(
+  { config, gateway, machine, ports, isRunning }: AdminContext,
+  id: SessionId,
+): Promise<Outcome> {
   const exists = (): boolean => machine().sessions.get(id) !== undefined;
   if (!exists()) return "unknown";
-  const deadlineMs = ports.clock.now().elapsedMs + TIMEOUT_MS;
+  const deadlineMs = ports.clock.now().elapsedMs + scaleTimeout(TIMEOUT_MS, config.sessions.tickTimeMs);
   gateway.endSession(id);
   while (exists() || machine().database.sessions.has(id.key)) {
     if (!isRunning() || ports.clock.now().elapsedMs >= deadlineMs) return "unconfirmed";

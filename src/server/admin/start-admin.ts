@@ -23,7 +23,7 @@ export async function startAdmin(
   const tls = await openAdminTls(config, ports);
   const feed = new RecentChanges(hub);
   const insights = startInsights(context, () => server.port);
-  const memberCalls = new MemberCalls(insights.members, tls);
+  const memberCalls = new MemberCalls(insights.members, tls, config.sessions.tickTimeMs);
   const builtIn = async () => (await import("../../dashboard/embedded.ts")).dashboardPlugin;
   const load = dashboardMode === "off" ? undefined : (ports.dashboard ?? builtIn);
   const stop = (): void => {

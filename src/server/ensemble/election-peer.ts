@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { Endpoint, Log, NetLink, NetLinkHandler } from "../../base/ports.ts";
+import { scaleTimeout } from "../../base/scale-timeout.ts";
 import { encodeAbstention } from "../../core/election/notification.ts";
 import { ElectionWireError, ElectionWireReader, encodeElectionFrame } from "../../protocol/election-wire.ts";
 import { AddressRace, type DialOptions } from "./address-race.ts";
@@ -29,6 +30,7 @@ const WARNINGS_MAX = 16;
 export interface ElectionLinkOptions extends DialOptions {
   readonly sid: number;
   readonly log: Log;
+  readonly tickMs?: number;
   /** Whether a link begins with a TLS or SASL handshake. */
   readonly hasHandshake?: boolean;
   /** Delivers the payload of a notification. The receiver may keep it. */
@@ -173,7 +175,7 @@ export class ElectionPeer {
 
   #beginGrace(): void {
     this.#endGrace();
-    const cancel = this.#context.timer.after(NEW_LINK_GRACE_MS, () => {
+    const cancel = this.#context.timer.after(scaleTimeout(NEW_LINK_GRACE_MS, this.#context.tickMs), () => {
       const requestedAt = this.#grace?.requestedAt;
       this.#grace = undefined;
       if (requestedAt !== undefined) this.dialBack(requestedAt);

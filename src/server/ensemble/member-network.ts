@@ -152,6 +152,7 @@ function createElectionNetwork({
     secured: security?.electionNetwork.bind(security),
     connectTimeoutMs: ensemble.electionConnectTimeoutMs,
     readTimeoutMs: ensemble.electionReadTimeoutMs,
+    tickMs: config.sessions.tickTimeMs,
     bindRetries: ensemble.bindRetries,
     listensOnAllAddresses: ensemble.listensOnAllAddresses,
     sendsV2: ensemble.multiAddress.isEnabled,

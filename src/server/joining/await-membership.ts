@@ -1,3 +1,4 @@
+import { scaleTimeout } from "../../base/scale-timeout.ts";
 import type { Client } from "../../client/client.ts";
 import type { Config } from "../../config/config.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
@@ -142,7 +143,10 @@ class Admission {
     const context = this.#context;
     const probe = (seed: string): Promise<MemberProbe> =>
       this.#ports.seeds
-        .status(seed, Math.min(context.timeoutMs, PROBE_MS_MAX))
+        .status(
+          seed,
+          Math.min(context.timeoutMs, scaleTimeout(PROBE_MS_MAX, context.config.sessions.tickTimeMs)),
+        )
         .then(parseProbe, (error: NodeJS.ErrnoException) => {
           context.explain(`the seed ${seed} does not answer: ${error.message || error.code}`);
           return UNREACHABLE;

@@ -1,3 +1,4 @@
+import { scaleTimeout } from "../../base/scale-timeout.ts";
 import type { Client } from "../../client/client.ts";
 import { KeeperError } from "../../client/errors.ts";
 import type { Config, JoiningConfig } from "../../config/config.ts";
@@ -38,7 +39,7 @@ export class JoinContext {
     this.joining = config.joining!;
     this.ports = ports;
     this.initLimitMs = config.ensemble.initLimitTicks * config.sessions.tickTimeMs;
-    this.timeoutMs = Math.min(this.initLimitMs, TIMEOUT_MS_MAX);
+    this.timeoutMs = Math.min(this.initLimitMs, scaleTimeout(TIMEOUT_MS_MAX, config.sessions.tickTimeMs));
     this.#signal = signal;
   }
 

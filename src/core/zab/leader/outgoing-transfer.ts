@@ -1,3 +1,4 @@
+import { scaleTimeout } from "../../../base/scale-timeout.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import { containsAllQuorums } from "../../quorum/quorum-view.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -69,7 +70,10 @@ export class OutgoingTransfer {
   /** A follower's reply may wait for the flush in progress, and then for one more. */
   get #limitMs(): number {
     const measuredMs = Math.min(2 * this.#deps.commitTimeMs(), this.#context.syncLimitMs);
-    return (this.holdsWrites ? DRAIN_MAX_MS : OFFER_MAX_MS) + Math.round(measuredMs);
+    return (
+      scaleTimeout(this.holdsWrites ? DRAIN_MAX_MS : OFFER_MAX_MS, this.#context.tickMs) +
+      Math.round(measuredMs)
+    );
   }
 
   /** @param requested the successor, or undefined for the first follower that is ready */

@@ -1,3 +1,4 @@
+import { scaleTimeout } from "../../../base/scale-timeout.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
 import { Leader } from "../leader/leader.ts";
 import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../leader/outgoing-transfer.ts";
@@ -70,7 +71,8 @@ export class LeaderTransfer {
   /** Keeps this member from being a candidate for a moment. Call it before its role as the leader ends. */
   abstain(preferredSid?: number): void {
     this.#preferredSid = preferredSid;
-    this.#abstainsUntilMs = this.#context.nowMs + Math.min(ABSTAIN_MAX_MS, this.#context.syncLimitMs);
+    const { nowMs, syncLimitMs, tickMs } = this.#context;
+    this.#abstainsUntilMs = nowMs + Math.min(scaleTimeout(ABSTAIN_MAX_MS, tickMs), syncLimitMs);
   }
 
   /** Stops waiting for the vote of a requested successor that has failed. */
@@ -117,8 +119,8 @@ export class LeaderTransfer {
   }
 
   #begin(from: number): void {
-    const { initLimitMs, nowMs, syncLimitMs } = this.#context;
-    const deadlineMs = nowMs + OFFER_MAX_MS + DRAIN_MAX_MS + syncLimitMs + initLimitMs;
+    const { initLimitMs, nowMs, syncLimitMs, tickMs } = this.#context;
+    const deadlineMs = nowMs + scaleTimeout(OFFER_MAX_MS + DRAIN_MAX_MS, tickMs) + syncLimitMs + initLimitMs;
     this.#current = { from, successor: undefined, electionReason: "the leader was lost", deadlineMs };
   }
 

@@ -1,6 +1,7 @@
 import type { Buffer } from "node:buffer";
 import type { CertificateNames } from "../../../base/certificate-names.ts";
 import type { Timer } from "../../../base/ports.ts";
+import { scaleTimeout } from "../../../base/scale-timeout.ts";
 import type { EnsembleSettings } from "../../../config/config.ts";
 import { isKnown, type QuorumView } from "../../../core/quorum/quorum-view.ts";
 import { PacketType } from "../../../core/zab/packets.ts";
@@ -16,6 +17,7 @@ import { acceptLogin } from "./sasl-dialogue.ts";
 export interface PeerAuthorizerOptions {
   readonly ensemble: Pick<EnsembleSettings, "sasl" | "allowsReconfig">;
   readonly timer: Timer;
+  readonly tickMs?: number;
   readonly view: () => QuorumView;
   /** Undefined without `quorum.auth.enableSasl`. */
   readonly acceptors: SaslAcceptors | undefined;
@@ -93,7 +95,7 @@ export class PeerAuthorizer {
   async #beginsLogin(held: HeldLink): Promise<boolean> {
     const { timer, ensemble } = this.#options;
     let hasWaited = false;
-    const stopTimer = timer.after(OPTIONAL_LOGIN_MS, () => {
+    const stopTimer = timer.after(scaleTimeout(OPTIONAL_LOGIN_MS, this.#options.tickMs), () => {
       hasWaited = !ensemble.sasl.serverRequires;
       held.wake();
     });

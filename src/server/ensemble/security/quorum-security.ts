@@ -55,6 +55,7 @@ export class QuorumSecurity {
     this.#admission = new PeerAuthorizer({
       ensemble: config.ensemble,
       timer,
+      tickMs: config.sessions.tickTimeMs,
       view: () => this.#view,
       acceptors: credentials.acceptors,
       certifies: verifiesServerName && verifiesClientName ? certifiesAny : undefined,
