@@ -1,5 +1,7 @@
 import { SessionLeases } from "../../src/core/pipeline/connections/session-leases.ts";
 import { QuorumContact } from "../../src/core/zab/leader/quorum-contact.ts";
+import { ClientRelay } from "../../src/core/zab/learner/client-relay.ts";
+import { PeerContext } from "../../src/core/zab/peer-context.ts";
 import type { DiskOperation } from "../virtual/virtual-disk.ts";
 
 /** The lines of zoo.cfg that turn off the hold and the early detection. */
@@ -29,6 +31,16 @@ export async function withoutLeases<T>(script: () => Promise<T>): Promise<T> {
 function patch(): void {
   const { active } = SessionLeases.prototype;
   const { hasContactSince } = QuorumContact.prototype;
+  const { startServer } = PeerContext.prototype;
+  const { lease } = ClientRelay.prototype;
+  PeerContext.prototype.startServer = function (this: PeerContext, role, extra) {
+    const server = startServer.call(this, role, extra);
+    if (isPlain) server.sessions.allowExpiry(Number.POSITIVE_INFINITY);
+    return server;
+  };
+  ClientRelay.prototype.lease = function (this: ClientRelay, query) {
+    if (!isPlain) lease.call(this, query);
+  };
   SessionLeases.prototype.active = function (this: SessionLeases, session) {
     if (!isPlain) active.call(this, session);
   };

@@ -47,6 +47,8 @@ export function runSchedule(schedule: Schedule, isPlain: boolean, write?: TraceW
     write,
     restartsMembers: false,
     giveUpMs: RECOVERY_MAX_MS,
+    // Random delays are drawn per packet, so our extra packets would give the two runs different networks.
+    jitter: { ...createPrng(seed), below: (bound: number) => bound >> 1 },
   };
   const run = (): Promise<RunOutcome> =>
     ScriptedCluster.run(options, (cluster) => new ScheduleRun(cluster, schedule, isPlain).run());

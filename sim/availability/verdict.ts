@@ -46,21 +46,22 @@ function reconnectMsOf({ flushMs, roundTripMs }: Schedule): number {
 }
 
 /**
- * How long no leader can confirm sessions. Leases must end then, because a server cannot tell a paused quorum from one
- * that has expired the session. Plain Zab keeps answering, and so lets two clients hold one lock.
+ * How long no session can be confirmed, if the faults take away a quorum that had a voter to spare. Leases must end
+ * then, because the voters that a server does not hear may be a quorum that expires its sessions.
  */
 function unconfirmedMsOf(schedule: Schedule, plain: RunOutcome): number {
-  const { faults } = schedule;
+  const { faults, running, voters } = schedule;
   const startMs = Math.min(...faults.map(({ atMs }) => atMs));
   const endsMs = faults.map(({ atMs, durationMs }) => atMs + durationMs);
   const blockedMs = Math.max(startMs, ...endsMs.filter((endMs) => !hasQuorum(schedule, endMs - 1))) - startMs;
+  if (blockedMs === 0 || running - 1 < voters / 2) return 0;
   const silences = faults.filter(({ kind, members }) => members[0] === 0 && SILENCING.includes(kind));
   // The leader may have been heard last two checks and a round trip before its silence began.
   const toleratedMs = patienceMsOf(schedule) - DETECTION_TIME_MS / 3 - schedule.roundTripMs;
   const isReplaced = silences.some(({ durationMs }) => durationMs === 0 || durationMs > toleratedMs);
   if (isReplaced) return blockedMs + patienceMsOf(schedule) + changeMsOf(schedule);
   const waitedMs = Math.max(blockedMs, ...silences.map(({ durationMs }) => durationMs));
-  return waitedMs + (plain.hasElected && blockedMs > 0 ? TICK_MS + changeMsOf(schedule) : 0);
+  return waitedMs + (plain.hasElected ? TICK_MS + changeMsOf(schedule) : 0);
 }
 
 /** How long followers wait for a silent leader. */
@@ -70,7 +71,7 @@ function patienceMsOf({ flushMs, roundTripMs }: Schedule): number {
 
 const SILENCING: readonly Fault["kind"][] = ["pause", "partition", "power failure"];
 
-/** Whether the faults at this time leave the first leader its quorum, or let its followers elect another. */
+/** Whether the faults at this time leave the first leader its quorum, or let a quorum of followers hear each other. */
 function hasQuorum({ faults, running, voters }: Schedule, timeMs: number): boolean {
   const active = faults.filter(
     ({ atMs, durationMs }) => atMs <= timeMs && (durationMs === 0 || timeMs < atMs + durationMs),
@@ -78,6 +79,8 @@ function hasQuorum({ faults, running, voters }: Schedule, timeMs: number): boole
   const absent = new Set(
     active.flatMap(({ kind, members }) => (kind === "cut" || kind === "disk stall" ? [] : members)),
   );
-  const unable = absent.has(0) ? new Set(active.flatMap(({ members }) => members)) : absent;
+  const unable = absent.has(0)
+    ? new Set(active.flatMap(({ kind, members }) => (kind === "disk stall" ? [] : members)))
+    : absent;
   return running - unable.size > voters / 2;
 }

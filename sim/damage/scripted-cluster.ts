@@ -1,3 +1,4 @@
+import type { Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
 import type { Checker } from "../observe/observation.ts";
@@ -31,6 +32,8 @@ export interface ScriptedClusterOptions {
   readonly settings?: readonly string[];
   /** The least time for which TCP retransmits. */
   readonly giveUpMs?: number;
+  /** Replaces the source of the network's jitter. */
+  readonly jitter?: Rng;
   /** Receives a human-readable trace. */
   readonly write?: TraceWriter | undefined;
 }
@@ -72,6 +75,7 @@ export class ScriptedCluster {
     write,
     checkers = allCheckers(),
     restartsMembers = true,
+    jitter = createPrng(seed),
     voters = 3,
     observers: observerCount = 0,
     wallMs,
@@ -91,7 +95,7 @@ export class ScriptedCluster {
     } as const;
     const membership = membershipTextOf(shape);
     this.world = new World({ membership, checkers, trace: new Trace(nowMs, write), nowMs });
-    this.network = new VirtualNetwork({ clock, rng: createPrng(seed), tap: this.world, giveUpMs });
+    this.network = new VirtualNetwork({ clock, rng: jitter, tap: this.world, giveUpMs });
     const ended = (member: VirtualMember): void => {
       if (restartsMembers) clock.after(RESTART_MS, () => member.start());
     };

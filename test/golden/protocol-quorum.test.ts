@@ -79,7 +79,7 @@ describe("packets between Apache servers", () => {
   }
 
   it("cover every packet type (C15)", () => {
-    const own = ["SUCCESSION", "HANDOVER", "TRANSFER", "DECLINE"];
+    const own = ["SUCCESSION", "HANDOVER", "TRANSFER", "LEASE", "DECLINE"];
     expect([...seen, ...own].sort()).toEqual(Object.keys(PacketType).sort());
   });
 

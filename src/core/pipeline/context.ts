@@ -92,6 +92,7 @@ export class Context {
       tickTimeMs: server.tickTimeMs,
       serverId: server.serverId,
       startedAtElapsedMs: startedAt.elapsedMs,
+      needsConsent: provided.quorum !== undefined,
       expiresGlobal: this.makesTxns,
     });
     const byId = new Map<ConnectionId, Connection>();
@@ -130,7 +131,7 @@ export class Context {
       turn,
     });
     const confirm = confirmOf(provided);
-    this.leases = confirm && new SessionLeases(confirm, this.connections, outbox, turn);
+    this.leases = confirm && new SessionLeases(confirm, this.connections, outbox, turn, provided.extension);
     this.replyCounts = new ReplyCounts(database, stats, turn);
     this.connectResponder = new ConnectResponder({
       replies: this.replies,

@@ -7,6 +7,7 @@ import type { Database } from "../tree/database.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";
 import type { ServerStats } from "./accounting/server-stats.ts";
 import type { Request } from "./connections/connection.ts";
+import type { LeaseExtension } from "./connections/lease-extension.ts";
 import type { Outbox } from "./replies/outbox.ts";
 import type { ServerOptions } from "./server-options.ts";
 import type { Broadcast } from "./txns/broadcast.ts";
@@ -42,6 +43,8 @@ export interface MachineOptions {
   readonly sasl?: SaslLogin | undefined;
   /** Ensemble members only: {@link database} contains every txn that was committed in an epoch before this one. */
   readonly completeBeforeEpoch?: number;
+  /** Ensemble members only: extends the leases of all sessions. */
+  readonly extension?: LeaseExtension;
   /** Leader only: commits the txns. By default a txn is committed as soon as it is on the local disk. */
   readonly broadcast?: Broadcast;
   /** Leader only: holds writes back while the leader moves to a new epoch without an election. */
@@ -76,6 +79,8 @@ export interface LeaderAccess {
   forward(request: Request): void;
   /** Asks the leader whether a session may be resumed here. The reply is delivered to `ServerMachine.revalidated`. */
   revalidateSession(session: SessionId, timeoutMs: number): void;
+  /** Whether the leader has been silent for `ms`, although it may be serving the other members. */
+  isCutOffFor?(ms: number): boolean;
   /** Reports the active sessions to the leader, and calls `confirmed` when the leader has received the report. */
   confirmSessions(confirmed: () => void): void;
 }

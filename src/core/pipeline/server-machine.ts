@@ -262,9 +262,9 @@ export class ServerMachine {
     return Math.min(this.#housekeeping.nextDeadline, this.#limit.nextDeadline, this.moves.nextDeadline);
   }
 
-  /** When a connection was last closed because no leader had confirmed its session. */
-  get leaseEndedAtMs(): number {
-    return this.#context.leases?.endedAtMs ?? Number.NEGATIVE_INFINITY;
+  /** Undefined unless this server serves as a member of an ensemble. */
+  get leases(): Context["leases"] {
+    return this.#context.leases;
   }
 
   get role(): ServerRole {

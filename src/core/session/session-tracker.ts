@@ -63,6 +63,8 @@ export interface SessionTrackerOptions {
    * (quorum-protocol 3.12).
    */
   readonly expiresGlobal?: boolean;
+  /** Whether global sessions expire only after {@link SessionTracker.allowExpiry}. */
+  readonly needsConsent?: boolean;
 }
 
 /**
@@ -79,12 +81,15 @@ export class SessionTracker {
   readonly #expiresGlobal: boolean;
   #touched = new Set<TrackedSession>();
   #localCount = 0;
+  /** Global sessions that time out later than this do not expire yet. */
+  #allowedMs: number;
 
   constructor(options: SessionTrackerOptions) {
     this.global = new ExpiryBuckets(options.tickTimeMs);
     this.local = new ExpiryBuckets(options.tickTimeMs);
     this.#ids = new SessionIds(options.serverId, options.startedAtElapsedMs);
     this.#expiresGlobal = options.expiresGlobal ?? true;
+    this.#allowedMs = options.needsConsent ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   }
 
   get globalCount(): number {
@@ -96,7 +101,8 @@ export class SessionTracker {
   }
 
   get nextDeadline(): number {
-    return Math.min(this.global.nextDeadline, this.local.nextDeadline);
+    const globalMs = this.global.nextDeadline;
+    return globalMs > this.#allowedMs ? this.local.nextDeadline : Math.min(globalMs, this.local.nextDeadline);
   }
 
   get(id: SessionId): TrackedSession | undefined {
@@ -168,10 +174,20 @@ export class SessionTracker {
     return true;
   }
 
+  /** On a leader: restarts the timeout of a global session `delayMs` from now. */
+  touchLater(session: TrackedSession, delayMs: number, nowMs: number): void {
+    if (!session.isClosing) this.global.touch(session, delayMs + session.timeoutMs, nowMs);
+  }
+
   #restart(session: TrackedSession, nowMs: number): void {
     if (session.isLocal) this.local.touch(session, session.timeoutMs, nowMs);
     else if (this.#expiresGlobal) this.global.touch(session, session.timeoutMs, nowMs);
     else this.#touched.add(session);
+  }
+
+  /** Lets the global sessions expire that had timed out at `timeMs`. */
+  allowExpiry(timeMs: number): void {
+    this.#allowedMs = Math.max(this.#allowedMs, timeMs);
   }
 
   /** Leaves every global session at least `waitedMs` from now, or its whole timeout if that is shorter. */
@@ -207,7 +223,7 @@ export class SessionTracker {
 
   /** Returns the sessions that have timed out and marks them as closing. */
   takeExpired(nowMs: number): readonly TrackedSession[] {
-    const global = this.global.takeExpired(nowMs);
+    const global = this.global.takeExpired(Math.min(nowMs, this.#allowedMs));
     const local = this.local.takeExpired(nowMs);
     for (const session of global) session.isClosing = true;
     for (const session of local) session.isClosing = true;

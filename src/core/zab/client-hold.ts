@@ -96,7 +96,7 @@ export class ClientHold {
   /** Restarts the time limits, but not the leases, because no other member could serve the clients now. */
   renew(): void {
     this.#renewedMs = this.#member.now.elapsedMs;
-    this.#clients?.renew();
+    this.#clients?.renew(this.#startedMs + this.#member.options.ensemble.holdTimeMs);
   }
 
   /** Takes over from a retired server, and releases a replaced database. Call it after each input. */

@@ -41,6 +41,8 @@ export const PacketType = Object.freeze({
   HANDOVER: 65,
   /** Menagerie only: a learner's request for a transfer, and the leader's reply if none follows. */
   TRANSFER: 66,
+  /** Menagerie only: the leader's query before sessions expire or leases are extended, and a follower's reply. */
+  LEASE: 67,
   /** Menagerie only: a learner's reply to LEADERINFO if it cannot follow. */
   DECLINE: 80,
 });
@@ -187,16 +189,18 @@ export function encodeAckEpoch(lastZxid: Zxid, currentEpoch: number, lost?: Zxid
   return encodeDurable(PacketType.ACKEPOCH, lastZxid, writer.bytes());
 }
 
-/** Encodes a FOLLOWERINFO or OBSERVERINFO. Apache and earlier versions ignore the byte for `holdsClients`. */
+/** Encodes a FOLLOWERINFO or OBSERVERINFO. Apache and earlier versions ignore the bytes of the two flags. */
 export function encodeLearnerInfo(
   type: number,
   acceptedEpoch: number,
   info: Omit<LearnerInfo, "protocolVersion">,
   holdsClients = false,
+  makesPromises = false,
 ): Packet {
-  const writer = new JuteWriter(21);
+  const writer = new JuteWriter(22);
   LearnerInfo.write(writer, { ...info, protocolVersion: PROTOCOL_VERSION_OURS });
-  if (holdsClients) writer.writeBoolean(true);
+  if (holdsClients || makesPromises) writer.writeBoolean(holdsClients);
+  if (makesPromises) writer.writeBoolean(true);
   return encode(type, makeZxid(acceptedEpoch, 0), writer.bytes());
 }
 
@@ -211,12 +215,13 @@ export const SYNC_PACKET: Packet = encodeBare(PacketType.SYNC, ZXID_ZERO);
 /** The data of UPTODATE is an int of flags. Apache sends none, and earlier versions neither send nor read it. */
 const KNOWS_BULK_WRITES = 1;
 const REPLIES_TO_STATUS_MESSAGES = 2;
+const ASKS_CONSENT = 4;
 
 /** The UPTODATE that tells a Menagerie learner that it may forward bulk writes and send status messages. */
 export const UPTODATE_BULK_PACKET: Packet = encode(
   PacketType.UPTODATE,
   ZXID_NONE,
-  Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES | REPLIES_TO_STATUS_MESSAGES),
+  Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES | REPLIES_TO_STATUS_MESSAGES | ASKS_CONSENT),
 );
 
 /** Whether the data of an UPTODATE says that the leader knows the bulk writes. */
@@ -227,6 +232,11 @@ export function announcesBulkWrites(data: Uint8Array | null): boolean {
 /** Whether the data of an UPTODATE says that its sender replies to status messages on the election port. */
 export function announcesStatusMessages(data: Uint8Array | null): boolean {
   return ((data?.[3] ?? 0) & REPLIES_TO_STATUS_MESSAGES) !== 0;
+}
+
+/** Whether the data of an UPTODATE says that the leader sends LEASE before it expires sessions. */
+export function announcesConsent(data: Uint8Array | null): boolean {
+  return ((data?.[3] ?? 0) & ASKS_CONSENT) !== 0;
 }
 
 /** Encodes a NEWLEADER. @param membership the configuration as text, or null for a learner older than Zab 1.0 */
@@ -282,6 +292,11 @@ export function decodeLearnerInfo(data: Uint8Array | null): DecodedLearnerInfo {
   const configVersion = data.length < 20 ? ZXID_ZERO : reader.readZxid();
   const holdsClients = protocolVersion === PROTOCOL_VERSION_OURS && data[20] === 1;
   return { sid, protocolVersion, configVersion, holdsClients };
+}
+
+/** Whether the data of a Menagerie server's FOLLOWERINFO says that it replies to LEASE. */
+export function announcesPromises(data: Uint8Array | null): boolean {
+  return data?.[21] === 1;
 }
 
 /** Returns the data of a packet whose type requires data. @throws JuteError if it is null */

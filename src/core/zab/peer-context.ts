@@ -8,9 +8,15 @@ import type { MachineOptions, ServerRole } from "../pipeline/machine-options.ts"
 import { Outbox } from "../pipeline/replies/outbox.ts";
 import { ServerMachine } from "../pipeline/server-machine.ts";
 import { Turn } from "../pipeline/turn.ts";
-import { type Membership, MembershipError, type PeerType, peerTypeIn } from "../quorum/membership.ts";
+import {
+  type Membership,
+  MembershipError,
+  type PeerType,
+  peerTypeIn,
+  sameMembers,
+} from "../quorum/membership.ts";
 import { formatMembership, parseMembershipText } from "../quorum/membership-text.ts";
-import { containsAllQuorums, type QuorumView } from "../quorum/quorum-view.ts";
+import { containsAllQuorums, type QuorumView, votersOf } from "../quorum/quorum-view.ts";
 import type { LogEntry } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
 import { CONFIG_PATH } from "../tree/path.ts";
@@ -18,6 +24,7 @@ import { NO_CHANGE_SINK } from "../tree/tree-types.ts";
 import { ClientHold } from "./client-hold.ts";
 import { FlushProbe } from "./failure-detection/flush-probe.ts";
 import { RoundTrips } from "./failure-detection/round-trips.ts";
+import { LeasePromises } from "./leases/lease-promises.ts";
 import { type History, isEmpty, NO_LINEAGE } from "./lineage/lineage.ts";
 import { LineageTracker } from "./lineage/lineage-tracker.ts";
 import { Oracle } from "./oracle.ts";
@@ -54,6 +61,7 @@ export class PeerContext {
   readonly oracle: Oracle | undefined;
   /** Keeps the clients between two roles. */
   readonly hold: ClientHold = new ClientHold(this);
+  readonly promises: LeasePromises = new LeasePromises(this);
   /** Holds all txns that this server knows to be committed. The role keeps the uncommitted ones. */
   database: Database;
   /** The database in memory does not match the disk, and must be recovered before it is used. */
@@ -105,6 +113,7 @@ export class PeerContext {
     this.stats = options.stats ?? new ServerStats();
     this.turn.set(options.startedAt);
     this.oracle = options.ensemble.rules.hasOracle ? new Oracle(this) : undefined;
+    if (this.acceptedEpoch > 0) this.promises.assume(votersOf(this.view));
   }
 
   get tickMs(): number {
@@ -285,7 +294,17 @@ export class PeerContext {
     const { database, stats, outbox, turn } = this;
     const startedAt: Instant = { elapsedMs: turn.elapsedMs, wallMs: turn.wallMs };
     const recordsMoves = this.ensemble.holdTimeMs > 0;
-    return { server, database, rng, sasl, startedAt, stats, outbox, recordsMoves };
+    return {
+      server,
+      database,
+      rng,
+      sasl,
+      startedAt,
+      stats,
+      outbox,
+      recordsMoves,
+      extension: this.promises.extension,
+    };
   }
 
   startServer(role: ServerRole, extra: Partial<MachineOptions>): ServerMachine {
@@ -298,6 +317,8 @@ export class PeerContext {
       ...extra,
     });
     this.server = machine;
+    // The new leader may run a version that asks for no consent.
+    this.promises.revoke();
     if (role !== "read-only") this.#countUnserved(role === "leader");
     return machine;
   }
@@ -373,6 +394,7 @@ export class PeerContext {
   setCommitted(membership: Membership): boolean {
     const { committed, lastSeen } = this.view;
     if (membership.version <= committed.version) return false;
+    if (!sameMembers(committed, membership)) this.promises.assume(votersOf({ committed, lastSeen: null }));
     const isStillProposed = lastSeen !== null && lastSeen.version > membership.version;
     this.#setView({ committed: membership, lastSeen: isStillProposed ? lastSeen : null });
     return true;

@@ -2,12 +2,13 @@ import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Outbox } from "../replies/outbox.ts";
 import type { Turn } from "../turn.ts";
 import type { Connections } from "./connections.ts";
+import type { LeaseExtension } from "./lease-extension.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
 // All of these are fractions of the session's timeout. docs/internals/session-leases.md has the timing argument.
 /** How long a connection may stay open after its last confirmed request. The rest is for the client to notice. */
-export const LEASE: number = 5 / 6;
+const LEASE: number = 5 / 6;
 /** The least time that a confirmation may take, for a client whose own silence has used up the lease. */
 const GRACE = 1 / 6;
 /** How long requests are collected before one confirmation is requested for all of them. */
@@ -21,6 +22,13 @@ const RESERVE = 23 / 48;
 export const SLACK: number = 1 / 100;
 /** A session is resumed only if the leader has heard from a quorum this recently. */
 export const RESUME_CONTACT = 1 / 3;
+
+/** A leader resumes a session only if it has heard from a quorum since the returned time. */
+export function resumeContactMs(timeoutMs: number, nowMs: number, extension?: LeaseExtension): number {
+  const recentMs = nowMs - timeoutMs * RESUME_CONTACT;
+  const isExtended = extension !== undefined && extension.untilMs >= nowMs + timeoutMs * GRACE;
+  return isExtended ? Math.min(recentMs, extension.sinceMs) : recentMs;
+}
 
 /**
  * Calls `confirmed` once the leader knows of all session activity up to `activeMs` and has heard from a quorum since.
@@ -46,6 +54,7 @@ export class SessionLeases {
   readonly #connections: Connections;
   readonly #outbox: Outbox;
   readonly #turn: Turn;
+  readonly #extension: LeaseExtension | undefined;
   /** Activity for which no confirmation has been requested yet. */
   #collected: Activity[] = [];
   /** Activity whose confirmation is outstanding. There is at most one such request. */
@@ -55,7 +64,14 @@ export class SessionLeases {
   /** When a connection was last closed because its lease had ended. */
   endedAtMs: number = Number.NEGATIVE_INFINITY;
 
-  constructor(confirm: Confirm, connections: Connections, outbox: Outbox, turn: Turn) {
+  constructor(
+    confirm: Confirm,
+    connections: Connections,
+    outbox: Outbox,
+    turn: Turn,
+    extension?: LeaseExtension,
+  ) {
+    this.#extension = extension;
     this.#confirm = confirm;
     this.#connections = connections;
     this.#outbox = outbox;
@@ -75,9 +91,9 @@ export class SessionLeases {
     else if (!session.isAwaitingBatch) this.#collect(session, nowMs);
   }
 
-  /** Starts the lease of a session whose client requested to resume it at `requestedMs`. */
-  resumed(session: TrackedSession, requestedMs: number): void {
-    session.confirmedMs = Math.max(session.confirmedMs, requestedMs - session.timeoutMs * RESUME_CONTACT);
+  /** Starts the lease of a session that is resumed by a leader that has heard from a quorum since `contactMs`. */
+  resumed(session: TrackedSession, contactMs: number): void {
+    session.confirmedMs = Math.max(session.confirmedMs, contactMs);
     // The session's earlier activity may be overdue already, and would then set no deadline for the new connection.
     session.isAwaitingBatch = false;
     this.active(session);
@@ -94,11 +110,16 @@ export class SessionLeases {
     const activity = { session, firstMs, lastMs: nowMs };
     session.isAwaitingBatch = true;
     this.#collected.push(activity);
-    const endMs = leaseEndOf(activity);
+    const endMs = deadlineOf(activity);
     const { timeoutMs } = session;
     this.#closeAtMs = Math.min(this.#closeAtMs, endMs);
     const requestAtMs = Math.max(nowMs, Math.min(nowMs + timeoutMs * BATCH, endMs - timeoutMs * RESERVE));
     this.#requestAtMs = Math.min(this.#requestAtMs, Math.floor(requestAtMs));
+  }
+
+  /** Checks the leases at `timeMs`, because their extension has been shortened. */
+  checkAt(timeMs: number): void {
+    this.#closeAtMs = Math.min(this.#closeAtMs, Math.floor(timeMs));
   }
 
   tick(): void {
@@ -126,7 +147,7 @@ export class SessionLeases {
     }
     this.#requested = [];
     this.#closeAtMs = NEVER;
-    for (const activity of this.#collected) this.#closeAtMs = Math.min(this.#closeAtMs, leaseEndOf(activity));
+    for (const activity of this.#collected) this.#closeAtMs = Math.min(this.#closeAtMs, deadlineOf(activity));
   }
 
   #closeOverdue(): void {
@@ -134,7 +155,7 @@ export class SessionLeases {
     this.#closeAtMs = NEVER;
     for (const activity of [...this.#requested, ...this.#collected]) {
       const { session } = activity;
-      const endMs = leaseEndOf(activity);
+      const endMs = deadlineOf(activity, this.#extension);
       if (endMs > nowMs + session.timeoutMs * SLACK) this.#closeAtMs = Math.min(this.#closeAtMs, endMs);
       else this.#close(session);
     }
@@ -156,6 +177,12 @@ export class SessionLeases {
   }
 }
 
-function leaseEndOf({ session: { confirmedMs, timeoutMs }, firstMs }: Activity): number {
-  return Math.floor(Math.max(confirmedMs + timeoutMs * LEASE, firstMs + timeoutMs * GRACE));
+/** The time by which the session's connection must close, unless a confirmation comes. */
+export function leaseEndOf({ confirmedMs, timeoutMs }: TrackedSession, extension?: LeaseExtension): number {
+  const endMs = confirmedMs + timeoutMs * LEASE;
+  return extension?.apply(endMs) ?? endMs;
+}
+
+function deadlineOf({ session, firstMs }: Activity, extension?: LeaseExtension): number {
+  return Math.floor(Math.max(leaseEndOf(session, extension), firstMs + session.timeoutMs * GRACE));
 }

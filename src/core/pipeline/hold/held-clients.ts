@@ -14,7 +14,7 @@ import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Database } from "../../tree/database.ts";
 import type { WatchManager } from "../../watch/watch-manager.ts";
 import type { Connection, Request } from "../connections/connection.ts";
-import { LEASE, SLACK } from "../connections/session-leases.ts";
+import { leaseEndOf, SLACK } from "../connections/session-leases.ts";
 import { Context } from "../context.ts";
 import type { MachineOptions } from "../machine-options.ts";
 import { isResultOf, LeaderCommits } from "../sources/leader-commits.ts";
@@ -23,9 +23,14 @@ import { AwaitTurn } from "../stages/await-turn.ts";
 import { Respond } from "../stages/respond.ts";
 import { exportClients, importClients, type KeptClients } from "./client-state.ts";
 
-// These two are fractions of the session's timeout.
+// These are fractions of the session's timeout.
 /** The longest hold without a renewal. The other members may serve, so the client needs time to reach one. */
 const HOLD = 1 / 3;
+/**
+ * The hold is not renewed for a request that had waited this long before it. The client would probably time out before
+ * the reply, and would then begin to try the other servers later than on Apache.
+ */
+const WAITED_MAX = 1 / 4;
 /** How long a handshake waits. A client whose lease has ended elsewhere has only a sixth left to find a server. */
 const HANDSHAKE_WAIT = 1 / 8;
 
@@ -57,6 +62,7 @@ interface Pipeline {
 export class HeldClients {
   readonly #inputs: Input[] = [];
   readonly #deadlines = new Map<ConnectionId, number>();
+  readonly #unrenewed = new Set<ConnectionId>();
   #pipeline: Pipeline;
   #nextDeadline = NEVER;
   #inputBytes = 0;
@@ -84,20 +90,26 @@ export class HeldClients {
   #keep(connection: Connection): void {
     const { session, queue } = connection;
     if (session === null) return;
+    const waitedMs = this.#pipeline.context.turn.elapsedMs - (queue.peek()?.receivedAtMs ?? NEVER);
+    if (waitedMs > session.timeoutMs * WAITED_MAX) this.#unrenewed.add(connection.id);
     if (session.hasWrittenElsewhere) this.#close(connection, MOVED);
     else if ([...queue].some(isExpiry)) this.#close(connection, "its session has expired");
     else this.#limitSession(connection, session);
   }
 
-  /** Lets the sessions wait as if the hold began now. Their leases still apply. */
-  renew(): void {
-    for (const connection of this.#pipeline.context.connections.byId.values())
-      if (connection.session !== null) this.#limitSession(connection, connection.session);
+  /** Lets the sessions wait as if the hold began now, or until `unrenewedEndMs`. Their leases still apply. */
+  renew(unrenewedEndMs: number): void {
+    for (const connection of this.#pipeline.context.connections.byId.values()) {
+      const { id, session } = connection;
+      if (session !== null)
+        this.#limitSession(connection, session, this.#unrenewed.has(id) ? unrenewedEndMs : NEVER);
+    }
   }
 
-  #limitSession(connection: Connection, { confirmedMs, timeoutMs }: TrackedSession): void {
-    const holdEndMs = this.#pipeline.context.turn.elapsedMs + timeoutMs * HOLD;
-    this.#limit(connection, Math.min(holdEndMs, confirmedMs + timeoutMs * LEASE));
+  #limitSession(connection: Connection, session: TrackedSession, endMs = NEVER): void {
+    const { provided, turn } = this.#pipeline.context;
+    const holdEndMs = turn.elapsedMs + session.timeoutMs * HOLD;
+    this.#limit(connection, Math.min(endMs, holdEndMs, leaseEndOf(session, provided.extension)));
   }
 
   #limit({ id }: Connection, deadlineMs: number): void {
@@ -219,7 +231,7 @@ export class HeldClients {
       if (session === null) continue;
       const deadlineMs = this.#deadlines.get(id) ?? NEVER;
       invariant(
-        deadlineMs <= session.confirmedMs + session.timeoutMs * LEASE,
+        deadlineMs <= leaseEndOf(session, this.#pipeline.context.provided.extension),
         "a session is held beyond its lease",
       );
       invariant(deadlineMs >= this.#nextDeadline, "no tick is due at the end of a hold");

@@ -16,7 +16,7 @@ import { negotiateTimeout, type TimeoutBounds, timeoutBounds } from "../../sessi
 import { OWNER_THIS_SERVER, type TrackedSession } from "../../session/session-tracker.ts";
 import type { Connection } from "../connections/connection.ts";
 import type { ConnectionThrottle } from "../connections/connection-throttle.ts";
-import { RESUME_CONTACT } from "../connections/session-leases.ts";
+import { resumeContactMs } from "../connections/session-leases.ts";
 import type { Context } from "../context.ts";
 import type { SessionMoves } from "../move/session-moves.ts";
 import type { Stage } from "../stage.ts";
@@ -154,8 +154,12 @@ export class Handshakes {
       this.#rejectConnection(connection, "its session can be continued only by a server with a quorum");
       return;
     }
-    const { leader, quorum } = this.#context.provided;
+    const { extension, leader, quorum } = this.#context.provided;
     if (leader !== undefined && session?.isLocal !== true) {
+      if (leader.isCutOffFor?.(timeoutMs)) {
+        this.#rejectConnection(connection, "this server has not heard from its leader for a session timeout");
+        return;
+      }
       this.#moves.reclaim(sessionId, connection);
       this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
       leader.revalidateSession(sessionId, timeoutMs);
@@ -173,14 +177,17 @@ export class Handshakes {
       return;
     }
     // A leader that has lost contact with its quorum may have been replaced by one that has expired the session.
-    const sinceMs = turn.elapsedMs - timeoutMs * RESUME_CONTACT;
+    const recentMs = resumeContactMs(timeoutMs, turn.elapsedMs);
+    const sinceMs = quorum?.hasContactSince(recentMs)
+      ? recentMs
+      : resumeContactMs(timeoutMs, turn.elapsedMs, extension);
     if (quorum !== undefined && !session.isLocal && !quorum.hasContactSince(sinceMs)) {
       sessions.touch(session, turn.elapsedMs);
       this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
-      quorum.whenContactSince(sinceMs, () => this.revalidated(sessionId, !session.isClosing));
+      quorum.whenContactSince(recentMs, () => this.revalidated(sessionId, !session.isClosing));
       return;
     }
-    this.#continue(connection, session, timeoutMs, turn.elapsedMs);
+    this.#continue(connection, session, timeoutMs, sinceMs);
   }
 
   /** Buffers the connection's frames until {@link revalidated} is called for its session. */
@@ -218,11 +225,12 @@ export class Handshakes {
     }
     const { sessions, turn } = this.#context;
     // The session may not be tracked here yet, if it was created through another server a moment ago.
-    this.#continue(connection, sessions.trackGlobal(id, timeoutMs, turn.elapsedMs), timeoutMs, requestedMs);
+    const session = sessions.trackGlobal(id, timeoutMs, turn.elapsedMs);
+    this.#continue(connection, session, timeoutMs, resumeContactMs(timeoutMs, requestedMs));
   }
 
   /** Moves an existing session to `connection` and closes the session's previous connection. */
-  #continue(connection: Connection, session: TrackedSession, timeoutMs: number, requestedMs: number): void {
+  #continue(connection: Connection, session: TrackedSession, timeoutMs: number, contactMs: number): void {
     const { sessions, connections, connectResponder, leases, queues, turn } = this.#context;
     this.#moves.reclaim(session.id, connection);
     const previous = connections.byId.get(session.connection);
@@ -235,7 +243,7 @@ export class Handshakes {
     session.hasWrittenElsewhere = session.hasMovedElsewhere = false;
     sessions.touch(session, turn.elapsedMs);
     sessions.setOwner(session, OWNER_THIS_SERVER);
-    leases?.resumed(session, requestedMs);
+    leases?.resumed(session, contactMs);
     connection.queue = queues.adopt(session);
     this.#attach(connection, session);
     connectResponder.opened(connection, session, "sessionRenewed");

@@ -67,12 +67,12 @@ export class LearnerClients {
   }
 
   /** Restarts the timeout of a session that a learner reports as active, or wants to resume. */
-  touch(id: SessionId, timeoutMs?: number): void {
+  touch(id: SessionId, timeoutMs?: number, delayMs = 0): void {
     const { sessions, turn } = this.#context;
     const session = sessions.get(id);
     if (session === undefined || session.isLocal) return;
     session.timeoutMs = timeoutMs ?? session.timeoutMs;
-    sessions.touch(session, turn.elapsedMs);
+    sessions.touchLater(session, delayMs, turn.elapsedMs);
   }
 
   /**

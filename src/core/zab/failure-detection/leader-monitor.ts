@@ -1,3 +1,4 @@
+import { scaleTimeout } from "../../../base/scale-timeout.ts";
 import { claimsToLead } from "../../election/notification.ts";
 import { containsAllQuorums, type QuorumView, votersOf } from "../../quorum/quorum-view.ts";
 import { Leader } from "../leader/leader.ts";
@@ -17,6 +18,8 @@ const STARVED_MS = 10_000;
 const STARVED_PATIENCE = 4;
 /** A leader change takes this many flushes in series, and at least as many round trips. */
 const CHANGE_STEPS = 3;
+/** A longer change would cost the shortest sessions, so a member with extended leases waits for `syncLimit`. */
+const CHANGE_TICKS_MAX = 2;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -117,8 +120,11 @@ export class LeaderMonitor {
     // The next leader could not count on a member that is stopping.
     if (this.#context.isStopping) return;
     const overdue = this.#countMissed(learner);
-    if (overdue < 0 || this.#leaveMaster(learner)) return;
-    if (overdue >= EAGER_REPORTS && overdue % (CHECKS / 2) !== 0) return;
+    if (overdue >= 0 && this.#leaveMaster(learner)) return;
+    if (overdue < 0 || (overdue >= EAGER_REPORTS && overdue % (CHECKS / 2) !== 0)) {
+      this.#requestPromises(learner);
+      return;
+    }
     if (!this.#isReporting) {
       const silence = `leader ${learner.leaderSid} has been silent for ${Math.round(nowMs - learner.heardAtMs)} ms`;
       this.#context.notice("warn", `${silence}: asking the other members whether they hear it`);
@@ -130,18 +136,28 @@ export class LeaderMonitor {
     this.#reported(sid);
   }
 
+  /** Leases allow for one detection time, so a longer wait needs an extension. */
+  #requestPromises(learner: Learner): void {
+    const { nowMs, sid, view } = this.#context;
+    if (this.#missed < CHECKS || learner.state === "observing" || !learner.isLeaderBound) return;
+    const voters = [...votersOf(view)].filter((each) => each !== sid && each !== learner.leaderSid);
+    this.#send(voters, { ...this.#about(learner, "extend"), token: nowMs | 0 });
+  }
+
   /**
    * Counts a check that has found no sign of the leader, and returns by how many checks the leader is overdue. It also
    * gets the time that replacing it would take, so a needless election at most doubles an outage.
    */
   #countMissed(learner: Learner): number {
-    const { detectionTimeMs, flushProbe, nowMs, roundTrips } = this.#context;
+    const { detectionTimeMs, flushProbe, nowMs, promises, roundTrips, tickMs } = this.#context;
     const checksFor = (stepMs: number): number =>
       Math.floor((CHECKS * CHANGE_STEPS * stepMs) / detectionTimeMs);
     const overdue = ++this.#missed - CHECKS * this.#patienceWith(learner) - checksFor(roundTrips.typicalMs);
     // An election does not wait for an observer's disk.
     if (learner.state === "observing") return overdue;
-    const diskChecks = checksFor(flushProbe.durationMs(nowMs));
+    const flushMs = flushProbe.durationMs(nowMs);
+    const isTooSlow = CHANGE_STEPS * (flushMs + 2 * roundTrips.typicalMs) > CHANGE_TICKS_MAX * tickMs;
+    const diskChecks = isTooSlow && promises.extension.untilMs > nowMs ? NEVER : checksFor(flushMs);
     if (overdue >= -CHECKS / 2 && overdue < diskChecks) flushProbe.start(nowMs);
     return overdue - diskChecks;
   }
@@ -151,7 +167,7 @@ export class LeaderMonitor {
    * has begun to cost connections anyway. Their clients can then come back before they give up their sessions.
    */
   #leaveMaster({ masterSid, leaderSid, heardAtMs }: Learner): boolean {
-    if (masterSid === leaderSid || this.#context.server!.leaseEndedAtMs <= heardAtMs) return false;
+    if (masterSid === leaderSid || this.#context.server!.leases!.endedAtMs <= heardAtMs) return false;
     this.#leave(`observer master ${masterSid} does not confirm the sessions of this server`, masterSid);
     return true;
   }
@@ -159,7 +175,8 @@ export class LeaderMonitor {
   /** How many detection times the leader gets. */
   #patienceWith(learner: Learner): number {
     // A single step of a starved leader can take seconds, and an election among starved servers is no faster.
-    if (learner.heardAtMs - learner.starvedAtMs < STARVED_MS) return STARVED_PATIENCE;
+    if (learner.heardAtMs - learner.starvedAtMs < scaleTimeout(STARVED_MS, this.#context.tickMs))
+      return STARVED_PATIENCE;
     // If the start of a term overloads every leader, quick elections would never let one finish it.
     return 2 ** (this.#isEarly(learner) ? this.#earlyFailures : 0);
   }
@@ -176,7 +193,7 @@ export class LeaderMonitor {
   }
 
   received(from: number, message: StatusMessage, current: Role | null): void {
-    const { currentEpoch, isStopping, mayVote } = this.#context;
+    const { currentEpoch, isStopping, mayVote, nowMs, promises } = this.#context;
     const { kind, leaderSid, epoch } = message;
     const role = this.#role;
     const isOwnLeader = role?.leaderSid === leaderSid && epoch === currentEpoch;
@@ -192,7 +209,17 @@ export class LeaderMonitor {
       this.#send([from], { ...message, ...progressOf(current, from) });
     } else if (kind === "confirmed" && role instanceof Learner && from === role.masterSid) {
       role.probes.confirmedUpTo(message.token);
+    } else if (kind === "extend") {
+      const isGranted = isOwnLeader && this.#isMissingLeader;
+      if (isGranted) promises.promise(from);
+      this.#send([from], { ...message, kind: isGranted ? "promised" : "noted" });
+    } else if (kind === "promised" && isOwnLeader) {
+      promises.granted(from, Math.floor(nowMs) - ((nowMs - message.token) >>> 0));
     }
+  }
+
+  get #isMissingLeader(): boolean {
+    return this.#missed >= CHECKS / 2 && this.#learner?.heardAtMs === this.#heardAtMs;
   }
 
   #reported(sid: number): void {

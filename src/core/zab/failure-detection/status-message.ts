@@ -4,22 +4,33 @@ import { Buffer } from "node:buffer";
 import { encodeAbstention } from "../../election/notification.ts";
 
 /**
- * The kinds of messages, by their number on the wire. The first two are queries, and the others are replies.
+ * The kinds of messages, by their number on the wire.
  * - `silent`: the sender follows this leader, and has not heard from it for the detection time
  * - `lagging`: the sender waits for the reply to a probe, or for its new leader to serve
  * - `leaderless`: the sender has left this leader, or has none
  * - `confirmed`: the reply to `lagging`, with the token of that probe
  * - `noted`: any other reply. It shows that the election link works.
  * - `establishing`: the reply to `lagging` from a leader that has a quorum connected, and does not serve yet
+ * - `extend`: the sender does not hear this leader, and requests a promise (`leases/lease-promises.ts`)
+ * - `promised`: the reply to `extend` from a voter that does not hear it either
  */
-const KINDS = ["silent", "lagging", "leaderless", "confirmed", "noted", "establishing"] as const;
+const KINDS = [
+  "silent",
+  "lagging",
+  "leaderless",
+  "confirmed",
+  "noted",
+  "establishing",
+  "extend",
+  "promised",
+] as const;
 
 /** A message about the leader of one epoch. */
 export interface StatusMessage {
   readonly kind: (typeof KINDS)[number];
   readonly leaderSid: number;
   readonly epoch: number;
-  /** The token of a probe in `confirmed`, otherwise 0. */
+  /** The token of a probe in `confirmed`, the time of the request in `extend` and `promised`, otherwise 0. */
   readonly token: number;
 }
 

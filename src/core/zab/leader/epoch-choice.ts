@@ -4,7 +4,7 @@ import { counterOf, epochOf, makeZxid, ZXID_ZERO, type Zxid, zxidText } from "..
 import { isKnown, votersOf } from "../../quorum/quorum-view.ts";
 import { epochId, type History, lostTxn, mayHaveJoined } from "../lineage/lineage.ts";
 import { rootSampleOf } from "../lineage/tree-evidence.ts";
-import { decodeLearnerInfo, encodeLeaderInfo, PacketType } from "../packets.ts";
+import { announcesPromises, decodeLearnerInfo, encodeLeaderInfo, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
@@ -82,6 +82,7 @@ export class EpochChoice {
     learner.protocolVersion = protocolVersion;
     learner.acceptedEpoch = acceptedEpoch;
     learner.holdsClients = info.holdsClients;
+    learner.makesPromises = learner.isOurs && announcesPromises(data);
     learner.phase = "introduced";
     learners.closeOthersOf(learner);
     if (roll.isRolling) {

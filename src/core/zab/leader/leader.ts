@@ -4,6 +4,8 @@ import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import type { LogEntry } from "../../ready.ts";
+import { decodeLease } from "../leases/lease-packets.ts";
+import { LeaseRounds } from "../leases/lease-rounds.ts";
 import { readMemoryReport } from "../memory-report.ts";
 import { PacketType, requireData } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -43,6 +45,7 @@ export class Leader implements Role {
   readonly #admission: LearnerActivation;
   readonly #contact: QuorumContact;
   readonly #expiryPause: ExpiryPause;
+  readonly #leases: LeaseRounds;
   readonly #syncs: SyncRounds;
   readonly #requests: LearnerRequests;
   readonly #reconfiguration: Reconfiguration;
@@ -83,6 +86,7 @@ export class Leader implements Role {
     });
     this.#contact = new QuorumContact(context, leadership, learners);
     this.#expiryPause = new ExpiryPause(context, learners);
+    this.#leases = new LeaseRounds(context, learners);
     this.#syncs = new SyncRounds(context, leadership, learners);
     this.#requests = new LearnerRequests(context, {
       leadership,
@@ -182,6 +186,7 @@ export class Leader implements Role {
       this.#leadership.proposals?.nextDeadline ?? Number.POSITIVE_INFINITY,
       this.#learners.nextDeadline,
       this.#roll.nextDeadline,
+      this.#leases.nextDeadline,
       this.#transfer.nextDeadline,
     );
   }
@@ -276,7 +281,7 @@ export class Leader implements Role {
         this.#acked(learner, zxid);
         break;
       case PacketType.PING:
-        this.#requests.touched(data);
+        this.#requests.touched(learner, data, this.#nextPingMs);
         readMemoryReport(data, learner.sid, this.#context);
         this.#syncs.pingReplyReceived(learner, zxid);
         this.#transfer.pingReplyReceived(learner);
@@ -286,6 +291,9 @@ export class Leader implements Role {
         break;
       case PacketType.REVALIDATE:
         if (isServing) this.#requests.revalidate(learner, requireData(data));
+        break;
+      case PacketType.LEASE:
+        if (isServing) this.#leases.replied(learner, decodeLease(data));
         break;
       case PacketType.SUCCESSION:
         this.#transfer.replyReceived(learner, decodeSuccessionReply(data));
@@ -308,9 +316,11 @@ export class Leader implements Role {
 
   #acked(learner: ServedLearner, zxid: Zxid): void {
     if (counterOf(zxid) === 0) {
-      const isNewInformation =
-        this.#roll.newLeaderAcknowledged(learner, zxid) || this.#admission.acknowledged(learner, zxid);
-      if (isNewInformation) this.#advance();
+      if (this.#roll.newLeaderAcknowledged(learner, zxid)) this.#advance();
+      else if (this.#admission.acknowledged(learner, zxid)) {
+        this.#leases.joined();
+        this.#advance();
+      }
       return;
     }
     if (zxid > (this.#leadership.proposals?.sent ?? this.lastProposed)) {
@@ -414,6 +424,7 @@ export class Leader implements Role {
     context.event({ kind: "serving", state: "leading", epoch });
     this.#end.established(epoch);
     this.#admission.admitSynced();
+    this.#leases.joined();
     context.resumeClients(context.sid, true);
   }
 
@@ -422,6 +433,7 @@ export class Leader implements Role {
   tick(): void {
     this.#leadership.proposals?.sendIfDue();
     const { nowMs, tickMs, initLimitMs, server } = this.#context;
+    if (this.isServing) this.#leases.tick(nowMs >= this.#nextPingMs);
     if (nowMs >= this.#nextPingMs || (server !== null && nowMs >= server.sessions.nextDeadline))
       this.#expiryPause.check();
     if (nowMs >= this.#leadership.deadlineMs) {

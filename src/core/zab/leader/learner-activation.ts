@@ -150,6 +150,7 @@ export class LearnerActivation {
   #upToDate(learner: ServedLearner): void {
     const { nowMs, peerOutbox } = this.#context;
     learner.phase = "serving";
+    learner.servingSinceMs = nowMs;
     learner.restartAckClock(nowMs);
     peerOutbox.send(learner.link, learner.isOurs ? UPTODATE_BULK_PACKET : UPTODATE_PACKET);
     for (const commit of learner.heldCommits ?? []) peerOutbox.send(learner.link, commit);

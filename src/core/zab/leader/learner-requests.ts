@@ -44,14 +44,19 @@ export class LearnerRequests {
     this.#leadership = leadership;
   }
 
-  /** Handles the reply to a PING, which lists the sessions that were active at the learner. */
-  touched(data: Uint8Array | null): void {
-    const { server } = this.#context;
+  /**
+   * Handles a PING, which lists the sessions that were active at the learner. Apache learns of them once per regular
+   * ping. A further report therefore counts from the next one, or sessions would expire sooner than there.
+   */
+  touched(learner: ServedLearner, data: Uint8Array | null, nextPingMs: number): void {
+    const { nowMs, server } = this.#context;
+    const delayMs = learner.reportedBeforeMs === nextPingMs ? Math.max(0, nextPingMs - nowMs) : 0;
+    learner.reportedBeforeMs = nextPingMs;
     if (data === null || server === null) return;
     const reader = new JuteReader(data);
     while (reader.remaining >= 12) {
       const session = reader.readInt64();
-      server.learnerClients.touch(session, reader.readInt());
+      server.learnerClients.touch(session, reader.readInt(), delayMs);
     }
   }
 

@@ -7,6 +7,7 @@ import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import type { Request } from "../../pipeline/connections/connection.ts";
 import type { LeaderAccess } from "../../pipeline/machine-options.ts";
 import { LeaderProbes } from "../failure-detection/leader-probes.ts";
+import { encodeLease, type LeaseMessage } from "../leases/lease-packets.ts";
 import { writeMemoryReport } from "../memory-report.ts";
 import { encodeClientRequest, encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
@@ -88,9 +89,22 @@ export class ClientRelay implements LeaderAccess {
     this.#link.send(encodeWithData(PacketType.REVALIDATE, ZXID_NONE, body.bytes()));
   }
 
+  isCutOffFor(ms: number): boolean {
+    const { nowMs, promises } = this.#context;
+    return this.probes.isWaiting && nowMs - this.#link.heardAtMs >= ms && promises.extension.untilMs < nowMs;
+  }
+
   confirmSessions(confirmed: () => void): void {
     this.ping(this.#pingedZxid);
     this.probes.send(confirmed);
+  }
+
+  /** Replies to a LEASE, after a report of the active sessions. */
+  lease(query: LeaseMessage): void {
+    const { nowMs, promises } = this.#context;
+    promises.follow(query);
+    this.ping(this.#pingedZxid);
+    this.#link.send(encodeLease({ ...query, followerMs: nowMs, holders: promises.holders, released: [] }));
   }
 
   revalidated(zxid: Zxid, data: Uint8Array): void {
@@ -114,11 +128,13 @@ export class ClientRelay implements LeaderAccess {
   ping(zxid: Zxid): void {
     this.#pingedZxid = zxid;
     const body = new JuteWriter(64);
-    const { server } = this.#context;
+    const { promises, server } = this.#context;
     if (server !== null && this.#link.isLeaderOurs) writeMemoryReport(body, server.memory);
-    const touched = server?.sessions.takeTouched() ?? [];
-    for (const { id, timeoutMs, isClosing } of touched) {
-      if (isClosing) continue;
+    // Under a leader that asks for no consent, only reporting every session keeps a promise.
+    const reportsAll = !this.#link.asksConsent && promises.hasPromised;
+    const reported = reportsAll ? server?.sessions.sessions() : server?.sessions.takeTouched();
+    for (const { id, timeoutMs, isClosing, isLocal } of reported ?? []) {
+      if (isClosing || isLocal) continue;
       if (body.length >= PING_BYTES_MAX) {
         this.#link.send(encodeWithData(PacketType.PING, zxid, body.bytes()));
         body.reset();

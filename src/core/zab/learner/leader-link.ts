@@ -44,6 +44,8 @@ export class LeaderLink {
   deadlineMs = Number.POSITIVE_INFINITY;
   /** Whether the other end replies to status messages on the election port. */
   hasStatusMessages = false;
+  /** Whether the leader expires no session without the consent of a quorum. */
+  asksConsent = false;
   /** The last sign that the leader works, for the detection of a silent one. */
   heardAtMs = 0;
   #id: LinkId = 0;

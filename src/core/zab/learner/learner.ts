@@ -7,9 +7,11 @@ import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../protocol/zxid.ts";
 import { MembershipError } from "../../quorum/membership.ts";
 import type { LogEntry } from "../../ready.ts";
 import type { LeaderProbes } from "../failure-detection/leader-probes.ts";
+import { decodeLease } from "../leases/lease-packets.ts";
 import { CHANGE_BOUNDS, readLineage } from "../lineage/lineage-codec.ts";
 import {
   announcesBulkWrites,
+  announcesConsent,
   announcesStatusMessages,
   encodeAck,
   encodeLearnerInfo,
@@ -99,6 +101,11 @@ export class Learner implements Role {
     return this.#link.heardAtMs;
   }
 
+  /** Whether the promises of the other voters bind this leader. */
+  get isLeaderBound(): boolean {
+    return this.#link.asksConsent;
+  }
+
   get phase(): FollowPhase {
     return this.#link.phase;
   }
@@ -150,7 +157,8 @@ export class Learner implements Role {
     const type = this.#link.isObserver ? PacketType.OBSERVERINFO : PacketType.FOLLOWERINFO;
     // Configuration versions are meaningless when reconfig is disabled.
     const configVersion = options.server.allowsReconfig ? view.committed.version : ZXID_ZERO;
-    this.#link.send(encodeLearnerInfo(type, acceptedEpoch, { serverid: sid, configVersion }, hold.isActive));
+    const info = { serverid: sid, configVersion };
+    this.#link.send(encodeLearnerInfo(type, acceptedEpoch, info, hold.isActive, !this.#link.isObserver));
   }
 
   linkAccepted(input: LinkAccepted): void {
@@ -224,6 +232,7 @@ export class Learner implements Role {
    */
   #heard({ type, zxid }: QuorumPacket): void {
     const { nowMs } = this.#context;
+    if (type === PacketType.LEASE) return;
     const isPing = type === PacketType.PING;
     this.#busyPings = isPing && zxid === ZXID_NONE ? this.#busyPings + 1 : 0;
     if (this.#busyPings >= STARVED_PINGS) this.starvedAtMs = nowMs;
@@ -302,6 +311,9 @@ export class Learner implements Role {
         // an Apache leader expects first (quorum-protocol 3.9).
         if (this.isServing) this.#relay.ping(zxid);
         break;
+      case PacketType.LEASE:
+        if (this.isServing) this.#relay.lease(decodeLease(data));
+        break;
       case PacketType.SYNC:
         this.#relay.syncReplyReceived();
         break;
@@ -372,8 +384,11 @@ export class Learner implements Role {
     const isCommitted = membership !== null && !this.#proposals.isPending(membership.version);
     if (isCommitted && !this.#end.reconfigured(membership, undefined)) return;
     const wasServing = this.isServing;
-    if (!wasServing) this.#link.hasStatusMessages = announcesStatusMessages(data);
-    if (!wasServing) this.#serve(announcesBulkWrites(data));
+    if (!wasServing) {
+      this.#link.hasStatusMessages = announcesStatusMessages(data);
+      this.#link.asksConsent = announcesConsent(data);
+      this.#serve(announcesBulkWrites(data));
+    }
     this.#end.established(this.#epochs.epoch);
     this.#relay.feedObservers(this.#epochs.epoch);
     if (wasServing) return;

@@ -65,6 +65,8 @@ export class ServedLearner {
   lastContactMs = 0;
   /** The latest time at which the learner is known to have followed. */
   followedAtMs = 0;
+  /** The time of the regular ping that follows its last report of sessions. */
+  reportedBeforeMs = 0;
   /** The PING whose reply is awaited, because the learner's other packets may be old. */
   challenge: { readonly token: Zxid; readonly sentMs: number } | undefined;
   /** The token of the learner's last probe that has been confirmed. The reply may still be queued on the link. */
@@ -73,6 +75,10 @@ export class ServedLearner {
   repliedAfter: Zxid = ZXID_ZERO;
   /** Whether the learner holds clients, which it must disconnect if it gets a snapshot. */
   holdsClients = false;
+  /** Whether the learner replies to LEASE. */
+  makesPromises = false;
+  /** When the leader sent it UPTODATE. */
+  servingSinceMs = 0;
   /** When the learner connected, in Unix milliseconds. */
   readonly establishedWallMs: number;
   /** Packets received since the learner connected or the `orst` command reset the count. */

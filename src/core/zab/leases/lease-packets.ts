@@ -1,0 +1,41 @@
+import { JuteReader } from "../../../protocol/jute-reader.ts";
+import { JuteWriter } from "../../../protocol/jute-writer.ts";
+import { ZXID_NONE } from "../../../protocol/zxid.ts";
+import { encodeWithData, PacketType, requireData } from "../packets.ts";
+import type { Packet } from "../peer-io.ts";
+
+/** The data of LEASE, which is a leader's query or a follower's reply. */
+export interface LeaseMessage {
+  /** The number of the round, and its start on the leader's clock. The reply repeats both. */
+  readonly round: number;
+  readonly leaderMs: number;
+  /** On the follower's clock: the end of its extension (or 0) in a query, and the current time in a reply. */
+  readonly followerMs: number;
+  /** The members that need a promise in a query, and those that have one in a reply. */
+  readonly holders: readonly number[];
+  /** In a query, the members that have given up their extension. */
+  readonly released: readonly number[];
+}
+
+export function encodeLease({ round, leaderMs, followerMs, holders, released }: LeaseMessage): Packet {
+  const writer = new JuteWriter(64);
+  for (const value of [round, leaderMs, followerMs]) writer.writeLong(Math.floor(value));
+  for (const sids of [holders, released]) {
+    writer.writeInt(sids.length);
+    for (const sid of sids) writer.writeLong(sid);
+  }
+  return encodeWithData(PacketType.LEASE, ZXID_NONE, writer.bytes());
+}
+
+/** @throws JuteError if the data is malformed */
+export function decodeLease(data: Uint8Array | null): LeaseMessage {
+  const reader = new JuteReader(requireData(data));
+  const [round, leaderMs, followerMs] = [reader.readLong(), reader.readLong(), reader.readLong()];
+  return { round, leaderMs, followerMs, holders: readSids(reader), released: readSids(reader) };
+}
+
+function readSids(reader: JuteReader): number[] {
+  const sids: number[] = [];
+  for (let left = reader.readInt(); left > 0; left--) sids.push(reader.readLong());
+  return sids;
+}

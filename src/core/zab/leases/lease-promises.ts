@@ -1,0 +1,102 @@
+import { LeaseExtension } from "../../pipeline/connections/lease-extension.ts";
+import { containsAllQuorums } from "../../quorum/quorum-view.ts";
+import type { PeerContext } from "../peer-context.ts";
+import type { LeaseMessage } from "./lease-packets.ts";
+
+// These are in ticks.
+/** A promise outlasts its extension by this time, in which clients notice the closed connection and reconnect. */
+export const MARGIN_TICKS = 1;
+/** What remains of a revoked extension, so that a confirmation can arrive first. */
+const REVOKED_TICKS = 1 / 2;
+/** The extension that a follower gets from the other voters while their leader is silent. */
+const SILENCE_TICKS = 2;
+
+/**
+ * A voter's promises, and the extension of its own leases. A promise to a member, its *holder*, means that this voter
+ * consents to no expiry without that member's report. docs/internals/session-leases.md has the argument.
+ */
+export class LeasePromises {
+  readonly extension: LeaseExtension = new LeaseExtension();
+  readonly #context: PeerContext;
+  // The end of each promise by its holder. A leader cannot release those made during a silence, which it did not order.
+  readonly #ordered = new Map<number, number>();
+  readonly #assumed = new Map<number, number>();
+  readonly #duringSilence = new Map<number, number>();
+  /** When this member sent the latest request that each voter has granted. */
+  readonly #granted = new Map<number, number>();
+
+  constructor(context: PeerContext) {
+    this.#context = context;
+  }
+
+  /** The extension that a round gives. A follower learns of it up to a tick later, and must have `syncLimit` left. */
+  get roundMs(): number {
+    return this.#context.syncLimitMs + this.#context.tickMs;
+  }
+
+  get holders(): number[] {
+    return this.#holdersIn(this.#ordered, this.#assumed, this.#duringSilence);
+  }
+
+  /** Whether a promise lasts that is not merely assumed. */
+  get hasPromised(): boolean {
+    return this.#holdersIn(this.#ordered, this.#duringSilence).length > 0;
+  }
+
+  /** Stands in for promises that a restart has erased, or that the voters of an earlier configuration have made. */
+  assume(holders: Iterable<number>): void {
+    if (this.#context.oracle !== undefined) return;
+    for (const holder of holders) this.#assumed.set(holder, this.#endAfter(this.roundMs));
+  }
+
+  /** Applies a leader's query. */
+  follow({ holders, released, followerMs }: LeaseMessage): void {
+    const { nowMs, sid, tickMs } = this.#context;
+    const releasedMs = this.#endAfter(REVOKED_TICKS * tickMs);
+    for (const holder of holders) this.#ordered.set(holder, this.#endAfter(this.roundMs));
+    for (const promises of [this.#ordered, this.#assumed])
+      for (const [holder, endMs] of promises)
+        if (released.includes(holder)) promises.set(holder, Math.min(endMs, releasedMs));
+    if (!holders.includes(sid)) this.revoke();
+    else if (followerMs > nowMs) this.extension.extend(followerMs, nowMs);
+  }
+
+  /** Gives up this member's extension. */
+  revoke(): void {
+    const { nowMs, server, tickMs } = this.#context;
+    const endMs = nowMs + REVOKED_TICKS * tickMs;
+    if (this.extension.untilMs <= endMs) return;
+    this.extension.untilMs = endMs;
+    server?.leases?.checkAt(endMs);
+  }
+
+  /** Makes a promise to a follower whose leader this voter does not hear either. */
+  promise(holder: number): void {
+    this.#duringSilence.set(holder, this.#endAfter(SILENCE_TICKS * this.#context.tickMs));
+  }
+
+  /** Counts such a promise of `voter`, which this member requested at `requestedMs`. */
+  granted(voter: number, requestedMs: number): void {
+    const { nowMs, sid, tickMs, view } = this.#context;
+    this.#granted.set(voter, requestedMs);
+    const voters = [...this.#granted].filter(([, atMs]) => atMs >= requestedMs).map(([id]) => id);
+    if (containsAllQuorums(view, new Set([sid, ...voters])))
+      this.extension.extend(requestedMs + SILENCE_TICKS * tickMs, nowMs);
+  }
+
+  #endAfter(extensionMs: number): number {
+    return this.#context.nowMs + extensionMs + MARGIN_TICKS * this.#context.tickMs;
+  }
+
+  #holdersIn(...kinds: readonly Map<number, number>[]): number[] {
+    const { nowMs, sid } = this.#context;
+    const holders = new Set<number>();
+    for (const promises of kinds) {
+      for (const [holder, endMs] of promises) {
+        if (endMs <= nowMs) promises.delete(holder);
+        else if (holder !== sid) holders.add(holder);
+      }
+    }
+    return [...holders];
+  }
+}

@@ -1,0 +1,137 @@
+import { containsAllQuorums } from "../../quorum/quorum-view.ts";
+import type { PeerContext } from "../peer-context.ts";
+import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import type { ServedLearners } from "../serving-learners/served-learners.ts";
+import { encodeLease, type LeaseMessage } from "./lease-packets.ts";
+import { MARGIN_TICKS } from "./lease-promises.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+interface Reply extends LeaseMessage {
+  readonly receivedMs: number;
+}
+
+/**
+ * A leader's rounds of LEASE packets. They obtain a quorum's consent before sessions expire, and its promises
+ * (`lease-promises.ts`) for the members without which the running voters are no quorum.
+ */
+export class LeaseRounds {
+  readonly #context: PeerContext;
+  readonly #learners: ServedLearners;
+  readonly #replies = new WeakMap<ServedLearner, Reply>();
+  #round = 0;
+  #startedMs = Number.NEGATIVE_INFINITY;
+  #holders: readonly number[] = [];
+  /** The first round with these holders. */
+  #holdersRound = 0;
+  /** The end of their extension, once a quorum has promised it. */
+  #extendedUntilMs: number | undefined;
+
+  constructor(context: PeerContext, learners: ServedLearners) {
+    this.#context = context;
+    this.#learners = learners;
+  }
+
+  /** When sessions time out for which no round has begun. */
+  get nextDeadline(): number {
+    const dueMs = this.#dueMs;
+    return dueMs > this.#startedMs ? dueMs : NEVER;
+  }
+
+  get #dueMs(): number {
+    return this.#context.server?.sessions.global.nextDeadline ?? NEVER;
+  }
+
+  get #followers(): ServedLearner[] {
+    return [...this.#learners].filter(({ isObserver, phase }) => !isObserver && phase === "serving");
+  }
+
+  tick(isPingDue: boolean): void {
+    const { nowMs } = this.#context;
+    // Without a quorum a round extends nothing, and would only prolong the promises to a member that has failed.
+    const isRepeated =
+      isPingDue &&
+      this.#learners.formQuorum((each) => this.#isHeard(each)) &&
+      (this.#chooseHolders() || this.#holders.length > 0 || nowMs >= this.#dueMs);
+    if (isRepeated || nowMs >= this.nextDeadline) this.#start();
+  }
+
+  #isHeard({ lastContactMs }: ServedLearner): boolean {
+    return this.#context.nowMs - lastContactMs <= this.#context.tickMs;
+  }
+
+  /** Releases the promises that the new followers have brought or made needless. */
+  joined(): void {
+    // The first quorum of a term is usually about to grow.
+    if (this.#holders.length > 0) this.#chooseHolders();
+    this.#start();
+  }
+
+  replied(follower: ServedLearner, message: LeaseMessage): void {
+    const { nowMs, promises, sid, view } = this.#context;
+    const isFirst = !this.#knowsHolders(follower);
+    this.#replies.set(follower, { ...message, receivedMs: nowMs });
+    this.#countConsent(message.leaderMs);
+    if (!this.#knowsHolders(follower)) return;
+    const promised = this.#followers.filter((each) => (this.#replies.get(each)?.round ?? 0) >= message.round);
+    if (containsAllQuorums(view, new Set([sid, ...promised.map((each) => each.sid)])))
+      this.#extendedUntilMs = message.leaderMs + promises.roundMs;
+    if (isFirst) this.#start();
+  }
+
+  #knowsHolders(follower: ServedLearner): boolean {
+    return (this.#replies.get(follower)?.round ?? -1) >= this.#holdersRound;
+  }
+
+  /** Returns whether the holders have changed. They stay while no quorum is heard, which is when they matter. */
+  #chooseHolders(): boolean {
+    const { oracle, sid, view } = this.#context;
+    const heard = this.#followers.filter((each) => this.#isHeard(each));
+    const running = [sid, ...heard.map((each) => each.sid)];
+    if (oracle !== undefined || !containsAllQuorums(view, new Set(running))) return false;
+    const isNeeded = (member: number): boolean =>
+      !containsAllQuorums(view, new Set(running.filter((each) => each !== member)));
+    const holders = heard.every(({ makesPromises }) => makesPromises) ? running.filter(isNeeded) : [];
+    if (holders.join() === this.#holders.join()) return false;
+    this.#holders = holders;
+    this.#holdersRound = this.#round + 1;
+    this.#extendedUntilMs = undefined;
+    return true;
+  }
+
+  #start(): void {
+    const { nowMs, peerOutbox, promises, sid } = this.#context;
+    const [followers, holders, untilMs] = [this.#followers, this.#holders, this.#extendedUntilMs];
+    const informed = followers.filter((each) => !each.makesPromises || this.#knowsHolders(each));
+    const released = [sid, ...informed.map((each) => each.sid)].filter((each) => !holders.includes(each));
+    const query = { round: ++this.#round, leaderMs: nowMs, holders, released };
+    this.#startedMs = nowMs;
+    promises.follow({ ...query, followerMs: untilMs ?? 0 });
+    for (const follower of followers) {
+      const reply = this.#replies.get(follower);
+      // The reply's time in transit shortens the extension, so the clocks need not agree.
+      const followerMs = reply && untilMs !== undefined ? reply.followerMs + untilMs - reply.receivedMs : 0;
+      if (follower.makesPromises) peerOutbox.send(follower.link, encodeLease({ ...query, followerMs }));
+    }
+    this.#countConsent(nowMs);
+  }
+
+  /** Lets the sessions expire that had timed out at `timeMs`, if a quorum and its holders have reported since. */
+  #countConsent(timeMs: number): void {
+    const { promises, server, sid, tickMs } = this.#context;
+    const hasReplied = (learner: ServedLearner): boolean =>
+      !learner.makesPromises || (this.#replies.get(learner)?.leaderMs ?? -NEVER) >= timeMs;
+    // A holder that has just rejoined has closed its connections, and no longer reports their sessions.
+    const reporters = this.#followers.filter(
+      (each) => hasReplied(each) && timeMs - each.servingSinceMs >= MARGIN_TICKS * tickMs,
+    );
+    const hasReported = (holder: number): boolean =>
+      holder === sid || reporters.some((each) => each.sid === holder);
+    const consents = (learner: ServedLearner): boolean =>
+      !learner.isObserver &&
+      hasReplied(learner) &&
+      (this.#replies.get(learner)?.holders ?? []).every(hasReported);
+    if (promises.holders.every(hasReported) && this.#learners.formQuorum(consents))
+      server?.sessions.allowExpiry(timeMs);
+  }
+}

@@ -1,0 +1,129 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { LeasePromises } from "../../../../src/core/zab/leases/lease-promises.ts";
+import * as packets from "../../../../src/core/zab/packets.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
+import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { hasNode } from "../../../support/zab/findings.ts";
+import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
+
+const TIMEOUT_MS = 4000;
+const STEP_MS = 250;
+
+/** An ensemble that the last voter leads, with a client of server `sid` that holds a lock. */
+function lockedAt(sid: number, down: readonly number[], voters = 3): [PeerCluster, HarnessClient] {
+  const cluster = servingCluster(voters, 0, { ensemble: { detectionTimeMs: 1200 } });
+  cluster.kill(...down);
+  const client = cluster.connect(sid, TIMEOUT_MS);
+  expect(zk.create(client, "/lock", { flags: 1 })).toBe(0);
+  run(cluster, client, 2000);
+  return [cluster, client];
+}
+
+/** Lets the client ping until its connection closes, for at most `ms`. */
+function run(cluster: PeerCluster, client: HarnessClient, ms: number): void {
+  for (let left = ms; left > 0 && !client.isClosed; left -= STEP_MS) {
+    client.request(OpCode.ping);
+    cluster.advance(STEP_MS);
+  }
+}
+
+function isolate(cluster: PeerCluster, sid: number): void {
+  for (const other of cluster.nodes.keys()) {
+    if (other === sid) continue;
+    cluster.block(sid, other);
+    cluster.block(other, sid);
+  }
+}
+
+test.each([
+  ["the leader", 3, 2, [1], 3],
+  ["a follower", 2, 3, [1], 3],
+  ["one of five voters", 3, 4, [1, 2], 5],
+])("%s keeps its clients until syncLimit if no voter is to spare", (_name, sid, silent, down, voters) => {
+  const [cluster, client] = lockedAt(sid, down, voters);
+  isolate(cluster, silent);
+  run(cluster, client, 9000);
+  cluster.release();
+  run(cluster, client, 8000);
+  expect([client.isClosed, hasNode(cluster, sid, "/lock")]).toEqual([false, true]);
+});
+
+test("such a leader resumes the sessions of its silent follower", () => {
+  const [cluster, { sessionId: session, password }] = lockedAt(2, [1]);
+  isolate(cluster, 2);
+  cluster.advance(3000);
+  const again = cluster.open(3);
+  again.send(connectPayload({ timeoutMs: TIMEOUT_MS, session, password }));
+  run(cluster, again, 5000);
+  expect([again.frames.length, again.isClosed]).toEqual([21, false]);
+});
+
+/** Cuts off the lock holder's server and starts the absent voter. Returns whether the lock outlasts the connection. */
+function outlastsConnection(sid: number, restarts: number): boolean {
+  const [cluster, client] = lockedAt(sid, [1]);
+  const other = 5 - sid;
+  cluster.mute(sid);
+  cluster.start(1);
+  for (let left = restarts; left > 0; left--) {
+    run(cluster, client, 500);
+    cluster.kill(other);
+    cluster.start(other);
+  }
+  run(cluster, client, 13_000);
+  expect([client.isClosed, cluster.peer(other).isServing]).toEqual([true, true]);
+  cluster.advance(TIMEOUT_MS / 6);
+  const isKept = hasNode(cluster, other, "/lock");
+  cluster.advance(8000);
+  expect(hasNode(cluster, other, "/lock")).toBe(false);
+  return isKept;
+}
+
+test.each([
+  [3, 0],
+  [2, 0],
+  [3, 2],
+  [2, 2],
+])("a returning voter expires no session that server %i still serves, after %i restarts", (sid, restarts) => {
+  expect(outlastsConnection(sid, restarts)).toBe(true);
+  const spy = vi.spyOn(LeasePromises.prototype, "holders", "get").mockReturnValue([]);
+  onTestFinished(() => spy.mockRestore());
+  expect(outlastsConnection(sid, restarts)).toBe(false);
+});
+
+test("a follower keeps its promise under a leader that asks for no consent", () => {
+  vi.spyOn(LeasePromises.prototype, "holders", "get").mockReturnValue([]);
+  vi.spyOn(packets, "announcesConsent").mockReturnValue(false);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const [cluster, client] = lockedAt(1, [2, 3], 5);
+  cluster.mute(1);
+  cluster.start(2);
+  run(cluster, client, 9000);
+  expect([client.isClosed, hasNode(cluster, 5, "/lock")]).toEqual([false, true]);
+});
+
+test.each([
+  ["the leader is killed", [], [3]],
+  ["its server is killed", [], [2]],
+  ["a voter is absent", [1], []],
+  ["the leader is killed just after a voter has returned", [1], [3]],
+])("a dead client's session expires as on Apache when %s", (_name, down, killed) => {
+  const [cluster, client] = lockedAt(2, down);
+  if (killed.length > 0) cluster.start(...down);
+  run(cluster, client, 500);
+  cluster.drop(client);
+  cluster.kill(...killed);
+  // A report waits for half a tick, and expiry for the end of a tick.
+  cluster.advance(TIMEOUT_MS + 3000);
+  expect(hasNode(cluster, cluster.leader()!, "/lock")).toBe(false);
+});
+
+test("the extension ends when the absent voter returns", () => {
+  const [cluster, client] = lockedAt(3, [1]);
+  cluster.start(1);
+  run(cluster, client, 500);
+  cluster.mute(3);
+  run(cluster, client, 3500);
+  expect(client.isClosed).toBe(true);
+});
