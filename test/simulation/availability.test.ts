@@ -67,8 +67,33 @@ it.each([
   ["a reconnect waits for a quorum", 311],
   ["a follower cannot reach the successor", 1339],
   ["an overdue acknowledgement arrives before the next ping", 1965],
+  ["a held write would outlast its client's timeout", 1115],
+  ["a client tries a follower that is cut off", 208],
+  ["a session is reported early, and its server then loses power", 429],
+  ["a stopping leader is cut off on slow disks", 1740],
 ])("the comparison passes when %s (seed %i)", async (_name, seed) => {
   expect((await compare(scheduleOf(seed))).regressions).toEqual([]);
+});
+
+it.each([
+  ["the last follower pauses", "s3", { ...schedule(1, fault("pause", [1], 8000)), running: 2 }],
+  [
+    "the leader pauses on disks that are too slow for an election",
+    "s2",
+    schedule(2000, fault("pause", [0], 8000)),
+  ],
+])("no client of a running member is disconnected when %s", async (_name, host, faulty) => {
+  const { clients, failure } = await runSchedule(faulty, false);
+  const own = clients.filter(({ name }) => name.startsWith(host));
+  expect([failure, ...own.map(({ disconnectedMs }) => disconnectedMs)]).toEqual([
+    undefined,
+    0,
+    0,
+    0,
+    0,
+    0,
+    0,
+  ]);
 });
 
 it("a leader that has missed the reports of its silence rejoins at once, with its clients", async () => {

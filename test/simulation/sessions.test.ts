@@ -149,8 +149,12 @@ async function partitionAtRandom(seed: number): Promise<number> {
     async ({ cluster: { members, network }, idlers, wait }) => {
       for (let round = 0; round < 3; round++) {
         const clients: WorkloadClient[] = [];
-        for (const each of members) clients.push(...(await idlers(each)));
         const aside = members[rng.below(3)]!;
+        // The leases are extended while another voter is absent. It returns during the partition.
+        const absent = round === 1 ? members[(aside.sid + rng.below(2)) % 3] : undefined;
+        absent?.kill();
+        await wait(1000);
+        for (const each of members) if (each !== absent) clients.push(...(await idlers(each)));
         for (const { host } of members.filter((each) => each !== aside)) {
           for (const [from, to] of [
             [aside.host, host],
@@ -160,7 +164,8 @@ async function partitionAtRandom(seed: number): Promise<number> {
             else network.path(from, to).slowerByMs = rng.below(600);
           }
         }
-        await wait(9000);
+        absent?.start();
+        await wait(absent === undefined ? 9000 : 17_000);
         network.healAll();
         await wait(12_000);
         for (const { client } of clients) client.close().catch(() => {});

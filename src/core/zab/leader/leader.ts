@@ -433,7 +433,6 @@ export class Leader implements Role {
   tick(): void {
     this.#leadership.proposals?.sendIfDue();
     const { nowMs, tickMs, initLimitMs, server } = this.#context;
-    if (this.isServing) this.#leases.tick(nowMs >= this.#nextPingMs);
     if (nowMs >= this.#nextPingMs || (server !== null && nowMs >= server.sessions.nextDeadline))
       this.#expiryPause.check();
     if (nowMs >= this.#leadership.deadlineMs) {
@@ -446,7 +445,11 @@ export class Leader implements Role {
       return;
     }
     this.#transfer.advance();
-    if (this.#isStopped || nowMs < this.#nextPingMs) return;
+    if (this.#isStopped) return;
+    if (nowMs < this.#nextPingMs) {
+      this.#leases.tick(false);
+      return;
+    }
     this.#nextPingMs = nowMs + tickMs / 2;
     this.#isTickDue = !this.#isTickDue;
     if (!this.#isTickDue && this.isServing && !this.#hasQuorum()) {
@@ -454,6 +457,7 @@ export class Leader implements Role {
       return;
     }
     this.#learners.ping(this.lastProposed);
+    if (this.isServing) this.#leases.tick(true);
   }
 
   #hasQuorum(): boolean {

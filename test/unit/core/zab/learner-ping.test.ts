@@ -22,6 +22,7 @@ function answered(count: number): number[] {
   const sent: Uint8Array[] = [];
   const context = {
     options: { rng: createPrng(1) },
+    promises: { hasPromised: false },
     server: { sessions: { takeTouched: () => sessions } },
   } as unknown as PeerContext;
   const link = { send: (bytes: Uint8Array) => void sent.push(bytes) } as unknown as LeaderLink;

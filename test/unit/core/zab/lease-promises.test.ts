@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { LeasePromises } from "../../../../src/core/zab/leases/lease-promises.ts";
-import * as packets from "../../../../src/core/zab/packets.ts";
+import { UPTODATE_BULK_PACKET } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
@@ -60,12 +60,21 @@ test("such a leader resumes the sessions of its silent follower", () => {
   expect([again.frames.length, again.isClosed]).toEqual([21, false]);
 });
 
-/** Cuts off the lock holder's server and starts the absent voter. Returns whether the lock outlasts the connection. */
+/** Cuts off server `sid` before it learns that the absent voter has returned. */
+function replace(cluster: PeerCluster, sid: number): void {
+  // A voter joins a serving leader only with the votes of its quorum.
+  if (sid === 2) cluster.hold(3, 2);
+  else cluster.mute(3);
+  cluster.start(1);
+  cluster.advance(STEP_MS);
+  cluster.mute(sid);
+}
+
+/** Returns whether the lock outlasts the connection of its holder, whose server is replaced. */
 function outlastsConnection(sid: number, restarts: number): boolean {
   const [cluster, client] = lockedAt(sid, [1]);
   const other = 5 - sid;
-  cluster.mute(sid);
-  cluster.start(1);
+  replace(cluster, sid);
   for (let left = restarts; left > 0; left--) {
     run(cluster, client, 500);
     cluster.kill(other);
@@ -94,13 +103,20 @@ test.each([
 
 test("a follower keeps its promise under a leader that asks for no consent", () => {
   vi.spyOn(LeasePromises.prototype, "holders", "get").mockReturnValue([]);
-  vi.spyOn(packets, "announcesConsent").mockReturnValue(false);
-  onTestFinished(() => void vi.restoreAllMocks());
   const [cluster, client] = lockedAt(1, [2, 3], 5);
+  // The next leader sends the UPTODATE of an earlier version.
+  const toggleConsent = (): unknown => (UPTODATE_BULK_PACKET[19]! ^= 4);
+  toggleConsent();
+  onTestFinished(() => void [toggleConsent(), vi.restoreAllMocks()]);
   cluster.mute(1);
-  cluster.start(2);
+  cluster.kill(5);
+  cluster.start(2, 5);
   run(cluster, client, 9000);
-  expect([client.isClosed, hasNode(cluster, 5, "/lock")]).toEqual([false, true]);
+  expect([cluster.peer(4).state, client.isClosed, hasNode(cluster, 5, "/lock")]).toEqual([
+    "following",
+    false,
+    true,
+  ]);
 });
 
 test.each([
