@@ -3,6 +3,7 @@ import { compare } from "../../sim/availability/comparison.ts";
 import { type Fault, type Schedule, scheduleOf } from "../../sim/availability/schedule.ts";
 import { runSchedule } from "../../sim/availability/schedule-run.ts";
 import { ScriptedCluster } from "../../sim/damage/scripted-cluster.ts";
+import { SessionTracker } from "../../src/core/session/session-tracker.ts";
 import { FlushProbe } from "../../src/core/zab/failure-detection/flush-probe.ts";
 import { ExpiryPause } from "../../src/core/zab/leader/expiry-pause.ts";
 import { Leader } from "../../src/core/zab/leader/leader.ts";
@@ -30,6 +31,14 @@ function abandonSuccessor(): void {
   vi.spyOn(Leader.prototype, "isQuorumConnected", "get").mockReturnValue(true);
 }
 
+function expireWithoutQuorum(): void {
+  const { allowExpiry } = SessionTracker.prototype;
+  vi.spyOn(ExpiryPause.prototype, "check").mockReturnValue();
+  vi.spyOn(SessionTracker.prototype, "allowExpiry").mockImplementation(function (this: SessionTracker) {
+    allowExpiry.call(this, Number.POSITIVE_INFINITY);
+  });
+}
+
 it.each<[string, number, () => unknown]>([
   ["the leader stops on slow disks", 223, abandonSuccessor],
   [
@@ -37,7 +46,7 @@ it.each<[string, number, () => unknown]>([
     151,
     () => vi.spyOn(FlushProbe.prototype, "durationMs").mockReturnValue(0),
   ],
-  ["the followers pause", 57, () => vi.spyOn(ExpiryPause.prototype, "check").mockReturnValue()],
+  ["the followers pause", 57, expireWithoutQuorum],
 ])("the comparison passes when %s (seed %i), and finds a planted bug", async (_name, seed, plant) => {
   expect((await compare(scheduleOf(seed))).regressions).toEqual([]);
   plant();

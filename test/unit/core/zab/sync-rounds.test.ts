@@ -74,7 +74,8 @@ describe("a sync", () => {
     sync(second);
     const answeredAtReply: number[][] = [];
     cluster.arrived = ({ type, zxid }, from) => {
-      if (type === PacketType.PING && from !== 3)
+      // A report of sessions that precedes every ping has the zxid 0.
+      if (type === PacketType.PING && from !== 3 && zxid !== 0)
         answeredAtReply.push([epochOf(zxid), first.frames.length, second.frames.length]);
     };
     cluster.release();
