@@ -78,10 +78,14 @@ export function isMoveProbe({ sessionId, passwd }: ConnectRequest): boolean {
   return sessionId.isZero() && passwd !== null && PROBE_MARK.equals(passwd);
 }
 
-/** Returns the lowest position that a server can replay from, if this whole frame accepts a probe. */
-export function journalStartOf(reply: Uint8Array): Zxid | undefined {
-  const isReady = intAt(reply, 4) === MOVE_XID && intAt(reply, 16) === MoveNotice.ready;
-  return isReady ? zxidFromHalves(intAt(reply, 8), intAt(reply, 12)) : undefined;
+/** The int of the notice `ready` if a handshake may follow on the probe's connection. Earlier versions close it. */
+export const PROBE_STAYS_OPEN = 1;
+
+/** Decodes a whole frame if it accepts a probe. `journalStart` is the lowest position that the server can replay from. */
+export function probeReplyOf(reply: Uint8Array): { journalStart: Zxid; staysOpen: boolean } | undefined {
+  if (intAt(reply, 4) !== MOVE_XID || intAt(reply, 16) !== MoveNotice.ready) return undefined;
+  const journalStart = zxidFromHalves(intAt(reply, 8), intAt(reply, 12));
+  return { journalStart, staysOpen: intAt(reply, 20) === PROBE_STAYS_OPEN };
 }
 
 /** Whether a client's first frame, which may be malformed, uses the extension. */

@@ -21,13 +21,29 @@ function encodeConfigWatch(): Buffer {
   return Buffer.from(writer.bytes());
 }
 
+/** Hides the client addresses from one connection. */
+export class ConfigFilter {
+  /** The xids of the pending reads with a watch. */
+  readonly #xids: number[] = [];
+
+  requested(request: Buffer): void {
+    if (isConfigWatch(request)) this.#xids.push(intAt(request, 0));
+  }
+
+  filtered(reply: Buffer): Buffer {
+    if (this.#xids.length === 0 || this.#xids[0] !== intAt(reply, 0)) return reply;
+    this.#xids.shift();
+    return withoutClientAddresses(reply);
+  }
+}
+
 /** Whether a request reads the configuration with a watch. */
-export function isConfigWatch(request: Buffer): boolean {
+function isConfigWatch(request: Buffer): boolean {
   return request.length === XID_BYTES + CONFIG_WATCH.length && CONFIG_WATCH.compare(request, XID_BYTES) === 0;
 }
 
 /** Removes the client addresses from the reply to such a request. A reply without data is returned unchanged. */
-export function withoutClientAddresses(reply: Buffer): Buffer {
+function withoutClientAddresses(reply: Buffer): Buffer {
   const statAt = DATA_AT + intAt(reply, REPLY_HEADER_BYTES);
   if (statAt <= DATA_AT || statAt + Stat.bytesMin !== reply.length) return reply;
   const text = reply.toString("latin1", DATA_AT, statAt).replace(/^(server\.[^;\n]*);.*/gm, "$1");

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { invariant } from "../base/invariant.ts";
 import type { Clock, Log, Timer } from "../base/ports.ts";
-import type { ClientLink, ClientLinkHandler, ExternalLogin } from "../client/client-ports.ts";
+import type { ExternalLogin } from "../client/client-ports.ts";
 import type { LinkFailure } from "../client/machine/ready.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 import { MovingLink } from "../client/move/moving-link.ts";
@@ -12,7 +12,7 @@ import { JuteWriter } from "../protocol/jute-writer.ts";
 import { intAt } from "../protocol/move-wire.ts";
 import { OpCode, Xid } from "../protocol/opcode.ts";
 import type { ClientConnection } from "../transport/client-connection.ts";
-import { isConfigWatch, withoutClientAddresses } from "./config-filter.ts";
+import { ConfigFilter } from "./config-filter.ts";
 import type { FrameBatch, FrameSink } from "./frame-batch.ts";
 import { KERBEROS_ADVICE, type OwnLogin } from "./own-login.ts";
 import type { ProxyCounters } from "./proxy-status.ts";
@@ -27,11 +27,10 @@ const REQUEST_OVERHEAD_BYTES = 200;
 export const REPLY_BYTES_TO_PAUSE = 1024 * 1024;
 /** A session whose watched paths take more than this can no longer move. */
 const WATCH_BYTES_MAX = 64 * 1024 * 1024;
-/** The servers' health is checked when a client's handshake takes longer than this. */
-const SLOW_HANDSHAKE_MS = 200;
 
 const REQUEST_HEADER_BYTES = 8;
 const LAST_ZXID_AT = 4;
+const SESSION_ID_AT = 16;
 const REPLY_HEADER_BYTES = 16;
 const REPLY_ERROR_AT = 12;
 
@@ -64,15 +63,14 @@ export class ProxiedSession {
   readonly #login: OwnLogin;
   readonly #sasl: ExternalLogin | undefined;
   readonly #replies: FrameReader;
-  #link: MovingLink;
+  #link: MovingLink<ServerLink>;
   /** The server's reply to the handshake, while the client may still replace the proxy's SASL login by its own. */
   #granted: Buffer | undefined;
   #server: PooledServer<ProxiedSession> | undefined;
   /** The server that has last accepted the session. A failed move is reported as its loss. */
   #home: PooledServer<ProxiedSession> | undefined;
   #socket: ServerLink | undefined;
-  /** The xids of the pending reads whose replies must not show the servers' client addresses. */
-  readonly #configWatches: number[] = [];
+  readonly #config = new ConfigFilter();
   /** Whether the client has sent anything but its handshake, pings and steps of a login. */
   #hasRequested = false;
   #phase: "new" | "connecting" | "reconnecting" | "connected" | "closing" | "ended" = "new";
@@ -85,38 +83,36 @@ export class ProxiedSession {
   #isDraining = false;
   #awaitsDrain = false;
 
-  constructor(client: ClientConnection, first: DialTarget, context: SessionContext) {
+  constructor(client: ClientConnection, handshake: Buffer, first: DialTarget, context: SessionContext) {
     this.#client = client;
     this.#context = context;
     this.#login = context.login;
     this.#sasl = context.login.newSasl?.();
     this.#replies = new FrameReader(context.frameBytesMax);
-    this.#link = this.#openLink(first, context.lendsSasl);
+    const isNewSession = (intAt(handshake, SESSION_ID_AT) | intAt(handshake, SESSION_ID_AT + 4)) === 0;
+    this.#link = this.#openLink(first, context.lendsSasl, isNewSession);
   }
 
-  #openLink(server: DialTarget, lendsSasl: boolean): MovingLink {
+  #openLink(server: DialTarget, lendsSasl: boolean, isNewSession = false): MovingLink<ServerLink> {
     const start = (): ExternalLogin => this.#sasl!;
     const matches = (user: string, token: Uint8Array): boolean => this.#canRepeatLogin(user, token);
     const { clock, timer, pool, dialer, frameBytesMax } = this.#context;
-    return new MovingLink(
+    return new MovingLink<ServerLink>(
       {
         server,
         servers: () => pool.rotation(clock.now().elapsedMs),
         isProxied: true,
+        isNewSession,
         requestBytesMax: frameBytesMax,
         replyBytesMax: frameBytesMax,
         watchBytesMax: WATCH_BYTES_MAX,
         login: lendsSasl && this.#sasl ? { kind: "lent", start } : { kind: "matched", start, matches },
         isReadingPaused: () => this.#socket?.isPaused === true,
       },
-      {
-        clock,
-        timer,
-        dial: (target, handler) => this.#dial(target, handler),
-        dialProbe: (target, handler) => dialer.dial(target, handler),
-      },
+      { clock, timer, dial: (target, handler) => dialer.dial(target, handler) },
       {
         opened() {},
+        using: (target, socket) => this.#use(target, socket),
         received: (bytes) => this.fromServer(bytes),
         attemptFailed: ({ message }) => this.#serverFailed(message),
         closed: (failure) => this.#serverLost(failure),
@@ -161,7 +157,7 @@ export class ProxiedSession {
       if (type === OpCode.ping) this.#awaitsPing = true;
       else if (frame.readInt32BE(0) >= 0) this.#pending++;
       this.#hasRequested ||= type !== OpCode.ping && type !== OpCode.sasl;
-      if (hidesClientAddresses && isConfigWatch(frame)) this.#configWatches.push(frame.readInt32BE(0));
+      if (hidesClientAddresses) this.#config.requested(frame);
       if (type === OpCode.closeSession && this.#phase === "connected") this.#phase = "closing";
     }
     requests.add(this.#toServer, frame);
@@ -220,7 +216,7 @@ export class ProxiedSession {
       for (let frame = this.#replies.next(); frame !== undefined; frame = this.#replies.next()) {
         if (!this.#isForClient(frame)) continue;
         counters.replies++;
-        replies.add(this.#toClient, this.#filtered(frame));
+        replies.add(this.#toClient, this.#config.filtered(frame));
       }
     } catch (error) {
       if (!(error instanceof FrameLengthError)) throw error;
@@ -229,12 +225,6 @@ export class ProxiedSession {
     replies.flush();
     if (wasConnecting && this.#phase === "connected") this.#connected();
     this.#regulate();
-  }
-
-  #filtered(reply: Buffer): Buffer {
-    if (this.#configWatches.length === 0 || this.#configWatches[0] !== intAt(reply, 0)) return reply;
-    this.#configWatches.shift();
-    return withoutClientAddresses(reply);
   }
 
   #isForClient(frame: Buffer): boolean {
@@ -276,27 +266,13 @@ export class ProxiedSession {
 
   // Servers
 
-  #dial(target: DialTarget, handler: ClientLinkHandler): ClientLink {
-    const { pool, dialer } = this.#context;
+  #use(target: DialTarget, socket: ServerLink): void {
+    const { pool } = this.#context;
     // A move is a sign that the health of the servers has changed.
     if (this.#phase === "connected") pool.recheck();
     this.#leaveServer();
     this.#server = pool.dialled(target, this);
-    this.#socket = dialer.dial(target, handler);
-    this.#watchHandshake(this.#socket, handler);
-    return this.#socket;
-  }
-
-  /** A new session has a long deadline, because it waits for the disks. A health check reveals a dead machine sooner. */
-  #watchHandshake(socket: ServerLink, handler: ClientLinkHandler): void {
-    const { pool, timer } = this.#context;
-    timer.after(SLOW_HANDSHAKE_MS, () => {
-      if (socket !== this.#socket || this.#phase !== "connecting") return;
-      pool.recheck();
-      if (this.#server?.health === "silent" && pool.has("serving"))
-        handler.closed({ kind: "lost", message: this.#server.problem });
-      else this.#watchHandshake(socket, handler);
-    });
+    this.#socket = socket;
   }
 
   #leaveServer(): void {

@@ -1,3 +1,4 @@
+import type { Buffer } from "node:buffer";
 import type { Clock, Log } from "../base/ports.ts";
 import type { Client } from "../client/client.ts";
 import { dialOptions } from "../client/connect.ts";
@@ -184,7 +185,7 @@ export class SessionProxy {
           context.timer.after(GREETING_MS, () => connection.destroy()),
         ),
       frame: (connection, bytes) =>
-        (this.#sessions.get(connection) ?? this.#begin(connection))?.fromClient(bytes),
+        (this.#sessions.get(connection) ?? this.#begin(connection, bytes))?.fromClient(bytes),
       command: (connection, word, argument) => {
         this.#others.get(connection)?.();
         respondToWord(words, connection, word, argument);
@@ -198,11 +199,11 @@ export class SessionProxy {
     };
   }
 
-  #begin(connection: ClientConnection): ProxiedSession | undefined {
+  #begin(connection: ClientConnection, handshake: Buffer): ProxiedSession | undefined {
     this.#forgetOther(connection);
     const [server] = this.#context.pool.rotation(this.#ports.clock.now().elapsedMs);
     if (server === undefined) return void connection.destroy();
-    const session = new ProxiedSession(connection, server, this.#context);
+    const session = new ProxiedSession(connection, handshake, server, this.#context);
     this.#sessions.set(connection, session);
     return session;
   }

@@ -10,8 +10,17 @@ import { ServerList } from "./server-list.ts";
  */
 const ATTEMPT_MS_MIN = 1_000;
 const ATTEMPT_MS_MAX = 10_000;
+const RESUME_MS_MAX = 2_500;
 /** The maximum random delay after a connection loss, so that a dead server's clients do not all reconnect at once. */
 const LOSS_JITTER_MS = 100;
+
+/**
+ * How long a server may take to resume a session that has little time left. That needs a round trip to the leader, but
+ * no flush. Each timeout doubles the next, in case all servers are slow.
+ */
+export function resumeAttemptMs(sessionTimeoutMs: number, timeouts: number): number {
+  return Math.min(sessionTimeoutMs / 6, RESUME_MS_MAX) * 2 ** timeouts;
+}
 
 /** Tracks connection attempts: which server to try next, how long to wait first, and why earlier attempts failed. */
 export class Attempts {
@@ -20,6 +29,10 @@ export class Attempts {
   readonly #failures = new Map<string, ConnectionError>();
   /** The number of rounds in which every server has failed. */
   #rounds = 0;
+  /** The attempts that have timed out since the last connection. */
+  #timeouts = 0;
+  /** Whether a failed move has used up a part of the session's timeout. */
+  followsMove = false;
   /** The error of the most recent failed attempt or lost connection. */
   lastFailure: ConnectionError | undefined;
 
@@ -33,23 +46,25 @@ export class Attempts {
     return [...this.#failures.values()];
   }
 
-  /** How long one attempt may take. */
-  get timeoutMs(): number {
-    return Math.min(
-      ATTEMPT_MS_MAX,
-      Math.max(ATTEMPT_MS_MIN, this.#options.sessionTimeoutMs / this.list.size),
-    );
+  /** How long one attempt may take. A new session waits for the disks, so its time grows if the link hedges it. */
+  timeoutMs(isNewSession: boolean): number {
+    const { sessionTimeoutMs, movesSession } = this.#options;
+    const ms = Math.min(ATTEMPT_MS_MAX, Math.max(ATTEMPT_MS_MIN, sessionTimeoutMs / this.list.size));
+    if (isNewSession && movesSession)
+      return Math.max(ms, Math.min(ms * 2 ** this.#timeouts, sessionTimeoutMs));
+    return this.followsMove ? Math.min(ms, resumeAttemptMs(sessionTimeoutMs, this.#timeouts)) : ms;
   }
 
   succeeded(server: ServerAddress): void {
     this.list.succeeded();
-    this.#rounds = 0;
+    this.#rounds = this.#timeouts = 0;
     this.#failures.delete(formatAddress(server));
   }
 
   /** Records the failure and returns the delay in milliseconds before the next attempt. */
   failed(server: ServerAddress, failure: LinkFailure, wasServing: boolean): number {
     const { kind, message, cause, silentServer } = failure;
+    if (kind === "timeout") this.#timeouts++;
     // The session has no time to wait for the same servers again.
     if (silentServer !== undefined) this.list.continueAfter(silentServer);
     const name = formatAddress(server);

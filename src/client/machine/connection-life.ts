@@ -190,7 +190,7 @@ export class ConnectionLife {
     const server = this.#isCheck ? this.#server! : this.#attempts.list.next();
     this.#server = server;
     this.#phase = "dialing";
-    this.#attemptEndsMs = nowMs + this.#attempts.timeoutMs;
+    this.#attemptEndsMs = nowMs + this.#attempts.timeoutMs(this.session === undefined);
     this.dial = { link: ++this.#link, server };
     this.#frames = new FrameReader(this.#options.replyBytesMax);
   }
@@ -198,9 +198,9 @@ export class ConnectionLife {
   /** More servers mean less time for each, beginning with this attempt. */
   resolved(servers: number): void {
     if (this.#phase !== "dialing") return;
-    const beganMs = this.#attemptEndsMs - this.#attempts.timeoutMs;
+    const beganMs = this.#attemptEndsMs - this.#attempts.timeoutMs(this.session === undefined);
     this.#attempts.list.resolved(this.#server!.host, servers);
-    this.#attemptEndsMs = beganMs + this.#attempts.timeoutMs;
+    this.#attemptEndsMs = beganMs + this.#attempts.timeoutMs(this.session === undefined);
   }
 
   opened(nowMs: number): void {
@@ -403,6 +403,7 @@ export class ConnectionLife {
   #lost(failure: LinkFailure, nowMs: number): void {
     const wasServing = this.#phase === "serving";
     if (wasServing) this.#rollback.disconnected(this.session!.timeoutMs, nowMs);
+    if (wasServing) this.#attempts.followsMove = this.#isLinkMoving;
     const mayBeRolledBack = failure.kind === "rejected" && !this.#isCheck && this.#flow.lastZxid > 0;
     if (mayBeRolledBack && this.#rollback.isDue(nowMs)) {
       this.#disconnect();
@@ -449,7 +450,7 @@ export class ConnectionLife {
 
   linkMoved(server: DialTarget, pauseMs: number): void {
     const message = `the session has moved from ${formatAddress(this.#server!)} to ${formatAddress(server)} in ${Math.round(pauseMs)} ms`;
-    this.#flow.calls.deliver({ kind: "notice", message });
+    if (this.isServing) this.#flow.calls.deliver({ kind: "notice", message });
     this.#server = server;
     this.#attempts.list.continueAfter(server);
   }

@@ -1,12 +1,7 @@
 import { MOVE_LEASE } from "../../protocol/move-wire.ts";
-import type { ConnectRequest } from "../../protocol/records/proto.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const MOVE_MS_MAX = 5_000;
-/** As for a direct client. With less, a slow ensemble would admit direct clients only. */
-const NEW_SESSION_MS_MAX = 10_000;
-/** By default, servers raise a shorter session timeout to this. */
-const TIMEOUT_MS_MIN = 4_000;
 // These are fractions of the session's timeout.
 /** The longest move after a connection has closed, as for a hold. */
 const MOVE = 1 / 3;
@@ -39,20 +34,12 @@ export class MoveDeadlines {
     return this.deliveredMs + this.timeoutMs * READ_TIMEOUT;
   }
 
-  get attemptMsMax(): number {
-    return this.#moveMsMax / 2;
-  }
-
-  get #moveMsMax(): number {
-    return Math.min(this.timeoutMs * MOVE, MOVE_MS_MAX);
-  }
-
   /**
    * When a move must be complete. A server warns of an expiry by closing the connection, which must not be hidden
    * beyond the lease. While the previous connection stays open, there is nothing to hide.
    */
   moveEndsMs(nowMs: number, isPreviousOpen: boolean): number {
-    const endsMs = Math.min(nowMs + this.#moveMsMax, this.leaseEndsMs);
+    const endsMs = Math.min(nowMs + this.timeoutMs * MOVE, nowMs + MOVE_MS_MAX, this.leaseEndsMs);
     return isPreviousOpen ? Math.max(endsMs, this.readTimeoutAtMs) : endsMs;
   }
 
@@ -73,17 +60,4 @@ export class MoveDeadlines {
       this.leaseEndsMs - this.timeoutMs * LEASE_MIN,
     );
   }
-}
-
-/**
- * How long a server may take for the handshake, and again for the login, with which a proxied connection begins.
- * A new session waits for the disks, and divides its timeout among the addresses as a direct client does. A resumed
- * one has little time left. Each timeout doubles the next, in case all servers are slow.
- */
-export function firstAttemptMs(request: ConnectRequest, addresses: number, timeouts: number): number {
-  const timeoutMs = Math.max(request.timeOut, TIMEOUT_MS_MIN);
-  const ms = request.sessionId.isZero()
-    ? Math.min(timeoutMs / Math.min(addresses, 3), NEW_SESSION_MS_MAX)
-    : Math.min(timeoutMs * MOVE, MOVE_MS_MAX) / 2;
-  return ms * 2 ** Math.min(timeouts, 2);
 }

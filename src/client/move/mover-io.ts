@@ -1,5 +1,6 @@
 import type { LinkFailure, LoginStep } from "../machine/ready.ts";
 import type { DialTarget } from "../machine/server-list.ts";
+import { FrameRelay } from "./frame-relay.ts";
 
 /** When the host logs in by SASL. */
 export type MoverLogin =
@@ -37,8 +38,8 @@ export interface MoverReady {
   /** Close the connection to the server, and ignore its later events. See `SessionMover.keepsPrevious` first. */
   readonly hangsUp: boolean;
   readonly dial: DialTarget | undefined;
-  /** Probe these servers, each on a connection of its own. */
-  readonly probes: readonly DialTarget[] | undefined;
+  /** Probe these servers, each on a connection of its own, with this deadline. */
+  readonly probes: { readonly servers: readonly DialTarget[]; readonly endsMs: number } | undefined;
   readonly toServer: readonly Uint8Array[];
   readonly toApplication: readonly Uint8Array[];
   /** Perform this step of the login, and report its result unless the connection has been closed by then. */
@@ -47,4 +48,49 @@ export interface MoverReady {
   readonly moved: { readonly server: DialTarget; readonly pauseMs: number } | undefined;
   /** The application must see a connection loss. */
   readonly ended: LinkFailure | undefined;
+}
+
+/** Collects the next {@link MoverReady}. */
+export class MoverOutput {
+  readonly requests: FrameRelay;
+  readonly replies: FrameRelay;
+  failed: MoverReady["failed"];
+  dial: MoverReady["dial"];
+  probes: MoverReady["probes"];
+  login: MoverReady["login"];
+  moved: MoverReady["moved"];
+  ended: MoverReady["ended"];
+  #hangsUp = false;
+
+  constructor({ requestBytesMax, replyBytesMax }: MoverOptions) {
+    this.requests = new FrameRelay(requestBytesMax);
+    this.replies = new FrameRelay(replyBytesMax);
+  }
+
+  /** Drops the work for the current connection to a server. */
+  hangUp(): void {
+    this.#hangsUp = true;
+    this.dial = this.probes = this.login = undefined;
+    this.requests.take();
+    this.replies.restart();
+  }
+
+  take(): MoverReady {
+    const { failed, dial, probes, login, moved, ended } = this;
+    const hangsUp = this.#hangsUp;
+    const toServer = this.requests.take();
+    this.#hangsUp = false;
+    this.failed = this.dial = this.probes = this.login = this.moved = this.ended = undefined;
+    return {
+      failed,
+      hangsUp,
+      dial,
+      probes,
+      toServer,
+      toApplication: this.replies.take(),
+      login,
+      moved,
+      ended,
+    };
+  }
 }

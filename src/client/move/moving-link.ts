@@ -2,7 +2,8 @@ import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientLink, ClientLinkHandler, ClientPorts, ExternalLogin } from "../client-ports.ts";
 import type { LinkFailure, LoginResult, LoginStep } from "../machine/ready.ts";
 import type { DialTarget } from "../machine/server-list.ts";
-import type { MoverLogin, MoverOptions } from "./mover-io.ts";
+import { HedgedLink } from "./hedged-link.ts";
+import type { MoverLogin, MoverOptions, MoverReady } from "./mover-io.ts";
 import { ServerProbes } from "./server-probes.ts";
 import { SessionMover } from "./session-mover.ts";
 
@@ -11,11 +12,15 @@ const NEVER = Number.POSITIVE_INFINITY;
 export interface MovingLinkOptions extends MoverOptions {
   /** `start` is called for each login. The caller closes what it returns, so that it can be shared. */
   readonly login?: (MoverLogin & { start(): ExternalLogin }) | undefined;
+  /** Whether the application asks for a new session, which can be requested from several servers at once. */
+  readonly isNewSession?: boolean | undefined;
   /** Whether the host has stopped reading from the server, for back pressure. */
   readonly isReadingPaused?: (() => boolean) | undefined;
 }
 
-export interface MovingLinkHandler extends ClientLinkHandler {
+export interface MovingLinkHandler<Link = ClientLink> extends ClientLinkHandler {
+  /** The session uses this connection from now on, or attempts to. */
+  using?(server: DialTarget, link: Link): void;
   /** The link has begun or ceased to hold back new requests for a move. */
   moving?(isMoving: boolean): void;
   /** The server that was dialled last has not taken the session. */
@@ -24,24 +29,23 @@ export interface MovingLinkHandler extends ClientLinkHandler {
   moved?(server: DialTarget, pauseMs: number): void;
 }
 
-export interface MovingLinkPorts extends Pick<ClientPorts, "clock" | "timer" | "dial"> {
-  /** Opens a connection that carries no session. The default is `dial`. */
-  readonly dialProbe?: ClientPorts["dial"];
+export interface MovingLinkPorts<Link> extends Pick<ClientPorts, "clock" | "timer"> {
+  readonly dial: (server: DialTarget, handler: ClientLinkHandler) => Link;
 }
 
 /**
  * A connection that outlasts its server. It drives a {@link SessionMover}, and looks like an ordinary link to the
  * client and to the proxy. `closed` is reported only if the session cannot move.
  */
-export class MovingLink implements ClientLink {
+export class MovingLink<Link extends ClientLink = ClientLink> implements ClientLink {
   readonly #options: MovingLinkOptions;
-  readonly #ports: MovingLinkPorts;
-  readonly #handler: MovingLinkHandler;
+  readonly #ports: MovingLinkPorts<Link>;
+  readonly #handler: MovingLinkHandler<Link>;
   readonly #mover: SessionMover;
   #link: ClientLink | undefined;
   /** The connection that the session has left, while it is kept open. */
   #previous: ClientLink | undefined;
-  #probes: ServerProbes | undefined;
+  #probes: ServerProbes<Link> | undefined;
   #login: ExternalLogin | undefined;
   #hasOpened = false;
   #isClosed = false;
@@ -53,7 +57,7 @@ export class MovingLink implements ClientLink {
   #tickAtMs = NEVER;
   #cancelTick: (() => void) | undefined;
 
-  constructor(options: MovingLinkOptions, ports: MovingLinkPorts, handler: MovingLinkHandler) {
+  constructor(options: MovingLinkOptions, ports: MovingLinkPorts<Link>, handler: MovingLinkHandler<Link>) {
     this.#options = options;
     this.#ports = ports;
     this.#handler = handler;
@@ -145,8 +149,8 @@ export class MovingLink implements ClientLink {
     if (!keepsPrevious || moved !== undefined) this.#closePrevious();
     if (keepsPrevious && this.#previous === undefined) [this.#previous, this.#link] = [this.#link, undefined];
     if (hangsUp) this.#hangUp();
-    if (this.#probes !== undefined && !this.#mover.isProbing) this.#closeProbes();
     if (dial !== undefined) this.#dial(dial);
+    if (this.#probes !== undefined && !this.#mover.isProbing) this.#closeProbes();
     if (probes !== undefined) this.#probe(probes);
     for (const bytes of toServer) this.#link?.write(bytes);
     if (this.#mover.isMoving && !this.#isMoving) handler.moving?.((this.#isMoving = true));
@@ -164,7 +168,7 @@ export class MovingLink implements ClientLink {
 
   #dial(server: DialTarget): void {
     const isFirst = server === this.#options.server && !this.#hasOpened;
-    const link = this.#ports.dial(server, {
+    const handler: ClientLinkHandler = {
       resolved: (servers) => {
         if (isFirst) this.#handler.resolved?.(servers);
       },
@@ -186,20 +190,33 @@ export class MovingLink implements ClientLink {
         else this.#mover.lost(failure, this.#nowMs);
         this.#perform();
       },
-    });
-    this.#link = link;
+    };
+    const probed = this.#probes?.take(server, handler);
+    const hedged =
+      this.#options.isNewSession && !this.#mover.isMoving ? this.#hedge(server, handler) : undefined;
+    const first = probed ?? hedged?.first ?? this.#ports.dial(server, handler);
+    const link: ClientLink = (this.#link = hedged ?? first);
+    this.#handler.using?.(server, first);
+    if (probed !== undefined) handler.opened();
   }
 
-  #probe(servers: readonly DialTarget[]): void {
-    const ports = this.#ports;
-    this.#probes ??= new ServerProbes(
-      (server, handler) => ports.dialProbe?.(server, handler) ?? ports.dial(server, handler),
-      (server, journalStart, sentMs) => {
-        this.#mover.probeAccepted(server, journalStart, sentMs, this.#nowMs);
-        this.#perform();
-      },
-    );
-    this.#probes.send(servers, this.#nowMs);
+  #hedge(first: DialTarget, handler: ClientLinkHandler): HedgedLink<Link> {
+    const { timer, dial } = this.#ports;
+    const replaced = (server: DialTarget, link: Link): void => {
+      this.#mover.redirected(server);
+      this.#handler.attemptFailed?.({ kind: "timeout", message: "did not answer in time" });
+      this.#handler.using?.(server, link);
+    };
+    return new HedgedLink(first, { timer, dial, servers: this.#options.servers, replaced }, handler);
+  }
+
+  #probe({ servers, endsMs }: NonNullable<MoverReady["probes"]>): void {
+    this.#probes ??= new ServerProbes(this.#ports.dial, (server, journalStart) => {
+      const isUseful = this.#mover.probeAccepted(server, journalStart, this.#nowMs);
+      this.#perform();
+      return isUseful;
+    });
+    this.#probes.send(servers, this.#nowMs, endsMs);
   }
 
   #logIn(step: LoginStep): void {

@@ -41,6 +41,16 @@ export class Negotiation {
     return this.#session?.timeOut ?? 0;
   }
 
+  /** Whether the application has asked for a new session, and no server has granted it yet. */
+  get isCreating(): boolean {
+    return this.#session === undefined && this.request?.sessionId.isZero() === true;
+  }
+
+  /** Forgets a session that the application has not been told of. */
+  restart(): void {
+    this.#session = undefined;
+  }
+
   /** Returns the payload of the ConnectRequest that is sent now. */
   nextRequest(isMove: boolean, nowMs: number): Uint8Array {
     // An abandoned request for a new session concerns another session.

@@ -1,63 +1,87 @@
 import { Buffer } from "node:buffer";
-import { encodeMoveProbe, journalStartOf, MOVE_NOTICE_BYTES } from "../../protocol/move-wire.ts";
+import { encodeMoveProbe, MOVE_NOTICE_BYTES, probeReplyOf } from "../../protocol/move-wire.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { ClientLink, ClientPorts } from "../client-ports.ts";
+import type { ClientLink, ClientLinkHandler } from "../client-ports.ts";
 import type { DialTarget } from "../machine/server-list.ts";
-import { targetKeyOf } from "./move-attempts.ts";
+import { targetKeyOf } from "./server-rotation.ts";
 
-/** The deadline of a probe. It is long, because a server that has just lost a peer may be very busy. */
-const PROBE_MS = 6_000;
-/** After this time per address without a reply, another probe is sent beside the pending ones. */
-const REPEAT_MS = 700;
-/** The pending probes, shared among the addresses. A load balancer may pass several in a row to a dead machine. */
-const PENDING_MAX = 5;
+/** The pending probes of a sole address, and of each of two. A load balancer may pass several to a dead machine. */
+const BALANCED_PROBES = [8, 3];
 
-/** Is told the lowest position from which a server takes sessions, and when the probe began. */
-export type ProbeListener = (server: DialTarget, journalStart: Zxid, sentMs: number) => void;
+/** Is told the lowest position from which a server takes sessions. Returns whether the session may move there. */
+export type ProbeListener = (server: DialTarget, journalStart: Zxid) => boolean;
 
-/** Asks servers whether they would take a moving session. Unlike a handshake, a probe leaves the session where it is. */
-export class ServerProbes {
-  readonly #dial: ClientPorts["dial"];
+interface Probe {
+  readonly key: string;
+  readonly endsMs: number;
+  isAccepted: boolean;
+  /** Gets the connection's events once it has been taken. */
+  handler?: ClientLinkHandler;
+}
+
+/**
+ * Asks servers whether they would take a moving session. Unlike a handshake, a probe leaves the session where it is.
+ * The handshake follows on the probe's connection, so that a load balancer cannot pass it to the silent server.
+ */
+export class ServerProbes<Link extends ClientLink> {
+  readonly #dial: (server: DialTarget, handler: ClientLinkHandler) => Link;
   readonly #listener: ProbeListener;
-  readonly #pending = new Map<ClientLink, { readonly key: string; readonly sentMs: number }>();
+  readonly #probes = new Map<Link, Probe>();
 
-  constructor(dial: ClientPorts["dial"], listener: ProbeListener) {
+  constructor(dial: (server: DialTarget, handler: ClientLinkHandler) => Link, listener: ProbeListener) {
     this.#dial = dial;
     this.#listener = listener;
   }
 
-  /** Ends the overdue probes, and probes each server that does not have its share of pending ones. */
-  send(servers: readonly DialTarget[], nowMs: number): void {
-    for (const [link, { sentMs }] of this.#pending) if (nowMs - sentMs >= PROBE_MS) this.#end(link);
+  /** Ends the outdated probes. Each address gets one more than it has pending, up to its limit. */
+  send(servers: readonly DialTarget[], nowMs: number, endsMs: number): void {
+    for (const [link, probe] of this.#probes) if (probe.isAccepted || nowMs >= probe.endsMs) this.#end(link);
+    const limit = BALANCED_PROBES[servers.length - 1] ?? 1;
     for (const server of servers) {
-      const pending = [...this.#pending.values()].filter(({ key }) => key === targetKeyOf(server));
-      const isDue = pending.every(({ sentMs }) => nowMs - sentMs >= REPEAT_MS * servers.length);
-      if (isDue || (pending.length + 1) * servers.length <= PENDING_MAX) this.#probe(server, nowMs);
+      const pending = [...this.#probes.values()].filter(({ key }) => key === targetKeyOf(server)).length;
+      for (let left = Math.min(pending + 1, limit - pending); left > 0; left--) this.#probe(server, endsMs);
     }
   }
 
-  #probe(server: DialTarget, sentMs: number): void {
-    let reply = Buffer.alloc(0);
-    const link: ClientLink = this.#dial(server, {
-      opened: () => link.write(encodeMoveProbe()),
-      received: (bytes) => {
-        reply = Buffer.concat([reply, bytes.subarray(0, MOVE_NOTICE_BYTES)]);
-        if (reply.length < MOVE_NOTICE_BYTES) return;
-        this.#end(link);
-        const journalStart = journalStartOf(reply);
-        if (journalStart !== undefined) this.#listener(server, journalStart, sentMs);
-      },
-      closed: () => this.#pending.delete(link),
-    });
-    this.#pending.set(link, { key: targetKeyOf(server), sentMs });
+  /** Hands over an open connection on which this server has accepted a probe, if there is one. */
+  take(server: DialTarget, handler: ClientLinkHandler): Link | undefined {
+    for (const [link, probe] of this.#probes) {
+      if (!probe.isAccepted || probe.key !== targetKeyOf(server)) continue;
+      this.#probes.delete(link);
+      probe.handler = handler;
+      return link;
+    }
+    return undefined;
   }
 
-  #end(link: ClientLink): void {
+  #probe(server: DialTarget, endsMs: number): void {
+    const probe: Probe = { key: targetKeyOf(server), endsMs, isAccepted: false };
+    let frame = Buffer.alloc(0);
+    const link: Link = this.#dial(server, {
+      opened: () => link.write(encodeMoveProbe()),
+      received: (bytes) => {
+        if (probe.isAccepted) return probe.handler?.received(bytes);
+        frame = Buffer.concat([frame, bytes.subarray(0, MOVE_NOTICE_BYTES)]);
+        if (frame.length < MOVE_NOTICE_BYTES) return;
+        const reply = probeReplyOf(frame);
+        probe.isAccepted =
+          reply !== undefined && this.#listener(server, reply.journalStart) && reply.staysOpen;
+        if (!probe.isAccepted) this.#end(link);
+      },
+      closed: (failure) => {
+        this.#probes.delete(link);
+        probe.handler?.closed(failure);
+      },
+    });
+    this.#probes.set(link, probe);
+  }
+
+  #end(link: Link): void {
     link.close();
-    this.#pending.delete(link);
+    this.#probes.delete(link);
   }
 
   close(): void {
-    for (const link of this.#pending.keys()) this.#end(link);
+    for (const link of this.#probes.keys()) this.#end(link);
   }
 }

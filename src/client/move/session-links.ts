@@ -24,6 +24,7 @@ export class SessionLinks {
     const options: MovingLinkOptions = {
       server,
       servers: () => machine.targets,
+      isNewSession: machine.session === undefined,
       // The machine enforces its own limit on calls.
       requestBytesMax: 0x7fff_ffff,
       replyBytesMax,
@@ -31,7 +32,11 @@ export class SessionLinks {
       login: this.#login(),
       mayMove: () => machine.server !== undefined,
     };
-    return new MovingLink(options, this.#ports, handler);
+    const using = (other: DialTarget): void => {
+      // A Kerberos login needs the name of the server that has replied to a hedged handshake.
+      if (other !== server && machine.session === undefined) handler.moved?.(other, 0);
+    };
+    return new MovingLink(options, this.#ports, { ...handler, using });
   }
 
   #login(): MovingLinkOptions["login"] {

@@ -1,4 +1,9 @@
+import type { Zxid } from "../../protocol/zxid.ts";
+import type { DialTarget } from "../machine/server-list.ts";
+import type { ConnectionTracker } from "./connection-tracker.ts";
 import type { MoveDeadlines } from "./move-deadlines.ts";
+import type { MoverReady } from "./mover-io.ts";
+import { targetKeyOf } from "./server-rotation.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** The longest silence of a server that owes a reply. */
@@ -6,6 +11,10 @@ const SILENCE_MS_MAX = 2_000;
 /** The shortest such silence that counts, as a fraction of the session's timeout. */
 const SILENCE_MIN = 1 / 8;
 const MISSED_HEARTBEATS = 2;
+/** A probe has as much of the session's timeout as a direct client gives to one of three servers. */
+const PROBE = 1 / 3;
+/** Servers with little memory may all decline more watches, and a silent server may yet recover. */
+const LEAVING_WATCH_BYTES_MAX = 1024 * 1024;
 
 /**
  * Decides when a session leaves a server that sends nothing. A server with a slow disk still sends heartbeats. During
@@ -18,14 +27,14 @@ export class SilenceDetector {
   /** The interval that the server has announced. Earlier versions send no heartbeats. */
   heartbeatMs = NEVER;
   /** The servers that have accepted a probe during this silence, by key. */
-  readonly ready = new Set<string>();
-  /** How long the first of them took to reply. */
-  probeMs = 0;
+  readonly #ready = new Set<string>();
+  readonly #tracker: ConnectionTracker;
   readonly #deadlines: MoveDeadlines;
   #probedMs = -NEVER;
   #leaveAtMs = NEVER;
 
-  constructor(deadlines: MoveDeadlines) {
+  constructor(tracker: ConnectionTracker, deadlines: MoveDeadlines) {
+    this.#tracker = tracker;
     this.#deadlines = deadlines;
   }
 
@@ -48,13 +57,13 @@ export class SilenceDetector {
     if (!this.isProbing) return;
     this.#probedMs = -NEVER;
     this.#leaveAtMs = NEVER;
-    this.ready.clear();
+    this.#ready.clear();
   }
 
-  /** When to leave if a server is {@link ready}, and otherwise when to probe. Infinity if it is too late for a move. */
-  nextDeadline(awaitedSinceMs: number): number {
-    if (this.ready.size > 0) return this.#leaveAtMs;
-    const sinceMs = Math.max(awaitedSinceMs, this.receivedMs);
+  /** When to leave if a server is ready, and otherwise when to probe. Infinity if it is too late for a move. */
+  get nextDeadline(): number {
+    if (this.#ready.size > 0) return this.#leaveAtMs;
+    const sinceMs = Math.max(this.#tracker.awaitedSinceMs, this.receivedMs);
     const silentAtMs = Math.min(
       this.receivedMs + MISSED_HEARTBEATS * this.heartbeatMs,
       sinceMs + SILENCE_MS_MAX,
@@ -64,16 +73,25 @@ export class SilenceDetector {
     return this.#deadlines.allowsLeavingSilent(atMs, false) ? atMs : NEVER;
   }
 
-  probed(nowMs: number): void {
+  /** Call it at the deadline. Returns the servers to leave for, or else the probes to send. */
+  tick(current: DialTarget, all: readonly DialTarget[], nowMs: number): DialTarget[] | MoverReady["probes"] {
+    const { isQuiet, watchBytes } = this.#tracker;
+    // A server closes a connection when its session's handshake arrives, or when the leader rejects its write.
+    const servers = all.filter((server) =>
+      this.#deadlines.allowsLeavingSilent(nowMs, !isQuiet || targetKeyOf(server) === targetKeyOf(current)),
+    );
+    const ready = servers.filter((server) => this.#ready.has(targetKeyOf(server)));
     this.#probedMs = nowMs;
-    this.ready.clear();
+    this.#ready.clear();
+    if (watchBytes > LEAVING_WATCH_BYTES_MAX) return undefined;
+    return ready.length > 0 ? ready : { servers, endsMs: nowMs + this.#deadlines.timeoutMs * PROBE };
   }
 
-  probeAccepted(key: string, probeMs: number, nowMs: number): void {
-    if (this.ready.size === 0) {
-      this.#leaveAtMs = nowMs + this.#graceMs;
-      this.probeMs = probeMs;
-    }
-    this.ready.add(key);
+  /** Returns whether a server that can replay from `journalStart` is of use. */
+  probeAccepted(server: DialTarget, journalStart: Zxid, nowMs: number): boolean {
+    if (journalStart > this.#tracker.position) return false;
+    if (this.#ready.size === 0) this.#leaveAtMs = nowMs + this.#graceMs;
+    this.#ready.add(targetKeyOf(server));
+    return true;
   }
 }

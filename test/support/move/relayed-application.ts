@@ -30,10 +30,15 @@ export function framesOf(chunks: readonly Uint8Array[]): Buffer[] {
   return frames;
 }
 
+interface ServerSide {
+  readonly link: ClientLink;
+  readonly handler: ClientLinkHandler;
+}
+
 /** An application that speaks the plain protocol through a `MovingLink`, as it would through the proxy. */
 export class RelayedApplication {
   readonly name = `a${++applications}`;
-  readonly link: MovingLink;
+  readonly link: MovingLink<ClientLink & ServerSide>;
   readonly movedTo: string[] = [];
   /** Everything that has been sent to any server. */
   readonly sent: Uint8Array[] = [];
@@ -43,24 +48,23 @@ export class RelayedApplication {
   /** What the server has sent since {@link withhold}, and the link has not seen. */
   withheld: Uint8Array[] | undefined;
   #received: Uint8Array[] = [];
-  #server: { link: ClientLink; handler: ClientLinkHandler } | undefined;
+  #server: ServerSide | undefined;
 
   constructor(cluster: ScriptedCluster, sids: readonly number[], resumed?: RelayedApplication["session"]) {
     const process = new VirtualProcess(cluster.clock, new VirtualClocks(cluster.clock, { rate: 1 }));
     const dialNetwork = dialOn(cluster.network.attach(this.name, process));
-    const dial = (server: DialTarget, handler: ClientLinkHandler): ClientLink => {
+    const dial = (server: DialTarget, handler: ClientLinkHandler) => {
       const link = dialNetwork(server, {
         ...handler,
         received: (bytes) =>
           this.withheld ? this.withheld.push(Buffer.from(bytes)) : handler.received(bytes),
         closed: (failure) => this.withheld || handler.closed(failure),
       });
-      this.#server = { link, handler };
       const write = (bytes: Uint8Array): void => {
         this.sent.push(bytes);
         link.write(bytes);
       };
-      return { write, close: () => link.close() };
+      return { write, close: () => link.close(), link, handler };
     };
     const limits = { requestBytesMax: 2 ** 24, replyBytesMax: 2 ** 24, watchBytesMax: 2 ** 24 };
     const servers = sids.map(targetOf);
@@ -72,9 +76,10 @@ export class RelayedApplication {
         isReadingPaused: () => this.withheld !== undefined,
         ...limits,
       },
-      { clock: process, timer: process, dial, dialProbe: dialNetwork },
+      { clock: process, timer: process, dial },
       {
         opened() {},
+        using: (_, server) => (this.#server = server),
         received: (bytes) => this.#received.push(Buffer.from(bytes)),
         closed: ({ message }) => (this.loss = message),
         moved: ({ host }) => this.movedTo.push(host),

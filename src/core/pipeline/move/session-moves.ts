@@ -11,6 +11,7 @@ import {
   MOVE_LEASE,
   MoveIntent,
   MoveNotice,
+  PROBE_STAYS_OPEN,
   writeMoveNotice,
 } from "../../../protocol/move-wire.ts";
 import type { SessionId } from "../../../protocol/session-id.ts";
@@ -41,6 +42,8 @@ export class SessionMoves {
   readonly #heartbeats: Heartbeats;
   /** The connections whose fence has not been applied, in the order of their fences. */
   readonly #fenced = new Fifo<Connection>();
+  /** A connection may probe only once, so that it cannot stay open without a session. */
+  readonly #probed = new WeakSet<Connection>();
   /** Whether a connection may have negotiated moves. */
   #hasClients = false;
   #isStopping = false;
@@ -85,17 +88,15 @@ export class SessionMoves {
     connection.move = new MoveState(intent);
     if (intent !== MoveIntent.move) return undefined;
     connection.move.arrival = { watches: new WatchSet(), requests: [], resume: undefined, bytes: 0 };
-    // The reply waits for the leader, and behind a load balancer the mover may have reached a dead machine instead.
-    this.#heartbeats.send(connection);
     return undefined;
   }
 
-  /** Tells a client whose own server is silent whether its session could move here. */
+  /** Tells a client whose own server is silent whether its session could move here. Its handshake may follow. */
   replyToProbe(connection: Connection): void {
     const { connections, outbox } = this.#context;
-    if (this.#isOffering && !this.#isStopping)
-      writeMoveNotice(outbox.writer(connection), MoveNotice.ready, this.#journal!.after, 0);
-    connections.close(connection);
+    if (!this.#isOffering || this.#isStopping || this.#probed.has(connection)) connections.close(connection);
+    else writeMoveNotice(outbox.writer(connection), MoveNotice.ready, this.#journal!.after, PROBE_STAYS_OPEN);
+    this.#probed.add(connection);
   }
 
   /** Takes the request with which a handshake enters the history. */

@@ -12,7 +12,7 @@ const LAST_SERVER_ROUNDS = 3;
 const SERVERS_MIN = 3;
 
 /** Rotates through the servers, for one move or for the start of a proxied connection. */
-export class MoveAttempts {
+export class ServerRotation {
   readonly #servers: () => readonly DialTarget[];
   readonly #left: string;
   readonly #rejections: string[] = [];
@@ -27,13 +27,6 @@ export class MoveAttempts {
     this.#servers = servers;
     this.#left = targetKeyOf(left);
     this.#round = this.#ordered(ready ?? servers());
-  }
-
-  /** Whether the next connection to an address may reach another server than the last one did. */
-  get mayBeBalanced(): boolean {
-    return (
-      this.#servers().length < SERVERS_MIN || this.#round.some((server) => targetKeyOf(server) === this.#left)
-    );
   }
 
   /** Returns the next server of this round. */

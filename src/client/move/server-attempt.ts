@@ -1,0 +1,99 @@
+import { ErrorCode } from "../../protocol/error-code.ts";
+import { declinedBecause, intAt } from "../../protocol/move-wire.ts";
+import { loginStepOf } from "../machine/authentication.ts";
+import type { LoginResult } from "../machine/ready.ts";
+import type { DialTarget } from "../machine/server-list.ts";
+import type { ConnectionTracker } from "./connection-tracker.ts";
+import type { MoverOutput } from "./mover-io.ts";
+import { type Negotiation, saslFrame } from "./negotiation.ts";
+import type { SessionLogin } from "./session-login.ts";
+
+/** The parts of a mover that outlast its connections. */
+export interface MovingSession {
+  readonly negotiation: Negotiation;
+  readonly tracker: ConnectionTracker;
+  readonly sasl: SessionLogin;
+  readonly output: MoverOutput;
+}
+
+/** What an input has changed. `stepped` means that the next phase has begun. */
+export type AttemptProgress =
+  | "stepped"
+  | "established"
+  | "expired"
+  | { readonly rejection: string; readonly isFinal: boolean }
+  | undefined;
+
+const rejected = (rejection: string, isFinal = true): AttemptProgress => ({ rejection, isFinal });
+
+/** Offers the session to one server: the handshake, the host's login, and in a move the request for the replay. */
+export class ServerAttempt {
+  phase: "dialing" | "open" | "handshaking" | "loggingIn" | "resuming" = "dialing";
+  readonly #session: MovingSession;
+  readonly #isMove: boolean;
+  /** The replies that are due to repeated auth packets. */
+  #authReplies = 0;
+
+  constructor(session: MovingSession, isMove: boolean) {
+    this.#session = session;
+    this.#isMove = isMove;
+    session.sasl.hostUser = undefined;
+  }
+
+  /** Whether the server's frames are for the application. */
+  get isReplaying(): boolean {
+    return this.phase === "resuming" && this.#authReplies === 0;
+  }
+
+  opened(nowMs: number): void {
+    this.phase = "open";
+    this.sendHandshake(nowMs);
+  }
+
+  /** Does nothing until the connection is open and the application has sent its ConnectRequest. */
+  sendHandshake(nowMs: number): void {
+    const { negotiation, output } = this.#session;
+    if (this.phase !== "open" || negotiation.request === undefined) return;
+    this.phase = "handshaking";
+    output.requests.addFrame(negotiation.nextRequest(this.#isMove, nowMs));
+  }
+
+  /** @throws JuteError */
+  handshakeReplyReceived(frame: Uint8Array, { host }: DialTarget): AttemptProgress {
+    const { negotiation, sasl, output } = this.#session;
+    const outcome = negotiation.replyReceived(frame, this.#isMove);
+    if (outcome === "rejected") return this.#isMove ? "expired" : "established";
+    if (outcome === "plain" && this.#isMove) return rejected(declinedBecause(0));
+    if (!sasl.isNeeded(this.#isMove)) return this.#loggedIn();
+    this.phase = "loggingIn";
+    output.login = { kind: "start", host };
+    return "stepped";
+  }
+
+  /** Takes the reply to a step of the login or to an auth packet. @throws JuteError */
+  replyReceived(frame: Uint8Array): AttemptProgress {
+    if (this.phase === "loggingIn") this.#session.output.login = loginStepOf(frame);
+    else if (intAt(frame, 12) === ErrorCode.OK) this.#authReplies--;
+    else return rejected("refused the session's credentials");
+    return undefined;
+  }
+
+  loginStepped(result: LoginResult): AttemptProgress {
+    const { sasl, output } = this.#session;
+    if (result.kind === "send") return void output.requests.addFrame(saslFrame(result.token));
+    if (result.kind !== "done")
+      return rejected(`was left because ${result.message}`, result.kind === "failed");
+    return sasl.isOtherUser
+      ? rejected("has not confirmed the login as the session's user")
+      : this.#loggedIn();
+  }
+
+  #loggedIn(): AttemptProgress {
+    if (!this.#isMove) return "established";
+    const { negotiation, tracker, output } = this.#session;
+    this.phase = "resuming";
+    this.#authReplies = tracker.credentials.length;
+    output.requests.addBytes(tracker.encodeResume(negotiation.frameBytesMax));
+    return "stepped";
+  }
+}
