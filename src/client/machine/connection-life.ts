@@ -3,37 +3,32 @@ import type { Reason } from "../../base/setting-problem.ts";
 import { FrameLengthError, FrameReader } from "../../protocol/frame.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import { OpCode } from "../../protocol/opcode.ts";
-import { ZXID_ZERO } from "../../protocol/zxid.ts";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { formatAddress, type ServerAddress } from "../connect-string.ts";
 import { AuthFailedError, type Outcome, SessionExpiredError, type ZooKeeperError } from "../errors.ts";
 import type { ClientState, Session } from "../types.ts";
 import type { Attempts } from "./attempts.ts";
-import { type Authentication, loginStepOf } from "./authentication.ts";
+import type { Authentication } from "./authentication.ts";
 import { Call } from "./call.ts";
-import { digestLogin, type SynchronousLogin } from "./digest-login.ts";
-import { garbageFailure, REJECTED, undecodableFailure } from "./link-failures.ts";
+import { ConnectionSetup, type SetupProgress } from "./connection-setup.ts";
+import { garbageFailure, OUT_OF_ORDER, REJECTED, undecodableFailure } from "./link-failures.ts";
 import { Liveness } from "./liveness.ts";
 import type { ClientMachineOptions } from "./machine-options.ts";
 import { closedError } from "./pending-calls.ts";
 import { ReadOnlySearch } from "./read-only-search.ts";
-import type { ClientReady, LinkFailure, LoginResult, LoginStep } from "./ready.ts";
+import type { ClientReady, LinkFailure, LoginResult } from "./ready.ts";
 import { authFailure, type RequestFlow } from "./request-flow.ts";
-import { RollbackCheck } from "./rollback-check.ts";
 import type { DialTarget } from "./server-list.ts";
-import { readConnectResponse, writeConnectRequest } from "./session-handshake.ts";
 
 /** How long `close` waits for the server to end the session. */
 const CLOSE_MS = 5_000;
 
-/**
- * The client is `waiting` for its next attempt, `dialing` until the link is open, `handshaking` until it has a session,
- * `authenticating` by SASL, `checking` for a rollback, `serving` calls, or has permanently `ended`.
- */
-type Phase = "waiting" | "dialing" | "handshaking" | "authenticating" | "checking" | "serving" | "ended";
+/** The client is `waiting` for its next attempt, `connecting`, `serving` calls, or has permanently `ended`. */
+type Phase = "waiting" | "connecting" | "serving" | "ended";
 
 /**
- * Keeps a session alive across TCP connections. It chooses when to dial which server, performs the handshake, detects
- * silence and loss, and moves between servers. {@link RequestFlow} interprets the replies to calls.
+ * Keeps a session alive across TCP connections: it decides when to dial, when to give a connection up, and what state
+ * the program sees. {@link ConnectionSetup} prepares each connection, and {@link RequestFlow} interprets the replies.
  */
 export class ConnectionLife {
   state: ClientState = "connecting";
@@ -50,13 +45,9 @@ export class ConnectionLife {
   readonly #flow: RequestFlow;
   readonly #attempts: Attempts;
   readonly #auth: Authentication;
-  /** Undefined without SASL, and if the host performs the steps. */
-  readonly #digest: SynchronousLogin | undefined;
+  readonly #setup: ConnectionSetup;
   readonly #liveness = new Liveness();
   readonly #search = new ReadOnlySearch();
-  readonly #rollback = new RollbackCheck();
-  /** Whether the current link, or the next one, has the temporary session of a {@link RollbackCheck}. */
-  #isCheck = false;
   #frames: FrameReader;
   #phase: Phase = "waiting";
   #link = 0;
@@ -66,23 +57,20 @@ export class ConnectionLife {
   #hasSeenReadWrite: boolean;
   #isReadOnlyServer = false;
   #dialAtMs = 0;
-  /** When the handshake was sent. */
-  #requestedMs = 0;
+  #dialledMs = 0;
   #attemptEndsMs = 0;
   #closeEndsMs = Number.POSITIVE_INFINITY;
   /** Whether the client is to switch to another server as soon as no request is in flight. */
   #isMoving = false;
   /** Whether the link is moving the session. A call that waits here survives a move that fails. */
   #isLinkMoving = false;
-  /** Whether the result of a login step is outstanding. */
-  #awaitsLoginStep = false;
 
   constructor(options: ClientMachineOptions, flow: RequestFlow, attempts: Attempts, auth: Authentication) {
     this.#options = options;
     this.#flow = flow;
     this.#attempts = attempts;
     this.#auth = auth;
-    this.#digest = typeof options.startSasl === "function" ? digestLogin(options.startSasl) : undefined;
+    this.#setup = new ConnectionSetup(options, flow, auth);
     this.#frames = new FrameReader(options.replyBytesMax);
     this.session = options.session;
     this.#hasSeenReadWrite = options.session !== undefined;
@@ -113,10 +101,7 @@ export class ConnectionLife {
       case "waiting":
         // The list of a DNS SRV record is empty until the first lookup has succeeded.
         return this.#attempts.list.size === 0 ? Number.POSITIVE_INFINITY : this.#dialAtMs;
-      case "dialing":
-      case "handshaking":
-      case "authenticating":
-      case "checking":
+      case "connecting":
         return this.#attemptEndsMs;
       case "serving":
         return Math.min(
@@ -134,24 +119,10 @@ export class ConnectionLife {
   }
 
   tick(nowMs: number): void {
-    switch (this.#phase) {
-      case "waiting":
-        if (nowMs >= this.deadline) this.#dialNext(nowMs);
-        break;
-      case "dialing":
-      case "handshaking":
-      case "authenticating":
-      case "checking":
-        if (nowMs >= this.#attemptEndsMs) this.#drop(this.#attemptTimeout(), nowMs);
-        break;
-      case "serving":
-        this.#tickServing(nowMs);
-        break;
-      case "ended":
-        break;
-      default:
-        unreachable(this.#phase, "phase");
-    }
+    if (this.isServing) this.#tickServing(nowMs);
+    else if (nowMs < this.deadline) return;
+    else if (this.#phase === "waiting") this.#dialNext(nowMs);
+    else this.#drop(this.#setup.timeoutFailure, nowMs);
   }
 
   #tickServing(nowMs: number): void {
@@ -170,26 +141,13 @@ export class ConnectionLife {
       this.probe = this.#attempts.list.after(this.#probed ?? this.#server!, this.#server!) ?? null;
   }
 
-  #attemptTimeout(): LinkFailure {
-    if (this.#phase === "authenticating") {
-      const awaited = this.#awaitsLoginStep
-        ? "a Kerberos ticket: check the KDC"
-        : "the answer to the SASL login";
-      return { kind: "timeout", message: `gave up waiting for ${awaited}` };
-    }
-    const waitedFor =
-      this.#phase === "dialing"
-        ? "a connection"
-        : "the answer to the handshake (an ensemble without a quorum does not answer)";
-    return { kind: "timeout", message: `gave up waiting for ${waitedFor}` };
-  }
-
   // Connection
 
   #dialNext(nowMs: number): void {
-    const server = this.#isCheck ? this.#server! : this.#attempts.list.next();
+    const server = this.#setup.isCheck ? this.#server! : this.#attempts.list.next();
     this.#server = server;
-    this.#phase = "dialing";
+    this.#phase = "connecting";
+    this.#dialledMs = nowMs;
     this.#attemptEndsMs = nowMs + this.#attempts.timeoutMs(this.session === undefined);
     this.dial = { link: ++this.#link, server };
     this.#frames = new FrameReader(this.#options.replyBytesMax);
@@ -197,23 +155,15 @@ export class ConnectionLife {
 
   /** More servers mean less time for each, beginning with this attempt. */
   resolved(servers: number): void {
-    if (this.#phase !== "dialing") return;
-    const beganMs = this.#attemptEndsMs - this.#attempts.timeoutMs(this.session === undefined);
+    if (this.#phase !== "connecting" || this.#setup.phase !== "dialing") return;
     this.#attempts.list.resolved(this.#server!.host, servers);
-    this.#attemptEndsMs = beganMs + this.#attempts.timeoutMs(this.session === undefined);
+    this.#attemptEndsMs = this.#dialledMs + this.#attempts.timeoutMs(this.session === undefined);
   }
 
   opened(nowMs: number): void {
-    if (this.#phase !== "dialing") return;
-    this.#requestedMs = nowMs;
-    this.#phase = "handshaking";
-    if (this.#isCheck) {
-      writeConnectRequest(this.#flow.out, { ...this.#options, allowsReadOnly: false }, undefined, ZXID_ZERO);
-      return;
-    }
     // A session that began on a read-only server is known there only (client-protocol 8.4).
     const session = this.#hasSeenReadWrite ? this.session : undefined;
-    writeConnectRequest(this.#flow.out, this.#options, session, this.#flow.lastZxid);
+    if (this.#phase === "connecting") this.#setup.opened(session, nowMs);
   }
 
   received(bytes: Uint8Array, nowMs: number): void {
@@ -222,7 +172,8 @@ export class ConnectionLife {
     this.#frames.push(bytes);
     try {
       for (let frame = this.#frames.next(); frame !== undefined; frame = this.#frames.next()) {
-        this.#frame(frame, nowMs);
+        if (this.#phase === "serving") this.#served(frame, nowMs);
+        else this.#progressed(this.#setup.received(frame, nowMs), nowMs);
         if (this.#link !== link || this.#phase === "waiting" || this.#phase === "ended") return;
       }
     } catch (error) {
@@ -248,75 +199,31 @@ export class ConnectionLife {
     }
   }
 
-  #frame(frame: Uint8Array, nowMs: number): void {
-    switch (this.#phase) {
-      case "serving":
-        this.#served(frame, nowMs);
-        break;
-      case "handshaking":
-        this.#connected(frame, nowMs);
-        break;
-      case "authenticating":
-        this.#saslReplyReceived(frame, nowMs);
-        break;
-      case "checking":
-        this.#checkReplyReceived(frame, nowMs);
-        break;
-      default:
-        break;
-    }
+  #progressed(progress: SetupProgress, nowMs: number): void {
+    if (progress.kind === "granted") {
+      if (!this.#setup.isCheck) this.#adopt(progress.session, progress.isReadOnly, nowMs);
+      this.#progressed(this.#setup.logIn(this.#server!.host, nowMs), nowMs);
+    } else if (progress.kind === "loginStep") this.login = { link: this.#link, step: progress.step };
+    else if (progress.kind === "ready") this.#serve(nowMs);
+    else if (progress.kind === "checked") this.#checked(progress.zxid, nowMs);
+    else if (progress.kind === "expired") this.#expired(nowMs);
+    else if (progress.kind === "failed") this.#drop(progress.failure, nowMs);
+    else if (progress.kind === "unauthenticated") this.#endUnauthenticated(progress.reason);
   }
 
-  #connected(frame: Uint8Array, nowMs: number): void {
-    const { session, isReadOnly } = readConnectResponse(frame);
-    const requested = this.#hasSeenReadWrite && !this.#isCheck ? this.session : undefined;
-    if (session === undefined || (requested !== undefined && !requested.id.equals(session.id))) {
-      if (requested === undefined) this.#drop(REJECTED, nowMs);
-      else this.#expired(nowMs);
-      return;
-    }
-    if (this.#isCheck) {
-      this.#logIn(nowMs);
-      return;
-    }
+  #adopt(session: Session, isReadOnly: boolean, nowMs: number): void {
     const isNew = this.session === undefined || !this.session.id.equals(session.id);
     this.session = session;
     this.#isReadOnlyServer = isReadOnly;
     this.#hasSeenReadWrite ||= !isReadOnly;
     this.#liveness.start(session.timeoutMs, nowMs);
-    this.#flow.proof.start(session.timeoutMs, this.#requestedMs);
+    this.#flow.proof.start(session.timeoutMs, this.#setup.requestedMs);
     if (isNew) this.#flow.calls.deliver({ kind: "session" });
-    this.#logIn(nowMs);
-  }
-
-  #logIn(nowMs: number): void {
-    if (this.#options.startSasl === undefined) {
-      this.#serve(nowMs);
-      return;
-    }
-    this.#phase = "authenticating";
-    this.#stepLogin({ kind: "start", host: this.#server!.host }, nowMs);
-  }
-
-  /** Any frame that comes during the exchange is its reply (client-protocol 6.6). */
-  #saslReplyReceived(frame: Uint8Array, nowMs: number): void {
-    if (this.#awaitsLoginStep) this.#drop({ kind: "protocol", message: "answered out of order" }, nowMs);
-    else this.#stepLogin(loginStepOf(frame), nowMs);
-  }
-
-  #stepLogin(step: LoginStep, nowMs: number): void {
-    this.#awaitsLoginStep = true;
-    if (this.#digest === undefined) this.login = { link: this.#link, step };
-    else this.loginStepped(this.#digest.step(step), nowMs);
   }
 
   /** Takes the result of the login step for the current link. */
   loginStepped(result: LoginResult, nowMs: number): void {
-    this.#awaitsLoginStep = false;
-    if (result.kind === "send") this.#auth.sendToken(result.token, nowMs);
-    else if (result.kind === "done") this.#serve(nowMs);
-    else if (result.kind === "failed" && !this.#isCheck) this.#endUnauthenticated(result);
-    else this.#drop({ kind: "lost", message: `was left because ${result.message}` }, nowMs);
+    this.#progressed(this.#setup.loginStepped(result, nowMs), nowMs);
   }
 
   /** The client reports that it is connected once its auth packets are accepted. */
@@ -328,12 +235,6 @@ export class ConnectionLife {
 
   /** Sends credentials, then watches, then the waiting calls, in the order of client-protocol 10.1. */
   #serve(nowMs: number): void {
-    if (this.#isCheck) {
-      this.#phase = "checking";
-      this.#auth.sendAll(nowMs);
-      this.#rollback.send(this.#flow, nowMs);
-      return;
-    }
     this.#phase = "serving";
     this.#attempts.succeeded(this.#server!);
     this.#flow.lastSentMs = nowMs;
@@ -344,11 +245,13 @@ export class ConnectionLife {
     if (!this.#auth.isAwaited) this.#announce();
   }
 
-  #checkReplyReceived(frame: Uint8Array, nowMs: number): void {
-    const zxid = this.#rollback.received(frame);
-    if (zxid === undefined) return;
+  #checked(zxid: Zxid, nowMs: number): void {
     const isRolledBack = zxid > 0 && zxid < this.#flow.lastZxid;
-    const isConfirmed = this.#rollback.checked(this.#server!, isRolledBack, this.#attempts.list.servers);
+    const isConfirmed = this.#setup.rollback.checked(
+      this.#server!,
+      isRolledBack,
+      this.#attempts.list.servers,
+    );
     if (isConfirmed) {
       const message = "the ensemble was rebuilt or restored to an earlier state";
       this.#flow.calls.deliver({ kind: "notice", message });
@@ -384,7 +287,7 @@ export class ConnectionLife {
         this.#endUnauthenticated(authFailure(this.#flow.lastErr));
         break;
       case "outOfOrder":
-        this.#drop({ kind: "protocol", message: "answered out of order" }, nowMs);
+        this.#drop(OUT_OF_ORDER, nowMs);
         break;
     }
   }
@@ -397,17 +300,18 @@ export class ConnectionLife {
 
   /** Handles a lost link. A close before the handshake's reply is reported as a rejection. */
   lost(failure: LinkFailure, nowMs: number): void {
-    this.#lost(this.#phase === "handshaking" && failure.kind === "lost" ? REJECTED : failure, nowMs);
+    const isHandshaking = this.#phase === "connecting" && this.#setup.phase === "handshaking";
+    this.#lost(isHandshaking && failure.kind === "lost" ? REJECTED : failure, nowMs);
   }
 
   #lost(failure: LinkFailure, nowMs: number): void {
     const wasServing = this.#phase === "serving";
-    if (wasServing) this.#rollback.disconnected(this.session!.timeoutMs, nowMs);
+    if (wasServing) this.#setup.rollback.disconnected(this.session!.timeoutMs, nowMs);
     if (wasServing) this.#attempts.followsMove = this.#isLinkMoving;
-    const mayBeRolledBack = failure.kind === "rejected" && !this.#isCheck && this.#flow.lastZxid > 0;
-    if (mayBeRolledBack && this.#rollback.isDue(nowMs)) {
+    const mayBeRolledBack = failure.kind === "rejected" && !this.#setup.isCheck && this.#flow.lastZxid > 0;
+    if (mayBeRolledBack && this.#setup.rollback.isDue(nowMs)) {
       this.#disconnect();
-      this.#isCheck = true;
+      this.#setup.isCheck = true;
       this.#phase = "waiting";
       this.#dialAtMs = nowMs;
       return;
@@ -437,10 +341,10 @@ export class ConnectionLife {
     this.#link++;
     this.#auth.lost();
     this.login = null;
-    this.#awaitsLoginStep = false;
+    this.#setup.reset();
     this.#search.stop();
     this.#probed = undefined;
-    this.#isMoving = this.#isLinkMoving = this.#isCheck = false;
+    this.#isMoving = this.#isLinkMoving = false;
   }
 
   linkMoves(isMoving: boolean, nowMs: number): void {

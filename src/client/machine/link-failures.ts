@@ -32,3 +32,5 @@ export function undecodableFailure(detail: string): LinkFailure {
     message: `sent something that is not ZooKeeper's protocol (${detail}). Is it the right port?`,
   };
 }
+
+export const OUT_OF_ORDER: LinkFailure = { kind: "protocol", message: "answered out of order" };
