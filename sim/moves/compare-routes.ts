@@ -8,8 +8,11 @@ import { APP, onSecuredCluster } from "./secured-cluster.ts";
 import { BALANCER, PROXY, startVirtualBalancer, startVirtualProxy } from "./virtual-relays.ts";
 
 const TIMEOUTS_MS = [4000, 6000, 10_000, 18_000, 30_000];
-/** The longest pause between two writes of a client. */
-const THINK_MS = 500;
+/**
+ * All routes begin their writes at the same instants, this far apart. On slow disks, a write's place between two flushes
+ * decides whether its client times out, so independent pauses would compare luck.
+ */
+const WRITE_INTERVAL_MS = 500;
 
 export interface RouteTrial {
   readonly seed: number;
@@ -60,7 +63,8 @@ export function compareRoutes(trial: RouteTrial): Promise<RouteOutcomes> {
             serverOrder: "asListed",
             sasl: APP,
           });
-          finishers.push(observe(cluster, client, role, outcomes[route]));
+          const offsetMs = Math.floor((at * WRITE_INTERVAL_MS) / sids.length);
+          finishers.push(observe(cluster, client, role, offsetMs, outcomes[route]));
         }
         // The balancer then gives each route every server.
         await clock.advance(100);
@@ -87,6 +91,7 @@ function observe(
   { clock }: ScriptedCluster,
   self: ReturnType<ScriptedCluster["client"]>,
   role: Role,
+  offsetMs: number,
   outcome: RouteOutcome,
 ): () => void {
   const measure = role === "newcomer" ? "connectMs" : "waitMs";
@@ -98,7 +103,9 @@ function observe(
   if (role === "newcomer") self.client.when("connected").then(endWait, endWait);
   else outcome.follow(self.client);
   if (role === "writer")
-    void self.repeat(THINK_MS, async (client) => {
+    void self.repeat(1, async (client) => {
+      const pauseMs = WRITE_INTERVAL_MS - ((clock.now().elapsedMs + offsetMs) % WRITE_INTERVAL_MS);
+      await new Promise<void>((resolve) => clock.after(pauseMs, resolve));
       sinceMs ??= clock.now().elapsedMs;
       await client.set("/", self.name);
       endWait();

@@ -3,7 +3,7 @@ import { compareRoutes, type RouteTrial, trialOf } from "../../sim/moves/compare
 import { ROUTE_FAULTS } from "../../sim/moves/route-faults.ts";
 import { regressionsOf } from "../../sim/moves/route-outcome.ts";
 import { APP, onSecuredCluster } from "../../sim/moves/secured-cluster.ts";
-import { PROXY, startVirtualProxy } from "../../sim/moves/virtual-relays.ts";
+import { BALANCER, PROXY, startVirtualBalancer, startVirtualProxy } from "../../sim/moves/virtual-relays.ts";
 import { hostOf } from "../../sim/world.ts";
 import { leaderOf, until } from "./script.ts";
 
@@ -70,18 +70,56 @@ it("the proxy gets new sessions through a balancer if they take most of their ti
   expect(proxied.connectMs).toBeLessThan(trial.timeoutMs);
 });
 
-it.each(["dead", "paused"])("a new proxied session leaves a %s machine within 3 s", (state) =>
+it.each([
+  ["dead", [1, 2, 3]],
+  ["paused", [1, 2, 3]],
+  ["dead", [BALANCER]],
+])("new sessions leave a %s machine among %j within 3 s", (state, sids) =>
   onSecuredCluster(1, 3, async (cluster) => {
-    await startVirtualProxy(cluster, [1, 2, 3]);
+    await startVirtualBalancer(cluster, [1, 2, 3]);
+    await startVirtualProxy(cluster, sids);
     await cluster.clock.advance(1000);
     const silent = cluster.members.find(({ sid }) => sid !== leaderOf(cluster))!;
     if (state === "dead") silent.powerFailed("lost");
     else silent.pause();
-    const clients = [1, 2, 3].map(() => cluster.client([PROXY], { sessionTimeoutMs: 30_000 }).client);
+    const options = { sessionTimeoutMs: 30_000, sasl: APP, serverOrder: "asListed" } as const;
+    const clients = [0, 1, 2].flatMap((at) => [
+      cluster.client([PROXY], options).client,
+      cluster.client([...sids.slice(at), ...sids], { ...options, movesSession: true }).client,
+    ]);
     await cluster.clock.advance(3000);
-    expect(clients.map((client) => client.state)).toEqual(["connected", "connected", "connected"]);
+    expect(clients.map(({ state }) => state)).toEqual(clients.map(() => "connected"));
+    expect(clients.filter(({ server }) => server!.startsWith(silent.host))).toEqual([]);
   }),
 );
+
+it.each([4000, 40_000])(
+  "sessions of %i ms behind a balancer leave a paused machine within 3 s, for good",
+  (sessionTimeoutMs) =>
+    onSecuredCluster(1, 3, async (cluster) => {
+      await startVirtualBalancer(cluster, [1, 2, 3]);
+      const proxy = await startVirtualProxy(cluster, [BALANCER]);
+      const clients = Array.from({ length: 12 }, () => cluster.client([PROXY], { sessionTimeoutMs }).client);
+      await cluster.clock.advance(2000);
+      const paused = cluster.members.find(({ sid }) => sid !== leaderOf(cluster))!;
+      paused.pause();
+      await cluster.clock.advance(3000);
+      const { counters } = proxy.status();
+      expect(counters).toMatchObject({ moves: 4, failedMoves: 0 });
+      // A handshake that has reached the paused server would now take its session back.
+      paused.resume();
+      await cluster.clock.advance(200);
+      for (const client of clients) void client.set("/", "");
+      await cluster.clock.advance(500);
+      expect(counters).toMatchObject({ moves: 4, failedMoves: 0 });
+    }),
+);
+
+it("our client gets a session if a commit takes longer than its share of the timeout", async () => {
+  const trial = { ...USUAL, faultMs: 6000, timeoutMs: 4000 };
+  const { moving } = await compareRoutes({ ...trial, fault: "all disks are slow" });
+  expect(moving.connectMs).toBeLessThan(2 * trial.timeoutMs);
+});
 
 it("the proxy keeps the pipelined requests of several clients intact for a move", () =>
   onSecuredCluster(1, 3, async (cluster) => {

@@ -72,8 +72,10 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
       },
       closed: (failure) => {
         if (link === (this.#winner ?? this.first)) this.#failure = failure;
-        if (this.#links.size > 1) this.#links.delete(link);
-        else this.#handler.closed(this.#failure ?? failure);
+        this.#cancel?.();
+        if (this.#links.size === 1) return this.#handler.closed(this.#failure ?? failure);
+        this.#links.delete(link);
+        if (this.#dialled.length <= DELAYS_MS.length) this.#dialAfter(server);
       },
     });
     this.#links.set(link, state);
