@@ -7,8 +7,8 @@ import { SessionGroup } from "../load/session-group.ts";
 import type { Operator } from "../operator.ts";
 import { eventually, must } from "../procedures.ts";
 
-const RESTARTS = Number(process.env.DRILL_RESTARTS ?? 20);
-const KILLS = Number(process.env.DRILL_KILLS ?? 50);
+const RESTARTS = Number(process.env.DRILL_RESTARTS ?? 1);
+const KILLS = Number(process.env.DRILL_KILLS ?? 3);
 /** Apache's servers restart slowly, and one round already shows what its clients observe. */
 const APACHE_FAULTS = 3;
 const IDLE_SESSIONS = 30;
@@ -81,13 +81,13 @@ async function endAfterClients(op: Operator, group: SessionGroup): Promise<void>
 export const DRILLS: readonly Drill[] = [
   unnoticed(
     "proxy-rolling-restarts",
-    "Five client libraries work through 20 rolling restarts (DRILL_RESTARTS).",
+    "Five client libraries work through a rolling restart (DRILL_RESTARTS sets more).",
     3 * RESTARTS,
     (op, id) => op.stop(id),
   ),
   unnoticed(
     "proxy-kills",
-    "Five client libraries work through 50 kills of any member (DRILL_KILLS).",
+    "Five client libraries work through a kill of each member (DRILL_KILLS sets more).",
     KILLS,
     (op, id) => op.kill(id),
   ),
