@@ -56,7 +56,7 @@ function serverLine({ name, health, problem, failure, sessions, isMember }: Pool
   return `Server ${name}: ${state}; sessions: ${sessions.size}${isMember ? "" : "; fallback"}${last}`;
 }
 
-/** The metrics of the proxy. docs/guides/proxy.md lists them. */
+/** The metrics of the proxy. docs/reference/proxy.md lists them. */
 export function proxyMetrics(status: ProxyStatus): ExportedMetric[] {
   const { counters, servers } = status;
   const metric = (
