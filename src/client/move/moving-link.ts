@@ -201,7 +201,8 @@ export class MovingLink<Link extends ClientLink = ClientLink> implements ClientL
   }
 
   #hedge(first: DialTarget, handler: ClientLinkHandler): HedgedLink<Link> {
-    const { timer, dial } = this.#ports;
+    const { timer } = this.#ports;
+    const dial = this.#ports.dial.bind(this.#ports);
     const replaced = (server: DialTarget, link: Link): void => {
       this.#mover.redirected(server);
       this.#handler.attemptFailed?.({ kind: "timeout", message: "did not answer in time" });
@@ -211,7 +212,7 @@ export class MovingLink<Link extends ClientLink = ClientLink> implements ClientL
   }
 
   #probe({ servers, endsMs }: NonNullable<MoverReady["probes"]>): void {
-    this.#probes ??= new ServerProbes(this.#ports.dial, (server, journalStart) => {
+    this.#probes ??= new ServerProbes(this.#ports.dial.bind(this.#ports), (server, journalStart) => {
       const isUseful = this.#mover.probeAccepted(server, journalStart, this.#nowMs);
       this.#perform();
       return isUseful;
