@@ -121,6 +121,20 @@ it("our client gets a session if a commit takes longer than its share of the tim
   expect(moving.connectMs).toBeLessThan(2 * trial.timeoutMs);
 });
 
+it("an idle client reconnects only once if the disks are too slow for its move", () =>
+  onSecuredCluster(1, 3, async (cluster) => {
+    const killed = cluster.members.find(({ sid }) => sid !== leaderOf(cluster))!;
+    const options = { sessionTimeoutMs: 4000, movesSession: true, serverOrder: "asListed" } as const;
+    const { client } = cluster.client([killed.sid, 1, 2, 3], options);
+    await cluster.clock.advance(500);
+    const noticed: string[] = [];
+    client.on("state", (state) => noticed.push(state));
+    for (const member of cluster.members) member.diskSlowerByMs = 3000;
+    killed.kill();
+    await cluster.clock.advance(8000);
+    expect(noticed).toEqual(["suspended", "connected"]);
+  }));
+
 it("the proxy keeps the pipelined requests of several clients intact for a move", () =>
   onSecuredCluster(1, 3, async (cluster) => {
     const proxy = await startVirtualProxy(cluster, [1, 2, 3]);

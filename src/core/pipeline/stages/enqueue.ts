@@ -71,6 +71,6 @@ export class Enqueue implements Stage {
 }
 
 /** On a slow disk, an idle client would time out behind the record of its reconnect, and then cause the next one. */
-function overtakesMoveRecord({ operation }: Request, { move, queue }: Connection): boolean {
-  return operation.type === OpCode.ping && move === null && isMoveRecord(queue.at(queue.length - 1)!);
+function overtakesMoveRecord({ operation }: Request, { queue }: Connection): boolean {
+  return operation.type === OpCode.ping && isMoveRecord(queue.at(queue.length - 1)!);
 }
