@@ -117,7 +117,7 @@ test("du reads thousands of children in a few bounded pages", async () => {
     await zk.multi(range(1, 1000).map((at) => op.create(`/wide/${batch}-${at}`)));
   const scans = vi.spyOn(zk, SCAN_CHILDREN);
   expect((await measureUsage(zk, "/wide", { signal })).subtrees[0]!.znodes).toBe(9001);
-  expect(scans).toHaveBeenCalledTimes(2);
+  expect(scans).toHaveBeenCalledTimes(3);
 });
 
 test("a scan of one large multi returns each child once, although siblings are deleted between its pages", async () => {

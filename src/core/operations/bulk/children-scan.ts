@@ -21,12 +21,13 @@ import type { ReadContext } from "../operation.ts";
 import { writeReply } from "./discovery.ts";
 import { readable } from "./lists.ts";
 
-/** A page is full after this much work, counted in visited znodes. That takes about a millisecond. */
-const PAGE_WORK = 8192;
-/** The work of encoding an entry besides its name, of checking a path against the rules, and of hashing a name. */
+/** A page is full after this much work, counted in visited znodes. That takes about half a millisecond. */
+const PAGE_WORK = 4096;
+/** A scan checks and measures each znode, so fairness charges it for several of the visits of a listing. */
+const VISITS_PER_WORK = 5;
+/** The work of encoding an entry besides its name, and of checking a path against the rules. */
 const ENTRY_WORK = 24;
 const RULE_WORK = 8;
-const HASH_WORK = 4;
 const NAME_BYTES_PER_WORK = 8;
 /** The children of one txn are split over pages only if they may take more work than this. */
 const UNSPLIT_WORK = 2 * PAGE_WORK;
@@ -67,7 +68,7 @@ class ChildrenScan {
     const page = this.#page;
     if (tree.sortChildrenStep(parent)) this.#addChildren(parent);
     else [page.next, this.#work] = [this.#request.from, PAGE_WORK];
-    tree.countVisits(this.#work);
+    tree.countVisits(VISITS_PER_WORK * this.#work);
     page.entries.push(...this.#largest);
     page.denied.count = this.#denied.length;
     for (const node of this.#denied.slice(0, DENIED_PATHS_MAX)) page.denied.paths.push(tree.pathOf(node));
@@ -99,7 +100,7 @@ class ChildrenScan {
     }
     const { tree } = this.#context;
     const keys = new Float64Array(children.map((child, at) => nameHash(tree.nameOf(child)) * INDEXES + at));
-    tree.countVisits(HASH_WORK * children.length);
+    tree.countVisits(VISITS_PER_WORK * children.length);
     let lastHash = hashMin;
     for (const key of keys.sort()) {
       const hash = Math.floor(key / INDEXES);
