@@ -49,11 +49,11 @@ async function verifyAndWrite(opening: Promise<Client>): Promise<void> {
   written.push(String(written.length));
 }
 
+/** npm runs on this machine, because it would take a minute in the guest. */
 async function installPackage(build: Build): Promise<void> {
-  await guest.operate('scp "$1"/*.tgz guest:menagerie.tgz', packedIn(build));
-  await guest.run(
-    "npm install --global --prefix /opt/menagerie --offline --no-update-notifier ./menagerie.tgz",
-  );
+  const script = `npm install --global --prefix menagerie --offline --no-update-notifier "$1"/*.tgz
+    tar -c menagerie | ssh guest 'rm -rf /opt/menagerie && tar -x -C /opt'`;
+  await guest.operate(script, packedIn(build));
 }
 
 /** Runs the commands in a command's output that begin with one of these programs. */
