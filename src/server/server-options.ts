@@ -19,7 +19,8 @@ export function serverOptionsOf(config: Config): ServerOptions {
     // Local sessions exist in an ensemble only (client-protocol 7.4).
     hasLocalSessions: false,
     upgradesLocalSessions: false,
-    auditEnabled: config.audit.isEnabled || config.audit.recordsClients,
+    auditEnabled: config.audit.isEnabled,
+    recordsClients: config.audit.recordsClients,
     initialAdministrator: config.admin.initialAdministrator ?? undefined,
     auth: authOptionsOf(config),
     limits: requests,

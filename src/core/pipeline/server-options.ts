@@ -40,6 +40,8 @@ export interface ServerOptions {
   readonly upgradesLocalSessions: boolean;
   /** `audit.enable`: the machine emits audit events. */
   readonly auditEnabled: boolean;
+  /** `history.recordClients`: without `auditEnabled`, it emits one audit event for each successful write, with no path. */
+  readonly recordsClients?: boolean;
   /** `admin.initialAdministrator`: the certificate subject that the first txn adds to the ACL of `/`. */
   readonly initialAdministrator?: string | undefined;
   readonly auth: AuthOptions;

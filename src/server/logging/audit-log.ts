@@ -23,7 +23,7 @@ export class AuditLog {
     const isServers = event.operation === "ephemeralZNodeDeletionOnSessionCloseOrExpire";
     const user = isServers ? this.#serverUser : event.user;
     const session = String(event.session);
-    this.#write({ ...event, session, user });
+    if (this.#log !== undefined) this.#write({ ...event, session, user });
     if (isServers || event.result !== "success" || this.#writers.size >= WRITERS_MAX) return;
     const { ip, operation, result, clientName } = event;
     const name = clientName === undefined ? "" : `\tclient=${clientName}`;

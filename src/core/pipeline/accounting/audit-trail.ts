@@ -11,6 +11,7 @@ import type { DataTree } from "../../tree/data-tree.ts";
 import type { TxnResult } from "../../tree/tree-types.ts";
 import { REQUEST_HEADER_BYTES, type Request } from "../connections/connection.ts";
 import type { Outbox } from "../replies/outbox.ts";
+import type { ServerOptions } from "../server-options.ts";
 
 /** What the audit log calls an operation; undefined for one that is not in it. */
 const auditedOf = byOpcode(({ audit }) => audit);
@@ -18,11 +19,13 @@ const auditedOf = byOpcode(({ audit }) => audit);
 /** Creates the audit log's events for applied txns (operations 4.1). Reads are never audited. */
 export class AuditTrail {
   readonly #isEnabled: boolean;
+  readonly #recordsClients: boolean;
   readonly #ca: AccessControl;
   readonly #outbox: Outbox;
 
-  constructor(isEnabled: boolean, ca: AccessControl, outbox: Outbox) {
-    this.#isEnabled = isEnabled;
+  constructor(options: ServerOptions, ca: AccessControl, outbox: Outbox) {
+    this.#isEnabled = options.auditEnabled;
+    this.#recordsClients = options.recordsClients === true;
     this.#ca = ca;
     this.#outbox = outbox;
   }
@@ -34,9 +37,11 @@ export class AuditTrail {
   }
 
   applied(request: Request, body: TxnBody, result: TxnResult): void {
-    if (!this.#isEnabled || body.type === OpCode.closeSession) return;
+    if (body.type === OpCode.closeSession) return;
     const isSuccess = result.err === ErrorCode.OK;
-    if (body.type === OpCode.multi && isSuccess) this.#multi(request, body.txns, result.parts ?? []);
+    if (!this.#isEnabled) {
+      if (this.#recordsClients && isSuccess) this.#write(request, body.type, true, undefined, {});
+    } else if (body.type === OpCode.multi && isSuccess) this.#multi(request, body.txns, result.parts ?? []);
     else if (auditedOf(request.operation.type) !== undefined) {
       const requested = argumentsOf(request);
       this.#write(request, request.operation.type, isSuccess, result.path ?? requested.path, requested);

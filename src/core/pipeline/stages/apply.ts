@@ -29,7 +29,7 @@ export class Apply implements Stage {
     const { options, accessControl, outbox, role } = context;
     this.#context = context;
     this.#next = next;
-    this.#audit = new AuditTrail(options.auditEnabled, accessControl, outbox);
+    this.#audit = new AuditTrail(options, accessControl, outbox);
     this.#keepsCommitted = role !== "standalone";
   }
 

@@ -184,6 +184,19 @@ describe("the audit trail", () => {
     expect(harness.eventsOf("audit")).toEqual([]);
   });
 
+  it("names only the author of each successful write if just history needs it", () => {
+    const harness = new CoreHarness({ server: { recordsClients: true } });
+    const client = harness.connect();
+    zk.created(client, "/a");
+    zk.create(client, "/a");
+    const set = { type: OpCode.setData, path: "/a", data: null, version: -1 } as const;
+    zk.multi(client, [set, set, set]);
+    expect(harness.eventsOf("audit").map(({ operation, result }) => `${operation} ${result}`)).toEqual([
+      "create success",
+      "multiOperation success",
+    ]);
+  });
+
   it("records each kind of create, and failures with the requested path", () => {
     const { client, lines } = audited();
     for (const flags of [0, 1, 2, 3, 4]) zk.created(client, `/n${flags}-`, { flags });
