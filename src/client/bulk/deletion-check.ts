@@ -1,4 +1,5 @@
 import { batches } from "../../base/batches.ts";
+import type { ScanPosition } from "../../protocol/children-scan.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, parentOf, ZOOKEEPER_PATH } from "../../protocol/path.ts";
 import { TRIAL_END } from "../../protocol/trial.ts";
@@ -9,6 +10,7 @@ import { withChroot } from "../client-paths.ts";
 import { KeeperError } from "../errors.ts";
 import { listPages } from "./children-pages.ts";
 import { forEachPath } from "./path-batches.ts";
+import { scanChildren } from "./scan-calls.ts";
 
 const PAGE_SIZE = 1000;
 
@@ -58,10 +60,34 @@ export async function checkDeletion(
   while (next.length > 0) {
     levels.push(next);
     next = [];
-    for await (const paths of childPaths(context, levels.at(-1)!, options))
+    const unknown: Parent[] = [];
+    for (const parent of levels.at(-1)!) {
+      if (parent.children >= PAGE_SIZE && (await hasOnlyLeaves(context, parent, options)))
+        size += parent.children;
+      else unknown.push(parent);
+    }
+    for await (const paths of childPaths(context, unknown, options))
       await forEachPath(context, paths, (path) => visit(path).catch(ignoreCode("NONODE")));
   }
   return { size, levels };
+}
+
+/** Whether a scan shows that all children are readable leaves, which saves a request for each of them. */
+async function hasOnlyLeaves(
+  context: CallContext,
+  { path, children }: Parent,
+  options: CallOptions,
+): Promise<boolean> {
+  let znodes = 0;
+  for (let from: ScanPosition = [0, 0]; znodes <= children; ) {
+    const page = await scanChildren(context, { path, top: 1, from }, options);
+    if (page === undefined || page.denied.count > 0 || page.entries.some((entry) => entry.children > 0))
+      return false;
+    znodes += page.entries.length + page.rest.znodes;
+    if (page.next === undefined) return znodes === children;
+    from = page.next;
+  }
+  return false;
 }
 
 /** Yields the children of the parents. Small parents are listed together, and a large one in pages. */

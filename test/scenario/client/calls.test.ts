@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Client, connect, op } from "../../../src/client/index.ts";
+import { type Client, connect, op, Perms } from "../../../src/client/index.ts";
 import { ClientTestServer } from "../../support/servers/client-server.ts";
+import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 
 const text = (data: Uint8Array | null): string | null =>
   data === null ? null : new TextDecoder().decode(data);
@@ -41,6 +42,32 @@ describe("calls against our server", () => {
     await small.deleteAll("/many");
     expect(await zk.exists("/many")).toBeNull();
     await small.close();
+  });
+
+  it("deleteAll checks a wide parent without a request for each leaf, and overlooks no other child", async () => {
+    const received = async () =>
+      Number(/Received: (\d+)/.exec(await fourLetterWord(server.port, "srvr"))![1]);
+    const counted = async (): Promise<number> => {
+      let count = 0;
+      await zk.deleteAll("/wide", {
+        dryRun: true,
+        requireReadable: true,
+        onProgress: (_, total) => (count = total),
+      });
+      return count;
+    };
+    await zk.create("/wide");
+    await zk.multi(Array.from({ length: 1000 }, (_, i) => op.create(`/wide/${i}`)));
+    // A scan names only the largest child.
+    await zk.set("/wide/0", "x".repeat(1000));
+    const before = await received();
+    expect(await counted()).toBe(1001);
+    expect((await received()) - before).toBeLessThan(100);
+    await zk.create("/wide/7/nested");
+    expect(await counted()).toBe(1002);
+    // The nested znode makes up for the hidden one in the scan's sum.
+    await zk.setAcl("/wide/8", [{ perms: Perms.admin, id: { scheme: "world", id: "anyone" } }]);
+    await expect(counted()).rejects.toMatchObject({ code: "NOAUTH", path: "/wide/8" });
   });
 
   it("deleteAll handles names that together exceed the request size", async () => {
