@@ -1,13 +1,13 @@
 // The encoding of a txn in the journal. It exists only in memory, so it can change freely.
 //
-//   record: length, previous zxid, zxid, session, cxid, type, change..., END, reconfig's data, result
+//   record: length, previous zxid, zxid, session, cxid, type, change..., END, reconfig's data, the result if it is kept
 //   change: kind, path, then by kind:
 //     created      its ACL, the parent
 //     deleted      the znode, its data, the parent
 //     dataChanged  the znode, its data
 //     aclChanged   the znode, the new ACL, the new aversion
 //
-// A znode is its state before the txn: whether it existed, its ACL and its Stat.
+// A znode is its state before the txn: whether it existed, its ACL, and its Stat if that is kept.
 import type { JuteReader } from "../../protocol/jute-reader.ts";
 import type { JuteWriter } from "../../protocol/jute-writer.ts";
 import { OpCode } from "../../protocol/opcode.ts";
@@ -33,15 +33,15 @@ export const JOURNAL_DATA_BYTES_MAX: number = 32 * 1024;
 export type Acl = readonly ACL[] | null;
 const aclList = vector(ACL);
 
-/** A znode as it was before a txn. `data` is undefined if the record does not hold it. */
+/** A znode as it was before a txn. `stat` and `data` are undefined if the record does not hold them. */
 export interface ZnodeBefore {
   readonly acl: Acl;
-  readonly stat: Uint8Array;
+  readonly stat: Uint8Array | undefined;
   readonly data: Uint8Array | null | undefined;
 }
 
 /** Writes the changes that a txn is about to make, and returns their number. */
-export function writeChanges(writer: JuteWriter, tree: DataTree, body: TxnBody): number {
+export function writeChanges(writer: JuteWriter, tree: DataTree, body: TxnBody, keepsState: boolean): number {
   switch (body.type) {
     case OpCode.create:
     case OpCode.create2:
@@ -49,20 +49,20 @@ export function writeChanges(writer: JuteWriter, tree: DataTree, body: TxnBody):
     case OpCode.createTTL:
       begin(writer, ChangeKind.created, body.path);
       aclList.write(writer, isOpenAcl(body.acl) ? null : body.acl);
-      writeZnode(writer, tree, tree.lookup(parentOf(body.path ?? "") ?? ROOT_PATH));
+      writeZnode(writer, tree, tree.lookup(parentOf(body.path ?? "") ?? ROOT_PATH), keepsState);
       return 1;
     case OpCode.delete:
     case OpCode.deleteContainer:
-      writeDelete(writer, tree, body.path ?? "");
+      writeDelete(writer, tree, body.path ?? "", keepsState);
       return 1;
     case OpCode.setData:
     case OpCode.reconfig:
       begin(writer, ChangeKind.dataChanged, body.path);
-      writeZnodeWithData(writer, tree, tree.lookup(body.path ?? ""));
+      writeZnodeWithData(writer, tree, tree.lookup(body.path ?? ""), keepsState);
       return 1;
     case OpCode.setACL:
       begin(writer, ChangeKind.aclChanged, body.path);
-      writeZnode(writer, tree, tree.lookup(body.path ?? ""));
+      writeZnode(writer, tree, tree.lookup(body.path ?? ""), keepsState);
       aclList.write(writer, body.acl);
       writer.writeInt(body.version);
       return 1;
@@ -71,11 +71,16 @@ export function writeChanges(writer: JuteWriter, tree: DataTree, body: TxnBody):
   }
 }
 
-export function writeDelete(writer: JuteWriter, tree: DataTree, path: string): void {
+export function writeDelete(writer: JuteWriter, tree: DataTree, path: string, keepsState: boolean): void {
   const node = tree.lookup(path);
   begin(writer, ChangeKind.deleted, path);
-  writeZnodeWithData(writer, tree, node);
-  writeZnode(writer, tree, node === NO_NODE ? tree.lookup(parentOf(path) ?? ROOT_PATH) : tree.parent(node));
+  writeZnodeWithData(writer, tree, node, keepsState);
+  writeZnode(
+    writer,
+    tree,
+    node === NO_NODE ? tree.lookup(parentOf(path) ?? ROOT_PATH) : tree.parent(node),
+    keepsState,
+  );
 }
 
 function begin(writer: JuteWriter, kind: number, path: string | null): void {
@@ -83,17 +88,18 @@ function begin(writer: JuteWriter, kind: number, path: string | null): void {
   writer.writeString(path);
 }
 
-function writeZnode(writer: JuteWriter, tree: DataTree, node: NodeRef): void {
+function writeZnode(writer: JuteWriter, tree: DataTree, node: NodeRef, keepsState: boolean): void {
   writer.writeBoolean(node !== NO_NODE);
   if (node === NO_NODE) return;
   if (tree.aclId(node) === OPEN_ACL_ID) writer.writeInt(-1);
   else aclList.write(writer, tree.acl(node));
-  tree.writeStat(node, writer);
+  writer.writeBoolean(keepsState);
+  if (keepsState) tree.writeStat(node, writer);
 }
 
-function writeZnodeWithData(writer: JuteWriter, tree: DataTree, node: NodeRef): void {
-  writeZnode(writer, tree, node);
-  if (node === NO_NODE) return;
+function writeZnodeWithData(writer: JuteWriter, tree: DataTree, node: NodeRef, keepsState: boolean): void {
+  writeZnode(writer, tree, node, keepsState);
+  if (node === NO_NODE || !keepsState) return;
   const isKept = tree.dataLength(node) <= JOURNAL_DATA_BYTES_MAX;
   writer.writeBoolean(isKept);
   if (isKept) tree.writeData(node, writer);
@@ -107,6 +113,7 @@ export function readAcl(reader: JuteReader): Acl {
 export function readZnode(reader: JuteReader, bytes: Uint8Array, hasData: boolean): ZnodeBefore | null {
   if (!reader.readBoolean()) return null;
   const acl = readAcl(reader);
+  if (!reader.readBoolean()) return { acl, stat: undefined, data: undefined };
   const statAt = reader.position;
   reader.position += Stat.bytesMin;
   const data = hasData && reader.readBoolean() ? reader.readBuffer() : undefined;

@@ -136,11 +136,14 @@ export class JournalIndex {
     return records.slice(indexAfter(records, zxid));
   }
 
-  /** Decodes what applying the txn returned, and the configuration that a reconfig wrote. */
-  resultOf(record: JournalRecord): { readonly result: TxnResult; readonly data: Uint8Array | null } {
+  /** Decodes what applying the txn returned, and the configuration that a reconfig wrote, if its session could move. */
+  resultOf(
+    record: JournalRecord,
+  ): { readonly result: TxnResult; readonly data: Uint8Array | null } | undefined {
     const reader = new JuteReader(record.bytes, record.bytes.length);
     reader.position = record.resultAt;
     const data = record.type === OpCode.reconfig ? reader.readBuffer() : null;
+    if (!reader.readBoolean()) return undefined;
     const path = record.firstChange < record.endChange ? this.changes[record.firstChange]!.path : null;
     return { result: readResult(reader, path), data };
   }

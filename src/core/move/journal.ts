@@ -3,7 +3,7 @@ import { JuteWriter, setLong } from "../../protocol/jute-writer.ts";
 import { MoveIntent } from "../../protocol/move-wire.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import type { LoggedTxn } from "../../protocol/txn.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
+import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../tree/data-tree.ts";
 import type { TxnResult } from "../tree/tree-types.ts";
 import { intentOfCxid, isMoveCxid, MOVABLE_SESSION_CXID } from "./cxids.ts";
@@ -13,7 +13,10 @@ export const JOURNAL_BYTES_MAX: number = 32 * 1024 * 1024;
 /** No client waits longer than this for a silent server. */
 const AGE_MS_MAX = 60_000;
 const BLOCK_BYTES = 64 * 1024;
-/** A block is complete when it has less room than this. */
+/**
+ * A block is complete when it has less room than this besides another record like its largest. A block that had to grow
+ * is not reused, and only a full garbage collection frees it.
+ */
 const BLOCK_ROOM_BYTES = 2 * 1024;
 /** What a record or a change takes once a move has decoded it. It is charged here, so that one limit covers both. */
 const DECODED_BYTES = 128;
@@ -28,6 +31,7 @@ export interface JournalBlock {
   through: Zxid;
   timeMs: number;
   bytes: number;
+  largestRecordBytes: number;
 }
 
 /**
@@ -50,6 +54,9 @@ export class Journal {
   #spare: JuteWriter | undefined;
   #recordAt = 0;
   #changes = 0;
+  #needsResult = false;
+  /** The last txn of a session that can move. */
+  #lastMovableZxid = ZXID_ZERO;
 
   /** @param sessions the keys of the existing sessions. A snapshot does not say which of them can move. */
   constructor(tree: DataTree, sessions: Iterable<string>, bytesMax: number) {
@@ -64,9 +71,12 @@ export class Journal {
     const { clientId, cxid, zxid } = header;
     const tree = this.#tree;
     const isClose = body.type === OpCode.closeSession;
-    if (isClose) this.#movable.delete(clientId.key);
-    else if (cxid === MOVABLE_SESSION_CXID || (isMoveCxid(cxid) && intentOfCxid(cxid) !== MoveIntent.none))
+    if (cxid === MOVABLE_SESSION_CXID || (isMoveCxid(cxid) && intentOfCxid(cxid) !== MoveIntent.none))
       this.#movable.add(clientId.key);
+    // A session gets its first position after the txn that makes it movable, so no move asks for an earlier result.
+    this.#needsResult = this.#movable.size > 0 && this.#movable.has(clientId.key);
+    if (this.#needsResult) this.#lastMovableZxid = zxid;
+    if (isClose) this.#movable.delete(clientId.key);
     const previous = tree.lastProcessedZxid;
     if (
       this.#movable.size === 0 ||
@@ -88,15 +98,18 @@ export class Journal {
     this.#changes = 0;
     block.through = zxid;
     block.timeMs = header.time;
+    // Replaced Stats and data serve only the reads that a moving session sent before one of its txns in the journal.
+    const keepsState = this.#lastMovableZxid > this.after;
     if (isClose) {
       for (const path of tree.ephemeralPathsOf(clientId)) {
-        writeDelete(writer, tree, path);
+        writeDelete(writer, tree, path, keepsState);
         if (this.#isTooLarge(writer, 1)) return this.#restart(zxid);
       }
-    } else if (body.type !== OpCode.multi) this.#changes = writeChanges(writer, tree, body);
+    } else if (body.type !== OpCode.multi) this.#changes = writeChanges(writer, tree, body, keepsState);
     else if (!body.txns.some(({ type }) => type === OpCode.error)) {
       for (const part of body.txns)
-        if (this.#isTooLarge(writer, writeChanges(writer, tree, part))) return this.#restart(zxid);
+        if (this.#isTooLarge(writer, writeChanges(writer, tree, part, keepsState)))
+          return this.#restart(zxid);
     }
     writer.writeByte(END);
     if (body.type === OpCode.reconfig) writer.writeBuffer(body.data);
@@ -112,11 +125,13 @@ export class Journal {
       this.#restart(block.through);
       return;
     }
-    writeResult(writer, result, false);
+    writer.writeBoolean(this.#needsResult);
+    if (this.#needsResult) writeResult(writer, result, false);
     const length = writer.length - this.#recordAt;
     writer.setInt(this.#recordAt, length);
     const bytes = length + DECODED_BYTES * (1 + this.#changes);
     block.bytes += bytes;
+    block.largestRecordBytes = Math.max(block.largestRecordBytes, length);
     this.#bytes += bytes;
     this.turnoverBytes += bytes;
   }
@@ -128,7 +143,11 @@ export class Journal {
 
   #blockFor(timeMs: number): JournalBlock {
     const current = this.#current;
-    if (current !== undefined && current.writer.length < BLOCK_BYTES - BLOCK_ROOM_BYTES) return current;
+    if (
+      current !== undefined &&
+      current.writer.length + current.largestRecordBytes < BLOCK_BYTES - BLOCK_ROOM_BYTES
+    )
+      return current;
     if (current !== undefined) {
       const unused = current.writer.capacity - current.writer.length;
       current.bytes += unused;
@@ -144,7 +163,7 @@ export class Journal {
     const writer = this.#spare ?? new JuteWriter(BLOCK_BYTES);
     writer.reset();
     this.#spare = undefined;
-    this.#current = { writer, through: this.after, timeMs, bytes: 0 };
+    this.#current = { writer, through: this.after, timeMs, bytes: 0, largestRecordBytes: 0 };
     this.blocks.push(this.#current);
     return this.#current;
   }

@@ -92,7 +92,9 @@ export class Replay {
     let next = 0;
     for (const record of this.#index.recordsOf(session, position)) {
       if (isMoveCxid(record.cxid) && intentOfCxid(record.cxid) === MoveIntent.move) continue;
-      const { result, data } = this.#index.resultOf(record);
+      const outcome = this.#index.resultOf(record);
+      if (outcome === undefined) throw new Declined(DeclineReason.journal);
+      const { result, data } = outcome;
       // The leader has rejected it because the session had left that server, so it is as if it had never been sent.
       if (result.err === ErrorCode.SESSIONMOVED) continue;
       const before = Math.max(record.previous, position) as Zxid;
@@ -257,6 +259,8 @@ export class Replay {
     const znode = index.znodeAt(path, zxid);
     const node = tree.lookup(path);
     if (znode === null || (znode === undefined && node === NO_NODE)) return ErrorCode.NONODE;
+    const stat = znode?.stat;
+    if (znode !== undefined && stat === undefined) throw new Declined(DeclineReason.journal);
     const acl = index.aclAt(path, zxid);
     if (!policy.allows(acl)) return ErrorCode.NOAUTH;
     this.#checkRead(path, acl, writeZxid);
@@ -265,8 +269,8 @@ export class Replay {
       const data = index.dataAt(path, zxid);
       if (data === undefined) throw new Declined(DeclineReason.journal);
       if (
-        znode !== undefined &&
-        policy.isRedacted(path, new JuteReader(znode.stat.subarray(STAT_MZXID_AT)).readZxid())
+        stat !== undefined &&
+        policy.isRedacted(path, new JuteReader(stat.subarray(STAT_MZXID_AT)).readZxid())
       )
         throw new Declined(DeclineReason.access);
       out.writeBuffer(data);
@@ -277,8 +281,8 @@ export class Replay {
       for (const name of names) out.writeString(name);
     }
     if (type === OpCode.getChildren) return ErrorCode.OK;
-    if (znode === undefined) tree.writeStat(node, out);
-    else out.writeRaw(znode.stat);
+    if (stat === undefined) tree.writeStat(node, out);
+    else out.writeRaw(stat);
     return ErrorCode.OK;
   }
 
