@@ -6,6 +6,8 @@ import type { BenchOptions, SubjectName } from "./options.ts";
 import { CACHE } from "./paths.ts";
 import { Cluster } from "./servers/cluster.ts";
 import type { ClusterShape } from "./servers/cluster-shape.ts";
+import { FlushDelay } from "./servers/flush-delay.ts";
+import { sideOf } from "./servers/sides.ts";
 
 /** What the workloads of a run share: the load generator, a scratch directory, and servers that are already warm. */
 export class BenchContext implements AsyncDisposable {
@@ -16,6 +18,7 @@ export class BenchContext implements AsyncDisposable {
   readonly scratch: string;
   readonly #kept = new Map<string, AsyncDisposable>();
   #fixture: string | undefined;
+  #flushDelay: FlushDelay | undefined;
 
   constructor(options: BenchOptions) {
     this.options = options;
@@ -32,10 +35,22 @@ export class BenchContext implements AsyncDisposable {
     this.#kept.clear();
   }
 
+  /** Sets the delay of every flush. It affects the servers that are started after the first call. */
+  delayFlushes(ms: number): void {
+    this.#flushDelay ??= new FlushDelay(this.scratch);
+    this.#flushDelay.set(ms);
+  }
+
   /** Returns what `make` returned for this key earlier in the fixture, or calls it now. */
   async keep<T extends AsyncDisposable>(key: string, make: () => Promise<T>): Promise<T> {
     if (!this.#kept.has(key)) this.#kept.set(key, await make());
     return this.#kept.get(key) as T;
+  }
+
+  /** The roles and the last log lines of the fixture's servers. */
+  async describeServers(): Promise<string> {
+    const clusters = [...this.#kept.values()].filter((each) => each instanceof Cluster);
+    return (await Promise.all(clusters.map(({ ensemble }) => ensemble.describe()))).join("\n");
   }
 
   /** Disposes of the resource for this key before the fixture ends. */
@@ -46,16 +61,26 @@ export class BenchContext implements AsyncDisposable {
 
   /** Starts new servers, which the caller must dispose of. */
   start(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
-    return Cluster.start(name, shape, this.options, this.scratch);
+    const side = { ...sideOf(name, this.options, shape), launcher: this.#flushDelay?.launcher };
+    return Cluster.start(side, shape, this.scratch);
   }
 
   /** Like {@link start}, but also checks the big tree and creates the znodes that the load works on. */
   async startPrepared(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
     const cluster = await this.start(name, shape);
-    const { port } = cluster;
-    if (shape.znodes) await this.load.run({ kind: "verifyTree", port, znodes: shape.znodes });
-    await this.load.run({ kind: "prepare", port });
-    return cluster;
+    const { port, tls } = cluster;
+    try {
+      if (tls)
+        for (const { host, port } of cluster.processes)
+          await this.load.run({ kind: "secure", host, port, tls });
+      if (shape.znodes) await this.load.run({ kind: "verifyTree", port, znodes: shape.znodes });
+      await this.load.run({ kind: "prepare", port });
+      return cluster;
+    } catch (error) {
+      const logs = await cluster.ensemble.describe();
+      await cluster[Symbol.asyncDispose]();
+      throw new Error(`${(error as Error).message}\n${logs}`);
+    }
   }
 
   /** Returns this side's servers of the current fixture, and starts them on first use. */

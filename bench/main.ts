@@ -8,7 +8,7 @@ import { parseOptions } from "./parse-options.ts";
 import { REPOSITORY } from "./paths.ts";
 import { metricReports, notesOf, renderTable, type WorkloadReport } from "./report.ts";
 import { writeResults } from "./results.ts";
-import { describeCompetitors } from "./servers/sides.ts";
+import { describeSides } from "./servers/sides.ts";
 import { confirmedLosses, resultsToCheck } from "./stored/check.ts";
 import { writePage } from "./stored/page.ts";
 import { isCompared, readStored, store } from "./stored/stored-results.ts";
@@ -30,6 +30,9 @@ async function measure(
   // A profile covers a whole process, so each workload needs new servers for it.
   if (needsNewServers || context.options.cpuProfile !== undefined) await context.enter(undefined);
   await context.enter(workload.fixture);
+  const { suite, flushDelay } = context.options;
+  if (flushDelay > 0 || suite === "headline")
+    context.delayFlushes(flushDelay || (workload.flushDelayMs ?? 0));
   using noise = new Noise();
   const { metrics, figures, pooled, ...rest } = await workload.run(context);
   const report = { name, title: workload.title, ...rest, ...noise.caveats() };
@@ -40,7 +43,7 @@ async function measure(
 }
 
 async function compare(options: BenchOptions): Promise<void> {
-  const machine = { ...describeMachine(), ...describeCompetitors(options) };
+  const machine = { ...describeMachine(), ...describeSides(options) };
   const workloads: WorkloadReport[] = [];
   await using context = new BenchContext(options);
   for (const name of options.workloads) {
@@ -52,7 +55,7 @@ async function compare(options: BenchOptions): Promise<void> {
       writePage(REPOSITORY);
     } catch (error) {
       // A run is long, so one failure does not abort the remaining workloads. They get new servers.
-      fail(`${name} failed: ${(error as Error).message}`);
+      fail(`${name} failed: ${(error as Error).message}\n${await context.describeServers()}`);
       await context.enter(undefined);
     }
   }
@@ -72,7 +75,6 @@ async function check(options: BenchOptions): Promise<void> {
       ...stored.sizes,
       ...givenSizes,
       directory,
-      ceiling: false,
     };
     try {
       losses.push(...(await confirmedLosses(stored, (isRepeat) => measure(context, stored.name, isRepeat))));

@@ -7,6 +7,4 @@ export interface Metric {
   readonly better: Better;
   /** Whether it counts events. A count has no ratio, because it is often 0. */
   readonly isCount?: boolean;
-  /** For a point on a growth curve, its position on the axis. */
-  readonly at?: number;
 }

@@ -1,14 +1,5 @@
 /** The first command-line argument. */
-export type SuiteName =
-  | "standalone"
-  | "ensemble"
-  | "growth"
-  | "scale"
-  | "client"
-  | "bulk"
-  | "tls"
-  | "proxy"
-  | "rules";
+export type SuiteName = "headline" | "standalone" | "ensemble" | "bulk" | "proxy";
 
 /** The servers that can be measured. `baseline` is another build of Menagerie. */
 export type SubjectName = "apache" | "baseline" | "menagerie";
@@ -20,14 +11,11 @@ export const SIZES = {
   rounds: [5, "rounds per workload, sides in turn"],
   znodes: [1_000_000, "znodes of the big tree"],
   sessions: [10_000, "sessions that idle or reconnect"],
-  points: [5, "growth: measure only the first n points of each axis"],
-  kills: [7, "ensemble: leaders killed on each side"],
+  kills: [7, "failover: leaders killed on each side"],
   changes: [50, "ensemble: changes of our leader in each workload of the group leader; proxy: kills"],
   apacheChanges: [5, "ensemble, proxy: the same for Apache, whose servers restart slowly"],
   restarts: [20, "proxy: rolling restarts of our ensemble"],
-  clients: [5000, "tls: clients that connect at once in the storm"],
-  tick: [2000, "tickTime in ms"],
-  failoverTick: [500, "ensemble: tickTime of the failover workload in ms"],
+  flushDelay: [0, "ms to add to every flush"],
 } as const;
 
 export type Sizes = { readonly [Name in keyof typeof SIZES]: number };
@@ -43,16 +31,13 @@ export interface BenchOptions extends Sizes {
   /** The sizes that the command line sets. */
   readonly givenSizes: Partial<Sizes>;
   readonly subjects: readonly SubjectName[];
-  readonly apache: "3.8" | "3.9";
   readonly directory: string | undefined;
   readonly cpuProfile: string | undefined;
   readonly baseline: string | undefined;
-  readonly measuresMetrics: boolean;
-  readonly ceiling: boolean;
   readonly store: boolean;
   readonly check: boolean;
   readonly render: boolean;
 }
 
-/** Returns the flag that sets a size, such as `--failover-tick`. */
+/** Returns the flag that sets a size, such as `--flush-delay`. */
 export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}`;

@@ -16,13 +16,12 @@ const QUICK = {
   rounds: 1,
   znodes: 100_000,
   sessions: 1000,
-  points: 2,
   kills: 1,
   changes: 1,
   apacheChanges: 1,
   restarts: 1,
 };
-const CLIENT_SIZES: Partial<Sizes> = { seconds: 0.5, warmup: 1, rounds: 9 };
+const HEADLINE_SIZES: Partial<Sizes> = { rounds: 3, sessions: 1000, kills: 3 };
 
 function positive(isInteger: boolean): (text: string) => number {
   return (text) => {
@@ -34,7 +33,7 @@ function positive(isInteger: boolean): (text: string) => number {
 }
 
 function commandOf(suite: SuiteName): Command {
-  const notComparable = ["metrics", "cpuProf", "quick"];
+  const notComparable = ["cpuProf", "quick"];
   const list = SUITES[suite].map(({ name, title }) => `  ${name.padEnd(20)}${title}`).join("\n");
   const command = new Command("npm run bench --")
     .usage(`[${SUITE_NAMES.join("|")}] [workload...] [options]`)
@@ -43,8 +42,13 @@ function commandOf(suite: SuiteName): Command {
     .addHelpText("after", `\nWorkloads of the suite ${suite}:\n${list}`);
   for (const name of SIZE_NAMES) {
     const [usual, help] = SIZES[name];
-    const parse = positive(name !== "seconds" && name !== "warmup");
-    command.option(`${flagOf(name)} <n>`, help, parse, (suite === "client" && CLIENT_SIZES[name]) || usual);
+    const parse = positive(!["seconds", "warmup", "flushDelay"].includes(name));
+    command.option(
+      `${flagOf(name)} <n>`,
+      help,
+      parse,
+      (suite === "headline" && HEADLINE_SIZES[name]) || usual,
+    );
   }
   return command
     .option("--quick", "one short round of everything, at small sizes")
@@ -53,19 +57,12 @@ function commandOf(suite: SuiteName): Command {
         .choices(["apache", "menagerie", "both", "all"])
         .default("both"),
     )
-    .addOption(
-      new Option("--apache <line>", "3.8 from Debian or 3.9 from Maven")
-        .choices(["3.8", "3.9"])
-        .default("3.9"),
-    )
     .option("--baseline <checkout>", "compare with another built checkout of Menagerie instead of Apache")
-    .option("--metrics", "measure what all metrics and the Prometheus exporter cost", false)
-    .option("--no-ceiling", "client: do not measure the bare client")
     .option("--no-build", "measure dist/ as it is")
     .option("--dir <path>", "where the servers keep their data; default .cache/bench")
-    .option("--cpu-prof <dir>", "write CPU profiles of our servers and our client into this directory")
+    .option("--cpu-prof <dir>", "write CPU profiles of our servers into this directory")
     .addOption(
-      new Option("--store", "store each result and update docs/reference/performance.md").conflicts(
+      new Option("--store", "store each result and update the manual and the README").conflicts(
         notComparable,
       ),
     )
@@ -76,16 +73,12 @@ function commandOf(suite: SuiteName): Command {
         "baseline",
       ]),
     )
-    .option("--render", "only update docs/reference/performance.md from the stored results");
+    .option("--render", "only update the manual and the README from the stored results");
 }
 
 function select(command: Command, suite: SuiteName): string[] {
   const all = SUITES[suite];
-  const named = (text: string) =>
-    all.filter(
-      ({ name, group, title }) =>
-        name === text || group === text || (suite === "client" && title.includes(text)),
-    );
+  const named = (text: string) => all.filter(({ name, group }) => name === text || group === text);
   const unknown = command.args.find((text) => named(text).length === 0);
   if (unknown !== undefined)
     command.error(`no workload "${unknown}"; there are ${all.map(({ name }) => name).join(", ")}`);
@@ -94,21 +87,12 @@ function select(command: Command, suite: SuiteName): string[] {
 }
 
 function subjectsOf(command: Command): SubjectName[] {
-  const { subject, baseline, metrics } = command.opts();
-  const hasBaseline = baseline !== undefined || metrics;
+  const { subject, baseline } = command.opts();
+  const hasBaseline = baseline !== undefined;
   if (subject === "both") return [hasBaseline ? "baseline" : "apache", "menagerie"];
   if (subject !== "all") return [subject];
   if (!hasBaseline) command.error("--subject all needs --baseline");
   return ["apache", "baseline", "menagerie"];
-}
-
-/** `client 0.5 9` is short for `client --seconds 0.5 --rounds 9`. */
-function withClientFlags(args: readonly string[]): string[] {
-  const rest = [...args];
-  const flags = ["--seconds", "--rounds"].flatMap((flag) =>
-    /^[\d.]+$/.test(rest[0] ?? "") ? [flag, rest.shift()!] : [],
-  );
-  return [...flags, ...rest];
 }
 
 /**
@@ -119,17 +103,11 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   const namedSuite = SUITE_NAMES.find((name) => name === args[0]);
   const suite = namedSuite ?? "standalone";
   const rest = args.slice(namedSuite === undefined ? 0 : 1);
-  const command = commandOf(suite).parse(suite === "client" ? withClientFlags(rest) : rest, { from: "user" });
+  const command = commandOf(suite).parse(rest, { from: "user" });
   const provided = command.opts();
   const subjects = subjectsOf(command);
-  // The very large tree is compared with a smaller one, and rules with none, so they need no competitor.
-  const isStorable =
-    subjects.includes("menagerie") && (subjects.includes("apache") || ["scale", "rules"].includes(suite));
-  if ((provided.store || provided.check) && (!isStorable || provided.apache !== "3.9")) {
-    command.error(
-      "stored results are ratios to Apache 3.9; leave out --subject and --apache, or use --subject all",
-    );
-  }
+  if ((provided.store || provided.check) && !(subjects.includes("menagerie") && subjects.includes("apache")))
+    command.error("stored results are ratios to Apache; leave out --subject, or use --subject all");
   const pick = (names: readonly string[]) =>
     Object.fromEntries(names.map((name) => [name, provided[name]])) as Sizes;
   const givenSizes = pick(SIZE_NAMES.filter((name) => command.getOptionValueSource(name) === "cli"));
@@ -142,12 +120,9 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     workloads: select(command, suite),
     isSelection: namedSuite !== undefined || command.args.length > 0,
     subjects,
-    apache: provided.apache,
     directory: provided.dir,
     cpuProfile: provided.cpuProf,
     baseline: provided.baseline,
-    measuresMetrics: provided.metrics,
-    ceiling: provided.ceiling,
     store: provided.store === true,
     check: provided.check === true,
     render: provided.render === true,

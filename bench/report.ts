@@ -2,15 +2,13 @@ import { formatTable } from "../src/base/table.ts";
 import { median, medianRatio, pairRatios, ratio, spread } from "../test/support/figures/statistics.ts";
 import type { Metric } from "./metric.ts";
 
-/** The implementations that we compare with: Apache's server or its Java client, and the two npm clients. */
-const COMPETITORS = ["apache", "native", "javascript"] as const;
-/** `baseline` is another build of Menagerie, and `ceiling` is the bare client. */
-const COLUMNS = [...COMPETITORS, "baseline", "menagerie", "ceiling"] as const;
+/** `baseline` is another build of Menagerie. */
+const COLUMNS = ["apache", "baseline", "menagerie"] as const;
 export type Column = (typeof COLUMNS)[number];
 
 /** The figures of one metric, for each side that was measured and each round. */
 export interface MetricReport extends Metric, Partial<Record<Column, readonly number[]>> {
-  /** For each round, how many times better we are than the best competitor. */
+  /** For each round, how many times better we are than Apache. */
   readonly ratios?: readonly number[];
   readonly ratio?: number;
   /** The figure of each side over the samples of all its rounds. */
@@ -29,6 +27,8 @@ export interface Caveats {
   readonly isCold?: boolean;
   /** The load generator's highest utilization in any round. Near 1, it was the bottleneck rather than the server. */
   readonly loadCpuShare?: number;
+  /** The highest share of one processor that the idle side used during a round of the other. */
+  readonly idleCpuShare?: number;
   /** The highest share of the machine that other programs used for some seconds. */
   readonly otherCpuShare?: number;
   /** The share of CPU time that the host of a virtual machine stole. */
@@ -56,11 +56,6 @@ function comparison(report: MetricReport, name: Column): { ratios: number[]; rat
   return { ratios, ratio: pooled ? ratio(pooled.menagerie!, pooled[name]!, better) : medianRatio(ratios) };
 }
 
-function withRatios(report: MetricReport): MetricReport {
-  const comparisons = COMPETITORS.flatMap((name) => comparison(report, name) ?? []);
-  return { ...report, ...comparisons.sort((a, b) => a.ratio - b.ratio)[0] };
-}
-
 /** Sorts the figures by metric and computes the ratios. */
 export function metricReports(
   metrics: readonly Metric[],
@@ -75,7 +70,7 @@ export function metricReports(
       const overall = pooled[column]?.[i];
       if (Number.isFinite(overall)) report = { ...report, pooled: { ...report.pooled, [column]: overall } };
     }
-    return withRatios(report);
+    return { ...report, ...comparison(report, "apache") };
   });
 }
 
@@ -86,14 +81,7 @@ export const figureOf = (metric: MetricReport, column: Column): number =>
 /** Formats a count with thousands separators. */
 export const counted = (count: number): string => count.toLocaleString("en-US");
 
-/** Returns a metric's name with its unit and, on a curve, its position. */
-export const labelOf = ({ name, unit, at }: Metric): string =>
-  `${name} ${unit}${at === undefined ? "" : ` at ${counted(at)}`}`;
-
-/** Returns how much of the ceiling we reach, such as "83 %". */
-export function ceilingShare(metric: MetricReport): string {
-  return `${Math.round(100 * medianRatio(pairRatios(metric.menagerie!, metric.ceiling!, metric.better)))} %`;
-}
+export const labelOf = ({ name, unit }: Metric): string => `${name} ${unit}`;
 
 /** Rounds a figure for a table. */
 export function figureText(value: number): string {
@@ -136,6 +124,10 @@ export function notesOf(workload: Caveats): string {
   }
   if ((workload.stealShare ?? 0) > STEAL_SHARE_USUAL)
     found.push(`noisy: the host took ${Math.round(workload.stealShare! * 100)} % of the processors' time`);
+  if ((workload.idleCpuShare ?? 0) > 0.1)
+    found.push(
+      `the idle side used ${Math.round(workload.idleCpuShare! * 100)} % of a processor in one round`,
+    );
   if (workload.isCold) found.push("a JVM was still compiling");
   return found.join("; ");
 }
@@ -144,11 +136,8 @@ function rowsOf(metric: MetricReport, first: Column): string[][] {
   const cellOf = (column: Column): string => sideCell(metric, column);
   const ratio = ratioCell(first === "baseline" ? comparison(metric, first) : metric);
   const rows = [[`  ${labelOf(metric)}`, cellOf(first), cellOf("menagerie"), ratio]];
-  for (const name of [...COMPETITORS, "baseline"] as const) {
-    if (name !== first && metric[name])
-      rows.push([`    ${name}`, cellOf(name), "", ratioCell(comparison(metric, name))]);
-  }
-  if (metric.ceiling) rows.push(["    ceiling", "", cellOf("ceiling"), `we reach ${ceilingShare(metric)}`]);
+  if (first === "apache" && metric.baseline)
+    rows.push(["    baseline", cellOf("baseline"), "", ratioCell(comparison(metric, "baseline"))]);
   return rows;
 }
 

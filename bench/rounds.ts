@@ -32,15 +32,18 @@ export async function inTurns<Side extends Column>(
 /**
  * Runs `load` for `seconds`, and repeats it while the processes are new or still compiling. Several JVMs on one
  * machine need longer, so the limit grows with their number. Returns whether they became warm.
+ *
+ * @param fixedRuns runs it exactly this often instead
  */
 export async function warmUp(
   pids: readonly number[],
   seconds: number,
   load: (ms: number) => Promise<unknown>,
+  fixedRuns?: number,
 ): Promise<boolean> {
   const total = (): number => pids.reduce((sum, pid) => sum + processCpuSeconds(pid), 0);
   let isCompiling = true;
-  for (let left = 6 + 4 * pids.length; left > 0; left--) {
+  for (let left = fixedRuns ?? 6 + 4 * pids.length; left > 0; left--) {
     const [compilerBefore, allBefore] = [new Map(pids.flatMap(compilerThreads)), total()];
     await load(seconds * 1000);
     // A JVM stops idle compiler threads, so the difference of two sums could hide the work of the remaining ones.
@@ -49,7 +52,7 @@ export async function warmUp(
       .reduce((sum, [id, now]) => sum + now - (compilerBefore.get(id) ?? 0), 0);
     const all = total();
     isCompiling = compiler > COMPILER_SHARE_WARM * (all - allBefore);
-    if (!isCompiling && all >= NEW_PROCESS_WARMUPS * seconds * pids.length) break;
+    if (fixedRuns === undefined && !isCompiling && all >= NEW_PROCESS_WARMUPS * seconds * pids.length) break;
   }
   return !isCompiling;
 }

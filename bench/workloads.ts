@@ -21,6 +21,8 @@ export interface Workload {
   readonly title: string;
   /** Consecutive workloads that name the same fixture run on the same servers, which saves warming up new ones. */
   readonly fixture?: string;
+  /** The delay of every flush, unless `--flush-delay` is given. */
+  readonly flushDelayMs?: number;
   run(context: BenchContext): Promise<Measured>;
 }
 
@@ -34,7 +36,7 @@ export interface LoadMetric extends Metric {
 /** Returns a metric for which lower is better. */
 export const cost = (name: string, unit: string): Metric => ({ name, unit, better: "lower" });
 
-function percentile(name: string, fraction: number): Required<Omit<LoadMetric, "at" | "isCount">> {
+function percentile(name: string, fraction: number): Required<Omit<LoadMetric, "isCount">> {
   const ofAll = (results: readonly LoadResult[]): number => {
     const histogram = new LatencyHistogram();
     for (const { latency } of results) histogram.add(latency);

@@ -13,8 +13,6 @@ async function bundle() {
       main: "bench/main.ts",
       load: "bench/load/main.ts",
       "stall-probe": "bench/servers/stall-probe.ts",
-      "metrics-server": "bench/metrics-server.ts",
-      measure: "bench/client/measure.ts",
     },
     outdir,
   });

@@ -2,7 +2,6 @@
 //
 //   node scripts/dashboard.mjs pictures            regenerates the three screenshots in docs/images
 //   node scripts/dashboard.mjs gallery [FILTER]    saves every page and state in .cache/dashboard/gallery, for review
-//   node scripts/dashboard.mjs measure [ZNODES]    measures first views, scrolling, a search, and the delay for clients
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Argument, Command } from "commander";
@@ -10,8 +9,8 @@ import { bundleTool } from "./build/compile.mjs";
 
 const root = join(import.meta.dirname, "..");
 const [task, argument] = new Command("dashboard")
-  .addArgument(new Argument("<task>").choices(["pictures", "gallery", "measure"]))
-  .argument("[argument]", "the filter of `gallery`, or the number of znodes of `measure`")
+  .addArgument(new Argument("<task>").choices(["pictures", "gallery"]))
+  .argument("[argument]", "the filter of `gallery`")
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
   .parse().args;
 process.chdir(root);

@@ -24,11 +24,10 @@ async function createTree(client: SetupClient): Promise<void> {
 }
 
 /** Creates the znodes if they are missing, and sets their data, whose size an earlier workload may have changed. */
-export async function prepareTree({ port, data = {}, passes = 1 }: PrepareJob): Promise<void> {
-  const { nodes = DATA_NODES, bytes = DATA_BYTES } = data;
+export async function prepareTree({ port, passes = 1 }: PrepareJob): Promise<void> {
   const client = await SetupClient.connect(port);
   if ((await client.exists(BENCH_ROOT)) === undefined) await createTree(client);
-  const sets = Array.from({ length: nodes }, (_, i) => setTemplate(dataPath(i), i, bytes));
+  const sets = Array.from({ length: DATA_NODES }, (_, i) => setTemplate(dataPath(i), i, DATA_BYTES));
   for (let pass = 0; pass < passes; pass++)
     await Promise.all(sets.map(({ frame }) => client.demand(frame, "setData")));
   await client.close();

@@ -8,12 +8,9 @@ interface Request {
 }
 
 /** Node's internal handle of a TCP socket. */
-export interface TcpHandle {
+interface TcpHandle {
   readonly fd: number;
   onread(): void;
-  onconnection(status: number, accepted: TcpHandle): void;
-  bind(address: string, port: number): number;
-  listen(backlog: number): number;
   connect(request: Request, address: string, port: number): number;
   setNoDelay(isOn: boolean): void;
   useUserBuffer(buffer: Buffer): void;
@@ -27,7 +24,7 @@ interface Bindings {
   binding(name: "tcp_wrap"): {
     TCP: new (type: number) => TcpHandle;
     TCPConnectWrap: new () => Request;
-    constants: { SOCKET: number; SERVER: number };
+    constants: { SOCKET: number };
   };
   binding(name: "stream_wrap"): {
     WriteWrap: new () => Request;
@@ -43,7 +40,6 @@ const { WriteWrap, streamBaseState, kReadBytesOrError, kLastWriteWasAsync } =
   internals.binding("stream_wrap");
 
 const LOOPBACK = "127.0.0.1";
-const BACKLOG = 4096;
 const END_OF_FILE = -4095;
 /** All sockets share this buffer, because each read is handled before the next one begins. */
 const input = Buffer.alloc(256 * 1024);
@@ -56,16 +52,6 @@ export interface SocketListener {
   closed(error: Error | undefined): void;
 }
 
-/** Listens on a local port until the process exits. */
-export function listen(port: number, onAccepted: (handle: TcpHandle) => void): void {
-  const server = new TCP(constants.SERVER);
-  server.onconnection = (status, handle) => {
-    if (status === 0) onAccepted(handle);
-  };
-  const status = server.bind(LOOPBACK, port) || server.listen(BACKLOG);
-  if (status !== 0) throw new Error(`cannot listen on port ${port}: ${getSystemErrorName(status)}`);
-}
-
 /** A TCP connection without a stream. */
 export class HandleSocket {
   readonly #handle: TcpHandle;
@@ -75,12 +61,10 @@ export class HandleSocket {
   #queuedWrites = 0;
   #isClosed = false;
 
-  /** @param peer an accepted connection, or a local port to connect to */
-  constructor(peer: TcpHandle | number, listener: SocketListener) {
+  constructor(port: number, listener: SocketListener) {
     this.#listener = listener;
-    this.#handle = typeof peer === "number" ? new TCP(constants.SOCKET) : peer;
-    if (typeof peer === "number") this.#connect(peer);
-    else this.#startReading();
+    this.#handle = new TCP(constants.SOCKET);
+    this.#connect(port);
   }
 
   /** Sends the first `length` bytes. Unsent bytes are copied, so the caller may reuse its buffer immediately. */

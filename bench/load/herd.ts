@@ -1,11 +1,8 @@
-import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import { forEachIndex } from "../../test/support/for-each-index.ts";
 import type { GrowHerdJob } from "./jobs.ts";
-import { encodeFrame, XID_AT } from "./templates.ts";
+import { PING } from "./templates.ts";
 import { type SessionKey, WireConnection } from "./wire-connection.ts";
 
-const PING = encodeFrame(OpCode.ping, () => undefined);
-PING.writeInt32BE(Xid.ping, XID_AT);
 /** Every 100 ms one hundredth of the sessions pings, so each does so every 10 s. */
 const PING_TICK_MS = 100;
 const PING_GROUPS = 100;

@@ -1,4 +1,4 @@
-import { mainThreadSeconds, ownBusySeconds, processCpuSeconds } from "../../test/support/processes/proc.ts";
+import { ownBusySeconds, processCpuSeconds } from "../../test/support/processes/proc.ts";
 import type { LoadResult } from "./jobs.ts";
 import type { LatencyHistogram } from "./latency-histogram.ts";
 
@@ -7,27 +7,24 @@ export class Interval {
   readonly #serverPids: readonly number[];
   readonly #startedAt: number = performance.now();
   readonly #serverCpu: number;
-  readonly #mainCpu: number;
   readonly #loadBusy = ownBusySeconds();
 
   constructor(serverPids: readonly number[]) {
     this.#serverPids = serverPids;
     this.#serverCpu = cpuSecondsOf(serverPids);
-    this.#mainCpu = cpuSecondsOf(serverPids, mainThreadSeconds);
   }
 
   /** @param count what was completed since the start */
   end(count: number, histogram: LatencyHistogram): LoadResult {
     const seconds = (performance.now() - this.#startedAt) / 1000;
     const serverCpu = cpuSecondsOf(this.#serverPids) - this.#serverCpu;
-    const mainCpu = cpuSecondsOf(this.#serverPids, mainThreadSeconds) - this.#mainCpu;
     const loadBusy = ownBusySeconds() - this.#loadBusy;
-    return { count, seconds, latency: histogram.samples, serverCpu, mainCpu, loadBusy };
+    return { count, seconds, latency: histogram.samples, serverCpu, loadBusy };
   }
 }
 
-function cpuSecondsOf(pids: readonly number[], of = processCpuSeconds): number {
-  return pids.reduce((sum, pid) => sum + of(pid), 0);
+function cpuSecondsOf(pids: readonly number[]): number {
+  return pids.reduce((sum, pid) => sum + processCpuSeconds(pid), 0);
 }
 
 export function wait(milliseconds: number): Promise<void> {

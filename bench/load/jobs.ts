@@ -7,20 +7,9 @@ import type { LatencySamples } from "./latency-histogram.ts";
 /** What the connections of a throughput job send, in turn. */
 export type PlanName = "get" | "set" | "mix" | "createDelete" | "multi";
 
-/** Which znodes a plan works on. */
-export interface DataShape {
-  /** How many data znodes are used. Default: all 1,000. */
-  readonly nodes?: number;
-  /** The size of each. Default: 1 KiB. */
-  readonly bytes?: number;
-  /** If given, the reads of the mix go to the big tree of this size. */
-  readonly treeZnodes?: number;
-}
-
 interface ThroughputLoad {
   readonly kind: "throughput";
   readonly plan: PlanName;
-  readonly data?: DataShape;
   readonly connections: number;
   /** Requests in flight per connection. With a rate, this is the maximum. */
   readonly depth: number;
@@ -34,8 +23,6 @@ interface WatchersLoad {
   readonly kind: "watchers";
   /** Connections that each watch the one znode. */
   readonly watchers: number;
-  /** How many additional paths each of them watches. Those watches never fire. */
-  readonly otherWatches?: number;
 }
 
 interface ConnectLoad {
@@ -50,8 +37,15 @@ interface GreedyLoad {
   readonly requestsFor: "list" | "data";
 }
 
+/** Synchronous reads, multis and locks on the big tree, beside sessions that only watch. */
+interface ApplicationsLoad {
+  readonly kind: "applications";
+  readonly znodes: number;
+  readonly sessions: number;
+}
+
 /** What clients do during a measured interval. */
-export type Load = GreedyLoad | ThroughputLoad | WatchersLoad | ConnectLoad;
+export type Load = ApplicationsLoad | GreedyLoad | ThroughputLoad | WatchersLoad | ConnectLoad;
 
 /** The target and duration of a load. */
 interface Placement {
@@ -64,6 +58,7 @@ interface Placement {
 
 export type ThroughputJob = ThroughputLoad & Placement;
 export type WatchersJob = WatchersLoad & Placement;
+export type ApplicationsJob = ApplicationsLoad & Placement;
 export type GreedyJob = GreedyLoad & Placement;
 export type ConnectJob = ConnectLoad & Placement;
 
@@ -74,14 +69,13 @@ type OpenEndedJob = { readonly kind: "begin"; readonly job: ThroughputJob } | { 
 export interface PrepareJob {
   readonly kind: "prepare";
   readonly port: number;
-  readonly data?: DataShape;
   /** How many times each is set. Default: 1. */
   readonly passes?: number;
 }
 
-/** Creates the big tree, or checks that it is there by its counts and by every 997th znode. */
+/** Checks that the big tree is there, by its counts and by every 997th znode. */
 export interface TreeJob {
-  readonly kind: "populate" | "verifyTree";
+  readonly kind: "verifyTree";
   readonly port: number;
   readonly znodes: number;
 }
@@ -109,29 +103,16 @@ export interface FailoverJob {
   readonly warmupMs: number;
 }
 
-/** Makes all later connections to `port` use TLS with these PEM stores. */
+/** Makes all later connections to `port` go to `host`, with TLS and these PEM texts. */
 export interface SecureJob {
   readonly kind: "secure";
   readonly port: number;
-  readonly keyStore: string;
-  readonly trustStore: string;
-}
-
-/** Connects many clients at once. */
-export interface StormJob {
-  readonly kind: "storm";
-  readonly port: number;
-  readonly clients: number;
-}
-
-/** How long it took until every client had a session, and how many connections that needed. */
-export interface StormResult {
-  readonly seconds: number;
-  readonly attempts: number;
+  readonly host: string;
+  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string };
 }
 
 /** Jobs that measure an interval. */
-export type MeasuringJob = GreedyJob | ThroughputJob | WatchersJob | ConnectJob;
+export type MeasuringJob = ApplicationsJob | GreedyJob | ThroughputJob | WatchersJob | ConnectJob;
 
 export type LoadJob =
   | MeasuringJob
@@ -141,8 +122,7 @@ export type LoadJob =
   | OpenEndedJob
   | GrowHerdJob
   | { readonly kind: "reconnectHerd" | "pingHerd" }
-  | SecureJob
-  | StormJob;
+  | SecureJob;
 
 /** The result of one measured interval. */
 export interface LoadResult {
@@ -152,8 +132,6 @@ export interface LoadResult {
   readonly latency: LatencySamples;
   /** The CPU time of all servers during the interval, in seconds. */
   readonly serverCpu: number;
-  /** The part of it that their main threads have used. */
-  readonly mainCpu: number;
   /** The seconds in which the load generator was running or waiting for a CPU. */
   readonly loadBusy: number;
 }
@@ -166,7 +144,7 @@ export interface FailoverResult {
   readonly allServedMs: number;
 }
 
-export type JobResult = LoadResult | FailoverResult | StormResult | undefined;
+export type JobResult = LoadResult | FailoverResult | undefined;
 
 export type LoadReply =
   | { readonly ok: true; readonly result: JobResult }

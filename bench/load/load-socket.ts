@@ -1,9 +1,4 @@
-import {
-  type ConnectionOptions,
-  connect as connectTls,
-  createSecureContext,
-  type SecureContext,
-} from "node:tls";
+import { type ConnectionOptions, connect as connectTls, createSecureContext } from "node:tls";
 import { HandleSocket, type SocketListener } from "./handle-socket.ts";
 import type { SecureJob } from "./jobs.ts";
 
@@ -11,17 +6,18 @@ import type { SecureJob } from "./jobs.ts";
 export type LoadSocket = Pick<HandleSocket, "write" | "destroy" | "reset">;
 
 const decrypted = Buffer.alloc(64 * 1024);
-const contexts = new Map<number, SecureContext>();
+const SUITE = { minVersion: "TLSv1.3", ciphers: "TLS_AES_256_GCM_SHA384" } as const;
+const secured = new Map<number, ConnectionOptions>();
 
 /** Makes this process use TLS for later connections to `port`. */
-export function securePort({ port, keyStore, trustStore }: SecureJob): void {
-  contexts.set(port, createSecureContext({ key: keyStore, cert: keyStore + trustStore, ca: trustStore }));
+export function securePort({ host, port, tls }: SecureJob): void {
+  secured.set(port, { host, port, secureContext: createSecureContext({ ...tls, ...SUITE }) });
 }
 
 /** No TLS session is resumed, so every handshake is a full one. */
-function openSecure(port: number, secureContext: SecureContext, listener: SocketListener): LoadSocket {
+function openSecure(options: ConnectionOptions, listener: SocketListener): LoadSocket {
   const onread = { buffer: decrypted, callback: (count: number) => listener.received(decrypted, count) };
-  const socket = connectTls({ port, host: "127.0.0.1", onread, secureContext } as ConnectionOptions);
+  const socket = connectTls({ ...options, onread } as ConnectionOptions);
   let failure: Error | undefined;
   socket.setNoDelay(true);
   socket.on("error", (error) => (failure = error));
@@ -35,6 +31,6 @@ function openSecure(port: number, secureContext: SecureContext, listener: Socket
 
 /** Connects to a local port. */
 export function openSocket(port: number, listener: SocketListener): LoadSocket {
-  const context = contexts.get(port);
-  return context === undefined ? new HandleSocket(port, listener) : openSecure(port, context, listener);
+  const options = secured.get(port);
+  return options === undefined ? new HandleSocket(port, listener) : openSecure(options, listener);
 }

@@ -1,3 +1,4 @@
+import { runApplications } from "./applications.ts";
 import { prepareTree } from "./bench-tree.ts";
 import { runConnectClose } from "./connect-close.ts";
 import { runFailover } from "./failover.ts";
@@ -5,8 +6,7 @@ import { runGreedy } from "./greedy.ts";
 import { Herd } from "./herd.ts";
 import type { JobResult, LoadJob, LoadReply } from "./jobs.ts";
 import { securePort } from "./load-socket.ts";
-import { populate, verifyTree } from "./populate.ts";
-import { runStorm } from "./storm.ts";
+import { verifyTree } from "./populate.ts";
 import { beginThroughput, runThroughput } from "./throughput.ts";
 import { runWatchers } from "./watchers.ts";
 
@@ -41,16 +41,13 @@ async function run(job: LoadJob): Promise<JobResult> {
       return runConnectClose(job);
     case "failover":
       return runFailover(job);
-    case "storm":
-      return runStorm(job);
+    case "applications":
+      return runApplications(job);
     case "secure":
       securePort(job);
       return undefined;
     case "prepare":
       await prepareTree(job);
-      return undefined;
-    case "populate":
-      await populate(job);
       return undefined;
     case "verifyTree":
       await verifyTree(job);

@@ -1,7 +1,6 @@
 import { createPrng } from "../../src/base/prng.ts";
 import { CHURN_ROOT, DATA_BYTES, DATA_NODES, dataPath } from "./bench-tree.ts";
-import type { DataShape, PlanName } from "./jobs.ts";
-import { leavesOf, TREE_DATA_BYTES, treePath } from "./populate.ts";
+import type { PlanName } from "./jobs.ts";
 import {
   createTemplate,
   deleteTemplate,
@@ -16,8 +15,6 @@ const MULTI_DATA_BYTES = 100;
 const CHURN_NAMES = 1000;
 const CHURN_DATA_BYTES = 100;
 const SETS_IN_A_HUNDRED = 10;
-/** On the big tree a plan is this many times longer, so that the znodes it reads do not fit into a CPU cache. */
-const TREE_REPEATS = 10;
 
 /** Znode numbers in a different order for each connection, so that connections do not run in lockstep. */
 function shuffledNodes(connection: number): number[] {
@@ -40,31 +37,21 @@ function encodeOnce(key: readonly unknown[], encode: () => RequestTemplate[]): R
 }
 
 /** Returns a get or a set of each data znode. All connections share the frames. */
-function visits(
-  template: typeof getTemplate,
-  connection: number,
-  { nodes = DATA_NODES, bytes = DATA_BYTES }: DataShape,
-): RequestTemplate[] {
-  const all = encodeOnce([template.name, nodes, bytes], () =>
-    Array.from({ length: nodes }, (_, node) => template(dataPath(node), node, bytes)),
+function visits(template: typeof getTemplate, connection: number): RequestTemplate[] {
+  const all = encodeOnce([template.name], () =>
+    Array.from({ length: DATA_NODES }, (_, node) => template(dataPath(node), node, DATA_BYTES)),
   );
-  return shuffledNodes(connection).map((node) => all[node % nodes]!);
+  return shuffledNodes(connection).map((node) => all[node]!);
 }
 
-function treeReads(connection: number, znodes: number): RequestTemplate[] {
-  const rng = createPrng(connection + 1);
-  const leaves = Array.from({ length: DATA_NODES * TREE_REPEATS }, () => rng.below(leavesOf(znodes)));
-  return leaves.map((leaf) => getTemplate(treePath(leaf), leaf, TREE_DATA_BYTES));
-}
-
-const PLANS: Record<PlanName, (connection: number, data: DataShape) => RequestTemplate[]> = {
-  get: (connection, data) => visits(getTemplate, connection, data),
-  set: (connection, data) => visits(setTemplate, connection, data),
-  mix(connection, data) {
-    const gets = data.treeZnodes ? treeReads(connection, data.treeZnodes) : PLANS.get(connection, data);
-    const sets = PLANS.set(connection, data);
+const PLANS: Record<PlanName, (connection: number) => RequestTemplate[]> = {
+  get: (connection) => visits(getTemplate, connection),
+  set: (connection) => visits(setTemplate, connection),
+  mix(connection) {
+    const gets = PLANS.get(connection);
+    const sets = PLANS.set(connection);
     const isSet = shuffledNodes(1000 + connection).map((place) => place % 100 < SETS_IN_A_HUNDRED);
-    return gets.map((get, i) => (isSet[i % DATA_NODES] ? sets[i % DATA_NODES]! : get));
+    return gets.map((get, i) => (isSet[i] ? sets[i]! : get));
   },
   createDelete(connection) {
     const data = Buffer.alloc(CHURN_DATA_BYTES, 0x79);
@@ -80,6 +67,6 @@ const PLANS: Record<PlanName, (connection: number, data: DataShape) => RequestTe
 };
 
 /** The requests of one connection, sent over and over in this order. */
-export function planTemplates(plan: PlanName, connection: number, data: DataShape = {}): RequestTemplate[] {
-  return encodeOnce([plan, connection, data], () => PLANS[plan](connection, data));
+export function planTemplates(plan: PlanName, connection: number): RequestTemplate[] {
+  return encodeOnce([plan, connection], () => PLANS[plan](connection));
 }

@@ -1,15 +1,10 @@
-import { writeMultiRequest } from "../../src/protocol/multi.ts";
-import { OpCode } from "../../src/protocol/opcode.ts";
-import { forEachIndex } from "../../test/support/for-each-index.ts";
 import type { TreeJob } from "./jobs.ts";
 import { SetupClient } from "./setup-client.ts";
-import { createTemplate, encodeFrame, OPEN_ACL, taggedData } from "./templates.ts";
+import { taggedData } from "./templates.ts";
 
 export const TREE_DATA_BYTES = 100;
 export const TREE_ROOT = "/tree";
 const CHILDREN_PER_DIRECTORY = 1000;
-const CONNECTIONS = 4;
-const IN_FLIGHT = 64;
 
 /** Znode `index` of the tree: `/tree/p0012/n0012345`. */
 export function treePath(index: number): string {
@@ -37,39 +32,6 @@ export function* treeZnodes(znodes: number): Generator<{ path: string; data: Buf
     }
     yield { path: treePath(i), data, children: 0 };
   }
-}
-
-export async function populate(job: TreeJob): Promise<void> {
-  const clients = await Promise.all(Array.from({ length: CONNECTIONS }, () => SetupClient.connect(job.port)));
-  const create = (path: string, data: Buffer, index: number): Promise<unknown> =>
-    clients[index % CONNECTIONS]!.demand(createTemplate(path, data).frame, `create ${path}`);
-  const leaves = leavesOf(job.znodes);
-  const directories = Math.ceil(leaves / CHILDREN_PER_DIRECTORY);
-  await create(TREE_ROOT, Buffer.alloc(0), 0);
-  await forEachIndex(directories, IN_FLIGHT, (i) =>
-    create(directoryPath(i), taggedData(i, TREE_DATA_BYTES), i),
-  );
-  await forEachIndex(leaves, CONNECTIONS * IN_FLIGHT, (i) =>
-    create(treePath(i), taggedData(i, TREE_DATA_BYTES), i),
-  );
-  await Promise.all(clients.map((client) => client.close()));
-}
-
-/** Creates the same tree as {@link populate} in multis of 1,000 znodes, which is several times faster. */
-export async function fillInMultis(port: number, znodes: number): Promise<void> {
-  const client = await SetupClient.connect(port);
-  const remaining = treeZnodes(znodes);
-  await forEachIndex(Math.ceil(znodes / CHILDREN_PER_DIRECTORY) + 1, CONNECTIONS, () => {
-    const ops = Array.from({ length: CHILDREN_PER_DIRECTORY }, () => remaining.next().value).flatMap(
-      (znode) =>
-        znode ? { type: OpCode.create, path: znode.path, data: znode.data, acl: OPEN_ACL, flags: 0 } : [],
-    );
-    return client.demand(
-      encodeFrame(OpCode.multi, (writer) => writeMultiRequest(writer, ops)),
-      "a multi",
-    );
-  });
-  await client.close();
 }
 
 /** Throws unless the server holds the tree: its number of znodes, and the data of every 997th. */

@@ -1,6 +1,6 @@
 import { JuteWriter } from "../../src/protocol/jute-writer.ts";
 import { type MultiOp, writeMultiRequest } from "../../src/protocol/multi.ts";
-import { OpCode } from "../../src/protocol/opcode.ts";
+import { OpCode, Xid } from "../../src/protocol/opcode.ts";
 import {
   CreateRequest,
   DeleteRequest,
@@ -49,6 +49,8 @@ export function encodeFrame(type: number, writeBody: (writer: JuteWriter) => voi
 }
 
 export const CLOSE_SESSION = encodeFrame(OpCode.closeSession, () => undefined);
+export const PING = encodeFrame(OpCode.ping, () => undefined);
+PING.writeInt32BE(Xid.ping, XID_AT);
 
 export function existsFrame(path: string, watch: boolean): Buffer {
   return encodeFrame(OpCode.exists, (w) => ExistsRequest.write(w, { path, watch }));

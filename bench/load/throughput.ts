@@ -48,7 +48,7 @@ export async function runThroughput(
   };
   const connections: LoadConnection[] = [];
   for (let i = 0; i < job.connections; i++) {
-    const templates = planTemplates(job.plan, i, job.data);
+    const templates = planTemplates(job.plan, i);
     const unit = job.plan === "createDelete" ? 2 : 1;
     const port = job.ports[i % job.ports.length]!;
     connections.push(

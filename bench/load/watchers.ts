@@ -6,16 +6,13 @@ import { Interval } from "./interval.ts";
 import type { LoadResult, WatchersJob } from "./jobs.ts";
 import { LatencyHistogram } from "./latency-histogram.ts";
 import { SetupClient } from "./setup-client.ts";
-import { encodeFrame, existsFrame, XID_AT } from "./templates.ts";
+import { encodeFrame } from "./templates.ts";
 import { type FrameSink, WireConnection } from "./wire-connection.ts";
 
 const ARM = encodeFrame(OpCode.getData, (w) => GetDataRequest.write(w, { path: WATCHED_PATH, watch: true }));
 export const DATA_CHANGED = 3;
 /** How many sessions are opened at a time. */
 const OPENING = 50;
-/** The xid of the requests that watch the other paths, and how many of them a watcher sends at once. */
-const OTHER_XID = 1;
-const OTHERS_AT_ONCE = 8;
 
 /** The listener that the watchers report to. */
 interface Herd {
@@ -36,8 +33,8 @@ class WatcherConnection implements FrameSink {
     this.#connection = new WireConnection(port, this);
   }
 
-  arm(frames: Buffer = ARM): void {
-    this.#connection.write(frames);
+  arm(): void {
+    this.#connection.write(ARM);
   }
 
   close(): void {
@@ -54,8 +51,8 @@ class WatcherConnection implements FrameSink {
     if (this.#isClosed) return;
     const xid = bytes.readInt32BE(start);
     if (xid !== Xid.notification) {
-      const expected = xid === OTHER_XID ? ErrorCode.NONODE : ErrorCode.OK;
-      if (bytes.readInt32BE(start + 12) !== expected) this.#herd.failed(new Error("setting a watch failed"));
+      if (bytes.readInt32BE(start + 12) !== ErrorCode.OK)
+        this.#herd.failed(new Error("setting a watch failed"));
       this.#herd.armed();
     } else if (bytes.readInt32BE(start + 16) === DATA_CHANGED) this.#herd.notified();
     else this.#herd.failed(new Error(`a watch event of type ${bytes.readInt32BE(start + 16)}`));
@@ -120,22 +117,6 @@ async function openWatchers(job: WatchersJob, herd: WatcherHerd): Promise<Watche
   return watchers;
 }
 
-/** Makes every watcher wait for the creation of `count` znodes that are never created. */
-async function watchOthers(
-  watchers: readonly WatcherConnection[],
-  herd: WatcherHerd,
-  count: number,
-): Promise<void> {
-  for (let first = 0; first < count; first += OTHERS_AT_ONCE) {
-    const length = Math.min(OTHERS_AT_ONCE, count - first);
-    const frames = Array.from({ length }, (_, i) => existsFrame(`${WATCHED_PATH}-${first + i}`, true));
-    for (const frame of frames) frame.writeInt32BE(OTHER_XID, XID_AT);
-    const armed = herd.expect(watchers.length * length);
-    for (const watcher of watchers) watcher.arm(Buffer.concat(frames));
-    await armed;
-  }
-}
-
 /**
  * Writes to the watched znode repeatedly. Latency is measured from the write request until the last watcher has its
  * event.
@@ -143,7 +124,6 @@ async function watchOthers(
 export async function runWatchers(job: WatchersJob): Promise<LoadResult> {
   const herd = new WatcherHerd();
   const watchers = await openWatchers(job, herd);
-  await watchOthers(watchers, herd, job.otherWatches ?? 0);
   const writer = await SetupClient.connect(job.ports[0]!);
   const request = { path: WATCHED_PATH, data: Buffer.alloc(8), version: -1 };
   const frame = encodeFrame(OpCode.setData, (w) => SetDataRequest.write(w, request));

@@ -69,7 +69,7 @@ async function measureFaults(context: BenchContext, how: "stop" | "kill"): Promi
   }
   const counts = COUNTS.map((name) => ({ ...cost(name, "in all"), isCount: true }));
   return {
-    title: `${how === "stop" ? "rolling restarts" : "kills of any member"}: ${ours} (Apache: ${theirs})`,
+    title: `${how === "stop" ? "rolling restarts" : "kills of any member"} behind the proxy: ${ours} (Apache: ${theirs})`,
     metrics: [cost("longest pause", "ms"), cost("median pause", "ms"), ...counts],
     figures,
   };

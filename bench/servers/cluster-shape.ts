@@ -6,6 +6,8 @@ export interface ClusterShape {
   readonly servers: number;
   /** The size of the big tree that they start with. Default: an empty directory. */
   readonly znodes?: number;
+  /** Whether they have the configuration of `menagerie init`, and no `settings`. */
+  readonly isFromInit?: boolean;
   readonly settings?: Settings;
   /** Whether our servers measure the stalls of their event loop. */
   readonly hasStallProbe?: boolean;

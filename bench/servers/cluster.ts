@@ -1,21 +1,21 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { EnsembleProcesses } from "../../test/support/ensemble/ensemble.ts";
+import { EnsembleProcesses, type MemberOptions } from "../../test/support/ensemble/ensemble.ts";
 import { processMemory } from "../../test/support/processes/proc.ts";
 import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 import { output } from "../machine.ts";
-import type { BenchOptions, SubjectName } from "../options.ts";
 import { plantTree } from "./big-tree.ts";
 import type { ClusterShape, Settings } from "./cluster-shape.ts";
+import { InitEnsemble } from "./init-ensemble.ts";
 import { discard, STOP_TIMEOUT_MS, settle } from "./process-probes.ts";
 import { awaitHandshake } from "./ready-probe.ts";
-import { sideOf } from "./sides.ts";
 
 const SERVING_TIMEOUT_MS = 180_000;
 const MIB = 1024 * 1024;
 
 /** The settings for both products. Everything else keeps its default, including fsync and the snapshot frequency. */
 const COMMON: Settings = {
+  tickTime: 2000,
   initLimit: 30,
   syncLimit: 5,
   maxSessionTimeout: 60_000,
@@ -38,21 +38,20 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Prepares a directory for each server in `scratch`, and resolves when all of them serve. */
-  static async start(
-    name: SubjectName,
-    shape: ClusterShape,
-    options: BenchOptions,
-    scratch: string,
-  ): Promise<Cluster> {
-    const ensemble = await EnsembleProcesses.create({
-      members: await Promise.all(Array.from({ length: shape.servers }, () => sideOf(name, options, shape))),
-      baseConfig: { ...COMMON, tickTime: options.tick, ...shape.settings },
-      scratch,
-    });
+  static async start(side: MemberOptions, shape: ClusterShape, scratch: string): Promise<Cluster> {
+    const members = Array.from({ length: shape.servers }, () => side);
+    const ensemble = shape.isFromInit
+      ? await InitEnsemble.write(side, scratch)
+      : await EnsembleProcesses.create({ members, baseConfig: { ...COMMON, ...shape.settings }, scratch });
     if (shape.znodes) for (const { dataDir } of ensemble.members) plantTree(dataDir, shape.znodes);
     const cluster = new Cluster(ensemble);
-    await cluster.startStopped();
-    if (shape.servers > 1) await cluster.#putLeaderLast();
+    try {
+      await cluster.startStopped();
+      if (shape.servers > 1) await cluster.#putLeaderLast();
+    } catch (error) {
+      await ensemble.dispose();
+      throw error;
+    }
     return cluster;
   }
 
@@ -83,15 +82,15 @@ export class Cluster implements AsyncDisposable {
     return this.processes.reduce((sum, each) => sum + processMemory(each.pid).peakRssBytes, 0) / MIB;
   }
 
-  /** The disk space that the first server's data directory occupies. */
-  get diskMib(): number {
-    return Number.parseInt(output("du", ["-sk", join(this.processes[0]!.directory, "data")]), 10) / 1024;
+  /** The certificate that clients need, if any. */
+  get tls(): InitEnsemble["tls"] | undefined {
+    return this.ensemble instanceof InitEnsemble ? this.ensemble.tls : undefined;
   }
 
-  /** Counts the logs or the snapshots of all servers. */
-  countFiles(kind: "log" | "snapshot"): number {
-    const names = this.processes.flatMap(({ directory }) => readdirSync(join(directory, "data/version-2")));
-    return names.filter((name) => name.startsWith(`${kind}.`)).length;
+  /** The number of snapshots on all servers. */
+  get snapshotCount(): number {
+    const names = this.processes.flatMap(({ dataDir }) => readdirSync(join(dataDir, "version-2")));
+    return names.filter((name) => name.startsWith("snapshot.")).length;
   }
 
   leader(): Promise<ServerProcess> {

@@ -29,7 +29,7 @@ export function discard(server: ServerProcess): Promise<void> {
 }
 
 /** Waits until each server has been nearly idle for 200 ms, with no snapshot, compilation or garbage collection. */
-export async function settle(servers: readonly ServerProcess[], timeoutMs = 60_000): Promise<void> {
+export async function settle(servers: readonly ServerProcess[], timeoutMs = 15_000): Promise<void> {
   const cpuOf = (): number[] => servers.map(({ pid }) => processCpuSeconds(pid));
   const deadline = performance.now() + timeoutMs;
   let quietFor = 0;

@@ -18,8 +18,8 @@ export function resultsToCheck(all: readonly StoredResult[], options: BenchOptio
   return chosen;
 }
 
-function sameIn(report: WorkloadReport, { name, at }: MetricReport): MetricReport | undefined {
-  return report.metrics.find((each) => each.name === name && each.at === at);
+function sameIn(report: WorkloadReport, { name }: MetricReport): MetricReport | undefined {
+  return report.metrics.find((each) => each.name === name);
 }
 
 /**

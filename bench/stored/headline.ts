@@ -5,18 +5,22 @@ import { ratioOf } from "./tables.ts";
 
 /** The rows of the README's table: label, workload and metric. */
 const ROWS = [
-  ["Reads per second, one server", "standalone get-8x32", "rate"],
-  ["Writes per second, one server", "standalone set-8x32", "rate"],
-  ["Writes per second, three servers", "ensemble set-8x32", "rate"],
-  ["Median latency of a single write, one server", "standalone latency-set", "p50"],
-  ["Time to the first write after the leader is killed", "ensemble failover", "first write"],
-  ["Memory after a restart with a million znodes of 100 bytes", "standalone tree", "RSS"],
+  ["Production workload: operations per second", "production", "rate"],
+  ["Production workload: p99 latency", "production", "p99"],
+  ["Production workload: memory of one server", "production", "RSS"],
+  ["Writes per second, 3 synchronous clients", "sync-3", "rate"],
+  ["Writes per second, 12 synchronous clients", "sync-12", "rate"],
+  ["Writes per second, 50 synchronous clients", "sync-50", "rate"],
+  ["Pipelined writes per second", "ensemble-set", "rate"],
+  ["Pipelined writes per second, one server", "standalone-set", "rate"],
+  ["Pipelined reads per second, one server", "standalone-get", "rate"],
+  ["Time to the first write after the leader is killed", "failover", "first write"],
 ] as const;
 
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */
 export function headlineTable(results: readonly StoredResult[]): string {
   const rows = ROWS.flatMap(([label, workload, metricName]) => {
-    const result = results.find(({ suite, name }) => `${suite} ${name}` === workload);
+    const result = results.find(({ suite, name }) => suite === "headline" && name === workload);
     const metric = result?.metrics.find(({ name }) => name === metricName);
     if (metric === undefined) return [];
     const unit = metric.unit === "/s" ? "" : ` ${metric.unit}`;

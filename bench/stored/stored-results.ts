@@ -15,7 +15,7 @@ export interface StoredResult extends WorkloadReport {
   readonly machine: BenchReport["machine"];
 }
 
-/** Whether Apache was measured too. Only the suites `scale` and `rules` may be stored without it. */
+/** Whether Apache was measured too. The memory of the proxy has no counterpart. */
 export const isCompared = ({ metrics }: StoredResult): boolean =>
   metrics.some(({ apache }) => apache !== undefined);
 

@@ -5,7 +5,7 @@ import type { StoredResult } from "./stored-results.ts";
 const STALL_MS_MAX = 20;
 const TAIL = { p99: 0.25, "p99.9": 0.25 };
 const ORDINARY = { p99: 1, CPU: 0.7 };
-const TAILS = { "tail-snapshot": TAIL, "tail-roll": TAIL, "tail-reconnect": TAIL };
+const TAILS = { "tail-snapshot": TAIL, "tail-reconnect": TAIL };
 
 /** Our figure divided by Apache's, by suite, workload and metric: a minimum for a rate and a maximum for a cost. */
 const TARGETS: Record<string, Record<string, Record<string, number>>> = {
@@ -18,7 +18,6 @@ const TARGETS: Record<string, Record<string, Record<string, number>>> = {
     "create-delete": { rate: 2 },
     multi: { rate: 2, CPU: 0.6 },
     "single-set": { p50: 1 },
-    "first-requests": { "90 % get": 1, sets: 1 },
     watchers: { p50: 1 / 2 },
     connect: { rate: 2 },
     ordinary: ORDINARY,
@@ -27,7 +26,6 @@ const TARGETS: Record<string, Record<string, Record<string, number>>> = {
     "fair-large": { p99: 0.2 },
     "fair-flood": { p99: 0.2 },
     tree: { "after a stop": 0.4, "after a kill": 0.4, RSS: 0.25 },
-    fill: { RSS: 0.25, "data directory": 0.4 },
     sessions: { "peak RSS": 0.35 },
   },
   ensemble: {
@@ -58,7 +56,7 @@ export function meetsTarget({ suite, name }: StoredResult, metric: MetricReport)
   if (metric.name === "longest stall") return Math.max(...metric.menagerie!) <= STALL_MS_MAX;
   if (metric.name in PROXY_COSTS_MAX) return Math.max(...metric.menagerie!) <= PROXY_COSTS_MAX[metric.name]!;
   if (COUNTS.some((each) => each === metric.name)) return Math.max(...metric.menagerie!) === 0;
-  const target = suite === "client" ? 1 : TARGETS[suite]?.[name]?.[metric.name];
+  const target = TARGETS[suite]?.[name]?.[metric.name];
   if (target === undefined || metric.ratio === undefined) return undefined;
   return metric.ratio >= (metric.better === "higher" ? target : 1 / target);
 }

@@ -20,15 +20,12 @@ const PACED: SteadyLoad = {
 };
 
 async function killLeader(context: BenchContext, name: SubjectName): Promise<number[]> {
-  const cluster = await context.cluster(name, {
-    servers: SERVERS,
-    settings: { tickTime: context.options.failoverTick },
-  });
+  const cluster = await context.cluster(name, { servers: SERVERS });
   const leader = await cluster.leader();
   const result = await context.load.failover({
     kind: "failover",
     ports: cluster.ports,
-    leader,
+    leader: { port: leader.port, pid: leader.pid },
     ...FAILOVER_LOAD,
   });
   await cluster.startStopped();
@@ -36,7 +33,7 @@ async function killLeader(context: BenchContext, name: SubjectName): Promise<num
   return [result.firstWriteMs, result.allServedMs];
 }
 
-const FAILOVER: Workload = {
+export const FAILOVER: Workload = {
   name: "failover",
   title: "kill -9 of the leader under load",
   async run(context) {
@@ -51,7 +48,6 @@ const FAILOVER: Workload = {
 /** The workloads of `npm run bench -- ensemble`. */
 export const ENSEMBLE_WORKLOADS: readonly Workload[] = [
   ...[...steadyLoads(SERVERS), PACED].map((load) => steadyWorkload(load, SERVERS)),
-  FAILOVER,
   ...LEADER_CHANGE_WORKLOADS,
   ...tailWorkloads(SERVERS),
 ];

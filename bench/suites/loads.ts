@@ -9,6 +9,10 @@ export interface SteadyLoad {
   readonly load: Load;
   /** The load of the warm-up, if `load` is too light to get the code compiled in time. */
   readonly warmupLoad?: Load;
+  /** A fixed length of the JVM's warm-up, in multiples of `--warmup`. */
+  readonly warmups?: number;
+  /** The length of a round, in multiples of `--seconds`. */
+  readonly roundFactor?: number;
   readonly metrics: readonly LoadMetric[];
 }
 

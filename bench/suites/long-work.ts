@@ -118,8 +118,7 @@ const LONG_WORK: Readonly<Record<string, LongWork>> = {
       childWatches: [],
     };
     const frame = encodeFrame(OpCode.setWatches, (w) => SetWatches.write(w, watches));
-    // A missed event would arrive in place of the reply, which has no body.
-    if ((await timed(() => client.demand(frame, "setWatches"))).length > 0) throw new Error("a watch fired");
+    await timed(() => client.demand(frame, "setWatches"));
     await client.close();
   },
 

@@ -1,5 +1,3 @@
-import { setTimeout as wait } from "node:timers/promises";
-import { storageOptions } from "../../src/config/schema/storage-options.ts";
 import type { BenchContext } from "../bench-context.ts";
 import { LoadProcess } from "../load-process.ts";
 import type { SubjectName } from "../options.ts";
@@ -7,7 +5,6 @@ import { counted } from "../report.ts";
 import { inTurns } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import { cost, type Measured, PEAK, RESIDENT, type Workload } from "../workloads.ts";
-import { FIRST_REQUESTS } from "./first-requests.ts";
 import { HERD_SETTINGS } from "./tails.ts";
 
 /** Before each restart the 1,000 data znodes are set this many times, so that both sides replay the same log. */
@@ -53,25 +50,6 @@ async function restart(context: BenchContext): Promise<Measured> {
   return { title: `restart with ${counted(znodes)} znodes of 100 B`, metrics, figures };
 }
 
-async function fill(context: BenchContext): Promise<Measured> {
-  const { subjects, znodes } = context.options;
-  const figures = await inTurns(subjects, 1, async (name) => {
-    await using cluster = await context.start(name, { servers: 1 });
-    await context.load.run({ kind: "populate", port: cluster.port, znodes });
-    await context.load.run({ kind: "verifyTree", port: cluster.port, znodes });
-    await cluster.settle();
-    const memory = [cluster.residentMib, cluster.peakMib];
-    // A deferred snapshot counts towards the directory size too.
-    if (name === "menagerie" && cluster.countFiles("log") > cluster.countFiles("snapshot")) {
-      await wait(storageOptions.snapshotMinIntervalMs.default);
-      await cluster.settle();
-    }
-    return [...memory, cluster.diskMib];
-  });
-  const metrics = [RESIDENT, PEAK, cost("data directory", "MiB")];
-  return { title: `clients create ${counted(znodes)} znodes of 100 B`, metrics, figures };
-}
-
 async function idleSessions(context: BenchContext): Promise<Measured> {
   const { subjects, rounds, sessions } = context.options;
   const figures = await inTurns(subjects, Math.min(rounds, SLOW_ROUNDS_MAX), async (name) => {
@@ -87,8 +65,6 @@ async function idleSessions(context: BenchContext): Promise<Measured> {
 /** The workloads that measure the memory and startup time of a standalone server. Each uses new processes. */
 export const MEMORY_WORKLOADS: readonly Workload[] = [
   { name: "start", group: "memory", title: "start on an empty directory", run: startEmpty },
-  FIRST_REQUESTS,
   { name: "tree", group: "memory", title: "restart with the big tree", run: restart },
-  { name: "fill", group: "memory", title: "clients create the big tree", run: fill },
   { name: "sessions", group: "memory", title: "many idle sessions", run: idleSessions },
 ];

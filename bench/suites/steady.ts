@@ -1,52 +1,88 @@
+import { processCpuSeconds } from "../../test/support/processes/proc.ts";
 import type { BenchContext } from "../bench-context.ts";
 import type { LoadResult } from "../load/jobs.ts";
 import type { SubjectName } from "../options.ts";
 import type { Pooled } from "../report.ts";
 import { inTurns, warmUp } from "../rounds.ts";
-import type { Measured, Workload } from "../workloads.ts";
+import type { Cluster } from "../servers/cluster.ts";
+import type { ClusterShape } from "../servers/cluster-shape.ts";
+import { cost, type Measured, RESIDENT, type Workload } from "../workloads.ts";
 import type { SteadyLoad } from "./loads.ts";
 
-async function measure(context: BenchContext, steady: SteadyLoad, servers: number): Promise<Measured> {
-  const { subjects, rounds, seconds, warmup } = context.options;
-  const { load, metrics } = steady;
-  const clusterOf = (name: SubjectName) => context.cluster(name, { servers });
-  let isCold = false;
-  let warmupsMax = 0;
-  for (const name of subjects) {
-    const cluster = await clusterOf(name);
-    await context.load.run({ kind: "prepare", port: cluster.port });
-    let warmups = 0;
-    const run = (ms: number) => {
-      warmupsMax = Math.max(warmupsMax, ++warmups);
-      return context.load.measure(cluster, steady.warmupLoad ?? load, ms, 0);
+/** V8 compiles within seconds, but cannot be observed. Our side warms up as long as the JVM, up to this many runs. */
+const V8_WARMUPS_MAX = 3;
+const SNAPSHOTS = { ...cost("snapshots", "in all"), isCount: true };
+
+type Clusters = ReadonlyMap<SubjectName, Cluster>;
+
+/** Returns whether every side became warm. */
+async function warmAll(
+  { load, options }: BenchContext,
+  steady: SteadyLoad,
+  clusters: Clusters,
+): Promise<boolean> {
+  let isWarm = true;
+  let jvmRuns = steady.warmups;
+  for (const [name, cluster] of clusters) {
+    await load.run({ kind: "prepare", port: cluster.port });
+    let runs = 0;
+    const run = async (ms: number): Promise<void> => {
+      const { count, seconds } = await load.measure(cluster, steady.warmupLoad ?? steady.load, ms, 0);
+      console.error(`  ${name}, warm-up ${++runs}: ${Math.round(count / seconds)}`);
     };
-    if (!(await warmUp(cluster.pids, warmup, run))) isCold = true;
-    // V8 compiles too, but it cannot be watched. So our side, which comes later, gets as long as the JVM needed.
-    while (warmups < warmupsMax) await run(warmup * 1000);
+    const fixedRuns = name === "apache" ? jvmRuns : jvmRuns && Math.min(jvmRuns, V8_WARMUPS_MAX);
+    if (!(await warmUp(cluster.pids, options.warmup, run, fixedRuns))) isWarm = false;
+    jvmRuns = runs;
     await cluster.settle();
   }
-  const results: Record<SubjectName, LoadResult[]> = { apache: [], baseline: [], menagerie: [] };
-  const figures = await inTurns(subjects, rounds, async (side) => {
-    const cluster = await clusterOf(side);
-    const result = await context.load.measure(cluster, load, seconds * 1000);
-    await cluster.settle();
-    results[side].push(result);
-    return metrics.map((metric) => metric.of(result));
-  });
-  const pooled: Pooled = {};
-  for (const name of subjects)
-    pooled[name] = metrics.map((metric) => metric.ofAll?.(results[name]) ?? Number.NaN);
-  const loadShares = Object.values(results)
-    .flat()
-    .map((each) => each.loadBusy / each.seconds);
-  return { metrics, figures, pooled, isCold, loadCpuShare: Math.max(...loadShares) };
+  return isWarm;
 }
 
-/** Returns the workload that puts a steady load on each side in turn, while the other side is idle. */
+/** Puts a steady load on each side in turn, while the other side is idle. */
+export async function measureSteady(
+  context: BenchContext,
+  steady: SteadyLoad,
+  shape: ClusterShape,
+): Promise<Measured> {
+  const { subjects, rounds, seconds } = context.options;
+  const { load, metrics, roundFactor = 1 } = steady;
+  const clusters = new Map<SubjectName, Cluster>();
+  for (const name of subjects) clusters.set(name, await context.cluster(name, shape));
+  const isWarm = await warmAll(context, steady, clusters);
+  const results: (LoadResult & { side: SubjectName; snapshots: number; idleCpu: number })[] = [];
+  const figures = await inTurns(subjects, rounds, async (side) => {
+    const cluster = clusters.get(side)!;
+    const idlePids = [...clusters.values()].flatMap((each) => (each === cluster ? [] : each.pids));
+    const idleCpuNow = (): number => idlePids.reduce((sum, pid) => sum + processCpuSeconds(pid), 0);
+    const [snapshotsBefore, idleCpuBefore] = [cluster.snapshotCount, idleCpuNow()];
+    const result = await context.load.measure(cluster, load, seconds * roundFactor * 1000);
+    const [idleCpu, residentMib] = [idleCpuNow() - idleCpuBefore, cluster.residentMib / shape.servers];
+    await cluster.settle();
+    const snapshots = cluster.snapshotCount - snapshotsBefore;
+    results.push({ ...result, side, snapshots, idleCpu });
+    return [...metrics.map((metric) => metric.of(result)), residentMib, snapshots];
+  });
+  const pooled: Pooled = {};
+  for (const name of subjects) {
+    const own = results.filter(({ side }) => side === name);
+    const snapshots = own.reduce((sum, each) => sum + each.snapshots, 0);
+    pooled[name] = [...metrics.map((metric) => metric.ofAll?.(own) ?? Number.NaN), Number.NaN, snapshots];
+  }
+  return {
+    metrics: [...metrics, RESIDENT, SNAPSHOTS],
+    figures,
+    pooled,
+    isCold: !isWarm,
+    loadCpuShare: Math.max(...results.map((each) => each.loadBusy / each.seconds)),
+    idleCpuShare: Math.max(...results.map((each) => each.idleCpu / each.seconds)),
+  };
+}
+
+/** Returns a steady load on bare servers, which it shares with the steady loads next to it. */
 export function steadyWorkload(steady: SteadyLoad, servers: number): Workload {
   return {
     ...steady,
     fixture: `steady load on ${servers}`,
-    run: (context) => measure(context, steady, servers),
+    run: (context) => measureSteady(context, steady, { servers }),
   };
 }

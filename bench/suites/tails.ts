@@ -58,11 +58,11 @@ class Trickles {
   }
 }
 
-/** Measures rounds of a fixed length. If `newFile` is given, the servers must write such a file in every round. */
+/** Measures rounds of a fixed length. With `needsSnapshot`, the servers must write one in every round. */
 async function timedRounds(
   context: BenchContext,
   shape: ClusterShape,
-  newFile?: "log" | "snapshot",
+  needsSnapshot = false,
 ): Promise<Measured> {
   const { subjects, rounds, seconds } = context.options;
   let isCold = false;
@@ -70,11 +70,11 @@ async function timedRounds(
   const trickles = new Trickles(context);
   const figures = await inTurns(subjects, rounds, async (name) => {
     const cluster = await context.cluster(name, shape);
-    const filesBefore = newFile && cluster.countFiles(newFile);
+    const filesBefore = cluster.snapshotCount;
     const round = await trickles.during(name, cluster, () => wait(seconds * ROUND_FACTOR * 1000));
     await cluster.settle();
-    if (newFile && cluster.countFiles(newFile) === filesBefore)
-      throw new Error(`${name} finished no ${newFile} in a round; raise --seconds`);
+    if (needsSnapshot && cluster.snapshotCount === filesBefore)
+      throw new Error(`${name} finished no snapshot in a round; raise --seconds`);
     return round;
   });
   return { metrics: METRICS, figures, pooled: trickles.pooled, isCold };
@@ -90,11 +90,7 @@ function whileRolling(
   const settings = {
     snapCount: Math.ceil((context.options.seconds * ROUND_FACTOR * TRICKLE.rate) / perRound),
   };
-  return timedRounds(
-    context,
-    { servers, znodes, settings, hasStallProbe: true },
-    znodes > 0 ? "snapshot" : "log",
-  );
+  return timedRounds(context, { servers, znodes, settings, hasStallProbe: true }, true);
 }
 
 /** Servers that never roll their log or write a snapshot, so that the client herd is the only disturbance. */
@@ -154,12 +150,6 @@ export function tailWorkloads(servers: number): Workload[] {
       group: "tail",
       title: "200 sets a second during snapshots of the big tree",
       run: duringSnapshots,
-    },
-    {
-      name: "tail-roll",
-      group: "tail",
-      title: "200 sets a second while the log rolls",
-      run: (context) => whileRolling(context, servers, 0, 3),
     },
     {
       name: "tail-floor",

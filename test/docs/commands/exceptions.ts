@@ -212,20 +212,10 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "takes minutes",
     instead: "npm run sim -- --seeds 1 --log-dir --faults 3",
   },
-  { page: "docs/internals/benchmarks.md", command: "npm run bench", why: APACHE },
+  { page: "docs/internals/benchmarks.md", command: "npm run bench -- headline --store", why: APACHE },
   {
     page: "docs/internals/benchmarks.md",
-    command: "npm run bench -- --quick",
-    why: APACHE,
-  },
-  {
-    page: "docs/internals/benchmarks.md",
-    command: "npm run bench -- get set --rounds 7",
-    why: APACHE,
-  },
-  {
-    page: "docs/internals/benchmarks.md",
-    command: "npm run bench -- tree --znodes 100000",
+    command: "npm run bench -- ensemble multi --rounds 7",
     why: APACHE,
   },
   {
@@ -234,29 +224,5 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "takes a minute, and replaces dist/ while other suites use it",
     instead:
       "npm run bench -- set-8x32 --subject menagerie --cpu-prof /tmp/profiles --seconds 1 --warmup 1 --rounds 1 --no-build",
-  },
-  { page: "docs/internals/benchmarks.md", command: "npm run bench -- ensemble", why: APACHE },
-  { page: "docs/internals/benchmarks.md", command: "npm run bench -- ensemble leader", why: APACHE },
-  {
-    page: "docs/internals/benchmarks.md",
-    command: "npm run bench -- ensemble leader-kill --changes 10 --apache-changes 3",
-    why: APACHE,
-  },
-  {
-    page: "docs/internals/benchmarks.md",
-    command: "npm run bench -- ensemble set-8x32 failover --rounds 7 --kills 15",
-    why: APACHE,
-  },
-  {
-    page: "docs/internals/benchmarks.md",
-    command: "npm run bench -- ensemble --apache 3.9 --subject both",
-    why: APACHE,
-  },
-  {
-    page: "docs/internals/benchmarks.md",
-    command: "npm run bench -- ensemble set-50x1 --subject menagerie --cpu-prof /tmp/profiles",
-    why: "takes a minute",
-    instead:
-      "npm run bench -- ensemble set-50x1 --subject menagerie --cpu-prof /tmp/profiles --seconds 1 --warmup 1 --rounds 1 --no-build",
   },
 ];

@@ -37,16 +37,6 @@ export function ownBusySeconds(): number {
   return (runningNs! + waitingNs!) / 1e9;
 }
 
-/** The seconds for which the main thread of a process has run. It is finer than {@link processCpuSeconds}. */
-export function mainThreadSeconds(pid: number): number {
-  return Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "utf8"), 10) / 1e9;
-}
-
-/** How many files and sockets a process may have open. */
-export function openFilesMax(): number {
-  return Number(/^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))![1]);
-}
-
 /** The name in parentheses may itself contain spaces and parentheses. */
 const fieldsOf = (stat: string): number[] =>
   stat

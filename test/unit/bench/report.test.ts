@@ -45,7 +45,7 @@ describe("bench report", () => {
     const rounds = [0, 0, 20].map((slowCount) => {
       const histogram = new LatencyHistogram();
       for (let i = 0; i < 1000; i++) histogram.record(i < slowCount ? 8000 : 999);
-      return { count: 1000, seconds: 5, latency: histogram.samples, serverCpu: 0, mainCpu: 0, loadBusy: 0 };
+      return { count: 1000, seconds: 5, latency: histogram.samples, serverCpu: 0, loadBusy: 0 };
     });
     expect([P99.of(rounds[2]!), P99.ofAll(rounds), P999.ofAll(rounds)]).toEqual([8, 1, 8]);
     const figures = { apache: [[4], [4], [4]], menagerie: [[1], [1], [8]] };
@@ -158,7 +158,7 @@ describe("workloads", () => {
       ],
       maxUs: 4000,
     } as const;
-    const result = { count: 100, seconds: 2, latency, serverCpu: 0.5, mainCpu: 0.5, loadBusy: 0.1 };
+    const result = { count: 100, seconds: 2, latency, serverCpu: 0.5, loadBusy: 0.1 };
     for (const workload of steadyLoads(1)) {
       const figures = workload.metrics.map((metric) => metric.of(result));
       expect(figures.every((figure) => figure > 0)).toBe(true);

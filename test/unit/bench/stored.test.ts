@@ -9,10 +9,9 @@ import { confirmedLosses, resultsToCheck } from "../../../bench/stored/check.ts"
 import { pageFiles } from "../../../bench/stored/page.ts";
 import { readStored, type StoredResult, store } from "../../../bench/stored/stored-results.ts";
 import { SUITE_NAMES, SUITES } from "../../../bench/suites/index.ts";
-import { CPU_COST, cost, P99, PEAK, RATE } from "../../../bench/workloads.ts";
+import { CPU_COST, cost, P99, RATE } from "../../../bench/workloads.ts";
 
 const PAGE = "docs/reference/performance.md";
-const DETAILS_PAGE = "docs/reference/performance-details.md";
 
 /** A result in which Apache has 100 for the rate, the p99 and the CPU time. */
 function multi(ours: number[], others: Figures = {}): StoredResult {
@@ -28,7 +27,7 @@ function checkoutWith(...results: StoredResult[]): string {
   const directory = mkdtempSync(join(tmpdir(), "bench-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   mkdirSync(join(directory, "bench/stored"), { recursive: true });
-  for (const page of [PAGE, DETAILS_PAGE, "README.md"]) cpSync(join(REPOSITORY, page), join(directory, page));
+  for (const page of [PAGE, "README.md"]) cpSync(join(REPOSITORY, page), join(directory, page));
   for (const result of results) store(directory, result);
   return directory;
 }
@@ -86,9 +85,9 @@ describe("bench --store", () => {
   });
 
   it("shows both products in one row, and the command", () => {
-    const files = pageFiles(checkoutWith(multi([200, 50, 70])));
+    const files = pageFiles(checkoutWith({ ...multi([200, 50, 70]), suite: "headline", name: "sync-3" }));
     expect(files.get(PAGE)).toContain("| A multi | 200 vs 100 | 2.00 | 50.0 vs 100 | 70.0 vs 100 |");
-    expect(files.get(DETAILS_PAGE)).toContain("`npm run bench -- standalone multi --rounds 1`");
+    expect(files.get(PAGE)).toContain("`npm run bench -- headline sync-3 --rounds 1`");
   });
 
   it("stores a run of all three servers without its baseline", () => {
@@ -111,51 +110,23 @@ describe("bench --store", () => {
   });
 
   it("copies the main figures to the README", () => {
-    const readme = pageFiles(checkoutWith({ ...multi([250, 1, 1]), name: "get-8x32" })).get("README.md");
+    const readme = pageFiles(
+      checkoutWith({ ...multi([250, 1, 1]), suite: "headline", name: "production" }),
+    ).get("README.md");
     expect(readme).toContain("| 100 | 250 | 2.50 |");
   });
 
   it("discloses a noisy measurement", () => {
-    const page = pageFiles(checkoutWith({ ...multi([1, 1, 1]), otherCpuShare: 0.42 })).get(DETAILS_PAGE);
+    const page = pageFiles(checkoutWith({ ...multi([1, 1, 1]), otherCpuShare: 0.42 })).get(PAGE);
     expect(page).toMatch(/`multi`: noisy: .*42 %/);
   });
 
   it("has a section of a page for every workload", () => {
-    const all = SUITE_NAMES.filter((suite) => suite !== "growth").flatMap((suite) =>
+    const all = SUITE_NAMES.flatMap((suite) =>
       SUITES[suite].map(({ name }) => ({ ...multi([1, 1, 1]), suite, name, title: `<${suite} ${name}>` })),
     );
     const files = pageFiles(checkoutWith(...all));
-    for (const { title } of all) expect(files.get(PAGE)! + files.get(DETAILS_PAGE)!).toContain(title);
-  });
-
-  it("stores the very large tree without Apache, and shows the growth next to each cost", () => {
-    expect(parseOptions(["scale", "--subject", "menagerie", "--store"]).subjects).toEqual(["menagerie"]);
-    const metrics = metricReports([cost("fill", "µs/znode"), cost("fill growth", "×")], {
-      menagerie: [[4, 1.25]],
-    });
-    const page = pageFiles(checkoutWith({ ...multi([]), suite: "scale", name: "life", metrics })).get(
-      DETAILS_PAGE,
-    );
-    expect(page).toContain("| Fill (µs/znode) | 4.00 | 1.25 |");
-    expect(page).toContain("`npm run bench -- scale --rounds 1 --subject menagerie`");
-  });
-
-  it("compares the client with the best of the other libraries", () => {
-    const { metrics } = multi([200, 50, 50], { native: [[400, 200, 25]] });
-    expect(metrics.map(({ ratio }) => ratio)).toEqual([0.5, 2, 0.5]);
-  });
-
-  it("draws a growth curve for each product and metric", () => {
-    const points = [1, 3].flatMap((at) => [RATE, P99, PEAK].map((metric) => ({ ...metric, at })));
-    const metrics = metricReports(points, {
-      apache: [[1, 2, 3, 4, 5, 6]],
-      menagerie: [[12_345, 1, 1, 9, 1, 1]],
-    });
-    const files = pageFiles(checkoutWith({ ...multi([]), suite: "growth", name: "servers", metrics }));
-    const chart = files.get("docs/images/growth-servers.svg")!;
-    expect(files.get(DETAILS_PAGE)).toContain("![a multi](../images/growth-servers.svg)");
-    expect(chart.match(/<circle cx="\d+" cy="\d+"/g)).toHaveLength(12);
-    expect(chart).toContain(">12.3K<");
+    for (const { title } of all) expect(files.get(PAGE)!).toContain(title);
   });
 
   it("agrees with docs/reference/performance.md; if not, run `npm run bench -- --render`", () => {

@@ -1,0 +1,77 @@
+import { connect } from "../../src/client/index.ts";
+import type { PlanName } from "../load/jobs.ts";
+import { counted, figureText } from "../report.ts";
+import { CPU_COST, P50, P99, RATE, type Workload } from "../workloads.ts";
+import { FAILOVER } from "./ensemble.ts";
+import { DEEP } from "./loads.ts";
+import { measureSteady, steadyWorkload } from "./steady.ts";
+
+const FLUSH_DELAY_MS = 2;
+const METRICS = [RATE, P50, P99, CPU_COST];
+
+const PRODUCTION: Workload = {
+  name: "production",
+  title: "production",
+  flushDelayMs: FLUSH_DELAY_MS,
+  async run(context) {
+    const { subjects, znodes, sessions } = context.options;
+    const shape = { servers: 3, znodes, isFromInit: true };
+    for (const name of subjects) {
+      const { ensemble, tls } = await context.cluster(name, shape);
+      // A session that can move makes every server of ours keep the move journal.
+      await context.keep(`client of ${name}`, () => connect(ensemble.connectString, { tls: tls! }));
+    }
+    const load = { kind: "applications", znodes, sessions } as const;
+    const steady = { ...PRODUCTION, load, metrics: METRICS, warmups: 18, roundFactor: 5 };
+    const title = `production, with ${counted(znodes)} znodes and ${counted(sessions)} watching sessions`;
+    return { ...(await measureSteady(context, steady, shape)), title };
+  },
+};
+
+function pipelined(plan: PlanName, servers: 1 | 3, warmups: number, roundFactor: number): Workload {
+  const title = `pipelined ${plan}s, ${servers === 1 ? "one server" : "three servers"}`;
+  const load = { kind: "throughput", plan, ...DEEP } as const;
+  const name = `${servers === 1 ? "standalone" : "ensemble"}-${plan}`;
+  return steadyWorkload({ name, title, load, metrics: METRICS, warmups, roundFactor }, servers);
+}
+
+function synchronous(connections: number, warmups: number): Workload {
+  const title = `sets from ${connections} synchronous clients`;
+  const load = { kind: "throughput", plan: "set", connections, depth: 1 } as const;
+  const steady = { name: `sync-${connections}`, title, load, metrics: METRICS, warmups, roundFactor: 0.8 };
+  const workload = steadyWorkload(steady, 3);
+  return {
+    ...workload,
+    flushDelayMs: FLUSH_DELAY_MS,
+    async run(context) {
+      const measured = await workload.run(context);
+      // A product that flushed through another system call would escape the delay.
+      const medianMs = Math.min(
+        ...Object.values(measured.pooled!).map((each) => each[METRICS.indexOf(P50)]!),
+      );
+      if (medianMs < (context.options.flushDelay || FLUSH_DELAY_MS))
+        throw new Error(`a write took ${figureText(medianMs)} ms, which is less than the flush delay`);
+      return measured;
+    },
+  };
+}
+
+const inGroup = (group: string, ...workloads: Workload[]): Workload[] =>
+  workloads.map((workload) => ({ ...workload, group, fixture: group }));
+
+/**
+ * The workloads behind the README's figures. Their warm-ups and rounds have fixed lengths, so that the duration of a run
+ * is known. Those of a group share their servers, and each also warms them up for the next.
+ */
+export const HEADLINE_WORKLOADS: readonly Workload[] = [
+  PRODUCTION,
+  ...inGroup(
+    "three-servers",
+    pipelined("set", 3, 12, 1.6),
+    synchronous(50, 6),
+    synchronous(12, 1),
+    synchronous(3, 1),
+    FAILOVER,
+  ),
+  ...inGroup("one-server", pipelined("set", 1, 4, 0.8), pipelined("get", 1, 2, 0.5)),
+];
