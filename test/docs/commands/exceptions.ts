@@ -25,7 +25,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     page: "docs/guides/history.md",
     command: "menagerie get /config --at 0x100000006",
     why: "has a zxid from earlier output",
-    instead: "menagerie get /config --at $(menagerie history /config --json | grep -m1 pool=10 | jq -r .zxid)",
+    instead:
+      "menagerie get /config --at $(menagerie history /config --json | grep -m1 pool=10 | jq -r .zxid)",
   },
   {
     page: "docs/guides/recovery.md",

@@ -35,8 +35,7 @@ it("stops a server that has lost the -D flags of Apache's service, and resumes a
   using _stop = {
     [Symbol.dispose]: () => spawnSync("sh", ["-c", `${zkServer.replaceAll("{id}", "1")} stop`]),
   };
-  const migrate = (...args: string[]) =>
-    runMenagerie(["migrate", ...args, "--client-configuration", login]);
+  const migrate = (...args: string[]) => runMenagerie(["migrate", ...args, "--client-configuration", login]);
   const commands = {
     "--stop-apache": `test {id} = 1 && kill ${server.pid}`,
     "--start-menagerie": `${zkServer} start`,
