@@ -1,4 +1,4 @@
-import { lstatSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { lstatSync, mkdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 
 /** The reader maps whole pages, of any size. */
@@ -30,6 +30,7 @@ export function listInJps(command: string): void {
     rmSync(file, { force: true });
     process.once("exit", () => ignoringErrors(() => rmSync(file)));
     writeFileSync(file, perfData(counters), { mode: 0o600, flag: "wx" });
+    truncateSync(file, FILE_BYTES);
   });
 }
 
@@ -49,7 +50,7 @@ function perfData(counters: Readonly<Record<string, string>>): Buffer {
   bytes.writeInt32BE(bytes.length, 8);
   bytes.writeInt32BE(PROLOGUE_BYTES, 24);
   bytes.writeInt32BE(entries.length, 28);
-  return Buffer.concat([bytes], FILE_BYTES);
+  return bytes;
 }
 
 function stringEntry(name: string, value: string): Buffer {
