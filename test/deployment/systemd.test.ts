@@ -114,6 +114,12 @@ describe("a server from init", () => {
     expect(await guest.run("stat -c '%U %a' /etc/zookeeper/zoo.cfg{,.bak} | uniq")).toBe("zookeeper 600");
   });
 
+  test("can be examined as the recovery guide shows", async () => {
+    const guide = readFileSync(join(packedIn("current"), "package/docs/guides/recovery.md"), "utf8");
+    const script = `${/^on\(\).*/m.exec(guide)}; on guest recover /etc/zookeeper/zoo.cfg --json`;
+    expect(JSON.parse(await guest.operate(script))).toMatchObject({ members: [{ id: 1, isRunning: true }] });
+  });
+
   test("is restarted after a crash", async () => {
     await guest.run("systemctl kill --signal KILL zookeeper");
     await verifyAndWrite(asAdmin());
