@@ -91,13 +91,11 @@ describe(`a server from the init of ${EARLIER}`, () => {
   test("then rejects a revoked certificate without a restart", async () => {
     const pid = await property("MainPID");
     const reply = (name: string) =>
-      fourLetterWord(guest.port(TLS_PORT), "ruok", DEADLINE_MS, "127.0.0.1", certificateOf(name)).catch(
-        () => "",
-      );
+      fourLetterWord(guest.port(TLS_PORT), "ruok", DEADLINE_MS, "127.0.0.1", certificateOf(name));
     await menagerie("current", "certs client billing --dir ensemble");
     expect(await reply("billing")).toBe("imok");
     await follow(await menagerie("current", "certs revoke billing --dir ensemble"), "sh");
-    await eventually("the certificate is rejected", async () => (await reply("billing")) === "");
+    await eventually("the certificate is rejected", async () => /CERT_REVOKED/.test(await reply("billing")));
     expect([await reply("admin"), await property("MainPID")]).toEqual(["imok", pid]);
   });
 });
