@@ -13,8 +13,12 @@ export const RELAUNCHED_VARIABLE = "MENAGERIE_RELAUNCHED";
 const READ_AT_START = /^(NODE|LD|MALLOC|OPENSSL)_/;
 
 /** Gives this process, and so its children, the environment in which `bin/zkServer.sh` runs a server. */
-export function enterEnvironment({ variables, gaps, umask }: HostEnvironment, output: Output): void {
+export function enterEnvironment(
+  { variables, gaps, failures, umask }: HostEnvironment,
+  output: Output,
+): void {
   for (const gap of gaps) output.err(`Warning: without bash, the server cannot evaluate ${gap}\n`);
+  for (const failure of failures) output.err(`Warning: ${failure}\n`);
   for (const name of Object.keys(process.env))
     if (/^\w+$/.test(name) && !(name in variables)) delete process.env[name];
   Object.assign(process.env, knownVariables(variables));

@@ -22,7 +22,7 @@ export interface HostEnvironment {
   readonly variables: Variables;
   /** What could not be evaluated without running a file. */
   readonly gaps: readonly string[];
-  /** The lines that the shell could not run, whose settings are lost. */
+  /** The lines whose effect is lost, such as those that the shell could not run. */
   readonly failures: readonly string[];
   /** Present if a shell has run the files. */
   readonly umask?: number;
@@ -97,10 +97,11 @@ function run(files: readonly string[], variables: Variables, purpose: Purpose): 
   });
   // The script goes through a pipe, because the files may hold passwords and a command line is public.
   const script = [
-    "set -a",
+    "zk_start=$PWD; set -a",
     ...steps.map((step) => `${step} </dev/null 3>&-`),
     "set +aeux; unset IFS",
     `for zk_name in $(compgen -e); do printf '%s=%s\\0' "$zk_name" "\${!zk_name}" >&3; done`,
+    `[ "$PWD" = "$zk_start" ] || printf moved >&3; printf '\\0' >&3`,
     "umask >&3",
   ];
   const isStart = purpose === "start";
@@ -116,6 +117,7 @@ function run(files: readonly string[], variables: Variables, purpose: Purpose): 
   if ((error as NodeJS.ErrnoException | undefined)?.code === "ENOENT") return undefined;
   const entries = (output?.[3] ?? "").split("\0");
   const umask = Number.parseInt(entries.pop()!, 8);
+  const hasMoved = entries.pop() === "moved";
   const names = files.join(" or ");
   if (Number.isNaN(umask)) {
     const reason = `${names} exits or hangs before its end`;
@@ -126,12 +128,15 @@ function run(files: readonly string[], variables: Variables, purpose: Purpose): 
   const errors = (output[2] ?? "").matchAll(
     /: (line \d+): .*?(syntax error|unexpected EOF|command not found|No such file|Permission denied)/g,
   );
+  const failures = [...errors].map(
+    ([, line, cause]) => `bash cannot run ${line} of ${names} (${cause}). Correct that line.`,
+  );
+  if (hasMoved)
+    failures.push(`Only zkServer.sh obeys the cd in ${names}. Remove it, and use absolute paths.`);
   return {
     variables: Object.fromEntries(entries.map((entry) => entry.split(/=(.*)/s, 2))),
     gaps: [],
-    failures: [...errors].map(
-      ([, line, cause]) => `bash cannot run ${line} of ${names} (${cause}). Correct that line.`,
-    ),
+    failures,
     umask,
   };
 }

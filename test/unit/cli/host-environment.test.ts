@@ -35,6 +35,14 @@ test("runs both files in order, with their conditions and includes, and only onc
   expect(inspectHost(file, environment.variables).flags).toEqual(flags);
 });
 
+test.each([
+  ['cd "$ZOOCFGDIR"', 2],
+  ['cd "$ZOOCFGDIR"; cd -', 0],
+])("after %s, which could move a relative dataDir, a strict check exits with %i", async (line, expected) => {
+  const { code, err } = await runMenagerie(["check", "--strict", host({ "java.env": line }).file]);
+  expect([code, err.includes("obeys the cd")]).toEqual([expected, expected !== 0]);
+});
+
 test.each(Object.entries(SAVED))("reads java.env: %s", (_, save) => {
   expect(inspectHost(host({ "java.env": save('JVMFLAGS="-Done=bär"\n') }).file, {}).flags).toEqual([
     "-Done=bär",
