@@ -6,7 +6,7 @@ import { parentOf } from "../protocol/path.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { ActionError } from "./action-error.ts";
 import { type FindCriteria, type FoundZnode, findZnodes } from "./find.ts";
-import { guardedDelete, statsOf } from "./guarded-delete.ts";
+import { CHECK_CVERSIONS, guardedDelete, statsOf } from "./guarded-delete.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
 import { checkRules, Permissions } from "./permissions.ts";
 
@@ -105,18 +105,25 @@ export async function applyDeletion(
   };
   const write = async (report: (done: number, total: number) => void): Promise<void> => {
     let [done, pauseMs] = [0, 0];
+    const guardChanges = new Map<string, number>();
     report(done, count);
     for (const batch of levels.flatMap((level) => [...batches(level, limits)])) {
       await sleep(pauseMs, signal);
       signal.throwIfAborted();
       const startMs = performance.now();
-      // Each child that this plan has deleted has raised the cversion by one.
-      const expected = batch.map((each) => ({ ...each, cversion: (each.cversion + each.children) | 0 }));
-      const { znodes: deleted, zxid } = await guardedDelete(client, expected);
-      if (zxid !== undefined) onDeleted?.(zxidText(zxid));
-      done += deleted.length;
-      report(done, count);
-      await verifyDeleted(client, deleted);
+      // This plan has raised the cversion itself, by its deletions of children and by their guards.
+      const expected = batch.map((each) => ({
+        ...each,
+        cversion: (each.cversion + each.children + (guardChanges.get(each.path) ?? 0)) | 0,
+      }));
+      for await (const { znodes, zxid, checkedParents = [] } of guardedDelete(client, expected)) {
+        if (zxid !== undefined) onDeleted?.(zxidText(zxid));
+        for (const path of checkedParents)
+          guardChanges.set(path, (guardChanges.get(path) ?? 0) + CHECK_CVERSIONS);
+        done += znodes.length;
+        report(done, count);
+        await verifyDeleted(client, znodes);
+      }
       // Pausing for at least as long as the batch took slows the deletion down with the ensemble.
       const tookMs = performance.now() - startMs;
       pauseMs = Math.max(tookMs, (1000 * batch.length) / znodesPerSecond - tookMs);

@@ -7,52 +7,58 @@ import { DELETE_UNCHANGED, GUARDED_FIELDS, type GuardedZnode } from "../protocol
 import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf } from "../protocol/path.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { ActionError, tolerating } from "./action-error.ts";
+import { ActionError } from "./action-error.ts";
 import { absence } from "./walk/paced-walk.ts";
 
 const CHANGES = ["BADVERSION", "NOTEMPTY", "NONODE", "NOCHILDRENFOREPHEMERALS"] as const;
 const REJECTIONS = ["NOAUTH", "QUOTAEXCEEDED", "INVALIDACL", "EPHEMERALONLOCALSESSION"] as const;
 /** How many txns may fail in a row although none of the znodes has changed. */
 const ATTEMPTS_MAX = 50;
-/** Pinning changes a znode's children three times. */
-const PIN_CVERSIONS = 3;
+/** How much a counter check raises a cversion. */
+export const CHECK_CVERSIONS = 2;
 
 /** The znodes that one txn has deleted. */
 export interface Deletion {
   readonly znodes: readonly GuardedZnode[];
   readonly zxid?: Zxid | undefined;
+  /** The parents on which the txn has made a counter check. */
+  readonly checkedParents?: readonly string[];
 }
 
 /**
- * Deletes those of the leaves that are unchanged, in one txn.
+ * Deletes those of the leaves that are unchanged, and yields after each txn.
  * @throws ActionError if the server permits no guard
  */
-export async function guardedDelete(client: Client, leaves: readonly GuardedZnode[]): Promise<Deletion> {
+export async function* guardedDelete(
+  client: Client,
+  leaves: readonly GuardedZnode[],
+): AsyncIterable<Deletion> {
   const { znodes, zxid } = await withUnchanged(client, leaves, (znodes) => client[DELETE_UNCHANGED](znodes));
-  if (zxid !== undefined || znodes.length === 0) return { znodes, zxid };
+  if (zxid !== undefined) yield { znodes, zxid };
+  if (zxid !== undefined || znodes.length === 0) return;
   const pins = new Map<string, string>();
+  const unpinned: GuardedZnode[] = [];
   try {
-    const pinned = znodes.some(({ kind }) => kind === "ephemeral")
-      ? undefined
-      : await pin(client, znodes, pins);
-    if (pinned === undefined) return await deleteByParents(client, znodes);
-    return await withUnchanged(client, pinned, async (unchanged) => {
-      const zxid = await commit(
-        client,
-        unchanged.flatMap(({ path, version, cversion }) => [
-          ...counterCheck(client, path, { cversion, numChildren: 1 }),
-          op.delete(pins.get(path)!),
-          op.delete(path, { version }),
-        ]),
-      );
-      for (const { path } of unchanged) pins.delete(path);
-      return zxid;
-    });
+    await pin(
+      client,
+      znodes.filter(({ kind }) => kind !== "ephemeral"),
+      pins,
+    );
+    unpinned.push(...znodes.filter(({ path }) => !pins.has(path)));
+    const pinned = withRaisedCversion(
+      znodes.filter(({ path }) => pins.has(path)),
+      CHECK_CVERSIONS + 1,
+    );
+    const deletion = await deletePinned(client, pinned, pins).catch(ignoreRejection);
+    // The pins themselves can fill a quota.
+    if (deletion === undefined) unpinned.push(...withRaisedCversion(pinned, 1));
+    else yield deletion;
   } finally {
-    // Without a connection, the pins end with the session.
+    // A pin that cannot be deleted ends with the session.
     if (client.state === "connected")
-      await Promise.all([...pins.values()].map((path) => tolerating("NONODE", client.delete(path))));
+      await Promise.allSettled([...pins.values()].map((path) => client.delete(path)));
   }
+  if (unpinned.length > 0) yield await deleteByParents(client, unpinned);
 }
 
 /** Resolves with null for a znode that is missing or may not be read. */
@@ -89,12 +95,12 @@ async function withUnchanged(
   throw unguarded(znodes[0]!.path, "its siblings are created too quickly. Try again");
 }
 
-/** Fills `pins`, and resolves with the pinned znodes as they should now be, or with undefined if pins are forbidden. */
+/** Pins the unchanged znodes that permit it, and adds them to `pins`. */
 async function pin(
   client: Client,
   candidates: readonly GuardedZnode[],
   pins: Map<string, string>,
-): Promise<GuardedZnode[] | undefined> {
+): Promise<void> {
   const write = async (znodes: readonly GuardedZnode[]): Promise<undefined> => {
     const results = await client.multi(
       znodes.flatMap(({ path, cversion }) => [
@@ -105,20 +111,36 @@ async function pin(
     );
     for (const result of results) if (result.type === "create") pins.set(parentOf(result.path)!, result.path);
   };
-  try {
-    const { znodes } = await withUnchanged(client, candidates, write);
-    return znodes.map((znode) => ({ ...znode, cversion: (znode.cversion + PIN_CVERSIONS) | 0 }));
-  } catch (error) {
-    if (isCode(error, ...REJECTIONS)) return undefined;
-    throw error;
-  }
+  const result = await withUnchanged(client, candidates, write).catch(ignoreRejection);
+  // One rejected pin must not leave the other znodes with the weaker guard.
+  if (result === undefined && candidates.length > 1)
+    await Promise.all(candidates.map((znode) => pin(client, [znode], pins)));
+}
+
+function deletePinned(
+  client: Client,
+  pinned: readonly GuardedZnode[],
+  pins: Map<string, string>,
+): Promise<Deletion> {
+  return withUnchanged(client, pinned, async (znodes) => {
+    const zxid = await commit(
+      client,
+      znodes.flatMap(({ path, version, cversion }) => [
+        ...counterCheck(client, path, { cversion, numChildren: 1 }),
+        op.delete(pins.get(path)!),
+        op.delete(path, { version }),
+      ]),
+    );
+    for (const { path } of znodes) pins.delete(path);
+    return zxid;
+  });
 }
 
 /** Guards znodes that cannot have a pin by the counters of their parents, which a recreation raises. */
 async function deleteByParents(client: Client, candidates: readonly GuardedZnode[]): Promise<Deletion> {
-  const parents = [...new Set(candidates.map(({ path }) => parentOf(path)!))].map((path) => ({ path }));
+  const parents = parentsOf(candidates).map((path) => ({ path }));
   const write = (znodes: readonly GuardedZnode[], stats: (Stat | null)[]): Promise<Zxid | undefined> => {
-    const needed = new Set(znodes.map(({ path }) => parentOf(path)));
+    const needed = new Set(parentsOf(znodes));
     const checks = parents.flatMap(({ path }, at) => {
       if (!needed.has(path)) return [];
       if (stats[at] === null) throw unguarded(`a child of ${path}`, "that parent may not be read");
@@ -126,11 +148,24 @@ async function deleteByParents(client: Client, candidates: readonly GuardedZnode
     });
     return commit(client, [...checks, ...znodes.map(({ path, version }) => op.delete(path, { version }))]);
   };
-  return withUnchanged(client, candidates, write, parents).catch((error: unknown) => {
+  const deletion = await withUnchanged(client, candidates, write, parents).catch((error: unknown) => {
     if (!(error instanceof KeeperError) || !isCode(error, ...REJECTIONS)) throw error;
     const reason = `a temporary child is rejected with ${error.code}. Check the ACL and the quota of that parent`;
     throw unguarded(`a child of ${parentOf(error.path!)}`, reason);
   });
+  return { ...deletion, checkedParents: parentsOf(deletion.znodes) };
+}
+
+function parentsOf(znodes: readonly GuardedZnode[]): string[] {
+  return [...new Set(znodes.map(({ path }) => parentOf(path)!))];
+}
+
+function withRaisedCversion(znodes: readonly GuardedZnode[], changes: number): GuardedZnode[] {
+  return znodes.map((znode) => ({ ...znode, cversion: (znode.cversion + changes) | 0 }));
+}
+
+function ignoreRejection(error: unknown): undefined {
+  if (!isCode(error, ...REJECTIONS)) throw error;
 }
 
 /** Resolves with the zxid of a txn that begins with a counter check, unless an old server omits it. */

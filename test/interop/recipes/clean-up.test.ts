@@ -54,9 +54,17 @@ describe.each(["menagerie", "apache-3.9"] as const)("find --delete on %s", (kind
 it(
   "find --delete on Apache spares what changes at the last moment, and can be undone",
   async () => {
-    await using server = await startServerProcess("apache-3.9");
+    await using server = await startServerProcess("apache-3.9", { config: { enforceQuota: true } });
     await using zk = await connect(server.address);
     for (const [at, [, race]] of DELETE_RACES.entries()) await race(zk, `/race${at}`);
+
+    // The pins fill this quota, so the parent's counter must guard the deletion.
+    await zk.createAll("/limited/a/b");
+    const quota = "/zookeeper/quota/limited/zookeeper";
+    await zk.createAll(`${quota}_limits`, { data: "count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=4" });
+    await zk.create(`${quota}_stats`, { data: "count=0,bytes=0" });
+    const plan = await planDeletion(zk, "/limited", {}, { signal });
+    expect(await applyDeletion(zk, plan, { signal, znodesPerSecond: 1000 })).toBe(2);
 
     await zk.createAll("/old/a/b", { data: "kept" });
     const run = (line: string) => runMenagerie(`${line} --yes --server ${server.address}`.split(" "));

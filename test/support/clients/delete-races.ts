@@ -35,5 +35,6 @@ export const DELETE_RACES: [string, Race][] = Object.entries({
   "a znode that gets new data": race(2, {}, (path) => [op.set(path, "new")]),
   "a znode that has had a child": race(2, {}, (path) => [op.create(`${path}/x`), op.delete(`${path}/x`)]),
   "a recreated ephemeral": race(1, { mode: "ephemeral" }, recreate),
-  "a recreated read-only znode": race(2, { acl: READ_ACL }, recreate),
+  // Four rejected pins come first: that of the batch, and one for each znode.
+  "a recreated read-only znode": race(5, { acl: READ_ACL }, recreate),
 });

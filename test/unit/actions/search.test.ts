@@ -223,6 +223,28 @@ describe("deleting the matches", () => {
 
     test.each(DELETE_RACES)("spares %s", (_, race) => race(zk, "/races"));
 
+    test.each([{ mode: "ephemeral" }, { acl: READ_ACL }] as const)(
+      "deletes the parent of a znode that cannot have a pin: %j",
+      async (options) => {
+        await createMany("/a", 1);
+        await zk.create("/a/2", options);
+        // Only a pin can guard the child of this parent.
+        await createMany("/b", 1);
+        await zk.setAcl("/b", [{ ...OPEN_ACL[0]!, perms: Perms.read | Perms.delete }]);
+        expect(await remove({ kinds: ["persistent", "ephemeral"] })).toBe(5);
+      },
+    );
+
+    test("spares a znode that becomes read-only after its pin, and reports the others", async () => {
+      await createMany("/a", 3);
+      const multi = zk.multi.bind(zk);
+      vi.spyOn(zk, "multi").mockImplementation(async (operations) => {
+        if (operations.some(({ path }) => path === "/a/1")) await zk.setAcl("/a/1", READ_ACL);
+        return multi(operations);
+      });
+      expect([await remove({}), (await zk.children("/a")).children]).toEqual([2, ["1"]]);
+    });
+
     test("deletes nothing that it cannot guard", async () => {
       await zk.create("/a");
       await zk.create("/a/fixed", { acl: READ_ACL });
