@@ -22,6 +22,11 @@ export interface SubtreeDeletion {
   readonly paths?: ReadonlySet<string>;
 }
 
+interface Period extends Pick<HistoryQuery, "from" | "to"> {
+  /** Whether a full window without any deletion is worth widening. */
+  readonly expectsDeletion?: () => Promise<boolean>;
+}
+
 interface Search {
   readonly changes: readonly SubtreeChange[];
   readonly start: SubtreeChange | undefined;
@@ -49,16 +54,15 @@ export async function subtreeDeletion(
       Promise.reject(await rejection(end.message))
     );
   const { changes, start = changeOf(end), notes } = await search(sendQuery, root, { to: end.zxid });
-  const newer = await partialDeletion(sendQuery, root, end.zxid);
+  const deletion = changes.filter(({ zxid }) => zxid >= start.zxid);
+  let reverted: Promise<boolean> | undefined;
+  const isReverted = (): Promise<boolean> => {
+    reverted ??= wasReverted(sendQuery, deletion, end.zxid);
+    return reverted;
+  };
+  const newer = await partialDeletion(sendQuery, root, { from: end.zxid, expectsDeletion: isReverted });
   // Undoing the older deletion again would bring back outdated values.
-  if (
-    newer !== undefined &&
-    (await wasReverted(
-      sendQuery,
-      changes.filter(({ zxid }) => zxid >= start.zxid),
-      end.zxid,
-    ))
-  ) {
+  if (newer !== undefined && (await isReverted())) {
     const older = `${root} was also deleted at ${timeOf(start)}, and most of its znodes were created again`;
     if (!allowsPartial) throw await rejection(`${older}.`, end.zxid);
     return {
@@ -95,11 +99,20 @@ async function wasReverted(
     if (kind === "create") created.add(path);
     else if (kind === "delete" && !created.has(path)) deleted.add(path);
   const sample = sampleOf([...deleted]);
-  const existed = new Set<string>();
-  for (const path of sample)
-    for await (const line of sendQuery({ queryType: "changes", path, from, last: 1, dataBytesMax: 0 }))
-      if (line.type === "change" && Number(line.zxid) > Number(from)) existed.add(path);
-  return 2 * existed.size > sample.length;
+  let [existed, missing] = [0, 0];
+  // Each query reads a snapshot, so the sampling ends at a majority.
+  while (2 * existed <= sample.length && 2 * missing < sample.length) {
+    if (await hasChanged(sendQuery, sample[existed + missing]!, from)) existed++;
+    else missing++;
+  }
+  return 2 * existed > sample.length;
+}
+
+async function hasChanged(sendQuery: SendQuery, path: string, from: string): Promise<boolean> {
+  // With `last`, the server would replay the whole period twice.
+  for await (const line of sendQuery({ queryType: "changes", path, from, dataBytesMax: 0 }))
+    if (line.type === "change" && Number(line.zxid) > Number(from)) return true;
+  return false;
 }
 
 /** Takes one path from each equal part. A fixed stride could pick the same child of every parent in a regular tree. */
@@ -116,10 +129,10 @@ function sampleOf(paths: readonly string[]): readonly string[] {
 async function partialDeletion(
   sendQuery: SendQuery,
   root: string,
-  after?: string,
+  period: Period = {},
 ): Promise<SubtreeDeletion | undefined> {
   let consumers = new Set<string>();
-  const { changes, start, notes } = await search(sendQuery, root, { from: after }, (_, all) => {
+  const { changes, start, notes } = await search(sendQuery, root, period, (_, all) => {
     consumers = consumersOf(root, all);
     return all.findLastIndex(({ kind, session }) => kind === "delete" && !consumers.has(session));
   });
@@ -157,16 +170,17 @@ async function unfinishedDeletion(sendQuery: SendQuery, root: string, from?: str
 async function search(
   sendQuery: SendQuery,
   root: string,
-  period: Pick<HistoryQuery, "from" | "to">,
+  period: Period,
   endOf = lastDeletionIndex,
   step = 0,
 ): Promise<Search> {
   const last = WINDOWS[step]!;
+  const { expectsDeletion, ...bounds } = period;
   const query: HistoryQuery = {
     queryType: "changes",
     path: root,
     depth: -1,
-    ...period,
+    ...bounds,
     last,
     dataBytesMax: 0,
   };
@@ -180,14 +194,16 @@ async function search(
     if (line.path === root || (line.before ?? line.after)?.mode !== "ephemeral") changes.push(changeOf(line));
   }
   changes.length = 1 + endOf(root, changes);
-  if (changes.length === 0) return { changes, start: undefined, notes };
+  const canWiden = zxids.length >= last && step + 1 < WINDOWS.length;
+  const widen = (): Promise<Search> => search(sendQuery, root, period, endOf, step + 1);
+  if (changes.length === 0)
+    return canWiden && (await expectsDeletion?.()) ? widen() : { changes, start: undefined, notes };
   const start = deletionStart(root, changes);
   const isComplete =
     changes.some(({ kind, path, zxid }) => kind === "create" && path === root && zxid < start.zxid) ||
     start.timeMs - Date.parse(range?.fromTime ?? timeOf(changes[0]!)) > PAUSE_MS.betweenAttempts;
   if (isComplete) return { changes, start, notes };
-  if (zxids.length >= last && start.zxid <= zxids[last >> 1]! && step + 1 < WINDOWS.length)
-    return search(sendQuery, root, period, endOf, step + 1);
+  if (canWiden && start.zxid <= zxids[last >> 1]!) return widen();
   return {
     changes,
     start,

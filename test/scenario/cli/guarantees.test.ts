@@ -576,9 +576,6 @@ test("undo PATH prefers a recent partial deletion to an older one that was undon
   await menagerie("undo", root, "--yes");
   await zk.set(`${root}/b0/n0`, "newer");
   await zk.create(`${root}/b0/added`);
-  // These push the first undo out of the window of changes that is searched.
-  for (let round = 0; round < 21; round++)
-    await Promise.all(Array.from({ length: 1000 }, () => zk.set(`${root}/b1`, "beat")));
   await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
   expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 12 changes");
   expect([await size(root), (await zk.getText(`${root}/b0/n0`)).value]).toEqual([35, "newer"]);

@@ -1,0 +1,43 @@
+import { expect, test } from "vitest";
+import { subtreeDeletion } from "../../../src/actions/undo/subtree-deletion.ts";
+import type { ChangeLine, HistoryQuery } from "../../../src/protocol/history.ts";
+
+type Change = readonly [kind: ChangeLine["kind"], path: string];
+
+const TREE = ["/t", ...Array.from({ length: 30 }, (_, at) => `/t/${at}`)];
+const CREATION = TREE.map((path): Change => ["create", path]);
+const DELETION = TREE.toReversed().map((path): Change => ["delete", path]);
+const PARTIAL = DELETION.slice(0, 2);
+/** More changes than the first window of a search holds. */
+const WRITES = Array<Change>(20_100).fill(["setData", "/t/0"]);
+
+/** Chooses the deletion to undo in a history in which each phase has a session and an hour of its own. */
+async function choose(...phases: Change[][]) {
+  let zxid = 0;
+  const lines = phases.flatMap((changes, at) => {
+    const shared = { type: "change", session: `0x${at + 1}`, before: null, after: null } as const;
+    const time = new Date(at * 3_600_000).toISOString();
+    return changes.map(([kind, path]): ChangeLine => ({ ...shared, kind, path, time, zxid: `${++zxid}` }));
+  });
+  const queries: HistoryQuery[] = [];
+  async function* sendQuery(query: HistoryQuery): AsyncIterable<ChangeLine> {
+    const { from = 0, to = zxid, last = zxid, depth, path } = query;
+    queries.push(query);
+    const period = lines.slice(Number(from), Number(to));
+    yield* period.filter((line) => depth === -1 || line.path === path).slice(-last);
+  }
+  return { ...(await subtreeDeletion(sendQuery, "/t", true)), queries };
+}
+
+test.each([
+  ["before", [WRITES, PARTIAL]],
+  ["after", [PARTIAL, WRITES]],
+])("a partial deletion is preferred to an undone one, despite many writes %s it", async (_, phases) => {
+  const { paths } = await choose(CREATION, DELETION, CREATION, ...phases);
+  expect(paths).toEqual(new Set(["/t/29", "/t/28"]));
+});
+
+test("the sampling ends at a majority", async () => {
+  const { queries } = await choose(CREATION, DELETION, CREATION, PARTIAL);
+  expect(queries.filter(({ from, depth }) => from !== undefined && depth === undefined)).toHaveLength(8);
+});
