@@ -185,6 +185,15 @@ groups:
           condition: critical-thread-failed
           summary: "{{ $labels.instance }}: A server has counted an unrecoverable error since its start."
           description: A thread that processes requests has died, most often because of a full disk or heap. Search its log for "Severe unrecoverable error", remove the cause, and restart it.
+      - alert: MenagerieZxidNearRollover
+        expr: menagerie_last_zxid % 2 ^ 32 > 0.9 * 2 ^ 32 unless on (job) menagerie_info{role=~"leader|standalone"}
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          condition: zxid-near-rollover
+          summary: "{{ $labels.instance }}: An Apache leader has used over 90 % of the zxids of its epoch."
+          description: When they run out it forces an election, which disconnects all clients. Restart the leader at a time of your choice.
       - alert: MenagerieHeapTooSmall
         expr: approximate_data_size > on (job, instance) jvm_memory_bytes_max{area="heap"} / 3 unless on (job, instance) menagerie_info
         for: 15m
@@ -392,13 +401,13 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free in {{ $labels.directory }}"
           description: A server stops when it cannot write its log. Run menagerie purge, set autopurge.purgeInterval, or enlarge the disk. Never delete logs by hand.
       - alert: MenagerieFewFileDescriptors
-        expr: open_file_descriptor_count / max_file_descriptor_count > 0.85
+        expr: open_file_descriptor_count / max_file_descriptor_count > 0.85 or (max_file_descriptor_count > 0) - open_file_descriptor_count < 128
         for: 5m
         labels:
           severity: warning
         annotations:
           condition: descriptors-nearly-used
-          summary: "{{ $labels.instance }}: A server uses over 85 % of its file descriptors."
+          summary: "{{ $labels.instance }}: A server uses over 85 % of its file descriptors, or has fewer than 128 left."
           description: At the limit it can neither accept a client nor open its next log. Raise the limit (ulimit -n, or LimitNOFILE), or find the leaking client with menagerie top.
       - alert: MenagerieTreeMemoryLow
         expr: tree_memory_bytes / (tree_memory_limit_bytes > 0) > 0.8

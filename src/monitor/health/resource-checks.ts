@@ -7,6 +7,8 @@ import { DAY_MS, mebibytes } from "./units.ts";
 /** How long before its expiry a certificate or revocation list is reported. */
 export const NOTICE_MS: number = 30 * DAY_MS;
 const DESCRIPTOR_SHARE = 0.85;
+/** A server reserves this many for itself. Under a low limit, it rejects clients before the share is reached. */
+const FREE_DESCRIPTORS_MIN = 128;
 const CHILD_LIST_PERCENT = 80;
 const COUNTER_HIGH = 2_000_000_000;
 const QUOTA_SHARE = 0.9;
@@ -124,18 +126,20 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
   {
     id: "descriptors-nearly-used",
     level: "warning",
-    when: "A server uses over 85 % of its file descriptors.",
+    when: "A server uses over 85 % of its file descriptors, or has fewer than 128 left.",
     meaning: "At the limit it can neither accept a client nor open its next log.",
     fix: "Raise the limit (ulimit -n, or LimitNOFILE), or find the leaking client with menagerie top.",
     alerts: [
       {
         name: "FewFileDescriptors",
-        expr: `open_file_descriptor_count / max_file_descriptor_count > ${DESCRIPTOR_SHARE}`,
+        expr: `open_file_descriptor_count / max_file_descriptor_count > ${DESCRIPTOR_SHARE} or (max_file_descriptor_count > 0) - open_file_descriptor_count < ${FREE_DESCRIPTORS_MIN}`,
         for: "5m",
       },
     ],
     find: ({ numbers: { open_file_descriptor_count: open = 0, max_file_descriptor_count: limit = 0 } }) =>
-      limit > 0 && open > DESCRIPTOR_SHARE * limit && `It uses ${open} of ${limit} file descriptors.`,
+      limit > 0 &&
+      open > Math.min(DESCRIPTOR_SHARE * limit, limit - FREE_DESCRIPTORS_MIN) &&
+      `It uses ${open} of ${limit} file descriptors.`,
   },
   {
     id: "tree-memory-low",

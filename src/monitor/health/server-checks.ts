@@ -84,8 +84,14 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
     when: "An Apache leader has used over 90 % of the zxids of its epoch.",
     meaning: "When they run out it forces an election, which disconnects all clients.",
     fix: "Restart the leader at a time of your choice.",
-    // Apache exports no zxid.
-    alerts: [],
+    // Apache exports no zxid, so the rule reads that of its Menagerie learners.
+    alerts: [
+      {
+        name: "ZxidNearRollover",
+        expr: 'menagerie_last_zxid % 2 ^ 32 > 0.9 * 2 ^ 32 unless on (job) menagerie_info{role=~"leader|standalone"}',
+        for: "15m",
+      },
+    ],
     find: (server) =>
       server.role === "leader" &&
       isApache(server) &&

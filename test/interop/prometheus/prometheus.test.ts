@@ -371,6 +371,11 @@ it("alerts fire for members that differ, in the edited metrics of a real ensembl
         [0, /^menagerie_info.*\n/m, ""],
         [0, value("approximate_data_size"), "1e12"],
       ],
+      ZxidNearRollover: [
+        [1, /^menagerie_info.*\n/m, ""],
+        [2, 'role="standalone"', 'role="follower"'],
+        [2, value("menagerie_last_zxid"), String(0x1_f000_0000)],
+      ],
     },
   ];
   for (const stage of stages)

@@ -118,7 +118,7 @@ it("every warning and error has an alert, unless it needs a metric that Apache l
   const silent = CONDITIONS.filter(
     ({ id, level, alerts }) => level !== "advice" && !alerts?.length && !exported.includes(id),
   );
-  expect(silent.map(({ id }) => id)).toEqual(["release-unsupported", "zxid-near-rollover"]);
+  expect(silent.map(({ id }) => id)).toEqual(["release-unsupported"]);
 });
 
 it("the probes of the dashboard and the commands are not failing requests", async () => {

@@ -43,8 +43,8 @@ test.each<[Partial<MemberStatus>, string[]]>([
   [{ zxid: "0x1" }, ["c is behind the leader"]],
   [{ disk: { freeBytes: 1e9, totalBytes: 1e11 } }, ["c: Its disk is nearly full"]],
   [
-    { numbers: { open_file_descriptor_count: 90, max_file_descriptor_count: 100 } },
-    ["c: It uses 90 of 100 file descriptors"],
+    { numbers: { open_file_descriptor_count: 400, max_file_descriptor_count: 512 } },
+    ["c: It uses 400 of 512 file descriptors"],
   ],
   [{ numbers: { digest_mismatches_count: 1 } }, ["c: Its data differs from the leader's"]],
   [{ role: "looking" }, ["c is cut off from the leader"]],
