@@ -133,12 +133,13 @@ export function reuses(other: Lineage, own: Lineage, epoch: number): boolean {
 }
 
 /**
- * The epoch of `other` that was elected after data without a lineage got a txn of that number. Either the number was
- * used twice, or the leader's clock was set back.
+ * If an epoch of `other` was elected after data without a lineage got a txn of that number, either the number was used
+ * twice, or the leader's clock was set back. Returns the first epoch at which the histories may then have diverged.
  */
-export function electedAfter({ inherited: txn }: Lineage, other: Lineage): EpochStart | undefined {
+export function firstSuspectEpoch({ inherited: txn }: Lineage, other: Lineage): EpochStart | undefined {
   const start = txn && startOf(other, epochOf(txn.zxid));
-  return start?.id && txn!.wallMs < electedAtMs(start) ? start : undefined;
+  if (!start?.id || txn!.wallMs >= electedAtMs(start)) return undefined;
+  return other.epochs.find(({ id }) => id !== 0);
 }
 
 /** Whether the lineage reaches back far enough to show if its history has this txn. */

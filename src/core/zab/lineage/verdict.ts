@@ -7,7 +7,7 @@ import {
   areSuspect,
   contradictOrigin,
   covers,
-  electedAfter,
+  firstSuspectEpoch,
   hasCommittedBeyond,
   hasIds,
   haveConflictingZnodes,
@@ -70,7 +70,7 @@ export function judge(own: History, leader: History): HistoryVerdict {
   // Without a common epoch, equal zxids may name different txns.
   if (isEmpty(own)) return replaceAll("uncommitted");
   if (isSuspect || haveConflictingZnodes(own, leader)) return replaceAll("doubtful");
-  const reused = electedAfter(own.lineage, leader.lineage);
+  const reused = firstSuspectEpoch(own.lineage, leader.lineage);
   if (reused) return replaceAll(hasChangesAfter(own, reused.base) ? "doubtful" : "unknown");
   return isStandalone(own) && own.root && !shareZnode(own, leader) ? replaceAll("doubtful") : verdict;
 }

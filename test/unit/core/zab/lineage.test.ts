@@ -325,6 +325,16 @@ describe("in an election", () => {
   });
 });
 
+it.each([
+  ["before", z(1, 50), "doubtful"],
+  ["in", z(2, 5), "doubtful"],
+  ["at the base of", z(1, 30), "unknown"],
+])("a last change %s the first of two reused epochs is judged by that epoch", (_, lastChange, evidence) => {
+  const own = withZnode({ ...migrated(z(3, 2), 3, 500), lastChange }, 1);
+  const restored = withZnode(history([start(2, z(1, 30)), start(3, z(2, 10))]), 1);
+  expect(judge(own, restored)).toMatchObject(joins(evidence, ZXID_ZERO, true));
+});
+
 it("a stored epoch that the log contradicts is dropped at startup", () => {
   const lineage = { epochs: [ORIGIN, start(2, z(1, 4))], joined: [] };
   expect(new LineageTracker({ lineage, committed: ZXID_ZERO }, z(1, 6)).lineage.epochs).toEqual([ORIGIN]);
