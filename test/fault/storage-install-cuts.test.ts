@@ -1,10 +1,9 @@
 import { describe, expect, it } from "vitest";
 import type { CrashKind, VirtualDisk } from "../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../src/base/prng.ts";
-import type { Zxid } from "../../src/protocol/zxid.ts";
 import { SetAside } from "../../src/storage/set-aside/set-aside.ts";
 import { setName } from "../../src/storage/set-aside/set-names.ts";
-import { completeInstall, prepareInstall } from "../../src/storage/snapshot/snapshot-install.ts";
+import { completeInstall, installSnapshot } from "../../src/storage/snapshot/snapshot-install.ts";
 import { SnapshotStore } from "../../src/storage/snapshot/snapshot-store.ts";
 import { setsOn, zxidsInSet } from "../support/data/set-aside.ts";
 import {
@@ -67,13 +66,12 @@ async function start(disk: VirtualDisk) {
   return await recoverZxids(disk, { directory });
 }
 
-async function install(disk: VirtualDisk, leader: ZxidDatabase): Promise<Zxid | undefined> {
+async function install(disk: VirtualDisk, leader: ZxidDatabase): Promise<void> {
   const directory = await openDirectory(disk);
   const store = new SnapshotStore({ disk, timer: TURNS, directory: directory.snapDir, sliceBytes: 256 });
   const set = new SetAside({ disk, directory }, setName("dropped", 0));
-  await prepareInstall({ disk, directory }, set, { state: "doubtful", after: zx(0), last: zx(HISTORY_LAST) });
-  await store.writeForInstall(leader.snapshotSource());
-  return await completeInstall({ disk, directory });
+  const drop = { state: "doubtful", after: zx(0), last: zx(HISTORY_LAST) } as const;
+  await installSnapshot({ disk, directory, store, source: leader.snapshotSource(), set, drop });
 }
 
 /** Returns whether the installation was done before the power failed. */
@@ -121,6 +119,24 @@ describe.each(SCENARIOS)("a power failure at every write boundary of an installa
     while (!(await installWithCut(scenario, kind, cuts))) cuts++;
     expect(cuts).toBeGreaterThan(4);
   });
+});
+
+it("keeps the old state if the marker cannot be written", async () => {
+  const disk = (await build(SCENARIOS[0]!)).reboot("kept");
+  disk.inject({ operation: "create", path: /doubtful$/, code: "EIO" });
+  await expect(install(disk, leaderDatabase([99]))).rejects.toMatchObject({ code: "EIO" });
+  expect(disk.paths().filter((path) => path.includes("install."))).toEqual([]);
+  expect((await start(disk.reboot("kept"))).lastZxid).toBe(HISTORY_LAST);
+});
+
+it("marks the set if the snapshot's final name has become durable before the marker's", async () => {
+  const disk = (await build(SCENARIOS[0]!)).reboot("kept");
+  await install(disk, leaderDatabase([99]));
+  const marker = disk.paths().find((path) => path.endsWith(".doubtful"))!;
+  await disk.rename(marker, marker.replace("dropped.", "install.dropped."));
+  const rebooted = disk.reboot("kept");
+  await start(rebooted);
+  expect(setsOn(rebooted.reboot("lost")).map(({ state }) => state)).toEqual(["doubtful"]);
 });
 
 it("changes nothing if no installation is pending", async () => {

@@ -8,7 +8,7 @@ const FLUSH_MS = 1500;
 it.each([
   { need: "has missed an epoch", isAhead: false, more: [], flushes: 3 },
   { need: "must truncate its log", isAhead: true, more: [], flushes: 5 },
-  { need: "gets a snapshot", isAhead: false, more: ["forceSnapshotSync=true"], flushes: 9 },
+  { need: "gets a snapshot", isAhead: false, more: ["forceSnapshotSync=true"], flushes: 7 },
 ])("a leader whose only follower $need serves after $flushes flushes", ({ isAhead, more, flushes }) => {
   const settings = [
     "tickTime=2000",

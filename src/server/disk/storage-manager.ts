@@ -13,7 +13,7 @@ import type { TxnLog } from "../../storage/log/txn-log.ts";
 import type { Recovered } from "../../storage/recovery/recovery.ts";
 import { diagnose } from "../../storage/repair/diagnosis.ts";
 import type { Drop } from "../../storage/set-aside/set-aside.ts";
-import { completeInstall, prepareInstall } from "../../storage/snapshot/snapshot-install.ts";
+import { installSnapshot } from "../../storage/snapshot/snapshot-install.ts";
 import type { SnapshotPolicy } from "../../storage/snapshot/snapshot-policy.ts";
 import type { DataRepair } from "../ensemble/repair/data-repair.ts";
 import type { LogWorker } from "./log-worker.ts";
@@ -154,11 +154,15 @@ export class StorageManager {
       ((await lacksEarlyCreate(files, drop.last, database.tree)) ||
         (await lacksCommittedWrite(files, committed, database.tree)));
     if (isLost) drop = { ...drop, state: "doubtful" };
-    await storage.setAside.change(async (set) => {
-      await prepareInstall(files, this.#repair?.damagedFiles.set ?? set, drop);
-      await storage.snapshots.writeForInstall(database.snapshotSource());
-      await completeInstall({ ...files, isFlushed: true });
-    });
+    await storage.setAside.change((set) =>
+      installSnapshot({
+        ...files,
+        store: storage.snapshots,
+        source: database.snapshotSource(),
+        set: this.#repair?.damagedFiles.set ?? set,
+        drop,
+      }),
+    );
     await this.#repair?.replaced(zxid);
     snapshots.written(zxid);
     this.#completeFrom = zxid;

@@ -17,14 +17,21 @@ export async function writeAtomically(
 ): Promise<void> {
   const temporary = pathIn(directory, name + TEMPORARY_SUFFIX);
   await writeFlushed(disk, temporary, content, mode);
+  await renameTemporary(disk, pathIn(directory, name));
+  await disk.syncDirectory(directory);
+}
+
+/** Gives the temporary file of `path` its final name once `prerequisite` has resolved. It removes the file on failure. */
+export async function renameTemporary(disk: Disk, path: string, prerequisite?: Promise<void>): Promise<void> {
+  const temporary = path + TEMPORARY_SUFFIX;
   try {
-    await disk.rename(temporary, pathIn(directory, name));
+    if (prerequisite !== undefined) await prerequisite;
+    await disk.rename(temporary, path);
   } catch (error) {
     // The rename can fail even in a writable directory, for example if the target is a bind-mounted file.
     await disk.remove(temporary).catch(() => undefined);
     throw error;
   }
-  await disk.syncDirectory(directory);
 }
 
 /** Writes and fsyncs a temporary file. It removes the file if that fails. */

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { type Disk, DiskError, type DiskFile } from "../../base/ports.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
-import { allFinished, writeAtomically, writeFlushed } from "../directory/atomic-file.ts";
+import { allFinished, renameTemporary, writeAtomically, writeFlushed } from "../directory/atomic-file.ts";
 import { type DataDirectory, settleNames } from "../directory/data-directory.ts";
 import { fileChunks } from "../directory/file-chunks.ts";
 import { isLogFileName, pathIn, TEMPORARY_SUFFIX } from "../directory/file-names.ts";
@@ -114,7 +114,7 @@ export class SetAside {
       names.catch(() => undefined);
     };
     await writeFlushed(this.#disk, path + TEMPORARY_SUFFIX, write, { like: path }).finally(() => names);
-    await this.#disk.rename(path + TEMPORARY_SUFFIX, path);
+    await renameTemporary(this.#disk, path);
   }
 
   /** Writes the marker, which is durable after {@link flush}. Its name starts with `prefix` if it is still pending. */

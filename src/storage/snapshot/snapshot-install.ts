@@ -1,9 +1,12 @@
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import { allFinished } from "../directory/atomic-file.ts";
 import { settleNames } from "../directory/data-directory.ts";
 import { installNames, logNames, pathIn, snapshotName, snapshotNames } from "../directory/file-names.ts";
 import { unlessMissing } from "../disk-errors.ts";
 import { type Drop, listSets, type ServerFiles, SetAside, UNKNOWN_DROP } from "../set-aside/set-aside.ts";
 import { type SetFiles, setName, setsIn } from "../set-aside/set-names.ts";
+import type { SnapshotSource } from "./snapshot-port.ts";
+import type { SnapshotStore } from "./snapshot-store.ts";
 
 /** Precedes the name of a set's marker until the install is complete. */
 const PENDING = "install.";
@@ -15,11 +18,23 @@ export interface CompleteInstallOptions extends ServerFiles {
   readonly isFlushed?: boolean;
 }
 
-/**
- * Records in which set the next install puts the old files, and what is known about their txns. Call it before the
- * snapshot is written, so that a startup that resumes the install knows both.
- */
-export async function prepareInstall(files: ServerFiles, set: SetAside, drop: Drop): Promise<void> {
+export interface InstallOptions extends ServerFiles {
+  readonly store: SnapshotStore;
+  readonly source: SnapshotSource;
+  /** The set that keeps the old files. */
+  readonly set: SetAside;
+  readonly drop: Drop;
+}
+
+/** Writes a leader's snapshot and installs it. The log must be closed. */
+export async function installSnapshot({ store, source, set, drop, ...files }: InstallOptions): Promise<void> {
+  const marked = prepareInstall(files, set, drop);
+  await allFinished([marked, store.writeForInstall(source, marked)]);
+  await completeInstall({ ...files, isFlushed: true });
+}
+
+/** Records the set for the old files and what is known about their txns, for a startup that resumes the install. */
+async function prepareInstall(files: ServerFiles, set: SetAside, drop: Drop): Promise<void> {
   const { disk, directory } = files;
   for (const { name, state } of pendingSets(await disk.list(directory.snapDir)))
     await disk.remove(pathIn(directory.snapDir, `${PENDING}${name}.${state}`)).catch(unlessMissing);
@@ -41,8 +56,12 @@ export async function prepareInstall(files: ServerFiles, set: SetAside, drop: Dr
 export async function completeInstall(options: CompleteInstallOptions): Promise<Zxid | undefined> {
   const { disk, directory } = options;
   const { snapDir } = directory;
-  const [install] = installNames(await disk.list(snapDir));
-  if (install === undefined) return undefined;
+  const names = await disk.list(snapDir);
+  const [install] = installNames(names);
+  if (install === undefined) {
+    await completeMarker(options, names);
+    return undefined;
+  }
   const { name, zxid, compression } = install;
   // If a killed process began this install, a power failure could otherwise lose the snapshot after the log has been
   // moved, or bring the log back after the snapshot has its final name.
@@ -74,8 +93,21 @@ async function setOldFilesAside(options: CompleteInstallOptions): Promise<void> 
   } else {
     await set.move(old);
     await disk.rename(marker, set.pathOf(state));
+    // A repair's set may exist before its install, so `completeMarker` cannot tell whether that has taken place.
+    if (pending?.kind !== "damaged") return;
   }
   await disk.syncDirectory(snapDir);
+}
+
+/** The marker and the snapshot get their final names in one flush, so a power failure may keep only the snapshot's. */
+async function completeMarker(files: ServerFiles, names: readonly string[]): Promise<void> {
+  const [pending] = pendingSets(names);
+  if (pending?.kind !== "dropped") return;
+  if (!(await listSets(files)).some(({ name, state }) => name === pending.name && state === undefined))
+    return;
+  const { snapDir } = files.directory;
+  const marker = `${pending.name}.${pending.state}`;
+  await files.disk.rename(pathIn(snapDir, PENDING + marker), pathIn(snapDir, marker));
 }
 
 function pendingSets(names: readonly string[]): SetFiles[] {

@@ -2,13 +2,14 @@ import { invariant } from "../../base/invariant.ts";
 import type { Disk, DiskFile, Timer } from "../../base/ports.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { writeAtomically } from "../directory/atomic-file.ts";
+import { renameTemporary, writeFlushed } from "../directory/atomic-file.ts";
 import {
   installName,
   isSnapshotLeftover,
   pathIn,
   type SnapshotCompression,
   snapshotName,
+  TEMPORARY_SUFFIX,
 } from "../directory/file-names.ts";
 import { unlessMissing } from "../disk-errors.ts";
 import { SnapshotEncoder } from "./snapshot-format.ts";
@@ -70,18 +71,22 @@ export class SnapshotStore {
     return this.#writeAlone(source, snapshotName);
   }
 
-  /** Like {@link write}, but uses a staging name. `completeInstall` then replaces the server's state with it. */
-  writeForInstall(source: SnapshotSource): Promise<SnapshotFile> {
-    return this.#writeAlone(source, installName);
+  /** Like {@link write}, but for `installSnapshot`. The file gets a staging name once `marked` has resolved. */
+  writeForInstall(source: SnapshotSource, marked: Promise<void>): Promise<SnapshotFile> {
+    return this.#writeAlone(source, installName, marked);
   }
 
-  async #writeAlone(source: SnapshotSource, nameOf: typeof snapshotName): Promise<SnapshotFile> {
+  async #writeAlone(
+    source: SnapshotSource,
+    nameOf: typeof snapshotName,
+    prerequisite?: Promise<void>,
+  ): Promise<SnapshotFile> {
     invariant(!this.#isWriting, "one snapshot at a time");
     this.#isWriting = true;
     try {
       if (!this.#areLeftoversRemoved) await this.#removeLeftovers();
       this.#areLeftoversRemoved = true;
-      return await this.#write(source, nameOf);
+      return await this.#write(source, nameOf, prerequisite);
     } finally {
       this.#isWriting = false;
     }
@@ -95,14 +100,21 @@ export class SnapshotStore {
     }
   }
 
-  async #write(source: SnapshotSource, nameOf: typeof snapshotName): Promise<SnapshotFile> {
+  async #write(
+    source: SnapshotSource,
+    nameOf: typeof snapshotName,
+    prerequisite?: Promise<void>,
+  ): Promise<SnapshotFile> {
     const { disk, directory, compression = "" } = this.#options;
-    const name = nameOf(source.zxid, compression);
+    const path = pathIn(directory, nameOf(source.zxid, compression));
     let bytes = 0;
-    await writeAtomically(disk, directory, name, async (file) => {
+    const write = async (file: DiskFile): Promise<void> => {
       bytes = await this.#writeSlices(source, file, compression);
-    });
-    return { path: pathIn(directory, name), zxid: source.zxid, bytes };
+    };
+    await writeFlushed(disk, path + TEMPORARY_SUFFIX, write, { like: path });
+    await renameTemporary(disk, path, prerequisite);
+    await disk.syncDirectory(directory);
+    return { path, zxid: source.zxid, bytes };
   }
 
   async #writeSlices(

@@ -77,7 +77,10 @@ test("a resumed install moves the log only once the leader's snapshot has a dura
   // The step is interrupted after the log is moved.
   disk.inject({ operation: "rename", path: /snapshot\.5/, code: "EIO" });
   await expect(completeInstall({ disk, directory })).rejects.toMatchObject({ code: "EIO" });
-  expect(livePaths(disk.reboot("lost"))).toEqual([`${DIRECTORY}/install.snapshot.5`]);
+  expect(livePaths(disk.reboot("lost"))).toEqual([
+    expect.stringMatching(/install\.dropped\..*\.unknown$/),
+    `${DIRECTORY}/install.snapshot.5`,
+  ]);
 });
 
 test("an installed snapshot keeps its name, and the log in another directory does not reappear", async () => {
