@@ -41,10 +41,11 @@ test("a subtree with exactly a tenth of the znodes is broken down", async () => 
   expect(subtrees.map(({ path }) => path)).toContain("/tenth/a/b");
 });
 
-test("a scan reports a parent that has become unreadable", async () => {
+test.each([true, false])("an unreadable parent is reported (server has scans: %s)", async (hasScans) => {
   const root = await world.plant("/a");
   await world.protect(root, "w");
   const scan = new TreeScan(world.zk, 0, { signal });
+  scan.hasScans = hasScans;
   await collect(scan.steps(root));
   expect(scan.denied).toEqual({ count: 1, paths: [root] });
 });
