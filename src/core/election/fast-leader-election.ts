@@ -177,9 +177,11 @@ export class FastLeaderElection {
     if (this.#result === undefined || this.#options.rules?.hasOracle === true) return false;
     const { leader, electionEpoch } = this.#result;
     const backers = new Set([leader]);
-    for (const [sid, vote] of this.#received)
-      if (vote.leader === leader && (vote.state !== "looking" || vote.electionEpoch === electionEpoch))
-        backers.add(sid);
+    for (const [sid, vote] of this.#received) {
+      // Within one round a vote only improves, so a worse one is outdated.
+      const mayBack = vote.electionEpoch === electionEpoch && !beats(vote, this.#result, () => 1);
+      if (vote.state === "looking" ? mayBack : vote.leader === leader) backers.add(sid);
+    }
     return !containsAllQuorums(this.#self!.view, backers);
   }
 

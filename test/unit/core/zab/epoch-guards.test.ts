@@ -174,13 +174,14 @@ test.each([
 
 test("an elected leader steps down as soon as the voters that still back it are no quorum", () => {
   const cluster = new PeerCluster(membershipOf(5));
-  cluster.start(5);
-  voteFor(cluster, 5, 5, 1, 2, 3);
-  cluster.until(() => cluster.peer(5).state === "leading");
-  voteFor(cluster, 1, 5, 1);
-  expect(cluster.peer(5).state).toBe("leading");
-  voteFor(cluster, 2, 5, 2);
-  expect(cluster.peer(5).state).toBe("looking");
+  cluster.start(4);
+  voteFor(cluster, 4, 4, 1, 2, 3);
+  cluster.until(() => cluster.peer(4).state === "leading");
+  voteFor(cluster, 5, 4, 1);
+  voteFor(cluster, 2, 4, 2);
+  expect(cluster.peer(4).state).toBe("leading");
+  voteFor(cluster, 5, 4, 2);
+  expect(cluster.peer(4).state).toBe("looking");
 });
 
 test("a winner that pauses until its follower has stopped dialling serves within a second", () => {
