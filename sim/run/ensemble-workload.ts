@@ -4,7 +4,6 @@ import { createPrng } from "../../src/base/prng.ts";
 import { Client } from "../../src/client/client.ts";
 import { followEnsemble } from "../../src/client/ensemble-follower.ts";
 import { ZooKeeperError } from "../../src/client/errors.ts";
-import type { MovingLinkPorts } from "../../src/client/move/moving-link.ts";
 import { op } from "../../src/client/operations.ts";
 import { type ClientLog, resolveOptions, type SaslOptions } from "../../src/client/options.ts";
 import type { Stat } from "../../src/protocol/records/data.ts";
@@ -102,13 +101,6 @@ export class WorkloadClient {
     const clocks = new VirtualClocks(clock, { rate: 1 + (this.#rng.below(2001) - 1000) / 100_000 });
     this.#process = new VirtualProcess(clock, clocks);
     const dial = dialOn(network.attach(name, this.#process));
-    const dialling: Pick<MovingLinkPorts, "dial" | "dialProbe"> = {
-      dial(server, handler) {
-        world.clientDialled(name);
-        return dial(server, handler);
-      },
-      dialProbe: dial,
-    };
     this.client = new Client(
       { servers: servers.map((server) => ({ host: hostOf(server), port: CLIENT_PORT })), chroot: "" },
       resolveOptions({
@@ -125,7 +117,10 @@ export class WorkloadClient {
         timer: this.#process,
         rng: createPrng(this.#rng.uint32()),
         log: options.movesSession === true ? this.#moveLog() : SILENT,
-        ...dialling,
+        dial(server, handler) {
+          world.clientDialled(name);
+          return dial(server, handler);
+        },
         md5: (bytes) => createHash("md5").update(bytes).digest(),
       },
     );
