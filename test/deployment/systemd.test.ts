@@ -167,7 +167,7 @@ describe("the units in deploy/", () => {
       const paths: string[] = [];
       const fill = async () => {
         while (paths.length < 256) {
-          await zk.create(`/large-${paths.length}`, new Uint8Array(MIB / 2));
+          await zk.create(`/large-${paths.length}`, { data: new Uint8Array(MIB / 2) });
           paths.push(`/large-${paths.length}`);
         }
       };
