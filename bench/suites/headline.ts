@@ -67,8 +67,8 @@ export const HEADLINE_WORKLOADS: readonly Workload[] = [
   PRODUCTION,
   ...inGroup(
     "three-servers",
-    pipelined("set", 3, 12, 1.6),
-    synchronous(50, 6),
+    pipelined("set", 3, 10, 1.6),
+    synchronous(50, 4),
     synchronous(12, 1),
     synchronous(3, 1),
     FAILOVER,

@@ -9,8 +9,8 @@ import type { ClusterShape } from "../servers/cluster-shape.ts";
 import { cost, type Measured, RESIDENT, type Workload } from "../workloads.ts";
 import type { SteadyLoad } from "./loads.ts";
 
-/** V8 compiles within seconds, but cannot be observed. Our side warms up as long as the JVM, up to this many runs. */
-const V8_WARMUPS_MAX = 3;
+/** V8 compiles much sooner than a JVM, but cannot be observed. It gets this share of the JVM's warm-up. */
+const V8_WARMUP_SHARE = 1 / 3;
 const SNAPSHOTS = { ...cost("snapshots", "in all"), isCount: true };
 
 type Clusters = ReadonlyMap<SubjectName, Cluster>;
@@ -30,9 +30,9 @@ async function warmAll(
       const { count, seconds } = await load.measure(cluster, steady.warmupLoad ?? steady.load, ms, 0);
       console.error(`  ${name}, warm-up ${++runs}: ${Math.round(count / seconds)}`);
     };
-    const fixedRuns = name === "apache" ? jvmRuns : jvmRuns && Math.min(jvmRuns, V8_WARMUPS_MAX);
+    const fixedRuns = name === "apache" ? jvmRuns : jvmRuns && Math.ceil(jvmRuns * V8_WARMUP_SHARE);
     if (!(await warmUp(cluster.pids, options.warmup, run, fixedRuns))) isWarm = false;
-    jvmRuns = runs;
+    if (name === "apache") jvmRuns = runs;
     await cluster.settle();
   }
   return isWarm;
