@@ -293,6 +293,11 @@ export class Operator {
     return group;
   }
 
+  /** Waits until every session has reconnected or is lost, so that the next outage does not merge with the last. */
+  async awaitSessions(): Promise<void> {
+    await within(this.site.settings.deadlineMs, () => this.groups.every((group) => group.reconnecting === 0));
+  }
+
   /** Connects a client that does not read its replies, until {@link heal}. */
   async slowReader(id: number): Promise<void> {
     this.note(`slow reader on ${id}`);

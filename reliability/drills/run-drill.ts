@@ -4,7 +4,7 @@ import { countWrites, writesInFiles } from "./load/ledger.ts";
 import { Operator } from "./operator.ts";
 import { type DrillOutcome, INTERVENTIONS, type Intervention } from "./results/outcome.ts";
 import type { DrillServer } from "./site/drill-server.ts";
-import { awaitService, within } from "./site/service.ts";
+import { awaitService } from "./site/service.ts";
 import { type RunSettings, Site } from "./site/site.ts";
 
 const FIRST_START_MS = 120_000;
@@ -48,14 +48,12 @@ async function install(op: Operator, { voters = 3, observers = 0, startsStopped 
 
 /** Lets the product recover by itself, and then takes the results. */
 async function assess(op: Operator): Promise<DrillOutcome> {
-  const { deadlineMs } = op.site.settings;
   op.heal();
   op.resumeLoad();
   await op.settle();
   const hasService = await op.attempt((client) => op.ledger.write(client, "load"));
-  const reconnecting = (): number => sum(op.groups.map((group) => group.reconnecting));
-  if (hasService) await within(deadlineMs, () => reconnecting() === 0);
-  const sessionsLost = reconnecting() + sum(op.groups.map(({ lost }) => lost));
+  if (hasService) await op.awaitSessions();
+  const sessionsLost = sum(op.groups.map(({ lost, reconnecting }) => lost + reconnecting));
   const sessionsExcused = sum(op.groups.map(({ excused }) => excused));
   op.note(
     `sessions lost: ${op.groups.map(({ lost, timeoutMs }) => `${lost} of ${timeoutMs} ms`).join(", ")}`,

@@ -63,6 +63,7 @@ export const DRILLS: readonly Drill[] = [
         keepNewestThree(op.server(1));
         if (!(await op.start())) return;
         await op.write();
+        await op.awaitSessions();
       }
     },
   },
@@ -77,6 +78,7 @@ export const DRILLS: readonly Drill[] = [
         for (const server of op.members) keepNewestThree(server);
         if (!(await op.start())) return;
         await op.write();
+        await op.awaitSessions();
       }
     },
   },
