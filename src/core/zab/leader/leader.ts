@@ -220,6 +220,7 @@ export class Leader implements Role {
 
   #gone(learner: ServedLearner): void {
     this.#leadership.linkEnded(learner.link);
+    this.#leases.left(learner);
     if (learner.isForwarding) this.#context.oracle?.followerLeft(learner.sid);
     this.#leadership.proposals?.forget(learner);
     this.#context.server?.memory.memberLeft(learner.sid);

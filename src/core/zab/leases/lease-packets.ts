@@ -13,7 +13,7 @@ export interface LeaseMessage {
   readonly followerMs: number;
   /** The members that need a promise in a query, and those that have one in a reply. */
   readonly holders: readonly number[];
-  /** In a query, the members that have given up their extension. */
+  /** In a query, the members whose extension has been revoked or has ended. */
   readonly released: readonly number[];
 }
 

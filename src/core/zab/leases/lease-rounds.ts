@@ -19,6 +19,9 @@ export class LeaseRounds {
   readonly #context: PeerContext;
   readonly #learners: ServedLearners;
   readonly #replies = new WeakMap<ServedLearner, Reply>();
+  /** When each follower's link last ended. The other members have been absent since this leader began to serve. */
+  readonly #leftMs = new Map<number, number>();
+  #servingSinceMs = NEVER;
   #round = 0;
   #startedMs = Number.NEGATIVE_INFINITY;
   #holders: readonly number[] = [];
@@ -47,12 +50,15 @@ export class LeaseRounds {
   }
 
   tick(isPingDue: boolean): void {
-    const { nowMs } = this.#context;
+    const { nowMs, promises } = this.#context;
     // Without a quorum a round extends nothing, and would only prolong the promises to a member that has failed.
     const isRepeated =
       isPingDue &&
       this.#learners.formQuorum((each) => this.#isHeard(each)) &&
-      (this.#chooseHolders() || this.#holders.length > 0 || nowMs >= this.#dueMs);
+      (this.#chooseHolders() ||
+        this.#holders.length > 0 ||
+        promises.holders.length > 0 ||
+        nowMs >= this.#dueMs);
     if (isRepeated || nowMs >= this.nextDeadline) this.#start();
   }
 
@@ -62,9 +68,14 @@ export class LeaseRounds {
 
   /** Releases the promises that the new followers have brought or made needless. */
   joined(): void {
+    this.#servingSinceMs = Math.min(this.#servingSinceMs, this.#context.nowMs);
     // The first quorum of a term is usually about to grow.
     if (this.#holders.length > 0) this.#chooseHolders();
     this.#start();
+  }
+
+  left({ isObserver, phase, sid }: ServedLearner): void {
+    if (!isObserver && phase === "serving") this.#leftMs.set(sid, this.#context.nowMs);
   }
 
   replied(follower: ServedLearner, message: LeaseMessage): void {
@@ -99,11 +110,27 @@ export class LeaseRounds {
     return true;
   }
 
+  /** Whether a member that is not a holder has revoked its extension, or has been absent for longer than any lasts. */
+  #hasNoExtension(member: number): boolean {
+    const { nowMs, promises, sid, tickMs } = this.#context;
+    if (member === sid) return true;
+    const learner = [...this.#learners].find((each) => each.sid === member && each.phase === "serving");
+    if (learner === undefined)
+      return (
+        nowMs - (this.#leftMs.get(member) ?? this.#servingSinceMs) >= promises.roundMs + MARGIN_TICKS * tickMs
+      );
+    // A former voter revokes its extension when it begins to serve, which precedes its first report.
+    if (learner.isObserver) return learner.reportedBeforeMs > 0;
+    return !learner.makesPromises || this.#knowsHolders(learner);
+  }
+
   #start(): void {
     const { nowMs, peerOutbox, promises, sid } = this.#context;
     const [followers, holders, untilMs] = [this.#followers, this.#holders, this.#extendedUntilMs];
-    const informed = followers.filter((each) => !each.makesPromises || this.#knowsHolders(each));
-    const released = [sid, ...informed.map((each) => each.sid)].filter((each) => !holders.includes(each));
+    const named = followers.flatMap((each) => [each.sid, ...(this.#replies.get(each)?.holders ?? [])]);
+    const released = [...new Set([sid, ...named, ...promises.holders])].filter(
+      (each) => !holders.includes(each) && this.#hasNoExtension(each),
+    );
     const query = { round: ++this.#round, leaderMs: nowMs, holders, released };
     this.#startedMs = nowMs;
     promises.follow({ ...query, followerMs: untilMs ?? 0 });

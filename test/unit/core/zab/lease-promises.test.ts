@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { LeasePromises } from "../../../../src/core/zab/leases/lease-promises.ts";
 import { UPTODATE_BULK_PACKET } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
@@ -7,13 +8,14 @@ import { connectPayload, type HarnessClient } from "../../../support/core/core-h
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
 import { hasNode } from "../../../support/zab/findings.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
+import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
 const TIMEOUT_MS = 4000;
 const STEP_MS = 250;
 
 /** An ensemble that the last voter leads, with a client of server `sid` that holds a lock. */
 function lockedAt(sid: number, down: readonly number[], voters = 3): [PeerCluster, HarnessClient] {
-  const cluster = servingCluster(voters, 0, { ensemble: { detectionTimeMs: 1200 } });
+  const cluster = servingCluster(voters, 0, { ensemble: { detectionTimeMs: 1200 }, server: RECONFIG_OPEN });
   cluster.kill(...down);
   const client = cluster.connect(sid, TIMEOUT_MS);
   expect(zk.create(client, "/lock", { flags: 1 })).toBe(0);
@@ -142,4 +144,55 @@ test("the extension ends when the absent voter returns", () => {
   cluster.mute(3);
   run(cluster, client, 3500);
   expect(client.isClosed).toBe(true);
+});
+
+test.each<[string, number[], (cluster: PeerCluster, client: HarnessClient) => void]>([
+  [
+    "a reconfig removes an absent voter",
+    [1],
+    (_cluster, client) => expect(reconfig(client, { leavingServers: "1" })).toBe(0),
+  ],
+  [
+    "a voter is removed and then stopped",
+    [],
+    (cluster, client) => {
+      expect(reconfig(client, { leavingServers: "1" })).toBe(0);
+      cluster.advance(1000);
+      cluster.kill(1);
+    },
+  ],
+  [
+    "a voter becomes an observer",
+    [],
+    (_cluster, client) => expect(reconfig(client, { joiningServers: memberLine(1, "observer") })).toBe(0),
+  ],
+  [
+    "the followers restart while a voter is absent",
+    [1],
+    (cluster) => {
+      for (const sid of [2, 3, 4]) {
+        cluster.kill(sid);
+        cluster.start(sid);
+        cluster.until(() => cluster.peer(sid).isServing);
+      }
+    },
+  ],
+])("assumed promises are released when %s", (_name, down, change) => {
+  const [cluster, client] = lockedAt(5, down, 5);
+  run(cluster, client, 14_000);
+  change(cluster, cluster.connect(5));
+  cluster.drop(client);
+  cluster.advance(TIMEOUT_MS + 3000);
+  expect(hasNode(cluster, 5, "/lock")).toBe(false);
+});
+
+test("a promise to a member that has just left is not released in a long term", () => {
+  const [cluster, client] = lockedAt(2, [1]);
+  run(cluster, client, 14_000);
+  const leader = cluster.peer(3).role as Leader;
+  const [link] = leader.learners.keys();
+  replace(cluster, 2);
+  cluster.step(3, { kind: "linkDown", link: link!, reason: "reset" });
+  run(cluster, client, 9000);
+  expect([client.isClosed, hasNode(cluster, 3, "/lock")]).toEqual([false, true]);
 });
