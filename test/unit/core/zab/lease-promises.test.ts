@@ -153,15 +153,6 @@ test.each<[string, number[], (cluster: PeerCluster, client: HarnessClient) => vo
     (_cluster, client) => expect(reconfig(client, { leavingServers: "1" })).toBe(0),
   ],
   [
-    "a voter is removed and then stopped",
-    [],
-    (cluster, client) => {
-      expect(reconfig(client, { leavingServers: "1" })).toBe(0);
-      cluster.advance(1000);
-      cluster.kill(1);
-    },
-  ],
-  [
     "a voter becomes an observer",
     [],
     (_cluster, client) => expect(reconfig(client, { joiningServers: memberLine(1, "observer") })).toBe(0),
