@@ -94,7 +94,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       rejectedClients: (address) => rejectedClients(address, client),
       readStep: () => directory.readStep(),
       writeStep: (step) => directory.writeStep(step),
-      lock: (servers) => ensembleLock.acquire(servers),
+      lock: (servers, isRepair) => ensembleLock.acquire(servers, isRepair),
       elapsedMs: performance.now,
       sleep,
     });

@@ -88,6 +88,7 @@ export class Migration {
     if (step === null) return false;
     const server = this.#serverOf(step.id);
     this.#ports.print(`Resuming at server ${server.id}.`);
+    await this.#rolling.awaitLock({ isRepair: true });
     // This server may be the unhealthy one, and that must not block the way back.
     const states = await this.#rolling.until(`the servers other than ${server.id} are healthy`, (all) => {
       const own = this.#stateOf(server, all);

@@ -6,7 +6,7 @@ import type { ServerPool } from "./server-pool.ts";
 /** Everything outside of a rolling change's own logic. */
 export interface RollingPorts extends ServerPool {
   /** Acquires or confirms the ensemble's lock through these servers. Resolves with the reason to wait, if any. */
-  lock(addresses: readonly string[]): Promise<string | undefined>;
+  lock(addresses: readonly string[], isRepair: boolean): Promise<string | undefined>;
   elapsedMs(): number;
   sleep(ms: number): Promise<void>;
   print(line: string): void;
@@ -72,15 +72,23 @@ export class RollingChange {
         ? problems
         : (await Promise.all(all.filter(isServing).map((state) => this.#probe(state)))).flat();
     });
-    await this.until("this change has the lock", async (all) =>
-      [(await this.#ports.lock(all.map(({ address }) => address))) ?? []].flat(),
-    );
+    await this.awaitLock();
     return this.until("all servers are in sync", (all) => [
       ...this.#problemsOf(all),
       ...all
         .filter((state) => isServing(state) && !hasReached(state, leaderZxid))
         .map(({ name }) => `${name} has not reached ${leaderZxid}.`),
     ]);
+  }
+
+  /** A repair waits only for another holder, because the ensemble may be unable to commit the lock. */
+  async awaitLock({ isRepair = false } = {}): Promise<void> {
+    await this.until("this change has the lock", async (all) => {
+      // The server under repair may have started standalone, and a lock there would exclude nobody.
+      const members = isRepair ? all.filter(({ role }) => role !== "standalone") : all;
+      const addresses = members.map(({ address }) => address);
+      return [(await this.#ports.lock(addresses, isRepair)) ?? []].flat();
+    });
   }
 
   /** Reads the servers until there is no problem, and resolves with that reading. */

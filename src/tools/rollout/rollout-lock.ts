@@ -25,7 +25,7 @@ export class RolloutLock {
   }
 
   /** Acquires the lock, or confirms that it is still held. Resolves with the reason to wait, if there is one. */
-  async acquire(addresses: readonly string[]): Promise<string | undefined> {
+  async acquire(addresses: readonly string[], isRepair = false): Promise<string | undefined> {
     try {
       this.#client ??= await connect(addresses.join(), {
         ...this.#options,
@@ -36,7 +36,8 @@ export class RolloutLock {
       return await this.#acquireWith(this.#client);
     } catch (error) {
       const reason = `Cannot lock ${LOCK_PATH}: ${(error as Error).message}`;
-      if (!isRejection(error)) return reason;
+      const isRejected = error instanceof KeeperError || error instanceof AuthFailedError;
+      if (isLostRace(error) || !(isRejected || isRepair)) return reason;
       // The change may be what repairs an ensemble that rejects writes.
       if (!this.#hasWarned) this.#warn(`Warning: make sure that no other rollout is running. ${reason}`);
       this.#hasWarned = true;
@@ -58,8 +59,6 @@ export class RolloutLock {
   }
 }
 
-/** Whether the ensemble denies this client the lock, as opposed to a lost race or connection. */
-function isRejection(error: unknown): boolean {
-  if (error instanceof KeeperError) return error.code !== "NODEEXISTS" && error.code !== "NONODE";
-  return error instanceof AuthFailedError;
+function isLostRace(error: unknown): boolean {
+  return error instanceof KeeperError && (error.code === "NODEEXISTS" || error.code === "NONODE");
 }
