@@ -38,13 +38,13 @@ export const AREAS = {
   actions: feature(/^src\/actions\//, /^test\/unit\/actions\//, ...FRONT_END_TESTS),
   // What runs inside a command of `menagerie`. A mutant cannot be switched on in a child process, such as a server.
   cli: feature(
-    /^src\/cli\/(frame|znodes|views|history|member|backup)\//,
+    /^src\/cli\/(frame|views|session\/with-session|commands\/(znodes|history|member|backup))\b/,
     /^test\/unit\/cli\/(admin-requests|backup-commands|command-line|connection-flags|ensemble-members|frame|histor|path-check|other-members|views)|^test\/unit\/actions\/undo-checks/,
     ...FRONT_END_TESTS,
     /^test\/(scenario\/backup\/commands|unit\/backup\/(damaged-source|s3-store))/,
     /^test\/scenario\/cli\/flags/,
   ),
-  init: feature(/^src\/cli\/init\//, /^test\/unit\/cli\/init/, /^test\/scenario\/ensemble\/init/),
+  init: feature(/^src\/cli\/commands\/init\//, /^test\/unit\/cli\/init/, /^test\/scenario\/ensemble\/init/),
   proxy: feature(/^src\/proxy\//, /^test\/(unit|scenario)\/proxy\//),
   move: feature(
     /^src\/client\/move\//,

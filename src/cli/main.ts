@@ -1,10 +1,10 @@
 import { PROGRAM } from "./definitions/index.ts";
 import { runCommandLine } from "./frame/run-command-line.ts";
-import { processOutput } from "./output.ts";
+import { processOutput } from "./print/output.ts";
 
 // A release may be installed while these run. A server pins its code itself.
 if (["dashboard", "migrate", "rollout"].includes(process.argv[2] ?? ""))
-  (await import("./pin-code.ts")).pinCode();
+  (await import("./process/pin-code.ts")).pinCode();
 
 /** The `menagerie` program. It exits at once, so that a handle that a command left open cannot keep it alive. */
 process.exit(

@@ -1,4 +1,4 @@
-import { processOutput } from "./output.ts";
+import { processOutput } from "./print/output.ts";
 
 /**
  * The entry point of `zkServer` and `bin/zkServer.sh`. If the arguments include the name of Apache's main class, it
@@ -8,10 +8,10 @@ import { processOutput } from "./output.ts";
 async function main(args: readonly string[]): Promise<number> {
   const mainClass = args.findIndex((arg) => arg.startsWith("org.apache.zookeeper.server."));
   if (mainClass >= 0 && args[0] !== "start-foreground") {
-    const { runServer } = await import("./run-server.ts");
+    const { runServer } = await import("./commands/servers/run-server.ts");
     return runServer(args.slice(0, mainClass), args.slice(mainClass + 1), processOutput);
   }
-  const { callZkServer } = await import("./zk-server-call.ts");
+  const { callZkServer } = await import("./commands/servers/zk-server-call.ts");
   return callZkServer(args, process.env, processOutput);
 }
 

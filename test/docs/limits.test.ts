@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { ADMIN_LIMITS_DEFAULT } from "../../src/admin/http/limits.ts";
-import { WAITING_BYTES_MAX } from "../../src/cli/log-output.ts";
+import { WAITING_BYTES_MAX } from "../../src/cli/process/log-output.ts";
 import { CONNECTION_IDS_MAX } from "../../src/core/auth/auth-scheme.ts";
 import { MULTI_READ_BYTES_MAX } from "../../src/core/operations/multi-read.ts";
 import { ADDRESS_BYTES_MAX, NOTIFICATION_BYTES_MAX } from "../../src/protocol/election-wire.ts";

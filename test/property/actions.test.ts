@@ -9,7 +9,7 @@ import { IMPORT_BATCH_MAX } from "../../src/actions/import/import-target.ts";
 import { moveSubtree } from "../../src/actions/move.ts";
 import { removeRules } from "../../src/actions/rules.ts";
 import { planAclChange, writeAcls } from "../../src/actions/set-acl.ts";
-import { runHistorical } from "../../src/cli/history/run-historical.ts";
+import { runHistorical } from "../../src/cli/commands/history/run-historical.ts";
 import { painter } from "../../src/cli/print/painter.ts";
 import { sendHistoryQuery } from "../../src/client/feed/send-history-query.ts";
 import { type Client, connect, op, parseAcl } from "../../src/client/index.ts";

@@ -22,6 +22,22 @@ describe("the import rules", () => {
     },
   );
 
+  it("put the code of the commands in cli/definitions/TOPIC into cli/commands/TOPIC", () => {
+    const files = sourceFiles("src/cli");
+    const topicOf = (folder: string, path = "") => new RegExp(`^src/cli/${folder}/([\\w-]+)`).exec(path)?.[1];
+    const loaded = files.flatMap(({ path, imports }) =>
+      imports
+        .map(({ target }) => [topicOf("definitions", path), topicOf("commands", target ?? "")])
+        .filter((topics) => topics.every(Boolean)),
+    );
+    expect(loaded.filter(([definition, command]) => definition !== command)).toEqual([]);
+    expect(new Set(files.flatMap(({ path }) => topicOf("commands", path) ?? []))).toEqual(
+      new Set(loaded.flat()),
+    );
+    const programs = files.flatMap(({ path }) => /^src\/cli\/([^/]+)$/.exec(path)?.[1] ?? []);
+    expect(programs.sort()).toEqual(["main.ts", "plain-text.ts", "zk-server.ts"]);
+  });
+
   it("keep test/support independent of the benchmarks and the reliability tools", () => {
     const imports = sourceFiles("test/support").flatMap((file) => file.imports);
     expect(imports.filter(({ target }) => /^(bench|reliability)\//.test(target ?? ""))).toEqual([]);

@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { sourceStack } from "../../src/cli/source-stack.ts";
+import { sourceStack } from "../../src/cli/process/source-stack.ts";
 import { REPOSITORY } from "../support/repository/root.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 

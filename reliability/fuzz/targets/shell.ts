@@ -1,7 +1,7 @@
 // Lines of the shell, which run against a server in this process.
 
+import { isHistorical } from "../../../src/cli/commands/history/usage.ts";
 import { CliError } from "../../../src/cli/frame/cli-error.ts";
-import { isHistorical } from "../../../src/cli/history/usage.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
 import { commandNamed } from "../../../src/cli/shell/command-table.ts";
 import { parseOptions } from "../../../src/cli/shell/parsing/option-parser.ts";

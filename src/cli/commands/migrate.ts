@@ -21,7 +21,7 @@ import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { namedServers, reportBadInput, serversOf } from "../frame/members.ts";
-import { printResult } from "../output.ts";
+import { printResult } from "../print/output.ts";
 
 /** The flags of `menagerie migrate plan`. */
 export interface PlanFlags extends AdminFlags, Partial<Commands> {

@@ -11,16 +11,16 @@ import { fileDescriptors } from "../../storage/node-disk.ts";
 import { listenForClients } from "../../transport/client-listener.ts";
 import { dial } from "../../transport/dialer.ts";
 import { cannotListen } from "../../transport/listen.ts";
-import { stopSignals } from "../end-on-signal.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
-import { LogOutput, standardStream } from "../log-output.ts";
-import { processOutput } from "../output.ts";
-import type { ProxyFlags } from "../proxy-flags.ts";
-import type { Variables } from "../script-environment.ts";
-import { SystemdNotifier } from "../systemd-notifier.ts";
-import { tuneV8ForSize } from "../v8-flags.ts";
+import type { ProxyFlags } from "../frame/proxy-flags.ts";
+import type { Variables } from "../installation/script-environment.ts";
+import { processOutput } from "../print/output.ts";
+import { stopSignals } from "../process/end-on-signal.ts";
+import { LogOutput, standardStream } from "../process/log-output.ts";
+import { SystemdNotifier } from "../process/systemd-notifier.ts";
+import { tuneV8ForSize } from "../process/v8-flags.ts";
 
 /** How often the files with certificates and passwords are read again. */
 const RELOAD_MS = 30_000;

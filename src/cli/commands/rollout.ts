@@ -7,13 +7,13 @@ import { RolloutLock } from "../../tools/rollout/rollout-lock.ts";
 import { runCommand } from "../../tools/rollout/run-command.ts";
 import { serverPoolOf } from "../../tools/rollout/server-pool.ts";
 import { NOT_EXAMINED } from "../definitions/monitor.ts";
-import { endBySignal } from "../end-on-signal.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { accessEnsemble, reportBadInput } from "../frame/members.ts";
-import { printResult } from "../output.ts";
+import { printResult } from "../print/output.ts";
+import { endBySignal } from "../process/end-on-signal.ts";
 
 /** The flags of `menagerie rollout`. Times are in seconds. */
 export interface RolloutFlags extends AdminFlags {

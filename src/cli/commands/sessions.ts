@@ -17,7 +17,7 @@ import { serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { accessEnsemble } from "../frame/members.ts";
-import { printResult } from "../output.ts";
+import { printResult } from "../print/output.ts";
 
 type SessionsInvocation = Invocation<AdminFlags>;
 

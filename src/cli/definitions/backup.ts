@@ -1,5 +1,5 @@
-import type { BackupFlags } from "../backup/backup-context.ts";
-import type { BackupVerb } from "../backup/run-backup-command.ts";
+import type { BackupFlags } from "../commands/backup/backup-context.ts";
+import type { BackupVerb } from "../commands/backup/run-backup-command.ts";
 import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
 import {
   ADMIN_FLAGS,
@@ -40,7 +40,7 @@ function backupCommand(name: BackupVerb, own: Omit<CommandDefinition, "name">): 
       ...(own.flags ?? []),
     ],
     async run({ args, flags, variables, output }) {
-      const { runBackupCommand, thisMachine } = await import("../backup/run-backup-command.ts");
+      const { runBackupCommand, thisMachine } = await import("../commands/backup/run-backup-command.ts");
       // A backup holds all data, whatever its ACLs say, so other users must not read the new files.
       if (name === "backup") process.umask(0o077);
       return runBackupCommand(name, { ...flags, location: args[0]! }, output, thisMachine(variables));

@@ -1,4 +1,4 @@
-import { completeLine } from "../completion/complete-line.ts";
+import { completeLine } from "../commands/completion/complete-line.ts";
 import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
 
 /** Declares `menagerie completion`. It takes the program lazily, because it is one of that program's commands. */
@@ -24,7 +24,7 @@ export function completionCommand(program: () => CommandDefinition): CommandDefi
     async run({ args, flags, variables, output }) {
       if (flags.complete) {
         output.out(await completeLine(program(), args[0]!, variables));
-      } else output.out((await import("../completion/scripts.ts")).COMPLETION_SCRIPTS[args[0]!]!);
+      } else output.out((await import("../commands/completion/scripts.ts")).COMPLETION_SCRIPTS[args[0]!]!);
       return 0;
     },
   });

@@ -1,4 +1,4 @@
-import type { HoldFlags } from "../coordination/hold-commands.ts";
+import type { HoldFlags } from "../commands/coordination/hold-commands.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { CONNECTION_FLAGS, SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds } from "../frame/values.ts";
@@ -50,7 +50,7 @@ const lock = defineCommand<HoldFlags>({
     "menagerie lock /locks/deploy -- ./deploy.sh",
     "menagerie lock /locks/report --wait 0 -- make report",
   ],
-  run: async (invocation) => (await import("../coordination/hold-commands.ts")).lock(invocation),
+  run: async (invocation) => (await import("../commands/coordination/hold-commands.ts")).lock(invocation),
 });
 
 const elect = defineCommand<HoldFlags>({
@@ -74,7 +74,7 @@ const elect = defineCommand<HoldFlags>({
     "menagerie elect /leaders/scheduler --id web1 -- ./scheduler",
     "menagerie elect /leaders/scheduler --list",
   ],
-  run: async (invocation) => (await import("../coordination/hold-commands.ts")).elect(invocation),
+  run: async (invocation) => (await import("../commands/coordination/hold-commands.ts")).elect(invocation),
 });
 
 /** The commands that let shell scripts use the recipes. */

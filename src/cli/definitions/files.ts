@@ -1,11 +1,11 @@
 import type { RecoverCommandOptions } from "../../tools/recover/run-recover.ts";
 import type { Terminal } from "../../tools/toolkits/toolkit.ts";
+import type { ListingOptions } from "../commands/files/entry-line.ts";
+import type { LogListingOptions } from "../commands/files/list-log.ts";
+import type { SnapshotListingOptions } from "../commands/files/list-snapshot.ts";
 import { CliError } from "../frame/cli-error.ts";
 import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { DATA_LOG_DIR_FLAG, DRY_RUN_FLAG, JSON_FLAG, POINT_IN_TIME, YES_FLAG } from "../frame/flags.ts";
-import type { ListingOptions } from "../toolkits/entry-line.ts";
-import type { LogListingOptions } from "../toolkits/list-log.ts";
-import type { SnapshotListingOptions } from "../toolkits/list-snapshot.ts";
 
 type WithDataDir<Flags> = Flags & { readonly dataDir?: string };
 
@@ -22,7 +22,7 @@ const CONFIG_DIR: FlagDefinition = {
 };
 
 async function onTerminal(tool: (terminal: Terminal) => Promise<number> | number, onlyPrints: boolean) {
-  return (await import("../toolkits/terminal.ts")).onTerminal(tool, onlyPrints);
+  return (await import("../commands/files/terminal.ts")).onTerminal(tool, onlyPrints);
 }
 
 function sourcesOf(args: readonly string[], { dataDir }: WithDataDir<object>): string[] {
@@ -65,7 +65,7 @@ const log = defineCommand<WithDataDir<LogListingOptions>>({
   ],
   examples: ['menagerie log --data-dir ./data --path /config --since "1h ago"'],
   async run({ args, flags }) {
-    const { listLog } = await import("../toolkits/list-log.ts");
+    const { listLog } = await import("../commands/files/list-log.ts");
     const sources = sourcesOf(args, flags);
     return onTerminal((terminal) => listLog(sources, inclusive(flags), terminal), true);
   },
@@ -106,7 +106,7 @@ const snapshot = defineCommand<WithDataDir<SnapshotListingOptions>>({
   ],
   examples: ["menagerie snapshot --data-dir ./data --path /config --data"],
   async run({ args, flags }) {
-    const { listSnapshot } = await import("../toolkits/list-snapshot.ts");
+    const { listSnapshot } = await import("../commands/files/list-snapshot.ts");
     const [source, surplus] = sourcesOf(args, flags);
     if (surplus !== undefined) throw new CliError("Give either a file or --data-dir.");
     return onTerminal((terminal) => listSnapshot(source!, inclusive(flags), terminal), true);
@@ -185,7 +185,7 @@ const recover = defineCommand<WithDataDir<RecoverCommandOptions>>({
     "menagerie recover zk1/zoo.cfg zk2/zoo.cfg zk3/zoo.cfg --keep 1  # gives all three the data of server 1",
   ],
   run: async ({ args, flags, variables }) =>
-    (await import("../commands/recover.ts")).recover(sourcesOf(args, flags), flags, variables),
+    (await import("../commands/files/recover.ts")).recover(sourcesOf(args, flags), flags, variables),
 });
 
 const initialize = defineCommand({
@@ -205,7 +205,7 @@ const initialize = defineCommand({
   ],
   examples: ["menagerie initialize --configfile conf/zoo.cfg --myid 1"],
   run: async ({ args, variables, output }) =>
-    (await import("../commands/initialize.ts")).initialize(args, variables, output),
+    (await import("../commands/files/initialize.ts")).initialize(args, variables, output),
 });
 
 const purge = defineCommand({
@@ -226,7 +226,7 @@ const purge = defineCommand({
   ],
   examples: ["menagerie purge ./data -n 5", "menagerie purge --config ./conf -n 5"],
   run: async ({ args, variables, output }) =>
-    (await import("../commands/purge.ts")).purge(args, variables, output),
+    (await import("../commands/files/purge.ts")).purge(args, variables, output),
 });
 
 const toolkit = defineCommand({

@@ -1,3 +1,5 @@
+import type { HistoryFlags } from "../commands/history/run-history-command.ts";
+import type { HistoryCommandName } from "../commands/history/usage.ts";
 import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import {
   DATA_DIR_FLAG,
@@ -8,8 +10,6 @@ import {
   YES_FLAG,
 } from "../frame/flags.ts";
 import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
-import type { HistoryFlags } from "../history/run-history-command.ts";
-import type { HistoryCommandName } from "../history/usage.ts";
 
 /** For reading history from a server's files. */
 export const HISTORY_FILE_FLAGS: readonly FlagDefinition[] = [
@@ -39,7 +39,7 @@ export function historyCommand(
     name,
     flags: [...(own.flags ?? []), ...SESSION_FLAGS, ...HISTORY_FILE_FLAGS],
     async run(invocation) {
-      const { runHistoryCommand } = await import("../history/run-history-command.ts");
+      const { runHistoryCommand } = await import("../commands/history/run-history-command.ts");
       const args = invocation.args.length === 0 && /^(ls|tree)$/.test(name) ? ["/"] : invocation.args;
       return runHistoryCommand(name, { ...invocation, args });
     },

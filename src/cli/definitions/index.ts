@@ -4,7 +4,6 @@ import { JSON_FLAG } from "../frame/flags.ts";
 import { BACKUP_COMMANDS } from "./backup.ts";
 import { completionCommand } from "./completion.ts";
 import { COORDINATION_COMMANDS } from "./coordination.ts";
-import { DATA_COMMANDS } from "./data.ts";
 import { FILE_COMMANDS } from "./files.ts";
 import { HISTORY_COMMAND_DEFINITIONS } from "./history.ts";
 import { init } from "./init.ts";
@@ -17,6 +16,7 @@ import { rollout } from "./rollout.ts";
 import { rule } from "./rule.ts";
 import { SECURITY_COMMANDS } from "./security.ts";
 import { SERVER_COMMANDS } from "./servers.ts";
+import { DATA_COMMANDS } from "./znodes/data.ts";
 
 const version = defineCommand<{ json?: boolean }>({
   name: "version",

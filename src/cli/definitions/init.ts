@@ -1,6 +1,6 @@
+import type { InitFlags } from "../commands/init/init.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { nonEmpty } from "../frame/values.ts";
-import type { InitFlags } from "../init/init.ts";
 
 /** `menagerie init HOST...` */
 export const init = defineCommand<InitFlags>({
@@ -53,5 +53,5 @@ export const init = defineCommand<InitFlags>({
     "menagerie init --add zk4",
     "menagerie init localhost --dir ./single",
   ],
-  run: async (invocation) => (await import("../init/init.ts")).init(invocation),
+  run: async (invocation) => (await import("../commands/init/init.ts")).init(invocation),
 });

@@ -12,8 +12,7 @@ const transfer = defineCommand<AdminFlags>({
   ],
   flags: [JSON_FLAG, ...ADMIN_FLAGS],
   examples: ["menagerie leader transfer --server zk1:2181", "menagerie leader transfer 2 --server zk1:2181"],
-  run: async (invocation) =>
-    (await import("../commands/transfer-leadership.ts")).transferLeadership(invocation),
+  run: async (invocation) => (await import("../commands/leader.ts")).transferLeadership(invocation),
 });
 
 /** The commands that act on an ensemble's leader. */

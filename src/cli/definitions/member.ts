@@ -1,9 +1,9 @@
+import type { MemberFlags } from "../commands/member.ts";
 import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { DRY_RUN_FLAG, SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds, wholeNumber } from "../frame/values.ts";
-import type { MemberFlags } from "../member/member-commands.ts";
 
-const load = () => import("../member/member-commands.ts");
+const load = () => import("../commands/member.ts");
 
 const CHANGE_FLAGS = [DRY_RUN_FLAG, ...SESSION_FLAGS];
 

@@ -1,7 +1,7 @@
-import type { DashboardFlags } from "../commands/dashboard.ts";
-import type { DoctorFlags } from "../commands/doctor.ts";
-import type { StatusFlags } from "../commands/ensemble-status.ts";
-import type { TopFlags } from "../commands/top.ts";
+import type { DashboardFlags } from "../commands/monitor/dashboard.ts";
+import type { DoctorFlags } from "../commands/monitor/doctor.ts";
+import type { StatusFlags } from "../commands/monitor/ensemble-status.ts";
+import type { TopFlags } from "../commands/monitor/top.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { AUTH_FLAGS, DATA_LOG_DIR_FLAG, JSON_FLAG, SERVER_FLAGS } from "../frame/flags.ts";
 import { commaList, repeated, seconds } from "../frame/values.ts";
@@ -66,7 +66,7 @@ const doctor = defineCommand<DoctorFlags>({
     "menagerie doctor --server zk1:2181,zk2:2181,zk3:2181",
     "menagerie doctor conf/zoo.cfg --advice",
   ],
-  run: async (invocation) => (await import("../commands/doctor.ts")).doctor(invocation),
+  run: async (invocation) => (await import("../commands/monitor/doctor.ts")).doctor(invocation),
 });
 
 const status = defineCommand<StatusFlags>({
@@ -83,7 +83,8 @@ const status = defineCommand<StatusFlags>({
     ...MEMBER_FLAGS,
   ],
   examples: ["menagerie status --server zk1:2181", "menagerie status --server zk1:2181 --cluster"],
-  run: async (invocation) => (await import("../commands/ensemble-status.ts")).ensembleStatus(invocation),
+  run: async (invocation) =>
+    (await import("../commands/monitor/ensemble-status.ts")).ensembleStatus(invocation),
 });
 
 const top = defineCommand<TopFlags>({
@@ -130,7 +131,7 @@ const top = defineCommand<TopFlags>({
     ...AUTH_FLAGS,
   ],
   examples: ["menagerie top", "menagerie top --server zk1:2181,zk2:2181,zk3:2181 --once"],
-  run: async (invocation) => (await import("../commands/top.ts")).top(invocation),
+  run: async (invocation) => (await import("../commands/monitor/top.ts")).top(invocation),
 });
 
 const dashboard = defineCommand<DashboardFlags>({
@@ -159,7 +160,7 @@ const dashboard = defineCommand<DashboardFlags>({
     ...MEMBER_FLAGS,
   ],
   examples: ["menagerie dashboard --server zk1:2181,zk2:2181,zk3:2181"],
-  run: async (invocation) => (await import("../commands/dashboard.ts")).dashboard(invocation),
+  run: async (invocation) => (await import("../commands/monitor/dashboard.ts")).dashboard(invocation),
 });
 
 /** The commands that observe running servers. */

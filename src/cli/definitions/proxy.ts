@@ -1,7 +1,7 @@
 import { defineCommand } from "../frame/definition.ts";
 import { CONNECTION_FLAGS } from "../frame/flags.ts";
+import { PROXY_DEFAULTS, type ProxyFlags } from "../frame/proxy-flags.ts";
 import { seconds, wholeNumber } from "../frame/values.ts";
-import { PROXY_DEFAULTS, type ProxyFlags } from "../proxy-flags.ts";
 
 export const proxy = defineCommand<ProxyFlags>({
   name: "proxy",

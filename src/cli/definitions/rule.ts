@@ -1,9 +1,9 @@
+import type { RuleFlags } from "../commands/rule/rule-commands.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds } from "../frame/values.ts";
-import type { RuleFlags } from "../rule/rule-commands.ts";
 
-const load = () => import("../rule/rule-commands.ts");
+const load = () => import("../commands/rule/rule-commands.ts");
 
 const TEN_YEARS_S = 3650 * 86_400;
 

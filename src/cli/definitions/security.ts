@@ -1,5 +1,5 @@
-import type { CertsOptions, CertsVerb } from "../commands/certs.ts";
-import type { PasswdOptions } from "../commands/passwd.ts";
+import type { CertsOptions, CertsVerb } from "../commands/security/certs/certs.ts";
+import type { PasswdOptions } from "../commands/security/passwd.ts";
 import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { JSON_FLAG, SERVER_FLAGS, type SessionFlags } from "../frame/flags.ts";
 
@@ -19,7 +19,7 @@ const initAdmin = defineCommand<SessionFlags>({
   flags: [...SERVER_FLAGS, JSON_FLAG],
   examples: ["menagerie init-admin root", "menagerie init-admin root --server zk1:2181"],
   run: async (invocation) =>
-    (await import("../commands/init-admin.ts")).initAdminCommand(invocation, STAYS_OPEN),
+    (await import("../commands/security/init-admin.ts")).initAdminCommand(invocation, STAYS_OPEN),
 });
 
 const AT_FLAG: FlagDefinition = {
@@ -45,7 +45,7 @@ function certsCommand(name: CertsVerb, own: Omit<CommandDefinition, "name">): Co
       ...(own.flags ?? []),
     ],
     run: async ({ args, flags, output }) =>
-      (await import("../commands/certs.ts")).certs(name, args, flags, output),
+      (await import("../commands/security/certs/certs.ts")).certs(name, args, flags, output),
   });
 }
 
@@ -141,8 +141,8 @@ const passwd = defineCommand<PasswdOptions>({
   examples: ["menagerie passwd conf/passwords alice"],
   async run({ args, flags, output }) {
     const [{ passwd }, { promptNewPassword }] = await Promise.all([
-      import("../commands/passwd.ts"),
-      import("../password-prompt.ts"),
+      import("../commands/security/passwd.ts"),
+      import("../frame/password-prompt.ts"),
     ]);
     return passwd(
       args[0]!,

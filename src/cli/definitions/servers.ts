@@ -1,5 +1,5 @@
-import type { EnsembleFlags } from "../commands/ensemble.ts";
-import type { ServerFlags } from "../commands/server.ts";
+import type { EnsembleFlags } from "../commands/servers/ensemble/ensemble.ts";
+import type { ServerFlags } from "../commands/servers/server.ts";
 import { defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { JSON_FLAG } from "../frame/flags.ts";
 import { commaList, repeated } from "../frame/values.ts";
@@ -55,7 +55,7 @@ const server = defineCommand<ServerFlags>({
     "menagerie server conf/zoo.cfg",
     "menagerie server start conf/zoo.cfg  # in the background",
   ],
-  run: async (invocation) => (await import("../commands/server.ts")).server(invocation),
+  run: async (invocation) => (await import("../commands/servers/server.ts")).server(invocation),
 });
 
 const ensemble = defineCommand<EnsembleFlags>({
@@ -93,7 +93,7 @@ const ensemble = defineCommand<EnsembleFlags>({
     "menagerie ensemble 3 --proxy",
     "menagerie ensemble 5 --data-dir ./five --base-port 3181",
   ],
-  run: async (invocation) => (await import("../commands/ensemble.ts")).ensemble(invocation),
+  run: async (invocation) => (await import("../commands/servers/ensemble/ensemble.ts")).ensemble(invocation),
 });
 
 const check = defineCommand<{ strict?: boolean; configDir?: string; accept: string[]; json?: boolean }>({
@@ -126,7 +126,7 @@ const check = defineCommand<{ strict?: boolean; configDir?: string; accept: stri
   ],
   examples: ["menagerie check conf/zoo.cfg"],
   async run({ args, flags: { configDir, accept, strict, json }, variables, output }) {
-    const { check } = await import("../commands/check.ts");
+    const { check } = await import("../commands/servers/check.ts");
     const call = { configDir, configName: args[0], accept, strict };
     if (!json) return check(call, variables, output);
     const [messages, errors]: [string[], string[]] = [[], []];

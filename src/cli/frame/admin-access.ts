@@ -2,7 +2,7 @@ import { type AdminIdentity, fetchCommand } from "../../admin/http/admin-client.
 import { formatAddress } from "../../client/connect-string.ts";
 import { discoverAdmin } from "../../monitor/admin-discovery.ts";
 import { pemIdentity } from "../../monitor/remote-member.ts";
-import type { Variables } from "../script-environment.ts";
+import type { Variables } from "../installation/script-environment.ts";
 import { CliError } from "./cli-error.ts";
 import { credentialsOf, pemOf, serverOf, transportOptionsOf } from "./connection.ts";
 import type { AdminFlags } from "./flags.ts";

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type AdminIdentity, fetchCommand, streamCommand } from "../../admin/http/admin-client.ts";
-import type { Variables } from "../script-environment.ts";
+import type { Variables } from "../installation/script-environment.ts";
 import { adminAccessOf, commandUrl } from "./admin-access.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import type { AdminFlags } from "./flags.ts";

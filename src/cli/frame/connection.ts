@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { decodeText } from "../../base/decode-text.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
-import type { Variables } from "../script-environment.ts";
+import type { Variables } from "../installation/script-environment.ts";
 import { clientProperties } from "../session/client-properties.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import { type ConnectionFlags, DEFAULT_SERVER } from "./flags.ts";

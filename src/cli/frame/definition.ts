@@ -1,5 +1,5 @@
-import type { Output } from "../output.ts";
-import type { Variables } from "../script-environment.ts";
+import type { Variables } from "../installation/script-environment.ts";
+import type { Output } from "../print/output.ts";
 
 /** The headings of `menagerie --help`, in order. */
 export const GROUPS = {

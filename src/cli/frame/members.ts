@@ -6,9 +6,9 @@ import { EnsembleMembers, type MemberSearch } from "../../monitor/ensemble-membe
 import { BadInputError } from "../../monitor/health/check.ts";
 import type { MemberEndpoints } from "../../monitor/remote-member.ts";
 import { printable } from "../../tools/printable.ts";
-import { fileProblem } from "../file-problems.ts";
-import type { Output } from "../output.ts";
-import type { Variables } from "../script-environment.ts";
+import { fileProblem } from "../installation/file-problems.ts";
+import type { Variables } from "../installation/script-environment.ts";
+import type { Output } from "../print/output.ts";
 import { CliError } from "./cli-error.ts";
 import { connectOptionsOf, serverOf, transportOptionsOf } from "./connection.ts";
 import type { AdminFlags } from "./flags.ts";

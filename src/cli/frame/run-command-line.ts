@@ -1,7 +1,7 @@
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { terminalSafeJson } from "../../base/text.ts";
 import { printableData } from "../../tools/printable.ts";
-import type { Output } from "../output.ts";
+import type { Output } from "../print/output.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import {
   type CommandDefinition,

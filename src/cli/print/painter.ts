@@ -1,5 +1,5 @@
 import picocolors from "picocolors";
-import type { Variables } from "../script-environment.ts";
+import type { Variables } from "../installation/script-environment.ts";
 
 /** Functions that colour text, or return it unchanged if colours are off. */
 export interface Painter {

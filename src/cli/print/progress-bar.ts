@@ -1,6 +1,6 @@
 import type { ZnodeProgress } from "../../actions/export/export.ts";
 import { performance } from "../../base/real-time.ts";
-import { processOutput } from "../output.ts";
+import { processOutput } from "./output.ts";
 import { stepProgress } from "./step-progress.ts";
 
 /** The time between two lines of progress in a pipe or a log. */

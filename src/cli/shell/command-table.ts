@@ -1,4 +1,4 @@
-import { HISTORY_COMMANDS, type HistoryCommandName } from "../history/usage.ts";
+import { HISTORY_COMMANDS, type HistoryCommandName } from "../commands/history/usage.ts";
 import type { ShellCommand } from "./command.ts";
 
 /** A row of the table of commands. */

@@ -1,6 +1,6 @@
 import type { ConnectOptions } from "../../client/options.ts";
-import type { HistoricalContext } from "../history/historical-context.ts";
-import type { Console } from "../output.ts";
+import type { HistoricalContext } from "../commands/history/historical-context.ts";
+import type { Console } from "../print/output.ts";
 import type { Painter } from "../print/painter.ts";
 import type { OpenClient } from "../session/connection.ts";
 import type { ViewContext } from "../views/view-context.ts";

@@ -1,7 +1,7 @@
 import { parseConnectTarget } from "../../client/connect-string.ts";
 import { printableData } from "../../tools/printable.ts";
+import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../commands/history/usage.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
-import { HISTORY_COMMANDS, type HistoryCommandName, isHistorical } from "../history/usage.ts";
 import { guardedClient } from "../session/guarded-client.ts";
 import { jsonLine, viewOutput } from "../views/view-context.ts";
 import type { CommandContext, ShellCommand, ShellControl, ShellOptions } from "./command.ts";

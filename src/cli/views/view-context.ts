@@ -1,6 +1,6 @@
 import { terminalSafeJson } from "../../base/text.ts";
 import type { Client } from "../../client/client.ts";
-import type { Console } from "../output.ts";
+import type { Console } from "../print/output.ts";
 import type { Painter } from "../print/painter.ts";
 
 /** What a command of `menagerie` or of the shell needs to call an action and print its result. */

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { listLog } from "../../../src/cli/toolkits/list-log.ts";
+import { listLog } from "../../../src/cli/commands/files/list-log.ts";
 import { connect } from "../../../src/client/index.ts";
 import { runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../src/base/prng.ts";
-import { AuthorNames } from "../../../src/cli/history/author-names.ts";
-import type { HistoricalContext } from "../../../src/cli/history/historical-context.ts";
+import { AuthorNames } from "../../../src/cli/commands/history/author-names.ts";
+import type { HistoricalContext } from "../../../src/cli/commands/history/historical-context.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type ConnectOptions, CREATOR_ACL, connect, READ_ACL } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";

@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { planImport } from "../../../src/actions/import/import-plan.ts";
 import { createPrng } from "../../../src/base/prng.ts";
-import { dashboard as dashboardCommand } from "../../../src/cli/commands/dashboard.ts";
+import { dashboard as dashboardCommand } from "../../../src/cli/commands/monitor/dashboard.ts";
 import {
   type ConnectOptions,
   CREATOR_ACL,

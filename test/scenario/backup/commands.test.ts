@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { BackupFlags } from "../../../src/cli/backup/backup-context.ts";
-import type { BackupVerb } from "../../../src/cli/backup/run-backup-command.ts";
+import type { BackupFlags } from "../../../src/cli/commands/backup/backup-context.ts";
+import type { BackupVerb } from "../../../src/cli/commands/backup/run-backup-command.ts";
 import { type Client, connect, READ_ACL } from "../../../src/client/index.ts";
 import { nodeClock, nodeTimer } from "../../../src/server/node-ports.ts";
 import { commandsOf } from "../../support/clients/backup-commands.ts";

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { isAlive } from "../../../src/cli/pid-file.ts";
+import { isAlive } from "../../../src/cli/installation/pid-file.ts";
 import { connect } from "../../../src/client/connect.ts";
 import { freeze } from "../../support/processes/freeze.ts";
 import { RunningProgram } from "../../support/processes/running-program.ts";

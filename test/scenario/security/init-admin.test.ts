@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Secret } from "../../../src/base/secret.ts";
-import { initAdmin } from "../../../src/cli/commands/init-admin.ts";
+import { initAdmin } from "../../../src/cli/commands/security/init-admin.ts";
 import { type Client, digestAcl, formatAcl, parseAcl } from "../../../src/client/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
-import { isAlive } from "../../../src/cli/pid-file.ts";
+import { isAlive } from "../../../src/cli/installation/pid-file.ts";
 import { Checkout, type CommandResult, freePort } from "../../support/repository/checkout.ts";
 
 /** A running server whose pid file is missing or names another process. */

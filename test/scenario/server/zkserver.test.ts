@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, watch, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { isAlive } from "../../../src/cli/pid-file.ts";
+import { isAlive } from "../../../src/cli/installation/pid-file.ts";
 import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
 import { ChangeNotifier } from "../../support/data/changes.ts";
 import { GrowingText } from "../../support/growing-text.ts";

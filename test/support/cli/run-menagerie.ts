@@ -1,7 +1,7 @@
 import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import type { Invocation, ProgramContext } from "../../../src/cli/frame/definition.ts";
 import { runCommandLine } from "../../../src/cli/frame/run-command-line.ts";
-import type { Output } from "../../../src/cli/output.ts";
+import type { Output } from "../../../src/cli/print/output.ts";
 
 const NO_INPUT = { variables: {}, prompt: async () => undefined, readInput: async () => new Uint8Array(0) };
 

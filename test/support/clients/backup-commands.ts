@@ -1,7 +1,7 @@
 import type { Disk } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
-import type { BackupFlags } from "../../../src/cli/backup/backup-context.ts";
-import { type BackupVerb, runBackupCommand } from "../../../src/cli/backup/run-backup-command.ts";
+import type { BackupFlags } from "../../../src/cli/commands/backup/backup-context.ts";
+import { type BackupVerb, runBackupCommand } from "../../../src/cli/commands/backup/run-backup-command.ts";
 import { nodeClock } from "../../../src/server/node-ports.ts";
 
 /** Runs the backup commands on `/backups`. The result is a line with the exit code, and then all that was printed. */

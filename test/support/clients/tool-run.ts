@@ -1,4 +1,4 @@
-import { exitCodeOf } from "../../../src/cli/toolkits/terminal.ts";
+import { exitCodeOf } from "../../../src/cli/commands/files/terminal.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { snapshotFileAt } from "../../../src/tools/toolkits/data-files.ts";
 import { zxidInName } from "../../../src/tools/toolkits/snapshot-file.ts";

@@ -3,8 +3,8 @@ import {
   type CertificateContent,
   type Issuer,
   newCertificate,
-} from "../../../src/cli/certs/new-certificate.ts";
-import { newRevocationList } from "../../../src/cli/certs/revocation-list.ts";
+} from "../../../src/cli/commands/security/certs/new-certificate.ts";
+import { newRevocationList } from "../../../src/cli/commands/security/certs/revocation-list.ts";
 
 const DAY_MS = 86_400_000;
 

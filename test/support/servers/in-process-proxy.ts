@@ -1,7 +1,7 @@
 import { onTestFinished } from "vitest";
 import { checkMoveInvariants } from "../../../sim/observe/move-invariants.ts";
 import { startProxy } from "../../../src/cli/commands/proxy.ts";
-import { PROXY_DEFAULTS, type ProxyFlags } from "../../../src/cli/proxy-flags.ts";
+import { PROXY_DEFAULTS, type ProxyFlags } from "../../../src/cli/frame/proxy-flags.ts";
 import { WireClient } from "../clients/wire-client.ts";
 import { RecordedLog } from "./test-server.ts";
 

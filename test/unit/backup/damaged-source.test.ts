@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
-import type { BackupFlags } from "../../../src/cli/backup/backup-context.ts";
-import type { BackupVerb } from "../../../src/cli/backup/run-backup-command.ts";
+import type { BackupFlags } from "../../../src/cli/commands/backup/backup-context.ts";
+import type { BackupVerb } from "../../../src/cli/commands/backup/run-backup-command.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { COMMITTED, encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { commandsOf } from "../../support/clients/backup-commands.ts";

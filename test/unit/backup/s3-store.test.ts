@@ -9,8 +9,8 @@ import { S3Store } from "../../../src/backup/locations/s3-store.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
 import { createPrng } from "../../../src/base/prng.ts";
-import { list, verify } from "../../../src/cli/backup/backup-commands.ts";
-import type { BackupContext } from "../../../src/cli/backup/backup-context.ts";
+import { list, verify } from "../../../src/cli/commands/backup/backup-commands.ts";
+import type { BackupContext } from "../../../src/cli/commands/backup/backup-context.ts";
 
 interface Input {
   Key: string;

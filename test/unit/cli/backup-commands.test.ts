@@ -1,6 +1,6 @@
 // What the backup commands make of a catalog, of their flags and of the user's answer.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { list } from "../../../src/cli/backup/backup-commands.ts";
+import { list } from "../../../src/cli/commands/backup/backup-commands.ts";
 import { MemoryDisk } from "../../../src/testing/memory-disk.ts";
 import { startStandalone } from "../../support/cli/flag-servers.ts";
 import { commandsOf } from "../../support/clients/backup-commands.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { type CertsVerb, certs } from "../../../src/cli/commands/certs.ts";
+import { type CertsVerb, certs } from "../../../src/cli/commands/security/certs/certs.ts";
 import { connect } from "../../../src/client/index.ts";
 import { firstFailure, secureServer, tlsAs } from "../../support/security/secure-server.ts";
 

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, w
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type CertsOptions, type CertsVerb, certs } from "../../../src/cli/commands/certs.ts";
+import { type CertsOptions, type CertsVerb, certs } from "../../../src/cli/commands/security/certs/certs.ts";
 import { readStores } from "../../../src/transport/tls/stores/read-store.ts";
 
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, test } from "vitest";
-import { check } from "../../../src/cli/commands/check.ts";
+import { check } from "../../../src/cli/commands/servers/check.ts";
 
 let directory: string;
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { locateClientPort } from "../../../src/cli/client-port.ts";
+import { locateClientPort } from "../../../src/cli/commands/servers/client-port.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 
 let directory: string;

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { performance } from "../../../src/base/real-time.ts";
-import { processOutput } from "../../../src/cli/output.ts";
+import { processOutput } from "../../../src/cli/print/output.ts";
 import { CommandConnection } from "../../../src/cli/session/connection.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { doctorTarget } from "../../../src/cli/commands/doctor.ts";
+import { doctorTarget } from "../../../src/cli/commands/monitor/doctor.ts";
 import { adminAccessOf, releasedDefaultAdmin } from "../../../src/cli/frame/admin-access.ts";
 import { connectOptionsOf, pemOf } from "../../../src/cli/frame/connection.ts";
 import { adminListOf, serversOf } from "../../../src/cli/frame/members.ts";

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { expect, it } from "vitest";
-import { endOnSignal, ignoresHangup, type SignalledProcess } from "../../../src/cli/end-on-signal.ts";
+import { endOnSignal, ignoresHangup, type SignalledProcess } from "../../../src/cli/process/end-on-signal.ts";
 
 /** A fake process that records how it was terminated. */
 function processWith(pid: number): { self: SignalledProcess & EventEmitter; ends: string[] } {

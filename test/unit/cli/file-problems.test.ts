@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
-import { initialize } from "../../../src/cli/commands/initialize.ts";
-import { purge } from "../../../src/cli/commands/purge.ts";
-import { callZkServer } from "../../../src/cli/zk-server-call.ts";
+import { initialize } from "../../../src/cli/commands/files/initialize.ts";
+import { purge } from "../../../src/cli/commands/files/purge.ts";
+import { callZkServer } from "../../../src/cli/commands/servers/zk-server-call.ts";
 
 /** A command that cannot use a file or directory names it and suggests a fix, without a stack trace. */
 const root = mkdtempSync(join(tmpdir(), "menagerie-file-problems-"));

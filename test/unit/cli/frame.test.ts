@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { formatTable } from "../../../src/base/table.ts";
-import { splitLine } from "../../../src/cli/completion/split-line.ts";
+import { splitLine } from "../../../src/cli/commands/completion/split-line.ts";
 import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import { credentialsOf, pemOf, serverOf } from "../../../src/cli/frame/connection.ts";
 import type { CommandDefinition } from "../../../src/cli/frame/definition.ts";

@@ -1,10 +1,13 @@
 // The queries that the historical commands send, and what they make of scripted answers.
 
 import { describe, expect, test, vi } from "vitest";
+import { historicalClient } from "../../../src/cli/commands/history/historical-client.ts";
+import type {
+  HistoricalContext,
+  HistoricalOptions,
+} from "../../../src/cli/commands/history/historical-context.ts";
+import { runHistorical } from "../../../src/cli/commands/history/run-historical.ts";
 import { menagerieError } from "../../../src/cli/frame/wording.ts";
-import { historicalClient } from "../../../src/cli/history/historical-client.ts";
-import type { HistoricalContext, HistoricalOptions } from "../../../src/cli/history/historical-context.ts";
-import { runHistorical } from "../../../src/cli/history/run-historical.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { HistoryError } from "../../../src/protocol/history.ts";

@@ -1,6 +1,6 @@
 // How `history` names the author of a change after the ephemerals of a known application.
 import { expect, test } from "vitest";
-import { AuthorNames } from "../../../src/cli/history/author-names.ts";
+import { AuthorNames } from "../../../src/cli/commands/history/author-names.ts";
 import { HistoryError } from "../../../src/protocol/history.ts";
 import { nameOf, parentOf } from "../../../src/protocol/path.ts";
 import { LOST, lose } from "../../support/clients/action-world.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { printLine } from "../../../src/cli/history/line-text.ts";
+import { printLine } from "../../../src/cli/commands/history/line-text.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
 
 const OPEN = ["world:anyone:cdrwa"];

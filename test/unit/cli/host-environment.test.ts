@@ -1,8 +1,8 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { privateTmpWarning } from "../../../src/cli/private-tmp.ts";
-import { hostEnvironment, inspectHost } from "../../../src/cli/script-environment.ts";
+import { hostEnvironment, inspectHost } from "../../../src/cli/installation/script-environment.ts";
+import { privateTmpWarning } from "../../../src/cli/process/private-tmp.ts";
 import { ignoredSettings } from "../../../src/config/environment/ignored-settings.ts";
 import { jvmFlagsOf } from "../../../src/config/environment/jvm-flags.ts";
 import { configFromEntries } from "../../../src/config/load.ts";

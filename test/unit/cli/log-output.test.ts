@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { LogOutput, type LogSystem, WAITING_BYTES_MAX } from "../../../src/cli/log-output.ts";
+import { LogOutput, type LogSystem, WAITING_BYTES_MAX } from "../../../src/cli/process/log-output.ts";
 
 /** A fake pipe with capacity for `room` bytes. */
 class Pipe implements LogSystem {

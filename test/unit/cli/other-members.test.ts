@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { withOrigins } from "../../../src/cli/history/other-members.ts";
+import { withOrigins } from "../../../src/cli/commands/history/other-members.ts";
 import { Client } from "../../../src/client/client.ts";
 import { parseAcl } from "../../../src/client/index.ts";
 import type { ChangeLine } from "../../../src/protocol/history.ts";

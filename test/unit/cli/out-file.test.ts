@@ -1,7 +1,7 @@
 import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { OutFileRotation } from "../../../src/cli/out-file.ts";
+import { OutFileRotation } from "../../../src/cli/process/out-file.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 test("keeps the newest ten files, and loses no line that is written during a rotation", async () => {

@@ -13,8 +13,8 @@ import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Secret } from "../../../src/base/secret.ts";
-import { type PasswdOptions, passwd } from "../../../src/cli/commands/passwd.ts";
-import { promptNewPassword } from "../../../src/cli/password-prompt.ts";
+import { type PasswdOptions, passwd } from "../../../src/cli/commands/security/passwd.ts";
+import { promptNewPassword } from "../../../src/cli/frame/password-prompt.ts";
 import { hashed } from "../../../src/config/resolve/resolve-login.ts";
 
 let directory: string;

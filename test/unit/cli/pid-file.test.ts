@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { readPid } from "../../../src/cli/pid-file.ts";
+import { readPid } from "../../../src/cli/installation/pid-file.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 
 let file: string;

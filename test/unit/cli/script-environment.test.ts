@@ -1,6 +1,10 @@
 import { userInfo } from "node:os";
 import { describe, expect, test } from "vitest";
-import { parseCall, scriptEnvironment, type Variables } from "../../../src/cli/script-environment.ts";
+import {
+  parseCall,
+  scriptEnvironment,
+  type Variables,
+} from "../../../src/cli/installation/script-environment.ts";
 
 const environmentOf = (args: readonly string[], variables: Variables = {}) =>
   scriptEnvironment(parseCall(args), { ZOOBINDIR: "/opt/zk/bin", USER: "zk", HOSTNAME: "h1", ...variables });

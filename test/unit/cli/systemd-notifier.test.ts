@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
-import { SystemdNotifier } from "../../../src/cli/systemd-notifier.ts";
+import { SystemdNotifier } from "../../../src/cli/process/systemd-notifier.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
 
 /** Returns the programs that send READY=1 during the first two minutes of a server whose status never changes. */

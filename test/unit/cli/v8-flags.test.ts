@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect, it } from "vitest";
-import { SERVER_FLAGS } from "../../../src/cli/v8-flags.ts";
+import { SERVER_FLAGS } from "../../../src/cli/process/v8-flags.ts";
 
 it("this version of V8 accepts the server's flags", () => {
   const result = spawnSync(process.execPath, [...SERVER_FLAGS, "-e", ""], { encoding: "utf8" });

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { check } from "../../../src/cli/commands/check.ts";
+import { check } from "../../../src/cli/commands/servers/check.ts";
 import { hideSecrets } from "../../../src/config/hide-secrets.ts";
 import { parseJaas } from "../../../src/config/jaas.ts";
 import { configFromEntries } from "../../../src/config/load.ts";

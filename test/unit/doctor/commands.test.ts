@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type DoctorFlags, doctor } from "../../../src/cli/commands/doctor.ts";
-import { top } from "../../../src/cli/commands/top.ts";
+import { type DoctorFlags, doctor } from "../../../src/cli/commands/monitor/doctor.ts";
+import { top } from "../../../src/cli/commands/monitor/top.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 import { ALL_CHECKS } from "../../../src/tools/doctor/catalogue.ts";
 import { DIRECTORY_CHECKS } from "../../../src/tools/doctor/data/directory-checks.ts";

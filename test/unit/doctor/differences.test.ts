@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { check } from "../../../src/cli/commands/check.ts";
-import { doctor } from "../../../src/cli/commands/doctor.ts";
+import { doctor } from "../../../src/cli/commands/monitor/doctor.ts";
+import { check } from "../../../src/cli/commands/servers/check.ts";
 import { applyAssignments, UNKNOWN } from "../../../src/config/environment/assignments.ts";
 import { readDetails } from "../../../src/monitor/health/read-server.ts";
 import type { Impact } from "../../../src/tools/differences/difference.ts";

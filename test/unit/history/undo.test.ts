@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { runHistorical } from "../../../src/cli/history/run-historical.ts";
-import { plainConsole } from "../../../src/cli/output.ts";
+import { runHistorical } from "../../../src/cli/commands/history/run-historical.ts";
+import { plainConsole } from "../../../src/cli/print/output.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
 import { parseHistoricalArgs } from "../../../src/cli/shell/commands/historical.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";

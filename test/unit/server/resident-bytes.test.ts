@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { diagnosticReport } from "../../../src/cli/diagnostic-report.ts";
+import { diagnosticReport } from "../../../src/cli/process/diagnostic-report.ts";
 import { processMeter } from "../../../src/server/memory/memory-meter.ts";
 
 afterEach(() => void vi.unstubAllGlobals());

@@ -1,7 +1,7 @@
 import { chmodSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { replaceFiles } from "../../../src/cli/certs/private-files.ts";
+import { replaceFiles } from "../../../src/cli/commands/security/certs/private-files.ts";
 import { writeAtomically } from "../../../src/storage/directory/atomic-file.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";

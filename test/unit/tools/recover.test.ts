@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { listLog } from "../../../src/cli/toolkits/list-log.ts";
+import { listLog } from "../../../src/cli/commands/files/list-log.ts";
 import { loadConfig } from "../../../src/config/load.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { SafetyFiles } from "../../../src/server/ensemble/safety/safety-files.ts";

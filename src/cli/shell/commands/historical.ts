@@ -1,7 +1,7 @@
-import type { HistoricalArgs } from "../../history/historical-context.ts";
-import { queryServer } from "../../history/query-server.ts";
-import { runHistorical } from "../../history/run-historical.ts";
-import { type HistoryCommandName, misuse, requireValue } from "../../history/usage.ts";
+import type { HistoricalArgs } from "../../commands/history/historical-context.ts";
+import { queryServer } from "../../commands/history/query-server.ts";
+import { runHistorical } from "../../commands/history/run-historical.ts";
+import { type HistoryCommandName, misuse, requireValue } from "../../commands/history/usage.ts";
 import { LITERAL_ARGS, type ShellCommand } from "../command.ts";
 import { type LongOptionTable, takeLongOptions } from "../parsing/long-options.ts";
 import { OptionError, type OptionRow, type ParsedArgs, parseOptions } from "../parsing/option-parser.ts";

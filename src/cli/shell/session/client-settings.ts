@@ -3,7 +3,7 @@ import { parseWholeUnits } from "../../../base/duration.ts";
 import { parseConnectTarget } from "../../../client/connect-string.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
-import type { Variables } from "../../script-environment.ts";
+import type { Variables } from "../../installation/script-environment.ts";
 import type { ProgramArguments } from "../parsing/program-arguments.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface } from "node:readline";
 import type { ClientState } from "../../../client/types.ts";
-import { type Console, plainConsole, processOutput } from "../../output.ts";
-import type { Variables } from "../../script-environment.ts";
+import type { Variables } from "../../installation/script-environment.ts";
+import { type Console, plainConsole, processOutput } from "../../print/output.ts";
 import type { ShellOptions } from "../command.ts";
 import { COMMAND_NAMES, Shell } from "../shell.ts";
 import { complete } from "./completion.ts";

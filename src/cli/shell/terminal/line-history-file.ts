@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { decodeText } from "../../../base/decode-text.ts";
-import type { Variables } from "../../script-environment.ts";
+import type { Variables } from "../../installation/script-environment.ts";
 import { commandNamed } from "../command-table.ts";
 import { tokenize } from "../parsing/tokenize.ts";
 

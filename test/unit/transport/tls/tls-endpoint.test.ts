@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { newRevocationList } from "../../../../src/cli/certs/revocation-list.ts";
+import { newRevocationList } from "../../../../src/cli/commands/security/certs/revocation-list.ts";
 import { nodeClock } from "../../../../src/server/node-ports.ts";
 import { SharedReader } from "../../../../src/transport/accepted-socket.ts";
 import { clientTlsOf } from "../../../../src/transport/dialer-tls.ts";

@@ -1,0 +1,111 @@
+import {
+  type Catalog,
+  type DamagedPart,
+  isPartial,
+  isReadable,
+  type Part,
+} from "../../../backup/backup-archive.ts";
+import { positionText } from "../../../backup/checkpoint.ts";
+import { directorySource } from "../../../backup/directory-source.ts";
+import { isOfEarlierSeries } from "../../../backup/format/part-name.ts";
+import { verifyBackups } from "../../../backup/restore-backup.ts";
+import { takeBackup } from "../../../backup/take-backup.ts";
+import { formatTable } from "../../../base/table.ts";
+import { zxidText } from "../../../protocol/zxid.ts";
+import { byteCount } from "../../print/byte-count.ts";
+import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
+import { findServer } from "./find-server.ts";
+
+/** `menagerie backup`. */
+export async function backup(context: BackupContext): Promise<number> {
+  const { flags, archive, rng, print, warn } = context;
+  const { dataDir, dataLogDir } = flags;
+  archive.progress(dataDir === undefined ? "Connecting" : "Reading the data directory");
+  const caveats: string[] = [];
+  const source = await (dataDir === undefined
+    ? findServer(context)
+    : directorySource(context, { dataDir, dataLogDir }, (text) => caveats.push(text)));
+  const policy = { isFull: flags.full, keepCount: flags.keep, allowsPartial: flags.allowPartial };
+  const result = await takeBackup(source, archive, rng, policy);
+  const { checkpoint, added, removed } = result;
+  const warnings = [...caveats, ...result.warnings];
+  for (const warning of warnings) warn(warning);
+  const parts = added.filter(({ name }) => !removed.includes(name)).map(partJson);
+  if (added.length === 0) print("Nothing is new since the last backup.");
+  for (const { kind, name, bytes } of parts) print(`Wrote the ${kind} backup ${name} (${byteCount(bytes)}).`);
+  if (removed.length > 0) print(`Old backups removed: ${removed.length}.`);
+  const { zxid, znodes, damage } = checkpoint;
+  const holding = `${archive.store.location} holds ${znodes} znodes at ${positionText(checkpoint)}.`;
+  const json = { zxid: zxidText(zxid), znodes, added: parts, removed, warnings };
+  if (damage === undefined) {
+    print(`Checked by restoring: ${holding}`, json);
+    return 0;
+  }
+  warn(`The source is damaged: ${damage}`);
+  print(`PARTIAL: ${holding} Acknowledged writes may be missing.`, { ...json, partial: true, damage });
+  return EXIT_PARTIAL;
+}
+
+/** `menagerie backup list`. */
+export async function list(context: BackupContext): Promise<number> {
+  const catalog = await context.archive.filledCatalog();
+  printCatalog(catalog, context);
+  // It is normal for lifecycle rules and retention to remove old series.
+  const isRetired = (entry: Part | DamagedPart) =>
+    !isReadable(entry) &&
+    ["archived", "missing"].includes(entry.problem.kind) &&
+    isOfEarlierSeries(entry.name, catalog.at(-1)!.name);
+  return exitCodeOf(catalog.filter((entry) => !isRetired(entry)));
+}
+
+/** `menagerie backup verify`. */
+export async function verify(context: BackupContext): Promise<number> {
+  const catalog = await verifyBackups(context.archive);
+  printCatalog(catalog, context);
+  const partialCount = catalog.filter(isPartial).length;
+  const completeCount = catalog.filter(isReadable).length - partialCount;
+  const partial = partialCount > 0 ? ` Partial backups: ${partialCount}.` : "";
+  context.print(`${completeCount} of ${catalog.length} backups can be restored.${partial}`);
+  return exitCodeOf(catalog);
+}
+
+function exitCodeOf(catalog: Catalog): number {
+  if (!catalog.every(isReadable)) return 1;
+  return catalog.some(isPartial) ? EXIT_PARTIAL : 0;
+}
+
+function printCatalog(catalog: Catalog, { print }: BackupContext): void {
+  const entries = catalog.map(catalogEntry);
+  const heading = ["KIND", "UP TO ZXID", "UP TO TIME", "ZNODES", "SIZE", "NAME"];
+  const [first, ...lines] = formatTable([heading, ...entries.map(({ cells }) => cells)]);
+  print(first!);
+  for (const [at, { note, json }] of entries.entries())
+    print(lines[at] + (note === undefined ? "" : `\n  ${note}`), json);
+}
+
+function catalogEntry(entry: Part | DamagedPart): { cells: string[]; note?: string; json: object } {
+  const [name, size] = [entry.name, byteCount(entry.bytes)];
+  if (!isReadable(entry)) {
+    const { kind, message } = entry.problem;
+    const label = kind === "archived" ? "ARCHIVED" : "UNUSABLE";
+    return { cells: [label, "", "", "", size, name], note: message, json: { name, error: kind, message } };
+  }
+  const json = partJson(entry);
+  const cells = [json.zxid, json.time, String(json.znodes), size, name];
+  if (json.damage === undefined) return { cells: [json.kind, ...cells], json };
+  return { cells: ["PARTIAL", ...cells], note: `Its source was damaged: ${json.damage}`, json };
+}
+
+function partJson({ name, parent, bytes, from, to }: Part) {
+  return {
+    name,
+    kind: parent === null ? "full" : "incremental",
+    fromZxid: zxidText(from.zxid),
+    fromTime: new Date(from.timeMs).toISOString(),
+    zxid: zxidText(to.zxid),
+    time: new Date(to.timeMs).toISOString(),
+    znodes: to.znodes,
+    bytes,
+    ...(to.damage !== undefined && { kind: "partial", partial: true, damage: to.damage }),
+  };
+}

@@ -1,0 +1,132 @@
+import {
+  type AdminIdentity,
+  type StreamedResponse,
+  streamCommand,
+} from "../../../admin/http/admin-client.ts";
+import type { MemberLocation } from "../../../admin/insights.ts";
+import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
+import type { Checkpoint } from "../../../backup/checkpoint.ts";
+import { ByteStream, type Chunks } from "../../../backup/format/byte-stream.ts";
+import { decodeTxns, type Txns } from "../../../backup/format/txn-stream.ts";
+import type { Source } from "../../../backup/source.ts";
+import type { Zxid } from "../../../protocol/zxid.ts";
+import { commandUrl } from "../../frame/admin-access.ts";
+
+const JSON_BYTES_MAX = 1024 * 1024;
+const NAME_THE_SERVER =
+  "Name a client port with --server, an AdminServer with --admin, or a directory with --data-dir";
+const CHECK_TLS = "Check --ca, --cert and --key, and that the server's certificate names this host";
+const OUTCOME_UNKNOWN = "The restore may still have taken effect: check that with --dry-run";
+
+/** The fields that we read in the responses of admin commands. */
+interface AdminResponse {
+  readonly error?: string | null;
+  readonly is_leader?: boolean;
+  readonly leader_id?: number;
+  readonly members?: readonly MemberLocation[];
+  readonly warnings?: readonly string[];
+}
+
+/** A running server, reached through its AdminServer. All methods throw BackupRejectedError. */
+export class RemoteServer implements Source {
+  readonly name: string;
+  readonly #url: URL;
+  readonly #identity: AdminIdentity;
+
+  /** @param url the URL below which the commands are */
+  constructor(url: URL, identity: AdminIdentity) {
+    this.name = url.origin;
+    this.#url = url;
+    this.#identity = identity;
+  }
+
+  async checkpoint(): Promise<Checkpoint> {
+    const { checkpoint, response } = await this.#read("part=checkpoint");
+    await this.#json(response);
+    return checkpoint;
+  }
+
+  async snapshot(): Promise<{ checkpoint: Checkpoint; chunks: Chunks }> {
+    const { checkpoint, response } = await this.#read("part=snapshot");
+    return { checkpoint, chunks: this.#body(response) };
+  }
+
+  async *txns(after: Zxid, through: Zxid): Txns {
+    const { response } = await this.#read(`part=txns&after=${after}&through=${through}`);
+    yield* decodeTxns(this.#body(response), `The answer of ${this.name}`);
+  }
+
+  /** The server that accepts a restore: this one, or its leader. */
+  async leader(): Promise<RemoteServer> {
+    const { is_leader: isLeader, leader_id: leaderId } = await this.#json(await this.#call("leader"));
+    if (isLeader !== false) return this;
+    const { members = [] } = await this.#json(await this.#call("members"));
+    const url = members.find((member) => member.server_id === leaderId)?.admin_url;
+    // The password must not travel over plain HTTP if the operator chose HTTPS.
+    if (url?.startsWith(this.#url.protocol)) return new RemoteServer(new URL(url), this.#identity);
+    throw this.#rejected(`is not the leader: add the AdminServer of server ${leaderId} to --admin`);
+  }
+
+  /** Replaces all data by a snapshot, and returns the zxid of that change in hex. */
+  async restore(snapshot: Chunks): Promise<{ zxid: string; warnings: readonly string[] }> {
+    const response = await this.#call("restore", snapshot);
+    const { error, warnings = [] } = await this.#json(response);
+    if (response.statusCode !== 200 || error) throw this.#rejected(`did not confirm the restore: ${error}`);
+    return { zxid: String(response.headers.restore_zxid), warnings };
+  }
+
+  async #read(query: string): Promise<{ checkpoint: Checkpoint; response: StreamedResponse }> {
+    const response = await this.#call(`backup?${query}`);
+    const { statusCode, headers } = response;
+    const checkpoint = headers["backup-checkpoint"];
+    if (statusCode === 200 && typeof checkpoint === "string")
+      return { checkpoint: JSON.parse(checkpoint), response };
+    const { error } = await this.#json(response);
+    if (error?.startsWith("Unknown command")) {
+      throw this.#rejected("runs Apache ZooKeeper or an older Menagerie: use --data-dir on its machine");
+    }
+    const advice = statusCode === 401 || statusCode === 403 ? `. ${this.#nextStep()}` : "";
+    throw this.#rejected(`answered with status ${statusCode}: ${error}${advice}`);
+  }
+
+  #nextStep(): string {
+    const step = this.#identity.authorization?.startsWith("Basic ")
+      ? "The user that you gave is not an administrator, or the password is wrong"
+      : "Pass the administrator's USER:PASSWORD with --auth-file FILE, MENAGERIE_AUTH or --auth";
+    return `${step}. \`menagerie acl get /\` shows who is one`;
+  }
+
+  async #call(command: string, body?: Chunks): Promise<StreamedResponse> {
+    try {
+      return await streamCommand(commandUrl(this.#url, command), this.#identity, body);
+    } catch (error) {
+      const { message, code } = error as NodeJS.ErrnoException;
+      const advice = /CERT|SSL|TLS|SIGNATURE/.test(code ?? "") ? CHECK_TLS : NAME_THE_SERVER;
+      throw this.#rejected(`did not respond (${message.trim() || code}). ${body ? OUTCOME_UNKNOWN : advice}`);
+    }
+  }
+
+  async #json(response: StreamedResponse): Promise<AdminResponse> {
+    const bytes = await new ByteStream(this.#body(response)).take(JSON_BYTES_MAX);
+    response.destroy();
+    try {
+      return { ...JSON.parse(bytes.toString()) };
+    } catch {
+      throw this.#rejected(`answered with status ${response.statusCode} and no JSON. ${NAME_THE_SERVER}`);
+    }
+  }
+
+  async *#body(response: StreamedResponse): Chunks {
+    try {
+      yield* response;
+    } catch (error) {
+      throw this.#rejected(
+        `ended its response early (${(error as Error).message}): check its log, and try again`,
+      );
+    }
+  }
+
+  #rejected(problem: string): BackupRejectedError {
+    return new BackupRejectedError("unreachable", `${this.name} ${problem}`);
+  }
+}

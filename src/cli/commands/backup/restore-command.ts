@@ -1,0 +1,136 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { listed } from "../../../actions/action-error.ts";
+import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
+import { positionText } from "../../../backup/checkpoint.ts";
+import { counted } from "../../../backup/progress.ts";
+import { type RestoredData, restoreBackup } from "../../../backup/restore-backup.ts";
+import { decodeSnapshot, encodeSnapshot, snapshotBytesOf } from "../../../backup/snapshot-stream.ts";
+import { compareTrees } from "../../../backup/tree-difference.ts";
+import { requireNoData, writeDataDirectory } from "../../../backup/write-data-directory.ts";
+import type { Database } from "../../../core/tree/database.ts";
+import { type PointInTime, parsePointInTime } from "../../../history/point-in-time.ts";
+import { zxidText } from "../../../protocol/zxid.ts";
+import type { ServerDirectories } from "../../../storage/directory/data-directory.ts";
+import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
+import { findLeader } from "./find-server.ts";
+import { previewRules } from "./restored-rules.ts";
+
+/** How many changes of each kind are listed before the confirmation prompt. */
+const LISTED_MAX = 20;
+const ZNODES_PER_TURN = 4096;
+const BEFORE_THE_START =
+  "Before you start it, give the files to the server's user, and move version-2 of an old dataLogDir aside.\n" +
+  "In an ensemble, stop all members and give this data to each. Never start it beside members that have other data.";
+
+/** `menagerie restore`. */
+export async function restore(context: BackupContext): Promise<number> {
+  const { at, dataDir, dataLogDir } = context.flags;
+  const point = at === undefined ? undefined : parsePointInTime(at, context.clock.now().wallMs);
+  return dataDir === undefined
+    ? intoEnsemble(context, point)
+    : intoDirectory(context, point, { dataDir, dataLogDir });
+}
+
+async function intoDirectory(
+  context: BackupContext,
+  at: PointInTime | undefined,
+  target: ServerDirectories,
+): Promise<number> {
+  const { disk, archive, flags, print } = context;
+  await requireNoData(disk, target);
+  const data = await load(context, at);
+  if (flags.dryRun) return unchanged(context, exitCodeOf(data));
+  const zxid = zxidText(await writeDataDirectory(disk, target, data, archive.progress));
+  print(`Restored into ${target.dataDir}. A server with this dataDir starts at zxid ${zxid}.`, {
+    restored: true,
+    zxid,
+  });
+  print(BEFORE_THE_START);
+  return exitCodeOf(data);
+}
+
+async function intoEnsemble(context: BackupContext, at: PointInTime | undefined): Promise<number> {
+  const { archive, flags, print, warn } = context;
+  const { progress } = archive;
+  progress("Connecting");
+  const leader = await findLeader(context);
+  const data = await load(context, at);
+  const { database } = data;
+  progress("Reading the current data");
+  const { checkpoint, chunks } = await leader.snapshot();
+  const download = counted(chunks, "Reading the current data", checkpoint.snapshotBytes, progress);
+  const current = await decodeSnapshot(download, checkpoint.zxid);
+  print(`Compared with ${leader.name} at ${zxidText(checkpoint.zxid)}:`);
+  previewRules(current, database, context);
+  await printChanges(current, database, context);
+  if (flags.dryRun) return unchanged(context, exitCodeOf(data));
+  if (!flags.yes && !(await isConfirmed(context))) return unchanged(context, 1);
+  const upload = counted(
+    encodeSnapshot(database),
+    "Restoring the ensemble",
+    snapshotBytesOf(database),
+    progress,
+  );
+  const { zxid, warnings } = await leader.restore(upload);
+  for (const warning of warnings) warn(warning);
+  print(`Restored. ${leader.name} serves this data from zxid ${zxid} on.`, { restored: true, zxid });
+  return exitCodeOf(data);
+}
+
+async function load(context: BackupContext, at: PointInTime | undefined): Promise<RestoredData> {
+  const { archive, flags, print, warn } = context;
+  const data = await restoreBackup(archive, at, { allowsPartial: flags.allowPartial });
+  const [{ position, damage }, znodes] = [data, data.database.tree.nodeCount];
+  const json = {
+    backupZxid: zxidText(position.zxid),
+    time: new Date(position.timeMs).toISOString(),
+    znodes,
+    ...(damage !== undefined && { partial: true, damage }),
+  };
+  print(`The backup holds ${znodes} znodes at ${positionText(position)}.`, json);
+  if (damage !== undefined) warn(`This backup is PARTIAL, because its source was damaged: ${damage}`);
+  return data;
+}
+
+function exitCodeOf({ damage }: RestoredData): number {
+  return damage === undefined ? 0 : EXIT_PARTIAL;
+}
+
+async function printChanges(current: Database, restored: Database, context: BackupContext): Promise<void> {
+  const { flags, archive, print } = context;
+  const listedMax = flags.dryRun || flags.json ? Number.POSITIVE_INFINITY : LISTED_MAX;
+  const counts = { create: 0, change: 0, delete: 0, none: 0 };
+  const rewound: string[] = [];
+  const counterOf = ({ tree }: Database, path: string): number => tree.cversion(tree.lookup(path));
+  let compared = 0;
+  for (const comparison of compareTrees(current.tree, restored.tree)) {
+    const { path, change, fields } = comparison;
+    counts[change]++;
+    if ((change === "none" || change === "change") && counterOf(restored, path) < counterOf(current, path))
+      rewound.push(path);
+    if (change !== "none" && counts[change] <= listedMax) {
+      print(`  ${change} ${path}${fields.length > 0 ? ` (${fields.join(", ")})` : ""}`, comparison);
+    }
+    if (++compared % ZNODES_PER_TURN !== 0) continue;
+    archive.progress("Comparing", compared, restored.tree.nodeCount + counts.delete);
+    await nextTurn();
+  }
+  const { create: creates, change: changes, delete: deletes } = counts;
+  if (Math.max(creates, changes, deletes) > listedMax) print("  and more: --dry-run lists all");
+  const endedSessions = [...current.sessions.keys()].filter((key) => !restored.sessions.has(key)).length;
+  const text = `Znodes: ${creates} to create, ${changes} to change, ${deletes} to delete. Sessions that end: ${endedSessions}.`;
+  print(text, { creates, changes, deletes, endedSessions });
+  if (rewound.length > 0) print(`Sequence counters that go back: ${listed(rewound)}.`);
+}
+
+async function isConfirmed({ prompt, warn }: BackupContext): Promise<boolean> {
+  if (prompt === undefined)
+    throw new BackupRejectedError("usage", "Nothing was changed. Without a terminal, add --yes to restore");
+  warn("A restore replaces all data, including writes since this comparison, and deletes the servers' logs.");
+  return /^y(es)?$/i.test((await prompt("Restore? [y/N] ")).trim());
+}
+
+function unchanged({ print }: BackupContext, exitCode: number): number {
+  print("Nothing was changed.", { restored: false });
+  return exitCode;
+}

@@ -1,0 +1,127 @@
+import { hostname } from "node:os";
+import type { Client } from "../../../client/client.ts";
+import { AbortedError, DeadlineError } from "../../../client/errors.ts";
+import type { Hold } from "../../../recipes/hold.ts";
+import { Lock } from "../../../recipes/lock.ts";
+import { printable } from "../../../tools/printable.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import type { SessionFlags } from "../../frame/flags.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { printResult } from "../../print/output.ts";
+import { withConnection } from "../../session/with-session.ts";
+import { exitCodeOfSignal, FORWARDED_SIGNALS, SupervisedCommand } from "./supervised-command.ts";
+
+/** The flags of `lock` and `elect`. Times are in seconds. */
+export interface HoldFlags extends SessionFlags {
+  readonly wait?: number;
+  readonly id?: string;
+  readonly sessionTimeout: number;
+  readonly killAfter?: number;
+  readonly list?: boolean;
+}
+
+/** From sysexits.h, because commands rarely use these themselves. */
+const HoldExit = { notAcquired: 75, lost: 76 } as const;
+
+/** `menagerie lock`. */
+export function lock(invocation: Invocation<HoldFlags>): Promise<number> {
+  if (invocation.trailing.length === 0)
+    throw new CliError("Name the command after --, as in: menagerie lock /locks/deploy -- ./deploy.sh");
+  return contend(invocation, "the lock");
+}
+
+/** `menagerie elect`. An election has the znodes of a lock, as in `LeaderSelector`, so programs can take part too. */
+export function elect(invocation: Invocation<HoldFlags>): Promise<number> {
+  const { flags, trailing } = invocation;
+  if (!flags.list) return contend(invocation, "the leadership of");
+  if (trailing.length > 0) throw new CliError("--list takes no command.");
+  return withLock(invocation, async (election) => {
+    const candidates = await election.contenders();
+    printResult(invocation, { leader: candidates[0] ?? null, candidates }, candidates.map(printable));
+    return candidates.length > 0 ? CliExit.ok : CliExit.failed;
+  });
+}
+
+function withLock(
+  invocation: Invocation<HoldFlags>,
+  work: (lock: Lock, client: Client) => Promise<number>,
+): Promise<number> {
+  const { args, flags } = invocation;
+  const path = checkPath(args[0]!);
+  const sessionTimeoutMs = Math.round(flags.sessionTimeout * 1000);
+  // Closing the session releases the lock. Without a connection that does not wait, and the session expires instead.
+  return withConnection(invocation, { sessionTimeoutMs }, async (connection) => {
+    await connection.ready(sessionTimeoutMs);
+    return work(new Lock(connection.client, path, { data: idOf(flags) }), connection.client);
+  });
+}
+
+function idOf({ id }: HoldFlags): string {
+  return id ?? `${hostname()}:${process.pid}`;
+}
+
+function contend(invocation: Invocation<HoldFlags>, what: string): Promise<number> {
+  const { flags, trailing, variables } = invocation;
+  return withLock(invocation, async (lock, client) => {
+    const interrupt = new AbortController();
+    let command: SupervisedCommand | undefined;
+    const onSignal = (signal: NodeJS.Signals): void =>
+      void (command ? command.signal(signal) : interrupt.abort(signal));
+    for (const signal of FORWARDED_SIGNALS) process.on(signal, onSignal);
+    // Ctrl-Z would suspend only this process, and the command would outlive the session.
+    const ignore = (): void => {};
+    process.on("SIGTSTP", ignore);
+    try {
+      const hold = await acquire(lock, flags, interrupt.signal);
+      if (interrupt.signal.aborted) return exitCodeOfSignal(interrupt.signal.reason);
+      if (hold === undefined)
+        throw new CliError(
+          `Another process holds ${what} ${lock.path}.`,
+          HoldExit.notAcquired,
+          "NOT_ACQUIRED",
+        );
+      const lost = abortOf(hold.signal);
+      const fencingToken = String(hold.fencingToken);
+      if (trailing.length === 0) {
+        printResult(invocation, { leader: idOf(flags), fencingToken }, [idOf(flags)]);
+        await Promise.race([lost, abortOf(interrupt.signal)]);
+        if (hold.isHeld) return CliExit.ok;
+      } else if (hold.isHeld) {
+        command = new SupervisedCommand(trailing, { ...variables, MENAGERIE_FENCING_TOKEN: fencingToken });
+        const exitCode = await Promise.race([command.exitCode, lost]);
+        if (exitCode !== undefined && hold.isHeld) return exitCode;
+        // The client notices a silent server after two thirds of the timeout, and the session outlives that by a third.
+        const timeoutMs = client.session?.timeoutMs ?? flags.sessionTimeout * 1000;
+        await command.stop(flags.killAfter === undefined ? timeoutMs / 6 : flags.killAfter * 1000);
+      }
+      const outcome = command === undefined ? "" : " The command was stopped.";
+      throw new CliError(
+        `Lost ${what} ${lock.path} (${hold.signal.reason?.reason}).${outcome}`,
+        HoldExit.lost,
+        "LOST",
+      );
+    } finally {
+      for (const signal of FORWARDED_SIGNALS) process.removeListener(signal, onSignal);
+      process.removeListener("SIGTSTP", ignore);
+    }
+  });
+}
+
+/** Resolves with undefined if the wait ends without the lock. */
+async function acquire(lock: Lock, { wait }: HoldFlags, signal: AbortSignal): Promise<Hold | undefined> {
+  try {
+    if (wait === 0) return await lock.tryAcquire({ signal });
+    return await lock.acquire(wait === undefined ? { signal } : { signal, deadlineMs: wait * 1000 });
+  } catch (error) {
+    if (signal.aborted || error instanceof AbortedError || error instanceof DeadlineError) return undefined;
+    throw error;
+  }
+}
+
+function abortOf(signal: AbortSignal): Promise<undefined> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve(undefined);
+    else signal.addEventListener("abort", () => resolve(undefined), { once: true });
+  });
+}

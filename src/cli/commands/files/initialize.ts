@@ -1,0 +1,108 @@
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { makeDirectory } from "../../../storage/node-directory.ts";
+import { reportFileProblems } from "../../installation/file-problems.ts";
+import { isZooKeeper, readPid } from "../../installation/pid-file.ts";
+import { runningServerOf } from "../../installation/running-server.ts";
+import { configAndArgs, type Variables } from "../../installation/script-environment.ts";
+import { dataDirectoriesOf } from "../../installation/static-config.ts";
+import type { Output } from "../../print/output.ts";
+
+interface InitializeOptions {
+  readonly configFile: string;
+  readonly myid: string | undefined;
+  readonly isForced: boolean;
+}
+
+/**
+ * `zkServer-initialize.sh`: makes an empty data directory with the marker file `initialize`, and with `myid` when one
+ * is given (command-line 1.2). Resolves with the exit code.
+ */
+export async function initialize(
+  args: readonly string[],
+  variables: Variables,
+  output: Output,
+): Promise<number> {
+  const [configFile, rest] = configAndArgs(args, variables);
+  const options = parseOptions(rest, configFile);
+  if ("unknown" in options) {
+    const problem = /^(-h|--help)$/.test(options.unknown) ? "" : `Unknown option: ${options.unknown}\n`;
+    if (variables.ZOOSCRIPT) output.out(problem + usage(configFile));
+    else output.err(`${problem}See menagerie initialize --help.\n`);
+    return 1;
+  }
+  return reportFileProblems(output, async () => {
+    const rejection = await reject(options);
+    if (rejection !== undefined) {
+      output.out(`${rejection}\n`);
+      return 1;
+    }
+    if (options.isForced) output.out("Force enabled, data/txnlog directories will be re-initialized\n");
+    output.out(`${makeDirectories(options)}\n`);
+    return 0;
+  });
+}
+
+/** Returns the parsed options, or the first argument that is none. */
+function parseOptions(
+  args: readonly string[],
+  defaultFile: string,
+): InitializeOptions | { readonly unknown: string } {
+  let configFile = defaultFile;
+  let myid: string | undefined;
+  let isForced = false;
+  for (let i = 0; i < args.length; i++) {
+    const arg = args[i] ?? "";
+    const [name, ...rest] = arg.split("=");
+    const value = (): string => (arg.includes("=") ? rest.join("=") : (args[++i] ?? ""));
+    if (name === "--configfile") configFile = value();
+    else if (name === "--myid") myid = value();
+    else if (arg === "--force") isForced = true;
+    else return { unknown: arg };
+  }
+  return { configFile, myid: myid || undefined, isForced };
+}
+
+function usage(configFile: string): string {
+  const option = (name: string, meaning: string): string => `     ${name.padEnd(53)} ${meaning}\n`;
+  return [
+    "usage: zkServer-initialize.sh <parameters>\n",
+    "  Optional parameters:\n",
+    option("-h", "Display this message"),
+    option("--help", "Display this message"),
+    option(`--configfile=${configFile}`, "ZooKeeper config file"),
+    option("--myid=#", "Set the myid to be used, if any (1-255)"),
+    option("--force", "Force creation of the data/txnlog dirs"),
+  ].join("");
+}
+
+async function reject({ configFile, isForced }: InitializeOptions): Promise<string | undefined> {
+  if (!existsSync(configFile)) return `Unable to find config file at ${configFile}`;
+  const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
+  if (dataDir === null) return `Unable to determine dataDir from ${configFile}`;
+  const running = readPid(`${dataDir}/zookeeper_server.pid`);
+  if (running !== undefined && isZooKeeper(running))
+    return `Process ${running} is serving ${dataDir}; stop it first`;
+  const other = await runningServerOf(configFile);
+  if (other !== undefined) return `${other.directory} is in use by ${other.name}; stop it first`;
+  if (isForced) return undefined;
+  const present = (kind: string, directory: string): string =>
+    `ZooKeeper ${kind} directory already exists at ${directory} (or use --force to force re-initialization)`;
+  if (existsSync(`${dataDir}/version-2`)) return present("data", dataDir);
+  if (dataLogDir !== null && existsSync(`${dataLogDir}/version-2`)) return present("txnlog", dataLogDir);
+  return undefined;
+}
+
+/** Deletes any existing data, creates the directories and the marker file, and returns the message about `myid`. */
+function makeDirectories({ configFile, myid }: InitializeOptions): string {
+  const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
+  for (const directory of new Set([dataDir ?? "", dataLogDir ?? dataDir ?? ""])) {
+    rmSync(`${directory}/myid`, { force: true });
+    rmSync(`${directory}/version-2`, { recursive: true, force: true });
+    makeDirectory(`${directory}/version-2`);
+  }
+  if (myid !== undefined) writeFileSync(`${dataDir}/myid`, `${myid}\n`);
+  writeFileSync(`${dataDir}/initialize`, "");
+  return myid === undefined
+    ? `No myid provided, be sure to specify it in ${dataDir}/myid if using non-standalone`
+    : `Using myid of ${myid}`;
+}

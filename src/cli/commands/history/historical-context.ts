@@ -1,0 +1,41 @@
+import type { Client } from "../../../client/client.ts";
+import type { HistoryLine, HistoryQuery } from "../../../protocol/history.ts";
+import type { Console } from "../../print/output.ts";
+import type { Painter } from "../../print/painter.ts";
+import type { ReadViewOptions } from "../../views/reads.ts";
+import type { ViewContext } from "../../views/view-context.ts";
+
+/** Runs a history query on a server, or on its files. */
+export type QueryHistory = (query: HistoryQuery) => AsyncIterable<HistoryLine>;
+
+/** The context of a command that queries history. */
+export interface HistoricalContext {
+  readonly sendQuery: QueryHistory;
+  /** The server on which an undo is made. Undefined if only files are read. */
+  readonly client: Client | undefined;
+  /** Prompts the user and reads the answer. Undefined without a terminal. */
+  readonly prompt: ((query: string) => Promise<string>) | undefined;
+  readonly console: Console;
+  readonly outBytes?: ViewContext["outBytes"];
+  readonly paint: Painter;
+  readonly isJson: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** The options of a command that can query history. */
+export type HistoricalOptions = ReadViewOptions & {
+  readonly at?: string | undefined;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  readonly last?: number | undefined;
+  readonly yes?: boolean | undefined;
+  readonly txn?: boolean | undefined;
+  readonly partial?: boolean | undefined;
+  readonly dryRun?: boolean | undefined;
+};
+
+/** A parsed historical command, from the shell or from `menagerie`. */
+export interface HistoricalArgs {
+  readonly args: readonly string[];
+  readonly options: HistoricalOptions;
+}

@@ -1,0 +1,94 @@
+import type { Client } from "../../../client/client.ts";
+import { connectLazily } from "../../../client/connect.ts";
+import { sendHistoryQuery } from "../../../client/feed/send-history-query.ts";
+import type { ConnectOptions } from "../../../client/options.ts";
+import { EnsembleMembers } from "../../../monitor/ensemble-members.ts";
+import type { ChangeLine } from "../../../protocol/history.ts";
+import { type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { addressesOf } from "../../frame/members.ts";
+import type { QueryHistory } from "./historical-context.ts";
+
+type Origin = Pick<ChangeLine, "users" | "addresses" | "clientName">;
+
+const QUERY_MS = 10_000;
+/** The most sessions that one command looks up, and the most in a row that may be unknown everywhere. */
+const LOOKUPS_MAX = 200;
+const MISSES_MAX = 10;
+
+/**
+ * Adds the users and addresses that the queried server lacks. Only the member that served a client knows them, so the
+ * other members are queried for each such session. Servers that reach each other's AdminServers do that themselves.
+ */
+export function withOrigins(
+  sendQuery: QueryHistory,
+  connectString: string,
+  options: ConnectOptions,
+  signal: AbortSignal,
+): QueryHistory {
+  return async function* (query) {
+    const origins = new Map<string, Origin | undefined>();
+    let clients: Client[] | undefined;
+    let working: Set<Client> | undefined;
+    let misses = 0;
+    try {
+      for await (const line of sendQuery(query)) {
+        if (line.type !== "change" || line.session === "0x0" || line.addresses?.length) {
+          yield line;
+          continue;
+        }
+        if (!origins.has(line.session) && origins.size < LOOKUPS_MAX && misses < MISSES_MAX) {
+          clients ??= await connectToEach(connectString, options);
+          working ??= new Set(clients);
+          const origin = await originOf(line, working, signal);
+          origins.set(line.session, origin);
+          misses = origin === undefined ? misses + 1 : 0;
+        }
+        yield { ...line, ...origins.get(line.session) };
+      }
+    } finally {
+      await Promise.all(clients?.map((client) => client.close()) ?? []);
+    }
+  };
+}
+
+/** Opens a session on each server that is running, or none if there is only the one that has been queried. */
+async function connectToEach(connectString: string, options: ConnectOptions): Promise<Client[]> {
+  // A name for DNS SRV records lists no servers.
+  if (connectString.includes("://")) return [];
+  const named = addressesOf(connectString).map((server) => ({ ...server, adminUrl: undefined }));
+  const servers = await new EnsembleMembers(named, { client: options, variables: {}, admin: "none" }).all();
+  if (servers.length < 2) return [];
+  const states = await Promise.all(servers.map((server) => server.word("srvr").catch(() => "")));
+  const chroot = connectString.replace(/^[^/]*/, "");
+  return servers
+    .filter((_, at) => states[at]!.includes("Mode: "))
+    .map(({ address }) => connectLazily(address + chroot, options));
+}
+
+/** Looks a change up on all servers. A server that fails is removed from `working`. */
+async function originOf(
+  change: ChangeLine,
+  working: Set<Client>,
+  signal: AbortSignal,
+): Promise<Origin | undefined> {
+  const { path, zxid } = change;
+  const from = zxidText((Number(zxid) - 1) as Zxid);
+  const query = { queryType: "changes", path, from, to: zxid, dataBytesMax: 0 } as const;
+  const lookups = [...working].map(async (client) => {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(QUERY_MS)]);
+    let origin: Origin | undefined;
+    try {
+      await client.sync("/", { signal: deadline });
+      for await (const line of sendHistoryQuery(client, query, deadline)) {
+        if (line.type !== "change" || !line.addresses?.length) continue;
+        const { users = [], addresses, clientName } = line;
+        origin = { users, addresses, ...(clientName && { clientName }) };
+      }
+    } catch {
+      // The change itself is known, and the command says that its origin is not.
+      working.delete(client);
+    }
+    return origin;
+  });
+  return (await Promise.all(lookups)).find((origin) => origin !== undefined);
+}

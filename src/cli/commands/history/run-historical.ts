@@ -1,0 +1,112 @@
+import { lastDeletion } from "../../../actions/undo/last-deletion.ts";
+import { subtreeDeletion } from "../../../actions/undo/subtree-deletion.ts";
+import type { Client } from "../../../client/client.ts";
+import { parsePointInTime } from "../../../history/point-in-time.ts";
+import type { HistoryQuery } from "../../../protocol/history.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { READS } from "../../views/reads.ts";
+import { viewOutput } from "../../views/view-context.ts";
+import { AuthorNames } from "./author-names.ts";
+import { historicalClient } from "./historical-client.ts";
+import type { HistoricalArgs, HistoricalContext, HistoricalOptions } from "./historical-context.ts";
+import { printLine } from "./line-text.ts";
+import { undo } from "./undo.ts";
+import { type HistoryCommandName, misuse, requireValue } from "./usage.ts";
+
+const NO_ORIGIN =
+  "Note: The user and address of some sessions are unknown. The server that serves a client records them if it has history.recordClients=true.";
+
+/** Runs a historical command, for both the shell and `menagerie`. @throws what `cliErrorOf` can word */
+export async function runHistorical(
+  name: HistoryCommandName,
+  provided: HistoricalArgs,
+  context: HistoricalContext,
+): Promise<void> {
+  for (const option of ["at", "from", "to"] as const)
+    if (provided.options[option] !== undefined) requireValue(option, provided.options[option]);
+  if (name === "history") await runHistory(provided, context);
+  else if (name === "diff") await runDiff(provided, context);
+  else if (name === "undo") await runUndo(provided, context);
+  else await runRead(name, provided, context);
+}
+
+function runHistory({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
+  checkCount("history", args, 1, 1);
+  const path = checkPath(args[0]!);
+  const depth = options.recursive ? -1 : 0;
+  const query = { queryType: "changes", path, depth, ...rangeOf(options), last: options.last } as const;
+  const ifEmpty = `No changes of ${path}${depth === 0 ? " itself. Add -R for its subtree" : ""}.`;
+  return printQuery(query, ifEmpty, context);
+}
+
+function runDiff({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
+  if (options.from === undefined) throw misuse("diff", "--from is missing");
+  checkCount("diff", args, 0, 1);
+  const path = checkPath(args[0] ?? "/");
+  return printQuery({ queryType: "diff", path, ...rangeOf(options) }, "No differences.", context);
+}
+
+async function runUndo({ args, options }: HistoricalArgs, context: HistoricalContext): Promise<void> {
+  const isRange = options.from !== undefined;
+  const hasZxid = !isRange && !args[0]?.startsWith("/");
+  checkCount("undo", args, 1, hasZxid ? 2 : 1);
+  const path = checkPath(hasZxid ? (args[1] ?? "/") : args[0]!);
+  if (!isRange && !hasZxid && !options.txn && options.to === undefined) {
+    const { from, to, ...choice } = await subtreeDeletion(context.sendQuery, path, true);
+    return undo({ queryType: "undo", path, from, to }, options, context, choice);
+  }
+  const zxid = isRange ? undefined : hasZxid ? args[0] : (await lastDeletion(context.sendQuery, path)).zxid;
+  if (!options.txn) return undo({ queryType: "undo", path, zxid, ...rangeOf(options) }, options, context);
+  if (zxid === undefined) throw misuse("undo", "--txn cannot be combined with --from");
+  return undo({ queryType: "undo", path, zxid, extent: "txn" }, options, context);
+}
+
+async function runRead(
+  name: keyof typeof READS,
+  { args, options }: HistoricalArgs,
+  context: HistoricalContext,
+): Promise<void> {
+  const { console, isJson, outBytes, paint, signal } = context;
+  const read = READS[name];
+  checkCount(name, args, read.argsMin, read.argsMax);
+  const path = checkPath(args[0] ?? "/");
+  const [depth, dataBytesMax] = [read.depth(options), read.needsData ? undefined : 0];
+  const query = { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.at) } as const;
+  // These commands only read.
+  const client = (await historicalClient(query, context)) as Client;
+  const view = { ...viewOutput(console, isJson, outBytes), client, paint, signal };
+  view.emit(await read.show(path, options, view, args[1]));
+}
+
+async function printQuery(query: HistoryQuery, ifEmpty: string, context: HistoricalContext): Promise<void> {
+  let isEmpty = true;
+  let lacksOrigin = false;
+  const names = new AuthorNames();
+  if (query.queryType === "changes" && !context.isJson) await names.load(query.path, context);
+  for await (const line of context.sendQuery(query)) {
+    if (line.type === "range" && isEmpty && !context.isJson) context.console.out(ifEmpty);
+    // After a note about a gap or an ACL, it would be wrong to say that nothing has changed.
+    isEmpty = false;
+    if (line.type === "change") lacksOrigin ||= line.session !== "0x0" && !line.addresses?.length;
+    names.see(line);
+    printLine(line, context, line.type === "change" ? names.get(line.session) : undefined);
+  }
+  if (lacksOrigin && !context.isJson) context.console.err(NO_ORIGIN);
+}
+
+function checkCount(name: HistoryCommandName, args: readonly string[], min: number, max: number): void {
+  if (args.length < min) throw misuse(name, "An argument is missing");
+  if (args.length > max)
+    throw misuse(name, `"${args[max]}" is one argument too many. A time with a space needs quotes`);
+}
+
+function rangeOf({ from, to }: HistoricalOptions): Pick<HistoryQuery, "from" | "to"> {
+  return { from: pointInTimeOf(from), to: pointInTimeOf(to) };
+}
+
+/** A time is read here, because the server may be in another time zone. */
+function pointInTimeOf(text: string | undefined): string | undefined {
+  if (text === undefined || text === "now") return text;
+  const point = parsePointInTime(text, Date.now());
+  return "zxid" in point ? text : new Date(point.timeMs).toISOString();
+}

@@ -1,0 +1,120 @@
+import type { Client } from "../../../client/client.ts";
+import { parseConnectString } from "../../../client/connect-string.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { connectOptionsOf } from "../../frame/connection.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import type { SessionFlags } from "../../frame/flags.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { type Output, plainConsole } from "../../print/output.ts";
+import { painter } from "../../print/painter.ts";
+import { withSession } from "../../session/with-session.ts";
+import { READS } from "../../views/reads.ts";
+import type { HistoricalOptions, QueryHistory } from "./historical-context.ts";
+import { type FileFlags, queryFiles } from "./query-files.ts";
+import { queryServer } from "./query-server.ts";
+import { runHistorical } from "./run-historical.ts";
+import type { HistoryCommandName } from "./usage.ts";
+
+/** The flags that say where a command reads history. */
+export interface HistoryFlags extends SessionFlags, Partial<FileFlags>, HistoricalOptions {
+  readonly all?: boolean;
+}
+
+/** How many changes `history` lists on a terminal by default. A pipe gets all, as scripts expect. */
+const TERMINAL_CHANGES_MAX = 100;
+/** The same for the lines of `ls -R` and `tree`. */
+const TERMINAL_LINES_MAX = 1000;
+
+/** Runs `history`, `diff`, `undo`, `get`, `ls`, `tree` or `export`, on a server or on its files. */
+export async function runHistoryCommand(
+  name: HistoryCommandName,
+  invocation: Invocation<HistoryFlags>,
+): Promise<number> {
+  const isSubtree = name === "tree" || (name === "ls" && invocation.flags.recursive === true);
+  if (!isSubtree || process.stdout.isTTY !== true || invocation.flags.json) return run(name, invocation);
+  const { output } = invocation;
+  let lines = 0;
+  const out = (text: string | Uint8Array): void => {
+    if (++lines <= TERMINAL_LINES_MAX) output.out(text);
+  };
+  const exitCode = await run(name, { ...invocation, output: { ...output, out } });
+  if (lines > TERMINAL_LINES_MAX)
+    output.err(
+      `${lines - TERMINAL_LINES_MAX} more lines are not shown. To see all, add "| less" or "> FILE".\n`,
+    );
+  return exitCode;
+}
+
+async function run(name: HistoryCommandName, invocation: Invocation<HistoryFlags>): Promise<number> {
+  const { args, flags, variables, output } = invocation;
+  const files = filesOf(name, flags);
+  const isLimited =
+    name === "history" &&
+    process.stdout.isTTY === true &&
+    !flags.json &&
+    !flags.all &&
+    (flags.from ?? flags.last) === undefined;
+  const terminal = {
+    console: plainConsole(output),
+    outBytes: output.out,
+    paint: painter(process.stdout.isTTY === true, variables),
+    isJson: flags.json === true,
+    prompt: name === "undo" ? await invocation.prompt() : undefined,
+  };
+  const runOn = (source: QueryHistory, client?: Client, signal = new AbortController().signal) => {
+    const sendQuery = isLimited ? newestOnly(source, output) : source;
+    return runHistorical(name, { args, options: flags }, { ...terminal, sendQuery, client, signal });
+  };
+  // MENAGERIE_SERVER does not count here: it must not turn a plan from files into writes.
+  if (files !== undefined && flags.server === undefined)
+    return runOn(queryFiles(files)).then(() => CliExit.ok);
+  return withSession(invocation, (context) => {
+    const { client, connection, signal } = context;
+    if (name in READS && flags.at === undefined) {
+      const { argsMax, show } = READS[name as keyof typeof READS];
+      if (args.length > argsMax) context.err(`Ignored: ${args.slice(argsMax).join(" ")}`);
+      return show(checkPath(args[0]!), flags, context, args[1]);
+    }
+    if (name === "undo" && flags.yes && !flags.dryRun) context.deferTermination();
+    const { prompt } = terminal;
+    // Not before the reply: only Node.js's own handler restores the terminal's mode when SIGTERM ends a prompt.
+    terminal.prompt = prompt && ((query) => prompt(query).finally(context.deferTermination));
+    if (files === undefined)
+      return runOn(
+        queryServer(connection, client, connectOptionsOf(flags, variables), signal),
+        client,
+        signal,
+      );
+    if (parseConnectString(connection.connectString).chroot !== "")
+      throw new CliError("The files have full paths, so --server must have no chroot");
+    return runOn(queryFiles(files), client, signal);
+  });
+}
+
+function newestOnly(sendQuery: QueryHistory, output: Output): QueryHistory {
+  return async function* (query) {
+    let count = 0;
+    for await (const line of sendQuery({ ...query, last: TERMINAL_CHANGES_MAX })) {
+      if (line.type === "change") count++;
+      yield line;
+    }
+    if (count >= TERMINAL_CHANGES_MAX)
+      output.err(`These are the newest ${count} changes. For more, add --all, --last or --from.\n`);
+  };
+}
+
+function filesOf(name: HistoryCommandName, flags: HistoryFlags): FileFlags | undefined {
+  const { dataDir, dataLogDir, indexDir, auditLog, server } = flags;
+  if (dataDir === undefined) {
+    const provided = Object.entries({
+      "data-log-dir": dataLogDir,
+      "index-dir": indexDir,
+      "audit-log": auditLog,
+    });
+    const [flag] = provided.find(([, value]) => value !== undefined) ?? [];
+    if (flag !== undefined) throw new CliError(`--${flag} needs --data-dir`);
+    return undefined;
+  }
+  if (server !== undefined && name !== "undo") throw new CliError("Give either --data-dir or --server");
+  return { ...flags, dataDir };
+}

@@ -1,0 +1,225 @@
+import { listed, PostconditionError } from "../../../actions/action-error.ts";
+import type { SubtreeDeletion } from "../../../actions/undo/subtree-deletion.ts";
+import {
+  applyUndo,
+  dryRunUndo,
+  planUndo,
+  type UndoPlan,
+  UndoStoppedError,
+} from "../../../actions/undo/undo.ts";
+import type { Raise } from "../../../actions/undo/undo-schedule.ts";
+import { StalePlanError } from "../../../actions/undo/undo-writer.ts";
+import { planWithAncestors } from "../../../actions/undo/with-ancestors.ts";
+import { counted, shellWord } from "../../../base/text.ts";
+import { KeeperError } from "../../../client/errors.ts";
+import { trailingSequence } from "../../../protocol/counter-marker.ts";
+import type { HistoryLine, HistoryQuery } from "../../../protocol/history.ts";
+import { PARENT_GONE } from "../../../protocol/history.ts";
+import { parentOf } from "../../../protocol/path.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { stepProgress } from "../../print/step-progress.ts";
+import { applyRedactions } from "./apply-redactions.ts";
+import type { HistoricalContext, HistoricalOptions } from "./historical-context.ts";
+import { printLine } from "./line-text.ts";
+
+const UNCHANGED = "Nothing was changed";
+/** A plan with more lines of one type is summarized. */
+const LINES_MAX = 100;
+/** How many lines of that type are still shown then. */
+const SAMPLE_LINES = 10;
+
+/** Shows the plan of an undo, asks for confirmation, and applies it. `choice` explains a period that the user did not give. */
+export async function undo(
+  query: HistoryQuery,
+  options: HistoricalOptions,
+  context: HistoricalContext,
+  choice: Pick<SubtreeDeletion, "notes" | "paths"> = { notes: [] },
+): Promise<void> {
+  const { client, console, isJson, signal } = context;
+  const plan = await showPlan(query, choice.paths, isJson || options.dryRun === true, context);
+  const { steps, schedule } = plan;
+  const { conflict: conflicts, hidden } = plan.counts;
+  const raises = new Set([...schedule.early, ...schedule.late].flatMap(({ raise }) => raise ?? []));
+  const note = (text: string) => printLine({ type: "note", text }, context);
+  for (const text of [...notesAbout(plan, [...raises]), ...choice.notes]) note(text);
+  // An interrupted undo may have left nothing but counters.
+  const count = steps.length || raises.size;
+  const finish = (applied: number, text: string, rejection?: string) =>
+    console.out(isJson ? JSON.stringify({ type: "result", applied, conflicts, rejection, text }) : text);
+  if (conflicts > 0 && (count === 0 || !options.partial)) {
+    const advice = count > 0 ? " Add --partial to undo the rest." : "";
+    throw new CliError(
+      `${UNCHANGED}, because of ${counted(conflicts, "conflict")}.${advice}`,
+      CliExit.failed,
+      "CONFLICT",
+    );
+  }
+  if (count === 0) return finish(0, `There is nothing to undo${hidden > 0 ? " in what you may read" : ""}.`);
+  if (options.dryRun) {
+    // The exit code stays 0, because somebody who may only read can list a plan for somebody who may write.
+    const { warnings = [], rejection } = client ? await dryRunUndo(client, plan, signal) : {};
+    warnings.forEach(note);
+    return finish(0, `${UNCHANGED}, because of --dry-run.`, rejection);
+  }
+  if (client === undefined) {
+    const text = `${UNCHANGED}, because a data directory is only read. Add --server HOST:PORT to make these changes there.`;
+    if (options.yes) throw new CliError(text);
+    return finish(0, text);
+  }
+  const resume = resumeAdvice(
+    query.zxid === undefined && choice.paths === undefined ? plan.range : undefined,
+  );
+  let progress: Awaited<ReturnType<typeof progressOf>> | undefined;
+  const done = await applyUndo(client, query.path, plan, {
+    signal,
+    async confirm(txns, warnings) {
+      warnings.forEach(note);
+      if (txns.length > 1) note(`This takes ${txns.length} txns. If it is interrupted, ${resume}`);
+      if (!options.yes) await confirm(count, context);
+      const isLong =
+        txns.length > LINES_MAX || txns.some((txn, at) => Array.isArray(txn) && Array.isArray(txns[at + 1]));
+      progress = await progressOf(isLong, steps.length, context);
+    },
+    onProgress: (applied) => progress!.update(applied),
+  })
+    .catch((error: unknown) => {
+      throw error instanceof UndoStoppedError ? failureOf(error, steps.length, resume) : error;
+    })
+    .finally(() => progress?.end());
+  if (done.consumed.length > 0)
+    note(
+      `Another client has already deleted ${listed(done.consumed)} again. Unless that is intended, stop it and ${resume}`,
+    );
+  reportCounters(done.failedRaises, done.applied, context);
+  const applied = steps.length || raises.size - done.failedRaises.length;
+  finish(applied, `Undone with ${counted(applied, "change")}.`);
+}
+
+async function showPlan(
+  query: HistoryQuery,
+  paths: SubtreeDeletion["paths"],
+  showsAll: boolean,
+  context: HistoricalContext,
+): Promise<UndoPlan> {
+  const totals = new Map<string, number>();
+  const held: { line: HistoryLine; position: number }[] = [];
+  let orphan: string | undefined;
+  const { client } = context;
+  const all = planWithAncestors(context.sendQuery, query);
+  const lines = paths === undefined ? all : restrictedTo(paths, all);
+  const plan = await planUndo(client, client ? applyRedactions(lines, client) : lines, (line) => {
+    if (line.type === "range" && query.zxid !== undefined) return;
+    if (line.type === "conflict" && line.reason === PARENT_GONE) orphan ??= line.path;
+    const position = totals.get(line.type) ?? 0;
+    totals.set(line.type, position + 1);
+    if (showsAll) printLine(line, context);
+    else if (position < LINES_MAX) held.push({ line, position });
+  });
+  for (const { line, position } of held)
+    if (position < SAMPLE_LINES || totals.get(line.type)! <= LINES_MAX) printLine(line, context);
+  if (!context.isJson && [...totals.values()].some((total) => total > LINES_MAX)) {
+    const counts = Object.entries(plan.counts).flatMap(([name, count]) => (count ? `${count} ${name}` : []));
+    context.console.out(`In all: ${counts.join(", ")}.${showsAll ? "" : " Add --dry-run to list them all."}`);
+  }
+  if (orphan !== undefined)
+    printLine(
+      {
+        type: "note",
+        text: `To restore a znode with its missing parents, run \`menagerie undo ${shellWord(orphan)}\``,
+      },
+      context,
+    );
+  return plan;
+}
+
+async function* restrictedTo(
+  paths: ReadonlySet<string>,
+  lines: AsyncIterable<HistoryLine>,
+): AsyncIterable<HistoryLine> {
+  for await (const line of lines)
+    if ((line.type !== "step" && line.type !== "conflict") || paths.has(line.path)) yield line;
+}
+
+function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): Generator<string> {
+  for (const { path, counter } of raises.slice(0, SAMPLE_LINES))
+    yield `The sequence counter of ${path} is raised to ${counter}`;
+  if (raises.length > SAMPLE_LINES) yield `So are those of ${raises.length - SAMPLE_LINES} more znodes`;
+  const created = steps.filter(({ op }) => op === "create");
+  const parents = new Set(
+    created.flatMap(({ path }) => (trailingSequence(path) === undefined ? [] : parentOf(path)!)),
+  );
+  const unknown = created.find(
+    ({ path, after }) => parents.has(path) && !counters.has(path) && after!.mode !== "container",
+  );
+  if (unknown !== undefined)
+    yield `The server is too old to report the sequence counter of ${unknown.path}, so new sequential children may collide with restored ones. Add --data-dir to plan from its files`;
+}
+
+/** Without a fixed range, a second run would also revert what others have written in the meantime. */
+function resumeAdvice(range: UndoPlan["range"]): string {
+  const zxids = range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";
+  return `run the same command again${zxids} to continue`;
+}
+
+async function confirm(count: number, { prompt }: HistoricalContext): Promise<void> {
+  if (prompt === undefined)
+    throw new CliError(`${UNCHANGED}, because there is no terminal for a prompt. Add --yes to confirm.`);
+  const reply = await prompt(`Make ${counted(count, "change")}? [y/N] `);
+  if (!/^y(es)?$/i.test(reply.trim())) throw new CliError(`${UNCHANGED}.`);
+}
+
+/** Shows a bar on a terminal. Elsewhere a long undo prints a line for each tenth of its steps. */
+async function progressOf(
+  isLong: boolean,
+  total: number,
+  { console, isJson }: HistoricalContext,
+): Promise<{ update(applied: number): void; end(): void }> {
+  const bar = await stepProgress();
+  const printsLines = isLong && total > 0 && (isJson || process.stderr.isTTY !== true);
+  let tenths = 0;
+  return {
+    update(applied) {
+      const text = `${applied} of ${total} changes made`;
+      if (!printsLines) return bar.update(text, applied, total);
+      if (Math.floor((10 * applied) / total) <= tenths) return;
+      tenths = Math.floor((10 * applied) / total);
+      console.err(isJson ? JSON.stringify({ type: "progress", applied, total }) : text);
+    },
+    end: bar.end,
+  };
+}
+
+function failureOf({ cause: error, progress }: UndoStoppedError, total: number, resume: string): CliError {
+  const { applied, hasWritten } = progress;
+  const isRejected = error instanceof KeeperError;
+  const isConflict = isRejected && ["BADVERSION", "NODEEXISTS", "NONODE", "NOTEMPTY"].includes(error.code);
+  const cause = isConflict ? new StalePlanError(error.path) : (error as Error);
+  const made = `${applied} of ${total} changes were made`;
+  const next = `R${resume.slice(1)}.`;
+  if (cause instanceof PostconditionError)
+    return new CliError(`${made}. ${cause.message} ${next}`, CliExit.failed, cause.code);
+  if (cause instanceof StalePlanError) {
+    const text = hasWritten
+      ? `Only ${made}: ${cause.message}. ${next}`
+      : `${UNCHANGED}: ${cause.message}. Run undo again.`;
+    return new CliError(text, CliExit.failed, "CONFLICT");
+  }
+  const known = hasWritten ? `Only ${made}. ${next}` : `${UNCHANGED}.`;
+  const outcome = isRejected ? known : `At least ${made}, and more may have been. ${next}`;
+  return new CliError(`${cause.message}\n${outcome}`, CliExit.failed, (error as KeeperError).code);
+}
+
+/** @throws CliError if restored sequential children are left with a counter that is too low */
+function reportCounters(failedRaises: readonly Raise[], applied: number, context: HistoricalContext): void {
+  for (const { path, counter } of failedRaises) {
+    const text = `The sequence counter of ${path} could not be raised to ${counter}. That needs the permissions CREATE and DELETE on it, and for a large counter ADMIN and a Menagerie leader`;
+    printLine({ type: "note", text }, context);
+  }
+  const essential = failedRaises.find(({ isEssential }) => isEssential);
+  if (essential === undefined) return;
+  throw new CliError(
+    `The undo made ${counted(applied, "change")}, but new sequential children of ${essential.path} may sort before the restored ones or collide with them. Repeat it with those permissions.`,
+    CliExit.failed,
+    "CONFLICT",
+  );
+}

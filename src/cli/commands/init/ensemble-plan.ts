@@ -1,0 +1,156 @@
+import { join, resolve } from "node:path";
+import { isLoopback } from "../../../base/hosts.ts";
+import { parseIpAddress } from "../../../core/auth/ip-address.ts";
+import { CliError } from "../../frame/cli-error.ts";
+
+/** The name of the administrator's certificate and folder. */
+export const ADMIN = "admin";
+/** The folders with the two CAs, in the layout of `menagerie certs`. */
+export const CLIENT_CERTS = "certs";
+export const QUORUM_CERTS = "quorum-certs";
+
+/** The script that sends a host its current certificates. */
+export const UPDATE_SCRIPT = "update-certs.sh";
+
+/** For each CA: its folder, the folder of its files on a host, and the start of their keys in zoo.cfg. */
+export const AUTHORITIES = [
+  { source: CLIENT_CERTS, folder: "tls", prefix: "ssl" },
+  { source: QUORUM_CERTS, folder: "quorum-tls", prefix: "ssl.quorum" },
+] as const;
+
+/** The settings that all hosts share. They are saved, so that a host that is added later gets the same ones. */
+export interface SharedSettings {
+  /** Null for the default. */
+  readonly dataDir: string | null;
+  readonly backupTo: string | null;
+  readonly ports: Readonly<Record<(typeof PORT_NAMES)[number], number>>;
+}
+
+/** One server. */
+export interface PlannedServer {
+  readonly id: number;
+  readonly name: string;
+}
+
+/** An ensemble, and the directory on this machine with its files. */
+export interface EnsemblePlan extends SharedSettings {
+  readonly directory: string;
+  readonly hosts: readonly PlannedServer[];
+}
+
+/** Where a server's files are when it runs. */
+export interface HostPaths {
+  readonly configDir: string;
+  readonly dataDir: string;
+  readonly backupTo: string;
+}
+
+const PORT_NAMES = ["client", "quorum", "election", "admin", "metrics"] as const;
+const LABEL = "[a-z\\d]([a-z\\d_-]*[a-z\\d])?";
+const HOST_NAME = new RegExp(`^${LABEL}(\\.${LABEL})*$`);
+const RESERVED = [
+  ADMIN,
+  CLIENT_CERTS,
+  QUORUM_CERTS,
+  "authority",
+  "settings.json",
+  "readme.txt",
+  "admin.env",
+  UPDATE_SCRIPT,
+  "server-ids",
+  "backups",
+];
+/** Anything else would need a different escape in zoo.cfg, the unit and the shell. */
+const PLAIN_PATH = /^\/[\w./+@=,-]*$/;
+
+/** Validates the flags. @throws CliError */
+export function settingsOf(flags: { dataDir?: string; backupTo?: string; ports?: string }): SharedSettings {
+  const { dataDir = null, backupTo = null, ports = "2281,2888,3888,8443,7443" } = flags;
+  const numbers = ports.split(",").map((text) => (/^\d{1,5}$/.test(text) ? Number(text) : 0));
+  if (
+    numbers.length !== 5 ||
+    new Set(numbers).size !== 5 ||
+    numbers.some((port) => port < 1024 || port > 65_535)
+  )
+    throw new CliError(`--ports needs five different ports from 1024 to 65535: ${PORT_NAMES.join(", ")}.`);
+  for (const [flag, path] of [
+    ["--data-dir", dataDir],
+    ["--backup-to", backupTo?.replace(/^s3:\/(?=\/\w)/, "") ?? null],
+  ] as const) {
+    if (path !== null && (!PLAIN_PATH.test(path) || resolve(path) === resolve("/")))
+      throw new CliError(
+        `${flag} must be an absolute path below /, of letters, digits and the characters ._+@=,-`,
+      );
+  }
+  const entries = PORT_NAMES.map((name, at) => [name, numbers[at]!]);
+  return { dataDir, backupTo, ports: Object.fromEntries(entries) };
+}
+
+/** Validates the names of new hosts, and gives them the next ids. @throws CliError */
+export function newHosts(texts: readonly string[], existing: readonly PlannedServer[]): PlannedServer[] {
+  const names = texts.map((text) => text.toLowerCase());
+  const all = [...existing.map(({ name }) => name), ...names];
+  const keys = all.map((name) => (name === "localhost" ? "127.0.0.1" : name));
+  for (const [at, name] of names.entries()) {
+    const isValid = /^[\d.]+$|:/.test(name)
+      ? parseIpAddress(name) !== undefined && /^(\d+(\.\d+){3}|[\da-f]*:[\da-f:]+)$/.test(name)
+      : HOST_NAME.test(name);
+    if (!isValid || name.length > 253 || /^[0.:]+$/.test(name))
+      throw new CliError(
+        `${JSON.stringify(texts[at])} is not the name or address of a host. Ports belong in --ports.`,
+      );
+    if (RESERVED.includes(name))
+      throw new CliError(
+        `A host cannot be called ${name}, which is the name of another file. Use its full name.`,
+      );
+    if (keys.indexOf(keys[existing.length + at]!) < existing.length + at)
+      throw new CliError(`${name} is in the ensemble already. Each server needs a host of its own.`);
+  }
+  if (all.some(isLoopback) && !all.every(isLoopback))
+    throw new CliError(
+      `The other hosts could not reach ${all.find(isLoopback)}. Use its name on the network.`,
+    );
+  const lastId = Math.max(0, ...existing.map(({ id }) => id));
+  if (lastId + names.length > 254) throw new CliError("Server ids end at 254.");
+  return names.map((name, at) => ({ id: lastId + at + 1, name }));
+}
+
+/** The name of a host's folders. Windows has no colon in file names. */
+export function folderOf({ name }: Pick<PlannedServer, "name">): string {
+  return name.replaceAll(":", "-");
+}
+
+/** A server on this machine uses its folder in place. Any other has the paths of the systemd unit. */
+export function pathsOf({ directory, dataDir, backupTo }: EnsemblePlan, host: PlannedServer): HostPaths {
+  if (!isLoopback(host.name))
+    return {
+      configDir: "/etc/zookeeper",
+      dataDir: dataDir ?? "/var/lib/zookeeper",
+      backupTo: backupTo ?? "/var/backups/zookeeper",
+    };
+  const folder = join(directory, folderOf(host));
+  return {
+    configDir: folder,
+    dataDir: dataDir === null ? folder : join(dataDir, folderOf(host)),
+    backupTo: backupTo ?? join(directory, "backups"),
+  };
+}
+
+/** A host as it is written before a port. */
+export function bracketed({ name }: PlannedServer): string {
+  return name.includes(":") ? `[${name}]` : name;
+}
+
+/**
+ * The value of a host's `server.N` line. Clients of Apache 3.9 that follow the configuration cannot parse a secure
+ * client port, so only a host that joins later has one, which `reconfig` requires.
+ */
+export function serverLine(
+  { ports }: SharedSettings,
+  host: PlannedServer,
+  role?: "observer" | "joining",
+): string {
+  const line = `${bracketed(host)}:${ports.quorum}:${ports.election}`;
+  const client = `${isLoopback(host.name) ? `${bracketed(host)}:` : ""}${ports.client}`;
+  return role === undefined ? line : `${line}${role === "observer" ? ":observer" : ""};;${client}`;
+}

@@ -1,0 +1,211 @@
+import { listedMembers } from "../../admin/listed-members.ts";
+import { performance, sleep } from "../../base/real-time.ts";
+import { formatTable } from "../../base/table.ts";
+import { connect } from "../../client/connect.ts";
+import type { ServerAddress } from "../../client/connect-string.ts";
+import { KeeperError } from "../../client/errors.ts";
+import {
+  failuresTolerated,
+  isInSync,
+  type MemberRequest,
+  probeOf,
+  voterIds,
+} from "../../core/members/member-change.ts";
+import { isServingMember } from "../../core/members/member-status.ts";
+import { type Members, MembershipError, memberOf, type ServerSpec } from "../../core/quorum/membership.ts";
+import { formatServerLine, parseServerLine } from "../../core/quorum/server-line.ts";
+import { ignoreFailure } from "../../monitor/commands.ts";
+import { clientAddressOf, readListing } from "../../monitor/find-members.ts";
+import { memberAt } from "../../monitor/remote-member.ts";
+import type { EnsembleListing } from "../../protocol/admin-location.ts";
+import { zxidText, zxidToHex } from "../../protocol/zxid.ts";
+import { isWildcardHost } from "../../server/ensemble/wildcard-hosts.ts";
+import { MemberEditor } from "../../server/joining/member-editor.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import type { Invocation } from "../frame/definition.ts";
+import type { SessionFlags } from "../frame/flags.ts";
+import { addressesOf } from "../frame/members.ts";
+import { printResult } from "../print/output.ts";
+
+/** The flags of `menagerie member`. */
+export interface MemberFlags extends SessionFlags {
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+  readonly above?: number;
+  /** In seconds. */
+  readonly wait?: number;
+}
+
+type MemberInvocation = Invocation<MemberFlags>;
+
+const PAUSE_MS = 200;
+const TIMEOUT_MS = 15_000;
+
+/** `menagerie member list`. */
+export function listMembers(invocation: MemberInvocation): Promise<number> {
+  return withEditor(invocation, async (editor) => {
+    const memberStates = await editor.memberStates();
+    const { membership } = memberStates;
+    const members = membership.servers.map((server) => {
+      const probe = probeOf(memberStates, server.id);
+      const zxid = probe.zxid === undefined ? null : zxidText(probe.zxid);
+      const isBehind = isServingMember(probe) && !isInSync(memberStates, server.id);
+      return { ...describe(server), state: probe.state, zxid, isBehind };
+    });
+    const version = zxidToHex(membership.version);
+    const voters = voterIds(membership).length;
+    const tolerates = failuresTolerated(memberStates, membership) ?? null;
+    const rows = members.map(({ id, role, state, isBehind, zxid, address }) => [
+      String(id),
+      role,
+      isBehind ? `${state}, behind` : state,
+      zxid ?? "-",
+      address,
+    ]);
+    const margin = tolerates === null ? "groups or weights decide" : `${tolerates} more may fail`;
+    printResult(invocation, { version, voters, tolerates, members }, [
+      ...formatTable([["ID", "ROLE", "STATE", "ZXID", "ADDRESS"], ...rows]),
+      `Configuration ${version}. Voters: ${voters}; ${margin}.`,
+    ]);
+  });
+}
+
+/** `menagerie member add`. */
+export function addMember(invocation: MemberInvocation): Promise<number> {
+  const [id, address] = invocation.args;
+  const server = parseServer(parseId(id!), address!);
+  return change(invocation, () => ({ kind: "add", server }));
+}
+
+/** `menagerie member promote`. */
+export function promoteMember(invocation: MemberInvocation): Promise<number> {
+  const id = parseId(invocation.args[0]!);
+  const awaitSync = async (editor: MemberEditor): Promise<void> => {
+    const deadlineMs = performance.now() + (invocation.flags.wait ?? 0) * 1000;
+    for (let isFirst = true; performance.now() < deadlineMs; isFirst = false) {
+      const states = await editor.memberStates();
+      if (memberOf(states.membership, id) === undefined || isInSync(states, id)) return;
+      if (isFirst && !invocation.flags.json)
+        invocation.output.err(`Waiting until server ${id} has caught up.\n`);
+      await sleep(PAUSE_MS);
+    }
+  };
+  return change(invocation, () => ({ kind: "promote", id }), awaitSync);
+}
+
+/** `menagerie member remove`. */
+export function removeMembers(invocation: MemberInvocation): Promise<number> {
+  const { above } = invocation.flags;
+  const named = invocation.args.map(parseId);
+  if ((above === undefined) === (named.length === 0))
+    throw new CliError("Name the servers to remove either by their ids or with --above.");
+  return change(invocation, ({ servers }) => ({
+    kind: "remove",
+    ids: above === undefined ? named : servers.map(({ id }) => id).filter((id) => id > above),
+  }));
+}
+
+/** `menagerie member replace`. */
+export function replaceMember(invocation: MemberInvocation): Promise<number> {
+  const [id, successor] = [parseId(invocation.args[0]!), invocation.args[1]!];
+  const request: MemberRequest = successor.includes(":")
+    ? { kind: "move", server: parseServer(id, successor) }
+    : { kind: "replace", id, by: parseId(successor) };
+  return change(invocation, () => request);
+}
+
+function change(
+  invocation: MemberInvocation,
+  requestFor: (members: Members) => MemberRequest,
+  prepare?: (editor: MemberEditor) => Promise<void>,
+): Promise<number> {
+  const { dryRun: isDryRun = false, force: isForced = false } = invocation.flags;
+  return withEditor(invocation, async (editor) => {
+    await prepare?.(editor);
+    const outcome = await editor.change(requestFor, { isDryRun, isForced });
+    if (outcome.rejection !== undefined)
+      throw new CliError(`Rejected: ${outcome.rejection}.`, CliExit.failed, "REJECTED");
+    const { summary, isChange, members } = outcome;
+    const verdict = isChange ? (isDryRun ? "Would" : "Done:") : "Nothing to do:";
+    const json = { changed: isChange && !isDryRun, dryRun: isDryRun, summary };
+    printResult(invocation, { ...json, members: members.servers.map(describe) }, [
+      `${verdict} ${summary}. Voters${isChange ? " afterwards" : ""}: ${voterIds(members).join(", ")}.`,
+    ]);
+  });
+}
+
+async function withEditor(
+  { flags, variables }: MemberInvocation,
+  work: (editor: MemberEditor) => Promise<void>,
+): Promise<number> {
+  const servers = serverOf(flags, variables);
+  const options = connectOptionsOf(flags, variables);
+  const provided = addressesOf(servers);
+  // The configuration is outside of any chroot.
+  const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });
+  const status = async (server: ServerSpec, members: Members): Promise<string> => {
+    const addressIn = (listing: EnsembleListing | undefined): ServerAddress | undefined => {
+      const member = listing?.members.find(({ id }) => id === server.id);
+      return member && clientAddressOf(member, listing!, provided[0]!, options.tls !== undefined);
+    };
+    // A server may know client ports that the configuration lacks.
+    const address =
+      addressIn({ members: listedMembers(members.servers) }) ??
+      addressIn(
+        await readListing(memberAt({ ...provided[0]!, adminUrl: undefined }, options)).catch(ignoreFailure),
+      );
+    return address === undefined ? "" : memberAt({ ...address, adminUrl: undefined }, options).word("srvr");
+  };
+  try {
+    await work(new MemberEditor({ client, status, pause: () => sleep(PAUSE_MS) }));
+    return CliExit.ok;
+  } catch (error) {
+    throw explained(error);
+  } finally {
+    await client.close();
+  }
+}
+
+const EXPLANATIONS: Readonly<Record<string, string>> = {
+  NOAUTH:
+    "This needs write permission on /zookeeper/config. Log in as a super user, such as with --auth-file.",
+  RECONFIGDISABLED: "The servers need reconfigEnabled=true.",
+  NEWCONFIGNOQUORUM: "The leader has no quorum of the new voters in sync. See menagerie member list.",
+  BADARGUMENTS:
+    "The leader rejects the new configuration, and logs why. Fewer than two voters need standaloneEnabled=false.",
+};
+
+function explained(error: unknown): unknown {
+  if (error instanceof MembershipError) return new CliError(`Cannot read the members: ${error.message}.`);
+  if (!(error instanceof KeeperError) || EXPLANATIONS[error.code] === undefined) return error;
+  return new CliError(EXPLANATIONS[error.code]!, CliExit.failed, error.code);
+}
+
+function describe(server: ServerSpec): { id: number; role: string; address: string } {
+  const address = formatServerLine(server)
+    .replace(`:${server.peerType};`, ";")
+    .replace(/:(participant|observer)$/, "");
+  return { id: server.id, role: server.peerType === "observer" ? "observer" : "voter", address };
+}
+
+function parseId(text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new CliError(`"${text}" is not a server id. Write the N of server.N.`);
+}
+
+function parseServer(id: number, address: string): ServerSpec {
+  try {
+    const server = parseServerLine(id, address, true);
+    if (
+      /^[\w.:%|;[\]-]+$/.test(address) &&
+      server.addresses.every(({ host }) => host !== "" && !isWildcardHost(host))
+    )
+      return server;
+  } catch (error) {
+    if (!(error instanceof MembershipError)) throw error;
+  }
+  throw new CliError(
+    `"${address}" is not a server's address. Write it in quotes, like 'zk4:2888:3888;2181'.`,
+  );
+}

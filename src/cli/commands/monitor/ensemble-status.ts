@@ -1,0 +1,156 @@
+import { formatTable } from "../../../base/table.ts";
+import { EnsembleMonitor } from "../../../monitor/ensemble-monitor.ts";
+import type { OtherMembers } from "../../../monitor/find-members.ts";
+import { NAME_ALL } from "../../../monitor/health/gaps.ts";
+import { isServing } from "../../../monitor/health-rules.ts";
+import type { Member } from "../../../monitor/member.ts";
+import { readByFourLetterWords, znodeCountOf } from "../../../monitor/read-status.ts";
+import { memberAt } from "../../../monitor/remote-member.ts";
+import type { HealthFinding, MemberStatus, Overview } from "../../../monitor/types.ts";
+import { printable } from "../../../tools/printable.ts";
+import { CliExit } from "../../frame/cli-error.ts";
+import { serverOf } from "../../frame/connection.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import type { AdminFlags } from "../../frame/flags.ts";
+import { accessEnsemble, reportBadInput } from "../../frame/members.ts";
+import { printResult } from "../../print/output.ts";
+
+/** The flags of `menagerie status`. */
+export interface StatusFlags extends AdminFlags {
+  readonly cluster?: boolean;
+}
+
+/** A probe of one server has a deadline of its own, which another member that hangs must not use up. */
+const OTHERS_TIMEOUT_MS = 1500;
+/** The time between the two readings of several servers, and of one. */
+const INTERVAL_MS = 500;
+const PROBE_INTERVAL_MS = 100;
+
+/**
+ * `menagerie status`. The table, `members`, `healthy` and the exit code describe the named servers, or with `--cluster`
+ * all members. The state of the ensemble is always reported too. Findings change `verdict` but not the exit code,
+ * because a probe that fails for a full tree would cut off the clients that could delete znodes.
+ */
+export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<number> {
+  const { flags, variables, output } = invocation;
+  return reportBadInput(output, async () => {
+    const isCluster = flags.cluster === true;
+    const { ensemble, client } = await accessEnsemble(serverOf(flags, variables), flags, variables, {
+      opensSession: isCluster,
+    });
+    const everybody = await ensemble.all();
+    const readOthers = (): Promise<MemberStatus[]> => {
+      const readings = (isCluster ? [] : (ensemble.found?.others ?? [])).map(async (server) => {
+        const member = memberAt({ ...server, adminUrl: undefined }, client, OTHERS_TIMEOUT_MS);
+        const reading = await readByFourLetterWords({
+          ...member,
+          word: async (word) => (word === "srvr" ? member.word(word) : ""),
+        });
+        return { ...reading, name: member.name, address: member.address, serverId: server.id };
+      });
+      return Promise.all(readings);
+    };
+    const [{ members, findings, gaps }, others] = await Promise.all([
+      overviewOf(isCluster ? everybody : ensemble.named),
+      readOthers(),
+    ]);
+    const all = [...members, ...others];
+    const gap = gapOf(ensemble.found, members);
+    const isDegraded = !all.every(isServing) || findings.some(({ id }) => id === "voters-missing");
+    const isHealthy = members.every(isServing) && !(isCluster && (isDegraded || gap !== undefined));
+    const states = all.map((each) => ({
+      address: each.address,
+      serverId: each.serverId,
+      serving: isServing(each),
+    }));
+    const json = {
+      healthy: isHealthy,
+      degraded: isDegraded,
+      verdict: verdictOf(findings, gaps.length === 0 && gap === undefined),
+      members,
+      findings,
+      gaps,
+      ensemble: { complete: gap === undefined, members: states },
+    };
+    const lines = [
+      ...tableOf(members),
+      ...members.flatMap(({ address, problem }) => (problem ? `${address}: ${problem}` : [])),
+      ...findings.map((finding) => findingLine(finding, members.length === 1)),
+      // The lines below describe the other members.
+      ...gaps.filter((each) => !each.endsWith(NAME_ALL)).map((each) => `Not examined: ${each}`),
+      ...summaryOf(all, others),
+      ...(gap === undefined ? [] : [gap]),
+    ];
+    printResult(invocation, json, lines.map(printable));
+    return isHealthy ? CliExit.ok : CliExit.failed;
+  });
+}
+
+function overviewOf(members: readonly Member[]): Promise<Overview> {
+  return new EnsembleMonitor({ members: async () => members }).examine(
+    members.length > 1 ? INTERVAL_MS : PROBE_INTERVAL_MS,
+  );
+}
+
+function verdictOf(findings: readonly HealthFinding[], isComplete: boolean): string {
+  if (findings.length > 0) return findings[0]!.level === "bad" ? "error" : "warning";
+  return isComplete ? "healthy" : "incomplete";
+}
+
+/** Scripts search the output for the role of the one server that they have named, so a warning must not name a role. */
+function findingLine({ id, level, title, advice }: HealthFinding, isProbe: boolean): string {
+  const forms = [
+    `${title}. ${advice}`,
+    `${title}. See menagerie doctor.`,
+    `Warning ${id}: see menagerie doctor.`,
+  ];
+  return (
+    forms.find((text) => !isProbe || level === "bad" || !/leader|follower|observer|standalone/i.test(text)) ??
+    forms[1]!
+  );
+}
+
+function tableOf(members: readonly MemberStatus[]): string[] {
+  const rows = members.map(({ address, serverId, role, safety, zxid, numbers, version }) =>
+    [
+      address,
+      serverId,
+      safety?.state ?? role,
+      zxid,
+      znodeCountOf(numbers),
+      numbers.num_alive_connections,
+      version?.replace(/,.*/, ""),
+    ].map((cell) => printable(String(cell ?? "-"))),
+  );
+  return formatTable([["SERVER", "ID", "ROLE", "ZXID", "ZNODES", "CONNECTIONS", "VERSION"], ...rows]);
+}
+
+/** It names no role, because scripts search the output for the role of the server that they have named. */
+function summaryOf(all: readonly MemberStatus[], others: readonly MemberStatus[]): string[] {
+  const serving = all.filter(isServing).length;
+  const states = others.map((member) => {
+    const state = isServing(member)
+      ? "serves"
+      : member.problem
+        ? `does not answer (${member.problem})`
+        : "does not serve";
+    return `Server ${member.serverId} at ${member.address} ${state}.`;
+  });
+  if (serving < all.length && all.length > 1)
+    return [`The ensemble is degraded: ${serving} of ${all.length} members serve.`, ...states];
+  return others.length === 0
+    ? []
+    : [`All ${all.length} members serve. --cluster shows the details.`, ...states];
+}
+
+/** Why the members may not all have been checked. */
+function gapOf(found: OtherMembers | undefined, checked: readonly MemberStatus[]): string | undefined {
+  const advice = "Name all members with --server.";
+  if (found !== undefined)
+    return found.unlocated.length === 0
+      ? undefined
+      : `Not checked: server ${found.unlocated.join(", ")}, whose client address is not known here. ${advice}`;
+  const voters = checked.find(({ role }) => role === "leader")?.numbers.quorum_size;
+  const isComplete = voters === undefined ? checked.length > 1 : checked.length >= voters;
+  return isComplete ? undefined : `The other members, if there are any, are not known. ${advice}`;
+}

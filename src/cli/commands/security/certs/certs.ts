@@ -1,0 +1,288 @@
+import { existsSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { parseWholeUnits } from "../../../../base/duration.ts";
+import { isLoopback } from "../../../../base/hosts.ts";
+import { shellWords } from "../../../../base/shell-words.ts";
+import { formatTable } from "../../../../base/table.ts";
+import { parseIpAddress } from "../../../../core/auth/ip-address.ts";
+import { ExitCode } from "../../../../server/startup/exit-code.ts";
+import type { Output } from "../../../print/output.ts";
+import { ADMIN, AUTHORITIES, type EnsemblePlan, folderOf, UPDATE_SCRIPT } from "../../init/ensemble-plan.ts";
+import { savedPlan } from "../../init/saved-plan.ts";
+import { updateHostFolders } from "../../init/update-certificates.ts";
+import { CA_FOLDER, CertificateFolders, type Certified } from "./certificate-folders.ts";
+import { CertsError } from "./certs-error.ts";
+import { clientSettings, serverSettings } from "./settings-text.ts";
+
+/** The options of `menagerie certs …`, as given on the command line. */
+export interface CertsOptions {
+  readonly json?: boolean;
+  readonly dir: string;
+  readonly days?: string;
+  /** Where the files will be on the machine that they are for. */
+  readonly at?: string;
+  /** The name of the CA. */
+  readonly name?: string;
+}
+
+export type CertsVerb = "init" | "server" | "client" | "renew" | "revoke" | "list";
+
+const DAYS_MAX = 36_500;
+const NAME_CHARACTERS_MAX = 64;
+/** A certificate is due for renewal when this share of its lifetime is left. */
+const DUE = 1 / 3;
+const HOST = /^(\*\.)?[a-z\d_]([\w-]*[a-z\d_])?(\.[a-z\d_]([\w-]*[a-z\d_])?)*\.?$/i;
+
+/** `menagerie certs VERB ARGS`: manages a private CA and its certificates. Resolves with the exit code. */
+export function certs(
+  verb: CertsVerb,
+  args: readonly string[],
+  options: CertsOptions,
+  output: Output,
+  nowMs: number = Date.now(),
+): number {
+  try {
+    if (options.dir === "") throw new CertsError("--dir is empty: name a directory");
+    const { directories, ensemble } = locate(resolve(options.dir), verb);
+    const authorities = directories.map((directory) => new CertificateFolders(directory, nowMs));
+    const print = (text: string): void => output.out(`${text}\n`);
+    VERBS[verb]({ folders: authorities[0]!, authorities, ensemble, args, options, nowMs, print });
+    return 0;
+  } catch (error) {
+    const isOfSystem = error instanceof Error && "syscall" in error;
+    if (!isOfSystem && !(error instanceof CertsError)) throw error;
+    output.err(`${isOfSystem ? `the files in ${options.dir} cannot be kept: ` : ""}${error.message}\n`);
+    return ExitCode.invalidInvocation;
+  }
+}
+
+/** The directory of an ensemble from `init` stands for both of its CAs, the clients' first. */
+function locate(
+  directory: string,
+  verb: CertsVerb,
+): { directories: string[]; ensemble: EnsemblePlan | undefined } {
+  const whole = verb === "init" || existsSync(join(directory, CA_FOLDER)) ? undefined : savedPlan(directory);
+  if (whole !== undefined)
+    return { directories: AUTHORITIES.map(({ source }) => join(directory, source)), ensemble: whole };
+  const isPart = AUTHORITIES.some(({ source }) => source === basename(directory));
+  return { directories: [directory], ensemble: isPart ? savedPlan(dirname(directory)) : undefined };
+}
+
+/** The CAs with the names that each has issued. A name that none has issued fails before anything is changed. */
+function issuersOf({ authorities, folders, args }: Call): [CertificateFolders, string[]][] {
+  const issuers = authorities.map((each): [CertificateFolders, string[]] => [
+    each,
+    args.filter((name) => existsSync(join(each.directory, name))),
+  ]);
+  for (const name of args) if (!issuers.some(([, names]) => names.includes(name))) folders.find(name);
+  return issuers.filter(([, names]) => args.length === 0 || names.length > 0);
+}
+
+interface Call {
+  /** The first of `authorities`. */
+  readonly folders: CertificateFolders;
+  readonly authorities: readonly CertificateFolders[];
+  readonly ensemble: EnsemblePlan | undefined;
+  readonly args: readonly string[];
+  readonly options: CertsOptions;
+  readonly nowMs: number;
+  readonly print: (text: string) => void;
+}
+
+const VERBS: Readonly<Record<CertsVerb, (call: Call) => void>> = {
+  init,
+  server,
+  client,
+  renew,
+  revoke,
+  list,
+};
+
+function init({ folders, options: { name = "ZooKeeper authority", days }, print }: Call): void {
+  if (name === "" || name.length > NAME_CHARACTERS_MAX)
+    throw new CertsError(`--name must have 1 to ${NAME_CHARACTERS_MAX} characters`);
+  const ca = folders.makeCa(name, daysIn(days) ?? 3650);
+  print(`${folders.directory}/${CA_FOLDER}: a CA, valid until ${endOf(ca)}.`);
+  print("Anyone with its key.pem can make certificates that your servers trust. Keep it off the servers.");
+}
+
+function server({ folders, ensemble, args: hosts, options, nowMs, print }: Call): void {
+  for (const host of hosts) {
+    const isAddress = /^[\d.]+$|:/.test(host);
+    if (isAddress ? parseIpAddress(host) === undefined || /[%+]/.test(host) : !HOST.test(host))
+      throw new CertsError(`"${host}" is neither a host name nor an address`);
+  }
+  const [first = ""] = hosts;
+  if (first.startsWith("*")) throw new CertsError(`"${first}" is for many servers: name one of them first`);
+  // Windows has no colon in names of files.
+  const made = folders.make(first.replaceAll(":", "-"), "server", hosts, daysIn(options.days) ?? 365);
+  if (ensemble !== undefined) updateHostFolders(ensemble, nowMs);
+  reportCreated(made, { folders, ensemble, options, print });
+}
+
+function client({ folders, ensemble, args: [name = ""], options, print }: Call): void {
+  if (!/^\w[\w.-]*$/.test(name) || name.length > NAME_CHARACTERS_MAX)
+    throw new CertsError(
+      `"${name}" cannot be the name of a client: letters, digits, "_", "-" and "." can, ${NAME_CHARACTERS_MAX} at the most`,
+    );
+  reportCreated(folders.make(name, "client", [], daysIn(options.days) ?? 365), {
+    folders,
+    ensemble,
+    options,
+    print,
+  });
+}
+
+/** Renews the named certificates, or all that are due. */
+function renew(call: Call): void {
+  const { ensemble, nowMs, print } = call;
+  const results = issuersOf(call).map(([folders, args]) => renewIn({ ...call, folders, args }));
+  const renewed = results.flatMap((result) => result.renewed);
+  if (renewed.length === 0) print("No certificate is due.");
+  else if (ensemble === undefined) print("Copy the new files to the machines that they are for.");
+  else {
+    const clients = renewed
+      .filter(({ use, name }) => use === "client" && name !== ADMIN)
+      .map(({ name }) => name);
+    if (clients.length > 0)
+      print(`Copy the new files of ${clients.join(", ")} to the machines that they are for.`);
+    if (renewed.some(({ name }) => name === ADMIN))
+      print("Import the administrator's new keystore.p12 into your browser.");
+    if (renewed.some(({ use }) => use !== "client")) print(updateHostFolders(ensemble, nowMs).join("\n"));
+  }
+  if (call.args.length === 0) warn(results.flatMap(({ problems }) => problems));
+}
+
+function renewIn({ folders, authorities, args: names, options, nowMs, print }: Call): {
+  renewed: Certified[];
+  problems: string[];
+} {
+  const prefix = authorities.length > 1 ? `${basename(folders.directory)}/` : "";
+  const days = daysIn(options.days);
+  const { found: all, problems } = everybody(folders);
+  const found = all.filter(({ certificate }) => !folders.isRevoked(certificate));
+  const due = found.filter((one) => isDue(one, nowMs));
+  const chosen = new Set(
+    (names.length === 0 ? due : names.map((name) => folders.find(name))).map(({ name }) => name),
+  );
+  // A renewed CA changes every trust store. It is first in the list, so it is renewed first.
+  const renewed = (chosen.has(CA_FOLDER) ? found.map((one) => one.name) : [...chosen]).map((name) => {
+    const one = folders.renew(name, chosen.has(name) ? days : undefined);
+    print(`${prefix}${name}: valid until ${endOf(one)}`);
+    return one;
+  });
+  return { renewed, problems };
+}
+
+function revoke(call: Call): void {
+  const { ensemble, args, nowMs, print } = call;
+  const issuers = issuersOf(call);
+  const [path] = issuers.map(([folders, names]) => folders.revoke(names));
+  for (const name of args) print(`${name}: revoked`);
+  if (ensemble === undefined) {
+    print(`Copy ${path} to every server. If this CA signs the clients, name it in ssl.crl.location.`);
+    print(
+      "Do the same under ssl.quorum only if it signs the members. Run menagerie check before you restart a server.",
+    );
+    return;
+  }
+  const replacements = issuers.flatMap(([folders, names]) =>
+    names.flatMap((name) => replacementOf(folders.find(name), folders.directory)),
+  );
+  const hosts = ensemble.hosts
+    .filter((host) => args.includes(folderOf(host)) && !isLoopback(host.name))
+    .map(({ name }) => name);
+  if (hosts.length > 0)
+    replacements.push(shellWords("sh", join(ensemble.directory, UPDATE_SCRIPT), ...hosts));
+  if (replacements.length > 0)
+    print(
+      [
+        "The ensemble itself uses what you have revoked. Unless that is a removed member, first issue new keys:",
+        ...replacements,
+      ].join("\n  "),
+    );
+  print(updateHostFolders(ensemble, nowMs).join("\n"));
+}
+
+/** The commands that give a server or the administrator a new key. */
+function replacementOf({ name, use, hosts }: Certified, directory: string): string[] {
+  if (use !== "server" && name !== ADMIN) return [];
+  const create = ["menagerie", "certs", use, ...(use === "server" ? hosts : [name]), "--dir", directory];
+  return [`${shellWords("rm", "-r", join(directory, name))} && ${shellWords(...create)} >/dev/null`];
+}
+
+function list({ folders, ensemble, args: [name], options, nowMs, print }: Call): void {
+  if (name !== undefined && !options.json) {
+    reportCreated(folders.find(name), { folders, ensemble, options, print });
+    return;
+  }
+  const { found, problems } =
+    name === undefined ? everybody(folders) : { found: [folders.find(name)], problems: [] };
+  const rows = found.map((one) => {
+    const hasExpired = Date.parse(one.certificate.validTo) < nowMs;
+    const age = hasExpired ? "expired" : isDue(one, nowMs) ? "due" : "";
+    const state = folders.isRevoked(one.certificate) ? "revoked" : age;
+    return [one.name, one.use === CA_FOLDER ? "" : one.use, endOf(one), state, one.hosts.join(" ")];
+  });
+  if (options.json)
+    for (const [name, use, until, state] of rows) {
+      const { hosts } = found.find((one) => one.name === name)!;
+      print(JSON.stringify({ name, use: use || "ca", until, state: state || "valid", hosts }));
+    }
+  else for (const line of formatTable([["NAME", "FOR", "UNTIL", "", "HOSTS"], ...rows])) print(line);
+  warn(problems);
+}
+
+function warn(problems: readonly string[]): void {
+  if (problems.length > 0) throw new CertsError(problems.join("\n"));
+}
+
+/** Reads all folders. A damaged one is reported and does not stop the others. */
+function everybody(folders: CertificateFolders): { found: Certified[]; problems: string[] } {
+  const [found, problems]: [Certified[], string[]] = [[], []];
+  for (const name of folders.names()) {
+    try {
+      found.push(folders.find(name));
+    } catch (error) {
+      if (!(error instanceof CertsError)) throw error;
+      problems.push(error.message);
+    }
+  }
+  return { found, problems };
+}
+
+/** Prints where the files are and how to configure the program that uses them. */
+function reportCreated(
+  one: Certified,
+  { folders, ensemble, options, print }: Pick<Call, "folders" | "ensemble" | "options" | "print">,
+): void {
+  const { name, use } = one;
+  const folder = resolve(folders.directory, name);
+  const head = `${folder}: valid until ${endOf(one)}.`;
+  const there = (options.at ?? folder).replace(/[\\/]+$/, "").replaceAll("\\", "/");
+  if (use === CA_FOLDER) print(head);
+  // All of it can be appended to a zoo.cfg.
+  else if (use === "server")
+    print(`# ${head} These files belong on the server.\n${serverSettings(there, ensemble?.ports.client)}`);
+  else {
+    const servers = everybody(folders).found.filter((other) => other.use === "server");
+    const hosts = servers.length === 0 ? ["localhost"] : servers.map(({ hosts: [first] }) => first!);
+    print(`${head} In ACLs: x509:CN=${name}\n\n${clientSettings(there, hosts, ensemble?.ports.client)}`);
+  }
+}
+
+function endOf({ certificate }: Pick<Certified, "certificate">): string {
+  return new Date(certificate.validTo).toISOString().slice(0, 10);
+}
+
+function isDue({ certificate: { validFrom, validTo } }: Certified, nowMs: number): boolean {
+  const endMs = Date.parse(validTo);
+  return endMs - nowMs < DUE * (endMs - Date.parse(validFrom));
+}
+
+function daysIn(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const days = parseWholeUnits(text, 86_400_000);
+  if (days !== undefined && days >= 1 && days <= DAYS_MAX) return days;
+  throw new CertsError(`--days is "${text}": it must be 1 to ${DAYS_MAX}`);
+}

@@ -1,0 +1,58 @@
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdtempSync,
+  openSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { makeDirectory } from "../../../../storage/node-directory.ts";
+import { copyPermissions } from "../../../../storage/node-permissions.ts";
+import { CertsError } from "./certs-error.ts";
+
+type Files = Readonly<Record<string, string | Buffer>>;
+
+/** Only the owner may read what is written here: the file may hold a key. */
+const OWNER_ONLY = { mode: 0o600, flag: "wx", flush: true } as const;
+
+/**
+ * Creates a folder with these files: all of them, or none.
+ * @throws CertsError if that name already exists
+ */
+export function makeFolder(parent: string, name: string, files: Files): void {
+  const folder = join(parent, name);
+  if (existsSync(folder)) throw new CertsError(`${folder} already exists, and was not changed`);
+  makeDirectory(parent, 0o700);
+  // mkdtemp makes the folder accessible to its owner only.
+  const unfinished = mkdtempSync(join(parent, ".new-"));
+  try {
+    for (const [file, content] of Object.entries(files))
+      writeFileSync(join(unfinished, file), content, OWNER_ONLY);
+    renameSync(unfinished, folder);
+  } catch (error) {
+    rmSync(unfinished, { recursive: true, force: true });
+    throw error;
+  }
+}
+
+/** Replaces each file atomically, so that a server never reads a half-written one. Its permissions are kept. */
+export function replaceFiles(folder: string, files: Files): void {
+  for (const [file, content] of Object.entries(files)) {
+    const path = join(folder, file);
+    rmSync(`${path}.new`, { force: true });
+    const old = statSync(path, { throwIfNoEntry: false });
+    const descriptor = openSync(`${path}.new`, OWNER_ONLY.flag, OWNER_ONLY.mode);
+    try {
+      if (old !== undefined) copyPermissions(descriptor, old);
+      writeFileSync(descriptor, content);
+      fsyncSync(descriptor);
+    } finally {
+      closeSync(descriptor);
+    }
+    renameSync(`${path}.new`, path);
+  }
+}

@@ -1,0 +1,66 @@
+import { sign } from "node:crypto";
+import { revocationListPem } from "../../../../transport/tls/revocation.ts";
+import { type Asn1, bytesOf, isSequence, partsOf, readAsn1 } from "../../../../transport/tls/stores/asn1.ts";
+import {
+  bitString,
+  integer,
+  sequence,
+  tagged,
+  taggedBytes,
+  time,
+} from "../../../../transport/tls/stores/asn1-write.ts";
+import { ECDSA_SHA256, extension, type Issuer, keyId } from "./new-certificate.ts";
+
+/** The fields of a revocation list that we issue (RFC 5280). */
+export interface RevocationContent {
+  /** The list before this one, as PEM. Its entries are kept. */
+  readonly previous?: string | undefined;
+  /** The serial numbers to add, hexadecimal. */
+  readonly serialNumbers: readonly string[];
+  readonly validFromMs: number;
+  readonly validToMs: number;
+}
+
+const SUBJECT_AT = 5;
+const ENTRIES_AT = 5;
+const AUTHORITY_KEY_ID = 35;
+const LIST_NUMBER = 20;
+
+/** Creates a signed revocation list, as PEM. */
+export function newRevocationList(
+  content: RevocationContent,
+  { key, certificate }: Required<Issuer>,
+): string {
+  const { previous, serialNumbers, validFromMs, validToMs } = content;
+  const kept = previous === undefined ? [] : entriesOf(previous);
+  const added = serialNumbers
+    .filter((serialNumber) => !kept.some((entry) => serialNumberOf(entry) === serialNumber))
+    .map((serialNumber) => sequence(integer(Buffer.from(serialNumber, "hex")), time(validFromMs)));
+  const keyName = extension(AUTHORITY_KEY_ID, sequence(taggedBytes(0, keyId(certificate.publicKey))));
+  const signed = sequence(
+    integer(1),
+    ECDSA_SHA256,
+    partsOf(partsOf(readAsn1(certificate.raw))[0])[SUBJECT_AT]!.bytes,
+    time(validFromMs),
+    time(validToMs),
+    ...(kept.length + added.length === 0 ? [] : [sequence(...kept.map(({ bytes }) => bytes), ...added)]),
+    tagged(0, sequence(keyName, extension(LIST_NUMBER, integer(validFromMs)))),
+  );
+  const signature = bitString(sign("sha256", signed, key));
+  return revocationListPem(sequence(signed, ECDSA_SHA256, signature));
+}
+
+/** The serial numbers in a list of ours, written as `X509Certificate` writes them. */
+export function revokedSerialNumbers(list: string): string[] {
+  return entriesOf(list).map(serialNumberOf);
+}
+
+function entriesOf(list: string): Asn1[] {
+  const der = Buffer.from(list.replace(/-----[A-Z\d ]+-----/g, ""), "base64");
+  const entries = partsOf(partsOf(readAsn1(der))[0])[ENTRIES_AT];
+  return entries !== undefined && isSequence(entries) ? partsOf(entries) : [];
+}
+
+function serialNumberOf(entry: Asn1): string {
+  return bytesOf(partsOf(entry)[0]).toString("hex").toUpperCase();
+}

@@ -1,0 +1,40 @@
+import type { KeyObject, X509Certificate } from "node:crypto";
+import { writeJks } from "../../../../transport/tls/stores/jks.ts";
+import { writePkcs12 } from "../../../../transport/tls/stores/pkcs12-write.ts";
+import type { NewEntry } from "../../../../transport/tls/stores/store-entries.ts";
+
+/** The server or client that a folder belongs to. */
+export interface Holder {
+  /** The name of the key in the stores. */
+  readonly alias: string;
+  readonly key: KeyObject;
+  readonly certificate: X509Certificate;
+  /** Opens the stores that are not PEM. */
+  readonly password: string;
+}
+
+/** The key store and the trust store in all three formats, by file name. */
+export function storesOf(
+  { alias, key, certificate, password }: Holder,
+  ca: X509Certificate,
+  nowMs: number,
+): Record<string, string | Buffer> {
+  const own = { alias, key: key.export({ type: "pkcs8", format: "der" }), chain: [certificate.raw] };
+  const trusted = { alias: "authority", certificate: ca.raw };
+  const binary = (name: string, entry: NewEntry) => ({
+    [`${name}.p12`]: writePkcs12([entry], password),
+    [`${name}.jks`]: writeJks([entry], password, nowMs),
+  });
+  return {
+    // The trust stores are written first, so that the folder is always consistent.
+    "truststore.pem": ca.toString(),
+    ...binary("truststore", trusted),
+    // Java servers need the key and the certificate in one file. Other programs can use this file for both settings.
+    "keystore.pem": `${pemOf(key)}${certificate}`,
+    ...binary("keystore", own),
+  };
+}
+
+export function pemOf(key: KeyObject): string {
+  return key.export({ type: "pkcs8", format: "pem" }) as string;
+}

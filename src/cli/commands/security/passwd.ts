@@ -1,0 +1,117 @@
+import {
+  chownSync,
+  closeSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { decodeText } from "../../../base/decode-text.ts";
+import type { Secret } from "../../../base/secret.ts";
+import { FileSyntaxError } from "../../../config/config-error.ts";
+import {
+  CLIENT_REALM,
+  parsePasswordFile,
+  withoutPassword,
+  withPassword,
+} from "../../../config/password-file.ts";
+import { hashed } from "../../../config/resolve/resolve-login.ts";
+import { SaslScheme } from "../../../core/auth/sasl-scheme.ts";
+import { ExitCode } from "../../../server/startup/exit-code.ts";
+import { copyPermissions } from "../../../storage/node-permissions.ts";
+import type { Output } from "../../print/output.ts";
+
+/** The options of `menagerie passwd`. */
+export interface PasswdOptions {
+  readonly delete?: boolean;
+}
+
+/** Only the owner may read the file, because its hashes are enough to log in. */
+const NEW_FILE_MODE = 0o600;
+
+/**
+ * Runs `menagerie passwd FILE USER`, which sets a user's password in the file. Resolves with the exit code.
+ *
+ * @param readSecret reads a password, and returns undefined if none was entered
+ */
+export async function passwd(
+  file: string,
+  user: string,
+  options: PasswdOptions,
+  readSecret: (prompt: string) => Promise<Secret | undefined>,
+  output: Output,
+): Promise<number> {
+  const rejected = (message: string, code: number = ExitCode.invalidInvocation): number => {
+    output.err(`${message}\n`);
+    return code;
+  };
+  try {
+    const old = read(file);
+    const users = parsePasswordFile(Buffer.from(old ?? "")).filter(({ realm }) => realm === CLIENT_REALM);
+    const isKnown = users.some((entry) => entry.user === user);
+    if (options.delete === true) {
+      if (!isKnown) return rejected(`${file} has no user ${user}`, ExitCode.unexpected);
+      replace(file, withoutPassword(old ?? "", user, CLIENT_REALM));
+      output.out(`${user} is no longer in ${file}\n`);
+      return ExitCode.ok;
+    }
+    const problem = nameProblem(user);
+    if (problem !== undefined) return rejected(`${JSON.stringify(user)} cannot be a user: ${problem}`);
+    const password = await readSecret(`New password of ${user}`);
+    if (password === undefined) return rejected(`No password: ${file} stays as it is`, ExitCode.unexpected);
+    const secret = hashed(user, password.reveal());
+    replace(file, withPassword(old ?? "", { user, realm: CLIENT_REALM, secret }));
+    output.out(isKnown ? `${user} has a new password in ${file}\n` : `${user} is in ${file} now\n`);
+    return ExitCode.ok;
+  } catch (error) {
+    if (error instanceof FileSyntaxError) return rejected(`${file} line ${error.line}: ${error.message}`);
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code === undefined) throw error;
+    return rejected(`${file} cannot be changed: ${message}`, ExitCode.unexpected);
+  }
+}
+
+/** Explains why this name cannot be used in a login or an ACL. Returns undefined for a valid name. */
+function nameProblem(user: string): string | undefined {
+  if (user === "") return "it is empty";
+  if (user.includes(":")) return "a colon ends the name in the file";
+  if (/^[\s#]|\s$|\p{Cc}/u.test(user))
+    return "it begins with # or a blank, ends with one, or has a control character";
+  return new SaslScheme(undefined).isValid(user) ? undefined : "an ACL could not name it";
+}
+
+function read(file: string): string | undefined {
+  try {
+    return decodeText(readFileSync(file));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw error;
+  }
+}
+
+/** Replaces the file atomically, so that a server never reads half of it. Its owner and permissions are kept. */
+function replace(file: string, text: string): void {
+  const old = statSync(file, { throwIfNoEntry: false });
+  const target = old === undefined ? file : realpathSync(file);
+  const temporary = `${target}.${process.pid}.tmp`;
+  const descriptor = openSync(temporary, "wx", old === undefined ? NEW_FILE_MODE : old.mode & 0o777);
+  try {
+    try {
+      if (old !== undefined) copyPermissions(descriptor, old);
+      writeFileSync(descriptor, text);
+      fsyncSync(descriptor);
+    } finally {
+      closeSync(descriptor);
+    }
+    // Fails rather than leave a file that the server cannot read.
+    if (old !== undefined && old.uid !== statSync(temporary).uid) chownSync(temporary, old.uid, old.gid);
+    renameSync(temporary, target);
+  } catch (error) {
+    rmSync(temporary, { force: true });
+    throw error;
+  }
+}

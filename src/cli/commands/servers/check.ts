@@ -1,0 +1,93 @@
+import { wallMs } from "../../../base/real-time.ts";
+import type { Config } from "../../../config/config.ts";
+import { ConfigError } from "../../../config/config-error.ts";
+import { knownVariables } from "../../../config/environment/assignments.ts";
+import { jvmFlagsOf } from "../../../config/environment/jvm-flags.ts";
+import { fullPath } from "../../../config/full-path.ts";
+import { loadConfig } from "../../../config/load.ts";
+import { SILENT_LOG } from "../../../server/start-server.ts";
+import { checkStart } from "../../../server/startup/check-start.ts";
+import { trustProblems } from "../../../server/startup/check-trust.ts";
+import { ExitCode, ServerFailure } from "../../../server/startup/exit-code.ts";
+import {
+  ACCEPT_ADVICE,
+  acceptError,
+  differencesBeyondStart,
+} from "../../../tools/differences/find-differences.ts";
+import { printable } from "../../../tools/printable.ts";
+import {
+  hostEnvironment,
+  type ScriptInvocation,
+  scriptEnvironment,
+  type Variables,
+} from "../../installation/script-environment.ts";
+import type { Output } from "../../print/output.ts";
+
+/**
+ * `menagerie check [--config DIR] [cfgfile]`: validates a configuration without starting a server. It prints the
+ * notices and errors that a server would, and resolves with the exit code that the server would use. It also
+ * fails for TLS settings with which the server would start but not serve. It reports the differences from Apache that
+ * affect the set-up, and with `strict` fails if one of them would break it.
+ */
+export async function check(
+  call: Pick<ScriptInvocation, "configDir" | "configName"> & {
+    readonly accept?: readonly string[];
+    readonly strict?: boolean | undefined;
+  },
+  variables: Variables,
+  output: Output,
+): Promise<number> {
+  const { accept = [] } = call;
+  const mistake = acceptError(accept);
+  if (mistake !== undefined) {
+    output.err(`${mistake}\n`);
+    return ExitCode.invalidInvocation;
+  }
+  // Without --config, treat the name as a path, as `menagerie server` does.
+  const { configDir, configName } = call;
+  const isPath = configDir === undefined && configName !== undefined;
+  const located = isPath ? { configName: fullPath(configName) } : call;
+  const environment = hostEnvironment(located, variables, "inspect");
+  const known = knownVariables(environment.variables);
+  const { configFile } = scriptEnvironment(located, known);
+  const sources = { variables, nowMs: wallMs(), environment };
+  const { found, gaps } = await differencesBeyondStart(configFile, sources, accept);
+  const blockers = found
+    .filter(({ impact }) => impact !== "note")
+    .map(({ text }) => `${call.strict ? "error" : "warn"}: ${printable(text)}\n`);
+  try {
+    const config = loadConfig(configFile, jvmFlagsOf(known));
+    for (const { level, message } of config.notices) output.out(`${level}: ${message}\n`);
+    const warn = (_fields: object, message: string): void => output.out(`warn: ${message}\n`);
+    await checkStart(config, { ...SILENT_LOG, warn });
+    for (const { kind, message } of await trustProblems(config, sources.nowMs)) {
+      if (kind !== "unusual") throw new ServerFailure(ExitCode.invalidInvocation, printable(message));
+      warn({}, printable(message));
+    }
+    for (const { impact, text } of found) if (impact === "note") output.out(`info: ${printable(text)}\n`);
+    for (const gap of gaps) output.out(`warn: not examined: ${printable(gap)}\n`);
+    if (blockers.length > 0) {
+      output.err(
+        `${blockers.join("")}${configFile} would not work as on Apache ZooKeeper. ${ACCEPT_ADVICE}\n`,
+      );
+      if (call.strict) return ExitCode.invalidInvocation;
+    }
+    output.out(`${configFile} can be used: ${summary(config)}\n`);
+    return ExitCode.ok;
+  } catch (error) {
+    if (!(error instanceof ConfigError || error instanceof ServerFailure)) throw error;
+    output.err(`${error.message}\n${blockers.join("")}`);
+    return error instanceof ServerFailure ? error.exitCode : ExitCode.invalidInvocation;
+  }
+}
+
+function summary({ ensemble, files, clients }: Config): string {
+  const { isDistributed, membership } = ensemble;
+  const who = isDistributed ? `server ${files.serverId} of ${membership?.servers.length ?? 0}` : "one server";
+  const where = `${clients.address === null ? "" : `${clients.address}, `}port ${clients.port}`;
+  const ports = [
+    ...(clients.port === null ? [] : [`clients on ${where}`]),
+    ...(clients.securePort === null ? [] : [`TLS clients on port ${clients.securePort}`]),
+  ];
+  return `${who}, ${ports.join(", ") || "no port for clients"}, data in ${files.dataDir}`;
+}

@@ -1,0 +1,69 @@
+import { existsSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileProblem } from "../../installation/file-problems.ts";
+import { isAlive, isZooKeeper, pidFileOf, readPid, removePidFile } from "../../installation/pid-file.ts";
+import { type DirectoryHolder, runningServerOf } from "../../installation/running-server.ts";
+import type { ServerVerb } from "../../installation/script-environment.ts";
+
+const POLL_MS = 10;
+
+/** How long to wait for the server to exit. If it takes longer, the operator should investigate. */
+const TIMEOUT_MS = 60_000;
+
+/** `zkServer.sh stop`: asks the server to shut down and waits until it has exited. */
+export const stop: ServerVerb = async ({ environment, output }) => {
+  output.out("Stopping zookeeper ... ");
+  const pidFile = pidFileOf(environment);
+  if (!existsSync(pidFile)) {
+    output.out(`no zookeeper to stop (could not find file ${pidFile})\n`);
+    output.err(othersServer(await runningServerOf(environment.configFile)));
+    return 0;
+  }
+  const pid = readPid(pidFile);
+  const failed = (reason: string): number => {
+    output.err(reason);
+    output.out("FAILED TO STOP\n");
+    return 1;
+  };
+  if (pid === undefined || !isZooKeeper(pid)) {
+    const reason = pid === undefined ? "it names no process" : `process ${pid} is not a server`;
+    output.err(`${pidFile} is left over: ${reason}\n`);
+    const running = await runningServerOf(environment.configFile);
+    if (running !== undefined) return failed(othersServer(running));
+  } else {
+    try {
+      process.kill(pid, "SIGTERM");
+    } catch (error) {
+      return failed(`process ${pid} cannot be stopped: ${(error as Error).message}\n`);
+    }
+    if (!(await hasEnded(pid)))
+      return failed(`process ${pid} has not ended after ${TIMEOUT_MS / 1000} s; see its log\n`);
+  }
+  try {
+    removePidFile(pidFile);
+  } catch (error) {
+    // A stale pid file is harmless, because its pid is verified before use.
+    output.err(`${fileProblem(error) ?? String(error)}\n`);
+  }
+  output.out("STOPPED\n");
+  return 0;
+};
+
+/**
+ * Describes a running server that the pid file does not name. It may be managed by something else, such as systemd, so
+ * it is reported but not stopped.
+ */
+function othersServer(running: DirectoryHolder | undefined): string {
+  if (running === undefined) return "";
+  const { directory, name, pid } = running;
+  const command = pid === undefined ? "" : `, or with: kill ${pid}`;
+  return `${directory} is in use by ${name}, which is not named in the pid file. Stop it where it was started${command}\n`;
+}
+
+async function hasEnded(pid: number): Promise<boolean> {
+  for (let waitedMs = 0; waitedMs < TIMEOUT_MS; waitedMs += POLL_MS) {
+    if (!isAlive(pid)) return true;
+    await sleep(POLL_MS);
+  }
+  return false;
+}

@@ -1,0 +1,96 @@
+import { isMasked } from "../../../actions/acl-entry.ts";
+import { readSubtree } from "../../../actions/export/export.ts";
+import { type MoveProgress, moveSubtree } from "../../../actions/move.ts";
+import { counted } from "../../../base/text.ts";
+import { CliError } from "../../frame/cli-error.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import type { ConnectionFlags, SessionFlags } from "../../frame/flags.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { plainConsole } from "../../print/output.ts";
+import { withProgressBar } from "../../print/progress-bar.ts";
+import { type SessionContext, withSession } from "../../session/with-session.ts";
+import { decodeExport } from "../../views/export-input.ts";
+import { runImport } from "../../views/import.ts";
+import { viewOutput } from "../../views/view-context.ts";
+import { readFileOrInput } from "./write-commands.ts";
+
+export interface ImportFlags extends SessionFlags {
+  readonly overwrite?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** `menagerie import`. */
+export async function importFile(invocation: Invocation<ImportFlags>): Promise<number> {
+  const { args, flags, output } = invocation;
+  const [file = "", path] = args;
+  const bytes = await readFileOrInput(file, invocation);
+  const { err } = viewOutput(plainConsole(output), flags.json === true);
+  // Parsing a large file blocks the thread, which would use up the time for connecting.
+  const exported = decodeExport(bytes, file === "-" ? "The input" : file, err);
+  const root = checkPath(path ?? exported.root);
+  return withSession(invocation, async (context) => {
+    if (!flags.dryRun) context.deferTermination();
+    return { file, ...(await runImport("import", exported, { ...flags, root }, context)) };
+  });
+}
+
+/** `menagerie copy`. The whole source is read first, so the destination may lie inside it. */
+export function copy(invocation: Invocation<ImportFlags>): Promise<number> {
+  const { args, flags } = invocation;
+  const { json = false } = flags;
+  const destination = destinationOf(flags);
+  if (destination.server === undefined) {
+    if (Object.keys(destination).length > 0) throw new CliError("The other --to-* flags need --to-server.");
+    if (args[1] === undefined)
+      throw new CliError("Name a destination path, or another ensemble with --to-server.");
+  }
+  return withSession(invocation, async (source) => {
+    const [from, root] = [checkPath(args[0]!), checkPath(args[1] ?? args[0]!)];
+    const subtree = await withProgressBar("read", json, (update) =>
+      readSubtree(source.client, from, update, source.signal),
+    );
+    if (subtree.znodes.length === 0) throw new CliError(`${from} is ephemeral, so it cannot be copied.`);
+    if (subtree.znodes.some(({ acl }) => acl?.some(isMasked)))
+      throw new CliError(
+        "Nothing was copied: the source hides the password hashes in its ACLs. Authenticate as a user with the admin permission.",
+      );
+    const write = async (context: SessionContext) => {
+      if (!flags.dryRun) context.deferTermination();
+      return { source: from, ...(await runImport("copy", subtree, { ...flags, root }, context)) };
+    };
+    if (destination.server === undefined) return write(source);
+    // The environment holds the source's credentials, so the destination gets none of it.
+    await withSession({ ...invocation, flags: { ...destination, json }, variables: {} }, write);
+    return undefined;
+  });
+}
+
+/** The flags of a copy's destination are those of the source with a prefix: `toServer` becomes `server`. */
+function destinationOf(flags: object): ConnectionFlags {
+  const own = Object.entries(flags).filter(([name]) => /^to[A-Z]/.test(name));
+  return Object.fromEntries(own.map(([name, value]) => [name[2]!.toLowerCase() + name.slice(3), value]));
+}
+
+/** `menagerie move`. */
+export function move(invocation: Invocation<ImportFlags>): Promise<number> {
+  const { args, flags } = invocation;
+  const { dryRun = false } = flags;
+  return withSession(invocation, async ({ client, signal, isJson, out, err, deferTermination }) => {
+    const [source, path] = [checkPath(args[0]!), checkPath(args[1]!)];
+    if (!dryRun) deferTermination();
+    const { total, deleted, kept, warnings } = await withProgressBar("move", isJson, (update) => {
+      const onProgress = ({ copied, deleted, total }: MoveProgress): void => {
+        update(Math.floor((copied + deleted) / 2), total);
+      };
+      return moveSubtree(client, source, path, { signal, dryRun, onProgress });
+    });
+    for (const warning of warnings) err(`Warning: ${warning}.`);
+    if (kept.length > 0)
+      throw new CliError(
+        `Copied ${counted(total, "znode")} to ${path}, but ${kept.length} also remain in ${source}, such as ${kept[0]!.path}: ${kept[0]!.reason}. Compare the two, and then delete the source.`,
+      );
+    const moved = dryRun ? total : deleted;
+    out(`${dryRun ? "Would move" : "Moved"} ${counted(moved, "znode")} to ${path}.`);
+    return { source, path, moved, dryRun, ...(warnings.length > 0 && { warnings }) };
+  });
+}

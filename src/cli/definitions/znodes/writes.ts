@@ -1,0 +1,238 @@
+import type { ImportFlags } from "../../commands/znodes/transfer-commands.ts";
+import type { AclFlags, CreateFlags, DeleteFlags, SetFlags } from "../../commands/znodes/write-commands.ts";
+import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../../frame/definition.ts";
+import {
+  AUTH_FLAGS,
+  DRY_RUN_FLAG,
+  SERVER_FLAGS,
+  SESSION_FLAGS,
+  type SessionFlags,
+} from "../../frame/flags.ts";
+import { seconds, wholeNumber } from "../../frame/values.ts";
+
+/** The argument of a command about one znode. */
+export const PATH: ArgumentDefinition = { syntax: "<path>", description: "the znode", complete: "znode" };
+
+const DATA: ArgumentDefinition = {
+  syntax: "[data]",
+  description: "the data as text; put -- first if it starts with a dash",
+};
+const ACL_SYNTAX = "comma-separated scheme:id:perms entries, where perms are letters from cdrwa";
+const FILE_FLAG: FlagDefinition = {
+  syntax: "-f, --file <file>",
+  description: "read the data from this file, byte for byte; - is standard input",
+  complete: "file",
+};
+const OVERWRITE_FLAG: FlagDefinition = {
+  syntax: "--overwrite",
+  description: "replace the data of existing znodes; their ACLs never change",
+};
+
+function versionFlag(what: string): FlagDefinition {
+  return {
+    syntax: "-v, --if-version <version>",
+    description: `fail unless ${what} has this version`,
+    parse: wholeNumber(0, 2 ** 31 - 1),
+  };
+}
+
+const writes = () => import("../../commands/znodes/write-commands.ts");
+const transfers = () => import("../../commands/znodes/transfer-commands.ts");
+
+export const set = defineCommand<SetFlags>({
+  name: "set",
+  group: "data",
+  summary: "replace the data of a znode",
+  args: [PATH, DATA],
+  suggestedFor: ["put"],
+  flags: [
+    FILE_FLAG,
+    versionFlag("the data"),
+    {
+      syntax: "-c, --create",
+      description: "create the znode and its parents if they do not exist",
+      conflicts: ["ifVersion"],
+    },
+    ...SESSION_FLAGS,
+  ],
+  examples: [
+    "menagerie set --create /config/color blue",
+    "menagerie set /config/app --file app.json --if-version 3",
+  ],
+  run: async (invocation) => (await writes()).set(invocation),
+});
+
+export const edit = defineCommand<SessionFlags>({
+  name: "edit",
+  group: "data",
+  summary: "change the data of a znode in your editor",
+  details:
+    "The editor is $VISUAL or $EDITOR. If another client changes the znode meanwhile, nothing is stored and your version is kept in a file. A final line break that the data did not have is removed.",
+  args: [PATH],
+  flags: SESSION_FLAGS,
+  examples: ["menagerie edit /config/app"],
+  run: async (invocation) => (await import("../../commands/znodes/edit.ts")).edit(invocation),
+});
+
+export const create = defineCommand<CreateFlags>({
+  name: "create",
+  suggestedFor: ["mkdir", "touch"],
+  group: "data",
+  summary: "create a znode",
+  details: "For a znode that lives as long as a command runs, use `menagerie lock` or `menagerie elect`.",
+  args: [PATH, DATA],
+  flags: [
+    FILE_FLAG,
+    { syntax: "-p, --parents", description: "create missing parents, with the same ACL" },
+    { syntax: "-s, --sequential", description: "append a sequence number to the name" },
+    {
+      syntax: "-c, --container",
+      description: "create a container, which is deleted when its last child is deleted",
+      conflicts: ["sequential", "ttl"],
+    },
+    {
+      syntax: "--ttl <duration>",
+      description: "delete the znode when it has no children and has been unchanged for this long",
+      parse: seconds(0.001, 1_000_000_000),
+    },
+    { syntax: "--acl <acl>", description: `${ACL_SYNTAX} (default: world:anyone:cdrwa)` },
+    ...SESSION_FLAGS,
+  ],
+  examples: ["menagerie create -p /config/color blue", "menagerie create -s /jobs/job- --file job.json"],
+  run: async (invocation) => (await writes()).create(invocation),
+});
+
+export const remove = defineCommand<DeleteFlags>({
+  name: "delete",
+  group: "data",
+  summary: "delete a znode or a subtree",
+  details: "If any znode of a subtree may not be read or deleted, nothing is deleted.",
+  suggestedFor: ["rm", "del", "rmr", "deleteall"],
+  args: [PATH],
+  flags: [
+    {
+      syntax: "-R, --recursive",
+      description: "also delete all descendants",
+      aliases: ["-r"],
+      conflicts: ["ifVersion"],
+    },
+    versionFlag("the data"),
+    DRY_RUN_FLAG,
+    ...SESSION_FLAGS,
+  ],
+  examples: ["menagerie delete /config/color", "menagerie delete -R /jobs --dry-run"],
+  run: async (invocation) => (await writes()).remove(invocation),
+});
+
+export const acl = defineCommand({
+  name: "acl",
+  group: "data",
+  summary: "print or replace the ACL of a znode",
+  examples: [
+    "menagerie acl get /config",
+    "menagerie acl set /config auth::cdrwa,world:anyone:r --auth-file me.auth",
+  ],
+  subcommands: [
+    defineCommand<AclFlags>({
+      name: "get",
+      summary: "print the ACL, one entry per line",
+      args: [PATH],
+      flags: SESSION_FLAGS,
+      examples: ["menagerie acl get /config"],
+      run: async (invocation) => (await import("../../commands/znodes/read-commands.ts")).getAcl(invocation),
+    }),
+    defineCommand<AclFlags>({
+      name: "set",
+      summary: "replace the ACL",
+      args: [PATH, { syntax: "<acl>", description: ACL_SYNTAX }],
+      flags: [
+        {
+          syntax: "-R, --recursive",
+          description: "also set the ACL of all descendants",
+          conflicts: ["ifVersion"],
+        },
+        { syntax: "--partial", description: "with -R, skip the znodes whose ACL you may not change" },
+        versionFlag("the ACL"),
+        ...SESSION_FLAGS,
+      ],
+      examples: ["menagerie acl set -R /config auth::cdrwa,world:anyone:r --auth-file me.auth"],
+      run: async (invocation) => (await writes()).setAcl(invocation),
+    }),
+  ],
+});
+
+export const importTree = defineCommand<ImportFlags>({
+  name: "import",
+  group: "data",
+  summary: "create znodes from an export of Menagerie, ZooNavigator or zk-shell",
+  details: [
+    "The whole file is checked before anything is written. Existing znodes are kept. " +
+      "If the file has several topmost znodes, they are all created under the destination. " +
+      "The following files are accepted:",
+    "  Menagerie     JSON, imported to its original path by default",
+    "  ZooNavigator  znode-export-*.gz (up to 500 MiB uncompressed) or its JSON,",
+    "                imported to the znode's name under / by default",
+    "  zk-shell      the JSON from cp /path json://..., imported to its topmost path",
+  ].join("\n"),
+  args: [
+    {
+      syntax: "<file>",
+      description: "the export, which may be gzipped; - is standard input",
+      complete: "file",
+    },
+    {
+      syntax: "[path]",
+      description: "the destination of the exported root (default: its original path)",
+      complete: "znode",
+    },
+  ],
+  flags: [OVERWRITE_FLAG, DRY_RUN_FLAG, ...SESSION_FLAGS],
+  examples: ["menagerie import config.json", "menagerie import config.json /staging/config --dry-run"],
+  run: async (invocation) => (await transfers()).importFile(invocation),
+});
+
+/** `--to-server` and its relatives, which describe the destination of a copy. */
+const DESTINATION_FLAGS = [...SERVER_FLAGS, ...AUTH_FLAGS].map(({ syntax, aliases: _, ...flag }) => ({
+  ...flag,
+  syntax: syntax.replace("--", "--to-"),
+  description: `${syntax.split(" ")[0]} for the destination`,
+}));
+
+export const copy = defineCommand<ImportFlags>({
+  name: "copy",
+  suggestedFor: ["cp"],
+  group: "data",
+  summary: "copy a subtree with its ACLs, within an ensemble or to another one",
+  details:
+    "Ephemeral znodes are skipped, and existing znodes are kept. The connection to --to-server uses only the flags for the destination, never the source's credentials or environment variables.",
+  args: [
+    { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
+    {
+      syntax: "[destination]",
+      description: "the path of the copy; with --to-server, it defaults to the source path",
+      complete: "znode",
+    },
+  ],
+  flags: [OVERWRITE_FLAG, DRY_RUN_FLAG, ...SESSION_FLAGS, ...DESTINATION_FLAGS],
+  examples: [
+    "menagerie copy /config /config-old",
+    "menagerie copy /config --server prod:2181 --to-server staging:2181",
+  ],
+  run: async (invocation) => (await transfers()).copy(invocation),
+});
+
+export const move = defineCommand<ImportFlags>({
+  name: "move",
+  group: "data",
+  suggestedFor: ["mv", "rename"],
+  summary: "move a subtree with its ACLs to a new path",
+  details:
+    "The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is, and one that is deleted meanwhile is not revived. Sequence counters are kept. Rules and quotas stay at the old path, so the command warns of them, and rejects a move out of a read= rule. Ephemeral znodes cannot be moved. On an Apache or older server, container and TTL znodes become persistent.",
+  args: [
+    { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
+    { syntax: "<destination>", description: "the new path, whose parent must exist", complete: "znode" },
+  ],
+  flags: [DRY_RUN_FLAG, ...SESSION_FLAGS],
+  examples: ["menagerie move /config /config-old"],
+  run: async (invocation) => (await transfers()).move(invocation),
+});

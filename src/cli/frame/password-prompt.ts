@@ -1,0 +1,48 @@
+import { createInterface } from "node:readline";
+import { PassThrough, type Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { Secret } from "../../base/secret.ts";
+
+/**
+ * Reads a new password. On a terminal the user types it twice, without echo. From any other input, the first line is
+ * used.
+ * @param prompt the text that is printed with `write`
+ * @returns the password, or undefined after Ctrl-C, at the end of the input, or if it is empty or the entries differ
+ */
+export async function promptNewPassword(
+  input: Readable & { readonly isTTY?: boolean },
+  prompt: string,
+  write: (text: string) => void,
+): Promise<Secret | undefined> {
+  if (input.isTTY !== true) {
+    const [line = ""] = (await text(input)).split(/\r\n|\r|\n/, 1);
+    return line === "" ? undefined : new Secret(line);
+  }
+  // readline echoes what is typed to its output, so give it a stream that discards everything.
+  const reader = createInterface({
+    input,
+    output: new PassThrough().resume(),
+    terminal: true,
+    historySize: 0,
+  });
+  const lines: string[] = [];
+  try {
+    await new Promise<void>((resolve) => {
+      reader.on("line", (line) => {
+        write("\n");
+        lines.push(line);
+        if (lines.length === 2 || line === "") resolve();
+        else write(`${prompt}, again: `);
+      });
+      reader.once("SIGINT", resolve).once("close", resolve);
+      write(`${prompt}: `);
+    });
+  } finally {
+    reader.close();
+  }
+  const [first, second] = lines;
+  if (first === undefined || first === "") return undefined;
+  if (first === second) return new Secret(first);
+  if (second !== undefined) write("The passwords do not match.\n");
+  return undefined;
+}

@@ -1,0 +1,36 @@
+import { DiskError } from "../../base/ports.ts";
+import { ConfigError } from "../../config/config-error.ts";
+import { holderOf } from "../../storage/directory/directory-lock.ts";
+import { createNodeLockSystem } from "../../storage/node-lock-system.ts";
+import { dataDirectoriesOf } from "./static-config.ts";
+
+/** A server that has the data directory of a configuration open, however it was started. */
+export interface DirectoryHolder {
+  readonly directory: string;
+  /** A description such as `process 17`. It includes the host if the process runs on another machine or container. */
+  readonly name: string;
+  /** Undefined when it runs on another machine or in another container. */
+  readonly pid: number | undefined;
+}
+
+/**
+ * Finds the server that is using the data directories of `configFile`. It checks the directory lock, which lasts as
+ * long as the server. A pid file covers only servers started by `zkServer.sh start`, and may be damaged or missing.
+ */
+export async function runningServerOf(configFile: string): Promise<DirectoryHolder | undefined> {
+  try {
+    const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
+    const system = createNodeLockSystem();
+    for (const directory of [dataDir, dataLogDir]) {
+      const holder = directory === null ? undefined : await holderOf(system, directory);
+      if (directory === null || holder === undefined) continue;
+      const isHere = holder.scope === system.self.scope && holder.host === system.self.host;
+      const name = isHere ? `process ${holder.pid}` : `process ${holder.pid} on host ${holder.host}`;
+      return { directory, name, pid: isHere ? holder.pid : undefined };
+    }
+  } catch (error) {
+    // Without a configuration or a data directory, no server can be using it.
+    if (!(error instanceof ConfigError) && !(error instanceof DiskError)) throw error;
+  }
+  return undefined;
+}

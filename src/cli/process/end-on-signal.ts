@@ -1,0 +1,57 @@
+import { constants } from "node:os";
+import { isatty } from "node:tty";
+import type { RunningServer } from "../../server/running-server.ts";
+import type { Variables } from "../installation/script-environment.ts";
+
+/** Through this variable, `zkServer.sh` says whether SIGHUP was ignored when it started: `ignore` or `stop`. */
+export const HANGUP_VARIABLE = "MENAGERIE_SIGHUP";
+
+/**
+ * Whether SIGHUP must be ignored, as under `nohup`. Node.js resets inherited signal dispositions before any program
+ * runs. If no script has seen them, the output decides: `nohup` never leaves it on a terminal.
+ */
+export function ignoresHangup(variables: Variables, hasTerminal = isatty(1) || isatty(2)): boolean {
+  const inherited = variables[HANGUP_VARIABLE];
+  return inherited === undefined ? !hasTerminal : inherited === "ignore";
+}
+
+/** Returns the signals that stop this process. If SIGHUP is not among them, `ignored` is called for it from now on. */
+export function stopSignals(variables: Variables, ignored: () => void = () => {}): NodeJS.Signals[] {
+  // On Windows, SIGHUP announces that the system is about to end the process.
+  if (process.platform === "win32" || !ignoresHangup(variables)) return ["SIGTERM", "SIGINT", "SIGHUP"];
+  process.on("SIGHUP", ignored);
+  return ["SIGTERM", "SIGINT"];
+}
+
+/** The part of Node's `process` that this module uses. */
+export type SignalledProcess = Pick<NodeJS.Process, "once" | "pid" | "kill" | "exit">;
+
+/**
+ * Shuts the server down gracefully on the first signal, and calls `requested` with the signal's name. A second signal exits
+ * the process immediately. So does the first if the server is still starting, since it has acknowledged nothing yet.
+ */
+export function endOnSignal(
+  started: () => Pick<RunningServer, "close"> | undefined,
+  requested: (signal: string) => void,
+  self: SignalledProcess = process,
+  signals: readonly NodeJS.Signals[] = ["SIGTERM", "SIGINT", "SIGHUP"],
+): void {
+  for (const signal of signals) {
+    self.once(signal, () => {
+      const server = started();
+      if (server !== undefined) {
+        requested(signal);
+        void server.close();
+        return;
+      }
+      endBySignal(signal, self);
+    });
+  }
+}
+
+/** Ends the process as `signal` does by default. The signal must have no listener left. */
+export function endBySignal(signal: NodeJS.Signals, self: SignalledProcess = process): void {
+  // In a container this is process 1, and Linux ignores a signal to process 1 that has no handler.
+  if (self.pid === 1) self.exit(128 + constants.signals[signal]);
+  self.kill(self.pid, signal);
+}

@@ -1,0 +1,25 @@
+import { setFlagsFromString } from "node:v8";
+import { allowForcedCollections } from "../../server/memory/garbage-collector.ts";
+
+/** The V8 flags of every server. They change only heuristics; decision 31 has their gains. */
+export const SERVER_FLAGS: readonly string[] = [
+  // A request passes through many small functions, and by default V8 stops inlining after 920 bytes of bytecode.
+  "--max-inlined-bytecode-size-cumulative=3000",
+  // If two scavenges come in quick succession, all requests in flight survive the second. V8 would then allocate
+  // requests in the old generation.
+  "--no-allocation-site-pretenuring",
+];
+
+/** Sets the flags of a server and lets it collect garbage, for the rest of this process. */
+export function tuneV8(): void {
+  for (const flag of SERVER_FLAGS) setFlagsFromString(flag);
+  allowForcedCollections();
+}
+
+/**
+ * Sets the flags of a proxy, which runs beside every application and keeps few objects. V8 would grow the young
+ * generation to 32 MiB under load, and let the old one reach several times its live size.
+ */
+export function tuneV8ForSize(): void {
+  for (const flag of ["--semi-space-growth-factor=1", "--optimize-for-size"]) setFlagsFromString(flag);
+}

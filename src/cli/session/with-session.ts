@@ -1,0 +1,99 @@
+import { connectLazily } from "../../client/connect.ts";
+import type { ConnectOptions } from "../../client/options.ts";
+import { CliExit } from "../frame/cli-error.ts";
+import { connectOptionsOf, serverOf } from "../frame/connection.ts";
+import type { Invocation } from "../frame/definition.ts";
+import type { ConnectionFlags, SessionFlags } from "../frame/flags.ts";
+import { plainConsole } from "../print/output.ts";
+import { painter } from "../print/painter.ts";
+import { endBySignal } from "../process/end-on-signal.ts";
+import { type ViewContext, viewOutput } from "../views/view-context.ts";
+import { CommandConnection, type OpenClient } from "./connection.ts";
+import { guardedClient } from "./guarded-client.ts";
+
+/** The session timeout, and how long a command waits for a connection. */
+const TIMEOUT_MS = 30_000;
+/** How long after SIGTERM a command waits for the replies to its writes. */
+const LAST_REPLIES_MS = 1000;
+/** How long after SIGTERM the process ends, even if it has not reported. */
+const TERMINATION_MS = 5000;
+
+/** The session of one command of `menagerie`. */
+export interface SessionContext extends ViewContext {
+  readonly connection: CommandConnection;
+  /**
+   * From now on SIGTERM interrupts the command as Ctrl-C does, and ends the process only after the command has reported.
+   * It is for work that can stop midway. Other commands keep the default, which also ends a blocked process.
+   */
+  deferTermination(): void;
+}
+
+/** Runs `work` on a connection of its own, which is closed afterwards. A call fails once every server has been tried. */
+export async function withConnection<T>(
+  { flags, variables }: Pick<Invocation<ConnectionFlags>, "flags" | "variables">,
+  options: ConnectOptions,
+  work: (connection: CommandConnection) => Promise<T>,
+): Promise<T> {
+  const all: ConnectOptions = {
+    sessionTimeoutMs: TIMEOUT_MS,
+    afterExpiry: "end",
+    backoff: { initialMs: 50, maxMs: 2000 },
+    ...connectOptionsOf(flags, variables),
+    ...options,
+  };
+  const open: OpenClient = (servers, log) => connectLazily(servers, { ...all, log });
+  const connection = new CommandConnection(serverOf(flags, variables), open);
+  try {
+    return await work(connection);
+  } finally {
+    await connection.close();
+  }
+}
+
+/** Runs `work` in a session of its own, and prints its result with `--json`. */
+export function withSession(
+  invocation: Invocation<SessionFlags>,
+  work: (context: SessionContext) => Promise<unknown>,
+  options: ConnectOptions = {},
+): Promise<number> {
+  const { flags, variables, output } = invocation;
+  return withConnection(invocation, options, async (connection) => {
+    const interrupt = new AbortController();
+    const { signal } = interrupt;
+    // Ctrl-C closes the session properly. A second one exits the process.
+    const abort = (): void => interrupt.abort();
+    process.once("SIGINT", abort);
+    let isTerminated = false;
+    // This fails the pending calls at once. Closing the session would wait for the server.
+    const disconnect = () => connection.client.close({ session: "keep" });
+    const terminate = (): void => {
+      // timeout(1) sends its signal twice.
+      if (isTerminated) return;
+      isTerminated = true;
+      abort();
+      setTimeout(disconnect, LAST_REPLIES_MS);
+      setTimeout(() => process.exit(), TERMINATION_MS);
+      process.once("exit", () => {
+        process.removeListener("SIGTERM", terminate);
+        endBySignal("SIGTERM");
+      });
+    };
+    const context = {
+      ...viewOutput(plainConsole(output), flags.json === true, output.out),
+      connection,
+      client: guardedClient(connection, TIMEOUT_MS, signal),
+      paint: painter(process.stdout.isTTY === true, variables),
+      signal,
+      deferTermination: () => void process.on("SIGTERM", terminate),
+    };
+    try {
+      const result = await work(context);
+      if (result !== undefined) context.emit(result);
+      return CliExit.ok;
+    } finally {
+      process.removeListener("SIGINT", abort);
+      if (isTerminated) await disconnect();
+      else process.removeListener("SIGTERM", terminate);
+    }
+  });
+}
