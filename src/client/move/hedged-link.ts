@@ -6,6 +6,9 @@ import { targetKeyOf } from "./server-rotation.ts";
 
 /** The time without a reply before the second connection, and from then until the third. */
 const DELAYS_MS = [2_000, 500];
+const LINKS_MAX = 3;
+/** The pause before each later connection, which replaces one that has closed. */
+const RETRY_MS = 1_000;
 
 export interface HedgePorts<Link> {
   readonly timer: Timer;
@@ -23,7 +26,7 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
   readonly first: Link;
   readonly #ports: HedgePorts<Link>;
   readonly #handler: ClientLinkHandler;
-  readonly #links = new Map<Link, { isOpen: boolean }>();
+  readonly #links = new Map<Link, { readonly key: string; isOpen: boolean }>();
   readonly #dialled: string[] = [];
   readonly #written: Uint8Array[] = [];
   #winner: Link | undefined;
@@ -53,7 +56,7 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
   }
 
   #dial(server: DialTarget, inherited?: ClientLinkHandler): Link {
-    const state = { isOpen: false };
+    const state = { key: targetKeyOf(server), isOpen: false };
     const link: Link = this.#ports.dial(server, {
       ...inherited,
       opened: () => {
@@ -65,6 +68,11 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
       },
       received: (bytes) => {
         if (this.#winner === undefined) {
+          // A ConnectResponse begins with a small length. Another service must not displace a slow server.
+          if (bytes[0] !== 0 && this.#links.size > 1) {
+            link.close();
+            return this.#replace(link, server);
+          }
           this.#keepOnly((this.#winner = link));
           if (link !== this.first) this.#ports.replaced(server, link);
         }
@@ -72,20 +80,31 @@ export class HedgedLink<Link extends ClientLink> implements ClientLink {
       },
       closed: (failure) => {
         if (link === (this.#winner ?? this.first)) this.#failure = failure;
+        if (this.#links.size > 1) return this.#replace(link, server);
         this.#cancel?.();
-        if (this.#links.size === 1) return this.#handler.closed(this.#failure ?? failure);
-        this.#links.delete(link);
-        if (this.#dialled.length <= DELAYS_MS.length) this.#dialAfter(server);
+        this.#handler.closed(this.#failure ?? failure);
       },
     });
     this.#links.set(link, state);
-    const delayMs = DELAYS_MS[this.#dialled.push(targetKeyOf(server)) - 1];
-    if (delayMs !== undefined) this.#cancel = this.#ports.timer.after(delayMs, () => this.#dialAfter(server));
+    this.#dialled.push(state.key);
+    if (this.#links.size < LINKS_MAX) this.#hedgeIn(DELAYS_MS[this.#dialled.length - 1] ?? RETRY_MS, server);
     return link;
   }
 
-  /** If no other address is left, the last one may be a load balancer's. */
-  #dialAfter(last: DialTarget): void {
-    this.#dial(this.#ports.servers().find((each) => !this.#dialled.includes(targetKeyOf(each))) ?? last);
+  /** The remaining connections may lead to dead machines, and a server that has rejected this one may soon serve. */
+  #replace(link: Link, server: DialTarget): void {
+    this.#links.delete(link);
+    this.#hedgeIn(this.#dialled.length < LINKS_MAX ? 0 : RETRY_MS, server);
+  }
+
+  /** Takes the least recently dialled address without a connection, or else `last`, which may be a load balancer's. */
+  #hedgeIn(delayMs: number, last: DialTarget): void {
+    this.#cancel?.();
+    this.#cancel = this.#ports.timer.after(delayMs, () => {
+      const pending = [...this.#links.values()].map(({ key }) => key);
+      const turnOf = (server: DialTarget): number => this.#dialled.lastIndexOf(targetKeyOf(server));
+      const unused = this.#ports.servers().filter((server) => !pending.includes(targetKeyOf(server)));
+      this.#dial(unused.sort((one, other) => turnOf(one) - turnOf(other))[0] ?? last);
+    });
   }
 }
