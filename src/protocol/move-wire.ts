@@ -90,7 +90,12 @@ export function probeReplyOf(reply: Uint8Array): { journalStart: Zxid; staysOpen
 
 /** Whether a client's first frame, which may be malformed, uses the extension. */
 export function hasMoveMarks(payload: Uint8Array): boolean {
-  return NEW_SESSION_MARK.equals(passwordOf(payload)) || trailerOf(payload, REQUEST_BYTES) !== undefined;
+  const password = passwordOf(payload);
+  return (
+    NEW_SESSION_MARK.equals(password) ||
+    PROBE_MARK.equals(password) ||
+    trailerOf(payload, REQUEST_BYTES) !== undefined
+  );
 }
 
 function passwordOf(request: Uint8Array): Uint8Array {
