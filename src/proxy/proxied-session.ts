@@ -9,7 +9,6 @@ import { ErrorCode } from "../protocol/error-code.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
-import { intAt } from "../protocol/move-wire.ts";
 import { OpCode, Xid } from "../protocol/opcode.ts";
 import type { ClientConnection } from "../transport/client-connection.ts";
 import { ConfigFilter } from "./config-filter.ts";
@@ -31,8 +30,14 @@ const WATCH_BYTES_MAX = 64 * 1024 * 1024;
 const REQUEST_HEADER_BYTES = 8;
 const LAST_ZXID_AT = 4;
 const SESSION_ID_AT = 16;
+const GRANTED_SESSION_ID_AT = 8;
 const REPLY_HEADER_BYTES = 16;
 const REPLY_ERROR_AT = 12;
+
+/** The session id in a ConnectRequest, which may be malformed. It is 0 for a new session. */
+export function requestedSessionOf(handshake: Buffer): bigint {
+  return handshake.length < SESSION_ID_AT + 8 ? 0n : handshake.readBigInt64BE(SESSION_ID_AT);
+}
 
 /** What the sessions of a proxy share. */
 export interface SessionContext {
@@ -80,17 +85,18 @@ export class ProxiedSession {
   /** The replies to the proxy's own auth packets that are still to come. The client must not see them. */
   #ownReplies = 0;
   #lastZxidSeen = 0;
+  #sessionId: bigint;
   #isDraining = false;
   #awaitsDrain = false;
 
-  constructor(client: ClientConnection, handshake: Buffer, first: DialTarget, context: SessionContext) {
+  constructor(client: ClientConnection, sessionId: bigint, first: DialTarget, context: SessionContext) {
     this.#client = client;
     this.#context = context;
     this.#login = context.login;
     this.#sasl = context.login.newSasl?.();
     this.#replies = new FrameReader(context.frameBytesMax);
-    const isNewSession = (intAt(handshake, SESSION_ID_AT) | intAt(handshake, SESSION_ID_AT + 4)) === 0;
-    this.#link = this.#openLink(first, context.lendsSasl, isNewSession);
+    this.#sessionId = sessionId;
+    this.#link = this.#openLink(first, context.lendsSasl, sessionId === 0n);
   }
 
   #openLink(server: DialTarget, lendsSasl: boolean, isNewSession = false): MovingLink<ServerLink> {
@@ -100,7 +106,7 @@ export class ProxiedSession {
     return new MovingLink<ServerLink>(
       {
         server,
-        servers: () => pool.rotation(clock.now().elapsedMs),
+        servers: () => pool.rotation(clock.now().elapsedMs, this.#home === undefined ? this.#sessionId : 0n),
         isProxied: true,
         isNewSession,
         requestBytesMax: frameBytesMax,
@@ -231,6 +237,7 @@ export class ProxiedSession {
     if (this.#phase === "connecting" || this.#phase === "reconnecting") {
       const isFirst = this.#phase === "connecting";
       if (isFirst && this.#sasl !== undefined && this.#context.lendsSasl) this.#granted = Buffer.from(frame);
+      this.#sessionId = frame.readBigInt64BE(GRANTED_SESSION_ID_AT);
       this.#phase = "connected";
       return isFirst;
     }
@@ -283,7 +290,7 @@ export class ProxiedSession {
 
   #serverFailed(message: string): void {
     const { pool, clock } = this.#context;
-    pool.failed(this.#server, message, clock.now().elapsedMs);
+    pool.failed(this.#server, message, clock.now().elapsedMs, this.#sessionId);
   }
 
   #moved(pauseMs: number): void {

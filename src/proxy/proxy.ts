@@ -10,7 +10,7 @@ import { respondToWord, WORDS } from "./four-letter-words.ts";
 import { FrameBatch } from "./frame-batch.ts";
 import { followMembership } from "./membership.ts";
 import { ownLoginOf } from "./own-login.ts";
-import { ProxiedSession, type SessionContext } from "./proxied-session.ts";
+import { ProxiedSession, requestedSessionOf, type SessionContext } from "./proxied-session.ts";
 import { ProxyCounters, type ProxyStatus } from "./proxy-status.ts";
 import { type DialerPorts, ServerDialer } from "./server-dialer.ts";
 import { ServerPool } from "./server-pool.ts";
@@ -201,9 +201,10 @@ export class SessionProxy {
 
   #begin(connection: ClientConnection, handshake: Buffer): ProxiedSession | undefined {
     this.#forgetOther(connection);
-    const [server] = this.#context.pool.rotation(this.#ports.clock.now().elapsedMs);
+    const sessionId = requestedSessionOf(handshake);
+    const [server] = this.#context.pool.rotation(this.#ports.clock.now().elapsedMs, sessionId);
     if (server === undefined) return void connection.destroy();
-    const session = new ProxiedSession(connection, handshake, server, this.#context);
+    const session = new ProxiedSession(connection, sessionId, server, this.#context);
     this.#sessions.set(connection, session);
     return session;
   }

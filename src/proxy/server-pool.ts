@@ -9,6 +9,8 @@ const RECHECK_MS = 1_000;
 const CHECK_MS = 30_000;
 /** How long a server is tried after the others once it has failed a session. */
 const AVOID_MS = 10_000;
+/** The most sessions whose failed servers are remembered. */
+const FAILED_SESSIONS_MAX = 10_000;
 
 /** The result of a health check. A `silent` server neither responds nor refuses, and a `proxy` is no server at all. */
 export type ServerHealth = "serving" | "readOnly" | "unknown" | "down" | "silent" | "proxy";
@@ -51,8 +53,8 @@ export class PooledServer<Session = unknown> {
     this.turn = turn;
   }
 
-  rankAt(nowMs: number): number {
-    const avoided = nowMs < this.avoidedUntilMs ? RANKS.avoided : 0;
+  rankAt(nowMs: number, isAvoided = false): number {
+    const avoided = isAvoided || nowMs < this.avoidedUntilMs ? RANKS.avoided : 0;
     return Math.max(RANKS[this.health], this.isMember ? 0 : RANKS.fallback, avoided);
   }
 }
@@ -68,6 +70,8 @@ export class ServerPool<Session = unknown> {
   readonly #changed: (server: PooledServer<Session>) => void;
   /** The number of addresses of each name that has been looked up. */
   readonly #addressCounts = new Map<string, number>();
+  /** The names of the servers that have failed each session. Sessions and names are in the order of their last failure. */
+  readonly #failures = new Map<bigint, readonly string[]>();
   #members: readonly ServerAddress[] = [];
   #servers: PooledServer<Session>[] = [];
   /** Former members, which are kept until their last session has left. */
@@ -134,11 +138,23 @@ export class ServerPool<Session = unknown> {
     return new Map(targets.map((target) => [nameOf(target), target]));
   }
 
-  /** Returns the servers in the order in which to try them: by rank, and then the least recently dialled first. */
-  rotation(nowMs: number): DialTarget[] {
+  /**
+   * Returns the servers in the order in which to try them: by rank, and then the least recently dialled first.
+   * @param sessionId a session that reconnects. Like a direct client, it tries every server before any of them again.
+   * The shared order alone could keep it from the only server that is fast enough.
+   */
+  rotation(nowMs: number, sessionId = 0n): DialTarget[] {
+    const failed = this.#failures.get(sessionId) ?? [];
+    const rankOf = (server: PooledServer<Session>): number =>
+      server.rankAt(nowMs, failed.includes(server.name));
     return this.#servers
       .filter(({ health }) => health !== "proxy")
-      .sort((one, other) => one.rankAt(nowMs) - other.rankAt(nowMs) || one.turn - other.turn)
+      .sort(
+        (one, other) =>
+          rankOf(one) - rankOf(other) ||
+          failed.indexOf(one.name) - failed.indexOf(other.name) ||
+          one.turn - other.turn,
+      )
       .map(({ target }) => target);
   }
 
@@ -160,11 +176,16 @@ export class ServerPool<Session = unknown> {
   }
 
   /** A server has failed a session. That may be the fault of the client, so only a health check marks it as down. */
-  failed(server: PooledServer<Session> | undefined, failure: string, nowMs: number): void {
+  failed(server: PooledServer<Session> | undefined, failure: string, nowMs: number, sessionId = 0n): void {
     if (server === undefined) return;
     server.failure = failure;
     server.avoidedUntilMs = nowMs + AVOID_MS;
     this.recheck();
+    if (sessionId === 0n) return;
+    const earlier = this.#failures.get(sessionId)?.filter((name) => name !== server.name) ?? [];
+    this.#failures.delete(sessionId);
+    this.#failures.set(sessionId, [...earlier, server.name]);
+    if (this.#failures.size > FAILED_SESSIONS_MAX) this.#failures.delete(this.#failures.keys().next().value!);
   }
 
   /** Makes every result that is older than a second due for a new check. */

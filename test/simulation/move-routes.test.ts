@@ -58,6 +58,12 @@ it.each<Partial<RouteTrial> & Pick<RouteTrial, "fault"> & { moves: number }>([
   });
 });
 
+it("a proxied client that keeps timing out reaches the only server that is fast enough", async () => {
+  const trial = { ...USUAL, seed: 124, faultMs: 6361, timeoutMs: 4000 };
+  const outcomes = await compareRoutes({ ...trial, fault: "all disks are slow" });
+  expect(regressionsOf(trial.timeoutMs, outcomes)).toEqual([]);
+});
+
 it("the proxy gets new sessions from an ensemble whose commits take 6 s", async () => {
   const fault = "a follower lags and another is killed";
   const { proxied } = await compareRoutes({ ...USUAL, fault, faultMs: 6000, timeoutMs: 30_000 });

@@ -65,6 +65,20 @@ describe("the choice of a server", () => {
     expect([ranked(9999)[0], ranked(10_000)[0]]).toEqual(["b", "a"]);
   });
 
+  test("gives a session that keeps reconnecting every server in turn, whatever other sessions do", () => {
+    const { pool, server, set, connect } = poolOf();
+    set("abc", "serving");
+    const hosts = Array.from({ length: 6 }, () => {
+      const { host } = pool.dialled(pool.rotation(0, 7n)[0]!, {})!.target;
+      pool.failed(server(host), "is slow", 0, 7n);
+      pool.accepted(server(host));
+      connect(2);
+      return host;
+    });
+    expect(hosts.slice(0, 3).sort()).toEqual(["a", "b", "c"]);
+    expect(hosts.slice(3)).toEqual(hosts.slice(0, 3));
+  });
+
   test("spreads many proxies with one session each", () => {
     const firsts = Array.from({ length: 300 }, (_, seed) => poolOf("a,b,c", seed + 1).ranked()[0]);
     for (const host of "abc") expect(firsts.filter((first) => first === host).length).toBeGreaterThan(70);
