@@ -1,7 +1,19 @@
 import { LeaseExtension } from "../../pipeline/connections/lease-extension.ts";
-import { containsAllQuorums } from "../../quorum/quorum-view.ts";
-import type { PeerContext } from "../peer-context.ts";
+import type { ServerMachine } from "../../pipeline/server-machine.ts";
+import { containsAllQuorums, type QuorumView } from "../../quorum/quorum-view.ts";
+import type { Oracle } from "../oracle.ts";
 import type { LeaseMessage } from "./lease-packets.ts";
+
+/** What the promises need to know about the member that makes them. */
+interface PromisingMember {
+  readonly sid: number;
+  readonly view: QuorumView;
+  readonly oracle: Oracle | undefined;
+  readonly server: ServerMachine | null;
+  readonly nowMs: number;
+  readonly tickMs: number;
+  readonly syncLimitMs: number;
+}
 
 // These are in ticks.
 /** A promise outlasts its extension by this time, in which clients notice the closed connection and reconnect. */
@@ -17,7 +29,7 @@ const SILENCE_TICKS = 2;
  */
 export class LeasePromises {
   readonly extension: LeaseExtension = new LeaseExtension();
-  readonly #context: PeerContext;
+  readonly #context: PromisingMember;
   // The end of each promise by its holder. A leader cannot release those made during a silence, which it did not order.
   readonly #ordered = new Map<number, number>();
   readonly #assumed = new Map<number, number>();
@@ -25,7 +37,7 @@ export class LeasePromises {
   /** When this member sent the latest request that each voter has granted. */
   readonly #granted = new Map<number, number>();
 
-  constructor(context: PeerContext) {
+  constructor(context: PromisingMember) {
     this.#context = context;
   }
 
