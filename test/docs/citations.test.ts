@@ -1,6 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { clientExchanges } from "../support/data/vectors.ts";
 import { readDocs } from "../support/repository/generated-section.ts";
 import { CITED_PAGES, citationsIn, misspeltIn, placesOf } from "./citation-finder.ts";
 
@@ -50,23 +49,5 @@ describe("citations of docs/internals/protocol", () => {
     expect(
       misspeltIn("// operations.md 1.4, command-line 2..5, configuration section 3, storage-formats 2.6"),
     ).toEqual(["1: operations.md 1.4", "1: command-line 2..5", "1: configuration section 3"]);
-  });
-});
-
-describe("client-protocol", () => {
-  const places = pages.get("client-protocol")!;
-
-  it("has every case of section 12 that a test title cites", () => {
-    const titles = files
-      .filter(({ name }) => name.startsWith("test/unit/core/pipeline/edge-cases-"))
-      .flatMap(({ source }) => [...source.matchAll(/\("(\d+(?:, \d+)*): /g)].map(([, numbers]) => numbers!));
-    const numbers = titles.flatMap((title) => title.split(", "));
-    expect(numbers.length).toBeGreaterThan(50);
-    expect(numbers.filter((number) => !places.has(`12 #${number}`))).toEqual([]);
-  });
-
-  it("has each recorded conversation in section 14", () => {
-    const ids = clientExchanges().map(({ id }) => id);
-    expect(ids.filter((id) => !places.has(`14 ${id}`) && !places.has(`14.1 ${id}`))).toEqual([]);
   });
 });

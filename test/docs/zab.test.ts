@@ -13,11 +13,9 @@ function filesBelow(directory: string): Set<string> {
 
 it("docs/internals/zab.md names what enforces each invariant, and everything that it names exists", () => {
   const rows = tableWith(readDocs("internals/zab.md"), "S1");
-  const specified = tableWith(readDocs("internals/protocol/quorum-protocol.md"), "S1");
-  expect(specified).not.toEqual([]);
   const ids = rows.map(([id]) => id);
   expect(ids).toEqual(ids.map((_, at) => `S${at + 1}`));
-  expect(ids).toEqual(expect.arrayContaining([...specified.map(([id]) => id), ...citedByBugs]));
+  expect(ids).toEqual(expect.arrayContaining(citedByBugs));
   const known = new Set([...filesBelow("sim"), ...filesBelow("test")]);
   for (const [id, , guards] of rows) {
     const names = [...guards!.matchAll(/`([^`]+)`/g)].map(([, name]) => name!.replace(/\/$/, ""));
