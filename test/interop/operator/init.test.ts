@@ -11,7 +11,8 @@ import { OF_THE_MACHINE } from "../../support/servers/machine-checks.ts";
 import { peers } from "../support/peers.ts";
 
 test("Java's client, kazoo and ours use the ensemble that init wrote", { timeout: 240_000 }, async () => {
-  await using ensemble = await EnsembleProcesses.start("init");
+  await using ensemble = await EnsembleProcesses.create("init");
+  await ensemble.startAll();
   const { production } = ensemble;
   const { directory, port, adminPort } = production;
   const out = await production.asAdmin("certs", "client", "billing", "--dir", join(directory, "certs"));
