@@ -5,7 +5,7 @@ import type { Expiry } from "../../../src/transport/tls/expiries.ts";
 
 function watched() {
   const expiries: Expiry[] = [];
-  const descriptors = { open: 10, max: 100 };
+  const descriptors = { open: 10, max: 1000 };
   const lines: string[] = [];
   const record = (_: object, line: string) => lines.push(line);
   let nowMs = 0;
@@ -49,8 +49,8 @@ test("a further expiring certificate is logged within an hour, and a known one d
 
 test("a shortage of file descriptors and its end are logged", () => {
   const { descriptors, loggedAfter } = watched();
-  descriptors.open = 86;
-  expect(loggedAfter(5000)).toContain("86 of 100 file descriptors");
-  descriptors.open = 85;
+  descriptors.open = 851;
+  expect(loggedAfter(5000)).toContain("851 of 1000 file descriptors");
+  descriptors.open = 850;
   expect(loggedAfter(5000)).toContain("descriptors-nearly-used has cleared");
 });
