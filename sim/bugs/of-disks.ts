@@ -33,7 +33,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "cut-not-synced",
     source: "F66",
     detectedBy: UNCUT,
-    seed: 2,
+    seed: 9,
     wrapDisk: (disk) => lyingDisk(disk, { truncate: (path) => path.includes("/log.") }),
   },
   {
@@ -61,7 +61,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "configuration-not-synced",
     source: "S23, quorum-protocol 5.2",
     detectedBy: ["membership"],
-    seed: 8,
+    seed: 13,
     wrapDisk: (disk) => lyingDisk(disk, { sync: (path) => path.endsWith("zoo.cfg.tmp") }),
   },
   {
@@ -76,14 +76,14 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "stopped-role-appends",
     source: "ZOOKEEPER-4712, -4541, -4502",
     detectedBy: ["votes", "ack-epoch", "alive"],
-    seed: 3,
+    seed: 2,
     mutate: stoppedRoleAppends,
   },
   {
     name: "session-missing-in-snapshot",
     source: "ZOOKEEPER-3144",
     detectedBy: ["same-trees"],
-    seed: 2,
+    seed: 16,
     mutate: sessionMissingInSnapshot,
   },
   {
@@ -97,7 +97,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "replay-skips-what-is-there",
     source: "ZOOKEEPER-3125, -3249",
     detectedBy: ["digest", "same-trees"],
-    seed: 20,
+    seed: 40,
     patch: replaySkipsWhatIsThere,
   },
 ];

@@ -87,7 +87,7 @@ export const BUGS_OF_HOLDS: readonly KnownBug[] = [
     name: "answer-from-truncated-proposal",
     source: "decision 45",
     detectedBy: ["exactly-once", "committed-order"],
-    seed: 2,
+    seed: 9,
     patch: keepsTruncated,
   },
   {
@@ -103,7 +103,7 @@ export const BUGS_OF_HOLDS: readonly KnownBug[] = [
     source: "decision 45",
     detectedBy: ["session-safety"],
     hiddenFrom: "service",
-    seed: 4,
+    seed: 2,
     mutate: answersPings,
     patch: holdsForever,
   },

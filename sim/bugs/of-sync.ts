@@ -40,7 +40,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "serves-before-uptodate",
     source: "S24",
     detectedBy: ["service"],
-    seed: 2,
+    seed: 4,
     mutate: () => several(servesBeforeUpToDate, revalidatesByItself),
   },
   {
@@ -68,7 +68,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "newleader-before-snapshot-ends",
     source: "ZOOKEEPER-3104",
     detectedBy: ["link-order"],
-    seed: 8,
+    seed: 2,
     mutate: newLeaderBeforeSnapshotEnds,
   },
   {
@@ -89,7 +89,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 40,
+    seed: 130,
     mutate: truncKeepsLaterEpoch,
   },
   {
