@@ -92,7 +92,12 @@ function installNpmClients(cache) {
     const manifest = { private: true, dependencies: NPM_CLIENTS };
     writeFileSync(join(directory, "package.json"), JSON.stringify(manifest));
     const peer = "npm packages zookeeper and node-zookeeper-client";
-    run(peer, "npm", ["install", "--no-audit", "--no-fund", "--ignore-scripts=false"], { cwd: directory });
+    // Otherwise node-gyp downloads the headers, which needs more than a registry.
+    const env = { npm_config_nodedir: dirname(dirname(process.execPath)) };
+    run(peer, "npm", ["install", "--no-audit", "--no-fund", "--ignore-scripts=false"], {
+      cwd: directory,
+      env,
+    });
     // The first is a native addon, and only loading it proves that it was built.
     const load = "require('zookeeper'); require('node-zookeeper-client')";
     run(peer, process.execPath, ["-e", load], { cwd: directory });
