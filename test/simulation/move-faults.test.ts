@@ -238,12 +238,16 @@ describe("a write that waits in a frozen server", () => {
     ).toHaveLength(1);
   }
 
-  it("never takes effect, even if that server owns the session again", () =>
-    moveScene(wakeWithStaleHandshake));
+  /** The network's delays decide whether the write arrives at the critical moment. */
+  async function wakeAtSeveralSeeds() {
+    for (let seed = 1; seed <= 6; seed++) await moveScene(wakeWithStaleHandshake, { seed });
+  }
+
+  it("never takes effect, even if that server owns the session again", wakeAtSeveralSeeds);
 
   it("does with the planted bug that the server keeps the old connection", async () => {
     onTestFinished(patched(SessionMoves.prototype, { reclaim() {} }));
-    await expect(moveScene(wakeWithStaleHandshake)).rejects.toThrow(/committed twice/);
+    await expect(wakeAtSeveralSeeds()).rejects.toThrow(/committed twice/);
   });
 });
 
