@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Build, packedIn, ROOTS } from "./files.ts";
@@ -53,16 +53,19 @@ export class Images {
       mount -t tmpfs tmpfs ${root}/dev
       cp -a /dev/{null,urandom,fd,stdin,stdout,stderr} ${root}/dev
       exec "$@"`;
-    const enter = ["chroot", root, "env", "-i", "-C", config.WorkingDir, ...config.Env];
+    const enter = ["env", "-i", "-C", config.WorkingDir, ...config.Env];
     const namespaces = ["--mount", "--net", "--pid"];
-    const command = [...enter, ...config.Entrypoint, ...config.Cmd];
+    const command = ["chroot", root, ...enter, ...config.Entrypoint, ...config.Cmd];
     const ended = run(["unshare", ...namespaces, "--kill-child", "bash", "-ec", setup, "-", ...command]);
     let isRunning = true;
     void ended.catch(() => {}).then(() => (isRunning = false));
     const pid = (): string => readFileSync(pidFile, "utf8").trim();
     return {
-      exec: async (script) =>
-        isRunning ? run(["nsenter", ...namespaces, "--target", pid(), ...enter, "sh", "-ec", script]) : ended,
+      async exec(script) {
+        if (!isRunning) return ended;
+        if (!readlinkSync(`/proc/${pid()}/root`).endsWith(root)) throw new Error("the container is starting");
+        return run(["nsenter", ...namespaces, "--root", "--target", pid(), ...enter, "sh", "-ec", script]);
+      },
       stop: (signal) => {
         if (isRunning) process.kill(Number(pid()), signal);
         return ended;
