@@ -33,12 +33,13 @@ function unnoticed(
   return {
     name,
     summary,
+    // Compiling the clients blocks this process, so its short sessions must not exist yet.
+    startsStopped: true,
     async run(op) {
-      await using proxy = op.isApache ? undefined : await ProxyProcess.start(addressesOf(op));
-      // Compiling the clients blocks this process, which would count as an outage.
-      await op.pauseLoad();
       await using clients = new MovingClients(op.site.settings.directory);
-      op.resumeLoad();
+      must((await op.start(2, 3)) && (await op.start(1)), "the first start");
+      await op.startClients();
+      await using proxy = op.isApache ? undefined : await ProxyProcess.start(addressesOf(op));
       await clients.open(addressesOf(op), proxy?.address);
       const idle = await idleSessions(op, proxy);
       const observed: Disturbance[] = [];

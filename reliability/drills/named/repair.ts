@@ -136,6 +136,7 @@ export const DRILLS: readonly Drill[] = [
       const copies = op.ids.map((id) => op.saveFiles(id));
       await op.start();
       await op.write();
+      await op.awaitSessions();
       await op.stop();
       for (const [index, server] of op.members.entries()) server.replaceFiles(copies[index]!);
       await op.start();
