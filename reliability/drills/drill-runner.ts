@@ -91,6 +91,8 @@ export class DrillRunner {
     const child = spawn(program!, args, {
       stdio: ["ignore", output, output],
       env: { ...process.env, ...NO_EXTRA_CAS },
+      // Linux shares the CPU equally among sessions. Within one session, the JVM's many threads would take most of it.
+      detached: true,
       timeout: RUN_TIMEOUT_MS,
       killSignal: "SIGKILL",
     });

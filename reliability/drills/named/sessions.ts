@@ -1,8 +1,8 @@
 // What clients notice when a leader fails, a member stops or lags, or the machines are merely slow.
-import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
 import { type Client, connect, op as operation } from "../../../src/client/index.ts";
+import { spawnChild } from "../../../test/support/processes/spawn-child.ts";
 import type { Drill } from "../drill.ts";
 import type { SessionGroup } from "../load/session-group.ts";
 import type { Operator } from "../operator.ts";
@@ -166,7 +166,7 @@ export const DRILLS: readonly Drill[] = [
     "Twenty busy loops for each processor compete with the servers.",
     async (op) => {
       const loops = Array.from({ length: 20 * availableParallelism() }, () =>
-        spawn("sh", ["-c", "while :; do :; done"]),
+        spawnChild(["sh", "-c", "while :; do :; done"]),
       );
       const stop = new AbortController();
       const writer = op.withClient(1, (client) => writeAtRate(op, client, 2000, 100, stop.signal));
