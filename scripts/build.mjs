@@ -3,12 +3,12 @@
 //
 //   node scripts/build.mjs [--no-types]
 
-import { execFileSync } from "node:child_process";
 import { rmSync } from "node:fs";
-import { readFile, rename, rm } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Command } from "commander";
+import { buildInfo } from "./build/build-info.mjs";
 import { bundledPackages } from "./build/bundled-packages.mjs";
 import { buildCode } from "./build/code.mjs";
 import { buildDeclarations } from "./build/declarations.mjs";
@@ -26,35 +26,12 @@ const { types } = new Command("build").option("--no-types", "skip the type decla
 
 async function bundle() {
   const files = await Promise.all([
-    buildCode(ROOT, NEXT, { MENAGERIE_BUILD: JSON.stringify(await buildInfo()) }),
+    buildCode(ROOT, NEXT, { MENAGERIE_BUILD: JSON.stringify(buildInfo()) }),
     buildPages(ROOT, NEXT),
   ]);
   const packages = await bundledPackages(ROOT, files.flat());
   await writeLicences(packages, join(NEXT, "THIRD-PARTY-LICENCES.txt"));
   await writeSbom(ROOT, packages, join(NEXT, "sbom.cdx.json"));
-}
-
-async function buildInfo() {
-  const { version } = JSON.parse(await readFile(join(ROOT, "package.json"), "utf8"));
-  const builtAt = (at) => at.toISOString().slice(0, 16).replace("T", " ");
-  const head = git("log", "-1", "--abbrev=12", "--format=%h %cI")?.split(" ");
-  if (head === undefined) return { version, revision: "unknown", builtAt: builtAt(new Date()) };
-  // A clean checkout uses the commit's time as its build time, which makes the build reproducible.
-  const isCommitted = git("status", "--porcelain") === "";
-  return { version, revision: head[0], builtAt: builtAt(isCommitted ? new Date(head[1]) : new Date()) };
-}
-
-/** Returns git's output, or undefined if there is no repository or git is not installed. */
-function git(...args) {
-  try {
-    return execFileSync("git", args, {
-      cwd: ROOT,
-      encoding: "utf8",
-      stdio: ["ignore", "pipe", "ignore"],
-    }).trim();
-  } catch {
-    return undefined;
-  }
 }
 
 async function replaceOutput() {

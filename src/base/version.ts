@@ -4,7 +4,7 @@ declare const MENAGERIE_BUILD: BuildInfo | undefined;
 interface BuildInfo {
   /** The package's version. */
   readonly version: string;
-  /** Commit of the sources, or "unknown" for a build outside a checkout. */
+  /** Commit of the sources, or "unknown" if they are neither a checkout nor a git archive. */
   readonly revision: string;
   /** The build time as `yyyy-MM-dd HH:mm`, in UTC. */
   readonly builtAt: string;

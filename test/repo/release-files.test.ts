@@ -18,10 +18,12 @@ it("every package file and image tag in the manual and the deployment files has 
       .filter((entry) => entry.isFile())
       .map(({ parentPath, name }) => relative(ROOT, join(parentPath, name)));
   const mentions = ["README.md", ...inFolder("docs"), ...inFolder("deploy")].flatMap((path) =>
-    [...read(path).matchAll(/menagerie(?:-([\d.]+)\.tgz|:(\d+\.\d+\.\d+))/g)].map(([, file, tag]) => ({
-      path,
-      named: file ?? tag,
-    })),
+    [...read(path).matchAll(/(?:menagerie|\$IMAGE)(?:-([\d.]+)\.tgz|:(\d+\.\d+\.\d+))/g)].map(
+      ([, file, tag]) => ({
+        path,
+        named: file ?? tag,
+      }),
+    ),
   );
   expect(mentions.map(({ path }) => path)).toContain(join("docs", "guides", "install.md"));
   expect(mentions.filter(({ named }) => named !== version)).toEqual([]);
