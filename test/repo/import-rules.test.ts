@@ -1,7 +1,10 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { breaches, cycles } from "../support/repository/import-rules.ts";
 import { parseSource, sourceFiles, strip } from "../support/repository/source-tree.ts";
 
+const ROOT = join(import.meta.dirname, "../..");
 const breachesOf = (path: string, source: string): string[] => breaches([parseSource(path, source)]);
 
 describe("the import rules", () => {
@@ -34,6 +37,11 @@ describe("the import rules", () => {
     expect(new Set(files.flatMap(({ path }) => topicOf("commands", path) ?? []))).toEqual(
       new Set(loaded.flat()),
     );
+    const loadedElsewhere = files
+      .filter(({ path }) => topicOf("definitions", path))
+      .flatMap(({ path }) => readFileSync(join(ROOT, path), "utf8").match(/(?<=import\(")[^"]+/g) ?? [])
+      .filter((target) => !/^(\.\.\/)+(commands|frame|shell)\//.test(target));
+    expect(loadedElsewhere).toEqual([]);
     const programs = files.flatMap(({ path }) => /^src\/cli\/([^/]+)$/.exec(path)?.[1] ?? []);
     expect(programs.sort()).toEqual(["main.ts", "plain-text.ts", "zk-server.ts"]);
   });

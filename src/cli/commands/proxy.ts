@@ -136,7 +136,7 @@ function serversOf(text: string): readonly ServerAddress[] {
   try {
     const { servers, chroot } = parseConnectString(text);
     if (chroot === "") return servers;
-    throw new Error(`the chroot ${chroot} belongs into the application's connect string`);
+    throw new Error(`the chroot ${chroot} belongs in the application's connect string`);
   } catch (error) {
     throw unusable(`--server cannot be used: ${(error as Error).message}`);
   }

@@ -21,8 +21,8 @@ const CONFIG_DIR: FlagDefinition = {
   complete: "directory",
 };
 
-async function onTerminal(tool: (terminal: Terminal) => Promise<number> | number, onlyPrints: boolean) {
-  return (await import("../commands/files/terminal.ts")).onTerminal(tool, onlyPrints);
+async function onTerminal(tool: (terminal: Terminal) => Promise<number> | number) {
+  return (await import("../commands/files/terminal.ts")).onTerminal(tool, true);
 }
 
 function sourcesOf(args: readonly string[], { dataDir }: WithDataDir<object>): string[] {
@@ -67,7 +67,7 @@ const log = defineCommand<WithDataDir<LogListingOptions>>({
   async run({ args, flags }) {
     const { listLog } = await import("../commands/files/list-log.ts");
     const sources = sourcesOf(args, flags);
-    return onTerminal((terminal) => listLog(sources, inclusive(flags), terminal), true);
+    return onTerminal((terminal) => listLog(sources, inclusive(flags), terminal));
   },
 });
 
@@ -109,7 +109,7 @@ const snapshot = defineCommand<WithDataDir<SnapshotListingOptions>>({
     const { listSnapshot } = await import("../commands/files/list-snapshot.ts");
     const [source, surplus] = sourcesOf(args, flags);
     if (surplus !== undefined) throw new CliError("Give either a file or --data-dir.");
-    return onTerminal((terminal) => listSnapshot(source!, inclusive(flags), terminal), true);
+    return onTerminal((terminal) => listSnapshot(source!, inclusive(flags), terminal));
   },
 });
 
@@ -264,10 +264,7 @@ const toolkit = defineCommand({
     { syntax: "[args...]", description: "its arguments", complete: "file" },
   ],
   examples: ["menagerie toolkit zkTxnLogToolkit data/version-2/log.1"],
-  async run({ args }) {
-    const { runToolkit } = await import("../../tools/toolkits/toolkits.ts");
-    return onTerminal((terminal) => runToolkit(args, terminal), false);
-  },
+  run: async ({ args }) => (await import("../commands/files/toolkit.ts")).toolkit(args),
 });
 
 /** The commands that work on a server's files. */

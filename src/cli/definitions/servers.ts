@@ -126,15 +126,9 @@ const check = defineCommand<{ strict?: boolean; configDir?: string; accept: stri
   ],
   examples: ["menagerie check conf/zoo.cfg"],
   async run({ args, flags: { configDir, accept, strict, json }, variables, output }) {
-    const { check } = await import("../commands/servers/check.ts");
+    const { check, checkAsJson } = await import("../commands/servers/check.ts");
     const call = { configDir, configName: args[0], accept, strict };
-    if (!json) return check(call, variables, output);
-    const [messages, errors]: [string[], string[]] = [[], []];
-    const into = (lines: string[]) => (text: string | Uint8Array) =>
-      void lines.push(...String(text).trimEnd().split("\n"));
-    const exitCode = await check(call, variables, { out: into(messages), err: into(errors) });
-    output.out(`${JSON.stringify({ valid: exitCode === 0, messages, errors })}\n`);
-    return exitCode;
+    return (json ? checkAsJson : check)(call, variables, output);
   },
 });
 

@@ -231,7 +231,7 @@ describe("health", () => {
 });
 
 test.each([
-  ["--server 127.0.0.1:1/app --listen 0", "the chroot /app belongs into the application's connect string"],
+  ["--server 127.0.0.1:1/app --listen 0", "the chroot /app belongs in the application's connect string"],
   ["--server 127.0.0.1:1 --listen 1", "--server names the proxy's own address"],
   [
     "--server 127.0.0.1:1 --listen :2181",

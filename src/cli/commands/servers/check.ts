@@ -23,20 +23,28 @@ import {
 } from "../../installation/script-environment.ts";
 import type { Output } from "../../print/output.ts";
 
+interface CheckCall extends Pick<ScriptInvocation, "configDir" | "configName"> {
+  readonly accept?: readonly string[];
+  readonly strict?: boolean | undefined;
+}
+
+/** `menagerie check --json`: prints the output of `check` as one object. */
+export async function checkAsJson(call: CheckCall, variables: Variables, output: Output): Promise<number> {
+  const [messages, errors]: [string[], string[]] = [[], []];
+  const into = (lines: string[]) => (text: string | Uint8Array) =>
+    void lines.push(...String(text).trimEnd().split("\n"));
+  const exitCode = await check(call, variables, { out: into(messages), err: into(errors) });
+  output.out(`${JSON.stringify({ valid: exitCode === 0, messages, errors })}\n`);
+  return exitCode;
+}
+
 /**
  * `menagerie check [--config DIR] [cfgfile]`: validates a configuration without starting a server. It prints the
  * notices and errors that a server would, and resolves with the exit code that the server would use. It also
  * fails for TLS settings with which the server would start but not serve. It reports the differences from Apache that
  * affect the set-up, and with `strict` fails if one of them would break it.
  */
-export async function check(
-  call: Pick<ScriptInvocation, "configDir" | "configName"> & {
-    readonly accept?: readonly string[];
-    readonly strict?: boolean | undefined;
-  },
-  variables: Variables,
-  output: Output,
-): Promise<number> {
+export async function check(call: CheckCall, variables: Variables, output: Output): Promise<number> {
   const { accept = [] } = call;
   const mistake = acceptError(accept);
   if (mistake !== undefined) {
