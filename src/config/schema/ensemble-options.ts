@@ -120,7 +120,7 @@ export const ensembleOptions = {
     type: millisecondsOrDuration(),
     default: 1200,
     importance: "should",
-    since: "Menagerie 0.2",
+    since: "Menagerie 0.3",
   }),
   /** The timeout for opening an election connection. */
   electionConnectTimeoutMs: passThrough({

@@ -99,7 +99,7 @@ export const metricsOptions = {
   /** The format of the trust store. */
   trustStoreType: { ...metricsPath("trustStore.type"), effect: BY_CONTENTS },
   /** The revocation lists for scrapers. If unset, those of `ssl.*` or `ssl.quorum.*` with the same trust store apply. */
-  crlLocation: { ...metricsPath("crl.location"), since: "Menagerie 0.2" },
+  crlLocation: { ...metricsPath("crl.location"), since: "Menagerie 0.3" },
   /** Scrapers must present a certificate. */
   needsClientAuth: named({
     key: "metricsProvider.ssl.need.client.auth",

@@ -83,7 +83,7 @@ export const adminOptions = {
     key: "admin.tlsStores",
     type: choice({ quorum: "quorum", client: "client" } as const),
     default: "quorum",
-    since: "Menagerie 0.2",
+    since: "Menagerie 0.3",
   }),
   /** The minimum time between two successful `snapshot` commands, and between two `restore` commands. */
   rateLimiterIntervalMs: passThrough({
@@ -173,7 +173,7 @@ export const adminOptions = {
     type: orNull(text()),
     default: null,
     defaultText: "none",
-    since: "Menagerie 0.2",
+    since: "Menagerie 0.3",
   }),
   /** The AdminServers of the members, for the dashboard: `1=http://zk1:8081,2=http://zk2:8082`. */
   memberUrls: passThrough({
