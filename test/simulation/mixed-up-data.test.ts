@@ -144,6 +144,30 @@ it.each([
     }),
 );
 
+it.each([
+  ["joins a serving quorum", 0],
+  ["completes a quorum", 1],
+])(
+  "an outdated member without a lineage %s, although the clocks were set back and its znodes deleted",
+  { timeout: 120_000 },
+  (_, stopped) =>
+    withEnsemble(3, [], async (ensemble) => {
+      const [outdated, ...others] = ensemble.members as [VirtualMember, ...VirtualMember[]];
+      await restart(ensemble, ensemble.members);
+      for (const member of ensemble.members) member.clocks.jump(-3_600_000);
+      await ensemble.write();
+      const files = [...ensemble.files(outdated)].filter(([name]) => !name.startsWith("safety."));
+      await ensemble.replace(outdated, new Map(files));
+      await ensemble.settle();
+      const { client } = ensemble.cluster.client([ensemble.leader.sid]);
+      await ensemble.cluster.clock.runUntil(client.delete(ensemble.writes.pop()!).then(() => client.close()));
+      await ensemble.write();
+      for (const member of others.slice(0, stopped)) member.kill();
+      await restart(ensemble, [outdated]);
+      expect(ensemble.members.map((each) => ensemble.hasDoubt(each))).toEqual([true, false, false]);
+    }),
+);
+
 it("an empty member does not wait for an absent voter", { timeout: 120_000 }, () =>
   withEnsemble(3, ["tickTime=2000"], async (ensemble) => {
     const running = ensemble.members.slice(0, 2);
