@@ -27,6 +27,14 @@ const WRITE_BYTES = 256 * 1024;
  */
 const SYNC_BYTES = 1024 * 1024;
 
+interface WritePlan {
+  readonly nameOf: typeof snapshotName;
+  /** The file is flushed after this many bytes, and at its end. */
+  readonly syncBytes: number;
+  /** The file gets its name only after this has resolved. */
+  readonly prerequisite?: Promise<void>;
+}
+
 export interface SnapshotStoreOptions {
   readonly disk: Disk;
   readonly timer: Timer;
@@ -68,25 +76,23 @@ export class SnapshotStore {
    * untouched.
    */
   write(source: SnapshotSource): Promise<SnapshotFile> {
-    return this.#writeAlone(source, snapshotName);
+    return this.#writeAlone(source, { nameOf: snapshotName, syncBytes: SYNC_BYTES });
   }
 
   /** Like {@link write}, but for `installSnapshot`. The file gets a staging name once `marked` has resolved. */
   writeForInstall(source: SnapshotSource, marked: Promise<void>): Promise<SnapshotFile> {
-    return this.#writeAlone(source, installName, marked);
+    // The log is closed, so further flushes would help no write, and a leader may be waiting for each of them.
+    const syncBytes = Number.POSITIVE_INFINITY;
+    return this.#writeAlone(source, { nameOf: installName, syncBytes, prerequisite: marked });
   }
 
-  async #writeAlone(
-    source: SnapshotSource,
-    nameOf: typeof snapshotName,
-    prerequisite?: Promise<void>,
-  ): Promise<SnapshotFile> {
+  async #writeAlone(source: SnapshotSource, plan: WritePlan): Promise<SnapshotFile> {
     invariant(!this.#isWriting, "one snapshot at a time");
     this.#isWriting = true;
     try {
       if (!this.#areLeftoversRemoved) await this.#removeLeftovers();
       this.#areLeftoversRemoved = true;
-      return await this.#write(source, nameOf, prerequisite);
+      return await this.#write(source, plan);
     } finally {
       this.#isWriting = false;
     }
@@ -102,14 +108,13 @@ export class SnapshotStore {
 
   async #write(
     source: SnapshotSource,
-    nameOf: typeof snapshotName,
-    prerequisite?: Promise<void>,
+    { nameOf, syncBytes, prerequisite }: WritePlan,
   ): Promise<SnapshotFile> {
     const { disk, directory, compression = "" } = this.#options;
     const path = pathIn(directory, nameOf(source.zxid, compression));
     let bytes = 0;
     const write = async (file: DiskFile): Promise<void> => {
-      bytes = await this.#writeSlices(source, file, compression);
+      bytes = await this.#writeSlices(source, new PacedFile(file, syncBytes), compression);
     };
     await writeFlushed(disk, path + TEMPORARY_SUFFIX, write, { like: path });
     await renameTemporary(disk, path, prerequisite);
@@ -119,13 +124,12 @@ export class SnapshotStore {
 
   async #writeSlices(
     source: SnapshotSource,
-    file: DiskFile,
+    output: PacedFile,
     compression: SnapshotCompression,
   ): Promise<number> {
     const { timer, sliceBytes = SLICE_BYTES, isLastZxidWritten = true } = this.#options;
     const encoder = new SnapshotEncoder(source, { isLastZxidWritten });
     const compressor = await createCompressor(compression);
-    const output = new PacedFile(file);
     // Snappy compresses on this thread, so it gets one slice at a time to keep pauses short.
     const gatheredMax = compression === "snappy" ? sliceBytes : WRITE_BYTES;
     // Two buffers alternate: one is filled while the other is written. Allocating per write would create 200 MB of
@@ -164,12 +168,14 @@ async function createCompressor(compression: SnapshotCompression): Promise<Compr
 /** Writes a file with one write in flight while the caller prepares the next, and flushes it periodically. */
 class PacedFile {
   readonly #file: DiskFile;
+  readonly #syncBytes: number;
   #position = 0;
   #unsynced = 0;
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(file: DiskFile) {
+  constructor(file: DiskFile, syncBytes: number) {
     this.#file = file;
+    this.#syncBytes = syncBytes;
   }
 
   /**
@@ -188,7 +194,7 @@ class PacedFile {
     await this.#file.write(bytes, this.#position);
     this.#position += bytes.length;
     this.#unsynced += bytes.length;
-    if (this.#unsynced < SYNC_BYTES) return;
+    if (this.#unsynced < this.#syncBytes) return;
     this.#unsynced = 0;
     await this.#file.sync();
   }
