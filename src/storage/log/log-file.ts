@@ -1,4 +1,5 @@
 import type { Disk, DiskFile } from "../../base/ports.ts";
+import { allFinished } from "../directory/atomic-file.ts";
 import { pathIn } from "../directory/file-names.ts";
 import type { LogBatch } from "./log-batch.ts";
 import { LOG_HEADER_BYTES } from "./log-format.ts";
@@ -76,12 +77,14 @@ export class LogFile {
       await this.#file.truncate(Math.max(size, start));
       this.#size = size;
     }
-    await this.#file.write(batch.encode(batch.bytes < LARGE_BATCH_BYTES ? this.#zerosAfter(end) : 0), start);
-    this.#position = end;
+    const zeros = batch.bytes < LARGE_BATCH_BYTES ? this.#zerosAfter(end) : 0;
+    const written = this.#file.write(batch.encode(zeros), start);
     if (this.#options.isSynced && !this.#isNameDurable) {
-      await this.#options.disk.syncDirectory(this.#options.directory);
+      // The order is irrelevant: a file system may store the name before the content in any case.
+      await allFinished([written, this.#options.disk.syncDirectory(this.#options.directory)]);
       this.#isNameDurable = true;
-    }
+    } else await written;
+    this.#position = end;
   }
 
   /** Returns how many zeros to write after records that end at offset `end`. */

@@ -166,6 +166,32 @@ describe("a commit", () => {
     expect(calls).toEqual([`write ${LOG}/log.1 @${size} +${batch}`]);
   });
 
+  it.each(["write", "syncDirectory"])(
+    "flushes a new file and its name at once, and waits for a slow %s",
+    async (slow) => {
+      const begun: string[] = [];
+      let release!: () => void;
+      const gate = new Promise<void>((resolve) => {
+        release = resolve;
+      });
+      const delay = async (operation: string): Promise<void> => {
+        begun.push(operation);
+        if (operation === slow) await gate;
+      };
+      const disk = newDisk(1, { delay });
+      await disk.makeDirectory(LOG);
+      const log = open(disk);
+      append(log, 1);
+      const committed = log.commit();
+      await turn();
+      expect(begun).toEqual(expect.arrayContaining(["write", "syncDirectory"]));
+      expect(log.lastDurableZxid).toBeLessThan(1);
+      release();
+      await committed;
+      expect(zxidsIn(disk.reboot("lost"), "log.1")).toEqual([1]);
+    },
+  );
+
   it("batches everything that accumulated while the disk was busy into one write", async () => {
     const { disk, release, waiting } = await gatedDisk();
     const log = open(disk);
