@@ -3,7 +3,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
+import { epochOf, type Zxid } from "../../protocol/zxid.ts";
 import { LostEphemerals } from "../access/rules/own-ephemerals.ts";
 import { concernsRules } from "../access/rules/stored-rules.ts";
 import { fixedBudget, type MemoryBudget } from "../memory/memory-budget.ts";
@@ -81,6 +81,8 @@ export class Database {
   #snapshotZxid: Zxid | undefined;
   #snapshotDigest: ZxidDigest | undefined;
   #lastReplayed: LoggedTxn | undefined;
+  /** The last epoch with a digest mismatch, and whether its leader's charset has explained that. */
+  #mismatch: { readonly epoch: number; readonly isAscii: boolean } | undefined;
 
   constructor(options: DatabaseOptions) {
     this.tree = new DataTree(options);
@@ -228,7 +230,12 @@ export class Database {
     const { digests } = this.tree;
     if (digest === undefined || !digests.isEnabled || digests.fuzzyUntil !== undefined) return "unknown";
     if (digest.version !== DIGEST_VERSION) return "unknown";
-    return digests.sum.equals(digest.treeDigest) ? "agrees" : "differs";
+    if (digests.sum.equals(digest.treeDigest)) return "agrees";
+    // An epoch has one leader and therefore one charset, so the tree is walked only once for it.
+    const epoch = epochOf(this.lastProcessedZxid);
+    if (this.#mismatch?.epoch === epoch) return this.#mismatch.isAscii ? "unknown" : "differs";
+    this.#mismatch = { epoch, isAscii: this.tree.asciiTreeDigest().equals(digest.treeDigest) };
+    return this.#mismatch.isAscii ? "agrees" : "differs";
   }
 
   #beginLoad(): void {

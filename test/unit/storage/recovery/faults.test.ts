@@ -262,6 +262,34 @@ describe("F59: txns that only the newest snapshot holds, followed by a new epoch
   });
 });
 
+describe("a leader whose default charset is ASCII has computed the digests of the second epoch", () => {
+  const ZXIDS = [makeZxid(1, 1), makeZxid(1, 2), makeZxid(2, 1), makeZxid(2, 2)];
+
+  it.each([
+    ["a complete log has no gap", ZXIDS, undefined],
+    ["a missing end of the first epoch is still found", ZXIDS.toSpliced(1, 1), ZXIDS[0]],
+  ])("%s", async (_, kept, gapAfter) => {
+    const [utf8, ascii] = [newDatabase(), newDatabase()];
+    const records = ZXIDS.map((zxid, at) => {
+      const create = (top: string) =>
+        logged(zxid, createBody(at === 0 ? top : `${top}/n${at}`, null, { parentCVersion: at || 1 }));
+      utf8.applyTxn(create("/é日"), NO_CHANGE_SINK);
+      ascii.applyTxn(create("/??"), NO_CHANGE_SINK);
+      const treeDigest = (at < 2 ? utf8 : ascii).tree.treeDigest();
+      return encodeTxn({ ...create("/é日"), digest: { version: DIGEST_VERSION, treeDigest } });
+    });
+    const disk = newDisk();
+    const options = { disk, directory: await openDirectory(disk), createTarget: () => newDatabase() };
+    await recover(options);
+    disk.put(
+      `${DIR}/log.100000001`,
+      logBytes(kept, (zxid) => records[ZXIDS.indexOf(zx(zxid))]!),
+    );
+    const { lastZxid, epochGap } = await recover(options);
+    expect([lastZxid, epochGap?.after]).toEqual([ZXIDS[3], gapAfter]);
+  });
+});
+
 describe("F66: the power fails during log truncation", () => {
   it("F66: the log has either its whole old tail or the truncation, and a second truncation completes it", async () => {
     const ends = new Set<number>();
