@@ -1,4 +1,4 @@
-// Compares Menagerie with Apache ZooKeeper 3.9 on random request streams: docs/internals/reliability/differential.md.
+// Compares Menagerie with Apache ZooKeeper 3.9 on random request streams: docs/internals/reliability/checks.md.
 import { Command, Option } from "commander";
 import { wholeNumber } from "../reports/command.ts";
 import { Deployment } from "./deployment.ts";

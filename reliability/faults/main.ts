@@ -1,4 +1,4 @@
-// Real server processes under real faults. docs/internals/reliability/faults.md is the manual.
+// Real server processes under real faults. docs/internals/reliability/checks.md is the manual.
 import { isMainThread } from "node:worker_threads";
 import { Option } from "commander";
 import { buildChecker } from "../linearizability/checker.ts";

@@ -1,4 +1,4 @@
-// npm run prove -- fuzz: feeds generated inputs to the parsers of untrusted bytes. See docs/internals/reliability/fuzz.md.
+// npm run prove -- fuzz: feeds generated inputs to the parsers of untrusted bytes. See docs/internals/reliability/checks.md.
 import { readFileSync, writeFileSync } from "node:fs";
 import { Argument, Command } from "commander";
 import { wholeNumber } from "../reports/command.ts";

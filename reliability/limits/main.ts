@@ -1,4 +1,4 @@
-// Overloads a server process in several ways, one at a time. See docs/internals/reliability/limits.md.
+// Overloads a server process in several ways, one at a time. See docs/internals/reliability/checks.md.
 import { Option } from "commander";
 import { forEachIndex } from "../../test/support/for-each-index.ts";
 import { proofCommand } from "../reports/command.ts";

@@ -1,4 +1,4 @@
-// Checks that histories are linearizable. docs/internals/reliability/linearizability.md is the manual.
+// Checks that histories are linearizable. docs/internals/reliability/checks.md is the manual.
 import { proofCommand, wholeNumber } from "../reports/command.ts";
 import { writeReport } from "../reports/report.ts";
 import { checkExamples } from "./examples.ts";

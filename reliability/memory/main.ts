@@ -1,4 +1,4 @@
-// Shows that no feature takes a server over its memory. See docs/internals/reliability/memory.md.
+// Shows that no feature takes a server over its memory. See docs/internals/reliability/checks.md.
 import { Option } from "commander";
 import { proofCommand, seconds, wholeNumber } from "../reports/command.ts";
 import { type CheckVerdict, MIB, writeReport } from "../reports/report.ts";

@@ -1,4 +1,4 @@
-// npm run prove -- mutation: mutation testing of the production code. See docs/internals/reliability/mutation.md.
+// npm run prove -- mutation: mutation testing of the production code. See docs/internals/reliability/checks.md.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Command, InvalidArgumentError } from "commander";
 import { isInTier, TIER } from "../../test/support/suites/tiers.ts";

@@ -1,4 +1,4 @@
-// Looks for leaks in three server processes under a steady load. docs/internals/reliability/soak.md is the manual.
+// Looks for leaks in three server processes under a steady load. docs/internals/reliability/checks.md is the manual.
 import { proofCommand, wholeNumber } from "../reports/command.ts";
 import { reportSoak } from "./report.ts";
 import { runSoak } from "./soak-run.ts";
