@@ -350,6 +350,7 @@ export class Leader implements Role {
   #reconfigured({ membership, leader }: Activation): void {
     this.#end.reconfigured(membership, leader);
     if (leader !== this.#context.sid) return;
+    this.#leases.requireNewReplies();
     this.#reconfiguration.committed(membership);
     this.#resumeWrites();
   }

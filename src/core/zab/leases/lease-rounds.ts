@@ -25,7 +25,7 @@ export class LeaseRounds {
   #round = 0;
   #startedMs = Number.NEGATIVE_INFINITY;
   #holders: readonly number[] = [];
-  /** The first round with these holders. */
+  /** The first round whose replies show that only these holders have an extension. */
   #holdersRound = 0;
   /** The end of their extension, once a quorum has promised it. */
   #extendedUntilMs: number | undefined;
@@ -71,7 +71,16 @@ export class LeaseRounds {
     this.#servingSinceMs = Math.min(this.#servingSinceMs, this.#context.nowMs);
     // The first quorum of a term is usually about to grow.
     if (this.#holders.length > 0) this.#chooseHolders();
+    this.requireNewReplies();
     this.#start();
+  }
+
+  /**
+   * Call it when a voter may have assumed promises. Earlier replies must not release those, because a member can have
+   * obtained an extension during a silence since its last reply.
+   */
+  requireNewReplies(): void {
+    this.#holdersRound = this.#round + 1;
   }
 
   left({ isObserver, phase, sid }: ServedLearner): void {
@@ -105,7 +114,7 @@ export class LeaseRounds {
     const holders = heard.every(({ makesPromises }) => makesPromises) ? running.filter(isNeeded) : [];
     if (holders.join() === this.#holders.join()) return false;
     this.#holders = holders;
-    this.#holdersRound = this.#round + 1;
+    this.requireNewReplies();
     this.#extendedUntilMs = undefined;
     return true;
   }

@@ -6,6 +6,7 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { ENSEMBLE_OPTIONS } from "../../../support/zab/ensemble-defaults.ts";
 import { hasNode } from "../../../support/zab/findings.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 import { memberLine, RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
@@ -15,7 +16,8 @@ const STEP_MS = 250;
 
 /** An ensemble that the last voter leads, with a client of server `sid` that holds a lock. */
 function lockedAt(sid: number, down: readonly number[], voters = 3): [PeerCluster, HarnessClient] {
-  const cluster = servingCluster(voters, 0, { ensemble: { detectionTimeMs: 1200 }, server: RECONFIG_OPEN });
+  const ensemble = { detectionTimeMs: 1200, rules: { ...ENSEMBLE_OPTIONS.rules, allowsStandalone: false } };
+  const cluster = servingCluster(voters, 0, { ensemble, server: RECONFIG_OPEN });
   cluster.kill(...down);
   const client = cluster.connect(sid, TIMEOUT_MS);
   expect(zk.create(client, "/lock", { flags: 1 })).toBe(0);
@@ -186,4 +188,28 @@ test("a promise to a member that has just left is not released in a long term", 
   cluster.step(3, { kind: "linkDown", link: link!, reason: "reset" });
   run(cluster, client, 9000);
   expect([client.isClosed, hasNode(cluster, 3, "/lock")]).toEqual([false, true]);
+});
+
+test.each<[string, (cluster: PeerCluster) => void]>([
+  [
+    "restarts",
+    (cluster) => {
+      cluster.kill(1);
+      cluster.start(1);
+    },
+  ],
+  ["is removed", (cluster) => expect(reconfig(cluster.connect(3), { leavingServers: "1,2" })).toBe(0)],
+])("a promise made during a silence holds if its voter %s", (_name, change) => {
+  const [cluster, client] = lockedAt(2, []);
+  cluster.block(3, 2);
+  cluster.block(2, 3);
+  run(cluster, client, 2000);
+  // Server 1 misses the leader for long enough to make a promise, but not to report it.
+  cluster.stall(3, 900, () => {}, 100);
+  change(cluster);
+  run(cluster, client, 2000);
+  expect([cluster.peer(3).currentEpoch, client.isClosed]).toEqual([1, false]);
+  run(cluster, client, 3000);
+  cluster.advance(TIMEOUT_MS / 6);
+  expect([client.isClosed, hasNode(cluster, 3, "/lock")]).toEqual([true, true]);
 });
