@@ -121,7 +121,8 @@ export class LeaderMonitor {
     if (this.#context.isStopping) return;
     const overdue = this.#countMissed(learner);
     if (overdue >= 0 && this.#leaveMaster(learner)) return;
-    if (overdue < 0 || (overdue >= EAGER_REPORTS && overdue % (CHECKS / 2) !== 0)) {
+    const isReportDue = !this.#isReporting || overdue < EAGER_REPORTS || overdue % (CHECKS / 2) === 0;
+    if (overdue < 0 || !isReportDue) {
       this.#requestPromises(learner);
       return;
     }

@@ -48,6 +48,19 @@ test("a silent leader also gets three times the measured flush", () => {
   expect(cluster.peer(1).leaderSid).toBe(2);
 });
 
+test.each([5000, 5200, 5400])("a silent leader is reported at once after a disk stall of %i ms", (ms) => {
+  const cluster = servingCluster(3);
+  cluster.slowDisks.add(1);
+  cluster.mute(3);
+  cluster.advance(ms + 100);
+  cluster.slowDisks.delete(1);
+  cluster.step(1, { kind: "flushProbed" });
+  expect(cluster.peer(1).leaderSid).toBe(3);
+  // The next check measures a fast flush, and the one after it reports.
+  cluster.advance(400);
+  expect(cluster.peer(1).leaderSid).toBe(2);
+});
+
 test.each<[string, (cluster: PeerCluster) => void]>([
   ["its followers cannot reach each other", (cluster) => cluster.cut(1, 2)],
   ["a follower is stopping", (cluster) => cluster.step(1, { kind: "stopping" })],
