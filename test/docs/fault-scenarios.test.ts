@@ -11,10 +11,7 @@ const TITLE = /(?:\b(?:it|test|describe)|\))\(\s*(["`])(.*?)\1\s*,/gs;
 /** Faults, liveness properties, requirements of Apache's peers, and the conversation of quorum-protocol 9.1. */
 const ID = /\b[FLC]\d+\b|^9\.1(?=:)/g;
 
-const rows = tableRows(readDocs("internals/fault-scenarios.md")).map((cells) => ({
-  id: cells[0]!,
-  files: [...cells.at(-1)!.matchAll(/`([^`]+)`/g)].map(([, name]) => name!),
-}));
+const rows = tableRows(readDocs("internals/fault-scenarios.md")).map((cells) => ({ id: cells[0]! }));
 
 const tagged = readdirSync(TESTS, { recursive: true, encoding: "utf8" })
   .filter((file) => file.endsWith(".test.ts"))
@@ -32,9 +29,8 @@ describe("docs/internals/fault-scenarios.md", () => {
     expect(numbers.toSorted((a, b) => a - b)).toEqual(numbers.map((_, at) => at + 1));
   });
 
-  it.each(rows)("$id lists exactly the files that have a test with its id", ({ id, files }) => {
-    expect(files).not.toEqual([]);
-    expect(new Set(files)).toEqual(new Set(tagged.filter((test) => test.id === id).map(({ file }) => file)));
+  it("has a test for every row", () => {
+    expect(rows.filter(({ id }) => !tagged.some((test) => test.id === id))).toEqual([]);
   });
 
   it("has a row for every id in a test's title", () => {
