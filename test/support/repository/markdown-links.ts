@@ -6,9 +6,12 @@ export function proseOf(root: string, page: string): string {
   return readFileSync(join(root, page), "utf8").replace(/^```.*?^```/gms, "");
 }
 
+/** Matches an inline link, the definition of a reference link, or an HTML link, unless its target has a scheme. */
+const RELATIVE_LINK = /(?:\]\(|^\[[^\]\n]+\]: +|\b(?:href|src)=")(?![a-z]+:)([^)"\s]+)/gm;
+
 /** The targets of a page's relative links and images, as paths from `root` with their anchors. */
 export function linksOf(root: string, page: string): string[] {
-  return [...proseOf(root, page).matchAll(/\]\((?![a-z]+:)([^)\s]+)\)/g)].map(([, target]) =>
+  return [...proseOf(root, page).matchAll(RELATIVE_LINK)].map(([, target]) =>
     target!.startsWith("#") ? page + target : posix.join(posix.dirname(page), target!),
   );
 }
