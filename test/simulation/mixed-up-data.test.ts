@@ -144,30 +144,6 @@ it.each([
     }),
 );
 
-it.each([
-  ["joins a serving quorum", 0],
-  ["completes a quorum", 1],
-])(
-  "an outdated member without a lineage %s, although the clocks were set back and its znodes deleted",
-  { timeout: 120_000 },
-  (_, stopped) =>
-    withEnsemble(3, [], async (ensemble) => {
-      const [outdated, ...others] = ensemble.members as [VirtualMember, ...VirtualMember[]];
-      await restart(ensemble, ensemble.members);
-      for (const member of ensemble.members) member.clocks.jump(-3_600_000);
-      await ensemble.write();
-      const files = [...ensemble.files(outdated)].filter(([name]) => !name.startsWith("safety."));
-      await ensemble.replace(outdated, new Map(files));
-      await ensemble.settle();
-      const { client } = ensemble.cluster.client([ensemble.leader.sid]);
-      await ensemble.cluster.clock.runUntil(client.delete(ensemble.writes.pop()!).then(() => client.close()));
-      await ensemble.write();
-      for (const member of others.slice(0, stopped)) member.kill();
-      await restart(ensemble, [outdated]);
-      expect(ensemble.members.map((each) => ensemble.hasDoubt(each))).toEqual([true, false, false]);
-    }),
-);
-
 it("an empty member does not wait for an absent voter", { timeout: 120_000 }, () =>
   withEnsemble(3, ["tickTime=2000"], async (ensemble) => {
     const running = ensemble.members.slice(0, 2);
@@ -179,4 +155,45 @@ it("an empty member does not wait for an absent voter", { timeout: 120_000 }, ()
     await ensemble.cluster.clock.advance(500);
     expect(running.map((each) => ensemble.served(each))).toEqual([ensemble.writes, ensemble.writes]);
   }),
+);
+
+it.each([
+  ["one at a time", 3_000],
+  ["on two of three stopped members", 1_000],
+])(
+  "a wrong dataDir is corrected %s, although a health check has used more zxids than the real data",
+  { timeout: 60_000 },
+  (order, gapMs) =>
+    withEnsemble(3, [], async (ensemble) => {
+      const { cluster, members } = ensemble;
+      await restart(ensemble, members);
+      for (let count = 0; count < 3; count++) await ensemble.write();
+      const real = new Map(
+        [...ensemble.files(ensemble.leader)].filter(([name]) => !/^(safety|dropped)\./.test(name)),
+      );
+      const { writes } = ensemble;
+      ensemble.writes = [];
+      for (const member of members) await ensemble.replace(member, new Map());
+      await cluster.clock.advance(BEYOND_SKEW_MS);
+      await restart(ensemble, members);
+      const { leader } = ensemble;
+      for (let count = 0; count < 5; count++) {
+        const { client } = cluster.client([leader.sid]);
+        await cluster.clock.runUntil(client.create("/canary"));
+        await cluster.clock.runUntil(client.delete("/canary"));
+        await cluster.clock.runUntil(client.close());
+      }
+      await cluster.clock.advance(500);
+
+      const followers = members.filter((each) => each !== leader);
+      const isRolling = order === "one at a time";
+      if (!isRolling) for (const member of members) member.kill();
+      for (const member of isRolling ? [...followers, leader] : [leader, ...followers]) {
+        if (isRolling || member !== leader) await ensemble.replace(member, real);
+        member.start();
+        await cluster.clock.advance(gapMs);
+      }
+      await cluster.clock.advance(6_000);
+      expect(followers.map((each) => ensemble.served(each))).toEqual([writes, writes]);
+    }),
 );

@@ -4,7 +4,6 @@ import {
   type EpochStart,
   electedAtMs,
   type History,
-  hasChangesAfter,
   hasEpoch,
   isEmpty,
   isStandalone,
@@ -45,28 +44,14 @@ export function hasIds({ epochs }: Lineage): boolean {
 }
 
 /**
- * Whether the two histories seem to be of two ensembles: both began from nothing, or one did, has none of the other's
- * oldest znodes, and times or addresses disagree too. That keeps out no history that {@link mayPrecede} the other.
+ * Whether the two histories are of two ensembles: both began from nothing, or one did and has none of the other's oldest
+ * znodes. Times and addresses alone never suffice.
  */
 export function areForeign(a: History, b: History): boolean {
   if (!haveEnsembleData(a, b) || !suggestOtherOrigins(a, b)) return false;
   const [founded, other] = originOf(a.lineage) ? [a, b] : [b, a];
   if (!originOf(founded.lineage)) return false;
   return originOf(other.lineage) !== undefined || Boolean(founded.root && other.root?.oldest.length);
-}
-
-/**
- * Whether the zxids allow `a` to be an earlier state of `b`, which has since deleted all of its oldest znodes. Then only a
- * time or an address says that they are of two ensembles.
- */
-export function mayPrecede(a: History, b: History): boolean {
-  if (!a.root || !b.root || (originOf(a.lineage) && originOf(b.lineage))) return false;
-  if (a.currentEpoch > b.currentEpoch || hasChangesAfter(a, lastShared(a, b))) return false;
-  const sampledThrough = a.root.oldest[SAMPLED_MAX - 1]?.czxid ?? a.root.zxid;
-  return (
-    b.root.oldest.every(({ czxid }) => czxid > sampledThrough) &&
-    a.root.oldest.every(({ czxid }) => b.root!.hasDeleted && txnAtOrBelow(b.lineage, czxid) === czxid)
-  );
 }
 
 /** Whether times, addresses or znodes suggest that the two histories are of two ensembles. */

@@ -12,7 +12,6 @@ import {
   hasIds,
   haveConflictingZnodes,
   lastShared,
-  mayPrecede,
   originOf,
   provesLossIn,
   reuses,
@@ -58,8 +57,7 @@ export type HistoryVerdict = Join | HistoryRejection;
 
 /** Decides whether the member with the history `own` follows a leader, and what becomes of its txns. */
 export function judge(own: History, leader: History): HistoryVerdict {
-  const isForeign = areForeign(own, leader) && !mayPrecede(own, leader);
-  if (isForeign || supersedes(own, leader)) return otherEnsemble(own, leader);
+  if (areForeign(own, leader) || supersedes(own, leader)) return otherEnsemble(own, leader);
   const verdict = judgeTxns(own, leader);
   const isSuspect = areSuspect(own, leader);
   // The missing txns may be another ensemble's, so they do not prove a loss in this one.
@@ -171,15 +169,14 @@ export function aheadOfEnsemble(
  * How two servers stand to each other in an election. While every disk keeps its data, they are `compatible`.
  *
  * - `foreign`: they belong to different ensembles.
- * - `conflicting`: their trees seem to have two origins. Neither elects the other, but each joins the other's quorum.
+ * - `conflicting`: their trees cannot have one origin. Neither elects the other, but each joins the other's quorum.
  * - `diverged`: each has committed changes that the other's history leaves out.
  * - `behind`: `own` has less to lose, but its vote could win.
  */
 export type Relation = "compatible" | "foreign" | "conflicting" | "diverged" | "behind";
 
 export function relationOf(own: History, other: History): Relation {
-  if (areForeign(own, other) && !mayReplace(own, other) && !mayReplace(other, own))
-    return mayPrecede(own, other) ? "conflicting" : "foreign";
+  if (areForeign(own, other)) return "foreign";
   if (own.lastZxid > ZXID_ZERO && supersedes(other, own)) {
     const couldWin = (own.currentEpoch - other.currentEpoch || own.lastZxid - other.lastZxid) >= 0;
     return couldWin || suggestOtherOrigins(own, other) ? "behind" : "compatible";
@@ -197,12 +194,6 @@ export function relationOf(own: History, other: History): Relation {
     ? other.lastZxid > ZXID_ZERO
     : lacksTxns && (areMembers || own.standaloneAfter !== undefined);
   return isBehind && own.currentEpoch >= other.currentEpoch && own.currentEpoch > 0 ? "behind" : "compatible";
-}
-
-/** Whether the two may form a quorum despite a suspicion: `later` wins, and only its files were written by a member. */
-function mayReplace(later: History, earlier: History): boolean {
-  const wins = later.lastZxid > earlier.lastZxid && mayPrecede(earlier, later);
-  return wins && later.provenance === "member" && earlier.provenance !== "member";
 }
 
 /**

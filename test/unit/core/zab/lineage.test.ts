@@ -335,43 +335,6 @@ it.each([
   expect(judge(own, restored)).toMatchObject(joins(evidence, ZXID_ZERO, true));
 });
 
-describe("without a common epoch or znode", () => {
-  const withRoot = (own: History, czxid: Zxid, hasDeleted = true): History => ({
-    ...own,
-    root: { zxid: own.lastZxid, hasDeleted, oldest: [{ czxid, ctime: 60_000 }] },
-  });
-  const older = withRoot(migrated(z(2, 9), 2, 900), z(1, 5));
-  const moved = withRoot({ ...MEMBER, provenance: "non-member" }, z(1, 5));
-  const founded = (first = z(1, 20), second = z(2, 20)): History =>
-    withRoot(history([OTHER_ORIGIN, start(2, first), start(3, second)]), z(3, 2));
-  const later = withRoot(history([start(200, z(199, 7))]), z(150, 2));
-
-  it.each<[string, History, History, string[]]>([
-    ["a clock", older, founded(), ["compatible", "compatible"]],
-    ["an address", moved, later, ["compatible", "compatible"]],
-    [
-      "the leader's address, but does not elect that leader",
-      { ...moved, provenance: "member" },
-      { ...later, provenance: "non-member" },
-      ["conflicting", "foreign"],
-    ],
-  ])("a possible earlier state joins in doubt despite %s", (_, own, leader, relations) => {
-    expect(judge(own, leader)).toMatchObject(joins("doubtful", ZXID_ZERO, true));
-    expect([relationOf(own, leader), relationOf(leader, own)]).toEqual(relations);
-  });
-
-  it.each<[string, History, History]>([
-    ["has never deleted a znode", older, withRoot(founded(), z(3, 2), false)],
-    ["has a znode that the member should have", older, withRoot(founded(), z(2, 3))],
-    ["lacks the create of the member's znode", older, founded(z(1, 4))],
-    ["lacks the member's last change", older, founded(z(1, 20), z(2, 8))],
-    ["has another origin", moved, founded()],
-  ])("a member stays out if the leader %s", (_, own, leader) => {
-    expect(judge(own, leader)).toMatchObject(staysOut("other-ensemble"));
-    expect([relationOf(own, leader), relationOf(leader, own)]).toEqual(["foreign", "foreign"]);
-  });
-});
-
 it("a stored epoch that the log contradicts is dropped at startup", () => {
   const lineage = { epochs: [ORIGIN, start(2, z(1, 4))], joined: [] };
   expect(new LineageTracker({ lineage, committed: ZXID_ZERO }, z(1, 6)).lineage.epochs).toEqual([ORIGIN]);
