@@ -81,8 +81,8 @@ export class Database {
   #snapshotZxid: Zxid | undefined;
   #snapshotDigest: ZxidDigest | undefined;
   #lastReplayed: LoggedTxn | undefined;
-  /** The last epoch with a digest mismatch, and whether its leader's charset has explained that. */
-  #mismatch: { readonly epoch: number; readonly isAscii: boolean } | undefined;
+  /** The first checked mismatch of an epoch, and whether its leader's charset has explained that. */
+  #mismatch: { readonly zxid: Zxid; readonly isAscii: boolean } | undefined;
 
   constructor(options: DatabaseOptions) {
     this.tree = new DataTree(options);
@@ -232,10 +232,11 @@ export class Database {
     if (digest.version !== DIGEST_VERSION) return "unknown";
     if (digests.sum.equals(digest.treeDigest)) return "agrees";
     // An epoch has one leader and therefore one charset, so the tree is walked only once for it.
-    const epoch = epochOf(this.lastProcessedZxid);
-    if (this.#mismatch?.epoch === epoch) return this.#mismatch.isAscii ? "unknown" : "differs";
-    this.#mismatch = { epoch, isAscii: this.tree.asciiTreeDigest().equals(digest.treeDigest) };
-    return this.#mismatch.isAscii ? "agrees" : "differs";
+    const zxid = this.lastProcessedZxid;
+    if (this.#mismatch === undefined || epochOf(this.#mismatch.zxid) !== epochOf(zxid))
+      this.#mismatch = { zxid, isAscii: this.tree.asciiTreeDigest().equals(digest.treeDigest) };
+    if (!this.#mismatch.isAscii) return "differs";
+    return this.#mismatch.zxid === zxid ? "agrees" : "unknown";
   }
 
   #beginLoad(): void {

@@ -267,8 +267,9 @@ describe("a leader whose default charset is ASCII has computed the digests of th
 
   it.each([
     ["a complete log has no gap", ZXIDS, undefined],
+    ["a complete log replaces a damaged snapshot between the epochs", ZXIDS, undefined],
     ["a missing end of the first epoch is still found", ZXIDS.toSpliced(1, 1), ZXIDS[0]],
-  ])("%s", async (_, kept, gapAfter) => {
+  ])("%s", async (title, kept, gapAfter) => {
     const [utf8, ascii] = [newDatabase(), newDatabase()];
     const records = ZXIDS.map((zxid, at) => {
       const create = (top: string) =>
@@ -285,6 +286,7 @@ describe("a leader whose default charset is ASCII has computed the digests of th
       `${DIR}/log.100000001`,
       logBytes(kept, (zxid) => records[ZXIDS.indexOf(zx(zxid))]!),
     );
+    if (title.includes("damaged")) disk.put(`${DIR}/snapshot.200000000`, Buffer.alloc(100, 1));
     const { lastZxid, epochGap } = await recover(options);
     expect([lastZxid, epochGap?.after]).toEqual([ZXIDS[3], gapAfter]);
   });
