@@ -107,7 +107,8 @@ export class ClientHold {
       this.#retired = undefined;
       this.#zxid = retired.database.lastProcessedZxid;
       member.outbox.withhold();
-      this.#clients = new HeldClients(member.machineOptions(), retired.detachClients());
+      const { holdTimeMs } = member.options.ensemble;
+      this.#clients = new HeldClients(member.machineOptions(), retired.detachClients(), holdTimeMs);
     }
     if (this.#clients !== undefined && this.#clients.database !== member.database)
       this.#clients.moveTo(member.machineOptions());

@@ -63,12 +63,15 @@ export class HeldClients {
   readonly #inputs: Input[] = [];
   readonly #deadlines = new Map<ConnectionId, number>();
   readonly #unrenewed = new Set<ConnectionId>();
+  readonly #handshakeWaitMaxMs: number;
   #pipeline: Pipeline;
   #nextDeadline = NEVER;
   #inputBytes = 0;
   #txns = 0;
 
-  constructor(options: MachineOptions, state: KeptClients) {
+  /** @param handshakeWaitMaxMs applies even if the hold is renewed, because a client waits at each member in turn */
+  constructor(options: MachineOptions, state: KeptClients, handshakeWaitMaxMs: number) {
+    this.#handshakeWaitMaxMs = handshakeWaitMaxMs;
     this.#pipeline = pipelineOf(options, state);
     for (const connection of state.connections) this.#keep(connection);
     for (const input of state.inputs) this.step(input);
@@ -158,7 +161,8 @@ export class HeldClients {
     try {
       const { timeOut } = decodeConnectRequest(bytes, options.fieldBytesMax).record;
       const bounds = timeoutBounds(options.tickTimeMs, options.timeoutMinMs, options.timeoutMaxMs);
-      this.#limit(connection, turn.elapsedMs + negotiateTimeout(timeOut, bounds) * HANDSHAKE_WAIT);
+      const waitMs = Math.min(negotiateTimeout(timeOut, bounds) * HANDSHAKE_WAIT, this.#handshakeWaitMaxMs);
+      this.#limit(connection, turn.elapsedMs + waitMs);
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
       connections.closeMalformed(connection, `its first frame is not a ConnectRequest: ${error.message}`);

@@ -24,6 +24,17 @@ describe("a successor that waits for its disk", () => {
     expect([zk.create(clients[1]!, "/after"), cluster.peer(1).currentEpoch]).toEqual([0, 2]);
   });
 
+  test("makes no handshake wait for longer than the hold time", () => {
+    const cluster = servingCluster(3);
+    handOver(cluster);
+    const client = cluster.open(2);
+    client.send(connectPayload({ timeoutMs: 30_000 }));
+    cluster.advance(1900);
+    expect(client.isClosed).toBe(false);
+    cluster.advance(100);
+    expect(client.isClosed).toBe(true);
+  });
+
   test("gives up as soon as its followers have", () => {
     const cluster = servingCluster(3);
     handOver(cluster);
