@@ -9,8 +9,11 @@ const root = new URL("../..", import.meta.url).pathname;
 /** These load the Kerberos library, which keeps state for the life of its process. Each has a realm of its own. */
 const KERBEROS = ["test/interop/sasl/*.test.ts", "test/interop/ensemble/quorum-security.test.ts"];
 
-/** This has a bound on the time of a rejection, so it runs after the other files have left the processors free. */
-const LAST = ["test/interop/reliability/limits.test.ts"];
+/**
+ * These run one at a time after the other files, because they need free processors. One has a bound on the time of a
+ * rejection, and the other writes about a gigabyte.
+ */
+const LAST = ["test/interop/reliability/limits.test.ts", "test/interop/reliability/memory-cap.test.ts"];
 
 const { include, exclude } = filesOf("interop");
 
@@ -32,7 +35,7 @@ export default defineConfig({
     projects: [
       project({ name: "interop", include, exclude: [...exclude, ...KERBEROS, ...LAST] }),
       project({ name: "kerberos", include: KERBEROS, isolate: true }),
-      project({ name: "last", include: LAST, sequence: { groupOrder: 1 } }),
+      project({ name: "last", include: LAST, maxWorkers: 1, sequence: { groupOrder: 1 } }),
     ],
     globalSetup: [FRESH_BUILD, "test/support/servers/class-archives.ts"],
     // Each file runs several servers, so memory sets a limit where cores do not.
