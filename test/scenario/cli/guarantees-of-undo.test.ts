@@ -1,0 +1,213 @@
+// What an undo guarantees, checked through every front end that offers it.
+
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { createQuota } from "../../../src/actions/quota.ts";
+import type { Client } from "../../../src/client/client.ts";
+import { OPEN_ACL, op, parseAcl } from "../../../src/client/index.ts";
+import { zxidText } from "../../../src/protocol/zxid.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import { type FrontEnds, startFrontEnds, UNDO_DRY_RUNS, UNDOS } from "../../support/cli/front-ends.ts";
+import {
+  aclOf,
+  anyone,
+  at,
+  menagerie,
+  newRoot,
+  newTree,
+  overwriteLarge,
+  protect,
+  rowsOf,
+  size,
+  useFrontEnds,
+  zk,
+  zxidsOf,
+} from "../../support/cli/shared-front-ends.ts";
+
+useFrontEnds();
+
+describe.each(rowsOf(UNDOS))("an undo through the %s", (name, undo) => {
+  test.each(["path", "zxid"])(
+    "restores a subtree that was deleted znode by znode, given its %s",
+    async (kind) => {
+      const [root, other] = [await newTree(3), await newTree(1)];
+      await anyone.delete(`${other}/b0/n0`);
+      await anyone.deleteAll(root, {
+        batchSize: 1,
+        onProgress: () => void zk.set(other, "written meanwhile"),
+      });
+      const zxid = kind === "zxid" ? (await zxidsOf(root)).at(-1) : undefined;
+      expect([await undo(root, { zxid }), await size(root), await size(other)]).toEqual([true, 34, 11]);
+      expect((await zk.getText(other)).value).toBe("written meanwhile");
+    },
+  );
+
+  test("reverts a whole import, and nothing else that its session or others wrote", async () => {
+    const [source, file] = [await newTree(3), join(at.directory, "export.json")];
+    await menagerie("export", source, file);
+    expect((await at.shell("import", file, `${source}/copy`)).code).toBe(0);
+    await zk.set(source, "later");
+    const zxids = await zxidsOf(`${source}/copy`);
+    expect(zxids.length).toBe(34);
+    expect([await undo(source, { zxid: zxids[20] }), await size(source)]).toEqual([true, 34]);
+    expect((await zk.getText(source)).value).toBe("later");
+  });
+
+  test("of several txns is itself undone as a whole", async () => {
+    const root = await newTree(1);
+    const before = zxidText(zk.lastZxid);
+    for (const name of ["n0", "n1"]) await zk.setAcl(`${root}/b0/${name}`, parseAcl("world:anyone:cdra"));
+    expect(await undo(root, { from: before })).toBe(true);
+    expect(await undo(root, { zxid: (await zxidsOf(root)).at(-1) })).toBe(true);
+    for (const name of ["n0", "n1"]) expect(await aclOf(`${root}/b0/${name}`)).toBe("world:anyone:cdra");
+  });
+
+  test.each<[string, string, (root: string) => Promise<unknown>]>([
+    ["write a znode", "cdra", (root) => zk.set(`${root}/b0`, "new")],
+    ["delete a child", "crwa", (root) => zk.create(`${root}/b0/new`)],
+    ["change an ACL", "cdrwa", (root) => zk.setAcl(`${root}/b0`, parseAcl("world:anyone:cdrw"))],
+  ])("of several txns changes nothing if you may not %s", async (_case, perms, change) => {
+    const root = await newTree(1);
+    if (perms !== "cdrwa") await protect(`${root}/b0`, perms);
+    const from = await overwriteLarge(root);
+    await change(root);
+    expect(await UNDO_DRY_RUNS[name]!(at, root, from)).toMatch(/would be rejected: You may not .*\/b0/);
+    expect(await UNDOS[name]!(at, root, { from })).toMatch(/You may not .*\/b0.* Nothing was changed/);
+    expect((await zk.getText(root)).value).toBe("new");
+  });
+
+  test("of several txns warns of a hard quota, and passes one that is not enforced", async () => {
+    const root = await newTree(1);
+    const from = await overwriteLarge(root);
+    await createQuota(zk, root, { count: -1, bytes: -1, countHardLimit: -1, byteHardLimit: 1_000_000 });
+    expect(await UNDO_DRY_RUNS[name]!(at, root, from)).toMatch(/hard quota is 1000000.*enforceQuota/);
+    expect([await undo(root, { from }), (await zk.exists(root))!.dataLength]).toEqual([true, 600_000]);
+    await zk.multi([root, `${root}/a`].map((path) => op.set(path, "new")));
+    expect((await menagerie("undo", root, "--from", from, "--yes")).err).toContain("With enforceQuota");
+  });
+
+  test("of one txn reports in a dry run whether it would be rejected, and changes no znode", async () => {
+    const root = await newTree(1);
+    const from = zxidText(zk.lastZxid);
+    await zk.set(root, "new");
+    const before = await zk.exists(root);
+    expect(await UNDO_DRY_RUNS[name]!(at, root, from)).not.toContain("rejected");
+    expect(await zk.exists(root)).toEqual(before);
+    const locked = await newTree(1);
+    await protect(locked, "cdra");
+    const since = zxidText(zk.lastZxid);
+    await zk.set(locked, "new");
+    expect(await UNDO_DRY_RUNS[name]!(at, locked, since)).toContain(`rejected: You may not write ${locked}`);
+  });
+
+  test("reverts only one of the creates of an ordinary client", async () => {
+    const root = newRoot();
+    for (const path of [root, `${root}/a`, `${root}/b`]) await anyone.create(path);
+    expect([await undo(root, { zxid: (await zxidsOf(root))[1] }), await size(root)]).toEqual([true, 2]);
+  });
+});
+
+describe("an undo from the files, to an ACL that does not let you read,", () => {
+  let onDisk: FrontEnds;
+  let zk: Client;
+  const undo = (...args: string[]) =>
+    onDisk.menagerie("undo", ...args, "--yes", "--data-dir", join(at.directory, "data"));
+  const newZnode = async () => (await zk.create(newRoot(), { data: "old" })).path;
+
+  beforeAll(async () => {
+    onDisk = await startFrontEnds(
+      { dataDir: join(at.directory, "data"), forceSync: "no" },
+      { disk: createNodeDisk(SILENT_LOG) },
+    );
+    zk = onDisk.zk;
+  });
+  afterAll(() => onDisk.close());
+
+  test.each([
+    ["cdwa", 0, "old"],
+    ["cdw", 1, "new"],
+  ])("with the permissions %s has the exit code %i, and leaves the %s value", async (perms, code, value) => {
+    const root = await newZnode();
+    await zk.setAcl(root, parseAcl(`auth::cdrwa,world:anyone:${perms}`));
+    const from = zxidText(zk.lastZxid);
+    await zk.setAcl(root, OPEN_ACL);
+    await zk.set(root, "new");
+    expect([(await undo("--from", from, root)).code, await zk.getText(root)]).toMatchObject([
+      code,
+      { value, stat: { aversion: 3 - code } },
+    ]);
+  });
+
+  test.each([
+    ["cdwa", "Undone with 3 changes"],
+    ["cdw", "The undo made 3 changes, but new sequential children"],
+  ])("with the permissions %s restores sequential children", async (perms, result) => {
+    const root = await newZnode();
+    for (const _ of [1, 2, 3]) await zk.create(`${root}/n-`, { mode: "persistent-sequential" });
+    await zk.delete(`${root}/n-0000000000`);
+    await zk.setAcl(root, parseAcl(`auth::cdrwa,world:anyone:${perms}`));
+    await zk.deleteAll(root);
+    const { out, err } = await undo(root);
+    expect([out + err, await zk.countDescendants(root)]).toEqual([expect.stringContaining(result), 2]);
+  });
+});
+
+test("undo PATH restores a deletion that stopped midway, and keeps the applications' writes", async () => {
+  const root = await newTree(3);
+  const enqueue = async (job: number) => void (await zk.create(`${root}/b2/job${job}`));
+  await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
+  await zk.set(root, "newer");
+  await enqueue(0);
+  await zk.delete(`${root}/b2/n0`);
+  await anyone.deleteAll(`${root}/b1`, { batchSize: 1 });
+  for (const job of [1, 2, 3]) await enqueue(job).then(() => zk.delete(`${root}/b2/n${job}`));
+  expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 22 changes");
+  expect((await menagerie("undo", root, "--yes")).out).toContain("nothing to undo");
+  expect([await size(root), (await zk.getText(root)).value]).toEqual([34, "newer"]);
+});
+
+test("undo PATH prefers a recent partial deletion to an older one that was undone", async () => {
+  const root = await newTree(3);
+  await anyone.deleteAll(root);
+  await menagerie("undo", root, "--yes");
+  await zk.set(`${root}/b0/n0`, "newer");
+  await zk.create(`${root}/b0/added`);
+  await anyone.deleteAll(`${root}/b0`, { batchSize: 1 });
+  expect((await menagerie("undo", root, "--yes")).out).toContain("Undone with 12 changes");
+  expect([await size(root), (await zk.getText(`${root}/b0/n0`)).value]).toEqual([35, "newer"]);
+});
+
+test("undo PATH does not take one recreated znode in each branch for an undone deletion", async () => {
+  const root = await newTree(14);
+  const tops = Array.from({ length: 14 }, (_, at) => `${root}/b${at}`);
+  const paths = tops.flatMap((top) => [...Array.from({ length: 10 }, (_, at) => `${top}/n${at}`), top]);
+  await anyone.multi([...paths, root].map((path) => op.delete(path)));
+  await zk.multi([root, ...tops, ...tops.map((top) => `${top}/n0`)].map((path) => op.create(path)));
+  await anyone.delete(`${root}/b0/n0`);
+  const { out, err } = await menagerie("undo", root, "--dry-run");
+  expect(out + err).toContain("before its deletion began");
+});
+
+test("undo PATH names the deletions that it leaves out, with a command that reverts them", async () => {
+  const follow = ({ err }: { err: string }) =>
+    menagerie(.../undo --from \S+ --to \S+ [/\w]+/.exec(err)![0].split(" "), "--yes", "--partial");
+  const root = await newTree(2);
+  await zk.delete(`${root}/b1/n0`);
+  await zk.set(root, "newer");
+  await anyone.deleteAll(root);
+  const undone = await menagerie("undo", root, "--yes");
+  expect([undone.err, await size(root)]).toEqual([
+    expect.stringMatching(/leaves out 1 earlier deletion.*b1\/n0/),
+    22,
+  ]);
+  await follow(undone);
+  expect([await size(root), (await zk.getText(root)).value]).toEqual([23, "newer"]);
+});
+
+test("undo --txn reverts one txn of an operation", async () => {
+  const root = await newTree(1);
+  await anyone.deleteAll(root, { batchSize: 1 });
+  await menagerie("undo", (await zxidsOf(root)).at(-1)!, "--txn", "--yes");
+  expect(await size(root)).toBe(1);
+});
