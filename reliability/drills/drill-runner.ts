@@ -60,12 +60,11 @@ export class DrillRunner {
     return compareOutcomes(ours, apache, this.#options.toleranceMs);
   }
 
-  /** Runs a drill once on both products, at the same time, so that other work on the machine slows both alike. */
-  async compare(name: string, source: unknown): Promise<DrillComparison> {
-    const [ours, apache] = await Promise.all([
-      this.run(name, source, "menagerie"),
-      this.run(name, source, "apache"),
-    ]);
+  /** Runs a drill once on both products, usually at the same time, so that other work slows both alike. */
+  async compare({ name, isCpuBound }: Drill): Promise<DrillComparison> {
+    const ourRun = this.run(name, name, "menagerie");
+    if (isCpuBound) await ourRun;
+    const [ours, apache] = await Promise.all([ourRun, this.run(name, name, "apache")]);
     return { name, ours, apache, ...this.judge(ours, apache) };
   }
 

@@ -92,8 +92,9 @@ async function main(): Promise<number> {
   }
   const finished = new Map<string, DrillComparison>();
   const inOrder = (): DrillComparison[] => drills.flatMap(({ name }) => finished.get(name) ?? []);
-  const compare = async ({ name }: Drill): Promise<void> => {
-    const comparison = await runner.compare(name, name);
+  const compare = async (drill: Drill): Promise<void> => {
+    const { name } = drill;
+    const comparison = await runner.compare(drill);
     const details = comparison.findings.map(({ text }) => `\n  ${text}`).join("");
     console.error(
       `${name}: ${verdictText(comparison)} (${totalOf(comparison.ours.acknowledged)} writes)${details}`,

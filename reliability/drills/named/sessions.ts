@@ -261,6 +261,7 @@ export const DRILLS: readonly Drill[] = [
     name: "busy-failovers",
     summary: "The leader is killed 30 times at 5,000 writes a second.",
     observers: 1,
+    isCpuBound: true,
     run: (op) => busyFailovers(op, 30),
   },
   {
