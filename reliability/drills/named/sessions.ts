@@ -161,21 +161,24 @@ export const DRILLS: readonly Drill[] = [
       op.heal();
     },
   ),
-  withoutElection(
-    "busy-machine-causes-no-election",
-    "Twenty busy loops for each processor compete with the servers.",
-    async (op) => {
-      const loops = Array.from({ length: 20 * availableParallelism() }, () =>
-        spawnChild(["sh", "-c", "while :; do :; done"]),
-      );
-      const stop = new AbortController();
-      const writer = op.withClient(1, (client) => writeAtRate(op, client, 2000, 100, stop.signal));
-      await op.wait(20_000);
-      for (const loop of loops) loop.kill("SIGKILL");
-      stop.abort();
-      await writer;
-    },
-  ),
+  {
+    ...withoutElection(
+      "busy-machine-causes-no-election",
+      "Twenty busy loops for each processor compete with the servers.",
+      async (op) => {
+        const loops = Array.from({ length: 20 * availableParallelism() }, () =>
+          spawnChild(["sh", "-c", "while :; do :; done"]),
+        );
+        const stop = new AbortController();
+        const writer = op.withClient(1, (client) => writeAtRate(op, client, 2000, 100, stop.signal));
+        await op.wait(20_000);
+        for (const loop of loops) loop.kill("SIGKILL");
+        stop.abort();
+        await writer;
+      },
+    ),
+    isCpuBound: true,
+  },
   withoutElection(
     "large-snapshot-causes-no-election",
     "A follower without data fetches 300,000 znodes.",
