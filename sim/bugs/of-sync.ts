@@ -68,7 +68,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "newleader-before-snapshot-ends",
     source: "ZOOKEEPER-3104",
     detectedBy: ["link-order"],
-    seed: 2,
+    seed: 9,
     mutate: newLeaderBeforeSnapshotEnds,
   },
   {
@@ -89,7 +89,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 130,
+    seed: 55,
     mutate: truncKeepsLaterEpoch,
   },
   {
