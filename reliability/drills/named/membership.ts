@@ -130,9 +130,22 @@ export const DRILLS: readonly Drill[] = [
       (await op.addServer(4)).isMember = true;
       await op.start(4);
       await op.rollingRestart(({ id }) => op.listServers(id), [1, 2, 3]);
-      op.server(1).isMember = false;
+      // The products may have different leaders by now. The next drill removes the leader of both.
+      const removed = (await op.followers())[0]!;
+      op.server(removed).isMember = false;
       await op.rollingRestart(({ id }) => op.listServers(id));
-      await op.stop(1);
+      await op.stop(removed);
+    },
+  },
+  {
+    name: "remove-leader-by-restarts",
+    summary: "Without reconfig, a rolling restart removes the voter that still leads.",
+    voters: 4,
+    async run(op) {
+      const removed = await op.leader();
+      op.server(removed).isMember = false;
+      await op.rollingRestart(({ id }) => op.listServers(id));
+      await op.stop(removed);
     },
   },
   {
