@@ -56,7 +56,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ...OF_REPAIR,
     name: "damaged-log-is-cut",
     source: "F58, S27",
-    seed: 2,
+    seed: 1,
     patch: replacing(
       LogTailGatherer.prototype,
       "classify",
@@ -67,12 +67,12 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
         },
     ),
   },
-  { ...OF_REPAIR, name: "damaged-server-votes", seed: 2, mutate: votesWithNothing },
-  { ...OF_REPAIR, name: "damaged-server-counts", seed: 57, mutate: countsWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-votes", seed: 3, mutate: votesWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-counts", seed: 34, mutate: countsWithNothing },
   {
     ...OF_REPAIR,
     name: "repair-drops-the-tail",
-    seed: 2,
+    seed: 1,
     patch: replacing(
       DamagedFiles.prototype,
       "repair",
@@ -85,7 +85,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
   {
     ...OF_REPAIR,
     name: "damaged-files-deleted",
-    seed: 9,
+    seed: 6,
     patch: replacing(
       SetAside.prototype,
       "move",
