@@ -78,6 +78,8 @@ export class Move implements ServerSearch {
   readonly #deadlines: MoveDeadlines;
   /** Why the latest attempt has failed. */
   #obstacle = "no server has answered in time";
+  /** The latest reason that a server has given. It explains more than a later reset or a server that is down. */
+  #rejection: string | undefined;
 
   constructor(start: MoveStart, rotation: ServerRotation, deadlines: MoveDeadlines, nowMs: number) {
     this.startedMs = start.startedMs;
@@ -102,7 +104,10 @@ export class Move implements ServerSearch {
 
   attemptFailed(server: DialTarget, failure: LinkFailure, isFinal: boolean, nowMs: number): SearchStep {
     this.#obstacle = `${formatAddress(server)} ${failure.message}`;
-    if (isFinal) this.#rotation.rejectedBy(server);
+    if (isFinal) {
+      this.#rejection = this.#obstacle;
+      this.#rotation.rejectedBy(server);
+    }
     return this.nextStep(nowMs);
   }
 
@@ -112,7 +117,7 @@ export class Move implements ServerSearch {
   }
 
   /** The connection loss that the application sees if the move is given up. */
-  failure(obstacle: string = this.#obstacle): LinkFailure {
+  failure(obstacle: string = this.#rejection ?? this.#obstacle): LinkFailure {
     const message = `${this.#cause.message}, and the session could not move: ${obstacle}`;
     return { ...this.#cause, message, silentServer: this.silentServer };
   }
