@@ -115,7 +115,7 @@ test("a rollback restores a lost quorum while zk-0 is down", async () => {
   await writer.stop();
   await cluster.takeDown("zk-0");
   await startUpgrade(FATAL_SETTING);
-  await kubectl("delete", "pod", "zk-1", "zk-2");
+  await cluster.deletePods("zk-1", "zk-2");
   await eventually("both servers keep failing", async () =>
     ["zk-1", "zk-2"].every((pod) => cluster.kubelet.pod(pod).runner.restarts >= 2),
   );
@@ -160,7 +160,7 @@ test("a release upgrades to having no controller, and back", async () => {
 
 test("a rollback to the first revision keeps what a pod needs to start", async () => {
   await helm("rollback", "zk", "1", "--wait");
-  await kubectl("delete", "pod", "zk-0");
+  await cluster.deletePods("zk-0");
   await cluster.expectVoters("zk", 3);
   expect((await cluster.api.call("GET", "configmaps/zk-install")).data).toHaveProperty("bootstrapUntil");
 });

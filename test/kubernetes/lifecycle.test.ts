@@ -90,7 +90,7 @@ test("a rolling upgrade replaces every pod", async () => {
 test("a deleted leader hands over, and is found again at its new address", async () => {
   const name = await leader();
   const { log, sandbox } = cluster.kubelet.pod(name);
-  await kubectl("delete", "pod", name);
+  await cluster.deletePods(name);
   await expectHealthy(3);
   expect(addressOf(name)).not.toBe(sandbox.address);
   expect(readFileSync(log, "utf8")).toMatch(/shutting down.*handed/s);
@@ -100,14 +100,14 @@ test("a deleted leader hands over, and is found again at its new address", async
 test("the first server rejoins with a new volume, although it may still create an ensemble", async () => {
   const before = volumeOf("zk-0");
   await kubectl("delete", "pvc", "data-zk-0", "--wait=false");
-  await kubectl("delete", "pod", "zk-0");
+  await cluster.deletePods("zk-0");
   await expectHealthy(3);
   expect(volumeOf("zk-0")).not.toBe(before);
   expect(cluster.logOf("zk-0")).toContain("takes its data from the leader");
 });
 
 test("all pods come back after they are deleted at once, and after they are killed", async () => {
-  await kubectl("delete", "pod", ...SEEDS);
+  await cluster.deletePods(...SEEDS);
   await expectHealthy(3);
   for (const { runner } of SEEDS.map((name) => cluster.kubelet.pod(name))) {
     killed.add(runner);
@@ -139,12 +139,12 @@ test("a server without a quorum is live but not ready", async () => {
 test("after the loss of two volumes the servers wait, until an operator chooses the survivor", async () => {
   await writer.stop();
   await kubectl("delete", "pvc", "data-zk-0", "data-zk-2", "--wait=false");
-  await kubectl("delete", "pod", "zk-0", "zk-2");
+  await cluster.deletePods("zk-0", "zk-2");
   await eventually("the empty servers wait", async () =>
     ["zk-0", "zk-2"].every((name) => cluster.logOf(name).includes("no seed has a quorum")),
   );
   await cluster.exec("zk-1", "touch", "/data/force-new-cluster");
-  await kubectl("delete", "pod", "zk-1");
+  await cluster.deletePods("zk-1");
   await cluster.expectVoters("zk", 3);
   await writer.verifyData(SEEDS.map((_, ordinal) => hostOf("zk", ordinal)));
   expect(existsSync(join(volumeOf("zk-1"), "force-new-cluster"))).toBe(false);

@@ -159,7 +159,7 @@ test("a new release restores the scheduled backups", async () => {
 test("a lost volume of the restored release is filled by the leader, not by the backup", async () => {
   await cluster.exec("copy-1", "menagerie", "create", "/after-restore");
   await cluster.api.run("kubectl", "delete", "pvc", "data-copy-0", "--wait=false");
-  await cluster.api.run("kubectl", "delete", "pod", "copy-0");
+  await cluster.deletePods("copy-0");
   await cluster.expectVoters("copy", 3);
   expect(cluster.logOf("copy-0")).toContain("the other servers know an ensemble");
   expect(await childrenAt(serversOf("copy")[0]!, "/")).toContain("after-restore");

@@ -97,7 +97,19 @@ export class KubeCluster {
   /** Deletes a pod and keeps its replacement pending, as after the loss of its node. */
   async takeDown(pod: string): Promise<void> {
     this.kubelet.unschedulable.add(pod);
-    await this.api.run("kubectl", "delete", "pod", pod);
+    await this.deletePods(pod);
+  }
+
+  /** Waits by uid, because kubectl's own wait can hang if a replacement with the same name appears at once. */
+  async deletePods(...names: string[]): Promise<void> {
+    const uids = (...pods: string[]): Promise<string> =>
+      this.api.run("kubectl", "get", "pod", ...pods, "--no-headers", "--output=custom-columns=:metadata.uid");
+    const deleted = (await uids(...names)).trim().split(/\s+/);
+    await this.api.run("kubectl", "delete", "pod", ...names, "--wait=false");
+    await eventually(`the pods ${names.join(", ")} are deleted`, async () => {
+      const current = await uids();
+      return !deleted.some((uid) => current.includes(uid));
+    });
   }
 
   /** Runs `action`, and waits until a controller logs this text afterwards. */
