@@ -1,6 +1,3 @@
-/** Minifies, but keeps lines short, because Node prints the whole source line of an uncaught error. */
-export const SMALL = { minifySyntax: true, minifyWhitespace: true, lineLimit: 1000, legalComments: "none" };
-
 /** Rolldown's log handler. By default it only warns of an import that it cannot resolve, which then fails at run time. */
 export function rejectUnresolved(level, log, print) {
   print(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log);

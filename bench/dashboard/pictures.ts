@@ -42,16 +42,11 @@ export async function run(): Promise<void> {
   await save(tab, "overview");
 }
 
-/** The width of a page of the manual. */
-const PICTURE_WIDTH = 880;
-
 /** The screenshots ship in the package, and WebP is a third of the size of PNG. */
 async function save({ page }: Tab, name: string): Promise<void> {
   await page.mouse.move(0, 0);
   const devTools = await page.context().newCDPSession(page);
-  const viewport = page.viewportSize()!;
-  const clip = { x: 0, y: 0, ...viewport, scale: PICTURE_WIDTH / viewport.width };
-  const { data } = await devTools.send("Page.captureScreenshot", { format: "webp", quality: 65, clip });
+  const { data } = await devTools.send("Page.captureScreenshot", { format: "webp", quality: 90 });
   const file = `docs/images/dashboard-${name}.webp`;
   mkdirSync("docs/images", { recursive: true });
   writeFileSync(file, data, "base64");

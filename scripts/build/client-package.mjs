@@ -7,11 +7,7 @@ import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promi
 import { tmpdir } from "node:os";
 import { dirname, join, posix, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { transform } from "esbuild";
-import { minifySync } from "rolldown/utils";
-import { SMALL } from "../bundle-options.mjs";
 import { bundledPackages } from "./bundled-packages.mjs";
-import { TARGET } from "./compile.mjs";
 import { writeLicences } from "./licences.mjs";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -48,21 +44,6 @@ async function reachableFiles() {
   return files;
 }
 
-/** Shortens variables and private members. Functions, classes and public methods keep their names for stack traces. */
-async function minify(path, text) {
-  const { code, errors } = minifySync(path, text, {
-    compress: false,
-    mangle: { toplevel: true, keepNames: true },
-  });
-  if (errors.length > 0) throw new Error(errors.map(({ message }) => message).join("\n"));
-  return (await transform(code, { ...SMALL, target: TARGET })).code;
-}
-
-/** Editors show the doc comments of declarations, but never their indentation or the bundler's region marks. */
-function compactTypes(text) {
-  return text.replace(/^(?:[ \t]+|\/\/#(?:end)?region.*\n)/gm, "");
-}
-
 function manifestOf(main) {
   const pick = (object, keys) => Object.fromEntries(keys.map((key) => [key, object[key]]));
   return {
@@ -79,11 +60,8 @@ function manifestOf(main) {
 async function writePackage(directory) {
   const files = await reachableFiles();
   for (const [path, text] of files) {
-    let small = text;
-    if (path.endsWith(".d.cts")) small = compactTypes(text);
-    else if (path.startsWith("dist/lib/")) small = await minify(path, text);
     await mkdir(dirname(join(directory, path)), { recursive: true });
-    await writeFile(join(directory, path), small);
+    await writeFile(join(directory, path), text);
   }
   const vendored = [...files.keys()].flatMap((path) => /^dist\/vendor\/(.+)\.cjs$/.exec(path)?.[1] ?? []);
   const packages = await bundledPackages(

@@ -1,13 +1,10 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { isBuiltin } from "node:module";
-import { basename, dirname, join, relative, sep } from "node:path";
-import { transform } from "esbuild";
+import { dirname, join, relative, sep } from "node:path";
 import { rolldown } from "rolldown";
-import { minifySync } from "rolldown/utils";
-import { rejectUnresolved, SMALL } from "../bundle-options.mjs";
+import { rejectUnresolved } from "../bundle-options.mjs";
 import { compiler, LINKER, TARGET } from "./compile.mjs";
 import { inlineKerberosHelper } from "./kerberos-helper.mjs";
-import { lineMap } from "./line-map.mjs";
 import { PAGES_MODULE } from "./pages.mjs";
 import { topLevelAwait } from "./top-level-await.mjs";
 import { buildVendored, VENDORED } from "./vendor.mjs";
@@ -36,11 +33,6 @@ export const LIBRARIES = {
 const OWN_URL = `process.getBuiltinModule("node:url")
   .pathToFileURL(typeof __filename === "string" ? __filename : process.argv[1]).href`;
 
-/** The code that runs inside applications, whose developers read it in stack traces and debuggers. */
-const READABLE = /[\\/]src[\\/](client|recipes|testing)[\\/]/;
-
-const hasReadableCode = (moduleIds) => moduleIds.some((id) => READABLE.test(id));
-
 const VENDOR_MARK = "vendored:";
 
 /** Keeps vendored packages out of the bundle. {@link link} replaces each marker with the file's path. */
@@ -49,25 +41,6 @@ const vendored = {
   resolveId: {
     filter: { id: new RegExp(`^(${Object.keys(VENDORED).join("|")})$|/built-pages\\.ts$`) },
     handler: (id) => ({ id: VENDOR_MARK + (id in VENDORED ? id : PAGES_MODULE), external: true }),
-  },
-};
-
-/** A letter that stands for `#`, because the minifier has no option to keep the names of private methods. */
-const PRIVATE_MARK = "\u01c2";
-
-/** Links each chunk and shortens its local names. Functions, classes and methods keep their names for stack traces. */
-const finishChunks = {
-  name: "finish-chunks",
-  renderChunk(code, { fileName, moduleIds }) {
-    if (hasReadableCode(moduleIds)) return { code: link(code), map: null };
-    const result = minifySync(`${fileName}.cjs`, link(code).replace(/#(?=[A-Za-z_])/g, PRIVATE_MARK), {
-      compress: false,
-      mangle: { toplevel: true, keepNames: true },
-      codegen: { removeWhitespace: false },
-      sourcemap: true,
-    });
-    if (result.errors.length > 0) throw new Error(result.errors.map(({ message }) => message).join("\n"));
-    return { code: result.code.replaceAll(PRIVATE_MARK, "#"), map: result.map };
   },
 };
 
@@ -95,15 +68,13 @@ async function bundle(root, define) {
     input: { ...PROGRAMS, ...LIBRARIES },
     external: Object.keys(peerDependencies),
     transform: { target: TARGET, define: { ...define, "import.meta.url": OWN_URL } },
-    plugins: [vendored, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS)), compiler, finishChunks],
+    plugins: [vendored, inlineKerberosHelper, topLevelAwait(Object.values(PROGRAMS)), compiler],
     onLog: rejectUnresolved,
   });
   try {
     const { output } = await build.generate({
       format: "cjs",
       strict: true,
-      sourcemap: "hidden",
-      sourcemapExcludeSources: true,
       // The declarations have the same comments.
       comments: { jsdoc: false },
       keepNames: true,
@@ -119,22 +90,10 @@ async function bundle(root, define) {
   }
 }
 
-async function writeChunk(out, { fileName, name, code, map, isEntry, exports, moduleIds }) {
+async function writeChunk(out, { fileName, name, code, isEntry, exports }) {
   const isProgram = isEntry && name in PROGRAMS;
-  const isReadable = hasReadableCode(moduleIds);
-  const inputMap = map ? `\n//# sourceMappingURL=${map.toUrl()}` : "";
-  const result = await transform(code + inputMap, {
-    sourcefile: basename(fileName),
-    ...(!isReadable && SMALL),
-    ...(isProgram && { banner: "#!/usr/bin/env node" }),
-    target: TARGET,
-    sourcemap: "external",
-    sourcesContent: false,
-  });
-  // The package has no sources, so a link to the map would hide readable code from a debugger.
-  const mapLink = isReadable ? "" : `//# sourceMappingURL=${basename(fileName)}.map\n`;
-  await write(join(out, fileName), result.code + mapLink, isProgram ? 0o755 : 0o644);
-  await write(join(out, `${fileName}.map`), lineMap(JSON.parse(result.map), result.code));
+  if (isProgram) await write(join(out, fileName), `#!/usr/bin/env node\n${link(code)}`, 0o755);
+  else await write(join(out, fileName), link(code));
   if (isProgram || !isEntry) return;
   await write(join(out, `${name}.cjs`), `module.exports = require("./${fileName}");\n`);
   await write(join(out, `${name}.js`), `export {\n${exports.join(",\n")}\n} from "./${fileName}";\n`);
@@ -143,7 +102,7 @@ async function writeChunk(out, { fileName, name, code, map, isEntry, exports, mo
 const EXPORT_GETTER =
   /^Object\.defineProperty\(exports, ['"](\w+)['"], \{\s*enumerable: true,\s*get: function ?\(\) \{\s*return ([\w$]+);\s*\}\s*\}\);/gm;
 
-/** Rewrites the imports and exports of a chunk. Mapped lines keep their numbers, because the exports come last. */
+/** Rewrites the imports and exports of a chunk. */
 function link(code) {
   // A `require` of one of Node's modules would fail if a user bundles the package into an ES module.
   const linked = code.replace(/\brequire\("([\w:/-]+)"\)/g, (call, id) => {
@@ -154,8 +113,6 @@ function link(code) {
   // The bundler declares classes with `var`. Only a constant can be exported without a getter.
   return (
     linked
-      // The minifier would rename the second `A` of `const A = class A`, and users see that name.
-      .replace(/^var ([\w$]+) = class \1 /gm, "class $1 ")
       .replace(/^var(?= [\w$]+ = class\b)/gm, "const")
       // A getter costs a call in every use from another chunk, and a constant needs none.
       .replace(EXPORT_GETTER, (getter, name, local, _at, text) =>

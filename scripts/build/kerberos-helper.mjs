@@ -1,5 +1,4 @@
 import { dirname } from "node:path";
-import { SMALL } from "../bundle-options.mjs";
 import { bundleTool } from "./compile.mjs";
 
 /** A rolldown plugin that replaces `helper-program.ts` with the compiled Kerberos helper as a string literal. */
@@ -9,7 +8,6 @@ export const inlineKerberosHelper = {
     filter: { id: /[\\/]kerberos[\\/]helper-program\.ts$/ },
     async handler(id) {
       const { outputFiles } = await bundleTool({
-        ...SMALL,
         stdin: {
           contents: 'import { runHelper } from "./helper-process.ts"; runHelper();',
           resolveDir: dirname(id),

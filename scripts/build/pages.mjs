@@ -1,6 +1,5 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join, relative, sep } from "node:path";
-import { brotliCompressSync } from "node:zlib";
 import { build } from "esbuild";
 import { rolldown } from "rolldown";
 import { rejectUnresolved } from "../bundle-options.mjs";
@@ -38,11 +37,9 @@ export async function buildPages(root, out) {
   const chunks = await buildScripts(root);
   for (const { fileName, code } of chunks) files[fileName] = code;
   await mkdir(join(out, "vendor"), { recursive: true });
-  const packed = brotliCompressSync(JSON.stringify(files)).toString("base64");
   await writeFile(
     join(out, `vendor/${PAGES_MODULE}.cjs`),
-    `const packed = Buffer.from("${packed}", "base64");\n` +
-      'module.exports = JSON.parse(process.getBuiltinModule("node:zlib").brotliDecompressSync(packed));\n',
+    `module.exports = ${JSON.stringify(files, null, 2)};\n`,
   );
   const modules = chunks.flatMap(({ moduleIds }) =>
     moduleIds.map((id) => relative(root, id).replaceAll(sep, "/")),

@@ -1,6 +1,5 @@
 import { isBuiltin } from "node:module";
 import { build } from "esbuild";
-import { SMALL } from "../bundle-options.mjs";
 import { TARGET } from "./compile.mjs";
 
 /** Large packages that are loaded on demand, with their entry points. Each becomes one file. */
@@ -10,7 +9,10 @@ export const VENDORED = {
   "node-forge": "./scripts/build/node-forge-parts.cjs",
 };
 
-/** Unused parts of fastify, most of its size: schema compilers, request injection, logger and plugin version checks. */
+/**
+ * Unused parts of fastify: schema compilers, request injection, logger and plugin version checks. Every server would
+ * parse them at its start, and their advisories would apply to our package.
+ */
 const UNUSED = [
   "@fastify/ajv-compiler",
   "@fastify/fast-json-stringify-compiler",
@@ -53,12 +55,10 @@ export async function buildVendored(root, out) {
     platform: "node",
     target: TARGET,
     logLevel: "warning",
-    ...SMALL,
     absWorkingDir: root,
     outdir: `${out}/vendor`,
     metafile: true,
     plugins: [nodeModulesOfTheProcess, withoutUnused],
-    minifyIdentifiers: true,
     entryPoints: VENDORED,
     format: "cjs",
     outExtension: { ".js": ".cjs" },

@@ -32,7 +32,8 @@ describe("the package", () => {
   });
 
   test("is small", async () => {
-    expect((await stat(tarball)).size).toBeLessThan(1_900_000);
+    // This only guards against accidents, such as packing a cache.
+    expect((await stat(tarball)).size).toBeLessThan(10_000_000);
   });
 
   test("has the manual without its internals", async () => {
@@ -123,8 +124,7 @@ describe.each(Object.entries(nodes))("on the %s Node", (_, node) => {
   test("the command menagerie runs, and every file that it may load later loads", async () => {
     const options = { cwd: packed("dist/lib"), node };
     expect(await run(node, ["../bin/menagerie.js", "--help"], options)).toContain("Usage: menagerie");
-    const loadAll =
-      'for (const name of fs.readdirSync(".")) if (!name.endsWith(".map")) require("./" + name)';
+    const loadAll = 'for (const name of fs.readdirSync(".")) require("./" + name)';
     expect(await run(node, ["-e", loadAll], options)).toBe("");
   });
 

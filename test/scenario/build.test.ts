@@ -3,16 +3,15 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { sourceStack } from "../../src/cli/process/source-stack.ts";
 import { REPOSITORY } from "../support/repository/root.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 
 const node = (cwd: string, ...args: string[]) =>
   promisify(execFile)(process.execPath, args, { cwd, timeout: 50_000 });
 
-/** The source text at each mapped frame of a stack trace. */
+/** The line of code at each frame of a stack trace that is in dist/. */
 function sourceLines(stack: string): string[] {
-  return [...stack.matchAll(/[ (](src\/[\w/-]+\.ts):(\d+)/g)].map(
+  return [...stack.matchAll(/(dist[\\/]lib[\\/][\w-]+\.cjs):(\d+)/g)].map(
     ([, file, line]) => readFileSync(join(REPOSITORY, file!), "utf8").split("\n")[Number(line) - 1]!,
   );
 }
@@ -21,7 +20,7 @@ test("the built server, client and CLI pass the smoke test", async () => {
   expect((await node(REPOSITORY, "scripts/smoke-test.mjs")).stdout).toContain("passed");
 });
 
-test("the built server logs an uncaught error with its source lines", async () => {
+test("the built server logs an uncaught error with readable lines", async () => {
   const directory = temporaryDirectory("stack");
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(
@@ -41,18 +40,13 @@ test("the built server logs an uncaught error with its source lines", async () =
     "0",
   ];
   const { stdout } = await node(directory, "-r", "./fault.cjs", ...server).catch((error) => error);
-  expect(sourceLines(stdout)[0], stdout).toContain('process.on("SIGQUIT"');
+  expect(sourceLines(stdout)[0], stdout).toMatch(/^\s*process\.on\("SIGQUIT".{0,120}$/);
 });
 
-test("a frame in a rewritten class maps to its source line", async () => {
+test("a frame in a rewritten class names its method and a readable line", async () => {
   const program = `try { new (require("./dist/protocol.cjs").JuteReader)(Buffer.alloc(0)).readInt() }
     catch (error) { console.log(error.stack) }`;
-  const stack = sourceStack((await node(REPOSITORY, "-e", program)).stdout);
-  expect(stack).toContain("src/protocol/jute-reader.ts");
+  const stack = (await node(REPOSITORY, "-e", program)).stdout;
+  expect(stack).toContain("JuteReader.readInt");
   expect(sourceLines(stack)[0]).toMatch(/new \w+Error\(/);
-});
-
-test("a frame without a source map stays unchanged", () => {
-  const stack = "Error: x\n    at f (/missing/a.cjs:1:2)\n    at node:internal/main:3:4";
-  expect(sourceStack(stack)).toBe(stack);
 });

@@ -141,6 +141,6 @@ function nameOf(caller: NodeJS.CallSite): string {
   if (type !== null && type !== "Object" && type !== "Function") return type.replace(/^_/, "");
   // Do not fall back to the file name: it contains a content hash, so operators could not filter by it.
   const name = caller.getFunctionName();
-  // For an anonymous function, V8 infers a dotted name from the minified code around it.
+  // For an anonymous function, V8 infers a dotted name from the code around it.
   return name === null || name.includes(".") ? "server" : name;
 }

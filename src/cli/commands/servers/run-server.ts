@@ -18,7 +18,6 @@ import { watchParent } from "../../process/parent-watch.ts";
 import { pinCode } from "../../process/pin-code.ts";
 import { privateTmpWarning } from "../../process/private-tmp.ts";
 import { announceReady } from "../../process/readiness.ts";
-import { sourceStack } from "../../process/source-stack.ts";
 import { SystemdNotifier } from "../../process/systemd-notifier.ts";
 import { tuneV8 } from "../../process/v8-flags.ts";
 import { SERVER_MAIN } from "./server-command.ts";
@@ -91,7 +90,7 @@ export async function serve(
   const { log } = processLog;
   const onUncaughtError = (error: unknown): never => {
     log.fatal(
-      { stack: sourceStack(String(error instanceof Error ? error.stack : error)) },
+      { stack: String(error instanceof Error ? error.stack : error) },
       "uncaught error, the server is exiting",
     );
     processLog.flush();
