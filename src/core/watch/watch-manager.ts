@@ -178,7 +178,8 @@ export class WatchManager implements ChangeSink, WatchedPaths {
 
   #add(connection: ConnectionId, path: string, modes: number): void {
     if ((modes & DATA_MODES) !== 0) this.#listed.add(connection);
-    this.#table.setModes(connection, path, this.#modes(connection, path) | modes);
+    this.deferred.catchUp(connection);
+    this.#table.setModes(connection, path, modes, DATA_MODES | CHILD_MODES);
   }
 
   #modes(connection: ConnectionId, path: string): number {

@@ -114,39 +114,42 @@ export class WatchTable {
 
   /** Returns the mode bits of the connection on the path, or 0 if it does not watch the path. */
   modes(connection: ConnectionId, path: string): number {
-    return this.#modes(connection, textKeyOf(path));
+    return modesIn(this.#watchersOf.get(textKeyOf(path)), connection);
   }
 
-  #modes(connection: ConnectionId, key: TextKey): number {
-    const watchers = this.#watchersOf.get(key);
-    if (watchers === undefined) return 0;
-    if (typeof watchers !== "number") return watchers.get(connection) ?? 0;
-    return connectionOf(watchers) === connection ? watchers % MODES_BASE : 0;
-  }
-
-  /** Replaces the mode bits of the connection on the path. Passing 0 removes the watch. */
-  setModes(connection: ConnectionId, path: string, modes: number): void {
+  /** Replaces the mode bits of the connection on the path, except those in `kept`. Without any, the watch is removed. */
+  setModes(connection: ConnectionId, path: string, modes: number, kept = 0): void {
     const key = textKeyOf(path);
-    const before = this.#modes(connection, key);
-    if (before === modes) return;
-    this.#countArmed(key, before, modes);
-    this.#store(connection, key, path, before, modes);
+    const watchers = this.#watchersOf.get(key);
+    const before = modesIn(watchers, connection);
+    const after = modes | (before & kept);
+    if (before === after) return;
+    this.#countArmed(key, before, after);
+    this.#store(connection, key, path, watchers, before, after);
   }
 
   /** Whether the connection watches the path in a mode of `mask`. It removes those that are one-shot and disarmed. */
   consume(connection: ConnectionId, path: string, mask: number): boolean {
     const key = textKeyOf(path);
-    const before = this.#modes(connection, key);
+    const watchers = this.#watchersOf.get(key);
+    const before = modesIn(watchers, connection);
     const left = before & ~(mask & ONE_SHOT_MODES);
-    if (left !== before) this.#store(connection, key, path, before, left);
+    if (left !== before) this.#store(connection, key, path, watchers, before, left);
     return (before & mask) !== 0;
   }
 
-  #store(connection: ConnectionId, key: TextKey, path: string, before: number, modes: number): void {
+  #store(
+    connection: ConnectionId,
+    key: TextKey,
+    path: string,
+    watchers: Watchers | undefined,
+    before: number,
+    modes: number,
+  ): void {
     this.#count(path, before, modes);
     if (before === 0 && key !== path) this.#longPaths.set(key, path);
-    if (modes === 0) this.#removeWatcher(connection, key);
-    else this.#putWatcher(connection, key, modes);
+    if (modes === 0) this.#removeWatcher(connection, key, watchers);
+    else this.#putWatcher(connection, key, watchers, modes);
     if (before === 0) this.#addPath(connection, key);
     else if (modes === 0) this.#removePath(connection, key);
   }
@@ -242,10 +245,11 @@ export class WatchTable {
     if (paths === undefined) return;
     this.#pathsOf.delete(connection);
     for (const key of typeof paths === "string" ? [paths] : paths) {
-      const modes = this.#modes(connection, key);
+      const watchers = this.#watchersOf.get(key);
+      const modes = modesIn(watchers, connection);
       this.#countArmed(key, modes, 0);
       this.#count(this.#pathOf(key), modes, 0);
-      this.#removeWatcher(connection, key);
+      this.#removeWatcher(connection, key, watchers);
     }
   }
 
@@ -253,7 +257,7 @@ export class WatchTable {
   *byConnection(mask: number): Iterable<readonly [ConnectionId, readonly string[]]> {
     for (const [connection, paths] of this.#pathsOf) {
       const all = typeof paths === "string" ? [paths] : [...paths];
-      const matching = all.filter((key) => (this.#modes(connection, key) & mask) !== 0);
+      const matching = all.filter((key) => (modesIn(this.#watchersOf.get(key), connection) & mask) !== 0);
       if (matching.length > 0) yield [connection, matching.map((key) => this.#pathOf(key))];
     }
   }
@@ -268,8 +272,7 @@ export class WatchTable {
     }
   }
 
-  #putWatcher(connection: ConnectionId, key: TextKey, modes: number): void {
-    const watchers = this.#watchersOf.get(key);
+  #putWatcher(connection: ConnectionId, key: TextKey, watchers: Watchers | undefined, modes: number): void {
     if (watchers !== undefined && typeof watchers !== "number") {
       watchers.set(connection, modes);
       if (watchers.size !== CROWD_MIN || this.#armed.has(key)) return;
@@ -283,8 +286,7 @@ export class WatchTable {
     }
   }
 
-  #removeWatcher(connection: ConnectionId, key: TextKey): void {
-    const watchers = this.#watchersOf.get(key);
+  #removeWatcher(connection: ConnectionId, key: TextKey, watchers: Watchers | undefined): void {
     if (watchers === undefined) return;
     if (typeof watchers === "number") {
       this.#forget(key);
@@ -336,6 +338,12 @@ export class WatchTable {
     if (count === 0) this.#recursiveByLength.delete(pathChars);
     else this.#recursiveByLength.set(pathChars, count);
   }
+}
+
+function modesIn(watchers: Watchers | undefined, connection: ConnectionId): number {
+  if (watchers === undefined) return 0;
+  if (typeof watchers !== "number") return watchers.get(connection) ?? 0;
+  return connectionOf(watchers) === connection ? watchers % MODES_BASE : 0;
 }
 
 function connectionOf(packed: number): ConnectionId {

@@ -20,6 +20,8 @@ interface SlicedRead {
   readonly startedAtMs: number;
   /** The paths that have been read so far. The root is the empty string. */
   readonly paths: Set<string>;
+  /** Further paths, which are indexed only if a txn arrives before the read is complete. */
+  readonly unindexed: string[];
   readsSystemZnodes: boolean;
 }
 
@@ -47,9 +49,7 @@ export class SlicedReads {
     for (let count = 0; count < PATHS_PER_TURN || elapsedMs - read.startedAtMs >= SLICING_MAX_MS; count++) {
       const step = read.steps.next();
       if (step.done) return this.#reads.delete(request);
-      const path = step.value ?? "";
-      if (path.startsWith(SYSTEM_PATH)) read.readsSystemZnodes = true;
-      else if (path.length <= PATH_CHARS_MAX) read.paths.add(path === "/" ? "" : path);
+      read.unindexed.push(step.value ?? "");
     }
     return false;
   }
@@ -66,6 +66,7 @@ export class SlicedReads {
   /** Completes the reads whose results `txn` could change. Call it before the txn is applied. */
   beforeTxn({ header, body }: LoggedTxn): void {
     if (this.#reads.size === 0) return;
+    for (const read of this.#reads.values()) indexPaths(read);
     const { tree } = this.#context.database;
     const deletesEphemerals = body.type === OpCode.closeSession && tree.ephemeralCountOf(header.clientId) > 0;
     this.#completeIf((read) => deletesEphemerals || read.readsSystemZnodes || conflicts(body, read.paths));
@@ -90,10 +91,18 @@ export class SlicedReads {
       steps: new Reads(this.#context).collect(request, connection),
       startedAtMs: this.#context.turn.elapsedMs,
       paths: new Set(),
+      unindexed: [],
       readsSystemZnodes: false,
     };
     this.#reads.set(request, read);
     return read;
+  }
+}
+
+function indexPaths(read: SlicedRead): void {
+  for (const path of read.unindexed.splice(0)) {
+    if (path.startsWith(SYSTEM_PATH)) read.readsSystemZnodes = true;
+    else if (path.length <= PATH_CHARS_MAX) read.paths.add(path === "/" ? "" : path);
   }
 }
 
