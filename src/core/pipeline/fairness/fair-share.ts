@@ -19,6 +19,9 @@ const FULL_TURN = 40;
 /** The debt at which a writer is paused. Ordinary batches of commits stay below it, because a pause has a cost too. */
 const WRITE_DEBT = 8;
 
+/** With any slice, a reply of about 30 kB is long. A turn would otherwise hold a copy for each of a thousand watchers. */
+const LONG_READ_MICROS_MAX = 16;
+
 /** However long the turns are, a debt is dropped this long after twice its own time. Clients time out on silence. */
 const DEBT_EXTRA_MS = 100;
 /** The server is contended while it has served two different connections within this time. */
@@ -52,6 +55,7 @@ export class FairShare {
   readonly #deps: FairShareDeps;
   readonly #outbox: Outbox;
   readonly #slice: number;
+  readonly #longRead: number;
   #turn = -1;
   #turnCost = 0;
   #longReadsCost = 0;
@@ -64,6 +68,7 @@ export class FairShare {
     this.#deps = deps;
     this.#outbox = deps.outbox;
     this.#slice = deps.slice || Number.POSITIVE_INFINITY;
+    this.#longRead = Math.min(this.#slice * LONG_READ, LONG_READ_MICROS_MAX);
   }
 
   /** Whether a read may run now. If not, its connection waits. */
@@ -88,7 +93,7 @@ export class FairShare {
     const slice = this.#slice;
     if (this.#turnCost >= slice * FULL_TURN && share.servedTurn === this.#turn) return false;
     if (this.#longReadsCost < slice * LONG_READS_PER_TURN) return true;
-    return expectedCost(request, this.#deps.tree) < slice * LONG_READ;
+    return expectedCost(request, this.#deps.tree) < this.#longRead;
   }
 
   /** Records a write that has been read. It is charged only when it completes, too late to shorten this turn. */
@@ -122,7 +127,7 @@ export class FairShare {
     }
     // A write cannot wait once it has been read, so further ones are left in the socket.
     if (txn !== null) this.pauseIfInDebt(connection);
-    else if (cost >= this.#slice * LONG_READ) this.#longReadsCost += cost;
+    else if (cost >= this.#longRead) this.#longReadsCost += cost;
   }
 
   /** Makes the connection wait if it is deep in debt. */
