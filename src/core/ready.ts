@@ -70,6 +70,8 @@ export interface EndSession {
 /** The server is about to stop, so the sessions that can move should leave. */
 export interface StopAnnounced {
   readonly kind: "stopAnnounced";
+  /** Restricts the notice to one connection, while the server drains. */
+  readonly connection?: ConnectionId | undefined;
 }
 
 /** The host sends this when {@link nextDeadline} is reached. Earlier or extra ticks are harmless. */

@@ -119,6 +119,10 @@ export const RESOURCE_GAUGES = {
     fedBy: "machine",
     help: "estimated empty containers and expired TTL znodes, or 0 while their deletion keeps up",
   },
+  recent_connection_wait_ms: {
+    fedBy: "host",
+    help: "The longest wait of a new connection in the last minute, or 0 if none waited for over 250 ms",
+  },
   memory_shortage: {
     fedBy: "host",
     help: "1 while the process uses over 85 % of its memory or heap, otherwise 0",

@@ -9,6 +9,10 @@ export const SUMMARIES = {
   startup_txns_loaded: { fedBy: "host", help: "transactions replayed at startup" },
   startup_txns_load_time: { fedBy: "host", help: "time to replay the transaction log at startup, in ms" },
   startup_snap_load_time: { fedBy: "host", help: "time to read the snapshot at startup, in ms" },
+  connection_wait_time_ms: {
+    fedBy: "transport",
+    help: "time that a new connection waited for its handshake to start, or in the queue of Kerberos logins, in ms",
+  },
   connection_token_deficit: {
     fedBy: "machine",
     help: "tokens missing from the connection throttle's bucket at each handshake",

@@ -93,10 +93,11 @@ export class SessionProxy {
    */
   async start(): Promise<void> {
     const { listen, connectionsMax, frameBytesMax, credentials } = this.#options;
-    const { timer, log, counters, pool } = this.#context;
+    const { timer, log, counters, pool, dialer } = this.#context;
     let connections = 0;
     this.#listener = await this.#ports.listen({
       ...listen,
+      admission: dialer.admission,
       backlog: -1,
       hasTcpKeepAlive: true,
       perAddressMax: 0,

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import type { Rng, Timer } from "../base/ports.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 import { AddressOrder } from "../transport/address-order.ts";
+import { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
 import type { TlsConnectionOptions } from "../transport/dial-options.ts";
 import type { dial } from "../transport/dialer.ts";
 import type { LinkHandler, SocketLink } from "../transport/socket-link.ts";
@@ -36,20 +37,26 @@ export interface DialerPorts {
 export class ServerDialer {
   /** Applies to the connections that are opened from now on. */
   tls: TlsConnectionOptions | undefined;
+  /** Shared with the client port, so that busy clients cannot delay the moves of a failed server's sessions. */
+  readonly admission: ConnectionAdmission;
   readonly #order: AddressOrder;
   readonly #ports: DialerPorts;
   readonly #resolved: (host: string, addresses: number) => void;
 
   /** @param resolved is told how many servers a name stands for */
   constructor(ports: DialerPorts, resolved: (host: string, addresses: number) => void) {
+    this.admission = new ConnectionAdmission(ports.timer);
     this.#order = new AddressOrder(ports.rng.uint32);
     this.#ports = ports;
     this.#resolved = resolved;
   }
 
-  dial({ host, port, addressIndex = 0 }: DialTarget, handler: LinkHandler): ServerLink {
+  dial({ host, port, addressIndex = 0 }: DialTarget, handler: LinkHandler, isPaced = true): ServerLink {
     const lookup = this.#order.lookupFrom(addressIndex, (addresses) => this.#resolved(host, addresses));
-    return this.#ports.dial({ host, port, tls: this.tls, lookup }, handler);
+    return this.#ports.dial(
+      { host, port, tls: this.tls, lookup, admission: isPaced ? this.admission : undefined },
+      handler,
+    );
   }
 
   /** Sends `srvr`, which is the only four-letter word that servers allow by default. Never rejects. */
@@ -67,14 +74,16 @@ export class ServerDialer {
         else done(reply === "" ? { health: "silent", problem: "does not answer" } : resultOf(reply));
       };
       wait(CHECK_STEPS);
-      const link = this.dial(server, {
+      const handler: LinkHandler = {
         opened: () => link.write(Buffer.from("srvr")),
         received(bytes) {
           reply += Buffer.from(bytes).toString();
           if (reply.length > CHECK_CHARACTERS_MAX) done(resultOf(reply));
         },
         closed: ({ message }) => done(reply === "" ? { health: "down", problem: message } : resultOf(reply)),
-      });
+      };
+      // A check that waited behind thousands of moves would find a healthy server silent.
+      const link = this.dial(server, handler, false);
     });
   }
 }

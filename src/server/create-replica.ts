@@ -52,7 +52,7 @@ export function createReplica<In, Out extends Ready>(
   return new Replica({
     ...options,
     clock,
-    timer,
+    timer: ports.admission?.outputTimer ?? timer,
     handlers,
     failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
     observe: metrics.turn,

@@ -3,6 +3,7 @@ import type { Network } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
 import type { ClientEndpoint } from "../core/access/admission-policy.ts";
 import type { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
+import type { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
 import type { OpenStorage } from "./disk/open-storage.ts";
 import type { HostPorts } from "./host-ports.ts";
@@ -17,6 +18,8 @@ export interface SystemPorts extends HostPorts, ModulePorts {
   readonly network: Network;
   /** Binds a client port. */
   readonly listen: (options: ClientListenerOptions) => Promise<ClientListener>;
+  /** Admits the connections of all client ports. A simulated server has none. */
+  readonly admission?: ConnectionAdmission;
   /** Returns null if the operating system does not report them. */
   readonly fileDescriptors: () => { readonly open: number; readonly max: number } | null;
   /** What the client ports count for the Prometheus exporter. */

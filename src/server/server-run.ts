@@ -9,6 +9,7 @@ import { diskAdvice } from "../storage/disk-errors.ts";
 import type { TlsAcceptor } from "../transport/tls/tls-acceptor.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import { BackgroundServices } from "./background-services.ts";
+import { drainClients, needsDrain } from "./clients/client-drain.ts";
 import { ClientPort } from "./clients/client-port.ts";
 import { type OpenStorage, openStorage } from "./disk/open-storage.ts";
 import type { prepareMember } from "./ensemble/member-start.ts";
@@ -191,11 +192,15 @@ export class ServerRun implements RunningServer {
     const { config, ports, gateway, replica, closeLog, snapshots, audit, ensemble } = this.#server;
     snapshots.stopWaiting();
     if (config.audit.isEnabled) audit.server("serverStop", "invoked");
+    const { shutdownTimeoutMs } = config.requests;
+    const drainedMs = needsDrain(this.#server)
+      ? await drainClients(this.#server, ports, shutdownTimeoutMs)
+      : 0;
     const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
     if (hasMovableSessions(this.#server)) await letSessionsLeave(this.#server, ports);
     gateway.pauseAll();
     await stopped;
-    await finishClients(this.#server, ports, config.requests.shutdownTimeoutMs);
+    await finishClients(this.#server, ports, shutdownTimeoutMs - drainedMs);
     replica.stop();
     await ensemble?.end();
     try {
@@ -259,6 +264,7 @@ export class ServerRun implements RunningServer {
       this.#server.feed.ifLoaded().then((feed) => feed?.hub.close()),
       this.#ready.then(() => this.#services.stop()),
     ]);
+    this.#server.waits.flush();
     await this.#server.snapshots.idle();
     await this.#server.storage.directory.release();
   }

@@ -1,6 +1,6 @@
-import type { Connection } from "../core/pipeline/connections/connection.ts";
 import type { ClientConnection } from "../transport/client-connection.ts";
 import type { AssembledServer } from "./assembled-server.ts";
+import { hasPendingRequests } from "./clients/client-drain.ts";
 import type { TimePorts } from "./host-ports.ts";
 import { nextTurn, sleep, within } from "./timers.ts";
 
@@ -144,9 +144,4 @@ class ClientRelease {
     this.#unread.set(connection, { queued, sinceMs: this.#waitedMs });
     return false;
   }
-}
-
-/** Requests that wait for a client limit or for their session are not counted yet, but can still take effect. */
-function hasPendingRequests({ outstanding, queue, isLimited, held }: Connection): boolean {
-  return outstanding > 0 || queue.length > 0 || isLimited || held.length > 0;
 }

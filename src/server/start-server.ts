@@ -3,6 +3,7 @@ import type { Config } from "../config/config.ts";
 import { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
 import { SERVER_ADDRESSES } from "../transport/address-cache.ts";
+import { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
@@ -68,8 +69,9 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
       isAnswered: config.clients.answersOversizeRequests,
       count: oversizeMetrics.count.bind(oversizeMetrics),
     };
+    const admission = new ConnectionAdmission(timer);
     const bind = ports.listen ?? listenForClients;
-    const listen: typeof bind = (listener) => bind({ ...listener, sockets, backlogs, oversize });
+    const listen: typeof bind = (listener) => bind({ ...listener, sockets, backlogs, oversize, admission });
     const network = ports.network ?? createNodeNetwork();
     const measureDisk = ports.disk === undefined ? diskSpace : undefined;
     const dashboard = ports.dashboard as ServerSystem["dashboard"];
@@ -79,10 +81,11 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
       dashboard,
       disk,
       clock,
-      timer,
+      timer: admission.pacedTimer,
       rng,
       log,
       network,
+      admission,
       listen,
       fileDescriptors,
       tlsEndpoints,

@@ -1,13 +1,12 @@
 import { Buffer } from "node:buffer";
 import { Socket } from "node:net";
+import type { OnBytes } from "./client-socket.ts";
 import { CLOSES } from "./close-queue.ts";
+import { RECORD_BYTES, readDecrypted } from "./decrypted-reader.ts";
 import { IS_NODE, writeDirectly } from "./socket-descriptor.ts";
 
 /** The size of the read buffer. All connections of a listener share it, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
-
-/** Receives data from a socket. The next read of any socket overwrites `bytes`. */
-export type OnBytes = (bytes: Buffer) => void;
 
 /**
  * Makes accepted sockets read into one shared buffer. With a `data` listener each read would allocate 64 KiB and pass
@@ -24,11 +23,11 @@ export class SharedReader {
    * @returns the socket to use from now on, which is already reading
    */
   adopt(accepted: Socket, onBytes: OnBytes): Socket {
+    if ("encrypted" in accepted) return readDecrypted(accepted, onBytes, RECORD_BYTES);
     const owner = accepted as Socket & { _handle?: object | null };
     const handle = owner._handle;
-    // The handles of encrypted sockets, and those of runtimes that imitate Node, cannot be moved.
-    if (!IS_NODE || handle === null || handle === undefined || "encrypted" in accepted)
-      return accepted.on("data", onBytes).resume();
+    // The handles of runtimes that imitate Node cannot be moved.
+    if (!IS_NODE || handle === null || handle === undefined) return accepted.on("data", onBytes).resume();
     // A unified port has read the first bytes already. The next tick comes before the next read.
     if (accepted.readableLength > 0) process.nextTick(onBytes, accepted.read());
     owner._handle = null;

@@ -1,3 +1,11 @@
+import { OutputCopies } from "./output-copies.ts";
+
+/**
+ * Output or input of up to this size is not counted as a backlog, so ordinary requests need no accounting. It is not
+ * below a socket's high-water mark, so a `drain` event follows all output that is counted.
+ */
+export const UNCOUNTED_BYTES_MAX: number = 64 * 1024;
+
 /** A connection that holds unread output or an incomplete request in the server's memory. */
 export interface BacklogHolder {
   /** Closes the connection at once, and logs the reason. */
@@ -16,6 +24,8 @@ export function defaultBacklogBytes(memoryBytes: number): number {
  * because a healthy client that has just asked for a long list can hold more than each of a thousand stuck ones.
  */
 export class BacklogBudget {
+  /** The output of encrypted connections. Each reports all that it holds, but shared bytes count once. */
+  readonly copies: OutputCopies = new OutputCopies(UNCOUNTED_BYTES_MAX + 1);
   readonly #bytesMax: number;
   /** The backlogs in the order in which they began. A Map keeps the place of a key whose value changes. */
   readonly #backlogs = new Map<BacklogHolder, number>();
@@ -33,7 +43,7 @@ export class BacklogBudget {
 
   /** The sum of all backlogs. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#bytes - this.copies.savedBytes;
   }
 
   /** Records the size of a connection's backlog, where 0 ends it. That may close this or other connections. */
@@ -42,20 +52,20 @@ export class BacklogBudget {
     this.#bytes += growth;
     if (bytes === 0) this.#backlogs.delete(holder);
     else this.#backlogs.set(holder, bytes);
-    while (this.#bytes > this.#bytesMax) this.#shedOldest(`limit maxClientBacklogBytes = ${this.#bytesMax}`);
+    while (this.bytes > this.#bytesMax) this.#shedOldest(`limit maxClientBacklogBytes = ${this.#bytesMax}`);
     if (growth > 0) this.#grew(growth);
   }
 
   /** Closes connections until the backlogs are `bytes` smaller. */
   shed(bytes: number, cause: string): void {
-    const bytesMax = Math.max(0, this.#bytes - bytes);
-    while (this.#bytes > bytesMax) this.#shedOldest(cause);
+    const bytesMax = Math.max(0, this.bytes - bytes);
+    while (this.bytes > bytesMax) this.#shedOldest(cause);
   }
 
   #shedOldest(cause: string): void {
     const [holder, bytes] = this.#backlogs.entries().next().value!;
     const reason =
-      `unread replies and incomplete requests take ${this.#bytes} bytes (${cause}), ` +
+      `unread replies and incomplete requests take ${this.bytes} bytes (${cause}), ` +
       `and the ${bytes} bytes of this client have waited longest`;
     this.#backlogs.delete(holder);
     this.#bytes -= bytes;

@@ -4,12 +4,13 @@ import type { CertificateNames } from "../base/certificate-names.ts";
 import type { Log, Timer } from "../base/ports.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import type { SharedReader } from "./accepted-socket.ts";
-import type { BacklogBudget, BacklogHolder } from "./backlog-budget.ts";
+import type { ConnectionAdmission } from "./admission/connection-admission.ts";
+import { BacklogBudget, type BacklogHolder, UNCOUNTED_BYTES_MAX } from "./backlog-budget.ts";
 import type { ClientSocket } from "./client-socket.ts";
 import { readDecrypted } from "./decrypted-reader.ts";
-import { FrameRecords } from "./frame-records.ts";
 import type { LeanSocket } from "./lean-socket.ts";
 import { OversizeFrame, type OversizePolicy } from "./oversize-frame.ts";
+import { RecordWriter } from "./record-writer.ts";
 import { readRejectionNote } from "./tls/rejection-note.ts";
 
 /** How many frames one connection may deliver before the others get their turn. */
@@ -20,18 +21,14 @@ const FRAMES_PER_TURN_MAX = 64;
  */
 const FULL_READ_BYTES = 64 * 1024;
 const FULL_READ_FRAMES = 16;
+/** The first reads bring the handshake, the login and the watches. They belong to the admission, and wait for no round. */
+const SETUP_READS = 6;
 
 /** Reading from a client pauses while more than this many bytes wait to be sent to it. */
 const OUTPUT_BYTES_TO_PAUSE = 1024 * 1024;
 
 /** A connection is closed when more than this many bytes wait to be sent on it. */
 export const OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
-
-/**
- * Output or input of up to this size is not counted as a backlog, so ordinary requests need no accounting. It is not
- * below a socket's high-water mark, so a `drain` event follows all output that is counted.
- */
-const UNCOUNTED_BYTES_MAX = 64 * 1024;
 
 /**
  * How many large outputs may wait behind earlier output without being copied. Copies of megabytes would cause a full
@@ -82,6 +79,8 @@ export interface ListenerContext {
   /** Shared with the server's other listeners. */
   readonly backlogs?: BacklogBudget | undefined;
   readonly oversize?: OversizePolicy | undefined;
+  /** Shared with the server's other listeners. */
+  readonly admission?: ConnectionAdmission | undefined;
 }
 
 /** How a connection is encrypted, and with whom. */
@@ -94,7 +93,7 @@ export interface Encryption {
 }
 
 /** The reasons for a pause in reading. They are bits, because several can apply at once. */
-const Pause = { turn: 1, output: 2, machine: 4, burst: 8 } as const;
+const Pause = { turn: 1, output: 2, machine: 4, burst: 8, leaving: 16 } as const;
 
 /**
  * How incoming bytes are treated. In `greeting` it is not yet known whether `frames` or a four-letter `command` follow.
@@ -114,8 +113,11 @@ export class ClientConnection implements BacklogHolder {
   readonly #context: ListenerContext;
   readonly #frames: FrameReader;
   readonly #socket: ClientSocket;
-  /** Set while an encrypted connection needs a TLS record for each frame. */
-  #records: FrameRecords | undefined;
+  /** Undefined for a plain connection. */
+  readonly #records: RecordWriter | undefined;
+  /** Set while the handshake waits for its admission. */
+  #leaveQueue: (() => void) | undefined;
+  #setupReadsLeft = SETUP_READS;
   #state: State = "greeting";
   /** Whether the first frame, which is the handshake, has been delivered. */
   #hasHandshake = false;
@@ -148,7 +150,8 @@ export class ClientConnection implements BacklogHolder {
     else if (encryption === undefined) this.#socket = context.reader.adopt(accepted, receive);
     else {
       this.#socket = readDecrypted(accepted, receive);
-      this.#records = new FrameRecords(accepted);
+      const { copies } = context.backlogs ?? new BacklogBudget(0);
+      this.#records = new RecordWriter(accepted, copies, () => this.#countBacklog());
     }
     this.#socket.on("end", () => this.#ended());
     this.#socket.on("drain", () => this.#drained());
@@ -184,17 +187,18 @@ export class ClientConnection implements BacklogHolder {
    */
   send(bytes: Uint8Array, isLast = false): boolean {
     if (!this.isOpen) return true;
-    const isCopied = this.#socket.writableLength > 0 && !this.#takesUncopied(bytes);
-    if (bytes.length > 0) (this.#records ?? this.#socket).write(isCopied ? new Uint8Array(bytes) : bytes);
+    const records = this.#records;
+    const isCopied = records === undefined && this.#socket.writableLength > 0 && !this.#takesUncopied(bytes);
+    if (bytes.length > 0) (records ?? this.#socket).write(isCopied ? new Uint8Array(bytes) : bytes);
     const waiting = this.#socket.writableLength;
     if (isLast) this.close();
     else this.#boundOutput(waiting);
     if (waiting > UNCOUNTED_BYTES_MAX) this.#countBacklog();
-    return isCopied || this.encryption !== undefined || waiting === 0 || this.#socket.hasCopiedRest === true;
+    return isCopied || records !== undefined || waiting === 0 || this.#socket.hasCopiedRest === true;
   }
 
   #takesUncopied({ length }: Uint8Array): boolean {
-    if (length <= UNCOUNTED_BYTES_MAX || this.encryption !== undefined) return false;
+    if (length <= UNCOUNTED_BYTES_MAX) return false;
     return this.#largeQueued++ < UNCOPIED_OUTPUTS_MAX;
   }
 
@@ -258,7 +262,9 @@ export class ClientConnection implements BacklogHolder {
 
   #countBacklog(): void {
     const isGone = this.#socket.destroyed;
-    const bytes = isGone ? 0 : counted(this.#socket.writableLength) + counted(this.#frames.pendingBytes);
+    if (isGone) this.#records?.discard();
+    const outputBytes = Math.max(this.#socket.writableLength, this.#records?.heldBytes ?? 0);
+    const bytes = isGone ? 0 : counted(outputBytes) + counted(this.#frames.pendingBytes);
     this.#hasBacklog = bytes > 0;
     this.#context.backlogs?.set(this, bytes);
   }
@@ -267,6 +273,7 @@ export class ClientConnection implements BacklogHolder {
   shed(reason: string): void {
     if (!this.#socket.destroyed) this.#log("warn", {}, `closing the connection: ${reason}`);
     this.destroy();
+    this.#records?.discard();
   }
 
   /** Delivers no more frames until {@link resumeReading}. Frames that were already read are kept. */
@@ -278,20 +285,30 @@ export class ClientConnection implements BacklogHolder {
     this.#resume(Pause.machine);
   }
 
+  /** Delivers no frames while the connection waits for its last replies before a {@link release}. */
+  setLeaving(isLeaving: boolean): void {
+    if (!isLeaving) this.#resume(Pause.leaving);
+    else if (this.isOpen) this.#pause(Pause.leaving);
+  }
+
   /** Delivers no more frames until the other connections have had their turn. */
   waitForTurn(): void {
     this.#framesLeft = FRAMES_PER_TURN_MAX;
     if ((this.#pauses & Pause.turn) !== 0) return;
     this.#pause(Pause.turn);
-    this.#context.timer.soon(() => this.#resume(Pause.turn));
+    const resume = (): void => this.#resume(Pause.turn);
+    const round = this.#context.admission?.round;
+    if (round === undefined) this.#context.timer.soon(resume);
+    else round.atEnd(resume);
   }
 
-  /** Reads nothing until {@link endBurst}, so that clients who arrive together get their sessions together. */
+  /** Delivers no frames until {@link endBurst}. The socket is still read, to notice a client that gives up. */
   awaitBurst(): void {
-    this.#pause(Pause.burst);
+    this.#pauses |= Pause.burst;
   }
 
   endBurst(): void {
+    this.#leaveQueue = undefined;
     this.#resume(Pause.burst);
   }
 
@@ -306,15 +323,14 @@ export class ClientConnection implements BacklogHolder {
 
   #receive(bytes: Buffer): void {
     if (!this.isOpen || this.#state === "command") return;
-    if (this.#records !== undefined && this.#frames.pendingBytes === 0 && FrameRecords.isPacked(bytes)) {
-      this.#records.stop();
-      this.#records = undefined;
-    }
+    if (this.#frames.pendingBytes === 0) this.#records?.received(bytes);
     this.#frames.push(bytes);
     if (this.#state === "greeting" && (this.#isTlsMismatch(bytes) || !this.#greet())) return;
     this.#deliver();
     this.#framesLeft =
       bytes.length < FULL_READ_BYTES ? FRAMES_PER_TURN_MAX : this.#framesLeft - FULL_READ_FRAMES;
+    if (this.#setupReadsLeft > 0) this.#setupReadsLeft--;
+    else if (this.#context.admission?.round !== undefined) this.#framesLeft = 0;
     if (this.#framesLeft <= 0 && this.isOpen) this.waitForTurn();
     // Copy the undelivered bytes out of the shared buffer.
     if (this.#pauses !== 0 && this.isOpen) this.#frames.push(this.#frames.takeRest());
@@ -340,6 +356,10 @@ export class ClientConnection implements BacklogHolder {
     const word = words.wordOf(first);
     if (word === undefined) {
       this.#state = "frames";
+      // An encrypted connection has been admitted for its TLS handshake.
+      if (this.encryption === undefined)
+        this.#leaveQueue = this.#context.admission?.enqueue({ kind: "plain", start: () => this.endBurst() });
+      if (this.#leaveQueue !== undefined) this.awaitBurst();
       return true;
     }
     const length = WORD_BYTES + words.argumentBytesOf(word);
@@ -401,7 +421,7 @@ export class ClientConnection implements BacklogHolder {
   }
 
   #pause(reason: number): void {
-    if (this.#pauses === 0) this.#socket.pause();
+    if ((this.#pauses & ~Pause.burst) === 0) this.#socket.pause();
     this.#pauses |= reason;
   }
 
@@ -443,11 +463,13 @@ export class ClientConnection implements BacklogHolder {
 
   /** The client has closed its side. Only a four-letter word still gets a response, as `echo ruok | nc` expects. */
   #ended(): void {
+    this.#leaveQueue?.();
     if (this.#state === "greeting" || this.#state === "frames") this.#finish();
   }
 
   #closed(): void {
     this.#state = "closed";
+    this.#leaveQueue?.();
     this.#oversize?.abandon();
     this.#cancelGrace?.();
     if (this.#hasBacklog) this.#countBacklog();

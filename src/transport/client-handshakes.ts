@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
+import type { ConnectionAdmission } from "./admission/connection-admission.ts";
 import type { Encryption } from "./client-connection.ts";
-import type { Rejection } from "./tls/rejection.ts";
+import { ABANDONED, type Rejection } from "./tls/rejection.ts";
 import { rejectionNote } from "./tls/rejection-note.ts";
 import type { TlsAcceptor } from "./tls/tls-acceptor.ts";
 
@@ -41,10 +42,16 @@ const NOT_SERVING: Rejection = { code: "NOT_SERVING", reason: "the server is not
 const TOO_MANY = "TOO_MANY";
 
 /** Does the handshake of one client within the port's limits, and counts it. */
-export function runHandshake(socket: Socket, tls: ClientPortTls, { opened, rejected }: ClientOutcome): void {
+export function runHandshake(
+  socket: Socket,
+  tls: ClientPortTls,
+  admission: ConnectionAdmission | undefined,
+  { opened, rejected }: ClientOutcome,
+): void {
   const { counts } = tls;
   let isOutstanding = false;
   tls.acceptor.accept(socket, {
+    admission,
     plain: tls.isUnified ? opened : undefined,
     // An embedder's `listen` port sees this observer, and may call or override the member by its released name.
     farewell: rejectionNote,
@@ -58,13 +65,14 @@ export function runHandshake(socket: Socket, tls: ClientPortTls, { opened, rejec
       counts.outstanding--;
       opened(secure, encryption);
     },
-    failed(reason, { code }) {
+    failed(reason, rejection) {
+      const { code } = rejection;
       if (isOutstanding) counts.outstanding--;
       if (code === TOO_MANY) counts.exceeded++;
       else if (code === NOT_SERVING.code) counts.droppedEarly++;
       else if (code !== "NO_BYTES") counts.failed++;
       if (code === "CLOSED") counts.abandoned++;
-      rejected(reason, code === "NO_BYTES" || code === NOT_SERVING.code);
+      rejected(reason, code === "NO_BYTES" || code === NOT_SERVING.code || rejection === ABANDONED);
     },
   });
 }

@@ -1,6 +1,6 @@
 import { createServer, type Socket } from "node:net";
-import { AcceptBurst } from "./accept-burst.ts";
 import { SharedReader } from "./accepted-socket.ts";
+import { ConnectionAdmission } from "./admission/connection-admission.ts";
 import {
   ClientConnection,
   type ClientHandler,
@@ -63,18 +63,18 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   const counts = new ConnectionCounts(options);
   const { host, port, backlog, hasTcpKeepAlive, failed, outputBytesMax = OUTPUT_BYTES_MAX } = options;
   const handler = releasingOnClose(options.handler, counts);
-  const context = { ...options, handler, reader: new SharedReader(), outputBytesMax };
+  const { admission = new ConnectionAdmission(options.timer) } = options;
+  const context = { ...options, admission, handler, reader: new SharedReader(), outputBytesMax };
   const socketOptions = {
     pauseOnConnect: true,
     allowHalfOpen: true,
     noDelay: true,
     keepAlive: hasTcpKeepAlive,
   };
-  const burst = new AcceptBurst<ClientConnection>(options.timer, (connection) => connection.endBurst());
   const acceptHandle = (handle: TcpHandle): void => {
     handle.setNoDelay(true);
     if (hasTcpKeepAlive) handle.setKeepAlive(true, 0);
-    accept(new LeanSocket(handle, context.reader.buffer), options, counts, context, burst);
+    accept(new LeanSocket(handle, context.reader.buffer), options, counts, context);
   };
   const bound = await listenAt({
     host,
@@ -114,8 +114,8 @@ function accept(
   options: ClientListenerOptions,
   counts: ConnectionCounts,
   context: ListenerContext,
-  burst?: AcceptBurst<ClientConnection>,
 ): void {
+  context.admission?.accepted();
   const { remoteAddress } = socket;
   // The peer may have gone while the connection waited in the backlog.
   if (remoteAddress === undefined) return void socket.destroy();
@@ -130,20 +130,14 @@ function accept(
   }
   const open = (ready: Socket | LeanSocket, encryption?: Encryption): void => {
     const id = options.nextConnectionId();
-    const connection = new ClientConnection(id, ready, peerAddress, context, encryption);
-    // Only reading waits for the burst. The limits and a shutdown must know of every accepted connection at once.
-    if (burst !== undefined) {
-      connection.awaitBurst();
-      burst.add(connection);
-    }
-    options.handler.opened(connection);
+    options.handler.opened(new ClientConnection(id, ready, peerAddress, context, encryption));
   };
   if (options.tls === undefined || socket instanceof LeanSocket) {
     open(socket);
     return;
   }
   const peer = `${peerAddress}:${socket.remotePort}`;
-  runHandshake(socket, options.tls, {
+  runHandshake(socket, options.tls, context.admission, {
     opened: open,
     rejected(reason, isRoutine) {
       counts.release(peerAddress);

@@ -1,3 +1,8 @@
+import type { Buffer } from "node:buffer";
+
+/** Receives data from a socket. The next read of any socket overwrites `bytes`. */
+export type OnBytes = (bytes: Buffer) => void;
+
 /** The part of a `net.Socket` that a client's connection uses. The names mean what they mean there. */
 export interface ClientSocket {
   readonly remoteAddress?: string | undefined;

@@ -1,5 +1,6 @@
 import type { LookupFunction } from "node:net";
 import type { ConnectionOptions } from "node:tls";
+import type { ConnectionAdmission } from "./admission/connection-admission.ts";
 import type { JavaStores } from "./java-key-store.ts";
 
 /** A client's TLS options. `TlsOptions` in `client/options.ts` documents each of them. */
@@ -22,4 +23,6 @@ export interface DialOptions {
   readonly tls?: TlsConnectionOptions | undefined;
   /** Replaces the system's host name resolution. */
   readonly lookup?: LookupFunction | undefined;
+  /** Paces the TLS handshakes of a process with many sessions. */
+  readonly admission?: ConnectionAdmission | undefined;
 }

@@ -8,6 +8,7 @@ import {
   type TLSSocket,
 } from "node:tls";
 import { wallMs } from "../base/real-time.ts";
+import { RECORD_BYTES, readDecrypted } from "./decrypted-reader.ts";
 import type { DialOptions, TlsConnectionOptions } from "./dial-options.ts";
 import { withJavaStores } from "./java-key-store.ts";
 import type { SocketLink } from "./socket-link.ts";
@@ -135,6 +136,6 @@ function serve(
     fail({ reason });
     socket.destroy();
   });
-  socket.on("data", (bytes: Buffer) => link.received(bytes));
+  readDecrypted(socket, (bytes) => link.received(bytes), RECORD_BYTES);
   link.opened();
 }

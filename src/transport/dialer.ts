@@ -44,7 +44,11 @@ function dialPlain({ host, port, lookup }: DialOptions, link: SocketLink): Socke
 async function dialTls(options: DialOptions, tls: TlsConnectionOptions, link: SocketLink): Promise<void> {
   const { connectTls, clientTlsOf } = await import("./dialer-tls.ts");
   try {
-    link.adopt(connectTls(options, await clientTlsOf(tls), link));
+    const stores = await clientTlsOf(tls);
+    const { admission } = options;
+    if (admission !== undefined && !link.isDone)
+      await new Promise((start) => link.whenDone(admission.enqueue({ kind: "dial", start })));
+    if (!link.isDone) link.adopt(connectTls(options, stores, link));
   } catch (error) {
     link.failed({
       kind: "tls",

@@ -1,8 +1,7 @@
 import type { Buffer } from "node:buffer";
 import { EventEmitter } from "node:events";
 import { Socket, type SocketConstructorOpts } from "node:net";
-import type { OnBytes } from "./accepted-socket.ts";
-import type { ClientSocket } from "./client-socket.ts";
+import type { ClientSocket, OnBytes } from "./client-socket.ts";
 import { CLOSES } from "./close-queue.ts";
 import { sliceLargeWrites, UNSLICED_BYTES_MAX } from "./sliced-writes.ts";
 import { tryRead, tryWrite } from "./socket-descriptor.ts";

@@ -81,7 +81,7 @@ class PipeEnd extends Duplex {
     this.end(() => this.destroy());
   }
 
-  /** Needed beside `_writev`, which `FrameRecords` turns off for a caller who uses HTTPS. */
+  /** Needed beside `_writev`, which `RecordWriter` turns off for a caller who uses HTTPS. */
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
     this.#send([{ chunk }], done);
   }

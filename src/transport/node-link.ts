@@ -83,7 +83,9 @@ export class NodeLink implements NetLink {
         end += part.length;
       }
       socket.write(joining.subarray(0, end), this.#written);
-      if (socket.writableLength > 0) joining = Buffer.allocUnsafeSlow(JOIN_BYTES_MAX);
+      // An idle TLS socket encrypts the bytes at once, although it counts them as pending until the end of the turn.
+      if (socket.writableLength > 0 && !("encrypted" in socket))
+        joining = Buffer.allocUnsafeSlow(JOIN_BYTES_MAX);
     } else {
       socket.cork();
       for (const part of parts) socket.write(part);

@@ -36,6 +36,7 @@ export class SocketLink implements Link {
   #fd = -1;
   #isOpen = false;
   #isDone = false;
+  #done: (() => void) | undefined;
   #error: NodeJS.ErrnoException | undefined;
 
   constructor(handler: LinkHandler) {
@@ -45,6 +46,16 @@ export class SocketLink implements Link {
   /** Whether the handler has been notified that the link is open. */
   get isOpen(): boolean {
     return this.#isOpen;
+  }
+
+  /** Whether the link has failed or been closed. */
+  get isDone(): boolean {
+    return this.#isDone;
+  }
+
+  /** Calls back when the link fails or is closed. */
+  whenDone(callback: () => void): void {
+    this.#done = callback;
   }
 
   adopt(socket: Socket): void {
@@ -70,6 +81,7 @@ export class SocketLink implements Link {
   failed(failure: DialFailure): void {
     if (this.#isDone) return;
     this.#isDone = true;
+    this.#done?.();
     this.#handler.closed(failure);
   }
 
@@ -112,6 +124,7 @@ export class SocketLink implements Link {
   close(): void {
     if (this.#isDone) return;
     this.#isDone = true;
+    this.#done?.();
     const socket = this.#socket;
     if (socket === undefined) return;
     if (!this.#isOpen) {

@@ -141,7 +141,7 @@ export class ServerMachine {
         break;
       }
       case "stopAnnounced":
-        this.moves.announceStop();
+        this.moves.announceStop(input.connection);
         break;
       case "endSession":
         this.#housekeeping.end(input.session);

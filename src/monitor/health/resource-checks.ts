@@ -11,6 +11,8 @@ const DESCRIPTOR_SHARE = 0.85;
 const FREE_DESCRIPTORS_MIN = 128;
 const CHILD_LIST_PERCENT = 80;
 const COUNTER_HIGH = 2_000_000_000;
+/** With the usual timeouts, clients give an attempt up after 1.5 to 10 s. */
+const CONNECTION_WAIT_MS = 2_000;
 const QUOTA_SHARE = 0.9;
 
 /** One of the certificates or znodes whose worst value a gauge reports. */
@@ -173,6 +175,17 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
     fix: "Give the server more memory, or find the clients with the most watches with menagerie sessions.",
     alerts: [{ name: "ProcessMemoryLow", expr: "memory_shortage > 0", for: "1m" }],
     find: ({ numbers }) => numbers.memory_shortage === 1 && "Its process is short of memory.",
+  },
+  {
+    id: "connections-waiting",
+    level: "warning",
+    when: "In the last minute, a new connection has waited over 2 s for a Menagerie server to start its handshake.",
+    meaning:
+      "More clients reconnect at once than the server can admit in time. With a few more, sessions expire.",
+    fix: "Give the servers more processor time, spread the clients over more members or observers, or lengthen the sessions.",
+    alerts: [{ name: "ConnectionsWaiting", expr: `recent_connection_wait_ms > ${CONNECTION_WAIT_MS}` }],
+    find: ({ numbers: { recent_connection_wait_ms: waitMs = 0 } }) =>
+      waitMs > CONNECTION_WAIT_MS && `New connections have waited for up to ${(waitMs / 1000).toFixed(1)} s.`,
   },
   {
     id: "children-near-limit",

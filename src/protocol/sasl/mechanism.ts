@@ -36,3 +36,6 @@ export interface SaslInitiator {
    */
   respond(token: Uint8Array): Uint8Array | undefined | Error;
 }
+
+/** The limit of a Kerberos token. Active Directory's tickets, which list the user's groups, stay below it. */
+export const TOKEN_BYTES_MAX = 65_536;

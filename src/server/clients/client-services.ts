@@ -8,12 +8,14 @@ import type { HistoryService } from "../history/history-service.ts";
 import { Lazy } from "../lazy.ts";
 import { modulesOf } from "../lazy-modules.ts";
 import { AuditLog } from "../logging/audit-log.ts";
+import { ConnectionWaits } from "../observability/connection-waits.ts";
 import { ResourceWatch } from "../observability/resource-watch.ts";
 import { TrafficMeter } from "../observability/traffic/traffic-meter.ts";
 import { AdminEndpoint } from "./admin-endpoint.ts";
 import { fourLetterWords } from "./four-letter-words.ts";
 import { Gateway } from "./gateway.ts";
 import { HoldGate, type HoldSource } from "./hold-gate.ts";
+import { LoginQueue } from "./login-queue.ts";
 import { TicketChecker } from "./ticket-checker.ts";
 
 /** A server's resources, with the services that connect its machine to clients and operators. */
@@ -21,6 +23,7 @@ export interface ClientServices extends ViewContext {
   readonly view: ServerView;
   readonly words: FourLetterWordParser;
   readonly adminEndpoint: AdminEndpoint;
+  readonly waits: ConnectionWaits;
   readonly tickets: TicketChecker;
   readonly feed: Lazy<ServerFeed>;
   readonly history: Lazy<HistoryService>;
@@ -44,10 +47,14 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const traffic = new TrafficMeter(config, ports, machine);
   stats.usage = traffic;
   stats.limitRules = parseLimitRules(config.requests.clientLimits);
+  const waits = new ConnectionWaits(ports, metrics.registry);
+  if (ports.admission !== undefined) ports.admission.observe = waits.observe;
+  const logins = new LoginQueue(ports.clock, waits.observe);
   const gateway: Gateway = new Gateway({
     step,
     isPausing: (connection) => machine().isPausing(connection),
     respondToCommand: (word, argument, connection) => respond(word, argument, connection),
+    closed: (connection) => logins.cancel(connection),
     dropped: () => metrics.dropped.add(1),
   });
   const view = new ServerView({ ...context, audit, gateway });
@@ -75,5 +82,6 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const feed = new Lazy(async () =>
     (await modules.feed()).startFeed({ ...shared, history: await history.load() }),
   );
-  return { ...shared, words, feed, history, traffic, tickets: new TicketChecker(config.auth, step) };
+  const tickets = new TicketChecker(config.auth, step, logins);
+  return { ...shared, words, feed, history, traffic, tickets, waits };
 }

@@ -17,6 +17,7 @@ export interface GatewayOptions {
   /** Whether the machine is busy, and wants no more frames of the connection in this turn. */
   readonly isPausing: (connection: number) => boolean;
   readonly respondToCommand: CommandHandler;
+  readonly closed?: (connection: number) => void;
   /** A client went away by itself; the server has not closed the connection. */
   readonly dropped: () => void;
 }
@@ -89,6 +90,7 @@ export class Gateway implements ClientHandler {
 
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection.id);
+    this.#options.closed?.(connection.id);
     if (!connection.wasClosedHere) this.#options.dropped();
     this.#options.step({ kind: "connectionClosed", connection: connection.id });
     if (this.#connections.size === 0) this.#whenEmpty?.();
@@ -123,9 +125,9 @@ export class Gateway implements ClientHandler {
     this.#options.step({ kind: "endSession", session });
   }
 
-  /** Tells the sessions that can move to leave. */
-  announceStop(): void {
-    this.#options.step({ kind: "stopAnnounced" });
+  /** Tells the sessions that can move to leave, or only that of one connection. */
+  announceStop(connection?: number): void {
+    this.#options.step({ kind: "stopAnnounced", connection });
   }
 
   /** Permanently stops reading from all connections, even if the machine has room for more requests. */

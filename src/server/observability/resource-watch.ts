@@ -14,7 +14,7 @@ const INTERVAL_MS = 5000;
 const LOGGED_ELSEWHERE = ["server-disk-nearly-full", "tree-memory-low"];
 /** Counting file descriptors blocks in proportion to their number, so many are counted only near the limit. */
 const CHEAP_DESCRIPTORS_MAX = 1000;
-const GAUGES_READ = /^(backup_|quota_|tree_memory_|container_backlog|memory_shortage)/;
+const GAUGES_READ = /^(backup_|quota_|tree_memory_|container_backlog|memory_shortage|recent_connection_wait)/;
 
 const EXPIRY_SUBJECTS: Readonly<Record<Expiry["kind"], string>> = {
   certificate: "The certificate of",

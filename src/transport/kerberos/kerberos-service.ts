@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { wallMs } from "../../base/real-time.ts";
-import type { SaslAcceptor, TicketCheck } from "../../protocol/sasl/mechanism.ts";
+import { type SaslAcceptor, type TicketCheck, TOKEN_BYTES_MAX } from "../../protocol/sasl/mechanism.ts";
 import type { AsyncSaslAcceptor } from "../async-sasl.ts";
 import { isAesType } from "./aes-key.ts";
 import { describeFailure } from "./failures.ts";
@@ -9,9 +9,6 @@ import { readKeys } from "./keytab.ts";
 import { LayerNegotiation } from "./layer-negotiation.ts";
 import { SecurityContext } from "./security-context.ts";
 import { errorToken, messageIn, TOKEN_ID } from "./tokens.ts";
-
-/** Active Directory's tickets, which list the user's groups, stay below this. */
-const TOKEN_BYTES_MAX = 65_536;
 
 /** The identity under which a server accepts tickets. */
 export interface ServiceIdentity {

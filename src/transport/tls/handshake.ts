@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type { Timer } from "../../base/ports.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
+import type { TcpHandle } from "../tcp-handle.ts";
 import { CLOSED, handshakeRejection, type Rejection } from "./rejection.ts";
 import type { HandshakeObserver } from "./tls-acceptor.ts";
 
@@ -37,10 +38,17 @@ export class TlsHandshake {
       // The socket below closes first, and only the encrypted one knows the reason.
       if (socket !== this.#socket) return;
       const isTlsError = socket.errored !== null && "encrypted" in socket;
-      this.fail(isTlsError ? handshakeRejection(socket.errored) : this.whenClosed);
+      const rejection = isTlsError ? handshakeRejection(socket.errored) : CLOSED;
+      this.fail(rejection === CLOSED ? this.whenClosed : rejection);
     };
     socket.on("error", ignore).on("end", closed).on("close", closed);
     this.atEnd(() => socket.off("end", closed).off("close", closed));
+  }
+
+  /** Stops or resumes reading. `pause()` would not do, because Node reads on until the handshake is over. */
+  setReading(isReading: boolean): void {
+    const { _handle: handle } = this.#socket as { _handle?: Partial<TcpHandle> | null };
+    if (!this.#socket.destroyed) handle?.[isReading ? "readStart" : "readStop"]?.();
   }
 
   /** Replaces the deadline. */

@@ -63,6 +63,12 @@ export const CLOSED: Rejection = {
     "it closed the connection during the handshake: it may not speak TLS here, or may not accept our certificate",
 };
 
+/** The connection ended because of this server's delay. */
+export const ABANDONED: Rejection = {
+  code: CLOSED.code,
+  reason: "it closed the connection while its handshake waited for this server",
+};
+
 /** Whether the other side may be a port without TLS. */
 export function suggestsPlainPort({ reason }: Pick<Rejection, "reason">): boolean {
   return reason === CLOSED.reason || reason === NOT_TLS;

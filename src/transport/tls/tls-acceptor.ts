@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
+import type { ConnectionAdmission } from "../admission/connection-admission.ts";
 import type { Encryption } from "../client-connection.ts";
 import type { Rejection } from "./rejection.ts";
 
@@ -20,6 +21,8 @@ export interface AcceptObserver extends HandshakeObserver {
   readonly plain?: ((socket: Socket) => void) | undefined;
   /** Called when the peer begins a handshake, before any work is spent on it. Returning a rejection aborts it. */
   readonly admit?: (() => Rejection | undefined) | undefined;
+  /** Decides when the handshake starts. By default the acceptor has a queue of its own. */
+  readonly admission?: ConnectionAdmission | undefined;
   /** Configured names that the peer may have; a wildcard certificate is checked by them. */
   readonly knownHosts?: readonly string[] | undefined;
   /** The last bytes to send to a peer whose certificate is rejected with `code`, or that does not speak TLS. */

@@ -1,13 +1,14 @@
 import { isIP, type Socket } from "node:net";
 import { connect, type PeerCertificate, TLSSocket } from "node:tls";
 import { canonicalHost } from "../../base/certificate-hosts.ts";
+import { setImmediate } from "../../base/real-time.ts";
 import type { ResolveHost } from "../address-cache.ts";
+import { ConnectionAdmission } from "../admission/connection-admission.ts";
 import type { Expiry } from "./expiries.ts";
 import { HANDSHAKE_MS, TlsHandshake } from "./handshake.ts";
-import { HandshakeQueue } from "./handshake-queue.ts";
 import { OpenPeers } from "./open-peers.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
-import { CLOSED, type Rejection } from "./rejection.ts";
+import { ABANDONED, CLOSED, type Rejection } from "./rejection.ts";
 import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
 
@@ -55,14 +56,18 @@ export class TlsEndpoint implements TlsAcceptor {
   readonly #context: TlsContext;
   readonly #peers = new OpenPeers();
   readonly #options: TlsEndpointOptions;
-  readonly #queue: HandshakeQueue;
+  readonly #admission: ConnectionAdmission;
   readonly #unfinished = new Set<TlsHandshake>();
   readonly #clientCertificates = new Set<Expiry>();
 
   constructor(context: TlsContext, options: TlsEndpointOptions) {
     this.#context = context;
     this.#options = options;
-    this.#queue = new HandshakeQueue(options.timer);
+    // The handshakes of members and administrators must not wait for the rounds of the client ports.
+    this.#admission = new ConnectionAdmission({
+      after: options.timer.after,
+      soon: (callback) => setImmediate(callback),
+    });
     options.openEndpoints?.add(this);
   }
 
@@ -79,18 +84,22 @@ export class TlsEndpoint implements TlsAcceptor {
       if (observer.plain === undefined) handshake.fail(rejection, closingBytes?.(rejection.code));
       else if (handshake.finish()) observer.plain(socket);
     };
-    const start = (): void => {
+    const start = (wasDelayed: boolean): void => {
+      if (!wasDelayed) handshake.whenClosed = CLOSED;
       putBack();
       if (!socket.destroyed) this.#acceptTls(socket, handshake, observer);
     };
     const putBack = holdFirstBytes(socket, (isTls) => {
       if (!isTls) return withoutTls(NOT_TLS, observer.closingBytes ?? observer.farewell);
-      handshake.whenClosed = CLOSED;
+      handshake.whenClosed = ABANDONED;
       // The time in the queue is not the peer's fault.
       handshake.clearDeadline();
       const rejection = observer.admit?.();
-      if (rejection === undefined) handshake.atEnd(this.#queue.add(start));
-      else handshake.fail(rejection);
+      if (rejection !== undefined) return handshake.fail(rejection);
+      const { admission = this.#admission } = observer;
+      handshake.atEnd(
+        admission.enqueue({ kind: "tls", start, setReading: (isOn) => handshake.setReading(isOn) }),
+      );
     });
     handshake.whenClosed = NO_BYTES;
     const silenceMs = observer.plain ? this.#options.settings.handshakeDetectionTimeoutMs : HANDSHAKE_MS;

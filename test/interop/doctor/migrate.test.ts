@@ -130,6 +130,7 @@ describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
       "client_limit_delays",
       "container_backlog",
       "memory_shortage",
+      "recent_connection_wait_ms",
       "rule_count",
       "rule_damaged_count",
       "set_aside_doubtful",

@@ -297,6 +297,7 @@ it("alerts fire for edited metrics of a real server", async () => {
       RevocationListExpiring: { revocation_list_expiry_time: soon },
       ClientCertificateExpiring: { client_certificate_expiry_time: soon },
       ProcessMemoryLow: { memory_shortage: 1 },
+      ConnectionsWaiting: { recent_connection_wait_ms: 2001 },
       ChildListNearLimit: { child_list_limit_percent: 81 },
       ContainerBacklog: { container_backlog: 1 },
       FollowerWithoutVote: { synced_non_voting_followers: 1 },

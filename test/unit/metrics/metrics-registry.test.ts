@@ -34,6 +34,7 @@ describe("names", () => {
     const own = [
       "client_limit_delays",
       "client_limit_rejections",
+      "connection_wait_time_ms",
       "fair_share_waits",
       "tree_memory_bytes",
       "tree_memory_limit_bytes",

@@ -3,6 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Log } from "../../../src/base/ports.ts";
 import { SharedReader } from "../../../src/transport/accepted-socket.ts";
+import { ConnectionAdmission } from "../../../src/transport/admission/connection-admission.ts";
 import { BacklogBudget } from "../../../src/transport/backlog-budget.ts";
 import {
   type ClientConnection,
@@ -545,5 +546,41 @@ describe.runIf(process.platform !== "win32")("a connection that waits for the en
     expect([recorder.rejectedCount, recorder.frames]).toEqual([1, []]);
     endBurst();
     await recorder.until(() => recorder.frames.length === 1);
+  });
+});
+
+describe("while connections wait for their admission", () => {
+  it("the handshake of a client that has closed its connection is dropped", async () => {
+    const [turns, waits] = [[] as (() => void)[], [] as boolean[]];
+    const timer = { soon: (callback: () => void) => turns.push(callback), after: () => () => {} };
+    const admission = new ConnectionAdmission(timer, (_, isAbandoned) => waits.push(isAbandoned));
+    const { recorder, port } = await listen({ admission });
+    connect(port, "127.0.0.1").end(frame(Buffer.from("late")));
+    await recorder.until(() => recorder.closedCount === 1);
+    while (turns.length > 0) turns.shift()!();
+    expect([recorder.frames, waits]).toEqual([[], [true]]);
+  });
+
+  it("a client that has logged in is read once in each round", async () => {
+    const paused: (() => void)[] = [];
+    const admission = new ConnectionAdmission({ soon: setImmediate, after: () => () => {} });
+    Object.defineProperty(admission, "round", {
+      value: { atEnd: (resume: () => void) => paused.push(resume) },
+    });
+    const accepted = vi.spyOn(admission, "accepted");
+    const { recorder, port } = await listen({ admission });
+    const client = await WireClient.open(port);
+    for (let count = 1; count <= 7; count++) {
+      client.send(frame(Buffer.from("step")));
+      await recorder.until(() => recorder.frames.length === count);
+    }
+    expect([accepted.mock.calls.length, paused.length, recorder.connections[0]!.isReading]).toEqual([
+      1,
+      1,
+      false,
+    ]);
+    client.send(frame(Buffer.from("next")));
+    paused[0]!();
+    await recorder.until(() => recorder.frames.includes("next"));
   });
 });

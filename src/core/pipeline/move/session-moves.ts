@@ -240,12 +240,12 @@ export class SessionMoves {
     this.#told = { zxid, journalBytes: this.#journal?.turnoverBytes ?? 0, nextMs };
   }
 
-  /** Asks the movable sessions to leave. */
-  announceStop(): void {
+  /** Asks the movable sessions to leave, or `only` that of one connection. */
+  announceStop(only?: Connection["id"]): void {
     const { connections, outbox } = this.#context;
-    this.#isStopping = true;
-    for (const connection of connections.byId.values()) {
-      if (connection.move?.isMovable !== true) continue;
+    this.#isStopping ||= only === undefined;
+    for (const connection of only === undefined ? connections.byId.values() : [connections.byId.get(only)]) {
+      if (connection?.move?.isMovable !== true) continue;
       this.#tell(connection, connection.move, MoveNotice.position, 0);
       writeMoveNotice(outbox.writer(connection), MoveNotice.leave, ZXID_ZERO, 0);
     }

@@ -1,0 +1,73 @@
+import { Buffer } from "node:buffer";
+
+/**
+ * The most that is written to an encrypted socket at once. A socket keeps a buffer as large as its largest write until
+ * it closes, and this much fits into the 16 KiB that it has anyway, together with the overhead of a TLS record.
+ */
+export const SLICE_BYTES: number = 16 * 1024 - 128;
+
+/** 4 MiB of slices are kept for reuse, because garbage outside the heap causes full collections. */
+const FREE_SLICES_MAX = 256;
+
+/** Bytes that wait to be encrypted for one or more connections. */
+export interface OutputCopy {
+  readonly slices: readonly Buffer[];
+  readonly length: number;
+  users: number;
+}
+
+/**
+ * Stores the large outputs that wait for a server's encrypted connections. Equal outputs are stored once, so a value
+ * that thousands of watchers read takes its own size, however slowly they read.
+ */
+export class OutputCopies {
+  readonly #sharedBytesMin: number;
+  /** The newest copy of each length. */
+  readonly #byLength = new Map<number, OutputCopy>();
+  readonly #free: Buffer[] = [];
+  #savedBytes = 0;
+
+  /** @param sharedBytesMin smaller outputs are not compared */
+  constructor(sharedBytesMin: number) {
+    this.#sharedBytesMin = sharedBytesMin;
+  }
+
+  /** How much more memory the present outputs would take without sharing. */
+  get savedBytes(): number {
+    return this.#savedBytes;
+  }
+
+  /** Returns a copy of `bytes`, which the caller must {@link release} once. */
+  acquire(bytes: Uint8Array): OutputCopy {
+    const { length } = bytes;
+    const known = this.#byLength.get(length);
+    if (known?.slices.every((slice, index) => slice.equals(sliceOf(bytes, index)))) {
+      known.users++;
+      this.#savedBytes += length;
+      return known;
+    }
+    const slices = Array.from({ length: Math.ceil(length / SLICE_BYTES) }, (_, index) => {
+      const part = sliceOf(bytes, index);
+      const slice = this.#free.pop() ?? Buffer.allocUnsafeSlow(SLICE_BYTES);
+      slice.set(part);
+      return part.length === SLICE_BYTES ? slice : slice.subarray(0, part.length);
+    });
+    const copy = { slices, length, users: 1 };
+    if (length >= this.#sharedBytesMin) this.#byLength.set(length, copy);
+    return copy;
+  }
+
+  release(copy: OutputCopy): void {
+    if (--copy.users > 0) {
+      this.#savedBytes -= copy.length;
+      return;
+    }
+    if (this.#byLength.get(copy.length) === copy) this.#byLength.delete(copy.length);
+    for (const slice of copy.slices.slice(0, FREE_SLICES_MAX - this.#free.length))
+      this.#free.push(slice.length === SLICE_BYTES ? slice : Buffer.from(slice.buffer));
+  }
+}
+
+function sliceOf(bytes: Uint8Array, index: number): Uint8Array {
+  return bytes.subarray(index * SLICE_BYTES, (index + 1) * SLICE_BYTES);
+}

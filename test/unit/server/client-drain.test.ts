@@ -1,0 +1,87 @@
+import { expect, it } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { drainClients, needsDrain, REPLIES_MS_MAX } from "../../../src/server/clients/client-drain.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
+
+function member(count: number, hasTls = true) {
+  const clock = new VirtualClock();
+  const clients = Array.from({ length: count }, (_, id) => ({
+    id,
+    encryption: hasTls ? {} : undefined,
+    isOpen: true,
+    isLeaving: false,
+    outstanding: 0,
+    queue: [],
+    held: [],
+    move: { isMovable: false },
+    setLeaving(isLeaving: boolean) {
+      this.isLeaving = isLeaving;
+    },
+    release() {
+      this.isOpen = false;
+    },
+  }));
+  const told: number[] = [];
+  const connections = new Map(clients.entries());
+  const ensemble = { lacksQuorum: () => false, holdsClients: () => false };
+  const gateway = { size: count, connections: () => clients, announceStop: (id: number) => told.push(id) };
+  const context = { ensemble, gateway, machine: () => ({ connections }) } as unknown as Parameters<
+    typeof needsDrain
+  >[0];
+  const drain = (timeoutMs = 10_000) =>
+    drainClients(context, { clock, timer: clock, log: SILENT_LOG }, timeoutMs);
+  const released = () => clients.filter(({ isOpen }) => !isOpen).length;
+  return { clock, clients, told, ensemble, context, drain, released };
+}
+
+it("drains only a member with many clients", () => {
+  const members = [member(71), member(72), member(500, false), member(501, false)];
+  expect(members.map(({ context }) => needsDrain(context))).toEqual([false, true, false, true]);
+  const { gateway, machine } = member(1000).context;
+  expect(needsDrain({ gateway, machine })).toBe(false);
+});
+
+it("releases clients at a steady pace, and keeps reading from the others", async () => {
+  const { clock, clients, drain, released } = member(1000);
+  const drained = drain();
+  await clock.advance(1400);
+  expect([released(), clients.filter(({ isLeaving }) => isLeaving).length]).toEqual([201, 201]);
+  expect(await clock.runUntil(drained)).toBe(6500);
+  expect(released()).toBe(929);
+});
+
+it.each([
+  [4000, 3000, 4929],
+  [0, 0, 0],
+])("fits into a shutdown timeout of %i ms", async (timeoutMs, usedMs, count) => {
+  const { clock, drain, released } = member(5000);
+  expect([await clock.runUntil(drain(timeoutMs)), clock.now().elapsedMs, released()]).toEqual([
+    usedMs,
+    usedMs,
+    count,
+  ]);
+});
+
+it("releases a client after its replies, and serves it again if they take long", async () => {
+  const { clock, clients, drain } = member(1000);
+  const [quick, slow] = clients.slice(-2).map((client) => Object.assign(client, { outstanding: 1 }));
+  void drain();
+  await clock.advance(100);
+  expect([quick, slow]).toMatchObject(Array(2).fill({ isOpen: true, isLeaving: true }));
+  quick!.outstanding = 0;
+  await clock.advance(REPLIES_MS_MAX);
+  expect([quick, slow]).toMatchObject([{ isOpen: false }, { isOpen: true, isLeaving: false }]);
+});
+
+it("asks a movable session to leave, instead of closing its connection", async () => {
+  const { clock, clients, told, drain } = member(100);
+  clients[90]!.move.isMovable = true;
+  await clock.runUntil(drain());
+  expect([told, clients[90]]).toMatchObject([[90], { isOpen: true, isLeaving: false }]);
+});
+
+it("ends when the quorum is lost", async () => {
+  const { clock, ensemble, drain } = member(1000);
+  clock.after(990, () => (ensemble.lacksQuorum = () => true));
+  expect(await clock.runUntil(drain())).toBe(1000);
+});
