@@ -68,11 +68,8 @@ export class BenchContext implements AsyncDisposable {
   /** Like {@link start}, but also checks the big tree and creates the znodes that the load works on. */
   async startPrepared(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
     const cluster = await this.start(name, shape);
-    const { port, tls } = cluster;
+    const { port } = cluster;
     try {
-      if (tls)
-        for (const { host, port } of cluster.processes)
-          await this.load.run({ kind: "secure", host, port, tls });
       if (shape.znodes) await this.load.run({ kind: "verifyTree", port, znodes: shape.znodes });
       await this.load.run({ kind: "prepare", port });
       return cluster;

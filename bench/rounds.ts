@@ -6,6 +6,16 @@ const COMPILER_SHARE_WARM = 0.05;
 /** V8 has no separate compiler threads to monitor, so a new process must use the CPU time of this many warm-ups. */
 const NEW_PROCESS_WARMUPS = 2;
 
+/** V8 compiles much sooner than a JVM, but cannot be observed. It gets this share of the JVM's warm-up. */
+export const V8_WARMUP_SHARE = 1 / 3;
+/** Under TLS, a JVM needs this many times `--warmup`. */
+const FLEET_WARMUPS = 18;
+
+/** The fixed warm-up of a fleet's servers. */
+export function warmupMs(side: Column, seconds: number): number {
+  return FLEET_WARMUPS * seconds * 1000 * (side === "apache" ? 1 : V8_WARMUP_SHARE);
+}
+
 /** Prints the figures of one round as progress, and returns them. */
 export function shown(label: string, figures: number[]): number[] {
   console.error(

@@ -37,15 +37,8 @@ interface GreedyLoad {
   readonly requestsFor: "list" | "data";
 }
 
-/** Synchronous reads, multis and locks on the big tree, beside sessions that only watch. */
-interface ApplicationsLoad {
-  readonly kind: "applications";
-  readonly znodes: number;
-  readonly sessions: number;
-}
-
 /** What clients do during a measured interval. */
-export type Load = ApplicationsLoad | GreedyLoad | ThroughputLoad | WatchersLoad | ConnectLoad;
+export type Load = GreedyLoad | ThroughputLoad | WatchersLoad | ConnectLoad;
 
 /** The target and duration of a load. */
 interface Placement {
@@ -58,7 +51,6 @@ interface Placement {
 
 export type ThroughputJob = ThroughputLoad & Placement;
 export type WatchersJob = WatchersLoad & Placement;
-export type ApplicationsJob = ApplicationsLoad & Placement;
 export type GreedyJob = GreedyLoad & Placement;
 export type ConnectJob = ConnectLoad & Placement;
 
@@ -103,16 +95,8 @@ export interface FailoverJob {
   readonly warmupMs: number;
 }
 
-/** Makes all later connections to `port` go to `host`, with TLS and these PEM texts. */
-export interface SecureJob {
-  readonly kind: "secure";
-  readonly port: number;
-  readonly host: string;
-  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string };
-}
-
 /** Jobs that measure an interval. */
-export type MeasuringJob = ApplicationsJob | GreedyJob | ThroughputJob | WatchersJob | ConnectJob;
+export type MeasuringJob = GreedyJob | ThroughputJob | WatchersJob | ConnectJob;
 
 export type LoadJob =
   | MeasuringJob
@@ -121,8 +105,7 @@ export type LoadJob =
   | TreeJob
   | OpenEndedJob
   | GrowHerdJob
-  | { readonly kind: "reconnectHerd" | "pingHerd" }
-  | SecureJob;
+  | { readonly kind: "reconnectHerd" | "pingHerd" };
 
 /** The result of one measured interval. */
 export interface LoadResult {

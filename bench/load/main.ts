@@ -1,11 +1,9 @@
-import { runApplications } from "./applications.ts";
 import { prepareTree } from "./bench-tree.ts";
 import { runConnectClose } from "./connect-close.ts";
 import { runFailover } from "./failover.ts";
 import { runGreedy } from "./greedy.ts";
 import { Herd } from "./herd.ts";
 import type { JobResult, LoadJob, LoadReply } from "./jobs.ts";
-import { securePort } from "./load-socket.ts";
 import { verifyTree } from "./populate.ts";
 import { beginThroughput, runThroughput } from "./throughput.ts";
 import { runWatchers } from "./watchers.ts";
@@ -41,11 +39,6 @@ async function run(job: LoadJob): Promise<JobResult> {
       return runConnectClose(job);
     case "failover":
       return runFailover(job);
-    case "applications":
-      return runApplications(job);
-    case "secure":
-      securePort(job);
-      return undefined;
     case "prepare":
       await prepareTree(job);
       return undefined;

@@ -1,15 +1,14 @@
 import { ErrorCode } from "../../src/protocol/error-code.ts";
 import { JuteReader } from "../../src/protocol/jute-reader.ts";
-import { OpCode, Xid } from "../../src/protocol/opcode.ts";
+import { OpCode } from "../../src/protocol/opcode.ts";
 import { Stat } from "../../src/protocol/records/data.ts";
 import {
   GetAllChildrenNumberRequest,
   GetDataRequest,
   GetDataResponse,
   SyncRequest,
-  WatcherEvent,
 } from "../../src/protocol/records/proto.ts";
-import { encodeFrame, existsFrame, PING, XID_AT } from "./templates.ts";
+import { encodeFrame, existsFrame, XID_AT } from "./templates.ts";
 import { type FrameSink, WireConnection } from "./wire-connection.ts";
 
 export interface SetupReply {
@@ -26,10 +25,8 @@ interface Waiter {
 export class SetupClient implements FrameSink {
   readonly #connection: WireConnection;
   readonly #waiters: Waiter[] = [];
-  readonly #watches = new Map<string, () => void>();
   #xid = 0;
   #loss: Error | undefined;
-  #onLoss: ((error: Error) => void) | undefined;
   #onOpen: ((error?: Error) => void) | undefined;
   #isClosed = false;
 
@@ -65,25 +62,6 @@ export class SetupClient implements FrameSink {
     return GetDataResponse.decode(await this.demand(frame, `getData ${path}`));
   }
 
-  /** Reads a znode and calls `onEvent` at its next change. Resolves with undefined, and sets no watch, if it is missing. */
-  async watch(path: string, onEvent: () => void): Promise<Stat | undefined> {
-    this.#watches.set(path, onEvent);
-    const frame = encodeFrame(OpCode.getData, (w) => GetDataRequest.write(w, { path, watch: true }));
-    const { err, body } = await this.request(frame);
-    if (err !== ErrorCode.NONODE) return GetDataResponse.decode(body).stat;
-    this.#watches.delete(path);
-    return undefined;
-  }
-
-  /** Pings until the connection is lost. */
-  keepAlive(intervalMs: number, onLoss: (error: Error) => void): void {
-    const timer = setInterval(() => this.#connection.write(PING), intervalMs);
-    this.#onLoss = (error) => {
-      clearInterval(timer);
-      onLoss(error);
-    };
-  }
-
   async exists(path: string): Promise<Stat | undefined> {
     const { err, body } = await this.request(existsFrame(path, false));
     return err === ErrorCode.NONODE ? undefined : Stat.decode(body);
@@ -117,13 +95,6 @@ export class SetupClient implements FrameSink {
 
   frame(bytes: Buffer, start: number, end: number): void {
     const xid = bytes.readInt32BE(start);
-    if (xid === Xid.notification) {
-      const path = WatcherEvent.decode(bytes.subarray(start + 16, end)).path!;
-      const onEvent = this.#watches.get(path);
-      if (onEvent === undefined) this.closed(new Error(`an unexpected event for ${path}`));
-      this.#watches.delete(path);
-      onEvent?.();
-    }
     if (xid < 0) return;
     const waiter = this.#waiters.shift();
     waiter?.resolve({
@@ -138,7 +109,6 @@ export class SetupClient implements FrameSink {
     if (this.#isClosed) return;
     const reason = error ?? new Error("the server closed the connection");
     this.#loss = reason;
-    this.#onLoss?.(reason);
     this.#onOpen?.(reason);
     for (const { reject } of this.#waiters.splice(0)) reject(reason);
   }

@@ -1,7 +1,7 @@
 import { encodeConnectRequest, PASSWORD_BYTES } from "../../src/protocol/handshake.ts";
 import { Int64 } from "../../src/protocol/int64.ts";
 import { FrameSplitter } from "./frame-splitter.ts";
-import { type LoadSocket, openSocket } from "./load-socket.ts";
+import { HandleSocket } from "./handle-socket.ts";
 import { CLOSE_SESSION, LENGTH } from "./templates.ts";
 
 /** Long enough that no session of a benchmark needs a ping. */
@@ -58,7 +58,7 @@ export interface FrameSink {
  * once per event-loop turn. It opens or resumes a session immediately.
  */
 export class WireConnection {
-  readonly #socket: LoadSocket;
+  readonly #socket: HandleSocket;
   readonly #sink: FrameSink;
   #isOpen = false;
   #unsent: Uint8Array[] = [];
@@ -74,7 +74,7 @@ export class WireConnection {
       if (this.#isOpen) sink.frame(bytes, at + LENGTH, end);
       else this.#open(bytes, at + LENGTH);
     });
-    this.#socket = openSocket(port, {
+    this.#socket = new HandleSocket(port, {
       received: (bytes, count) => {
         if (frames.push(bytes, count)) sink.turnEnd();
         else this.#socket.destroy(new Error("the server announced a frame of an impossible length"));

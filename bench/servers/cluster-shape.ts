@@ -6,9 +6,11 @@ export interface ClusterShape {
   readonly servers: number;
   /** The size of the big tree that they start with. Default: an empty directory. */
   readonly znodes?: number;
-  /** Whether they have the configuration of `menagerie init`, and no `settings`. */
-  readonly isFromInit?: boolean;
+  /** If set, they have the configuration of `menagerie init` with this kind of client port, and no `settings`. */
+  readonly init?: "tls" | "plain";
   readonly settings?: Settings;
   /** Whether our servers measure the stalls of their event loop. */
   readonly hasStallProbe?: boolean;
+  /** Whether they measure their allocations and garbage collections. */
+  readonly hasGarbageProbe?: boolean;
 }

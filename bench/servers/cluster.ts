@@ -40,8 +40,8 @@ export class Cluster implements AsyncDisposable {
   /** Prepares a directory for each server in `scratch`, and resolves when all of them serve. */
   static async start(side: MemberOptions, shape: ClusterShape, scratch: string): Promise<Cluster> {
     const members = Array.from({ length: shape.servers }, () => side);
-    const ensemble = shape.isFromInit
-      ? await InitEnsemble.write(side, scratch)
+    const ensemble = shape.init
+      ? await InitEnsemble.write(side, scratch, shape.init === "tls")
       : await EnsembleProcesses.create({ members, baseConfig: { ...COMMON, ...shape.settings }, scratch });
     if (shape.znodes) for (const { dataDir } of ensemble.members) plantTree(dataDir, shape.znodes);
     const cluster = new Cluster(ensemble);
@@ -83,7 +83,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** The certificate that clients need, if any. */
-  get tls(): InitEnsemble["tls"] | undefined {
+  get tls(): InitEnsemble["tls"] {
     return this.ensemble instanceof InitEnsemble ? this.ensemble.tls : undefined;
   }
 

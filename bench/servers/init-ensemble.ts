@@ -20,19 +20,22 @@ const NOT_FOR_APACHE = /^(admin|metricsProvider|backup|history)\.|\.crl\./;
 /** Three servers of either product in the folders that `menagerie init` writes. */
 export class InitEnsemble extends EnsembleProcesses {
   /** The certificate of an application. Unlike the administrator, it is subject to ACLs. */
-  tls!: ReturnType<ProductionSetup["pemOf"]>;
+  tls: ReturnType<ProductionSetup["pemOf"]> | undefined;
 
-  static async write(side: MemberOptions, scratch: string): Promise<InitEnsemble> {
+  static async write(side: MemberOptions, scratch: string, hasTls: boolean): Promise<InitEnsemble> {
     const setup = await ProductionSetup.write(mkdtempSync(join(scratch, "init-")));
     await setup.asAdmin("certs", "client", "app", "--dir", join(setup.directory, "certs"));
     const ensemble = new InitEnsemble(setup.directory, []);
-    ensemble.tls = setup.pemOf("app");
+    if (hasTls) ensemble.tls = setup.pemOf("app");
     for (const { sid, role, host, directory, dataDir, port } of setup.members) {
-      // The load generator identifies a server by its client port.
+      // A cluster identifies a server by its client port.
       const line = { sid, role, host, client: await freePort(), quorum: port + 1, election: port + 2 };
-      const options = { ...side, line, host, directory, dataDir, tls: ensemble.tls };
+      const options = { ...side, line, host, directory, dataDir, ...(ensemble.tls && { tls: ensemble.tls }) };
       const member = new ServerProcess(side.kind, options, line.client);
-      member.configure({ ...CHANGES, secureClientPort: line.client });
+      const clients = hasTls
+        ? { secureClientPort: line.client }
+        : { clientPort: line.client, clientPortAddress: host };
+      member.configure({ ...CHANGES, ...clients });
       if (side.kind !== "menagerie") member.configure(APACHE_CHANGES, NOT_FOR_APACHE);
       ensemble.members.push(member);
     }

@@ -11,14 +11,29 @@ export const STOP_TIMEOUT_MS = 60_000;
 /** A server is idle if it uses less CPU time than this (one clock tick) in 100 ms. */
 const QUIET_CPU_SECONDS = 0.011;
 
-/** Returns the longest stall of the event loop since the last call, or NaN for a process without the probe. */
-export async function takeStallMs(server: ServerProcess): Promise<number> {
-  if (!server.child.spawnargs.includes(bundled("stall-probe"))) return Number.NaN;
-  const file = join(server.directory, "stall");
+/** Returns what a probe has measured since the last call, or undefined for a process without it. */
+async function takeReading<T>(server: ServerProcess, probe: "stall" | "garbage"): Promise<T | undefined> {
+  if (!server.child.spawnargs.includes(bundled(`${probe}-probe`))) return undefined;
+  const file = join(server.directory, probe);
   rmSync(file, { force: true });
   server.child.kill("SIGUSR2");
   while (server.isRunning && !existsSync(file)) await wait(5);
-  return Number(readFileSync(file, "utf8"));
+  return JSON.parse(readFileSync(file, "utf8"));
+}
+
+/** Returns the longest stall of the event loop since the last call, or NaN for a process without the probe. */
+export async function takeStallMs(server: ServerProcess): Promise<number> {
+  return (await takeReading<number>(server, "stall")) ?? Number.NaN;
+}
+
+type Garbage = Record<"bytes" | "minor" | "full", number>;
+
+/** Returns the allocated bytes and the collections of all servers since the last call, or NaN without the probe. */
+export async function takeGarbage(servers: readonly ServerProcess[]): Promise<Garbage> {
+  const readings = await Promise.all(servers.map((server) => takeReading<Garbage>(server, "garbage")));
+  const sum = (key: keyof Garbage): number =>
+    readings.reduce((all, each) => all + (each?.[key] ?? Number.NaN), 0);
+  return { bytes: sum("bytes"), minor: sum("minor"), full: sum("full") };
 }
 
 /** Stops the process as fast as possible. Only a CPU profile needs a graceful shutdown. */

@@ -23,6 +23,7 @@ export function sideOf(
   }
   const profile = cpuProfile === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${resolve(cpuProfile)}`];
   const probe = shape.hasStallProbe ? ["--import", bundled("stall-probe")] : [];
+  if (shape.hasGarbageProbe) probe.push("--import", bundled("garbage-probe"));
   const program = resolve(name === "menagerie" ? REPOSITORY : baseline!, "dist/bin/zk-server.js");
   return {
     kind: "menagerie",

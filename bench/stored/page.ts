@@ -31,6 +31,7 @@ const LAYOUTS = {
     "lost or doubled writes": "Lost or duplicate writes",
     "missed events": "Missed events",
   }),
+  fleet: rowPerMetric,
   proxy: rowPerMetric,
   others: rowPerMetric,
 } satisfies Record<string, ReportLayout>;
@@ -71,7 +72,7 @@ function runTable(results: readonly StoredResult[]): string {
 function sectionOf({ suite, name, metrics }: StoredResult): keyof typeof LAYOUTS {
   if (suite === "headline") return name === "failover" ? name : suite;
   if (metrics.some((metric) => metric.name === "disconnects")) return "disruptions";
-  return suite === "proxy" ? suite : "others";
+  return suite === "proxy" || suite === "fleet" ? suite : "others";
 }
 
 /** Renders the performance page and the README from the stored results, keyed by path. */

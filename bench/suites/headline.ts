@@ -1,32 +1,13 @@
-import { connect } from "../../src/client/index.ts";
+import { FLUSH_DELAY_MS } from "../fleet/fleet.ts";
+import { PRODUCTION } from "../fleet/serving.ts";
 import type { PlanName } from "../load/jobs.ts";
-import { counted, figureText } from "../report.ts";
+import { figureText } from "../report.ts";
 import { CPU_COST, P50, P99, RATE, type Workload } from "../workloads.ts";
 import { FAILOVER } from "./ensemble.ts";
 import { DEEP } from "./loads.ts";
-import { measureSteady, steadyWorkload } from "./steady.ts";
+import { steadyWorkload } from "./steady.ts";
 
-const FLUSH_DELAY_MS = 2;
 const METRICS = [RATE, P50, P99, CPU_COST];
-
-const PRODUCTION: Workload = {
-  name: "production",
-  title: "production",
-  flushDelayMs: FLUSH_DELAY_MS,
-  async run(context) {
-    const { subjects, znodes, sessions } = context.options;
-    const shape = { servers: 3, znodes, isFromInit: true };
-    for (const name of subjects) {
-      const { ensemble, tls } = await context.cluster(name, shape);
-      // A session that can move makes every server of ours keep the move journal.
-      await context.keep(`client of ${name}`, () => connect(ensemble.connectString, { tls: tls! }));
-    }
-    const load = { kind: "applications", znodes, sessions } as const;
-    const steady = { ...PRODUCTION, load, metrics: METRICS, warmups: 18, roundFactor: 5 };
-    const title = `production, with ${counted(znodes)} znodes and ${counted(sessions)} watching sessions`;
-    return { ...(await measureSteady(context, steady, shape)), title };
-  },
-};
 
 function pipelined(plan: PlanName, servers: 1 | 3, warmups: number, roundFactor: number): Workload {
   const title = `pipelined ${plan}s, ${servers === 1 ? "one server" : "three servers"}`;

@@ -1,3 +1,5 @@
+import { RECONNECTING_WORKLOADS } from "../fleet/reconnecting.ts";
+import { SERVING } from "../fleet/serving.ts";
 import type { SuiteName } from "../options.ts";
 import { PROXY_WORKLOADS } from "../proxy/workloads.ts";
 import type { Workload } from "../workloads.ts";
@@ -13,6 +15,7 @@ import { tailWorkloads } from "./tails.ts";
 /** All workloads in table order, keyed by the first command-line argument. */
 export const SUITES = {
   headline: HEADLINE_WORKLOADS,
+  fleet: [...RECONNECTING_WORKLOADS, SERVING],
   standalone: [
     ...steadyLoads(1).map((load) => steadyWorkload(load, 1)),
     ...tailWorkloads(1),

@@ -3,14 +3,12 @@ import type { BenchContext } from "../bench-context.ts";
 import type { LoadResult } from "../load/jobs.ts";
 import type { SubjectName } from "../options.ts";
 import type { Pooled } from "../report.ts";
-import { inTurns, warmUp } from "../rounds.ts";
+import { inTurns, V8_WARMUP_SHARE, warmUp } from "../rounds.ts";
 import type { Cluster } from "../servers/cluster.ts";
 import type { ClusterShape } from "../servers/cluster-shape.ts";
-import { cost, type Measured, RESIDENT, type Workload } from "../workloads.ts";
+import { cost, type LoadMetric, type Measured, RESIDENT, type Workload } from "../workloads.ts";
 import type { SteadyLoad } from "./loads.ts";
 
-/** V8 compiles much sooner than a JVM, but cannot be observed. It gets this share of the JVM's warm-up. */
-const V8_WARMUP_SHARE = 1 / 3;
 const SNAPSHOTS = { ...cost("snapshots", "in all"), isCount: true };
 
 type Clusters = ReadonlyMap<SubjectName, Cluster>;
@@ -49,14 +47,28 @@ export async function measureSteady(
   const clusters = new Map<SubjectName, Cluster>();
   for (const name of subjects) clusters.set(name, await context.cluster(name, shape));
   const isWarm = await warmAll(context, steady, clusters);
+  const measured = await measureRounds(clusters, rounds, metrics, (side) =>
+    context.load.measure(clusters.get(side)!, load, seconds * roundFactor * 1000),
+  );
+  return { ...measured, isCold: !isWarm };
+}
+
+/** Runs the rounds of warm servers, and adds their memory and snapshots to the metrics. */
+export async function measureRounds(
+  clusters: Clusters,
+  rounds: number,
+  metrics: readonly LoadMetric[],
+  measure: (side: SubjectName) => Promise<LoadResult>,
+): Promise<Measured> {
+  const subjects = [...clusters.keys()];
   const results: (LoadResult & { side: SubjectName; snapshots: number; idleCpu: number })[] = [];
   const figures = await inTurns(subjects, rounds, async (side) => {
     const cluster = clusters.get(side)!;
     const idlePids = [...clusters.values()].flatMap((each) => (each === cluster ? [] : each.pids));
     const idleCpuNow = (): number => idlePids.reduce((sum, pid) => sum + processCpuSeconds(pid), 0);
     const [snapshotsBefore, idleCpuBefore] = [cluster.snapshotCount, idleCpuNow()];
-    const result = await context.load.measure(cluster, load, seconds * roundFactor * 1000);
-    const [idleCpu, residentMib] = [idleCpuNow() - idleCpuBefore, cluster.residentMib / shape.servers];
+    const result = await measure(side);
+    const [idleCpu, residentMib] = [idleCpuNow() - idleCpuBefore, cluster.residentMib / cluster.pids.length];
     await cluster.settle();
     const snapshots = cluster.snapshotCount - snapshotsBefore;
     results.push({ ...result, side, snapshots, idleCpu });
@@ -72,7 +84,6 @@ export async function measureSteady(
     metrics: [...metrics, RESIDENT, SNAPSHOTS],
     figures,
     pooled,
-    isCold: !isWarm,
     loadCpuShare: Math.max(...results.map((each) => each.loadBusy / each.seconds)),
     idleCpuShare: Math.max(...results.map((each) => each.idleCpu / each.seconds)),
   };

@@ -1,30 +1,15 @@
-import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { MODELS, type ObjectOperation } from "../../sim/objects/operation-recorder.ts";
+import { buildGoProgram } from "../../test/support/processes/go.ts";
 import { type CheckVerdict, count } from "../reports/report.ts";
 
 const PROGRAM = resolve(".cache/reliability/porcupine");
-let isBuilt = false;
-
-/** Returns the machine's Go. If there is none, it installs Go from conda-forge. */
-function findGo(): string {
-  if (spawnSync("go", ["version"]).status === 0) return "go";
-  const prefix = resolve(".cache/reliability/go");
-  const install = ["create", "--quiet", "--yes", "--prefix", prefix, "-c", "conda-forge", "go-nocgo"];
-  if (!existsSync(`${prefix}/bin/go`)) spawnSync("micromamba", install, { stdio: "inherit" });
-  return `${prefix}/bin/go`;
-}
 
 /** Compiles the checker once. A long run calls this first, so that a missing Go does not fail it at the end. */
 export function buildChecker(): void {
-  if (isBuilt) return;
-  const args = ["build", "-buildvcs=false", "-o", PROGRAM];
-  isBuilt =
-    spawnSync(findGo(), args, { cwd: "reliability/linearizability/porcupine", stdio: "inherit" }).status ===
-    0;
-  if (!isBuilt)
-    throw new Error("cannot build the linearizability checker: it needs Go 1.21 or later, or micromamba");
+  buildGoProgram("reliability/linearizability/porcupine", PROGRAM);
 }
 
 /** Returns Porcupine's verdict for each object. "Unknown" means a timeout. Failures are visualized in `folder`. */

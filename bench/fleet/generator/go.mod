@@ -1,0 +1,3 @@
+module menagerie/fleet
+
+go 1.21
