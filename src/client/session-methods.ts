@@ -1,5 +1,6 @@
 import { bytes, nonEmptyString, oneOf, type Schema, string } from "../base/arguments/index.ts";
 import { OpCode } from "../protocol/opcode.ts";
+import { LAST_CHANGE_ZXID } from "../protocol/operation-marker.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { CallDispatcher } from "./call-dispatcher.ts";
 import {
@@ -52,6 +53,11 @@ export abstract class SessionMethods {
   /** The highest zxid seen in any reply. */
   get lastZxid(): Zxid {
     return this.#shared.machine.lastZxid;
+  }
+
+  /** @internal */
+  get [LAST_CHANGE_ZXID](): Zxid {
+    return this.#shared.machine.lastChangeZxid;
   }
 
   /** The `host:port` of the connected server, or undefined while disconnected. */

@@ -320,8 +320,11 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /** @internal */
-  [DELETE_UNCHANGED](znodes: readonly GuardedZnode[]): Promise<Zxid | undefined> {
-    return deleteUnchanged(this.#context, znodes, {});
+  [DELETE_UNCHANGED](
+    znodes: readonly GuardedZnode[],
+    writes: readonly WriteOp[] = [],
+  ): Promise<Zxid | undefined> {
+    return deleteUnchanged(this.#context, znodes, writes, {});
   }
 
   /** Resolves with the number of znodes below `path`, at any depth. Requires ZooKeeper 3.6 or later. */

@@ -9,3 +9,6 @@ export type OperationMarker = keyof typeof MARKER_CHECKS;
 
 /** The time between progress markers. It bounds how far undo searches the log to see that a txn stands alone. */
 export const MARKER_INTERVAL_MS = 5000;
+
+/** The client's internal getter for the zxid of its last confirmed change, by which an undo finds the operation. */
+export const LAST_CHANGE_ZXID: unique symbol = Symbol("lastChangeZxid");

@@ -16,7 +16,7 @@ import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
 import { Call } from "../machine/call.ts";
 import { wireOp, writeResults } from "../multi-op.ts";
-import { op } from "../operations.ts";
+import { normalized, op, type WriteOp } from "../operations.ts";
 import type { GetResult } from "../types.ts";
 import { NOT_OFFERED } from "./server-offer.ts";
 
@@ -50,17 +50,18 @@ export async function scanChildren(
 }
 
 /**
- * Deletes leaves in a txn that compares their guarded fields. Resolves with its zxid, or with undefined if the server
- * has no checkStat.
+ * Deletes znodes, children first, in a txn that compares their guarded fields and also makes `writes`. Resolves with
+ * its zxid, or with undefined if the server has no checkStat.
  * @throws KeeperError with the path of the first znode that differs
  */
 export async function deleteUnchanged(
   { client: { chroot }, offer }: CallContext,
   znodes: readonly GuardedZnode[],
+  writes: readonly WriteOp[],
   options: CallOptions,
 ): Promise<Zxid | undefined> {
   const deletes = znodes.map(({ path, version }) => op.delete(path, { version }));
-  const plain = deletes.map((each) => wireOp(each, chroot));
+  const plain = [...deletes, ...writes].map((each) => wireOp(normalized(each), chroot));
   const checks = znodes.map(
     ({ path, czxid, version, cversion, aversion }): BulkMultiOp => ({
       type: OpCode.checkStat,
@@ -73,6 +74,6 @@ export async function deleteUnchanged(
   // Inside a multi the leader decides a checkStat, so it depends on the offer of the bulk writes.
   const results = await offer.submit<readonly MultiResult[]>(call, options, OpCode.tryRemove);
   if (results === NOT_OFFERED) return undefined;
-  writeResults([...deletes, ...deletes], results, chroot, call.zxid);
+  writeResults([...deletes, ...deletes, ...writes], results, chroot, call.zxid);
   return call.zxid;
 }

@@ -52,6 +52,10 @@ export class ClientMachine {
     return this.#flow.lastZxid;
   }
 
+  get lastChangeZxid(): Zxid {
+    return this.#flow.lastChangeZxid;
+  }
+
   /** The server of the current connection, while there is one. */
   get server(): ServerAddress | undefined {
     return this.#life.server;

@@ -18,6 +18,7 @@ import {
 import { Call, CallState } from "./call.ts";
 import { ClientWatchManager } from "./client-watch-manager.ts";
 import { encodeCall, XID_AT } from "./encode-call.ts";
+import { isChange } from "./is-change.ts";
 import type { ClientMachineOptions } from "./machine-options.ts";
 import { outcomeOf, PendingCalls } from "./pending-calls.ts";
 import { RE_REGISTRATION_BYTES } from "./re-registration.ts";
@@ -45,6 +46,7 @@ export class RequestFlow {
   readonly #reader: JuteReader;
   out: JuteWriter = new JuteWriter(OUTPUT_BYTES_MIN);
   lastZxid: Zxid = ZXID_ZERO;
+  lastChangeZxid: Zxid = ZXID_ZERO;
   /** When the last request was sent, on the monotonic clock. */
   lastSentMs = 0;
   /** The error code of the reply that {@link reply} processed last. */
@@ -243,6 +245,7 @@ export class RequestFlow {
       }
       if (call.watcher !== null) this.#register(call, call.op === OpCode.exists ? "data" : call.watchTable);
       if (call.op === OpCode.removeWatches) this.#forget(call);
+      if (isChange(call.op, value)) this.lastChangeZxid = zxid;
       this.calls.succeed(call, value, zxid);
     } else if (err === ErrorCode.NONODE && call.op === OpCode.exists) {
       this.#register(call, "exist");
