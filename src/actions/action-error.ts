@@ -1,5 +1,6 @@
 // The dashboard's pages use this file too, so it must not depend on Node.js.
 
+import { shellWord } from "../base/text.ts";
 import { isCode } from "../protocol/is-code.ts";
 
 /** An action cannot succeed. It has changed nothing, unless this is the `cause` of another error. */
@@ -25,13 +26,30 @@ export interface ActionProgress {
   readonly total: number;
 }
 
+/** What an undo needs to revert an action's writes, and not those of other clients. */
+export interface UndoTarget {
+  /** A subtree that contains all the writes. */
+  readonly path: string;
+  /** One txn of the action's marked operation. Undefined if the server has confirmed none. */
+  readonly zxid?: string | undefined;
+  /** A recursive delete has no markers. An undo finds it by its path. */
+  readonly isSubtreeDeletion?: boolean | undefined;
+}
+
+/** The arguments of `menagerie` that revert an action, or undefined if only the history can identify its writes. */
+export function undoArguments({ path, zxid, isSubtreeDeletion }: UndoTarget): string | undefined {
+  if (isSubtreeDeletion) return `undo ${shellWord(path)}`;
+  return zxid === undefined ? undefined : `undo ${zxid} ${shellWord(path)}`;
+}
+
 /** An action has stopped after some of its writes. `cause` is the failure that stopped it. */
 export class IncompleteError extends Error {
   override readonly name = "IncompleteError";
   /** The subtree that the action has changed. */
   readonly path: string;
-  /** The last zxid before the first write. An undo of `path` from there reverts the action. */
+  /** The last zxid before the first write. */
   readonly since: string;
+  readonly undo: UndoTarget;
   /** How to finish the action, as a sentence. Undefined if it can simply be repeated. */
   readonly finish: string | undefined;
 
@@ -40,6 +58,7 @@ export class IncompleteError extends Error {
     fields: ActionProgress & {
       readonly path: string;
       readonly since: string;
+      readonly undo?: UndoTarget;
       readonly verb: string;
       readonly finish?: string | undefined;
     },
@@ -51,6 +70,7 @@ export class IncompleteError extends Error {
     super(`${isExact ? "" : "At least "}${done} of ${total} znodes of ${path} were ${verb}.`, { cause });
     this.path = path;
     this.since = since;
+    this.undo = fields.undo ?? { path };
     this.finish = fields.finish;
   }
 }

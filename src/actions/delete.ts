@@ -43,7 +43,8 @@ export async function deleteSubtree(client: Client, path: string, options: Delet
       requireReadable: !options.includesUnreadable,
       onProgress: report,
     });
-  if (!dryRun) return (await trackWrites(client, { path, verb: "deleted", onProgress }, remove)).done;
+  const writes = { path, verb: "deleted", onProgress, undo: { path, isSubtreeDeletion: true } };
+  if (!dryRun) return (await trackWrites(client, writes, remove)).done;
   let size = 0;
   await remove((done, total) => {
     size = total;

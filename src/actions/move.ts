@@ -1,7 +1,7 @@
 import { inParallel } from "../base/concurrency.ts";
 import type { Client } from "../client/index.ts";
 import { counterOf } from "../protocol/counter-marker.ts";
-import { parentOf } from "../protocol/path.ts";
+import { parentOf, pathAndAncestors } from "../protocol/path.ts";
 import { ActionError, listed } from "./action-error.ts";
 import { deleteSubtree } from "./delete.ts";
 import { isServerPath, type ReadZnode, readInSteps } from "./export/export.ts";
@@ -10,7 +10,7 @@ import { clientTarget } from "./import/client-target.ts";
 import { type ImportPlan, planImport } from "./import/import-plan.ts";
 import { writeImport } from "./import/import-subtree.ts";
 import type { Lifetime } from "./import/import-target.ts";
-import { inspect } from "./inspect.ts";
+import { inspect, isWithin } from "./inspect.ts";
 import { type Original, removeOriginal } from "./move-original.ts";
 import { lostPolicies, rejectExposure } from "./move-policies.ts";
 import { asOneOperation, trackWrites } from "./operation.ts";
@@ -187,7 +187,9 @@ async function removeSource(
   const [vanished, lowCounters]: [string[], string[]] = [[], []];
   const allowance = { creates: ADVANCE_MAX.other };
   const verb = `deleted after all had been copied to ${destination}`;
-  await trackWrites(client, { path: source, verb, finish: FINISH_DELETE, isBegun: true }, async (report) => {
+  const undo = { path: pathAndAncestors(source).find((path) => isWithin(destination, path))! };
+  const writes = { path: source, verb, finish: FINISH_DELETE, isBegun: true, undo };
+  await trackWrites(client, writes, async (report) => {
     report(0, progress.total);
     for (const batch of batches) {
       signal.throwIfAborted();

@@ -1,8 +1,13 @@
 import { type Client, KeeperError, op } from "../client/index.ts";
-import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../protocol/operation-marker.ts";
+import {
+  LAST_CHANGE_ZXID,
+  MARKER_CHECKS,
+  MARKER_INTERVAL_MS,
+  type OperationMarker,
+} from "../protocol/operation-marker.ts";
 import { pathAndAncestors } from "../protocol/path.ts";
 import { zxidText } from "../protocol/zxid.ts";
-import { type ActionProgress, IncompleteError } from "./action-error.ts";
+import { type ActionProgress, IncompleteError, type UndoTarget } from "./action-error.ts";
 
 /** What every action accepts. */
 export interface ActionOptions {
@@ -18,6 +23,8 @@ export interface TrackedWrites extends Pick<ActionOptions, "onProgress"> {
   readonly finish?: string | undefined;
   /** Whether the action has made other writes before these. */
   readonly isBegun?: boolean;
+  /** By default, the operation is undone at `path`. */
+  readonly undo?: Omit<UndoTarget, "zxid">;
 }
 
 /**
@@ -26,26 +33,31 @@ export interface TrackedWrites extends Pick<ActionOptions, "onProgress"> {
  */
 export async function trackWrites(
   client: Client,
-  { path, verb, finish, isBegun = false, onProgress }: TrackedWrites,
+  { path, verb, finish, isBegun = false, undo = { path }, onProgress }: TrackedWrites,
   write: (report: (done: number, total: number) => void) => Promise<void>,
-): Promise<ActionProgress & { readonly since: string }> {
+): Promise<ActionProgress & { readonly since: string; readonly undo: UndoTarget }> {
   const since = await currentZxid(client);
+  const earlierZxid = client[LAST_CHANGE_ZXID];
+  const undoTarget = (): UndoTarget => {
+    const zxid = client[LAST_CHANGE_ZXID];
+    return isBegun || zxid !== earlierZxid ? { ...undo, zxid: zxidText(zxid) } : undo;
+  };
   let progress: ActionProgress = { done: 0, total: 0 };
   try {
     await write((done, total) => {
       progress = { done, total };
       onProgress?.(done, total);
     });
-    return { ...progress, since };
+    return { ...progress, since, undo: undoTarget() };
   } catch (error) {
     if (!isBegun && progress.done === 0 && (error as { outcome?: string }).outcome !== "unknown") throw error;
-    throw new IncompleteError(error, { ...progress, path, since, verb, finish });
+    throw new IncompleteError(error, { ...progress, path, since, verb, finish, undo: undoTarget() });
   }
 }
 
-/** The zxid from which an undo reverts the writes that follow. */
+/** The zxid after which the history lists the writes that follow. */
 export async function currentZxid(client: Client): Promise<string> {
-  // Without it, the zxid could be older than other clients' writes, which an undo from there would revert too.
+  // Without it, the zxid could be older than other clients' earlier writes.
   await client.sync("/");
   return zxidText(client.lastZxid);
 }

@@ -1,7 +1,7 @@
 import type { ACL, Client } from "../client/index.ts";
 import { isMasked } from "./acl-entry.ts";
 import { AclRounds, type AclTarget, type RejectedAcl } from "./acl-rounds.ts";
-import { ActionError } from "./action-error.ts";
+import { ActionError, type UndoTarget } from "./action-error.ts";
 import { isExported } from "./export/export.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
 import { checkRules, Permissions } from "./permissions.ts";
@@ -67,7 +67,12 @@ export async function writeAcls(
   targets: readonly AclTarget[],
   acl: readonly ACL[],
   { signal, onProgress }: ActionOptions,
-): Promise<{ readonly changed: number; readonly rejected: readonly RejectedAcl[]; readonly since: string }> {
+): Promise<{
+  readonly changed: number;
+  readonly rejected: readonly RejectedAcl[];
+  readonly since: string;
+  readonly undo: UndoTarget;
+}> {
   const root = targets[0]!.path;
   const rounds = new AclRounds(client, root, checkedAcl(acl, root), signal);
   const writeAll = (anchor?: string) =>
@@ -83,11 +88,12 @@ export async function writeAcls(
       for (const { path } of pending)
         rounds.rejected.set(path, { path, code: "BADVERSION", reason: STILL_CREATED });
     });
-  const { since } = await (targets.length > 1 ? asOneOperation(client, root, writeAll) : writeAll());
+  const { since, undo } = await (targets.length > 1 ? asOneOperation(client, root, writeAll) : writeAll());
   const order = new Set([...targets.map(({ path }) => path), ...rounds.rejected.keys()]);
   return {
     changed: rounds.changed,
     rejected: [...order].flatMap((path) => rounds.rejected.get(path) ?? []),
     since,
+    undo,
   };
 }

@@ -43,10 +43,16 @@ export async function writeImport(
   plan: ImportPlan,
   { signal, onProgress, finish }: ActionOptions & { readonly finish?: string },
 ): Promise<void> {
-  await trackWrites(client, { path: root, verb: "written", finish, onProgress }, async (report) => {
+  const undo = { path: topOf(root, plan) };
+  await trackWrites(client, { path: root, verb: "written", finish, undo, onProgress }, async (report) => {
     let written = 0;
     const target = clientTarget(client, () => report(++written, plan.writes.length));
     report(0, plan.writes.length);
     for await (const _ of applyImport(target, plan, signal));
   });
+}
+
+/** The root, or the highest ancestor that the plan creates. */
+function topOf(root: string, { writes: [first] }: ImportPlan): string {
+  return first !== undefined && first.path.length < root.length ? first.path : root;
 }

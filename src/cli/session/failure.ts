@@ -1,4 +1,4 @@
-import { ActionError, IncompleteError } from "../../actions/action-error.ts";
+import { ActionError, IncompleteError, undoArguments } from "../../actions/action-error.ts";
 import { problemText, type Reason, type SettingAdvice } from "../../base/setting-problem.ts";
 import { shellWord } from "../../base/text.ts";
 import {
@@ -101,16 +101,16 @@ export function cliErrorOf(error: unknown, wording: Wording, path?: string): Cli
 /** How to finish or revert an action that has made only some of its writes. */
 export function nextSteps(
   {
-    path,
     since,
-    finish,
-  }: { readonly path: string; readonly since: string; readonly finish?: string | undefined },
+    undo,
+    finish = "Run the command again to finish.",
+  }: Pick<IncompleteError, "since" | "undo"> & { readonly finish?: string | undefined },
   { program }: Wording,
 ): string {
-  const undo = `${program}undo --from ${since} ${shellWord(path)}`;
-  return finish === undefined
-    ? `Run the command again to finish, or revert it with: ${undo}`
-    : `${finish} To revert these writes, run: ${undo}`;
+  const command = undoArguments(undo);
+  return command === undefined
+    ? `${finish} No write was confirmed. To see whether one was made, and its zxid for an undo, run: ${program}history ${shellWord(undo.path)} -R --from ${since}`
+    : `${finish} To revert these writes, run: ${program}${command}`;
 }
 
 function reasonOf({ messageWithoutCall: message, settingProblem: problem }: ZooKeeperError): Reason {

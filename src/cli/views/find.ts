@@ -1,4 +1,3 @@
-import { IncompleteError } from "../../actions/action-error.ts";
 import { applyDeletion, type DeletionPlan, planDeletion } from "../../actions/delete-found.ts";
 import { type FindCriteria, type FoundZnode, findZnodes } from "../../actions/find.ts";
 import { counted, shellWord } from "../../base/text.ts";
@@ -69,11 +68,7 @@ export async function deleteFound(
   };
   const deleted = await withProgressBar("Deleting", isJson, (onProgress) =>
     applyDeletion(client, plan, { signal, onProgress, onDeleted, znodesPerSecond: rate }),
-  ).catch((error: unknown) => {
-    if (error instanceof IncompleteError && undo !== undefined)
-      out(`To revert only this deletion, run: ${undo}`);
-    throw error;
-  });
+  );
   out(`Deleted ${counted(deleted, "znode")}.`);
   if (deleted < count) out(`Skipped ${counted(count - deleted, "znode")} that changed after the search.`);
   if (undo !== undefined) out(`To revert this, run: ${undo}`);

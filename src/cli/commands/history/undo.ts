@@ -102,6 +102,7 @@ async function showPlan(
   context: HistoricalContext,
 ): Promise<UndoPlan> {
   const totals = new Map<string, number>();
+  const positions = new Map<string, number>();
   const held: { line: HistoryLine; position: number }[] = [];
   let orphan: string | undefined;
   const { client } = context;
@@ -110,13 +111,17 @@ async function showPlan(
   const plan = await planUndo(client, client ? applyRedactions(lines, client) : lines, (line) => {
     if (line.type === "range" && query.zxid !== undefined) return;
     if (line.type === "conflict" && line.reason === PARENT_GONE) orphan ??= line.path;
-    const position = totals.get(line.type) ?? 0;
-    totals.set(line.type, position + 1);
-    if (showsAll) printLine(line, context);
-    else if (position < LINES_MAX) held.push({ line, position });
+    totals.set(line.type, (totals.get(line.type) ?? 0) + 1);
+    // Deletions have a sample of their own, so that other steps cannot push them out of the preview.
+    const sample = isDeletion(line) ? "deletion" : line.type;
+    const position = positions.get(sample) ?? 0;
+    positions.set(sample, position + 1);
+    if (context.isJson) printLine(line, context);
+    else if (showsAll || position < LINES_MAX) held.push({ line, position });
   });
+  held.sort((a, b) => Number(isDeletion(b.line)) - Number(isDeletion(a.line)));
   for (const { line, position } of held)
-    if (position < SAMPLE_LINES || totals.get(line.type)! <= LINES_MAX) printLine(line, context);
+    if (showsAll || position < SAMPLE_LINES || totals.get(line.type)! <= LINES_MAX) printLine(line, context);
   if (!context.isJson && [...totals.values()].some((total) => total > LINES_MAX)) {
     const counts = Object.entries(plan.counts).flatMap(([name, count]) => (count ? `${count} ${name}` : []));
     context.console.out(`In all: ${counts.join(", ")}.${showsAll ? "" : " Add --dry-run to list them all."}`);
@@ -130,6 +135,10 @@ async function showPlan(
       context,
     );
   return plan;
+}
+
+function isDeletion(line: HistoryLine): boolean {
+  return line.type === "step" && line.op === "delete";
 }
 
 async function* restrictedTo(

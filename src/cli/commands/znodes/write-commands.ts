@@ -138,7 +138,7 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
       await client.setAcl(path, acl, { aversion: flags.ifVersion });
       return { ...result, changed: 1 };
     }
-    const { changed, rejected, since } = await withProgressBar("acl", isJson, async (onProgress) => {
+    const { changed, rejected, since, undo } = await withProgressBar("acl", isJson, async (onProgress) => {
       const targets = await planAclChange(client, path, { signal, partial: flags.partial });
       deferTermination();
       return writeAcls(client, targets, acl, { signal, onProgress });
@@ -148,7 +148,7 @@ export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
     if (changed === 0) throw new CallFailure(first.code, first.path);
     const text = `The ACL was not changed on ${rejected.length} of ${counted(changed + rejected.length, "znode")}, such as ${first.path} (${first.reason ?? first.code}).`;
     if (!flags.partial || rejected.some(({ code, reason }) => code !== "NOAUTH" || reason !== undefined))
-      throw new CliError(`${text} ${nextSteps({ path, since }, MENAGERIE_WORDING)}`);
+      throw new CliError(`${text} ${nextSteps({ since, undo }, MENAGERIE_WORDING)}`);
     err(text);
     return { ...result, changed, skipped: rejected.length };
   });
