@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { IncompleteError } from "../actions/action-error.ts";
+import { IncompleteError, undoArguments } from "../actions/action-error.ts";
 import { checkDeletable, deleteSubtree } from "../actions/delete.ts";
 import { sortedByPath } from "../actions/export/export-format.ts";
 import { pacedWalk, withData } from "../actions/walk/paced-walk.ts";
@@ -56,8 +56,8 @@ export async function deleteRecursively(client: Client, path: string): Promise<v
     if (failure === undefined) throw error;
     // Status 503 would promise that nothing was changed.
     const { status, code } = failure.status === 503 ? { status: 504, code: "UNKNOWN" } : failure;
-    const { message, since } = error as IncompleteError;
-    const next = `Repeat the request to finish, or undo the changes after ${since}.`;
+    const { message, undo } = error as IncompleteError;
+    const next = `Repeat the request to finish. To revert it, run: menagerie ${undoArguments(undo)}`;
     throw new ApiError(status, code, `${failure.message} ${message} ${next}`, { path: failure.details.path });
   }
 }

@@ -1,5 +1,5 @@
 // An import as the pages run it. The file stays in the browser, which sends it to the back end in batches.
-import { IncompleteError } from "../../actions/action-error.ts";
+import { IncompleteError, undoArguments } from "../../actions/action-error.ts";
 import { applyImport, type ImportPlan } from "../../actions/import/import-plan.ts";
 import type { ImportTarget } from "../../actions/import/import-target.ts";
 import { MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
@@ -50,10 +50,15 @@ export async function writeFromPage(
   }
 }
 
-/** Says how far an action came, and how to finish or revert it in the dashboard. */
-export function incompleteText({ message, path, since, finish }: IncompleteError): string {
-  const revert = `restore ${path} to ${since} in its history`;
-  return finish === undefined
-    ? `${message} Repeat the change to finish it, or ${revert}.`
-    : `${message} ${finish} To revert these writes, ${revert}.`;
+/** Says how far an action came, and how to finish or revert it. */
+export function incompleteText({
+  message,
+  since,
+  undo,
+  finish = "Repeat the change to finish it.",
+}: IncompleteError): string {
+  const command = undoArguments(undo);
+  return command === undefined
+    ? `${message} ${finish} To revert these writes, find one after ${since} in the history of ${undo.path}, and press "Undo this change".`
+    : `${message} ${finish} To revert these writes, run: menagerie ${command}`;
 }

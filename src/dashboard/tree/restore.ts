@@ -114,6 +114,7 @@ async function planRestore(
       throw tooLarge(path, "menagerie undo");
   });
   const steps = plan.steps
+    .toSorted((a, b) => Number(b.op === "delete") - Number(a.op === "delete"))
     .slice(0, EXAMPLES_MAX)
     .map((step) =>
       scope === "znode" && bytesOf(step) <= COMPARED_BYTES ? step : { op: step.op, path: step.path },
