@@ -2,7 +2,7 @@ import { applyDeletion, type DeletionPlan, planDeletion } from "../../actions/de
 import { type FindCriteria, type FoundZnode, findZnodes } from "../../actions/find.ts";
 import { counted, shellWord } from "../../base/text.ts";
 import type { Denied } from "../../protocol/children-scan.ts";
-import { CliError } from "../frame/cli-error.ts";
+import { confirm, type Prompt } from "../frame/confirmation.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
 
@@ -21,7 +21,7 @@ export interface DeleteFoundFlags {
 }
 
 interface DeletionContext extends ViewContext {
-  readonly prompt: ((query: string) => Promise<string>) | undefined;
+  readonly prompt: Prompt | undefined;
   deferTermination(): void;
 }
 
@@ -60,7 +60,7 @@ export async function deleteFound(
     emit({ selected: count, deleted: 0, changed: 0, kept, unreadable });
     return unreadable;
   }
-  if (!yes) await confirm(count, context);
+  if (!yes) await confirm(context.prompt, `Delete ${counted(count, "znode")}?`, "Nothing was deleted");
   context.deferTermination();
   let undo: string | undefined;
   const onDeleted = (zxid: string): void => {
@@ -88,13 +88,4 @@ function preview({ levels, count, kept }: DeletionPlan, pathsMax: number, contex
   if (count > pathsMax) context.out(`… and ${count - pathsMax} more. --dry-run lists all.`);
   for (const [reason, number] of Object.entries(kept) as [keyof typeof kept, number][])
     if (number > 0) context.out(`Keeping ${counted(number, "matching znode")}: ${KEPT[reason]}.`);
-}
-
-async function confirm(count: number, { prompt }: DeletionContext): Promise<void> {
-  if (prompt === undefined)
-    throw new CliError(
-      "Nothing was deleted, because there is no terminal for a prompt. Add --yes to confirm.",
-    );
-  const reply = await prompt(`Delete ${counted(count, "znode")}? [y/N] `);
-  if (!/^y(es)?$/i.test(reply.trim())) throw new CliError("Nothing was deleted.");
 }

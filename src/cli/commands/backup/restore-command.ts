@@ -11,6 +11,7 @@ import type { Database } from "../../../core/tree/database.ts";
 import { type PointInTime, parsePointInTime } from "../../../history/point-in-time.ts";
 import { zxidText } from "../../../protocol/zxid.ts";
 import type { ServerDirectories } from "../../../storage/directory/data-directory.ts";
+import { answersYes } from "../../frame/confirmation.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findLeader } from "./find-server.ts";
 import { previewRules } from "./restored-rules.ts";
@@ -127,7 +128,7 @@ async function isConfirmed({ prompt, warn }: BackupContext): Promise<boolean> {
   if (prompt === undefined)
     throw new BackupRejectedError("usage", "Nothing was changed. Without a terminal, add --yes to restore");
   warn("A restore replaces all data, including writes since this comparison, and deletes the servers' logs.");
-  return /^y(es)?$/i.test((await prompt("Restore? [y/N] ")).trim());
+  return answersYes(prompt, "Restore?");
 }
 
 function unchanged({ print }: BackupContext, exitCode: number): number {

@@ -17,6 +17,7 @@ import type { HistoryLine, HistoryQuery } from "../../../protocol/history.ts";
 import { PARENT_GONE } from "../../../protocol/history.ts";
 import { parentOf } from "../../../protocol/path.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { confirm } from "../../frame/confirmation.ts";
 import { stepProgress } from "../../print/step-progress.ts";
 import { applyRedactions } from "./apply-redactions.ts";
 import type { HistoricalContext, HistoricalOptions } from "./historical-context.ts";
@@ -75,7 +76,7 @@ export async function undo(
     async confirm(txns, warnings) {
       warnings.forEach(note);
       if (txns.length > 1) note(`This takes ${txns.length} txns. If it is interrupted, ${resume}`);
-      if (!options.yes) await confirm(count, context);
+      if (!options.yes) await confirm(context.prompt, `Make ${counted(count, "change")}?`, UNCHANGED);
       const isLong =
         txns.length > LINES_MAX || txns.some((txn, at) => Array.isArray(txn) && Array.isArray(txns[at + 1]));
       progress = await progressOf(isLong, steps.length, context);
@@ -168,13 +169,6 @@ function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): G
 function resumeAdvice(range: UndoPlan["range"]): string {
   const zxids = range !== undefined ? ` with --from ${range.from} --to ${range.to}` : "";
   return `run the same command again${zxids} to continue`;
-}
-
-async function confirm(count: number, { prompt }: HistoricalContext): Promise<void> {
-  if (prompt === undefined)
-    throw new CliError(`${UNCHANGED}, because there is no terminal for a prompt. Add --yes to confirm.`);
-  const reply = await prompt(`Make ${counted(count, "change")}? [y/N] `);
-  if (!/^y(es)?$/i.test(reply.trim())) throw new CliError(`${UNCHANGED}.`);
 }
 
 /** Shows a bar on a terminal. Elsewhere a long undo prints a line for each tenth of its steps. */
