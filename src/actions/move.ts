@@ -1,6 +1,5 @@
 import { inParallel } from "../base/concurrency.ts";
 import type { Client } from "../client/index.ts";
-import { counterOf } from "../protocol/counter-marker.ts";
 import { parentOf, pathAndAncestors } from "../protocol/path.ts";
 import { ActionError, listed } from "./action-error.ts";
 import { deleteSubtree } from "./delete.ts";
@@ -57,7 +56,7 @@ export interface MoveOptions {
  * Copies a subtree to a new path, and then deletes the originals that are still as they were copied. If `kept` is
  * empty, the source is gone, and the destination has exactly the znodes that no other client deleted meanwhile.
  * @throws {@link ActionError} or KeeperError if that would fail. Nothing has been changed then.
- * @throws IncompleteError
+ * @throws IncompleteError, or an ActionError with the code CONFLICT if no destination is left
  */
 export async function moveSubtree(
   client: Client,
@@ -124,7 +123,7 @@ export async function moveSubtree(
     stat,
   }));
   const { plan, originals } =
-    dryRun || keepsSource ? { plan: imported, originals: [] } : await withState(client, imported, copies);
+    dryRun || keepsSource ? { plan: imported, originals: [] } : await withLifetimes(client, imported, copies);
   if (!dryRun)
     await asOneOperation(client, destination, async () => {
       await writeImport(client, destination, plan, {
@@ -144,31 +143,25 @@ export async function moveSubtree(
   return progress;
 }
 
-/** Adds what an export lacks to the plan: sequence counters, and the modes of containers and TTL znodes. */
-async function withState(
+/** Adds what an export lacks to the plan: the modes of containers and TTL znodes. */
+async function withLifetimes(
   client: Client,
   plan: ImportPlan,
   copies: readonly Omit<Original, "counter">[],
 ): Promise<{ plan: ImportPlan; originals: Original[] }> {
   const lifetimes = new Map<string, Lifetime>();
-  const counters = new Map(plan.raises.map(({ path, counter }) => [path, counter!]));
+  const emptyContainers = new Set<string>();
   const originals = await inParallel(copies, async (original) => {
-    const { path, copy, stat } = original;
+    const { path, copy, znode, stat } = original;
     const { mode, ttlMs } = (await inspect(client, "znode", path)) ?? {};
     if (mode === "container") lifetimes.set(copy, { mode });
     if (mode === "persistent-ttl") lifetimes.set(copy, { mode, ttlMs: ttlMs! });
     // The server reaps an empty container once it has a counter, so that waits until the original is gone.
-    const counter = mode === "container" && stat.numChildren === 0 ? 0 : counterOf(stat);
-    if (counter > (counters.get(copy) ?? 0)) counters.set(copy, counter);
-    return { ...original, counter };
+    if (mode === "container" && stat.numChildren === 0) emptyContainers.add(copy);
+    return { ...original, counter: emptyContainers.has(copy) ? 0 : (znode.counter ?? 0) };
   });
   const writes = plan.writes.map((write) => ({ ...write, lifetime: lifetimes.get(write.path) }));
-  // Each copied child advances its parent's counter by itself.
-  const children = new Map<string | undefined, number>();
-  for (const { path } of writes) children.set(parentOf(path), 1 + (children.get(parentOf(path)) ?? 0));
-  const raises = [...counters].flatMap(([path, counter]) =>
-    counter > (children.get(path) ?? 0) ? { path, counter } : [],
-  );
+  const raises = plan.raises.filter(({ path }) => !emptyContainers.has(path));
   // The deletion of each original checks its copy.
   return { plan: { ...plan, writes, raises, expected: [] }, originals };
 }
@@ -209,6 +202,11 @@ async function removeSource(
     if (progress.kept.length === 0 && (await client.getAcl(source).catch(absence)) !== "NONODE")
       progress.kept.push({ path: source, reason: "another client has created it again" });
   });
+  if ((await client.getAcl(destination).catch(absence)) === "NONODE")
+    throw new ActionError(
+      `The move has left no ${destination}, because another client has deleted or moved ${vanished.includes(source) ? source : destination} in the meantime.`,
+      "CONFLICT",
+    );
   if (vanished.length > 0)
     progress.warnings.push(
       `These znodes were deleted during the move, so their copies were deleted too: ${listed(vanished)}`,

@@ -7,8 +7,13 @@ import { splitAclEntry } from "./acl-entry.ts";
 import { dataIssue, type ExportedZnode } from "./export/export-format.ts";
 
 /** Builds a znode of an export. Null data stays distinct from empty data. */
-export function exportedZnode(path: string, data: Uint8Array | null, acl: readonly ACL[]): ExportedZnode {
-  return { path, ...dataJson(data), acl: aclToEntries(acl) };
+export function exportedZnode(
+  path: string,
+  data: Uint8Array | null,
+  acl: readonly ACL[],
+  counter = 0,
+): ExportedZnode {
+  return { path, ...dataJson(data), acl: aclToEntries(acl), ...(counter > 0 && { counter }) };
 }
 
 /** A lossless JSON form of znode data: `data` if it is null or valid UTF-8, and `dataBase64` otherwise. */

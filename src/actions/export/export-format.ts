@@ -1,12 +1,14 @@
 // The export format. The dashboard's pages use this file too, so it must not depend on Node.js.
 
 import { jsonErrorPlace } from "../../base/values/json-error.ts";
+import { COUNTER_MAX } from "../../protocol/counter-marker.ts";
 import { childOf, validatePath } from "../../protocol/path.ts";
 import { splitAclEntry } from "../acl-entry.ts";
 import { ActionError } from "../action-error.ts";
 import { convertForeignExport } from "./foreign-exports.ts";
 
 export const EXPORT_FORMAT = "menagerie-znodes/1";
+const ACCEPTED_FORMATS = `The accepted formats are the JSON of menagerie export (the format "${EXPORT_FORMAT}", a root and a list of znodes), the exports of ZooNavigator and zk-shell, and for menagerie import a directory`;
 
 /** A znode of an export. Its data is in `data` if it is null or valid UTF-8, and otherwise in `dataBase64`. */
 export interface ExportedZnode {
@@ -16,6 +18,8 @@ export interface ExportedZnode {
   readonly dataBase64?: string | undefined;
   /** The entries as `scheme:id:perms`. A file written by hand may omit them to get the open ACL. */
   readonly acl?: readonly string[] | undefined;
+  /** The number of its next sequential child. An export omits 0. */
+  readonly counter?: number | undefined;
 }
 
 /** The content of an export file. */
@@ -24,6 +28,8 @@ export interface SubtreeExport {
   readonly root: string;
   /** How many subtrees are missing because the exporting user could not read them. */
   readonly unreadable?: number | undefined;
+  /** Set for the export of another tool. */
+  readonly isForeign?: true;
   readonly znodes: readonly ExportedZnode[];
 }
 
@@ -59,15 +65,15 @@ export function parseExport(text: string, name: string): SubtreeExport {
     value = JSON.parse(text);
   } catch (error) {
     const reason = `line ${jsonErrorPlace(text).line}: ${(error as Error).message}`;
-    throw new ImportError(`${name} is not JSON, ${reason}. Fix that line, or export again`);
+    const isBrokenJson = /^\s*(\{|\[\s*(\{|$))/.test(text);
+    const advice = isBrokenJson ? "Fix that line, or export again" : ACCEPTED_FORMATS;
+    throw new ImportError(`${name} is not JSON, ${reason}. ${advice}`);
   }
   const foreign = convertForeignExport(value);
   if (foreign !== undefined) value = { format: EXPORT_FORMAT, ...foreign };
   const { format, root, unreadable, znodes } = value ?? {};
   if (format !== EXPORT_FORMAT || typeof root !== "string" || !Array.isArray(znodes))
-    throw new ImportError(
-      `${name} is not an export: it needs the format "${EXPORT_FORMAT}", a root and a list of znodes, or the format of ZooNavigator or zk-shell`,
-    );
+    throw new ImportError(`${name} is not an export. ${ACCEPTED_FORMATS}`);
   if (unreadable !== undefined && typeof unreadable !== "number")
     throw new ImportError(`${name}: unreadable must be a number`);
   const paths = new Set<string>();
@@ -81,17 +87,26 @@ export function parseExport(text: string, name: string): SubtreeExport {
     if (fault !== undefined) throw new ImportError(`${name}, znode ${index + 1}${path}: ${fault}`);
     paths.add(znode.path);
   }
-  return { root, unreadable, znodes: sortedByPath(znodes) };
+  return { root, unreadable, znodes: sortedByPath(znodes), ...(foreign && { isForeign: true }) };
 }
 
 function issueOf(
-  { path, data, dataBase64, acl }: Record<string, unknown>,
+  { path, data, dataBase64, acl, counter }: Record<string, unknown>,
   aclRule?: string,
 ): string | undefined {
   if (typeof path !== "string" || path === "/") return 'path must be "" for the root, or a path below it';
   return (
-    (path === "" ? undefined : validatePath(path)) ?? dataIssue(data, dataBase64) ?? aclIssue(acl, aclRule)
+    (path === "" ? undefined : validatePath(path)) ??
+    dataIssue(data, dataBase64) ??
+    aclIssue(acl, aclRule) ??
+    counterIssue(counter)
   );
+}
+
+function counterIssue(counter: unknown = 0): string | undefined {
+  const isValid =
+    typeof counter === "number" && Number.isInteger(counter) && counter >= 0 && counter <= COUNTER_MAX;
+  return isValid ? undefined : `counter must be a whole number from 0 to ${COUNTER_MAX}`;
 }
 
 /** Returns why the data fields of a znode cannot be decoded without loss, or undefined if they can. */

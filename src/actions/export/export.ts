@@ -1,5 +1,6 @@
 import { inParallel } from "../../base/concurrency.ts";
 import { type AclResult, type Client, type GetResult, KeeperError, type Stat } from "../../client/index.ts";
+import { counterOf } from "../../protocol/counter-marker.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { ZOOKEEPER_PATH } from "../../protocol/path.ts";
@@ -89,7 +90,7 @@ export async function* readInSteps(
       for (const { path, data, stat } of batch) {
         const walked = kept.get(path)!;
         const read = hasSameAcl(stat, walked.stat)
-          ? { znode: exportedZnode(relativePath(root, path), data, walked.acl), stat }
+          ? { znode: exportedZnode(relativePath(root, path), data, walked.acl, counterOf(stat)), stat }
           : await readZnode(client, root, path).catch(absence);
         if (read === "NOAUTH") deniedLeaves++;
         else if (typeof read === "object") found.push(read);
@@ -105,7 +106,7 @@ async function readZnode(client: ExportSource, root: string, path: string): Prom
       const [{ data, stat }, guarded] = await Promise.all([client.get(path), client.getAcl(path)]);
       if (!isExported(root, path, stat)) return undefined;
       if (hasSameAcl(stat, guarded.stat))
-        return { znode: exportedZnode(relativePath(root, path), data, guarded.acl), stat };
+        return { znode: exportedZnode(relativePath(root, path), data, guarded.acl, counterOf(stat)), stat };
     }
   } catch (error) {
     if (isCode(error, "NONODE")) return undefined;

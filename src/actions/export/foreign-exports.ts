@@ -30,7 +30,7 @@ export function convertForeignExport(value: unknown): ForeignExport | undefined 
       ? { ...rooted(fromZooNavigator(value)), aclRule: ZOONAVIGATOR_ACL }
       : undefined;
   if (!isObject(value) || "format" in value) return undefined;
-  return Object.keys(value).some((key) => key.startsWith("/"))
+  return Object.entries(value).some(([key, znode]) => key.startsWith("/") && "content" in fieldsOf(znode))
     ? { ...rooted(fromZkShell(value)), aclRule: ZK_SHELL_ACL }
     : undefined;
 }

@@ -6,17 +6,26 @@ import type { ImportWrite } from "./import-target.ts";
 const SEQUENCE_END = 1_000_000_000;
 
 /**
- * The counters that make new sequential children follow the imported ones. An export has no counters, so they are
- * derived from the names. Existing znodes count too, so that a repeated import completes an interrupted one.
+ * The counters to raise: those that the export records, and at least what the names of sequential children require.
+ * Existing znodes count too, so that a repeated import completes an interrupted one.
+ * @param recorded the counters of the export, by path
  */
-export function countersFor(paths: readonly string[]): { raises: ImportWrite[]; tooHigh: string[] } {
-  const [counters, tooHigh] = [new Map<string, number>(), new Set<string>()];
+export function countersFor(
+  paths: readonly string[],
+  recorded: ReadonlyMap<string, number> = new Map(),
+): { raises: ImportWrite[]; tooHigh: string[] } {
+  const [counters, tooHigh] = [new Map(recorded), new Set<string>()];
+  const children = new Map<string, number>();
   for (const path of paths) {
-    const sequence = trailingSequence(path);
-    if (sequence === undefined) continue;
-    const parent = parentOf(path)!;
+    const [parent, sequence] = [parentOf(path)!, trailingSequence(path)];
+    children.set(parent, (children.get(parent) ?? 0) + 1);
+    if (sequence === undefined || sequence < (counters.get(parent) ?? 0)) continue;
     if (sequence >= SEQUENCE_END) tooHigh.add(parent);
-    else counters.set(parent, Math.max(counters.get(parent) ?? 0, sequence + 1));
+    else counters.set(parent, sequence + 1);
   }
-  return { raises: [...counters].map(([path, counter]) => ({ path, counter })), tooHigh: [...tooHigh] };
+  // Each created child advances its parent's counter by itself.
+  const raises = [...counters].flatMap(([path, counter]) =>
+    counter > (children.get(path) ?? 0) ? { path, counter } : [],
+  );
+  return { raises, tooHigh: [...tooHigh] };
 }

@@ -97,7 +97,13 @@ export async function planImport(
     warnings.push(
       `The ACL of ${listed([...exposing])} lets more users list or delete the imported children than the ACL in the file. Restrict it with setAcl, or import to a new path`,
     );
-  const { raises, tooHigh } = countersFor(znodes.map(({ path }) => path));
+  const recorded = new Map<string, number>();
+  for (const { path, counter } of file.znodes) if (counter) recorded.set(absolutePath(root, path), counter);
+  for (const path of ephemerals) recorded.delete(path);
+  const { raises, tooHigh } = countersFor(
+    znodes.map(({ path }) => path),
+    recorded,
+  );
   if (tooHigh.length > 0)
     warnings.push(
       `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
@@ -157,7 +163,7 @@ export async function* applyImport(
   }
   if (tooLow.length > 0)
     warnings.push(
-      `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
+      `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may repeat numbers, sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
     );
   const [missing, replaced]: [string[], string[]] = [[], []];
   for await (const [{ path }, found] of inspect(

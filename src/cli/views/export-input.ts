@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { parseExport, type SubtreeExport } from "../../actions/export/export-format.ts";
 import { type DecodedText, decodeFile } from "../../base/decode-text.ts";
+import { trailingSequence } from "../../protocol/counter-marker.ts";
 import { CliError } from "../frame/cli-error.ts";
 
 /** A string cannot be much longer. */
@@ -15,7 +16,7 @@ export async function readExport(file: string, warn?: (line: string) => void): P
 
 /**
  * Validates the content of an export file.
- * @param warn called if the file is neither UTF-8 nor UTF-16, so that its encoding has to be guessed
+ * @param warn called if the file's encoding or its sequence counters have to be guessed
  */
 export function decodeExport(bytes: Uint8Array, file: string, warn?: (line: string) => void): SubtreeExport {
   const plain = unzipped(bytes, file);
@@ -24,7 +25,17 @@ export function decodeExport(bytes: Uint8Array, file: string, warn?: (line: stri
     warn?.(
       `${file} is not saved as UTF-8: it is read as Western European text. If characters are wrong, save it as UTF-8 and import it again, overwriting the data`,
     );
-  return parseExport(text, file);
+  const exported = parseExport(text, file);
+  if (lacksCounters(exported))
+    warn?.(
+      `${file} records no sequence counters. They are derived from the names, so the numbers of deleted sequential znodes may be used again`,
+    );
+  return exported;
+}
+
+function lacksCounters({ isForeign, znodes }: SubtreeExport): boolean {
+  if (znodes.some(({ counter }) => counter !== undefined)) return false;
+  return isForeign || znodes.some(({ path }) => trailingSequence(path) !== undefined);
 }
 
 /** @throws CliError */
