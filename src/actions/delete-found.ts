@@ -5,7 +5,7 @@ import type { Denied, GuardedZnode } from "../protocol/children-scan.ts";
 import { parentOf } from "../protocol/path.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { ActionError } from "./action-error.ts";
-import { type FindCriteria, type FoundZnode, findZnodes } from "./find.ts";
+import { type FindCriteria, type FoundZnode, findZnodes, type SearchOptions } from "./find.ts";
 import { CHECK_CVERSIONS, guardedDelete, statsOf } from "./guarded-delete.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
 import { checkRules, Permissions } from "./permissions.ts";
@@ -44,7 +44,7 @@ export async function planDeletion(
   client: Client,
   root: string,
   criteria: FindCriteria,
-  options: ActionOptions,
+  options: SearchOptions,
 ): Promise<DeletionPlan> {
   const byDepth: FoundZnode[][] = [];
   const kept = { ephemeral: 0, system: 0, parent: 0 };

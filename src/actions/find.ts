@@ -1,24 +1,38 @@
+import { bufferOf } from "../base/decode-text.ts";
 import { matchesGlob } from "../base/glob.ts";
 import { wallMs } from "../base/real-time.ts";
 import type { Client } from "../client/index.ts";
-import type { Denied, ScannedChild, ScannedStat, ZnodeKind } from "../protocol/children-scan.ts";
+import {
+  DENIED_PATHS_MAX,
+  type Denied,
+  type ScannedChild,
+  type ScannedStat,
+  type ZnodeKind,
+} from "../protocol/children-scan.ts";
 import { childOf } from "../protocol/path.ts";
 import { ActionError } from "./action-error.ts";
 import type { ActionOptions } from "./operation.ts";
+import { withData } from "./walk/paced-walk.ts";
 import { TreeScan } from "./walk/tree-scan.ts";
 
 /** A znode matches if it meets all criteria that are given. */
 export interface FindCriteria {
-  /** A glob for the whole name. */
-  readonly name?: string | undefined;
+  /** Globs for the whole name. */
+  readonly names?: readonly string[] | undefined;
+  /** Texts that the data contains, as UTF-8. */
+  readonly texts?: readonly string[] | undefined;
+  /** Paths that never match. Their descendants may. */
+  readonly except?: ReadonlySet<string> | undefined;
+  /** The time from which ages count. By default, the start of the search. */
+  readonly nowMs?: number | undefined;
   /** Both the data and the last change of children must be known to be older. */
   readonly olderThanMs?: number | undefined;
   readonly newerThanMs?: number | undefined;
   readonly largerThanBytes?: number | undefined;
   readonly smallerThanBytes?: number | undefined;
   readonly kinds?: readonly ZnodeKind[] | undefined;
-  /** A session, in hexadecimal with `0x`. */
-  readonly owner?: string | undefined;
+  /** Sessions, in hexadecimal with `0x`. */
+  readonly owners?: readonly string[] | undefined;
   /** Neither data nor children. */
   readonly isEmpty?: boolean | undefined;
   readonly isLeaf?: boolean | undefined;
@@ -32,7 +46,12 @@ export interface FoundZnode extends ScannedStat {
   readonly children: number;
 }
 
-export interface FindOptions extends ActionOptions {
+export interface SearchOptions extends ActionOptions {
+  /** Called with the number of znodes that were left out only because their last change of children has no known age. */
+  readonly onUndated?: ((count: number) => void) | undefined;
+}
+
+export interface FindOptions extends SearchOptions {
   onFound(znodes: readonly FoundZnode[]): void;
 }
 
@@ -48,8 +67,7 @@ export async function findZnodes(
   options: FindOptions,
 ): Promise<Denied> {
   await client.get(root);
-  const nowMs = wallMs();
-  const { olderThanMs, kinds = [] } = criteria;
+  const { olderThanMs, kinds = [], texts = [], except, nowMs = wallMs() } = criteria;
   const cutoffMs = olderThanMs === undefined ? Number.POSITIVE_INFINITY : nowMs - olderThanMs;
   // A change of children has a zxid but no time. It is old only if an old txn follows it and no recent one precedes it.
   let lastOldZxid = 0;
@@ -61,12 +79,12 @@ export async function findZnodes(
       throw new ActionError(
         "This server reports containers and TTL znodes as persistent. Select that kind instead.",
       );
-    const found: FoundZnode[] = [];
+    let found: FoundZnode[] = [];
     for (const entry of page.entries) {
       const { ctime, czxid, mtime, mzxid } = entry.stat!;
       if (ctime <= cutoffMs) lastOldZxid = Math.max(lastOldZxid, mtime <= cutoffMs ? mzxid : czxid);
       if (mtime > cutoffMs) firstRecentZxid = Math.min(firstRecentZxid, ctime > cutoffMs ? czxid : mzxid);
-      else if (matches(entry, criteria, nowMs))
+      else if (matches(entry, criteria, nowMs) && !except?.has(childOf(parent, entry.name)))
         found.push({
           path: childOf(parent, entry.name),
           bytes: entry.bytes,
@@ -74,12 +92,38 @@ export async function findZnodes(
           ...entry.stat!,
         });
     }
+    if (texts.length > 0) found = await containing(client, found, texts, scan.denied);
     if (olderThanMs === undefined) options.onFound(found);
     else if (found.length > 0) undecided.push(found);
   }
-  for (const found of undecided)
-    options.onFound(found.filter(({ pzxid }) => pzxid <= lastOldZxid && pzxid < firstRecentZxid));
+  const seemsOld = ({ pzxid }: FoundZnode): boolean => pzxid <= lastOldZxid;
+  const seemsRecent = ({ pzxid }: FoundZnode): boolean => pzxid >= firstRecentZxid;
+  let undated = 0;
+  for (const found of undecided) {
+    options.onFound(found.filter((znode) => seemsOld(znode) && !seemsRecent(znode)));
+    undated += found.filter((znode) => seemsOld(znode) === seemsRecent(znode)).length;
+  }
+  if (undated > 0) options.onUndated?.(undated);
   return scan.denied;
+}
+
+async function containing(
+  client: Client,
+  znodes: readonly FoundZnode[],
+  texts: readonly string[],
+  denied: Denied,
+): Promise<FoundZnode[]> {
+  const candidates = znodes.flatMap(({ path, bytes }) =>
+    bytes > 0 ? { path, stat: { dataLength: bytes } } : [],
+  );
+  const onDenied = (path: string): void => {
+    if (++denied.count <= DENIED_PATHS_MAX) denied.paths.push(path);
+  };
+  const matching = new Set<string>();
+  for await (const batch of withData(client, candidates, onDenied))
+    for (const { path, data } of batch)
+      if (data !== null && texts.every((text) => bufferOf(data).includes(text))) matching.add(path);
+  return znodes.filter(({ path }) => matching.has(path));
 }
 
 function matches(
@@ -95,7 +139,7 @@ function matches(
     bytes < (wanted.smallerThanBytes ?? Number.POSITIVE_INFINITY) &&
     nowMs - mtime < (wanted.newerThanMs ?? Number.POSITIVE_INFINITY) &&
     (wanted.kinds?.includes(kind) ?? true) &&
-    (wanted.owner === undefined || (owner !== undefined && BigInt(owner) === BigInt(wanted.owner))) &&
-    (wanted.name === undefined || matchesGlob(wanted.name, name))
+    (wanted.owners ?? []).every((each) => owner !== undefined && BigInt(owner) === BigInt(each)) &&
+    (wanted.names ?? []).every((pattern) => matchesGlob(pattern, name))
   );
 }

@@ -1,5 +1,5 @@
 import { applyDeletion, type DeletionPlan, planDeletion } from "../../actions/delete-found.ts";
-import { type FindCriteria, type FoundZnode, findZnodes } from "../../actions/find.ts";
+import { type FindCriteria, type FoundZnode, findZnodes, type SearchOptions } from "../../actions/find.ts";
 import { counted, shellWord } from "../../base/text.ts";
 import type { Denied } from "../../protocol/children-scan.ts";
 import { confirm, type Prompt } from "../frame/confirmation.ts";
@@ -20,14 +20,20 @@ export interface DeleteFoundFlags {
   readonly rate?: number;
 }
 
-interface DeletionContext extends ViewContext {
+type SearchContext = ViewContext & Pick<SearchOptions, "onUndated">;
+
+interface DeletionContext extends SearchContext {
   readonly prompt: Prompt | undefined;
   deferTermination(): void;
 }
 
 /** Prints one line for each match. */
-export async function showFound(root: string, criteria: FindCriteria, context: ViewContext): Promise<Denied> {
-  const { client, signal, isJson } = context;
+export async function showFound(
+  root: string,
+  criteria: FindCriteria,
+  context: SearchContext,
+): Promise<Denied> {
+  const { client, signal, isJson, onUndated } = context;
   const held: (readonly FoundZnode[])[] = [];
   // On a terminal, the paths would overwrite the progress bar.
   const onFound = (found: readonly FoundZnode[]): void => {
@@ -35,7 +41,7 @@ export async function showFound(root: string, criteria: FindCriteria, context: V
     else print(found, context);
   };
   const unreadable = await withProgressBar("Searching", isJson, (onProgress) =>
-    findZnodes(client, root, criteria, { signal, onProgress, onFound }),
+    findZnodes(client, root, criteria, { signal, onProgress, onFound, onUndated }),
   );
   for (const found of held) print(found, context);
   if (unreadable.count > 0) context.emit({ unreadable });
@@ -49,9 +55,9 @@ export async function deleteFound(
   { dryRun = false, yes, rate = DEFAULT_RATE }: DeleteFoundFlags,
   context: DeletionContext,
 ): Promise<Denied> {
-  const { client, signal, isJson, out, emit } = context;
+  const { client, signal, isJson, out, emit, onUndated } = context;
   const plan = await withProgressBar("Searching", isJson, (onProgress) =>
-    planDeletion(client, root, criteria, { signal, onProgress }),
+    planDeletion(client, root, criteria, { signal, onProgress, onUndated }),
   );
   const { count, kept, unreadable } = plan;
   preview(plan, dryRun || isJson ? count : PREVIEWED_PATHS_MAX, context);

@@ -1,6 +1,8 @@
 import type { FindCriteria } from "../../../actions/find.ts";
+import { wallMs } from "../../../base/real-time.ts";
 import { counted } from "../../../base/text.ts";
 import type { Denied, ZnodeKind } from "../../../protocol/children-scan.ts";
+import { printableData } from "../../../tools/printable.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
@@ -8,6 +10,7 @@ import { checkPath } from "../../frame/path-check.ts";
 import { type SessionContext, withSession } from "../../session/with-session.ts";
 import { type DeleteFoundFlags, deleteFound, showFound } from "../../views/find.ts";
 import { showUsage } from "../../views/usage.ts";
+import { jsonLine } from "../../views/view-context.ts";
 
 /** Apache has no pages, so the names of millions of leaked children must fit into one reply. */
 const REPLY_BYTES_MAX = 512 * 1024 * 1024;
@@ -17,17 +20,24 @@ export interface DuFlags extends SessionFlags {
   readonly top?: number;
 }
 
+/** A duration, and how the user wrote it. */
+export interface Age {
+  readonly ms: number;
+  readonly text: string;
+}
+
 export interface FindFlags extends SessionFlags, DeleteFoundFlags {
-  readonly name?: string;
-  readonly olderThan?: number;
-  readonly newerThan?: number;
-  readonly largerThan?: number;
-  readonly smallerThan?: number;
+  readonly name?: readonly string[];
+  readonly data?: readonly string[];
+  readonly olderThan?: readonly Age[];
+  readonly newerThan?: readonly Age[];
+  readonly largerThan?: readonly number[];
+  readonly smallerThan?: readonly number[];
   readonly kind?: readonly ZnodeKind[];
-  readonly owner?: string;
+  readonly owner?: readonly string[];
   readonly empty?: boolean;
   readonly leaf?: boolean;
-  readonly levels?: number;
+  readonly levels?: readonly number[];
   readonly delete?: boolean;
 }
 
@@ -38,27 +48,57 @@ export function du(invocation: Invocation<DuFlags>): Promise<number> {
 
 /** `menagerie find`. */
 export async function find(invocation: Invocation<FindFlags>): Promise<number> {
-  const { flags } = invocation;
+  const { args, flags, output } = invocation;
   const prompt = await invocation.prompt();
   if (!flags.delete && (flags.yes || flags.dryRun || flags.rate))
     throw new CliError("--yes, --dry-run and --rate apply only with --delete.");
-  const criteria: FindCriteria = {
-    name: flags.name,
-    olderThanMs: flags.olderThan,
-    newerThanMs: flags.newerThan,
-    largerThanBytes: flags.largerThan,
-    smallerThanBytes: flags.smallerThan,
-    kinds: flags.kind,
-    owner: flags.owner,
-    isEmpty: flags.empty,
-    isLeaf: flags.leaf,
-    levels: flags.levels,
+  // Standard output has one line for each match, also with --json.
+  const note = (text: string, fields?: object): void =>
+    output.err(`${flags.json ? jsonLine({ type: "note", text, ...fields }) : printableData(text)}\n`);
+  const given = criteriaOf(flags);
+  if (flags.delete && Object.values(given).every((value) => value === undefined))
+    note(`Warning: no criterion is given, so --delete selects everything below ${args[0]}.`);
+  for (const { text } of [...(flags.olderThan ?? []), ...(flags.newerThan ?? [])])
+    if (text.endsWith("M")) note(`Warning: ${text} means minutes. Write months as days, such as 180d.`);
+  const criteria = { ...given, nowMs: wallMs() };
+  for (const [relation, ageMs] of [
+    ["unchanged", given.olderThanMs],
+    ["modified", given.newerThanMs],
+  ] as const) {
+    if (ageMs === undefined) continue;
+    const cutoff = new Date(Math.max(0, criteria.nowMs - ageMs)).toISOString();
+    note(`Matching znodes ${relation} since ${cutoff}.`, { cutoff });
+  }
+  const onUndated = (undated: number): void => {
+    const advice = args[0] === "/" ? "A later search" : "A search from /, or a later one,";
+    note(
+      `Left out: ${counted(undated, "znode")} whose last change of children could not be dated. ${advice} may date them.`,
+      { undated },
+    );
   };
   return search(invocation, (path, context) =>
     flags.delete
-      ? deleteFound(path, criteria, flags, { ...context, prompt })
-      : showFound(path, criteria, context),
+      ? deleteFound(path, criteria, flags, { ...context, onUndated, prompt })
+      : showFound(path, criteria, { ...context, onUndated }),
   );
+}
+
+/** Of a repeated bound, the strictest implies the others. */
+function criteriaOf(flags: FindFlags): FindCriteria {
+  const { olderThan, newerThan, largerThan, smallerThan, levels } = flags;
+  return {
+    names: flags.name,
+    texts: flags.data,
+    olderThanMs: olderThan && Math.max(...olderThan.map(({ ms }) => ms)),
+    newerThanMs: newerThan && Math.min(...newerThan.map(({ ms }) => ms)),
+    largerThanBytes: largerThan && Math.max(...largerThan),
+    smallerThanBytes: smallerThan && Math.min(...smallerThan),
+    kinds: flags.kind,
+    owners: flags.owner,
+    isEmpty: flags.empty,
+    isLeaf: flags.leaf,
+    levels: levels && Math.min(...levels),
+  };
 }
 
 /** Like du(1) and find(1), the commands fail after their output if they could not read everything. */

@@ -1,6 +1,6 @@
 import { parseDuration } from "../../../base/duration.ts";
 import { ZNODE_KINDS, type ZnodeKind } from "../../../protocol/children-scan.ts";
-import type { DuFlags, FindFlags } from "../../commands/znodes/search-commands.ts";
+import type { Age, DuFlags, FindFlags } from "../../commands/znodes/search-commands.ts";
 import { defineCommand } from "../../frame/definition.ts";
 import { SESSION_FLAGS } from "../../frame/flags.ts";
 import { nonEmpty, wholeNumber } from "../../frame/values.ts";
@@ -41,38 +41,39 @@ export const find = defineCommand<FindFlags>({
   group: "data",
   summary: "list or delete the znodes below a path that meet all given criteria",
   details:
-    "--delete spares every znode that has changed since it matched, and ephemerals unless --kind names them. On Apache, a change in the last round trip can go unnoticed. The exit code is 1 if some znodes could not be read.",
+    "A repeated criterion must hold each time, except that --kind adds kinds. --delete spares every znode that has changed since it matched, and ephemerals unless --kind names them. On Apache, a change in the last round trip can go unnoticed. The exit code is 1 if some znodes could not be read.",
   args: [PATH],
   flags: [
     {
       syntax: "--name <pattern>",
       description: "the whole name, in which * is any text and ? is one character",
-      parse: nonEmpty,
+      parse: each(nonEmpty),
     },
+    { syntax: "--data <text>", description: "the data contains this text", parse: each(nonEmpty) },
     {
       syntax: "--older-than <duration>",
       description: "known to be unchanged, children included, for this long, such as 30m or 7d",
-      parse: ageMs,
+      parse: each(age),
     },
-    { syntax: "--newer-than <duration>", description: "last modified within this time", parse: ageMs },
+    { syntax: "--newer-than <duration>", description: "last modified within this time", parse: each(age) },
     {
       syntax: "--larger-than <size>",
       description: "more data than this, such as 512 or 100KiB",
-      parse: sizeBytes,
+      parse: each(sizeBytes),
     },
-    { syntax: "--smaller-than <size>", description: "less data than this", parse: sizeBytes },
+    { syntax: "--smaller-than <size>", description: "less data than this", parse: each(sizeBytes) },
     {
       syntax: "--kind <kinds>",
       description: `one or more of ${ZNODE_KINDS.join(", ")}, with commas between`,
       parse: kinds,
     },
-    { syntax: "--owner <session>", description: "the ephemerals of this session", parse: sessionId },
+    { syntax: "--owner <session>", description: "the ephemerals of this session", parse: each(sessionId) },
     { syntax: "--empty", description: "neither data nor children" },
     { syntax: "--leaf", description: "no children" },
     {
       syntax: "-L, --levels <count>",
       description: "descend at most this many levels",
-      parse: wholeNumber(1),
+      parse: each(wholeNumber(1)),
     },
     { syntax: "--delete", description: "preview the matches, ask, and delete them" },
     { syntax: "--dry-run", description: "with --delete: only preview" },
@@ -91,11 +92,16 @@ export const find = defineCommand<FindFlags>({
   run: async (invocation) => (await commands()).find(invocation),
 });
 
+/** Collects the values of a criterion that may be repeated. */
+function each<T>(parse: (text: string) => T): (text: string, previous?: readonly T[]) => T[] {
+  return (text, previous = []) => [...previous, parse(text)];
+}
+
 /** A bare number is rejected, because find(1) reads it as days and our other flags as seconds. */
-function ageMs(text: string): number {
+function age(text: string): Age {
   const ms = parseDuration(text);
   if (ms === undefined) throw new Error("Write a duration with its unit, such as 90s, 30m or 7d.");
-  return ms;
+  return { ms, text };
 }
 
 function sizeBytes(text: string): number {
