@@ -79,6 +79,11 @@ export interface CommandDefinition<Flags = never> {
   readonly args?: readonly ArgumentDefinition[];
   /** What follows `--`, such as the command of `lock`. It is never parsed. */
   readonly trailing?: ArgumentDefinition;
+  /**
+   * For a command that was released without `trailing`: whether `--` begins it, given the flags and arguments before.
+   * Otherwise `--` only ends the flags.
+   */
+  readonly hasTrailing?: (words: readonly string[]) => boolean;
   readonly flags?: readonly FlagDefinition[];
   /** Whole command lines, each with an optional `  # comment`. A test parses them. */
   readonly examples: readonly string[];

@@ -72,19 +72,20 @@ export function commandPath(program: CommandDefinition, args: readonly string[])
 
 /** Replaces aliases by their flags, and takes off what follows `--` if the command has a use for it. */
 function splitArgs(
-  { flags = [], trailing }: CommandDefinition,
+  { flags = [], trailing, hasTrailing }: CommandDefinition,
   args: readonly string[],
 ): { own: string[]; trailing: string[]; isJson: boolean } {
-  const own: string[] = [];
+  const [own, words]: [string[], string[]] = [[], []];
   let [at, isJson] = [0, false];
   for (; at < args.length && args[at] !== "--"; at++) {
     const [, name = "", value = ""] = /^([^=]*)(.*)$/s.exec(args[at]!)!;
     const flag = flags.find((each) => [...flagNames(each), ...(each.aliases ?? [])].includes(name));
+    words.push(name);
     isJson ||= args[at] === "--json";
     own.push(flag?.aliases?.includes(name) ? flagNames(flag).at(-1) + value : args[at]!);
     if (flag !== undefined && takesValue(flag) && value === "" && at + 1 < args.length) own.push(args[++at]!);
   }
-  return trailing === undefined
+  return trailing === undefined || hasTrailing?.(words) === false
     ? { own: [...own, ...args.slice(at)], trailing: [], isJson }
     : { own, trailing: args.slice(at + 1), isJson };
 }
