@@ -12,6 +12,7 @@ import { checkRules, Permissions } from "./permissions.ts";
 
 /** The parent of a busy lock is empty between two holders. It must stay unchanged for this long to be deleted. */
 const QUIET_MS = 3000;
+export const DEFAULT_ZNODES_PER_SECOND = 5000;
 const BATCH_ZNODES = 200;
 const BATCH_BYTES = 64 * 1024;
 /** The size of a checkStat and a delete, without their paths. */
@@ -93,44 +94,56 @@ export async function applyDeletion(
   plan: DeletionPlan,
   options: DeletionOptions,
 ): Promise<number> {
-  const { root, levels, count, foundAtMs } = plan;
-  const { signal, znodesPerSecond, onProgress, onDeleted } = options;
+  const { root, count } = plan;
   if (count === 0) return 0;
+  await untilQuiet(plan, options.signal);
+  const writes = { path: root, verb: "deleted", onProgress: options.onProgress };
+  const write = () => trackWrites(client, writes, (report) => deleteInBatches(client, plan, options, report));
+  return (await asOneOperation(client, root, write)).done;
+}
+
+/** Gives the parents among the matches time to show that they are in use. */
+export async function untilQuiet({ levels, foundAtMs }: DeletionPlan, signal: AbortSignal): Promise<void> {
   if (levels.some((level) => level.some(({ cversion }) => cversion !== 0)))
     await sleep(Math.max(0, foundAtMs + QUIET_MS - performance.now()), signal);
+}
+
+/** The writes of {@link applyDeletion}, for an action that has other writes too. */
+export async function deleteInBatches(
+  client: Client,
+  { levels, count }: DeletionPlan,
+  { signal, znodesPerSecond, onDeleted }: DeletionOptions,
+  report: (done: number, total: number) => void,
+): Promise<void> {
   const limits = {
     count: Math.min(BATCH_ZNODES, znodesPerSecond),
     bytes: BATCH_BYTES,
     bytesOf: ({ path }: FoundZnode) => OPERATION_BYTES + 2 * Buffer.byteLength(client.chroot + path),
   };
-  const write = async (report: (done: number, total: number) => void): Promise<void> => {
-    let [done, pauseMs] = [0, 0];
-    const guardChanges = new Map<string, number>();
-    report(done, count);
-    for (const batch of levels.flatMap((level) => [...batches(level, limits)])) {
-      await sleep(pauseMs, signal);
-      signal.throwIfAborted();
-      const startMs = performance.now();
-      // This plan has raised the cversion itself, by its deletions of children and by their guards.
-      const expected = batch.map((each) => ({
-        ...each,
-        cversion: (each.cversion + each.children + (guardChanges.get(each.path) ?? 0)) | 0,
-      }));
-      for await (const { znodes, zxid, checkedParents = [] } of guardedDelete(client, expected)) {
-        if (zxid !== undefined) onDeleted?.(zxidText(zxid));
-        for (const path of checkedParents)
-          guardChanges.set(path, (guardChanges.get(path) ?? 0) + CHECK_CVERSIONS);
-        done += znodes.length;
-        report(done, count);
-        await verifyDeleted(client, znodes);
-      }
-      // Pausing for at least as long as the batch took slows the deletion down with the ensemble.
-      const tookMs = performance.now() - startMs;
-      pauseMs = Math.max(tookMs, (1000 * batch.length) / znodesPerSecond - tookMs);
+  let [done, pauseMs] = [0, 0];
+  const guardChanges = new Map<string, number>();
+  report(done, count);
+  for (const batch of levels.flatMap((level) => [...batches(level, limits)])) {
+    await sleep(pauseMs, signal);
+    signal.throwIfAborted();
+    const startMs = performance.now();
+    // This plan has raised the cversion itself, by its deletions of children and by their guards.
+    const expected = batch.map((each) => ({
+      ...each,
+      cversion: (each.cversion + each.children + (guardChanges.get(each.path) ?? 0)) | 0,
+    }));
+    for await (const { znodes, zxid, checkedParents = [] } of guardedDelete(client, expected)) {
+      if (zxid !== undefined) onDeleted?.(zxidText(zxid));
+      for (const path of checkedParents)
+        guardChanges.set(path, (guardChanges.get(path) ?? 0) + CHECK_CVERSIONS);
+      done += znodes.length;
+      report(done, count);
+      await verifyDeleted(client, znodes);
     }
-  };
-  const writes = { path: root, verb: "deleted", onProgress };
-  return (await asOneOperation(client, root, () => trackWrites(client, writes, write))).done;
+    // Pausing for at least as long as the batch took slows the deletion down with the ensemble.
+    const tookMs = performance.now() - startMs;
+    pauseMs = Math.max(tookMs, (1000 * batch.length) / znodesPerSecond - tookMs);
+  }
 }
 
 async function verifyDeleted(client: Client, znodes: readonly GuardedZnode[]): Promise<void> {

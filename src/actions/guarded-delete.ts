@@ -5,7 +5,7 @@
 import { type Client, KeeperError, op, type Stat, type WriteOp } from "../client/index.ts";
 import { DELETE_UNCHANGED, GUARDED_FIELDS, type GuardedZnode } from "../protocol/children-scan.ts";
 import { isCode } from "../protocol/is-code.ts";
-import { childOf, parentOf } from "../protocol/path.ts";
+import { childOf, parentOf, pathAndAncestors } from "../protocol/path.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { ActionError } from "./action-error.ts";
 import { absence } from "./walk/paced-walk.ts";
@@ -14,6 +14,7 @@ const CHANGES = ["BADVERSION", "NOTEMPTY", "NONODE", "NOCHILDRENFOREPHEMERALS"] 
 const REJECTIONS = ["NOAUTH", "QUOTAEXCEEDED", "INVALIDACL", "EPHEMERALONLOCALSESSION"] as const;
 /** How many txns may fail in a row although none of the znodes has changed. */
 const ATTEMPTS_MAX = 50;
+const STAT_BYTES = 68;
 /** How much a counter check raises a cversion. */
 export const CHECK_CVERSIONS = 2;
 
@@ -61,6 +62,33 @@ export async function* guardedDelete(
   if (unpinned.length > 0) yield await deleteByParents(client, unpinned);
 }
 
+/**
+ * Makes `writes` and deletes the unchanged znodes, all in one txn. Resolves with the deleted znodes. Pins would take
+ * txns of their own, so counter checks are the only guard on Apache.
+ * @param candidates whole subtrees, children first
+ */
+export async function deleteWithWrites(
+  client: Client,
+  candidates: readonly GuardedZnode[],
+  writes: readonly WriteOp[],
+): Promise<readonly GuardedZnode[]> {
+  const write = async (znodes: readonly GuardedZnode[]) => client[DELETE_UNCHANGED](znodes, writes);
+  let deletion: Deletion =
+    candidates.length === 0 ? { znodes: [] } : await withUnchanged(client, candidates, write, [], writes);
+  if (deletion.zxid === undefined && deletion.znodes.length > 0)
+    deletion = await deleteByParents(client, deletion.znodes, writes);
+  if (deletion.znodes.length === 0 && writes.length > 0) await client.multi(writes);
+  return deletion.znodes;
+}
+
+/** Operations that take at least as many bytes as the deletes and guards of {@link deleteWithWrites}. */
+export function operationsOfSameSize(client: Client, znodes: readonly GuardedZnode[]): WriteOp[] {
+  return [
+    ...parentsOf(znodes).flatMap((path) => counterCheck(client, path, { cversion: 0, numChildren: 0 })),
+    ...znodes.flatMap(({ path }) => [op.set(path, new Uint8Array(STAT_BYTES)), op.delete(path)]),
+  ];
+}
+
 /** Resolves with null for a znode that is missing or may not be read. */
 export async function statsOf(
   client: Client,
@@ -70,26 +98,32 @@ export async function statsOf(
   return stats.map((stat) => (typeof stat === "string" ? null : stat));
 }
 
-/** Repeats a txn without the znodes that have changed. The Stats of `parents` are read before theirs. */
+/**
+ * Repeats a txn without the znodes that have changed, and without their ancestors. The Stats of `parents` are read
+ * before theirs. A rejection of one of the txn's `otherWrites` is final.
+ */
 async function withUnchanged(
   client: Client,
   candidates: readonly GuardedZnode[],
   write: (znodes: readonly GuardedZnode[], parentStats: (Stat | null)[]) => Promise<Zxid | undefined>,
   parents: readonly { readonly path: string }[] = [],
+  otherWrites: readonly WriteOp[] = [],
 ): Promise<Deletion> {
   let znodes = candidates;
   for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
     const reads = [client.sync("/"), statsOf(client, parents), statsOf(client, znodes)] as const;
     const [, parentStats, stats] = await Promise.all(reads);
-    znodes = znodes.filter((znode, at) =>
-      GUARDED_FIELDS.every((field) => stats[at]?.[field] === znode[field]),
+    const changed = znodes.filter((znode, at) =>
+      GUARDED_FIELDS.some((field) => stats[at]?.[field] !== znode[field]),
     );
+    const spared = new Set(changed.flatMap(({ path }) => pathAndAncestors(path)));
+    znodes = znodes.filter(({ path }) => !spared.has(path));
     if (znodes.length === 0) return { znodes };
     if (znodes.length < stats.length) attempts = 0;
     try {
       return { znodes, zxid: await write(znodes, parentStats) };
     } catch (error) {
-      if (!isCode(error, ...CHANGES)) throw error;
+      if (!isCode(error, ...CHANGES) || concerns(error, otherWrites)) throw error;
     }
   }
   throw unguarded(znodes[0]!.path, "its siblings are created too quickly. Try again");
@@ -137,7 +171,11 @@ function deletePinned(
 }
 
 /** Guards znodes that cannot have a pin by the counters of their parents, which a recreation raises. */
-async function deleteByParents(client: Client, candidates: readonly GuardedZnode[]): Promise<Deletion> {
+async function deleteByParents(
+  client: Client,
+  candidates: readonly GuardedZnode[],
+  writes: readonly WriteOp[] = [],
+): Promise<Deletion> {
   const parents = parentsOf(candidates).map((path) => ({ path }));
   const write = (znodes: readonly GuardedZnode[], stats: (Stat | null)[]): Promise<Zxid | undefined> => {
     const needed = new Set(parentsOf(znodes));
@@ -146,14 +184,23 @@ async function deleteByParents(client: Client, candidates: readonly GuardedZnode
       if (stats[at] === null) throw unguarded(`a child of ${path}`, "that parent may not be read");
       return counterCheck(client, path, stats[at]!);
     });
-    return commit(client, [...checks, ...znodes.map(({ path, version }) => op.delete(path, { version }))]);
+    return commit(client, [
+      ...checks,
+      ...znodes.map(({ path, version }) => op.delete(path, { version })),
+      ...writes,
+    ]);
   };
-  const deletion = await withUnchanged(client, candidates, write, parents).catch((error: unknown) => {
-    if (!(error instanceof KeeperError) || !isCode(error, ...REJECTIONS)) throw error;
+  const deletion = await withUnchanged(client, candidates, write, parents, writes).catch((error: unknown) => {
+    if (!(error instanceof KeeperError) || !isCode(error, ...REJECTIONS) || concerns(error, writes))
+      throw error;
     const reason = `a temporary child is rejected with ${error.code}. Check the ACL and the quota of that parent`;
     throw unguarded(`a child of ${parentOf(error.path!)}`, reason);
   });
   return { ...deletion, checkedParents: parentsOf(deletion.znodes) };
+}
+
+function concerns(error: unknown, writes: readonly WriteOp[]): boolean {
+  return error instanceof KeeperError && writes.some(({ path }) => path === error.path);
 }
 
 function parentsOf(znodes: readonly GuardedZnode[]): string[] {

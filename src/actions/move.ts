@@ -126,11 +126,16 @@ export async function moveSubtree(
     dryRun || keepsSource ? { plan: imported, originals: [] } : await withLifetimes(client, imported, copies);
   if (!dryRun)
     await asOneOperation(client, destination, async () => {
-      await writeImport(client, destination, plan, {
-        signal,
-        finish: FINISH_COPY,
-        onProgress: (copied) => update({ copied }),
-      });
+      await writeImport(
+        client,
+        destination,
+        { plan },
+        {
+          signal,
+          finish: FINISH_COPY,
+          onProgress: (copied) => update({ copied }),
+        },
+      );
       if (keepsSource) return;
       await removeSource(client, deepestFirst(originals, batchSize), progress, {
         source,

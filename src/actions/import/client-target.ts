@@ -50,10 +50,19 @@ async function writeOne(
   { path, data, acl, version, lifetime }: DecodedWrite,
 ): Promise<unknown> {
   if (version === undefined) return client.create(path, { data, acl, ...lifetime });
-  // A version does not show that the znode was replaced since the plan.
+  await rejectEphemeral(client, path);
+  return client.set(path, data, { version });
+}
+
+/** Comes just before an overwrite, because a version does not show that the znode was replaced since the plan. */
+export async function rejectEphemeral(client: Client, path: string): Promise<void> {
   if ((await client.exists(path))?.ephemeralOwner.isZero() === false)
     throw new PostconditionError([path], "created the ephemeral znode");
-  return client.set(path, data, { version });
+}
+
+/** The writes as parts of a multi. */
+export function operationsOf(writes: readonly ImportWrite[]): WriteOp[] {
+  return writes.map(decode).map(operationOf);
 }
 
 async function inspect(client: Client, znode: ExportedZnode): Promise<Existing> {

@@ -24,6 +24,10 @@ export interface ImportOptions {
   readonly root: string;
   /** What happens to the data of existing znodes. Their ACLs never change. */
   readonly existing: "keep" | "overwrite";
+  /** For new znodes that have no ACL in the source. "inherited" is the ACL of the parent, if that is imported too. */
+  readonly defaultAcl?: readonly string[] | "inherited" | undefined;
+  /** Whether the data of an existing znode counts as equal although its bytes differ. */
+  readonly acceptsData?: ((path: string, dataLength: number) => boolean) | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -33,6 +37,8 @@ export interface ImportPlan {
   /** Where the result will differ from what the file says. {@link applyImport} adds what only writing reveals. */
   readonly warnings: string[];
   readonly writes: readonly ImportWrite[];
+  /** The znodes that exist with other data, and are left alone. */
+  readonly kept?: readonly string[];
   /** The sequence counters to raise after the writes. */
   readonly raises: readonly ImportWrite[];
   /** The znodes that are checked in the end. */
@@ -48,7 +54,7 @@ const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: char
 export async function planImport(
   target: ImportTarget,
   file: SubtreeExport,
-  { root, existing, signal }: ImportOptions,
+  { root, existing, defaultAcl, acceptsData, signal }: ImportOptions,
 ): Promise<ImportPlan> {
   const fault = validatePath(root);
   if (fault !== undefined) throw new ImportError(`"${root}" is not a valid target: ${fault}`);
@@ -70,9 +76,17 @@ export async function planImport(
     dataBase64,
     acl,
   }));
+  const kept: string[] = [];
+  const acls = new Map<string | undefined, ExportedZnode["acl"]>();
   for await (const [znode, found] of inspect(target, znodes, signal)) {
-    const { outcome, write } = decide(znode, found, existing);
+    if (found === "missing")
+      znode.acl ??=
+        defaultAcl === "inherited" ? inherited(znode.path, acls.get(parentOf(znode.path))) : defaultAcl;
+    if (defaultAcl === "inherited") acls.set(znode.path, typeof found === "object" ? found.acl : znode.acl);
+    const isAccepted = typeof found === "object" && acceptsData?.(znode.path, found.dataLength);
+    const { outcome, write } = decide(znode, isAccepted ? { ...found, hasSameData: true } : found, existing);
     counts[outcome]++;
+    if (outcome === "kept") kept.push(znode.path);
     (typeof found === "object" && found.isEphemeral ? ephemerals : expected).push(znode.path);
     if (write !== undefined) writes.push(write);
     if (outcome === "updated" && typeof found === "object") oldLengths.set(znode.path, found.dataLength);
@@ -108,7 +122,15 @@ export async function planImport(
     warnings.push(
       `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
     );
-  return { counts, warnings, writes, raises, expected };
+  return { counts, warnings, writes, kept, raises, expected };
+}
+
+function inherited(path: string, parentAcl: ExportedZnode["acl"]): ExportedZnode["acl"] {
+  if (!parentAcl?.some(isMasked)) return parentAcl;
+  throw new ImportError(
+    `${path} cannot get the ACL of its parent, because the server hides its password hashes. Specify an ACL, or log in as a user with the admin permission`,
+    "INVALIDACL",
+  );
 }
 
 /** Decides what to do with one znode, whose path is absolute. @throws {@link ImportError} if nothing is safe */
@@ -198,11 +220,11 @@ function growthOf({ path, data, dataBase64 }: ImportWrite, oldLength: number | u
   return { path, count: oldLength === undefined ? 1 : 0, bytes: length - (oldLength ?? 0) };
 }
 
-async function* inspect(
+async function* inspect<Znode extends ExportedZnode>(
   target: ImportTarget,
-  znodes: readonly ExportedZnode[],
+  znodes: readonly Znode[],
   signal: AbortSignal,
-): AsyncIterable<[ExportedZnode, Existing]> {
+): AsyncIterable<[Znode, Existing]> {
   for (const batch of batches(znodes, BATCH_LIMITS)) {
     signal.throwIfAborted();
     for (const [index, found] of (await target.inspect(batch)).entries()) yield [batch[index]!, found];
@@ -216,7 +238,7 @@ function ancestorsOf(root: string): ExportedZnode[] {
 }
 
 /** An `auth` entry stands for whoever imports the file, so it cannot be compared with a stored ACL. */
-function isCreatorAcl(acl: readonly string[]): boolean {
+export function isCreatorAcl(acl: readonly string[]): boolean {
   return acl.some((entry) => entry.startsWith("auth:"));
 }
 

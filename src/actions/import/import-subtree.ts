@@ -1,6 +1,15 @@
+import { counted } from "../../base/text.ts";
 import type { Client } from "../../client/index.ts";
+import type { UndoTarget } from "../action-error.ts";
+import {
+  DEFAULT_ZNODES_PER_SECOND,
+  type DeletionPlan,
+  deleteInBatches,
+  untilQuiet,
+} from "../delete-found.ts";
 import type { SubtreeExport } from "../export/export-format.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "../operation.ts";
+import { fitsOneMulti, writeAtomically } from "./atomic-import.ts";
 import { clientTarget } from "./client-target.ts";
 import {
   applyImport,
@@ -9,13 +18,32 @@ import {
   type ImportPlan,
   planImport,
 } from "./import-plan.ts";
+import { planPruning } from "./prune-plan.ts";
 
 export interface ImportSubtreeOptions extends ActionOptions, Omit<ImportOptions, "signal"> {
   /** Only checks and counts. */
   readonly dryRun: boolean;
+  /** Also deletes the znodes below the root that the source lacks. */
+  readonly prunes?: boolean | undefined;
+  /** Makes the change in one txn if it fits. */
+  readonly prefersAtomic?: boolean | undefined;
+  /** Called between the checks and the first write, also in a dry run. It may throw to stop the import. */
+  readonly onPlanned?: ((change: ImportChange) => Promise<void>) | undefined;
+  /** Called after an import that has changed znodes. */
+  readonly onApplied?: ((undo: UndoTarget) => void) | undefined;
   /** Called where the result differs from the export, as early as that is known. */
   readonly onWarning: (text: string) => void;
 }
+
+/** Everything that an import is going to write. */
+export interface ImportChange {
+  readonly plan: ImportPlan;
+  readonly pruning?: DeletionPlan | undefined;
+  readonly isAtomic?: boolean | undefined;
+}
+
+/** `deleted` is present if the import prunes. */
+export type ImportResult = ImportCounts & { readonly deleted?: number };
 
 /**
  * Creates the znodes of an export, after the server has checked every write.
@@ -26,29 +54,59 @@ export async function importSubtree(
   client: Client,
   exported: SubtreeExport,
   options: ImportSubtreeOptions,
-): Promise<ImportCounts> {
+): Promise<ImportResult> {
+  const { root, prunes, prefersAtomic, signal, onWarning } = options;
+  // A lagging server would hide differences.
+  await client.sync("/");
+  const pruning = prunes ? await planPruning(client, exported, root, signal) : undefined;
   const plan = await planImport(clientTarget(client), exported, options);
-  for (const warning of plan.warnings.splice(0)) options.onWarning(warning);
-  if (options.dryRun) return plan.counts;
-  const write = () => writeImport(client, options.root, plan, options);
-  await (plan.writes.length > 1 ? asOneOperation(client, options.root, write) : write());
-  for (const warning of plan.warnings) options.onWarning(warning);
-  return plan.counts;
+  for (const warning of plan.warnings.splice(0)) onWarning(warning);
+  if (pruning !== undefined && pruning.kept.ephemeral > 0)
+    onWarning(`Pruning keeps ${counted(pruning.kept.ephemeral, "ephemeral znode")}, with all ancestors`);
+  const deletions = pruning?.levels.flat() ?? [];
+  const changes = plan.writes.length + deletions.length;
+  const isAtomic = prefersAtomic && (changes <= 1 || (await fitsOneMulti(client, plan.writes, deletions)));
+  const change = { plan, pruning, isAtomic };
+  await options.onPlanned?.(change);
+  const result = (deleted: number): ImportResult => ({ ...plan.counts, ...(prunes && { deleted }) });
+  if (options.dryRun) return result(deletions.length);
+  if (pruning !== undefined) await untilQuiet(pruning, signal);
+  const write = () => writeImport(client, root, change, options);
+  const needsMarkers = changes > 0 && changes + plan.raises.length > 1;
+  const { done, undo } = await (needsMarkers ? asOneOperation(client, root, write) : write());
+  for (const warning of plan.warnings) onWarning(warning);
+  if (done < changes)
+    onWarning(`Pruning skipped ${counted(changes - done, "znode")} that changed after the comparison`);
+  if (done > 0) options.onApplied?.(undo);
+  return result(done - plan.writes.length);
 }
 
-/** Carries out a plan for the subtree at `root`. @throws IncompleteError */
-export async function writeImport(
+/** Makes a change to the subtree at `root`. `done` counts the written and deleted znodes. @throws IncompleteError */
+export function writeImport(
   client: Client,
   root: string,
-  plan: ImportPlan,
+  { plan, pruning, isAtomic }: ImportChange,
   { signal, onProgress, finish }: ActionOptions & { readonly finish?: string },
-): Promise<void> {
+): Promise<{ readonly done: number; readonly undo: UndoTarget }> {
+  const deletions = pruning?.levels.flat() ?? [];
+  const total = plan.writes.length + deletions.length;
+  const verb = deletions.length > 0 ? "written or deleted" : "written";
+  // A single write needs no multi, whose overhead would lower the limit for its data.
+  const usesMulti = isAtomic && (total > 1 || deletions.length > 0);
   const undo = { path: topOf(root, plan) };
-  await trackWrites(client, { path: root, verb: "written", finish, undo, onProgress }, async (report) => {
+  return trackWrites(client, { path: root, verb, finish, undo, onProgress }, async (report) => {
     let written = 0;
-    const target = clientTarget(client, () => report(++written, plan.writes.length));
-    report(0, plan.writes.length);
-    for await (const _ of applyImport(target, plan, signal));
+    report(0, total);
+    if (usesMulti) {
+      signal.throwIfAborted();
+      report(plan.writes.length + (await writeAtomically(client, plan.writes, deletions)), total);
+    }
+    const target = clientTarget(client, () => report(++written, total));
+    for await (const _ of applyImport(target, usesMulti ? { ...plan, writes: [] } : plan, signal));
+    if (usesMulti || pruning === undefined) return;
+    // Deletions come last, because the old values may refer to the deleted znodes.
+    const pace = { signal, znodesPerSecond: DEFAULT_ZNODES_PER_SECOND };
+    await deleteInBatches(client, pruning, pace, (deleted) => report(written + deleted, total));
   });
 }
 

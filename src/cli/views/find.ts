@@ -1,4 +1,9 @@
-import { applyDeletion, type DeletionPlan, planDeletion } from "../../actions/delete-found.ts";
+import {
+  applyDeletion,
+  DEFAULT_ZNODES_PER_SECOND,
+  type DeletionPlan,
+  planDeletion,
+} from "../../actions/delete-found.ts";
 import { type FindCriteria, type FoundZnode, findZnodes, type SearchOptions } from "../../actions/find.ts";
 import { counted, shellWord } from "../../base/text.ts";
 import type { Denied } from "../../protocol/children-scan.ts";
@@ -7,7 +12,6 @@ import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
 
 const PREVIEWED_PATHS_MAX = 20;
-const DEFAULT_RATE = 5000;
 const KEPT: Readonly<Record<keyof DeletionPlan["kept"], string>> = {
   ephemeral: "ephemeral; --kind ephemeral deletes those",
   system: "part of /zookeeper",
@@ -52,7 +56,7 @@ export async function showFound(
 export async function deleteFound(
   root: string,
   criteria: FindCriteria,
-  { dryRun = false, yes, rate = DEFAULT_RATE }: DeleteFoundFlags,
+  { dryRun = false, yes, rate = DEFAULT_ZNODES_PER_SECOND }: DeleteFoundFlags,
   context: DeletionContext,
 ): Promise<Denied> {
   const { client, signal, isJson, out, emit, onUndated } = context;

@@ -1,10 +1,21 @@
 import { ImportError, type SubtreeExport } from "../../actions/export/export-format.ts";
-import { importSubtree } from "../../actions/import/import-subtree.ts";
+import {
+  type ImportChange,
+  type ImportResult,
+  type ImportSubtreeOptions,
+  importSubtree,
+} from "../../actions/import/import-subtree.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
 
-export interface ImportRequest {
+const PREVIEWED_PATHS_MAX = 20;
+
+export interface ImportRequest
+  extends Pick<
+    ImportSubtreeOptions,
+    "prunes" | "prefersAtomic" | "defaultAcl" | "acceptsData" | "onPlanned" | "onApplied"
+  > {
   readonly root: string;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
@@ -17,10 +28,10 @@ export interface ImportRequest {
 export async function runImport(
   verb: "import" | "copy",
   exported: SubtreeExport,
-  { root, overwrite, dryRun = false }: ImportRequest,
+  { root, overwrite, dryRun = false, ...settings }: ImportRequest,
   { client, signal, isJson, out, err }: ViewContext,
   overwriteFlag = "--overwrite",
-): Promise<object> {
+): Promise<ImportResult & { readonly path: string; readonly dryRun: boolean }> {
   const done = verb === "copy" ? "Copied" : "Imported";
   const warnings: string[] = [];
   const onWarning = (text: string): void => {
@@ -29,15 +40,45 @@ export async function runImport(
   };
   const options = { root, existing: overwrite ? "overwrite" : "keep", dryRun, signal, onWarning } as const;
   const counts = await withProgressBar(verb, isJson, (onProgress) =>
-    importSubtree(client, exported, { ...options, onProgress }),
-  ).catch((error: unknown) => {
-    if (!(error instanceof ImportError)) throw error;
-    throw new CliError(`Nothing was ${done.toLowerCase()}: ${error.message}`, CliExit.failed, error.code);
-  });
-  const { created, updated, unchanged, kept } = counts;
+    importSubtree(client, exported, { ...settings, ...options, onProgress }),
+  ).catch((error: unknown) => Promise.reject(rejection(error, done)));
+  const { created, updated, unchanged, kept, deleted } = counts;
+  const pruned = deleted === undefined ? "" : `${deleted} deleted, `;
   const hint = kept > 0 ? ` (kept: they exist with other data; ${overwriteFlag} overwrites them)` : "";
   out(
-    `${dryRun ? `Would ${verb}` : done} to ${root}: ${created} created, ${updated} updated, ${unchanged} unchanged, ${kept} kept${hint}`,
+    `${dryRun ? `Would ${verb}` : done} to ${root}: ${created} created, ${updated} updated, ${pruned}${unchanged} unchanged, ${kept} kept${hint}`,
   );
   return { path: root, dryRun, ...counts, ...(warnings.length > 0 && { warnings }) };
+}
+
+/** Adds to an ImportError that nothing was written. Returns any other error unchanged. */
+export function rejection(error: unknown, done = "Imported"): unknown {
+  if (!(error instanceof ImportError)) return error;
+  return new CliError(`Nothing was ${done.toLowerCase()}: ${error.message}`, CliExit.failed, error.code);
+}
+
+/** Prints the paths that differ, deletions first, and returns them for `--json`. Values may be secret, so it omits them. */
+export function previewImport(
+  { plan, pruning, isAtomic }: ImportChange,
+  showsAll: boolean,
+  { out }: ViewContext,
+): object {
+  const differences = {
+    delete:
+      pruning?.levels
+        .flat()
+        .map(({ path }) => path)
+        .sort() ?? [],
+    update: plan.writes.flatMap(({ path, version }) => (version === undefined ? [] : path)),
+    create: plan.writes.flatMap(({ path, version }) => (version === undefined ? path : [])),
+    keep: plan.kept ?? [],
+  };
+  for (const [verb, paths] of Object.entries(differences)) {
+    const shown = showsAll ? paths : paths.slice(0, PREVIEWED_PATHS_MAX);
+    for (const path of shown) out(`${verb.padEnd(6)} ${path}`);
+    if (shown.length < paths.length) out(`… and ${paths.length - shown.length} more. --dry-run lists all.`);
+  }
+  if (!isAtomic)
+    out("This change is not atomic, because it does not fit into one multi. Clients can see a part of it.");
+  return { differences, atomic: isAtomic };
 }

@@ -6,32 +6,13 @@ import { CliError } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { ConnectionFlags, SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
-import { plainConsole } from "../../print/output.ts";
 import { withProgressBar } from "../../print/progress-bar.ts";
 import { type SessionContext, withSession } from "../../session/with-session.ts";
-import { decodeExport } from "../../views/export-input.ts";
 import { runImport } from "../../views/import.ts";
-import { viewOutput } from "../../views/view-context.ts";
-import { readFileOrInput } from "./write-commands.ts";
 
 export interface ImportFlags extends SessionFlags {
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
-}
-
-/** `menagerie import`. */
-export async function importFile(invocation: Invocation<ImportFlags>): Promise<number> {
-  const { args, flags, output } = invocation;
-  const [file = "", path] = args;
-  const bytes = await readFileOrInput(file, invocation);
-  const { err } = viewOutput(plainConsole(output), flags.json === true);
-  // Parsing a large file blocks the thread, which would use up the time for connecting.
-  const exported = decodeExport(bytes, file === "-" ? "The input" : file, err);
-  const root = checkPath(path ?? exported.root);
-  return withSession(invocation, async (context) => {
-    if (!flags.dryRun) context.deferTermination();
-    return { file, ...(await runImport("import", exported, { ...flags, root }, context)) };
-  });
 }
 
 /** `menagerie copy`. The whole source is read first, so the destination may lie inside it. */

@@ -1,3 +1,4 @@
+import type { ImportCommandFlags } from "../../commands/znodes/import-command.ts";
 import type { ImportFlags } from "../../commands/znodes/transfer-commands.ts";
 import type { AclFlags, CreateFlags, DeleteFlags, SetFlags } from "../../commands/znodes/write-commands.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../../frame/definition.ts";
@@ -161,14 +162,16 @@ export const acl = defineCommand({
   ],
 });
 
-export const importTree = defineCommand<ImportFlags>({
+export const importTree = defineCommand<ImportCommandFlags>({
   name: "import",
   group: "data",
-  summary: "create znodes from an export of Menagerie, ZooNavigator or zk-shell",
+  summary: "create znodes from a directory or an export",
   details: [
-    "The whole file is checked before anything is written. Existing znodes are kept. " +
+    "The whole source is checked, and the differences are listed, before anything is written. " +
+      "A change that fits into one multi is atomic. Existing znodes are kept. " +
       "If the file has several topmost znodes, they are all created under the destination. " +
-      "The following files are accepted:",
+      "The following sources are accepted:",
+    "  a directory   files become znodes and folders their parents, without .git",
     "  Menagerie     JSON, imported to its original path by default",
     "  ZooNavigator  znode-export-*.gz (up to 500 MiB uncompressed) or its JSON,",
     "                imported to the znode's name under / by default",
@@ -177,18 +180,35 @@ export const importTree = defineCommand<ImportFlags>({
   args: [
     {
       syntax: "<file>",
-      description: "the export, which may be gzipped; - is standard input",
+      description: "a directory, or an export, which may be gzipped; - is standard input",
       complete: "file",
     },
     {
       syntax: "[path]",
-      description: "the destination of the exported root (default: its original path)",
+      description: "the destination of the exported root (default: its original path; a directory has none)",
       complete: "znode",
     },
   ],
-  flags: [OVERWRITE_FLAG, DRY_RUN_FLAG, ...SESSION_FLAGS],
-  examples: ["menagerie import config.json", "menagerie import config.json /staging/config --dry-run"],
-  run: async (invocation) => (await transfers()).importFile(invocation),
+  flags: [
+    OVERWRITE_FLAG,
+    { syntax: "--prune", description: "ask, and delete the znodes that the source lacks, except ephemerals" },
+    { syntax: "-y, --yes", description: "with --prune: do not ask" },
+    {
+      syntax: "--acl <acl>",
+      description:
+        "the ACL of new znodes that have none in the source (default: open; within a directory, the parent's)",
+    },
+    DRY_RUN_FLAG,
+    { syntax: "--exit-code", description: "with --dry-run: exit with 3 if there are differences" },
+    ...SESSION_FLAGS,
+  ],
+  examples: [
+    "menagerie import config.json",
+    "menagerie import config.json /staging/config --dry-run",
+    "menagerie import ./config /app/config --overwrite --prune --yes",
+  ],
+  run: async (invocation) =>
+    (await import("../../commands/znodes/import-command.ts")).importCommand(invocation),
 });
 
 /** `--to-server` and its relatives, which describe the destination of a copy. */
@@ -204,7 +224,7 @@ export const copy = defineCommand<ImportFlags>({
   group: "data",
   summary: "copy a subtree with its ACLs, within an ensemble or to another one",
   details:
-    "Ephemeral znodes are skipped, and existing znodes are kept. The connection to --to-server uses only the flags for the destination, never the source's credentials or environment variables.",
+    "Ephemeral znodes are skipped. Existing znodes and sequence counters are kept. The connection to --to-server uses only the flags for the destination, never the source's credentials or environment variables.",
   args: [
     { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
     {

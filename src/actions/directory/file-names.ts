@@ -1,0 +1,36 @@
+/** The file that holds the data of its folder's znode. Solr's tools use the same name. */
+export const DATA_FILE = "zknode.data";
+/** The folder in an exported directory that holds the manifest, the lock and temporary files. */
+export const STATE_FOLDER = ".menagerie-export";
+/** The names that an import leaves out, and that an export therefore never writes. */
+export const EXCLUDED_NAMES: readonly string[] = [".git", STATE_FOLDER];
+
+const NAME_BYTES_MAX = 255;
+/** Separators, streams, endings that Windows strips, short names, and devices. */
+const INVALID_ON_WINDOWS =
+  /[<>:"\\|?*]|[. ]$|~\d|^(con|conin\$|conout\$|prn|aux|nul|(com|lpt)[\d¹²³]) *(\.|$)/i;
+
+/** Which names a file system can hold and tell apart. */
+export interface NameRules {
+  readonly isWindows: boolean;
+  readonly ignoresCase: boolean;
+  readonly ignoresNormalization: boolean;
+  /** The longest path below the directory. */
+  readonly pathBytesMax: number;
+}
+
+/** Equal for two paths that name the same file. */
+export function fileKey(path: string, { ignoresCase, ignoresNormalization }: NameRules): string {
+  // HFS+ also ignores invisible characters.
+  const normalized = ignoresNormalization ? path.normalize("NFD").replace(/\p{Cf}/gu, "") : path;
+  return ignoresCase ? normalized.toLowerCase().toUpperCase().toLowerCase() : normalized;
+}
+
+/** Why a znode with this name cannot become a file or a folder, or undefined if it can. */
+export function nameIssue(name: string, rules: NameRules): string | undefined {
+  if (["", ".", "..", DATA_FILE, ...EXCLUDED_NAMES].includes(fileKey(name, rules)))
+    return "its name is reserved";
+  if (Buffer.byteLength(name) > NAME_BYTES_MAX) return `its name is longer than ${NAME_BYTES_MAX} bytes`;
+  if (rules.isWindows && INVALID_ON_WINDOWS.test(name)) return "Windows does not allow its name";
+  return undefined;
+}

@@ -1,0 +1,91 @@
+import { stat } from "node:fs/promises";
+import { undoArguments } from "../../../actions/action-error.ts";
+import { readDirectory } from "../../../actions/directory/read-directory.ts";
+import type { SubtreeExport } from "../../../actions/export/export-format.ts";
+import type { ImportOptions } from "../../../actions/import/import-plan.ts";
+import { checkedAcl } from "../../../actions/set-acl.ts";
+import { aclToEntries } from "../../../actions/znode-values.ts";
+import { counted } from "../../../base/text.ts";
+import { parseAcl } from "../../../client/acl.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { confirm } from "../../frame/confirmation.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { plainConsole } from "../../print/output.ts";
+import { withSession } from "../../session/with-session.ts";
+import { decodeExport } from "../../views/export-input.ts";
+import { type ImportRequest, previewImport, rejection, runImport } from "../../views/import.ts";
+import { viewOutput } from "../../views/view-context.ts";
+import type { ImportFlags } from "./transfer-commands.ts";
+import { readFileOrInput } from "./write-commands.ts";
+
+/** The exit code of `--dry-run --exit-code` if there are differences. 1 and 2 are failures. */
+const DRIFT_EXIT_CODE = 3;
+
+export interface ImportCommandFlags extends ImportFlags {
+  readonly prune?: boolean;
+  readonly yes?: boolean;
+  readonly exitCode?: boolean;
+  readonly acl?: string;
+}
+
+type Source = SubtreeExport & Pick<ImportOptions, "acceptsData" | "defaultAcl">;
+
+/** `menagerie import`. */
+export async function importCommand(invocation: Invocation<ImportCommandFlags>): Promise<number> {
+  const { args, flags } = invocation;
+  const { dryRun = false, overwrite = false, acl } = flags;
+  if (flags.exitCode && !dryRun) throw new CliError("--exit-code applies only with --dry-run.");
+  // Parsing a large file blocks the thread, which would use up the time for connecting.
+  const source = await readSource(invocation);
+  const root = checkPath(args[1] ?? source.root);
+  let hasDrift = false;
+  await withSession(invocation, async (context) => {
+    let preview: object | undefined;
+    let undo: string | undefined;
+    const request: ImportRequest = {
+      root,
+      overwrite,
+      dryRun,
+      prunes: flags.prune,
+      prefersAtomic: true,
+      acceptsData: source.acceptsData,
+      defaultAcl: acl === undefined ? source.defaultAcl : aclToEntries(checkedAcl(parseAcl(acl), root)),
+      async onPlanned(change) {
+        preview = previewImport(change, dryRun, context);
+        if (dryRun) return;
+        const count = change.pruning?.count ?? 0;
+        if (count > 0 && !flags.yes)
+          await confirm(
+            await invocation.prompt(),
+            `Import, and delete ${counted(count, "znode")}?`,
+            "Nothing was imported",
+          );
+        context.deferTermination();
+      },
+      onApplied(target) {
+        undo = `menagerie ${undoArguments(target)}`;
+      },
+    };
+    const result = await runImport("import", source, request, context);
+    if (undo !== undefined) context.out(`To revert this, run: ${undo}`);
+    hasDrift = result.created + result.updated + result.kept + (result.deleted ?? 0) > 0;
+    return { file: args[0], ...result, ...preview, undo };
+  });
+  return flags.exitCode && hasDrift ? DRIFT_EXIT_CODE : CliExit.ok;
+}
+
+async function readSource(invocation: Invocation<ImportCommandFlags>): Promise<Source> {
+  const { args, flags, output } = invocation;
+  const [file = "", path] = args;
+  if (file === "-" || !(await stat(file).catch(() => undefined))?.isDirectory()) {
+    const { err } = viewOutput(plainConsole(output), flags.json === true);
+    return decodeExport(await readFileOrInput(file, invocation), file === "-" ? "The input" : file, err);
+  }
+  if (path === undefined) throw new CliError(`${file} is a directory. Name the znode to import it to.`);
+  try {
+    return { ...(await readDirectory(file, checkPath(path), flags.prune === true)), defaultAcl: "inherited" };
+  } catch (error) {
+    throw rejection(error);
+  }
+}
