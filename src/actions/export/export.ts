@@ -118,6 +118,6 @@ async function readZnode(client: ExportSource, root: string, path: string): Prom
 }
 
 /** Data and ACL take two requests. Data with the ACL of another time could be open to everybody in a copy. */
-function hasSameAcl(a: Stat, b: Stat): boolean {
+export function hasSameAcl(a: Stat, b: Stat): boolean {
   return a.czxid === b.czxid && a.aversion === b.aversion;
 }

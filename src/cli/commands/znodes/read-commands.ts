@@ -5,19 +5,11 @@ import type { SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { statJson } from "../../print/stat-text.ts";
 import { withSession } from "../../session/with-session.ts";
-import { showChanges, type WatchViewOptions } from "../../views/changes.ts";
 import { showStat } from "../../views/data.ts";
 
 /** `menagerie stat`. */
 export function stat(invocation: Invocation<SessionFlags>): Promise<number> {
   return withSession(invocation, (context) => showStat(checkPath(invocation.args[0]!), {}, context));
-}
-
-/** `menagerie watch`. */
-export function watch(invocation: Invocation<SessionFlags & WatchViewOptions>): Promise<number> {
-  return withSession(invocation, (context) =>
-    showChanges(checkPath(invocation.args[0]!), invocation.flags, context),
-  );
 }
 
 /** `menagerie acl get`. */

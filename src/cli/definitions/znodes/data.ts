@@ -1,6 +1,7 @@
+import type { ExportDirectoryFlags } from "../../commands/znodes/export-directory.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../../frame/definition.ts";
 import { CONNECTION_FLAGS, POINT_IN_TIME, SESSION_FLAGS, type SessionFlags } from "../../frame/flags.ts";
-import { wholeNumber } from "../../frame/values.ts";
+import { nonEmpty, wholeNumber } from "../../frame/values.ts";
 import { historyCommand } from "../history.ts";
 import { du, find } from "./search.ts";
 import { acl, copy, create, edit, importTree, move, PATH, remove, set } from "./writes.ts";
@@ -25,6 +26,13 @@ const RELEASED_WATCH_FLAG: FlagDefinition = {
   description: "has no effect, because the session ends with the command",
   isHidden: true,
 };
+const COMMAND: ArgumentDefinition = {
+  syntax: "[command...]",
+  description: "a program and its arguments",
+  complete: "file",
+};
+const COMMAND_DETAILS =
+  "Your command runs at the start and after each burst of changes, without a shell and never twice at once. A failure is reported and retried, and an outage does not end the watch.";
 
 const get = historyCommand("get", {
   group: "data",
@@ -78,16 +86,44 @@ const tree = historyCommand("tree", {
   examples: ["menagerie tree -L 2"],
 });
 
-const exportTree = historyCommand("export", {
+const exportJson = historyCommand("export", {
   group: "data",
-  summary: "write a subtree as JSON, without its ephemeral znodes",
+  summary: "write a subtree as JSON, or as files in a directory",
+  details: `JSON has the ACLs and sequence counters, and omits ephemeral znodes. --dir replaces each file atomically, and deletes only files that it has written. ${COMMAND_DETAILS}`,
   args: [
     PATH,
     { syntax: "[file]", description: "the output file (default, or -: standard output)", complete: "file" },
   ],
   allowsSurplusArgs: true,
-  flags: [AT_FLAG],
-  examples: ["menagerie export /config config.json"],
+  trailing: COMMAND,
+  hasTrailing: (words) => words.includes("--dir") || words.includes("--watch"),
+  flags: [
+    {
+      syntax: "--dir <directory>",
+      description: "write znodes as files and parents as folders",
+      parse: nonEmpty,
+      conflicts: ["at", "dataDir", "dataLogDir", "auditLog", "indexDir"],
+      complete: "directory",
+    },
+    {
+      syntax: "--watch",
+      description: "with --dir: keep the directory current, and run the command after each change",
+    },
+    AT_FLAG,
+  ],
+  examples: [
+    "menagerie export /config config.json",
+    "menagerie export /app/config --dir /etc/app --watch -- systemctl reload app",
+  ],
+});
+
+const exportTree = defineCommand<ExportDirectoryFlags>({
+  ...exportJson,
+  async run(invocation) {
+    if (invocation.flags.dir === undefined && !invocation.flags.watch)
+      return exportJson.run!(invocation as never);
+    return (await import("../../commands/znodes/export-directory.ts")).exportDirectory(invocation);
+  },
 });
 
 const reads = () => import("../../commands/znodes/read-commands.ts");
@@ -105,8 +141,11 @@ const stat = defineCommand<SessionFlags>({
 const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean; count?: number }>({
   name: "watch",
   group: "data",
-  summary: "print the changes of a znode as they happen, until Ctrl-C",
+  summary: "print the changes of a znode, or run a command after each",
+  details: COMMAND_DETAILS,
   args: [PATH],
+  trailing: COMMAND,
+  hasTrailing: (words) => words.some((word) => word.startsWith("/")),
   flags: [
     { syntax: "-R, --recursive", description: "include all descendants" },
     { syntax: "-d, --data", description: "also print the data, as read just after the change" },
@@ -117,8 +156,12 @@ const watch = defineCommand<SessionFlags & { recursive?: boolean; data?: boolean
     },
     ...SESSION_FLAGS,
   ],
-  examples: ["menagerie watch -R /services --json", "menagerie watch /ready --count 1"],
-  run: async (invocation) => (await reads()).watch(invocation),
+  examples: [
+    "menagerie watch -R /services --json",
+    "menagerie watch /ready --count 1",
+    "menagerie watch /services/web -- ./render-upstreams.sh",
+  ],
+  run: async (invocation) => (await import("../../commands/znodes/watch-command.ts")).watch(invocation),
 });
 
 const cli = defineCommand({

@@ -1,0 +1,31 @@
+import { ChangeWatch } from "../../../actions/follow/change-watch.ts";
+import { CliError } from "../../frame/cli-error.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import type { SessionFlags } from "../../frame/flags.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { withSession } from "../../session/with-session.ts";
+import { showChanges, type WatchViewOptions } from "../../views/changes.ts";
+import { withFollowSession } from "./follow-session.ts";
+
+/** `menagerie watch`. */
+export function watch(invocation: Invocation<SessionFlags & WatchViewOptions>): Promise<number> {
+  const { args, flags, trailing } = invocation;
+  const path = checkPath(args[0]!);
+  if (trailing.length === 0) return withSession(invocation, (context) => showChanges(path, flags, context));
+  if (flags.data || flags.count) throw new CliError("--data and --count apply only without a command.");
+  return withFollowSession(invocation, ({ client, follow }) => {
+    const changes = new ChangeWatch(client, path, flags.recursive ? "persistent-recursive" : "persistent");
+    let aversion: number | undefined;
+    return follow(changes, async () => {
+      // This reports an outage or a denial. The server sends no events for a znode while it may not be read.
+      const stat = await client.exists(path).catch((error: unknown) => {
+        changes.hasGap = true;
+        throw error;
+      });
+      const hasChanged = changes.hasChanges || stat?.aversion !== aversion;
+      aversion = stat?.aversion;
+      changes.reset();
+      return hasChanged;
+    });
+  });
+}
