@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { listed } from "../../../actions/action-error.ts";
-import { DirectoryExport } from "../../../actions/directory/directory-export.ts";
-import { StateFolder } from "../../../actions/directory/state-folder.ts";
+import { DirectoryExport } from "../../directory/directory-export.ts";
+import { StateFolder } from "../../directory/state-folder.ts";
 import { DiskError } from "../../../base/ports.ts";
 import { counted } from "../../../base/text.ts";
 import { lockDirectory } from "../../../storage/directory/directory-lock.ts";

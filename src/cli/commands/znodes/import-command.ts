@@ -1,6 +1,6 @@
 import { stat } from "node:fs/promises";
 import { undoArguments } from "../../../actions/action-error.ts";
-import { readDirectory } from "../../../actions/directory/read-directory.ts";
+import { readDirectory } from "../../directory/read-directory.ts";
 import type { SubtreeExport } from "../../../actions/export/export-format.ts";
 import type { ImportOptions } from "../../../actions/import/import-plan.ts";
 import { checkedAcl } from "../../../actions/set-acl.ts";

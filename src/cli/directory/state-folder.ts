@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { Stats } from "node:fs";
 import { lstat, mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { ActionError } from "../action-error.ts";
+import { ActionError } from "../../actions/action-error.ts";
 import { DATA_FILE, type NameRules, nameIssue, STATE_FOLDER } from "./file-names.ts";
 
 const MANIFEST_FORMAT = "menagerie-directory/1";

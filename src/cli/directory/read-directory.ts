@@ -6,10 +6,10 @@ import {
   ImportError,
   relativePath,
   type SubtreeExport,
-} from "../export/export-format.ts";
-import type { ImportOptions } from "../import/import-plan.ts";
-import { emptySource } from "../import/prune-plan.ts";
-import { dataJson } from "../znode-values.ts";
+} from "../../actions/export/export-format.ts";
+import type { ImportOptions } from "../../actions/import/import-plan.ts";
+import { emptySource } from "../../actions/import/prune-plan.ts";
+import { dataJson } from "../../actions/znode-values.ts";
 import { DATA_FILE, EXCLUDED_NAMES } from "./file-names.ts";
 
 /** An import holds its source in memory. */
