@@ -32,13 +32,14 @@ export interface UndoTarget {
   readonly path: string;
   /** One txn of the action's marked operation. Undefined if the server has confirmed none. */
   readonly zxid?: string | undefined;
-  /** A recursive delete has no markers. An undo finds it by its path. */
-  readonly isSubtreeDeletion?: boolean | undefined;
+  /** A recursive delete has no markers. An undo finds it by its session, and the zxid before it. */
+  readonly deletion?: { readonly session: string; readonly since: string } | undefined;
 }
 
 /** The arguments of `menagerie` that revert an action, or undefined if only the history can identify its writes. */
-export function undoArguments({ path, zxid, isSubtreeDeletion }: UndoTarget): string | undefined {
-  if (isSubtreeDeletion) return `undo ${shellWord(path)}`;
+export function undoArguments({ path, zxid, deletion }: UndoTarget): string | undefined {
+  if (deletion !== undefined)
+    return `undo --from ${deletion.since} --deleted-by ${deletion.session} ${shellWord(path)}`;
   return zxid === undefined ? undefined : `undo ${zxid} ${shellWord(path)}`;
 }
 

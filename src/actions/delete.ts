@@ -43,7 +43,7 @@ export async function deleteSubtree(client: Client, path: string, options: Delet
       requireReadable: !options.includesUnreadable,
       onProgress: report,
     });
-  const writes = { path, verb: "deleted", onProgress, undo: { path, isSubtreeDeletion: true } };
+  const writes = { path, verb: "deleted", onProgress, isRecursiveDelete: true };
   if (!dryRun) return (await trackWrites(client, writes, remove)).done;
   let size = 0;
   await remove((done, total) => {

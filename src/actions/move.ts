@@ -185,8 +185,8 @@ async function removeSource(
   const [vanished, lowCounters]: [string[], string[]] = [[], []];
   const allowance = { creates: ADVANCE_MAX.other };
   const verb = `deleted after all had been copied to ${destination}`;
-  const undo = { path: pathAndAncestors(source).find((path) => isWithin(destination, path))! };
-  const writes = { path: source, verb, finish: FINISH_DELETE, isBegun: true, undo };
+  const scope = pathAndAncestors(source).find((path) => isWithin(destination, path))!;
+  const writes = { path: source, verb, finish: FINISH_DELETE, isBegun: true, scope };
   await trackWrites(client, writes, async (report) => {
     report(0, progress.total);
     for (const batch of batches) {

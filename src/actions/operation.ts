@@ -23,8 +23,10 @@ export interface TrackedWrites extends Pick<ActionOptions, "onProgress"> {
   readonly finish?: string | undefined;
   /** Whether the action has made other writes before these. */
   readonly isBegun?: boolean;
-  /** By default, the operation is undone at `path`. */
-  readonly undo?: Omit<UndoTarget, "zxid">;
+  /** A subtree that contains all writes of the operation, if `path` does not. */
+  readonly scope?: string;
+  /** Whether the writes are a recursive delete, and so have no markers. */
+  readonly isRecursiveDelete?: boolean;
 }
 
 /**
@@ -33,14 +35,16 @@ export interface TrackedWrites extends Pick<ActionOptions, "onProgress"> {
  */
 export async function trackWrites(
   client: Client,
-  { path, verb, finish, isBegun = false, undo = { path }, onProgress }: TrackedWrites,
+  { path, verb, finish, isBegun = false, scope = path, isRecursiveDelete, onProgress }: TrackedWrites,
   write: (report: (done: number, total: number) => void) => Promise<void>,
 ): Promise<ActionProgress & { readonly since: string; readonly undo: UndoTarget }> {
   const since = await currentZxid(client);
   const earlierZxid = client[LAST_CHANGE_ZXID];
+  const session = String(client.session?.id);
   const undoTarget = (): UndoTarget => {
+    if (isRecursiveDelete) return { path, deletion: { session, since } };
     const zxid = client[LAST_CHANGE_ZXID];
-    return isBegun || zxid !== earlierZxid ? { ...undo, zxid: zxidText(zxid) } : undo;
+    return { path: scope, zxid: isBegun || zxid !== earlierZxid ? zxidText(zxid) : undefined };
   };
   let progress: ActionProgress = { done: 0, total: 0 };
   try {

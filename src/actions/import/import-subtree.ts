@@ -93,8 +93,8 @@ export function writeImport(
   const verb = deletions.length > 0 ? "written or deleted" : "written";
   // A single write needs no multi, whose overhead would lower the limit for its data.
   const usesMulti = isAtomic && (total > 1 || deletions.length > 0);
-  const undo = { path: topOf(root, plan) };
-  return trackWrites(client, { path: root, verb, finish, undo, onProgress }, async (report) => {
+  const scope = topOf(root, plan);
+  return trackWrites(client, { path: root, verb, finish, scope, onProgress }, async (report) => {
     let written = 0;
     report(0, total);
     if (usesMulti) {

@@ -105,6 +105,10 @@ const undo = historyCommand("undo", {
       description: "revert only this transaction of the operation",
       conflicts: ["from", "to"],
     },
+    {
+      syntax: "--deleted-by <session>",
+      description: "with --from: only restore the znodes that this session has deleted",
+    },
     { syntax: "--partial", description: "skip znodes that have a conflict, and revert the rest" },
     DRY_RUN_FLAG,
     YES_FLAG,

@@ -1,11 +1,11 @@
-import { performance, sleep } from "../../base/real-time.ts";
-import type { Client } from "../../client/index.ts";
-import { counterOf } from "../../protocol/counter-marker.ts";
 import { ActionError } from "../../actions/action-error.ts";
 import { ChangeWatch } from "../../actions/follow/change-watch.ts";
 import { SubtreeMirror } from "../../actions/follow/subtree-mirror.ts";
 import { inspect, isWithin, serverPathOf } from "../../actions/inspect.ts";
 import { hasRules } from "../../actions/permissions.ts";
+import { performance, sleep } from "../../base/real-time.ts";
+import type { Client } from "../../client/index.ts";
+import { counterOf } from "../../protocol/counter-marker.ts";
 import { type DirectoryUpdate, DirectoryWriter } from "./directory-writer.ts";
 import { type FileLayout, fileLayout } from "./file-layout.ts";
 import type { NameRules } from "./file-names.ts";

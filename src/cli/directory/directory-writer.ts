@@ -2,10 +2,10 @@ import { createHash } from "node:crypto";
 import type { Stats } from "node:fs";
 import { chmod, lstat, mkdir, readdir, readFile, rename, rm, rmdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { parentOf } from "../../protocol/path.ts";
 import { ActionError } from "../../actions/action-error.ts";
 import { forEachSettled } from "../../actions/follow/for-each-settled.ts";
 import { isWithin } from "../../actions/inspect.ts";
+import { parentOf } from "../../protocol/path.ts";
 import type { Entry, FileLayout } from "./file-layout.ts";
 import { fileKey } from "./file-names.ts";
 import {

@@ -1,6 +1,6 @@
-import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import { relativePath } from "../../actions/export/export-format.ts";
 import type { SubtreeMirror } from "../../actions/follow/subtree-mirror.ts";
+import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import { DATA_FILE, fileKey, type NameRules, nameIssue } from "./file-names.ts";
 
 /** A file, or with null data a folder. */

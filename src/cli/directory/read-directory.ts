@@ -1,6 +1,5 @@
 import { readdir, readFile, realpath, stat } from "node:fs/promises";
 import { isAbsolute, join, relative, sep } from "node:path";
-import { validatePath } from "../../protocol/path.ts";
 import {
   type ExportedZnode,
   ImportError,
@@ -10,6 +9,7 @@ import {
 import type { ImportOptions } from "../../actions/import/import-plan.ts";
 import { emptySource } from "../../actions/import/prune-plan.ts";
 import { dataJson } from "../../actions/znode-values.ts";
+import { validatePath } from "../../protocol/path.ts";
 import { DATA_FILE, EXCLUDED_NAMES } from "./file-names.ts";
 
 /** An import holds its source in memory. */

@@ -29,6 +29,7 @@ export type HistoricalOptions = ReadViewOptions & {
   readonly to?: string | undefined;
   readonly last?: number | undefined;
   readonly yes?: boolean | undefined;
+  readonly deletedBy?: string | undefined;
   readonly txn?: boolean | undefined;
   readonly partial?: boolean | undefined;
   readonly dryRun?: boolean | undefined;

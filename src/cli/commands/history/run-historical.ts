@@ -1,4 +1,5 @@
 import { lastDeletion } from "../../../actions/undo/last-deletion.ts";
+import { sessionDeletion } from "../../../actions/undo/session-deletion.ts";
 import { subtreeDeletion } from "../../../actions/undo/subtree-deletion.ts";
 import type { Client } from "../../../client/client.ts";
 import { parsePointInTime } from "../../../history/point-in-time.ts";
@@ -51,6 +52,18 @@ async function runUndo({ args, options }: HistoricalArgs, context: HistoricalCon
   const hasZxid = !isRange && !args[0]?.startsWith("/");
   checkCount("undo", args, 1, hasZxid ? 2 : 1);
   const path = checkPath(hasZxid ? (args[1] ?? "/") : args[0]!);
+  const { deletedBy } = options;
+  if (deletedBy !== undefined) {
+    if (!isRange || options.txn || !/^0x[\da-f]{1,16}$/i.test(deletedBy))
+      throw misuse("undo", "--deleted-by needs a session id, such as 0x100007a3c2e0001, and --from");
+    const { from, to, ...choice } = await sessionDeletion(
+      context.sendQuery,
+      path,
+      BigInt(deletedBy),
+      rangeOf(options),
+    );
+    return undo({ queryType: "undo", path, from, to }, options, context, choice);
+  }
   if (!isRange && !hasZxid && !options.txn && options.to === undefined) {
     const { from, to, ...choice } = await subtreeDeletion(context.sendQuery, path, true);
     return undo({ queryType: "undo", path, from, to }, options, context, choice);

@@ -1,11 +1,11 @@
 import { resolve } from "node:path";
 import { listed } from "../../../actions/action-error.ts";
-import { DirectoryExport } from "../../directory/directory-export.ts";
-import { StateFolder } from "../../directory/state-folder.ts";
 import { DiskError } from "../../../base/ports.ts";
 import { counted } from "../../../base/text.ts";
 import { lockDirectory } from "../../../storage/directory/directory-lock.ts";
 import { createNodeLockSystem } from "../../../storage/node-lock-system.ts";
+import { DirectoryExport } from "../../directory/directory-export.ts";
+import { StateFolder } from "../../directory/state-folder.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";

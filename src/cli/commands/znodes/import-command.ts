@@ -1,12 +1,12 @@
 import { stat } from "node:fs/promises";
 import { undoArguments } from "../../../actions/action-error.ts";
-import { readDirectory } from "../../directory/read-directory.ts";
 import type { SubtreeExport } from "../../../actions/export/export-format.ts";
 import type { ImportOptions } from "../../../actions/import/import-plan.ts";
 import { checkedAcl } from "../../../actions/set-acl.ts";
 import { aclToEntries } from "../../../actions/znode-values.ts";
 import { counted } from "../../../base/text.ts";
 import { parseAcl } from "../../../client/acl.ts";
+import { readDirectory } from "../../directory/read-directory.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { confirm } from "../../frame/confirmation.ts";
 import type { Invocation } from "../../frame/definition.ts";

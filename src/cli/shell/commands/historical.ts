@@ -41,6 +41,7 @@ export function parseHistoricalArgs(name: HistoryCommandName, line: readonly str
     to: value("to"),
     last: last === undefined ? undefined : Number(last),
     yes: has("yes"),
+    deletedBy: value("deleted-by"),
     txn: has("txn"),
     partial: has("partial"),
     dryRun: has("dry-run"),
@@ -59,7 +60,7 @@ function syntaxOf(name: HistoryCommandName): LongOptionTable & { readonly rows: 
     case "diff":
       return { valued: ["from", "to"], rows: [] };
     case "undo":
-      return { valued: ["from", "to"], flags: ["yes", "txn", "partial", "dry-run"], rows: [] };
+      return { valued: ["from", "to", "deleted-by"], flags: ["yes", "txn", "partial", "dry-run"], rows: [] };
     case "export":
       return { valued: ["at"], rows: [] };
     default:
