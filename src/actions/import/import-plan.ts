@@ -26,6 +26,8 @@ export interface ImportOptions {
   readonly existing: "keep" | "overwrite";
   /** For new znodes that have no ACL in the source. "inherited" is the ACL of the parent, if that is imported too. */
   readonly defaultAcl?: readonly string[] | "inherited" | undefined;
+  /** Raises counters only along with other writes. Trying one that cannot be raised would fire watches in every run. */
+  readonly raisesOnlyWithWrites?: boolean | undefined;
   /** Whether the data of an existing znode counts as equal although its bytes differ. */
   readonly acceptsData?: ((path: string, dataLength: number) => boolean) | undefined;
   readonly signal: AbortSignal;
@@ -54,7 +56,7 @@ const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: char
 export async function planImport(
   target: ImportTarget,
   file: SubtreeExport,
-  { root, existing, defaultAcl, acceptsData, signal }: ImportOptions,
+  { root, existing, defaultAcl, acceptsData, raisesOnlyWithWrites, signal }: ImportOptions,
 ): Promise<ImportPlan> {
   const fault = validatePath(root);
   if (fault !== undefined) throw new ImportError(`"${root}" is not a valid target: ${fault}`);
@@ -111,6 +113,8 @@ export async function planImport(
     warnings.push(
       `The ACL of ${listed([...exposing])} lets more users list or delete the imported children than the ACL in the file. Restrict it with setAcl, or import to a new path`,
     );
+  if (raisesOnlyWithWrites && writes.length === 0)
+    return { counts, warnings, writes, kept, raises: [], expected };
   const recorded = new Map<string, number>();
   for (const { path, counter } of file.znodes) if (counter) recorded.set(absolutePath(root, path), counter);
   for (const path of ephemerals) recorded.delete(path);

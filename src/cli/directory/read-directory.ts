@@ -16,19 +16,17 @@ import { DATA_FILE, EXCLUDED_NAMES } from "./file-names.ts";
 const BYTES_MAX = 256 * 1024 * 1024;
 const ZNODES_MAX = 250_000;
 
-/** A directory as the source of an import. */
-export interface DirectorySource extends SubtreeExport, Pick<ImportOptions, "acceptsData"> {}
+/** What an import writes, and the settings that depend on its kind. */
+export interface ImportSource extends SubtreeExport {
+  readonly settings?: Pick<ImportOptions, "acceptsData" | "defaultAcl" | "raisesOnlyWithWrites">;
+}
 
 /**
  * Reads a directory for an import to `root`. Files become znodes, and folders their parents.
  * @param prunes whether a folder without a data file clears the data of its znode
  * @throws {@link ImportError} for an entry that cannot be read, or cannot become a znode
  */
-export async function readDirectory(
-  directory: string,
-  root: string,
-  prunes: boolean,
-): Promise<DirectorySource> {
+export async function readDirectory(directory: string, root: string, prunes: boolean): Promise<ImportSource> {
   const top = await realpath(directory);
   const znodes = new Map<string, ExportedZnode>();
   const emptyFolders = new Set<string>();
@@ -76,7 +74,11 @@ export async function readDirectory(
     // Only null data tells an empty folder from an empty file.
     return znodes.get(path)!.data === null && (!prunes || (dataLength === 0 && !emptyFolders.has(path)));
   };
-  return { root, znodes: [...znodes.values()], acceptsData };
+  return {
+    root,
+    znodes: [...znodes.values()],
+    settings: { acceptsData, defaultAcl: "inherited", raisesOnlyWithWrites: true },
+  };
 }
 
 /** A link in a repository must not publish other files of the machine, such as the credentials of a pipeline. */

@@ -14,7 +14,13 @@ const PREVIEWED_PATHS_MAX = 20;
 export interface ImportRequest
   extends Pick<
     ImportSubtreeOptions,
-    "prunes" | "prefersAtomic" | "defaultAcl" | "acceptsData" | "onPlanned" | "onApplied"
+    | "prunes"
+    | "prefersAtomic"
+    | "defaultAcl"
+    | "acceptsData"
+    | "raisesOnlyWithWrites"
+    | "onPlanned"
+    | "onApplied"
   > {
   readonly root: string;
   readonly overwrite?: boolean;

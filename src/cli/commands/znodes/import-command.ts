@@ -1,12 +1,10 @@
 import { stat } from "node:fs/promises";
 import { undoArguments } from "../../../actions/action-error.ts";
-import type { SubtreeExport } from "../../../actions/export/export-format.ts";
-import type { ImportOptions } from "../../../actions/import/import-plan.ts";
 import { checkedAcl } from "../../../actions/set-acl.ts";
 import { aclToEntries } from "../../../actions/znode-values.ts";
 import { counted } from "../../../base/text.ts";
 import { parseAcl } from "../../../client/acl.ts";
-import { readDirectory } from "../../directory/read-directory.ts";
+import { type ImportSource, readDirectory } from "../../directory/read-directory.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { confirm } from "../../frame/confirmation.ts";
 import type { Invocation } from "../../frame/definition.ts";
@@ -29,8 +27,6 @@ export interface ImportCommandFlags extends ImportFlags {
   readonly acl?: string;
 }
 
-type Source = SubtreeExport & Pick<ImportOptions, "acceptsData" | "defaultAcl">;
-
 /** `menagerie import`. */
 export async function importCommand(invocation: Invocation<ImportCommandFlags>): Promise<number> {
   const { args, flags } = invocation;
@@ -49,8 +45,8 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       dryRun,
       prunes: flags.prune,
       prefersAtomic: true,
-      acceptsData: source.acceptsData,
-      defaultAcl: acl === undefined ? source.defaultAcl : aclToEntries(checkedAcl(parseAcl(acl), root)),
+      ...source.settings,
+      ...(acl !== undefined && { defaultAcl: aclToEntries(checkedAcl(parseAcl(acl), root)) }),
       async onPlanned(change) {
         preview = previewImport(change, dryRun, context);
         if (dryRun) return;
@@ -75,7 +71,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
   return flags.exitCode && hasDrift ? DRIFT_EXIT_CODE : CliExit.ok;
 }
 
-async function readSource(invocation: Invocation<ImportCommandFlags>): Promise<Source> {
+async function readSource(invocation: Invocation<ImportCommandFlags>): Promise<ImportSource> {
   const { args, flags, output } = invocation;
   const [file = "", path] = args;
   if (file === "-" || !(await stat(file).catch(() => undefined))?.isDirectory()) {
@@ -83,9 +79,7 @@ async function readSource(invocation: Invocation<ImportCommandFlags>): Promise<S
     return decodeExport(await readFileOrInput(file, invocation), file === "-" ? "The input" : file, err);
   }
   if (path === undefined) throw new CliError(`${file} is a directory. Name the znode to import it to.`);
-  try {
-    return { ...(await readDirectory(file, checkPath(path), flags.prune === true)), defaultAcl: "inherited" };
-  } catch (error) {
-    throw rejection(error);
-  }
+  return readDirectory(file, checkPath(path), flags.prune === true).catch((error: unknown) =>
+    Promise.reject(rejection(error)),
+  );
 }
