@@ -14,6 +14,7 @@ const PACKAGES = [
   { name: "libssl-dev", proof: "/usr/include/openssl/ssl.h" },
   { name: "fonts-inter", proof: "/usr/share/fonts/opentype/inter" },
   { name: "fonts-dejavu-core", proof: "/usr/share/fonts/truetype/dejavu" },
+  { name: "nginx", proof: "/usr/sbin/nginx" },
   { name: "tmux", proof: "/usr/bin/tmux" },
   { name: "krb5-kdc", proof: "/usr/sbin/krb5kdc" },
   { name: "krb5-admin-server", proof: "/usr/sbin/kadmin.local" },
