@@ -10,6 +10,7 @@ export interface Exception {
 }
 
 const APACHE = "installs Apache ZooKeeper with apt-get, and takes minutes";
+const NGINX = "needs nginx; test/interop/tools/config-files.test.ts runs it";
 const DOCKER = "needs Docker";
 const CLUSTER = "needs a cluster; test/kubernetes runs such commands";
 const FOR_HOURS = "takes minutes to hours";
@@ -33,6 +34,20 @@ export const EXCEPTIONS: readonly Exception[] = [
     command: "snapshot=snapshot.200000000",
     why: "has a name from earlier output",
     instead: "snapshot=$(ls -t ensemble/127.0.0.1/version-2 | grep -m1 ^snapshot)",
+  },
+  {
+    page: "docs/guides/config-files.md",
+    command: "menagerie export /nginx --dir /etc/nginx/conf.d --watch -- nginx -s reload",
+    why: NGINX,
+    instead: "menagerie export /nginx --dir /etc/nginx/conf.d",
+  },
+  { page: "docs/guides/config-files.md", command: "curl -s http://127.0.0.1:8080", why: NGINX },
+  {
+    page: "docs/guides/config-files.md",
+    command:
+      "menagerie watch /services/web -- sh -c 'menagerie ls -1 --linearizable /services/web > new && mv new servers.txt'",
+    why: "runs until Ctrl-C; test/scenario/cli/export-directory.test.ts runs such a command",
+    instead: "menagerie ls -1 --linearizable /nginx",
   },
   {
     page: "docs/guides/proxy.md",

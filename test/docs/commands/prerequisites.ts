@@ -63,6 +63,9 @@ ln -s . menagerie
     hosts: { ...INIT_HOSTS, "staging:2181": "localhost:2182" },
     text: `${serverOf("staging", 2182)}${initialised(1).text}`,
   },
+  "docs/guides/config-files.md": initialised(1, {
+    after: "export GIT_AUTHOR_NAME=Test GIT_COMMITTER_NAME=Test EMAIL=test@example.com",
+  }),
   "docs/guides/rules.md": initialised(1),
   "docs/guides/recovery.md": initialised(3, { after: "menagerie create /app blue" }),
   "docs/reference/shell.md": {
