@@ -1,21 +1,27 @@
 // Success of an action means that its postcondition holds, and a failure says exactly what was done.
 // ACTION_RUNS and ACTION_SEED select more scenarios, or others.
+
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { IncompleteError } from "../../src/actions/action-error.ts";
 import { deleteSubtree } from "../../src/actions/delete.ts";
+import { applyDeletion, planDeletion } from "../../src/actions/delete-found.ts";
 import { importSubtree } from "../../src/actions/import/import-subtree.ts";
 import { IMPORT_BATCH_MAX } from "../../src/actions/import/import-target.ts";
 import { moveSubtree } from "../../src/actions/move.ts";
 import { removeRules } from "../../src/actions/rules.ts";
 import { planAclChange, writeAcls } from "../../src/actions/set-acl.ts";
 import { runHistorical } from "../../src/cli/commands/history/run-historical.ts";
+import { MENAGERIE_WORDING } from "../../src/cli/frame/wording.ts";
 import { painter } from "../../src/cli/print/painter.ts";
+import { nextSteps } from "../../src/cli/session/failure.ts";
 import { sendHistoryQuery } from "../../src/client/feed/send-history-query.ts";
 import { type Client, connect, op, parseAcl } from "../../src/client/index.ts";
 import { digestId } from "../../src/core/auth/digest-scheme.ts";
 import type { HistoryQuery } from "../../src/protocol/history.ts";
-import { ActionRun, type Model, SCENARIOS } from "../support/clients/action-model.ts";
+import { replacePauses } from "../support/cli/directories.ts";
+import { runMenagerie } from "../support/cli/run-menagerie.ts";
+import { ActionRun, type Model, SCENARIOS, type Scenario } from "../support/clients/action-model.ts";
 import { NEVER_ABORTED } from "../support/clients/action-world.ts";
 import { startWithDashboard } from "../support/dashboard/in-process.ts";
 
@@ -82,6 +88,42 @@ function expectExact({ scenario, touched }: ActionRun, error: Error, written: nu
   if (!isLowerBound) expect(Number(count), error.message).toBeGreaterThanOrEqual(written);
 }
 
+/** Follows the printed advice after another client has written on. The tree must then be as if only the others had written. */
+async function expectRevertible(run: ActionRun, result: unknown, mayAddChild = true): Promise<void> {
+  if (!(result instanceof IncompleteError)) return;
+  const { admin } = clients;
+  if (run.ruleId !== undefined) await removeRules(admin, [run.ruleId]);
+  run.ruleId = undefined;
+  const later = `${mayAddChild && (await admin.exists(run.top)) ? run.top : run.home}/later`;
+  await admin.create(later, { data: "theirs" });
+  const address = server.address + (run.scenario.hasChroot ? run.home : "");
+  const menagerie = (line: string) =>
+    runMenagerie([...line.split(" "), "--server", address, "--auth", "super:s3cr3t"]);
+  let advice = nextSteps(result, MENAGERIE_WORDING).split("run: menagerie ")[1]!;
+  if (advice.startsWith("history")) {
+    const lines = (await menagerie(`${advice} --json`)).out.split("\n");
+    const own = lines.findLast((line) => line.includes(`"session":"${clients.actor.session!.id}"`));
+    if (own === undefined) return;
+    advice = `undo ${JSON.parse(own).zxid} ${result.undo.path}`;
+  }
+  const before = await run.read();
+  const { code, out, err } = await menagerie(`${advice} --yes --partial`);
+  await admin.delete(later, { version: 0 });
+  // Writes in the action's own session are part of its operation.
+  if (run.scenario.writes.some(({ isSameSession }) => isSameSession)) return;
+  const after = await run.read();
+  for (const path of run.touched)
+    if (before.has(path)) expect(after.get(path)?.data, `${advice}: ${path}`).toBe(before.get(path)!.data);
+  if (run.touched.size > 0) return;
+  const contentOf = (tree: Model) =>
+    new Map([...lasting(tree)].map(([path, znode]) => [path, { ...znode, counter: 0 }]));
+  expect([code, contentOf(after), (await run.read(`${run.top}-new`)).size], advice + out + err).toEqual([
+    0,
+    contentOf(run.model),
+    0,
+  ]);
+}
+
 const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
   async delete(run) {
     const options = { signal: run.controller.signal, batchSize: run.scenario.batchSize };
@@ -92,6 +134,21 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     if (run.scenario.rule?.effect === "write=nobody") expectTree(left, run.model);
     if (result instanceof Error) expectExact(run, result, run.model.size - left.size);
     else expect([left.size, result]).toEqual([0, run.model.size]);
+    await expectRevertible(run, result);
+  },
+
+  async "find --delete"(run) {
+    const [client, { signal }] = [run.client(), run.controller];
+    await run.govern();
+    const options = { signal, znodesPerSecond: run.scenario.batchSize };
+    const result = await settled(
+      planDeletion(client, run.root, {}, options).then((plan) => applyDeletion(client, plan, options)),
+    );
+    const left = await run.read();
+    for (const path of run.touched) expect(left.get(path)?.data, path).toBe(run.model.get(path)?.data);
+    if (result instanceof Error) expectExact(run, result, run.model.size - left.size);
+    else expect(result).toBe(run.model.size - left.size);
+    await expectRevertible(run, result);
   },
 
   async move(run) {
@@ -108,12 +165,13 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     if (rule?.effect.startsWith("read=")) return expect([result, moved.size]).toEqual([expect.any(Error), 0]);
     if (result instanceof Error) {
       const isDeleting = result instanceof IncompleteError && result.path === run.root;
-      return expectExact(
+      expectExact(
         run,
         result,
         isDeleting ? run.model.size - left.size : moved.size,
         isDeleting ? run.touched.size : 0,
       );
+      return expectRevertible(run, result);
     }
     const kept = new Set(result.kept.map(({ path }) => path.slice(run.root.length)));
     expect(kept).toEqual(new Set([...left.keys()].filter((path) => moved.has(path))));
@@ -140,6 +198,8 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     );
     const tree = await run.read();
     const left = [...tree].flatMap(([path, znode]) => (znode.acl === acl ? [] : run.root + path));
+    // An undo does not open an ACL over a new child.
+    await expectRevertible(run, result, run.scenario.variant);
     if (result instanceof Error) return expectExact(run, result, tree.size - left.length, run.touched.size);
     const named = result.rejected.map(({ path }) => path);
     expect(left.filter((path) => !named.some((top) => path.startsWith(top)))).toEqual([]);
@@ -155,6 +215,7 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     const options = {
       root: run.root,
       existing: "overwrite",
+      prefersAtomic: true,
       signal: run.controller.signal,
       onWarning: (text: string) => void warnings.push(text),
     } as const;
@@ -172,6 +233,7 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
         else expect(run.touched).toContain(path);
       expect(warnings.join().includes("already deleted")).toBe(paths.some((path) => !tree.has(path)));
     }
+    await expectRevertible(run, result);
   },
 
   async undo(run) {
@@ -228,7 +290,8 @@ async function deleteInAttempts({ model, scenario, home, top }: ActionRun): Prom
 
 test.each(Object.entries(PROPERTIES))(
   "%s holds its postcondition, or reports what is left",
-  async (_, check) => {
+  async (name, check) => {
+    if (name === "find --delete") replacePauses();
     const property = fc.asyncProperty(SCENARIOS, async (scenario) => {
       const run = new ActionRun(scenario, clients, `/home${homes++}`);
       try {
@@ -238,7 +301,15 @@ test.each(Object.entries(PROPERTIES))(
         if (run.ruleId !== undefined) await removeRules(clients.admin, [run.ruleId]);
       }
     });
-    await fc.assert(property, { numRuns: RUNS, seed: SEED, endOnFailure: true });
+    // Random interruptions often come after the last write.
+    const examples = fc.sample(SCENARIOS, { numRuns: 6, seed: SEED }).map((scenario, at): [Scenario] => [
+      {
+        ...scenario,
+        writes: scenario.writes.map((write) => ({ ...write, isSameSession: false })),
+        interruption: { before: at >> 1, kind: at % 2 ? "signal" : "lost reply" },
+      },
+    ]);
+    await fc.assert(property, { numRuns: RUNS + examples.length, examples, seed: SEED, endOnFailure: true });
   },
   600_000,
 );

@@ -1,6 +1,7 @@
-import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
+import { copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { freePort } from "../../support/free-port.ts";
 import { until } from "../../support/until.ts";
 import type { Application } from "../support/application.ts";
@@ -39,10 +40,12 @@ class Solr implements Application {
       this.#nodes.set(`127.0.0.1:${port}`, node);
     }
     await Promise.all(this.processes.map((node) => node.logged("Solr node started")));
-    for (const file of ["solrconfig.xml", "schema.xml"]) {
-      const path = `admin/configs?action=UPLOAD&name=records&filePath=${file}`;
-      await this.#request(path, readFileSync(join(HERE, file), "utf8"), "application/octet-stream");
-    }
+    const configSet = join(directory, "records");
+    mkdirSync(configSet);
+    for (const file of ["solrconfig.xml", "schema.xml"])
+      copyFileSync(join(HERE, file), join(configSet, file));
+    const upload = await runMenagerie(["import", configSet, "/configs/records", "--server", connectString]);
+    expect(upload).toMatchObject({ code: 0 });
   }
 
   async create(collection: string): Promise<void> {
@@ -82,11 +85,13 @@ class Solr implements Application {
       );
   }
 
-  async #request<T>(path: string, body?: string, type = "application/json"): Promise<T> {
+  async #request<T>(path: string, body?: string): Promise<T> {
     const [address] = this.#nodes.keys();
     const response = await fetch(`http://${address}/solr/${path}`, {
       signal: AbortSignal.timeout(DEADLINE_MS),
-      ...(body === undefined ? {} : { method: "POST", body, headers: { "content-type": type } }),
+      ...(body === undefined
+        ? {}
+        : { method: "POST", body, headers: { "content-type": "application/json" } }),
     });
     if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
     return (await response.json()) as T;

@@ -30,7 +30,7 @@ describe.each(["menagerie", "apache-3.9"] as const)("find --delete on %s", (kind
       );
 
       // The lock is idle, so its parent matches too. It is in use by the time of the deletion.
-      const plan = await planDeletion(cleaner, BASE, { name: "recipe*", isEmpty: true }, { signal });
+      const plan = await planDeletion(cleaner, BASE, { names: ["recipe*"], isEmpty: true }, { signal });
       expect(plan.count).toBe(LEAKED + 1);
       const lock = new Lock(zk, `${BASE}/recipe`, { layout: peer });
       await lock.run(async () => {

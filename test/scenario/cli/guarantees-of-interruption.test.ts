@@ -48,10 +48,18 @@ const aclsOf = async (root: string) => new Set([await aclOf(root), await aclOf(`
 
 /** Follows the message's advice to revert, with the identity that may write everywhere. */
 async function revertAsAdvised(message: string | undefined, root: string): Promise<void> {
-  const since = /(?:--from|to|after) (0x[\da-f]+)/.exec(message!)![1]!;
-  expect(await menagerie("undo", "--from", since, root, "--yes", "--auth", "ann:s3cr3t")).toMatchObject({
-    code: 0,
-  });
+  const args = /undo [^"\n]*\/[\w-]*/.exec(message!)?.[0].split(" ") ?? [
+    "undo",
+    await firstWriteAfter(message!, root),
+    root,
+  ];
+  expect(await menagerie(...args, "--yes", "--auth", "ann:s3cr3t")).toMatchObject({ code: 0 });
+}
+
+/** The dashboard's pages know no zxid of their import, and refer to the history. */
+async function firstWriteAfter(message: string, root: string): Promise<string> {
+  const since = /after (0x[\da-f]+) in the history/.exec(message)![1]!;
+  return /"zxid":"(\w+)"/.exec((await menagerie("history", root, "-R", "--from", since, "--json")).out)![1]!;
 }
 
 describe("an action that stops midway says what it did, and how to finish or revert it", () => {
@@ -75,7 +83,8 @@ describe("an action that stops midway says what it did, and how to finish or rev
     );
     const message = await importAll(at, {
       root,
-      znodes: ["/a", "/b0/z"].map((path) => ({ path, data: "new" })),
+      // Too large for one multi.
+      znodes: ["/a", "/b0/z"].map((path) => ({ path, data: "x".repeat(600_000) })),
     });
     expect([message, await size(root)]).toEqual([
       expect.stringMatching(/1 of 2 znodes of .* were written\..* to finish/),
@@ -117,7 +126,7 @@ describe("an action that stops midway says what it did, and how to finish or rev
     interfere(
       "create",
       (path) => path === `${root}-new/b0`,
-      () => protect(`${root}-new`, "r"),
+      () => Promise.reject(NO_ANSWER),
     );
     const message = await move(at, root, `${root}-new`);
     expect(message).toMatch(/1 of 12 znodes of .*-new were written\. Revert it, and then repeat it/);

@@ -51,7 +51,10 @@ async function terminate(line: string, isDue: () => Promise<boolean>, { isSilent
 
 const exists = (path: string) => async () => (await world.size(path)) > 1;
 const shrinks = (root: string) => async () => (await world.size(root)) <= CHILDREN.length;
-const REPORTED = { signal: "SIGTERM", err: expect.stringMatching(/\d+ of \d+ znodes.* undo --from 0x/s) };
+const REPORTED = {
+  signal: "SIGTERM",
+  err: expect.stringMatching(/\d+ of \d+ znodes.* undo (0x|--from 0x\w+ --deleted-by 0x)/s),
+};
 
 describe.skipIf(process.platform === "win32")("SIGTERM", () => {
   test.each([false, true])("ends delete -R after its report (silent server: %s)", async (isSilent) => {

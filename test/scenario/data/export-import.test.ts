@@ -153,7 +153,7 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     const fixture = await start();
     const item = (sequence: number) => `/n-${String(sequence).padStart(10, "0")}`;
     const items = [5, last].map((sequence) => ({ path: `/q${item(sequence)}` }));
-    const text = fileOf([{ path: "/q", acl: [acl] }, ...items]);
+    const text = fileOf([{ path: "/q", acl: [acl], counter: items.length }, ...items]);
     // As if an earlier import had been interrupted before its counters.
     await plant(fixture.zk, { "/resumed": [OPEN], "/resumed/q": [acl] });
     for (const { path } of items) await fixture.zk.create(`/resumed${path}`);

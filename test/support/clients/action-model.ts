@@ -1,4 +1,5 @@
 // A random subtree on a real server, the model of it, and a client whose writes other clients disturb.
+
 import fc from "fast-check";
 import { createQuota } from "../../../src/actions/quota.ts";
 import { addRule } from "../../../src/actions/rules.ts";
@@ -10,6 +11,7 @@ import {
   parseAcl,
   type WriteOp,
 } from "../../../src/client/index.ts";
+import { DELETE_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { counterOf } from "../../../src/protocol/counter-marker.ts";
 import { parentOf } from "../../../src/protocol/path.ts";
 
@@ -213,11 +215,14 @@ export class ActionRun {
       "getAcl",
       "exists",
       "childrenPage",
+      DELETE_UNCHANGED,
     ] as const) {
       const call = client[name].bind(client) as (...args: unknown[]) => Promise<unknown>;
       const run = async (args: unknown[]): Promise<unknown> => {
         const isWrite =
-          name === "multi" ? (args[0] as WriteOp[]).at(-1)!.type !== "check" : /create|set|delete/.test(name);
+          name === "multi"
+            ? (args[0] as WriteOp[]).at(-1)!.type !== "check"
+            : /create|set|delete/.test(String(name));
         if (!isWrite || !isDisturbed) return call(...args);
         await this.disturb(step);
         const fault = step++ === interruption?.before ? interruption.kind : undefined;

@@ -114,12 +114,20 @@ describe("an original stays if, after it was copied,", () => {
   test.each<[string, (path: string) => Promise<unknown>, number]>([
     ["its ACL changes", (path) => world.protect(path, "r"), 1],
     ["it is replaced", (path) => world.ann.delete(path).then(() => world.ann.create(path)), 1],
-    ["it is deleted, there is nothing to report", (path) => world.ann.delete(path), 0],
   ])("%s", async (_, change, keptCount) => {
     const root = await world.plant();
     const client = intercept(world.zk, "create", () => change(root));
     expect((await move(client, root, `${root}-new`)).kept).toHaveLength(keptCount);
     expect(await world.size(root)).toBe(keptCount);
+  });
+});
+
+test("a move fails if another client deletes its source", async () => {
+  const root = await world.plant();
+  const client = intercept(world.zk, "create", () => world.ann.delete(root));
+  await expect(move(client, root, `${root}-new`)).rejects.toMatchObject({
+    code: "CONFLICT",
+    message: expect.stringContaining(`left no ${root}-new`),
   });
 });
 

@@ -94,7 +94,7 @@ describe.each(["with", "without"])("on a server %s scans", (mode) => {
       { znodes: 303, bytes: 0 },
       { count: 1, paths: ["/a/b/secret"] },
     ]);
-    expect(await found("/a", { name: "inner" })).toEqual([]);
+    expect(await found("/a", { names: ["inner"] })).toEqual([]);
     await expect(measureUsage(zk, "/a/b/secret", { signal })).rejects.toMatchObject({ code: "NOAUTH" });
   });
 
@@ -146,8 +146,8 @@ test("rules hide subtrees and forbid deletions, and are not listed themselves", 
     { znodes: 7, bytes: 6 },
     { count: 1, paths: ["/hidden"] },
   ]);
-  expect(await found("/", { name: "1" })).toEqual(["/fixed/1"]);
-  await expect(planDeletion(zk, "/", { name: "1" }, { signal })).rejects.toThrow("a rule");
+  expect(await found("/", { names: ["1"] })).toEqual(["/fixed/1"]);
+  await expect(planDeletion(zk, "/", { names: ["1"] }, { signal })).rejects.toThrow("a rule");
 });
 
 test("paths are relative to a chroot", async () => {

@@ -108,6 +108,7 @@ describe("a recursive ACL change", () => {
       changed: 1,
       rejected: [{ path: `${root}/changed`, code: "BADVERSION" }],
       since: expect.stringMatching(/^0x/),
+      undo: { path: root, zxid: expect.stringMatching(/^0x/) },
     });
     expect(onProgress.mock.calls).toEqual([
       [0, 3],

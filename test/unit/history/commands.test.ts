@@ -63,7 +63,10 @@ describe.each([
     ["get /config --at 0x2", "a=1\nb=2\n"],
     ["ls /config --at=3", "[db]\n"],
     ["tree /config --at 3", "└── db"],
-    ["export /config --at 3 --json", '{"path":"","data":"a=1\\nb=3","acl":["world:anyone:cdrwa"]}'],
+    [
+      "export /config --at 3 --json",
+      '{"path":"","data":"a=1\\nb=3","acl":["world:anyone:cdrwa"],"counter":1}',
+    ],
     ["diff --from 2 --to 3", "changed /config\n    a=1\n  - b=2\n  + b=3\n"],
     ["undo 0x4 --dry-run", "create /config\n  + a=1\n  + b=3\ncreate /config/db\n"],
   ])("%s", async (line, out) => {

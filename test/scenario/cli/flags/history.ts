@@ -114,6 +114,16 @@ export default {
       await t.ok(`undo ${t.path} --from ${first} --to ${third} --yes`);
       expect([await textOf(t), await t.zk.countDescendants(t.path)]).toEqual(["one", 1]);
     },
+    async "--deleted-by"(t) {
+      for (const name of ["mine", "theirs"]) await t.zk.createAll(`${t.path}/${name}/x`);
+      const from = t.zk.lastZxid;
+      await t.zk.delete(`${t.path}/mine/x`);
+      await t.ok(`move ${t.path}/theirs ${t.path}/moved`);
+      await t.zk.delete(`${t.path}/mine`);
+      await t.ok(`undo --from ${from} --deleted-by ${t.zk.session!.id} ${t.path} --yes`);
+      expect((await t.zk.children(t.path)).children.sort()).toEqual(["mine", "moved"]);
+      expect(await t.zk.countDescendants(t.path)).toBe(4);
+    },
     async "--txn"(t) {
       await t.zk.create(`${t.path}/a`);
       await t.zk.deleteAll(t.path, { batchSize: 1 });

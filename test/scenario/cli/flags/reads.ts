@@ -1,6 +1,7 @@
 import { expect } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zxidText } from "../../../../src/protocol/zxid.ts";
+import { filesIn } from "../../../support/cli/directories.ts";
 import { type FlagCase, type FlagCases, WITHOUT_EFFECT } from "../../../support/cli/flag-cases.ts";
 import type { FlagWorld } from "../../../support/cli/flag-world.ts";
 import { framesOf } from "../../../support/cli/recording-relay.ts";
@@ -74,7 +75,21 @@ export default {
     "--stat": prints("tree --stat", /^PATH \(4 B, version 0\)\n├── a \(0 B, version 0\)\n│ {3}└── deep /),
     "--at": readsThePast("tree"),
   },
-  export: { line: (t) => `export ${t.path}`, "--at": readsThePast("export") },
+  export: {
+    line: (t) => `export ${t.path}`,
+    "--at": readsThePast("export"),
+    async "--dir"(t) {
+      await t.ok(`export ${t.path} --dir ${t.dir}`);
+      expect(filesIn(t.dir)).toEqual({ "zknode.data": "data" });
+    },
+    async "--watch"(t) {
+      const command = t.start(`export ${t.path} --dir ${t.dir} --watch`);
+      await command.printed(/Exported/);
+      await t.zk.set(t.path, "new");
+      await command.printed(/\nExported/);
+      expect(filesIn(t.dir)).toEqual({ "zknode.data": "new" });
+    },
+  },
   stat: { line: (t) => `stat ${t.path}` },
   watch: {
     line(t) {

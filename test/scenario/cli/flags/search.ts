@@ -31,6 +31,7 @@ export default {
   find: {
     line: () => "find /zookeeper --name quota --levels 1",
     "--name": finds("--name d?e*", "a/deep"),
+    "--data": finds("--data 234", "b"),
     "--older-than": finds("--older-than 1d"),
     async "--newer-than"(t) {
       expect(await t.ok("find /zookeeper --name quota --levels 1 --newer-than 1d")).toBe("");

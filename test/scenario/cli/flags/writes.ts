@@ -36,6 +36,13 @@ async function copyThroughRelay(t: FlagWorld, flags: string) {
   return t.connections;
 }
 
+const prunes: FlagCase = async (t) => {
+  await t.zk.create(`${t.path}/old`);
+  t.file("new", "");
+  await t.ok(`import ${t.dir} ${t.path} --prune --yes`);
+  expect((await t.zk.children(t.path)).children).toEqual(["new"]);
+};
+
 export default {
   set: {
     line: (t) => `set ${t.path} new`,
@@ -114,6 +121,15 @@ export default {
     async "--overwrite"(t) {
       await t.ok(`import ${exportFile(t, t.path)} --overwrite`);
       expect(await textOf(t)).toBe("new");
+    },
+    "--prune": prunes,
+    "--yes": prunes,
+    async "--acl"(t) {
+      await t.ok(`import ${exportFile(t, `${t.path}/a`)} --acl world:anyone:r`);
+      expect(await aclOf(t, "/a")).toBe("world:anyone:r");
+    },
+    async "--exit-code"(t) {
+      expect((await t.run(`import ${exportFile(t, t.path)} --dry-run --exit-code`)).code).toBe(3);
     },
     "--dry-run": changesNothing((t) => `import ${exportFile(t, `${t.path}/a`)}`),
   },

@@ -1,0 +1,111 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { ChangeWatch } from "../../../src/actions/follow/change-watch.ts";
+import { followChanges } from "../../../src/actions/follow/follow-changes.ts";
+import { SubtreeMirror } from "../../../src/actions/follow/subtree-mirror.ts";
+import { type Client, op } from "../../../src/client/index.ts";
+import { replacePauses } from "../../support/cli/directories.ts";
+import { actionWorld, intercept, LOST, lose } from "../../support/clients/action-world.ts";
+
+const world = actionWorld();
+
+async function mirrorOf(root: string, client: Client) {
+  const watch = new ChangeWatch(client, root, "persistent-recursive");
+  await watch.start();
+  const mirror = new SubtreeMirror(client, root, watch);
+  return async (): Promise<string[]> => {
+    await mirror.refresh();
+    return [...mirror.znodes].flatMap(([path, { data }]) =>
+      path === root ? [] : Buffer.from(data!).toString(),
+    );
+  };
+}
+
+test("a mirror shows whole txns, although one is committed before each of its reads", async () => {
+  const root = await world.plant("/a", "/b");
+  let version = 0;
+  const write = () =>
+    world.ann.multi([op.set(`${root}/a`, `${++version}`), op.set(`${root}/b`, `${version}`)]);
+  const client = await world.server.connect();
+  onTestFinished(() => client.close());
+  const get = client.get.bind(client);
+  let queue: Promise<unknown> = Promise.resolve();
+  client.get = (path) => (queue = queue.then(write).then(() => get(path))) as never;
+  const read = await mirrorOf(root, intercept(client, "multiRead", write));
+  for (let round = 0; round < 3; round++) expect(await read()).toEqual([`${version}`, `${version}`]);
+});
+
+test("a mirror also reads the other znodes of a txn that overtakes its read", async () => {
+  const root = await world.plant("/a", "/b");
+  const overtake = vi
+    .fn()
+    .mockImplementationOnce(() => world.ann.multi(["a", "b"].map((name) => op.set(`${root}/${name}`, "2"))));
+  const read = await mirrorOf(
+    root,
+    intercept(
+      intercept(world.zk, "multiRead", overtake),
+      "get",
+      (path) => path === `${root}/a` && world.ann.set(path, "1"),
+    ),
+  );
+  expect(await read()).toEqual(["2", "2"]);
+});
+
+test("a mirror does not forget a change whose read has failed", async () => {
+  const [root, hook] = [await world.plant("/a"), vi.fn()];
+  const read = await mirrorOf(root, intercept(world.zk, "get", hook));
+  await read();
+  await world.zk.set(`${root}/a`, "new");
+  hook.mockImplementationOnce(lose);
+  await expect(read()).rejects.toBe(LOST);
+  expect(await read()).toEqual(["new"]);
+});
+
+/** Runs the loop until it is idle, and resolves with the delays of its retries. */
+async function follow(
+  root: string,
+  react: () => Promise<unknown>,
+  onPause?: (ms: number) => unknown,
+): Promise<number[]> {
+  const [watch, stop, delays] = [
+    new ChangeWatch(world.zk, root, "persistent"),
+    new AbortController(),
+    [] as number[],
+  ];
+  replacePauses((ms) => (ms === 5000 ? stop.abort() : onPause?.(ms)));
+  const refresh = async (): Promise<boolean> => {
+    const hasChanged = watch.paths.size > 0;
+    watch.reset();
+    return hasChanged;
+  };
+  await followChanges(
+    watch,
+    { refresh, react: async () => void (await react()), onFailure: (_, ms) => delays.push(ms) },
+    stop.signal,
+  );
+  return delays;
+}
+
+test("a failed reaction is retried without a further change, with growing pauses", async () => {
+  let runs = 0;
+  const pauses: number[] = [];
+  const delays = await follow(
+    await world.plant(),
+    async () => ++runs <= 7 && lose(),
+    (ms) => ms > 100 && pauses.push(ms),
+  );
+  expect([runs, delays]).toEqual([8, [1000, 2000, 4000, 8000, 16_000, 30_000, 30_000]]);
+  expect(pauses).toEqual(delays);
+});
+
+test("a burst that begins during a reaction causes one more, after both have ended", async () => {
+  const [root, log] = [await world.plant(), [] as string[]];
+  let writes = 0;
+  const write = () => writes < 2 && world.zk.set(root, `${++writes}`);
+  const react = async (): Promise<void> => {
+    log.push(`start at ${writes}`);
+    await write();
+    log.push("end");
+  };
+  await follow(root, react, write);
+  expect(log).toEqual(["start at 0", "end", "start at 2", "end"]);
+});
