@@ -29,6 +29,8 @@ function slowReader(backlogs: BacklogBudget, ...frames: Buffer[]) {
       pending.push(done);
     },
   });
+  const noDelays: boolean[] = [];
+  Object.assign(socket, { setNoDelay: (isOn: boolean) => noDelays.push(isOn) });
   const context = {
     backlogs,
     log: SILENT_LOG,
@@ -52,16 +54,17 @@ function slowReader(backlogs: BacklogBudget, ...frames: Buffer[]) {
     while (pending.length > 0) pending.shift()!();
     return Buffer.concat(records);
   };
-  return { connection, socket, records, readAll };
+  return { connection, socket, records, readAll, noDelays };
 }
 
 it("writes large replies in slices, intact although the server reuses their memory", () => {
   const backlogs = new BacklogBudget(0);
   for (const round of [0, 10]) {
     const frames = () => [reply(1, round), reply(2, round + 1), reply(3, round + 1)];
-    const { records, readAll } = slowReader(backlogs, ...frames());
+    const { records, readAll, noDelays } = slowReader(backlogs, ...frames());
     expect(readAll().equals(Buffer.concat(frames()))).toBe(true);
     expect(Math.max(...records.map(({ length }) => length))).toBe(SLICE_BYTES);
+    expect(noDelays).toEqual([false, false, false, true]);
     expect(backlogs.bytes).toBe(0);
   }
 });
