@@ -38,8 +38,14 @@ export interface MoverReady {
   /** Close the connection to the server, and ignore its later events. See `SessionMover.keepsPrevious` first. */
   readonly hangsUp: boolean;
   readonly dial: DialTarget | undefined;
-  /** Probe these servers, each on a connection of its own, with this deadline. */
-  readonly probes: { readonly servers: readonly DialTarget[]; readonly endsMs: number } | undefined;
+  /** Probe these servers or `only` one of them, each on a connection of its own, with this deadline. */
+  readonly probes:
+    | {
+        readonly servers: readonly DialTarget[];
+        readonly only?: DialTarget | undefined;
+        readonly endsMs: number;
+      }
+    | undefined;
   readonly toServer: readonly Uint8Array[];
   readonly toApplication: readonly Uint8Array[];
   /** Perform this step of the login, and report its result unless the connection has been closed by then. */

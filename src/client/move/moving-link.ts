@@ -211,13 +211,13 @@ export class MovingLink<Link extends ClientLink = ClientLink> implements ClientL
     return new HedgedLink(first, { timer, dial, servers: this.#options.servers, replaced }, handler);
   }
 
-  #probe({ servers, endsMs }: NonNullable<MoverReady["probes"]>): void {
+  #probe(probes: NonNullable<MoverReady["probes"]>): void {
     this.#probes ??= new ServerProbes(this.#ports.dial.bind(this.#ports), (server, journalStart) => {
       const isUseful = this.#mover.probeAccepted(server, journalStart, this.#nowMs);
       this.#perform();
       return isUseful;
     });
-    this.#probes.send(servers, this.#nowMs, endsMs);
+    this.#probes.send(probes, this.#nowMs);
   }
 
   #logIn(step: LoginStep): void {

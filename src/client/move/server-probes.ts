@@ -3,6 +3,7 @@ import { encodeMoveProbe, MOVE_NOTICE_BYTES, probeReplyOf } from "../../protocol
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ClientLink, ClientLinkHandler } from "../client-ports.ts";
 import type { DialTarget } from "../machine/server-list.ts";
+import type { MoverReady } from "./mover-io.ts";
 import { targetKeyOf } from "./server-rotation.ts";
 
 /** The pending probes of a sole address, and of each of two. A load balancer may pass several to a dead machine. */
@@ -14,6 +15,7 @@ export type ProbeListener = (server: DialTarget, journalStart: Zxid) => boolean;
 interface Probe {
   readonly key: string;
   readonly endsMs: number;
+  isOpen: boolean;
   isAccepted: boolean;
   /** Gets the connection's events once it has been taken. */
   handler?: ClientLinkHandler;
@@ -34,10 +36,10 @@ export class ServerProbes<Link extends ClientLink> {
   }
 
   /** Ends the outdated probes. Each address gets one more than it has pending, up to its limit. */
-  send(servers: readonly DialTarget[], nowMs: number, endsMs: number): void {
+  send({ servers, only, endsMs }: NonNullable<MoverReady["probes"]>, nowMs: number): void {
     for (const [link, probe] of this.#probes) if (probe.isAccepted || nowMs >= probe.endsMs) this.#end(link);
     const limit = BALANCED_PROBES[servers.length - 1] ?? 1;
-    for (const server of servers) {
+    for (const server of only === undefined ? servers : [only]) {
       const pending = [...this.#probes.values()].filter(({ key }) => key === targetKeyOf(server)).length;
       for (let left = Math.min(pending + 1, limit - pending); left > 0; left--) this.#probe(server, endsMs);
     }
@@ -55,10 +57,13 @@ export class ServerProbes<Link extends ClientLink> {
   }
 
   #probe(server: DialTarget, endsMs: number): void {
-    const probe: Probe = { key: targetKeyOf(server), endsMs, isAccepted: false };
+    const probe: Probe = { key: targetKeyOf(server), endsMs, isOpen: false, isAccepted: false };
     let frame = Buffer.alloc(0);
     const link: Link = this.#dial(server, {
-      opened: () => link.write(encodeMoveProbe()),
+      opened() {
+        probe.isOpen = true;
+        link.write(encodeMoveProbe());
+      },
       received: (bytes) => {
         if (probe.isAccepted) return probe.handler?.received(bytes);
         frame = Buffer.concat([frame, bytes.subarray(0, MOVE_NOTICE_BYTES)]);
@@ -67,6 +72,8 @@ export class ServerProbes<Link extends ClientLink> {
         probe.isAccepted =
           reply !== undefined && this.#listener(server, reply.journalStart) && reply.staysOpen;
         if (!probe.isAccepted) this.#end(link);
+        // The handshakes that still wait for other servers are no longer needed.
+        else for (const [other, { isOpen }] of this.#probes) if (!isOpen) this.#end(other);
       },
       closed: (failure) => {
         this.#probes.delete(link);

@@ -9,7 +9,7 @@ const PAUSES_MS = [10, 20, 40, 80, 150, 300, 400];
 /** The rounds for the server that was left, once all others have declined. If it has died, so has its journal. */
 const LAST_SERVER_ROUNDS = 3;
 /** Fewer addresses than this may be load balancers, so each is tried again after a rejection. */
-const SERVERS_MIN = 3;
+export const SERVERS_MIN = 3;
 
 /** Rotates through the servers, for one move or for the start of a proxied connection. */
 export class ServerRotation {

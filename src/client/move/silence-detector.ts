@@ -3,7 +3,7 @@ import type { DialTarget } from "../machine/server-list.ts";
 import type { ConnectionTracker } from "./connection-tracker.ts";
 import type { MoveDeadlines } from "./move-deadlines.ts";
 import type { MoverReady } from "./mover-io.ts";
-import { targetKeyOf } from "./server-rotation.ts";
+import { SERVERS_MIN, targetKeyOf } from "./server-rotation.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** The longest silence of a server that owes a reply. */
@@ -81,10 +81,13 @@ export class SilenceDetector {
       this.#deadlines.allowsLeavingSilent(nowMs, !isQuiet || targetKeyOf(server) === targetKeyOf(current)),
     );
     const ready = servers.filter((server) => this.#ready.has(targetKeyOf(server)));
+    // Each probe may cost a TLS handshake, and all clients of a silent server send theirs at once.
+    const other = servers.find((server) => targetKeyOf(server) !== targetKeyOf(current));
+    const only = this.isProbing || all.length < SERVERS_MIN ? undefined : other;
     this.#probedMs = nowMs;
     this.#ready.clear();
     if (watchBytes > LEAVING_WATCH_BYTES_MAX) return undefined;
-    return ready.length > 0 ? ready : { servers, endsMs: nowMs + this.#deadlines.timeoutMs * PROBE };
+    return ready.length > 0 ? ready : { servers, only, endsMs: nowMs + this.#deadlines.timeoutMs * PROBE };
   }
 
   /** Returns whether a server that can replay from `journalStart` is of use. */

@@ -4,7 +4,12 @@ import { MovingLink } from "../../../src/client/move/moving-link.ts";
 import { encodeConnectRequest, writeConnectResponse } from "../../../src/protocol/handshake.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
-import { MoveNotice, writeMoveNotice, writeMoveTrailer } from "../../../src/protocol/move-wire.ts";
+import {
+  MoveNotice,
+  PROBE_STAYS_OPEN,
+  writeMoveNotice,
+  writeMoveTrailer,
+} from "../../../src/protocol/move-wire.ts";
 import { NO_SESSION } from "../../../src/protocol/session-id.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
@@ -52,6 +57,28 @@ it("probes the other servers before two announced heartbeats have been missed", 
   while (ports.dialed.length === 1 && ports.nowMs < 400) ports.tick();
   expect(ports.nowMs).toBeGreaterThan(200);
   expect(ports.nowMs).toBeLessThan(400);
+});
+
+it("probes one server first, and ends the other probes that are still connecting once it is ready", () => {
+  const ports = opened();
+  const links = ports.dialed;
+  const notify = (at: number, notice: MoveNotice, value: number) => {
+    const writer = new JuteWriter();
+    writeMoveNotice(writer, notice, ZXID_ZERO, value);
+    links[at]!.handler.received(writer.take());
+  };
+  accept(links[0]!.handler, MoveNotice.position);
+  notify(0, MoveNotice.heartbeat, 200);
+  for (const [before, after] of [
+    [1, 2],
+    [2, 4],
+  ]) {
+    while (links.length === before) ports.tick();
+    expect(links).toHaveLength(after!);
+  }
+  links[1]!.handler.opened();
+  notify(1, MoveNotice.ready, PROBE_STAYS_OPEN);
+  expect(links.map(({ isClosed }) => isClosed)).toEqual([false, false, true, true]);
 });
 
 it("keeps the latest connection open if the server that a session arrives at asks it to leave at once", () => {
