@@ -16,7 +16,7 @@ import { REPOSITORY } from "../support/peers.ts";
 /** These findings are accurate on a busy test machine with a temporary directory. */
 const OF_THE_MACHINE =
   "data-in-tmp,data-in-memory,disk-nearly-full,server-disk-nearly-full,fsync-slow,writes-slow,reads-slow,server-behind";
-const APACHE = ["apache-3.9", "apache-3.8", "apache-3.9"] as const;
+const APACHE = ["apache-3.10", "apache-3.8", "apache-3.9"] as const;
 
 let ensemble: EnsembleProcesses;
 let workload: RecordedWorkload;
@@ -108,7 +108,7 @@ afterAll(async () => {
   await ensemble?.dispose();
 });
 
-describe("an ensemble of Apache 3.8 and 3.9 under writes", () => {
+describe("an ensemble of Apache 3.8, 3.9 and 3.10 under writes", () => {
   it("has no doctor findings in its responses or its files", expectSilentDoctor);
 
   it("has every metric that a check reads, except those of Menagerie's own features", async () => {

@@ -23,16 +23,19 @@ async function replaceAll(
 }
 
 describe("three servers are replaced one by one under load, and back (C12)", () => {
-  it.each(APACHE_MATRIX)("from %s and back: no write is lost, no session expires", async (apache) => {
-    await using ensemble = await EnsembleProcesses.start({ members: [apache, apache, apache] });
-    const servers = ensemble.members.map(({ address }) => address);
-    await using workload = await RecordedWorkload.start({ servers, sessions: 6 });
-    await workload.acknowledged(BETWEEN);
-    await replaceAll(ensemble, workload, SUBJECT);
-    await workload.acknowledged(BETWEEN);
-    await replaceAll(ensemble, workload, apache);
-    expect(workload.expired.map(({ id }) => id)).toEqual([]);
-    expect((await verdict(ensemble, workload)).slice(0, 20)).toEqual([]);
-    expect(workload.history.totals).toMatchObject({ pending: 0 });
-  });
+  it.each<ServerKind>([...APACHE_MATRIX, "apache-3.10"])(
+    "from %s and back: no write is lost, no session expires",
+    async (apache) => {
+      await using ensemble = await EnsembleProcesses.start({ members: [apache, apache, apache] });
+      const servers = ensemble.members.map(({ address }) => address);
+      await using workload = await RecordedWorkload.start({ servers, sessions: 6 });
+      await workload.acknowledged(BETWEEN);
+      await replaceAll(ensemble, workload, SUBJECT);
+      await workload.acknowledged(BETWEEN);
+      await replaceAll(ensemble, workload, apache);
+      expect(workload.expired.map(({ id }) => id)).toEqual([]);
+      expect((await verdict(ensemble, workload)).slice(0, 20)).toEqual([]);
+      expect(workload.history.totals).toMatchObject({ pending: 0 });
+    },
+  );
 });

@@ -81,7 +81,7 @@ function installMavenJars(cache, name, pomName) {
   return cached(cache, name, [readFileSync(pom, "utf8")], (directory) => {
     const goal = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies";
     const settings = ["-q", "-B", "-f", pom, "-DincludeScope=runtime", `-DoutputDirectory=${directory}`];
-    run("Apache ZooKeeper 3.9 and Curator (Maven)", "mvn", [...settings, goal], {
+    run(`the jars of ${pomName} (Maven)`, "mvn", [...settings, goal], {
       env: { MAVEN_OPTS: [process.env.MAVEN_OPTS ?? "", ...SHORT_JVM].join(" ") },
     });
   });
@@ -234,6 +234,7 @@ export function installPeers(cache) {
     cProgram: compileC(cache),
     secureC: compileSecureC(cache, npm),
   };
+  installMavenJars(cache, "maven-3.10", "apache-3.10-pom.xml");
   installKazooTestPackages(cache);
   installKerberos(cache);
   installKubernetesSchemas(cache);

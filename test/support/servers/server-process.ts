@@ -20,10 +20,10 @@ import { spawnChild } from "../processes/spawn-child.ts";
 import { REPOSITORY } from "../repository/root.ts";
 import { searchForSecrets } from "../security/secret-search.ts";
 import { until } from "../until.ts";
-import { javaCommand } from "./apache.ts";
+import { type ApacheKind, javaCommand } from "./apache.ts";
 import { fourLetterWord } from "./four-letter-word.ts";
 
-export type ServerKind = "menagerie" | "apache-3.8" | "apache-3.9";
+export type ServerKind = "menagerie" | ApacheKind;
 
 /** A server's role according to `srvr`, or "none" if it is not serving or does not respond. */
 export type ServerMode = "leader" | "follower" | "observer" | "read-only" | "standalone" | "none";
