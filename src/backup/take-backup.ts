@@ -216,7 +216,10 @@ class BackupRun {
     if (txns.failure !== undefined) throw txns.failure;
     // The source did continue the backups, but its log lacks the end of an epoch, which zxids do not show.
     if (digests.firstVerdict === "agrees" && !digests.laterAgree)
-      throw new BackupRejectedError("log-gone", `Txns before ${zxidText(to.zxid)} are missing`);
+      throw new BackupRejectedError(
+        "log-gone",
+        `Txns before ${zxidText(to.zxid)} are missing, or have digests in two charsets`,
+      );
     const mismatch = mismatchOf(totals, to);
     if (mismatch !== undefined) throw this.#diverged(`continuing them gives ${mismatch}`);
   }

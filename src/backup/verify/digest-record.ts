@@ -1,6 +1,9 @@
 // What a znode contributes to the tree digest (quorum-protocol 7), in 32 bytes. A CRC is linear, so the digest is the XOR
 // of one term for each group of fields that change together. Only the fields that txns compare are kept as they are.
-import { crc32OfBytes, crc32OfInt, crc32OfLong, crc32OfText } from "../../core/tree/crc32.ts";
+
+import { crc32OfInt, crc32OfLong } from "../../core/tree/crc32.ts";
+import { contentCrcOf } from "../../core/tree/digest.ts";
+import type { PathCharset } from "../../core/tree/path-charsets.ts";
 import { isBelowZookeeper } from "../../protocol/path.ts";
 import type { StatPersisted } from "../../protocol/records/data.ts";
 
@@ -33,9 +36,9 @@ export function setData(
   path: string,
   data: Uint8Array | null,
   { mzxid, mtime, version }: Pick<StatPersisted, "mzxid" | "mtime" | "version">,
+  charset?: PathCharset,
 ): void {
-  const pathCrc = crc32OfText(-1, path, 0, path.length);
-  const crc = data === null ? pathCrc : crc32OfBytes(pathCrc, data, 0, data.length);
+  const crc = contentCrcOf(path, data, charset);
   view.setInt32(at + Field.dataTerm, ofInts(ofLongs(crc, 0, mzxid, 0, 0, mtime), version, 0, 0, 0, 0));
 }
 

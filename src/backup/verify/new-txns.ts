@@ -76,6 +76,10 @@ export class DigestComparison {
     return this.#laterDifferences === 0;
   }
 
+  get allAgree(): boolean {
+    return this.firstVerdict !== "differs" && this.laterAgree;
+  }
+
   /** Adds the low half of a shard's digest after the txn with this index. */
   add({ header, digest }: LoggedTxn, index: number, shard: number, shardDigest: number): void {
     if (digest?.version !== DIGEST_VERSION) return;

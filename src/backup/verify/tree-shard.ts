@@ -1,4 +1,5 @@
 import { DigestSum, nodeDigest } from "../../core/tree/digest.ts";
+import { PathCharacters, type PathCharset } from "../../core/tree/path-charsets.ts";
 import { CONTAINER_OWNER, TTL_MS_MAX, ttlOwner } from "../../protocol/ephemeral-owner.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
@@ -23,6 +24,8 @@ export interface Sharding {
   readonly changed: ChangedPaths;
   /** The paths of the snapshot. */
   readonly paths: PathTable;
+  /** Replaces UTF-8 in the digests. */
+  readonly charset?: PathCharset;
   /** The digest records of the znodes that change. */
   readonly records: PathTable;
 }
@@ -38,6 +41,8 @@ type CreateTxn = Extract<TxnBody, { readonly parentCVersion: number }>;
 export class TreeShard implements SnapshotSink {
   readonly sum: DigestSum = new DigestSum();
   readonly sessions = new Set<string>();
+  /** Those of the paths of all shards. */
+  readonly characters: PathCharacters = new PathCharacters();
   znodes = 0;
   zxid: number;
   /** A znode of another shard was created without its parent, so that shard has counted one that a restore skips. */
@@ -89,7 +94,7 @@ export class TreeShard implements SnapshotSink {
     if (paths.insert(this.#key) === ABSENT)
       throw new JuteError(`the snapshot holds znode ${JSON.stringify(path)} twice`);
     if (changed.has(this.#key)) this.#insert(path, data, stat);
-    else this.#count(nodeDigest(path, data, stat), stat.ephemeralOwner);
+    else this.#count(nodeDigest(path, data, stat, this.#sharding.charset), stat.ephemeralOwner);
   }
 
   apply({ header, body }: LoggedTxn): void {
@@ -119,11 +124,18 @@ export class TreeShard implements SnapshotSink {
       case OpCode.setData:
       case OpCode.reconfig:
         this.#change(body.path, (at, path) =>
-          setData(view, at, path, body.data, {
-            mzxid: header.zxid,
-            mtime: header.time,
-            version: body.version,
-          }),
+          setData(
+            view,
+            at,
+            path,
+            body.data,
+            {
+              mzxid: header.zxid,
+              mtime: header.time,
+              version: body.version,
+            },
+            this.#sharding.charset,
+          ),
         );
         break;
       case OpCode.setACL:
@@ -210,7 +222,7 @@ export class TreeShard implements SnapshotSink {
   #insert(path: string, data: Uint8Array | null, stat: StatPersisted): void {
     const { view } = this.#records;
     const at = this.#records.insert(this.#key);
-    setData(view, at, path, data, stat);
+    setData(view, at, path, data, stat, this.#sharding.charset);
     setStat(view, at, stat);
     this.#count(digestOf(view, at, path), stat.ephemeralOwner);
   }
@@ -222,6 +234,7 @@ export class TreeShard implements SnapshotSink {
   }
 
   #appeared(path: string, { czxid, ctime, ephemeralOwner }: StatPersisted): void {
+    this.characters.add(path);
     this.#owners.created(path, ephemeralOwner);
     if (czxid === this.#sought?.czxid && ctime === this.#sought.ctime && path.lastIndexOf("/") === 0)
       this.#soughtPaths.add(path);

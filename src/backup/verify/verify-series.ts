@@ -1,4 +1,5 @@
 import type { MemoryClaim } from "../../base/working-memory.ts";
+import { PathCharacters } from "../../core/tree/path-charsets.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { SnapshotDecoder } from "../../storage/snapshot/snapshot-decoder.ts";
@@ -75,6 +76,7 @@ class SeriesVerifier {
   readonly #claim: MemoryClaim;
   readonly #znodesMax: number;
   #heapBytes = 0;
+  #characters = new PathCharacters();
 
   constructor(archive: BackupArchive, chain: readonly Part[], check: SeriesCheck, claim: MemoryClaim) {
     this.#archive = archive;
@@ -95,12 +97,25 @@ class SeriesVerifier {
       try {
         for (;;) {
           const result = await this.#replayAll(sharding);
-          if (result !== undefined) return result;
+          if (result !== undefined)
+            return { ...result, digests: await this.#inBestCharset(result.digests, sharding) };
         }
       } catch (error) {
         if (!(error instanceof TableFullError)) throw error;
       }
     }
+  }
+
+  /** The new txns may come from an Apache leader with another charset. Each candidate takes another replay. */
+  async #inBestCharset(inUtf8: DigestComparison, sharding: Sharding): Promise<DigestComparison> {
+    if (inUtf8.allAgree) return inUtf8;
+    let best = inUtf8;
+    for (const charset of this.#characters.charsets()) {
+      const digests = (await this.#replayAll({ ...sharding, charset }))?.digests;
+      if (digests?.firstVerdict === "agrees") best = digests;
+      if (best.allAgree) break;
+    }
+    return best;
   }
 
   async #changedPaths(): Promise<ChangedPaths> {
@@ -156,9 +171,11 @@ class SeriesVerifier {
         digests.add(txn, count++, index, shard.sum.toInt64().lo);
       });
       addTo(sums.at(-1)!, shard);
+      this.#characters = shard.characters;
     }
     if (sharding.changed.version !== version) return undefined;
-    for (const [at, { name, to }] of chain.entries()) {
+    // The digests in the headers are always in UTF-8.
+    for (const [at, { name, to }] of sharding.charset === undefined ? chain.entries() : []) {
       const mismatch = mismatchOf(totalsOf(sums[at]!), to);
       if (mismatch !== undefined)
         throw damaged("broken", this.#archive.store.where(name), `restoring it gives ${mismatch}`);

@@ -59,7 +59,7 @@ export class DataTree extends ZnodeReader {
     const { store, acls } = this;
     this.compaction = new Compaction(store);
     this.#owners = new OwnerIndex(ownerRules);
-    this.digests = new DigestTracker(options);
+    this.digests = new DigestTracker(options, store);
     this.quota = new QuotaRegistry(store, options);
     const parts = { store, acls, owners: this.#owners, digests: this.digests, quota: this.quota };
     this.#changes = new TreeChanges(parts);

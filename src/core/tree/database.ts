@@ -3,7 +3,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
-import { epochOf, type Zxid } from "../../protocol/zxid.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import { LostEphemerals } from "../access/rules/own-ephemerals.ts";
 import { concernsRules } from "../access/rules/stored-rules.ts";
 import { fixedBudget, type MemoryBudget } from "../memory/memory-budget.ts";
@@ -81,8 +81,6 @@ export class Database {
   #snapshotZxid: Zxid | undefined;
   #snapshotDigest: ZxidDigest | undefined;
   #lastReplayed: LoggedTxn | undefined;
-  /** The first checked mismatch of an epoch, and whether its leader's charset has explained that. */
-  #mismatch: { readonly zxid: Zxid; readonly isAscii: boolean } | undefined;
 
   constructor(options: DatabaseOptions) {
     this.tree = new DataTree(options);
@@ -230,13 +228,7 @@ export class Database {
     const { digests } = this.tree;
     if (digest === undefined || !digests.isEnabled || digests.fuzzyUntil !== undefined) return "unknown";
     if (digest.version !== DIGEST_VERSION) return "unknown";
-    if (digests.sum.equals(digest.treeDigest)) return "agrees";
-    // An epoch has one leader and therefore one charset, so the tree is walked only once for it.
-    const zxid = this.lastProcessedZxid;
-    if (this.#mismatch === undefined || epochOf(this.#mismatch.zxid) !== epochOf(zxid))
-      this.#mismatch = { zxid, isAscii: this.tree.asciiTreeDigest().equals(digest.treeDigest) };
-    if (!this.#mismatch.isAscii) return "differs";
-    return this.#mismatch.zxid === zxid ? "agrees" : "unknown";
+    return digests.agrees(this.lastProcessedZxid, digest.treeDigest) ? "agrees" : "differs";
   }
 
   #beginLoad(): void {

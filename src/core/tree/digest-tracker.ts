@@ -1,7 +1,10 @@
+import type { Int64 } from "../../protocol/int64.ts";
 import type { TxnDigest } from "../../protocol/records/txn.ts";
-import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import { epochOf, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import { CharsetDigest } from "./charset-digest.ts";
 import { DIGEST_VERSION, DigestSum } from "./digest.ts";
 import type { DataTreeOptions, DigestMismatch, ZxidDigest } from "./tree-types.ts";
+import type { ZnodeStore } from "./znode-store.ts";
 
 /** The digest is recorded at every 128th zxid, so that servers can be compared at the same points. */
 const LOG_INTERVAL = 128;
@@ -15,7 +18,12 @@ const LOG_LENGTH_MAX = 1024;
 export class DigestTracker {
   readonly isEnabled: boolean;
   readonly sum: DigestSum = new DigestSum();
+  /** Present while the expected digests come from an Apache server with another charset. */
+  inCharset: CharsetDigest | undefined;
   readonly #options: DataTreeOptions;
+  readonly #store: ZnodeStore | undefined;
+  /** The epoch of a mismatch that no charset has explained, until a digest agrees again. */
+  #differingEpoch: number | undefined;
   readonly #log: ZxidDigest[] = [];
   #logStart = 0;
   #snapshotDigest: ZxidDigest | undefined;
@@ -23,7 +31,8 @@ export class DigestTracker {
   #lastZxid: Zxid = ZXID_ZERO;
   #mismatches = 0;
 
-  constructor(options: DataTreeOptions) {
+  constructor(options: DataTreeOptions, store?: ZnodeStore) {
+    this.#store = store;
     this.isEnabled = options.hasDigest;
     this.#options = options;
   }
@@ -85,17 +94,36 @@ export class DigestTracker {
   /** Compares the tree with the digest that came with the transaction just applied. False on a mismatch. */
   compareTxn(zxid: Zxid, digest: TxnDigest | undefined): boolean {
     if (!this.isEnabled || digest === undefined || digest.version !== DIGEST_VERSION) return true;
-    if (this.#isFuzzy || this.#snapshotDigest !== undefined || this.sum.equals(digest.treeDigest))
+    if (this.#isFuzzy || this.#snapshotDigest !== undefined || this.agrees(zxid, digest.treeDigest))
       return true;
     this.#report(zxid, digest.treeDigest, "txn");
     return false;
+  }
+
+  /** Whether the tree has the digest that a server recorded at `zxid`, in UTF-8 or in another charset. */
+  agrees(zxid: Zxid, expected: Int64): boolean {
+    if (!this.inCharset?.sum.equals(expected)) {
+      if (this.sum.equals(expected)) this.inCharset = undefined;
+      else if (!this.#findCharset(epochOf(zxid), expected)) return false;
+    }
+    this.#differingEpoch = undefined;
+    return true;
+  }
+
+  /** An epoch has one leader and therefore one charset, so a damaged tree is walked only once for it. */
+  #findCharset(epoch: number, expected: Int64): boolean {
+    if (epoch === this.#differingEpoch) return false;
+    this.#differingEpoch = epoch;
+    const found = this.#store && CharsetDigest.find(this.#store, expected);
+    this.inCharset = found ?? this.inCharset;
+    return found !== undefined;
   }
 
   #compareSnapshot(awaited: ZxidDigest, zxid: Zxid): void {
     if (zxid > awaited.zxid) {
       const kind = "snapshotDigestNotReached";
       this.#options.onReport?.({ kind, snapshotDigestZxid: awaited.zxid, zxid });
-    } else if (!this.sum.equals(awaited.treeDigest)) {
+    } else if (!this.agrees(zxid, awaited.treeDigest)) {
       this.#report(zxid, awaited.treeDigest, "snapshot");
     }
   }

@@ -2,6 +2,7 @@ import { Int64 } from "../../protocol/int64.ts";
 import type { StatPersisted } from "../../protocol/records/data.ts";
 import { crc32OfBytes, crc32OfHalves, crc32OfInt, crc32OfLong, crc32OfText } from "./crc32.ts";
 import { isBelowZookeeper } from "./path.ts";
+import type { PathCharset } from "./path-charsets.ts";
 
 export { DIGEST_VERSION } from "../../protocol/txn.ts";
 
@@ -9,15 +10,22 @@ export { DIGEST_VERSION } from "../../protocol/txn.ts";
  * Computes one znode's digest, an unsigned 32-bit integer (quorum-protocol 7). It is the CRC-32 of the path in UTF-8
  * ("" for the root), the data unless null, and 60 bytes of stat. The ACL is not included. Znodes below `/zookeeper/`
  * have the digest 0.
+ *
+ * @param charset replaces UTF-8
  */
-export function nodeDigest(path: string, data: Uint8Array | null, stat: StatPersisted): number {
+export function nodeDigest(
+  path: string,
+  data: Uint8Array | null,
+  stat: StatPersisted,
+  charset?: PathCharset,
+): number {
   if (isBelowZookeeper(path)) return 0;
-  return digestOf(contentCrcOf(path, data), stat, stat.ephemeralOwner.hi, stat.ephemeralOwner.lo);
+  return digestOf(contentCrcOf(path, data, charset), stat, stat.ephemeralOwner.hi, stat.ephemeralOwner.lo);
 }
 
 /** The state of a digest's CRC after the path and the data. This is most of the work, and a write does it once. */
-export function contentCrcOf(path: string, data: Uint8Array | null): number {
-  const crc = path === "/" ? -1 : crc32OfText(-1, path, 0, path.length);
+export function contentCrcOf(path: string, data: Uint8Array | null, charset?: PathCharset): number {
+  const crc = path === "/" ? -1 : (charset?.crcOf(path) ?? crc32OfText(-1, path, 0, path.length));
   return data === null ? crc : crc32OfBytes(crc, data, 0, data.length);
 }
 

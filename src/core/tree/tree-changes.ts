@@ -205,6 +205,8 @@ export class TreeChanges {
     const { count, digest, dataBytes, aclSlot } = this.#store.retireLeaves(rows, start, observed);
     if (count === 0) return 0;
     if (this.#digests.isEnabled) this.#digests.sum.subtract(digest);
+    const { inCharset } = this.#digests;
+    if (inCharset !== undefined) for (let at = start; at < start + count; at++) inCharset.removed(rows[at]!);
     this.#acls.release(aclSlot, count);
     parent.lost += count;
     parent.lostBytes += dataBytes;
@@ -279,6 +281,7 @@ export class TreeChanges {
     const digest = rowDigest(this.#store, row, path, pathEnd, contentCrc);
     rows.setInt(row, IntField.digest, digest);
     this.#digests.sum.add(digest);
+    this.#digests.inCharset?.changed(row, path.slice(0, pathEnd));
   }
 
   /**
@@ -328,6 +331,7 @@ export class TreeChanges {
     const { rows } = this.#store;
     const bytes = this.#store.dataLength(row);
     if (this.#digests.isEnabled) this.#digests.sum.subtract(rows.int(row, IntField.digest) >>> 0);
+    this.#digests.inCharset?.removed(row);
     const { ephemeralCount } = this.#owners;
     this.#owners.remove(row, rows.int(row, IntField.ownerHi), rows.int(row, IntField.ownerLo), path.length);
     this.ephemerals.changed(path, this.#owners.ephemeralCount - ephemeralCount);

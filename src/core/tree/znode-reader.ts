@@ -5,10 +5,9 @@ import type { ACL, Stat, StatPersisted } from "../../protocol/records/data.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { AclCache } from "./acl-cache.ts";
 import { CACHED_CHILDREN_MIN } from "./child-lists.ts";
-import { DigestSum } from "./digest.ts";
 import { DoubleField, IntField, RowStat } from "./node-rows.ts";
 import type { OwnerRules } from "./owner.ts";
-import { rowContentCrc, rowDigest } from "./row-digest.ts";
+import { rowContentCrc } from "./row-digest.ts";
 import { NO_NODE, type NodeRef, type OwnerKind } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
@@ -298,18 +297,8 @@ export class ZnodeReader {
     return this.store.rows.int(n, IntField.digest) >>> 0;
   }
 
-  /**
-   * The tree digest as Apache computes it if its default charset is ASCII, as on Java 17 without a locale: every other
-   * character of a path counts as "?". It walks the whole tree.
-   */
-  asciiTreeDigest(): Int64 {
-    const { store } = this;
-    const sum = new DigestSum();
-    for (let row = store.root; row !== NO_NODE; row = store.nextInWalk(row, store.root)) {
-      const path = store.path(row);
-      const ascii = path.replace(/\P{ASCII}/gu, "?");
-      sum.add(ascii === path ? this.nodeDigest(row) : rowDigest(store, row, ascii, ascii.length));
-    }
-    return sum.toInt64();
+  /** Whether any path since the tree was loaded has made the digest depend on a charset. */
+  get hasNonAsciiPaths(): boolean {
+    return this.store.hasWideNames;
   }
 }

@@ -60,6 +60,10 @@ export class ZnodeStore {
     this.root = this.rows.allocate();
   }
 
+  get hasWideNames(): boolean {
+    return this.#hasWideNames;
+  }
+
   setCzxid(row: NodeRef, czxid: number): void {
     this.rows.setDouble(row, DoubleField.czxid, czxid);
     this.#trackCzxid(row, czxid);
