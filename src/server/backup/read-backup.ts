@@ -139,6 +139,6 @@ class BackupSink implements SnapshotSink {
     const { tree } = this.#database;
     const digest = this.#digest;
     if (digest?.version !== DIGEST_VERSION || digest.zxid <= 0 || !tree.digests.isEnabled) return false;
-    return !tree.treeDigest().equals(digest.treeDigest);
+    return !tree.digests.agrees(digest.zxid, digest.treeDigest);
   }
 }
