@@ -48,6 +48,10 @@ export const SERVER_GAUGES = {
   non_mtls_local_conn_count: { fedBy: "transport", help: "connections from this host without a certificate" },
   rule_count: { fedBy: "machine", help: "rules of the ensemble that are in effect" },
   rule_damaged_count: { fedBy: "machine", help: "stored rules that cannot be read, and have no effect" },
+  has_non_ascii_paths: {
+    fedBy: "machine",
+    help: "1 if the tree has had a non-ASCII path since it was loaded",
+  },
   tree_memory_bytes: { fedBy: "machine", help: "bytes of memory that the tree uses" },
   tree_memory_limit_bytes: { fedBy: "machine", help: "memory limit of the tree in bytes; 0 means no limit" },
 } as const satisfies Record<string, GaugeRow>;

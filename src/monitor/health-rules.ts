@@ -107,9 +107,29 @@ export function hasReached(server: MemberStatus, leaderZxid = "0x0"): boolean {
   return BigInt.asUintN(32, BigInt(leaderZxid)) === 0n || BigInt(server.zxid ?? 0) >= BigInt(leaderZxid);
 }
 
-/** Whether the server has counted a digest mismatch, and is not known to have recovered from it. */
-export function hasDigestMismatch({ numbers, hasDigestRecovered }: MemberStatus): boolean {
-  return (numbers.digest_mismatches_count ?? 0) > 0 && hasDigestRecovered !== true;
+/** Whether the server has counted a digest mismatch that is neither past nor explained by its charset. */
+export function hasDigestMismatch({
+  numbers,
+  hasDigestRecovered,
+  hasIncomparableDigests,
+}: MemberStatus): boolean {
+  return (numbers.digest_mismatches_count ?? 0) > 0 && !hasDigestRecovered && !hasIncomparableDigests;
+}
+
+/**
+ * Sets `hasIncomparableDigests`. A Menagerie leader digests paths in UTF-8, and Apache compares only in its own charset.
+ * With a non-ASCII path, an intact Apache learner with another charset therefore counts every txn as a mismatch.
+ */
+export function withDigestCharsets<T extends MemberStatus>(servers: readonly T[]): T[] {
+  const leader = servers.find(({ role }) => role === "leader");
+  return servers.map((server) =>
+    hasDigestMismatch(server) &&
+    server.version?.includes("menagerie") === false &&
+    !/^utf-?8$/i.test(server.charset ?? "") &&
+    leader?.numbers.has_non_ascii_paths === 1
+      ? { ...server, hasIncomparableDigests: true }
+      : server,
+  );
 }
 
 /**

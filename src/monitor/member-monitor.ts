@@ -257,7 +257,8 @@ export class MemberMonitor {
       () => queryCommand<Record<string, string>>(this.member, "environment"),
       async () => Object.fromEntries(pairsOf(await queryFourLetterWord(this.member, "envi"), "=")),
     );
-    const megabytes = (name: string): number => Number.parseInt(environment?.[`os.memory.${name}`] ?? "", 10);
+    const megabytes = (name: string): number =>
+      Number.parseInt(environment?.[`jvm.memory.${name}`] ?? environment?.[`os.memory.${name}`] ?? "", 10);
     return (megabytes("total") - megabytes("free")) * 1024 * 1024 || null;
   }
 }

@@ -52,9 +52,22 @@ export async function readByCommands(member: Member): Promise<Reading> {
     safety,
     serverId: config?.server_id,
     leaderId: leader?.leader_id,
+    ...(await readCharset(member, version, numbers)),
     zxid: hexOf(last_processed_zxid),
     dataBytes: totalBytes(data_dir_size, log_dir_size),
   };
+}
+
+async function readCharset(
+  member: Member,
+  version: string | undefined,
+  numbers: Reading["numbers"],
+): Promise<Pick<Reading, "charset">> {
+  if (!numbers.digest_mismatches_count || version?.includes("menagerie")) return {};
+  const properties = await queryCommand<Record<string, string>>(member, "system_properties").catch(
+    ignoreFailure,
+  );
+  return { charset: properties?.["file.encoding"] };
 }
 
 /** The number of znodes. The servers report one more, because Apache counts the root twice. */

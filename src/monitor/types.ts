@@ -49,6 +49,10 @@ export interface MemberStatus {
   readonly isBehind?: boolean | undefined;
   /** True if an Apache server has applied a txn since it last counted a digest mismatch. */
   readonly hasDigestRecovered?: true | undefined;
+  /** The default charset of an Apache server that has counted digest mismatches, if it reports one. */
+  readonly charset?: string | undefined;
+  /** True if the digest mismatches of an Apache server say nothing about its data, because of its charset. */
+  readonly hasIncomparableDigests?: true | undefined;
   readonly dataBytes?: number | undefined;
   /** The fullest of its file systems. */
   readonly disk?: { readonly freeBytes: number; readonly totalBytes: number } | undefined;

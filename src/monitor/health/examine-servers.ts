@@ -1,4 +1,4 @@
-import { isServing, withDigestRecovery } from "../health-rules.ts";
+import { isServing, withDigestCharsets, withDigestRecovery } from "../health-rules.ts";
 import type { Member } from "../member.ts";
 import { readState } from "../server-state.ts";
 import { type Examination, forEachNamed, runChecks } from "./check.ts";
@@ -38,7 +38,7 @@ export async function observeServers(
 
 /** Runs all checks of running servers. `doctor`, `status`, `top`, `migrate` and the dashboard show this result. */
 export function examineServers(servers: readonly ServerFacts[]): Examination {
-  const serving = servers.filter(isServing);
+  const serving = withDigestCharsets(servers.filter(isServing));
   const settings = serving.map(({ name, options }) => ({ name, ...options }));
   const memberships = serving.flatMap(({ name, membership, serverId, options }) =>
     membership === undefined

@@ -17,7 +17,7 @@ import { type ConnectionRow, readConnections } from "../sessions/read-sessions.t
 import type { MemberFacts } from "../types.ts";
 import { type OptionValues, optionValues } from "./option-values.ts";
 
-const JVM_PROPERTY = /^(com\.sun\.management\.jmxremote\.port$|java\.security\.)/;
+const JVM_PROPERTY = /^(com\.sun\.management\.jmxremote\.port$|java\.security\.|jdk\.net\.hosts\.file$)/;
 
 /** All that a server reports about itself. */
 export interface ServerDetails extends MemberFacts, ServerSetup {}

@@ -39,13 +39,16 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   {
     id: "digest-mismatch-past",
     level: "warning",
-    when: "An Apache server has counted digest mismatches, but none for the txns between the readings.",
-    meaning: "A healthy Apache member counts some while it completes a snapshot from its leader.",
-    fix: "Nothing is wrong unless a successful write raises the count on a follower or an observer. A restart resets it.",
+    when: "An Apache server has counted digest mismatches, but none for the txns between the readings, or its charset can explain them.",
+    meaning:
+      "A healthy Apache member counts some while it completes a snapshot from its leader. Without UTF-8, it counts every txn of a Menagerie leader if a path is not ASCII.",
+    fix: "Nothing is wrong unless a successful write raises the count on a follower or an observer that has its leader's charset. A restart resets it.",
     alerts: [DIGEST_MISMATCH],
-    find: ({ hasDigestRecovered = false, numbers }) =>
-      hasDigestRecovered &&
-      `It has past digest mismatches. digest_mismatches_count stays at ${numbers.digest_mismatches_count}.`,
+    find: ({ hasDigestRecovered = false, hasIncomparableDigests, numbers }) =>
+      hasIncomparableDigests
+        ? "It cannot verify the leader's digests unless its charset is UTF-8, because a path is not ASCII."
+        : hasDigestRecovered &&
+          `It has past digest mismatches. digest_mismatches_count stays at ${numbers.digest_mismatches_count}.`,
   },
   {
     id: "critical-thread-failed",

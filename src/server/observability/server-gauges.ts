@@ -47,6 +47,7 @@ export function serverGauges(
     non_mtls_local_conn_count: () => gateway.locality().local,
     rule_count: () => machine().rules.current.rules.filter(({ znode }) => znode !== undefined).length,
     rule_damaged_count: () => machine().rules.current.damaged.length,
+    has_non_ascii_paths: () => Number(machine().database.tree.hasNonAsciiPaths),
     tree_memory_bytes: () => machine().memory.read().bytes,
     tree_memory_limit_bytes() {
       const { limitBytes } = machine().memory.read();

@@ -1,6 +1,11 @@
 import { type Client, type ConnectOptions, op } from "../../client/index.ts";
 import type { Membership } from "../../core/quorum/membership.ts";
-import { hasDigestMismatch, isServing, withDigestRecovery } from "../../monitor/health-rules.ts";
+import {
+  hasDigestMismatch,
+  isServing,
+  withDigestCharsets,
+  withDigestRecovery,
+} from "../../monitor/health-rules.ts";
 import type { Member } from "../../monitor/member.ts";
 import { inSession } from "../../monitor/remote-member.ts";
 import { isApache, membershipIn, readState, type ServerReport } from "../../monitor/server-state.ts";
@@ -45,7 +50,7 @@ export function serverPoolOf(members: readonly Member[], client: ConnectOptions)
     }).catch(() => state);
   };
   return {
-    read: () => Promise.all(members.map(read)),
+    read: () => Promise.all(members.map(read)).then(withDigestCharsets),
     probe: (address) => inSession(address, options, DEADLINE_MS, async () => {}),
   };
 }

@@ -42,6 +42,7 @@ describe("names", () => {
       "tree_memory_rejected_writes",
       "rule_count",
       "rule_damaged_count",
+      "has_non_ascii_paths",
       "rule_rejections",
       "rule_reports",
     ];
