@@ -34,6 +34,8 @@ const KINDS: ReadonlyMap<string, Check> = new Map([
   ["zookeeper.ssl.enabledProtocols", protocols],
   ...store("keyStore"),
   ...store("trustStore"),
+  ...store("client.keyStore"),
+  ...store("server.trustStore"),
   ...all(
     isBooleanText,
     "client.secure",
@@ -51,7 +53,13 @@ const KINDS: ReadonlyMap<string, Check> = new Map([
   ),
   ...all(isBooleanText, "ssl.crl", "ssl.ocsp", "shuffleDnsResponse"),
   ...all(anything, "clientCnxnSocket", "sasl.clientconfig", "sasl.client.username", "server.principal"),
-  ...all(anything, "server.realm", "kinit", "hostProvider.dnsSrvRefreshIntervalSeconds"),
+  ...all(
+    anything,
+    "server.realm",
+    "kinit",
+    "kerberos.shutdownTimeoutMs",
+    "hostProvider.dnsSrvRefreshIntervalSeconds",
+  ),
   ...all(anything, "ssl.protocol", "ssl.ciphersuites", "ssl.clientAuth", "ssl.context.supplier.class"),
   ...all(anything, "ssl.handshakeDetectionTimeoutMillis", "ssl.sslProvider", "ssl.crl.location"),
 ] as [string, Check][]);

@@ -48,8 +48,10 @@ export function resolveConfig(sources: ConfigSources): Config {
   };
   // A certificate that is revoked on another port must not stay valid for the metrics.
   const revoking = [tls.client, tls.quorum].find(
-    ({ trustStoreLocation: store, checksCrl, crlLocation }) =>
-      store !== null && store === metrics.trustStoreLocation && (checksCrl || crlLocation !== null),
+    ({ trustStoreLocation, serverTrustStoreLocation, checksCrl, crlLocation }) =>
+      metrics.trustStoreLocation !== null &&
+      [trustStoreLocation, serverTrustStoreLocation].includes(metrics.trustStoreLocation) &&
+      (checksCrl || crlLocation !== null),
   );
   const config: Config = {
     files: {

@@ -13,6 +13,7 @@ const STORE_TYPES: Readonly<Record<string, TlsStoreType>> = {
 };
 
 const STORE_META = { importance: "must", since: "3.5.5" } as const;
+const ROLE_META = { importance: "rarely", since: "3.10" } as const;
 
 /** The keys that begin with `ssl.` (clients) or `ssl.quorum.` (between servers, and the AdminServer). */
 function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
@@ -50,6 +51,22 @@ function tlsStoresOptions(prefix: string, verifiesClientName: boolean) {
     trustStorePasswordPath: { ...path("trustStore.passwordPath"), importance: "should", since: "3.8" },
     /** The format of the store. */
     trustStoreType: storeType("trustStore.type"),
+    /** The key store for the connections that this server opens. If unset, `keyStore.location` is used. */
+    clientKeyStoreLocation: { ...path("client.keyStore.location"), ...ROLE_META },
+    /** The password of that key store. */
+    clientKeyStorePassword: { ...password("client.keyStore.password"), ...ROLE_META },
+    /** A file with that password. It overrides the password option. */
+    clientKeyStorePasswordPath: { ...path("client.keyStore.passwordPath"), ...ROLE_META },
+    /** The format of the store. */
+    clientKeyStoreType: { ...storeType("client.keyStore.type"), ...ROLE_META },
+    /** The CAs for the connections that this server accepts. If unset, `trustStore.location` is used. */
+    serverTrustStoreLocation: { ...path("server.trustStore.location"), ...ROLE_META },
+    /** The password of that trust store. */
+    serverTrustStorePassword: { ...password("server.trustStore.password"), ...ROLE_META },
+    /** A file with that password. It overrides the password option. */
+    serverTrustStorePasswordPath: { ...path("server.trustStore.passwordPath"), ...ROLE_META },
+    /** The format of the store. */
+    serverTrustStoreType: { ...storeType("server.trustStore.type"), ...ROLE_META },
     /** The newest protocol to use: `TLSv1.2` or `TLSv1.3`. `enabledProtocols` takes precedence. */
     protocol: row({
       key: "protocol",

@@ -1,5 +1,6 @@
 import type { AdminTls } from "../../admin/http/https.ts";
 import type { Config } from "../../config/config.ts";
+import { acceptingSettings } from "../../transport/tls/tls-settings.ts";
 import type { HostPorts } from "../host-ports.ts";
 import { openTls } from "../open-tls.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
@@ -20,15 +21,17 @@ export async function openAdminTls(
     );
   }
   if (!admin.forcesHttps && !admin.isPortUnified) return undefined;
+  // Apache's AdminServer does not read the separate trust store of the quorum.
+  const quorum = { ...tls.quorum, serverTrustStoreLocation: null };
   const [stores, prefix, reloads] =
     admin.tlsStores === "client"
       ? ([tls.client, "ssl.", clients.reloadsCertificates] as const)
-      : ([tls.quorum, "ssl.quorum.", ensemble.reloadsCertificates] as const);
+      : ([quorum, "ssl.quorum.", ensemble.reloadsCertificates] as const);
   if (stores.keyStoreLocation === null) {
     const key = admin.forcesHttps ? "admin.forceHttps" : "admin.portUnification";
     throw new Error(`${key} needs a key: set ${prefix}keyStore.location to a PEM, PKCS#12 or JKS file`);
   }
-  if (admin.needsClientAuth && stores.trustStoreLocation === null) {
+  if (admin.needsClientAuth && acceptingSettings(stores).trustStoreLocation === null) {
     throw new Error(`admin.needClientAuth needs trusted CAs: set ${prefix}trustStore.location`);
   }
   const clientAuth = admin.needsClientAuth ? "need" : "none";

@@ -5,7 +5,7 @@ import { chainRejection, type Trust } from "../../transport/tls/chain-validation
 import { pemBlocks } from "../../transport/tls/stores/pem.ts";
 import { readStores } from "../../transport/tls/stores/read-store.ts";
 import { readTlsFiles, tlsMaterialOf } from "../../transport/tls/tls-material.ts";
-import type { TlsSettings } from "../../transport/tls/tls-settings.ts";
+import { acceptingSettings, type TlsSettings, verifiedPairs } from "../../transport/tls/tls-settings.ts";
 
 /** A TLS setting with which a server starts, and then rejects its peers or all clients. */
 export interface TrustProblem {
@@ -22,12 +22,14 @@ export async function trustProblems(
   const peerCount = (ensemble.membership?.servers.length ?? 1) - 1;
   const problems: (TrustProblem | undefined)[] = [];
   if ((clients.securePort !== null || clients.isPortUnified) && tls.client.clientAuth !== "none") {
-    const { trust } = await read(tls.client, "ssl.", nowMs);
+    const { trust } = await read(acceptingSettings(tls.client), "ssl.", nowMs);
     problems.push(trust && listProblem(trust, "ssl.", "every client's certificate", nowMs));
   }
-  if (ensemble.isDistributed && ensemble.hasTls) {
-    const { trust, chain } = await read(tls.quorum, "ssl.quorum.", nowMs);
-    const roles = tls.quorum.clientAuth === "none" ? (["server"] as const) : (["server", "client"] as const);
+  const pairs = ensemble.isDistributed && ensemble.hasTls ? verifiedPairs(tls.quorum) : [];
+  const verified = tls.quorum.clientAuth === "none" ? (["server"] as const) : (["server", "client"] as const);
+  for (const [at, pair] of pairs.slice(0, verified.length).entries()) {
+    const { trust, chain } = await read(pair, "ssl.quorum.", nowMs);
+    const roles = pairs.length === 1 ? verified : [verified[at]!];
     const problem =
       trust &&
       (listProblem(trust, "ssl.quorum.", "its peers", nowMs) ??

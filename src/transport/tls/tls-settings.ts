@@ -11,6 +11,14 @@ export interface TlsSettings {
   readonly trustStoreLocation: string | null;
   readonly trustStorePassword: Secret;
   readonly trustStorePasswordPath: string | null;
+  /** Replaces the key store when we dial. */
+  readonly clientKeyStoreLocation?: string | null;
+  readonly clientKeyStorePassword?: Secret;
+  readonly clientKeyStorePasswordPath?: string | null;
+  /** Replaces the trust store when we accept. */
+  readonly serverTrustStoreLocation?: string | null;
+  readonly serverTrustStorePassword?: Secret;
+  readonly serverTrustStorePasswordPath?: string | null;
   /** The newest protocol to use, by Java's name. `enabledProtocols` takes precedence. */
   readonly protocol: string | null;
   readonly enabledProtocols: readonly string[];
@@ -57,3 +65,30 @@ export const DEFAULT_TLS_SETTINGS: TlsSettings = {
 
 /** Returns the contents of a file, or rejects when it cannot be read. */
 export type ReadTlsFile = (path: string) => Promise<Uint8Array>;
+
+/** The settings with the stores for accepted connections. Without a separate store, it is the same object. */
+export function acceptingSettings<T extends TlsSettings>(settings: T): T {
+  if (!settings.serverTrustStoreLocation) return settings;
+  return {
+    ...settings,
+    trustStoreLocation: settings.serverTrustStoreLocation,
+    trustStorePassword: settings.serverTrustStorePassword ?? new Secret(""),
+    trustStorePasswordPath: settings.serverTrustStorePasswordPath ?? null,
+  };
+}
+
+/** The settings with the stores for dialed connections. Without a separate store, it is the same object. */
+export function dialingSettings<T extends TlsSettings>(settings: T): T {
+  if (!settings.clientKeyStoreLocation) return settings;
+  return {
+    ...settings,
+    keyStoreLocation: settings.clientKeyStoreLocation,
+    keyStorePassword: settings.clientKeyStorePassword ?? new Secret(""),
+    keyStorePasswordPath: settings.clientKeyStorePasswordPath ?? null,
+  };
+}
+
+/** Each key store in use between members, paired with the trust store by which the other side verifies it. */
+export function verifiedPairs<T extends TlsSettings>(settings: T): T[] {
+  return [...new Set([settings, acceptingSettings(dialingSettings(settings))])];
+}
