@@ -1,5 +1,6 @@
 import { isIP, type Socket } from "node:net";
 import { connect, type PeerCertificate, TLSSocket } from "node:tls";
+import { isDeepStrictEqual } from "node:util";
 import { canonicalHost } from "../../base/certificate-hosts.ts";
 import { setImmediate } from "../../base/real-time.ts";
 import type { ResolveHost } from "../address-cache.ts";
@@ -11,6 +12,7 @@ import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
 import { ABANDONED, CLOSED, type Rejection } from "./rejection.ts";
 import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
+import { acceptingSettings, dialingSettings } from "./tls-settings.ts";
 
 /** The first byte of a TLS handshake. No plain greeting of ZooKeeper or HTTP begins with it. */
 const HANDSHAKE_RECORD = 0x16;
@@ -43,9 +45,14 @@ const NOT_TLS: Rejection = {
 export async function openTlsEndpoint(options: TlsEndpointOptions): Promise<TlsEndpoint> {
   if (options.settings.keyStoreLocation === null)
     throw new Error(`there is no key: set ${options.prefix}keyStore.location to a PEM, PKCS#12 or JKS file`);
-  const endpoint = new TlsEndpoint(await TlsContext.load(options), options);
   const { settings, prefix, log } = options;
-  if (settings.trustStoreLocation === null && settings.clientAuth !== "none")
+  const accepting = acceptingSettings(settings);
+  const dialing = options.isClientPort ? accepting : dialingSettings(settings);
+  const context = await TlsContext.load({ ...options, settings: accepting });
+  const dialContext =
+    dialing === accepting ? context : await TlsContext.load({ ...options, settings: dialing });
+  const endpoint = new TlsEndpoint(context, options, dialContext);
+  if (dialing.trustStoreLocation === null && settings.clientAuth !== "none")
     log.warn({}, `${prefix}trustStore.location is not set, so certificates of every public CA are accepted`);
   if (options.reloads) endpoint.watchFiles();
   return endpoint;
@@ -54,14 +61,16 @@ export async function openTlsEndpoint(options: TlsEndpointOptions): Promise<TlsE
 /** A server's side of TLS, for the connections that it accepts and those that it dials. */
 export class TlsEndpoint implements TlsAcceptor {
   readonly #context: TlsContext;
+  readonly #dialContext: TlsContext;
   readonly #peers = new OpenPeers();
   readonly #options: TlsEndpointOptions;
   readonly #admission: ConnectionAdmission;
   readonly #unfinished = new Set<TlsHandshake>();
   readonly #clientCertificates = new Set<Expiry>();
 
-  constructor(context: TlsContext, options: TlsEndpointOptions) {
+  constructor(context: TlsContext, options: TlsEndpointOptions, dialContext: TlsContext = context) {
     this.#context = context;
+    this.#dialContext = dialContext;
     this.#options = options;
     // The handshakes of members and administrators must not wait for the rounds of the client ports.
     this.#admission = new ConnectionAdmission({
@@ -73,7 +82,11 @@ export class TlsEndpoint implements TlsAcceptor {
 
   /** When the loaded certificates and lists expire, and the certificates of the connected clients. */
   *expiries(): Iterable<Expiry> {
-    yield* this.#context.current.expiries;
+    const { expiries } = this.#context.current;
+    yield* expiries;
+    yield* this.#dialContext.current.expiries.filter(
+      (each) => !expiries.some((other) => isDeepStrictEqual(each, other)),
+    );
     yield* this.#clientCertificates;
   }
 
@@ -119,7 +132,7 @@ export class TlsEndpoint implements TlsAcceptor {
     const address = allowsReverseDns ? socket.remoteAddress : undefined;
     const handshake = this.#begin(socket, observer);
     const servername = canonicalHost(host);
-    const { context, trust } = this.#context.current;
+    const { context, trust } = this.#dialContext.current;
     const secure = connect({
       socket,
       secureContext: context,
@@ -134,11 +147,11 @@ export class TlsEndpoint implements TlsAcceptor {
   }
 
   watchFiles(): void {
-    this.#context.watchFiles(() => this.#closeRevoked());
+    for (const context of [this.#context, this.#dialContext])
+      context.watchFiles(() => this.#closeRevoked(context));
   }
 
-  #closeRevoked(): void {
-    const { trust } = this.#context.current;
+  #closeRevoked({ current: { trust } }: TlsContext): void {
     if (trust === undefined) return;
     for (const subject of this.#peers.closeRevoked(trust))
       this.#options.log.warn({ subject }, "closed the connections of a revoked certificate");
@@ -147,6 +160,7 @@ export class TlsEndpoint implements TlsAcceptor {
   close(): void {
     this.#options.openEndpoints?.delete(this);
     this.#context.close();
+    this.#dialContext.close();
     for (const handshake of this.#unfinished) handshake.cancel();
   }
 
@@ -210,7 +224,8 @@ export class TlsEndpoint implements TlsAcceptor {
       if (secure.destroyed || !rules.trust?.revocationLists.length) return;
       this.#peers.add(secure, certificate);
       // The handshake has checked the lists with which it began.
-      if (rules.trust !== this.#context.current.trust) this.#closeRevoked();
+      const context = rules.role === "server" ? this.#dialContext : this.#context;
+      if (rules.trust !== context.current.trust) this.#closeRevoked(context);
     };
     secure.once("secure", async () => {
       const verdict = await peerVerdict(secure, { ...rules, verified, resolve, nowMs: clock.now().wallMs });

@@ -96,6 +96,24 @@ describe("certificates", () => {
     expect(result.atClient).toMatch(/^ok CN=good TLSv1.3/);
   });
 
+  it("come from separate stores for each direction, which are all reloaded", async () => {
+    const dialers = new TestCa("Dialers");
+    const member = await side(
+      { clientKeyStoreLocation: "clientKey", serverTrustStoreLocation: "serverTrust" },
+      { clientKey: dialers.issue("dialer"), serverTrust: dialers.pem },
+    );
+    expect(await handshake(member, member)).toEqual({
+      atServer: expect.stringMatching(/^ok CN=dialer/),
+      atClient: expect.stringMatching(/^ok CN=good/),
+    });
+    expect((await handshake(member, await side())).atServer).not.toMatch(/^ok/);
+    const impostor = await side({ clientAuth: "none" }, { key: dialers.issue("impostor") });
+    expect((await handshake(impostor, member)).atClient).not.toMatch(/^ok/);
+    Object.assign(member.files, { clientKey: testCa.issue("renewed"), serverTrust: testCa.pem });
+    await member.fire(RELOAD_CHECK_MS);
+    expect((await handshake(member, member)).atServer).toMatch(/^ok CN=renewed/);
+  });
+
   describe.each(["TLSv1.2", "TLSv1.3"])("%s", (protocol) => {
     it.each(Object.entries(bad))("rejects in both directions: %s", async (_, { pem, message }) => {
       const [verifier, culprit] = [await side({ ...strict, protocol }), await side({}, { key: pem })];
