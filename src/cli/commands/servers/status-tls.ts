@@ -6,7 +6,7 @@ import type { ScriptEnvironment } from "../../installation/script-environment.ts
 import { tlsOptions } from "../../session/client-tls.ts";
 import { ProvidedProperties } from "../../session/provided-properties.ts";
 
-const STORE_KEYS = ["keyStore", "trustStore"].flatMap((store) =>
+const STORE_KEYS = ["keyStore", "client.keyStore", "trustStore"].flatMap((store) =>
   ["location", "type", "password", "passwordPath"].map((part) => `ssl.${store}.${part}`),
 );
 
@@ -18,7 +18,7 @@ const STORE_KEYS = ["keyStore", "trustStore"].flatMap((store) =>
  */
 export function statusTls(environment: ScriptEnvironment): TlsConnectionOptions {
   const { CLIENT_JVMFLAGS = "", JVMFLAGS = "" } = environment.variables;
-  const hasStores = /-Dzookeeper\.ssl\.\w+Store\.location=/.test(CLIENT_JVMFLAGS);
+  const hasStores = /-Dzookeeper\.ssl\.(client\.)?\w+Store\.location=/.test(CLIENT_JVMFLAGS);
   if (!hasStores) return serversOwn(environment) as TlsConnectionOptions;
   const provided = new ProvidedProperties(`${CLIENT_JVMFLAGS} ${JVMFLAGS}`, undefined);
   provided.check(() => {});

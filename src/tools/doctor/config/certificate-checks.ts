@@ -78,7 +78,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     find: (facts) => {
       const allowed = belowAnchor(facts)[0]?.keyUsage ?? [ANY_USAGE];
       return Object.entries(USAGES)
-        .filter(([usage]) => facts.isForQuorum || usage === "serverAuth")
+        .filter(([usage]) => usage === (facts.isForQuorum ? (facts.usage ?? usage) : "serverAuth"))
         .map(
           ([usage, oid]) =>
             !allowed.includes(oid) && !allowed.includes(ANY_USAGE) && `It does not allow ${usage}.`,

@@ -182,6 +182,8 @@ function secretFiles({ file, settings, config: { auth, tls } }: HostFacts): stri
   const stores = [tls.client, tls.quorum].flatMap((each) => [
     each.keyStoreLocation,
     each.keyStorePasswordPath,
+    each.clientKeyStoreLocation,
+    each.clientKeyStorePasswordPath,
   ]);
   // A JAAS file for Kerberos alone holds no password.
   const logins = auth.saslLogin?.digestUsers.size ? [auth.jaasFile, auth.saslPasswordFile] : [];

@@ -6,7 +6,7 @@ import { memberOf } from "../../../core/quorum/membership.ts";
 import { pemBlocks } from "../../../transport/tls/stores/pem.ts";
 import { readStores, StoreError } from "../../../transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../../transport/tls/tls-material.ts";
-import type { TlsSettings } from "../../../transport/tls/tls-settings.ts";
+import { acceptingSettings, type TlsSettings, verifiedPairs } from "../../../transport/tls/tls-settings.ts";
 
 /** A key store that is in use, and its trust store. */
 export interface CertificateFacts {
@@ -17,6 +17,8 @@ export interface CertificateFacts {
   readonly trustedCas: readonly X509Certificate[];
   readonly allowsWeakCertificates: boolean;
   readonly isForQuorum: boolean;
+  /** Its only key usage, if the other direction has stores of its own. */
+  readonly usage?: "serverAuth" | "clientAuth";
   /** The hosts that the other members expect in the certificate. */
   readonly hosts: readonly string[];
   readonly nowMs: number;
@@ -27,15 +29,23 @@ export async function readCertificates(config: Config, nowMs: number): Promise<C
   const { clients, ensemble, tls, files } = config;
   const found: CertificateFacts[] = [];
   if (clients.securePort !== null || clients.isPortUnified) {
-    const stores = await read(tls.client, nowMs);
+    const stores = await read(acceptingSettings(tls.client), nowMs);
     if (stores !== undefined) found.push({ ...stores, isForQuorum: false, hosts: [] });
   }
   if (ensemble.hasTls && ensemble.membership !== null) {
-    const stores = await read(tls.quorum, nowMs);
     const addresses = memberOf(ensemble.membership, files.serverId)?.addresses ?? [];
     const isByName = tls.quorum.verifiesServerName && !tls.quorum.allowsReverseDns;
     const hosts = addresses.map(({ host }) => host).filter((host) => isByName && !isAnyAddress(host));
-    if (stores !== undefined) found.push({ ...stores, isForQuorum: true, hosts });
+    const pairs = verifiedPairs(tls.quorum);
+    for (const pair of pairs) {
+      const stores = await read(pair, nowMs);
+      if (stores === undefined) continue;
+      const role =
+        pair === tls.quorum
+          ? ({ usage: "serverAuth", hosts } as const)
+          : ({ usage: "clientAuth", hosts: [] } as const);
+      found.push({ ...stores, isForQuorum: true, hosts, ...(pairs.length > 1 && role) });
+    }
   }
   return found;
 }
