@@ -13,6 +13,8 @@ export interface SocketPortOptions {
   readonly connectionsMax: number;
   /** With it, the port accepts only TLS. */
   readonly tls: TlsAcceptor | undefined;
+  /** Accepts plain connections beside TLS. */
+  readonly isUnified?: boolean;
   readonly log: Log;
   readonly accepted: (socket: Socket) => void;
 }
@@ -30,6 +32,7 @@ export async function openSocketPort(options: SocketPortOptions): Promise<BoundP
     else {
       tls.accept(socket, {
         succeeded: accepted,
+        ...(options.isUnified && { plain: accepted }),
         failed: (reason, { code }) =>
           log[code === "NO_BYTES" ? "debug" : "warn"](
             { peer },

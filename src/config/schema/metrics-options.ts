@@ -60,7 +60,7 @@ export const metricsOptions = {
     importance: "must",
     since: "3.6",
   }),
-  /** The port on which the exporter serves `/metrics` over TLS. */
+  /** The port on which the exporter serves `/metrics` over TLS. If it equals `httpPort`, it serves both. */
   httpsPort: named({
     key: "metricsProvider.httpsPort",
     type: optionalPort(),

@@ -56,6 +56,10 @@ export class PrometheusExporter {
     this.#closers.push(() => tls?.close());
     this.startSampling();
     const { http, https } = metricsPorts(config.metrics);
+    if (https && http === https) {
+      await this.#listen("metricsProvider.httpsPort", https, tls, true);
+      return { http, https };
+    }
     return {
       http: http === null ? null : await this.#listen("metricsProvider.httpPort", http, undefined),
       https: https === null ? null : await this.#listen("metricsProvider.httpsPort", https, tls),
@@ -83,11 +87,11 @@ export class PrometheusExporter {
     await Promise.all(this.#closers.splice(0).map((close) => close()));
   }
 
-  async #listen(key: string, port: number, tls: TlsAcceptor | undefined): Promise<number> {
+  async #listen(key: string, port: number, tls: TlsAcceptor | undefined, isUnified = false): Promise<number> {
     const { log } = this.#server.ports;
     const host = this.#server.config.metrics.httpHost;
     const { connectionsMax } = ADMIN_LIMITS_DEFAULT;
-    const options = { name: "metrics port", host, port, connectionsMax, tls, log };
+    const options = { name: "metrics port", host, port, connectionsMax, tls, isUnified, log };
     try {
       const bound = await openSocketPort({ ...options, accepted: this.#page.serve });
       this.#closers.push(() => bound.close());

@@ -33,8 +33,9 @@ function ownPorts({ clients, admin, ensemble, files, metrics }: Config): OwnPort
   };
   add("clientPort", clients.address, clients.port);
   add("secureClientPort", clients.secureAddress, clients.securePort);
-  add("metricsProvider.httpPort", metrics.httpHost, metricsPorts(metrics).http);
-  add("metricsProvider.httpsPort", metrics.httpHost, metricsPorts(metrics).https);
+  const { http, https } = metricsPorts(metrics);
+  if (http !== https) add("metricsProvider.httpPort", metrics.httpHost, http);
+  add("metricsProvider.httpsPort", metrics.httpHost, https);
   if (!isDistributed) {
     if (admin.isEnabled) add("admin.serverPort", admin.address, admin.port);
     return ports;

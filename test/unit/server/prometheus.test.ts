@@ -7,6 +7,7 @@ import { configFromEntries } from "../../../src/config/load.ts";
 import { metricsPorts } from "../../../src/config/metrics-ports.ts";
 import { EXPORTER, scrape } from "../../support/clients/scrape.ts";
 import { dataDirWithCounters } from "../../support/data/sequence-counters.ts";
+import { freePort } from "../../support/free-port.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { fourLetterWord } from "../../support/servers/four-letter-word.ts";
 import {
@@ -103,30 +104,38 @@ it("has port 7000 by default, and no port without the provider", () => {
   expect(portsOf({ "metricsProvider.httpPort": "7000" })).toEqual({ http: null, https: null });
 });
 
-it("serves HTTPS to scrapers with a trusted certificate only", async () => {
-  const issuer = new TestCa();
-  const folder = temporaryDirectory("metrics");
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, "ca.pem"), issuer.pem);
-  writeFileSync(join(folder, "key.pem"), issuer.issue("server", { hosts: ["127.0.0.1"] }));
-  const secure = {
-    ...EXPORTER,
-    "metricsProvider.httpsPort": "0",
-    "metricsProvider.ssl.keyStore.location": join(folder, "key.pem"),
-  };
-  await expect(startInProcessServer(secure)).rejects.toThrow("set metricsProvider.ssl.trustStore.location");
-  const { server } = await startInProcessServer({
-    ...secure,
-    "metricsProvider.ssl.trustStore.location": join(folder, "ca.pem"),
-  });
-  const statusWith = (pem?: string) =>
-    new Promise((resolve) => {
-      const options = { ca: issuer.pem, key: pem, cert: pem, agent: false };
-      get(`https://127.0.0.1:${server.secureMetricsPort}/metrics`, options, (answer) =>
-        resolve(answer.resume().statusCode),
-      ).on("error", () => resolve("refused"));
+it.each(["its own port", "the port of HTTP"])(
+  "serves HTTPS on %s to scrapers with a trusted certificate only",
+  async (where) => {
+    const port = where === "its own port" ? "0" : String(await freePort());
+    const issuer = new TestCa();
+    const folder = temporaryDirectory("metrics");
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, "ca.pem"), issuer.pem);
+    writeFileSync(join(folder, "key.pem"), issuer.issue("server", { hosts: ["127.0.0.1"] }));
+    const secure = {
+      ...EXPORTER,
+      "metricsProvider.httpPort": port,
+      "metricsProvider.httpsPort": port,
+      "metricsProvider.ssl.keyStore.location": join(folder, "key.pem"),
+    };
+    await expect(startInProcessServer(secure)).rejects.toThrow("set metricsProvider.ssl.trustStore.location");
+    const { server } = await startInProcessServer({
+      ...secure,
+      "metricsProvider.ssl.trustStore.location": join(folder, "ca.pem"),
     });
-  expect(await statusWith(issuer.issue("prometheus"))).toBe(200);
-  expect(await statusWith()).toBe("refused");
-  expect(await statusWith(new TestCa("Other").issue("stranger"))).toBe("refused");
-});
+    const statusWith = (pem?: string) =>
+      new Promise((resolve) => {
+        const options = { ca: issuer.pem, key: pem, cert: pem, agent: false };
+        get(`https://127.0.0.1:${server.secureMetricsPort}/metrics`, options, (answer) =>
+          resolve(answer.resume().statusCode),
+        ).on("error", () => resolve("refused"));
+      });
+    expect(await statusWith(issuer.issue("prometheus"))).toBe(200);
+    expect(await (await fetch(`http://127.0.0.1:${server.metricsPort}/metrics`)).text()).toContain(
+      "znode_count",
+    );
+    expect(await statusWith()).toBe("refused");
+    expect(await statusWith(new TestCa("Other").issue("stranger"))).toBe("refused");
+  },
+);
