@@ -25,6 +25,21 @@ export const requestsOptions = {
     defaultText: "= jute.maxbuffer",
     since: "3.5.7",
   }),
+  /** A multiRead with more reads fails with BADARGUMENTS. 0 means no limit; Apache's default is 1000. */
+  multiReadOpsMax: passThrough({
+    key: "multiRead.maxOps",
+    type: integer("reads"),
+    default: 0,
+    since: "3.9.7",
+  }),
+  /** A multiRead that returns more data and names fails with BADARGUMENTS. No value raises the limit of 64 MiB. */
+  multiReadBytesMax: passThrough({
+    key: "multiRead.maxResponseBytes",
+    type: integer("bytes", { bits: 64 }),
+    default: 0,
+    defaultText: "0 (off)",
+    since: "3.9.7",
+  }),
   /** The server stops reading from clients while more than this many requests are in progress. */
   outstandingMax: passThrough({
     key: "globalOutstandingLimit",

@@ -8,6 +8,7 @@ import { readable, writeDescendants, writeList } from "./bulk/lists.ts";
 import { ReplyLimit } from "./bulk/reply-limit.ts";
 import { steppedReadOperation } from "./define.ts";
 import type { ReadContext } from "./operation.ts";
+import { STAT_BYTES } from "./stat-writer.ts";
 
 /**
  * The result size above which a multiRead is rejected. A 1 MB request could ask for a 1 MB znode thirty thousand times.
@@ -28,17 +29,26 @@ export const multiRead = steppedReadOperation("multiRead", function* (context, r
     writeMultiEnd(body);
     return ErrorCode.MARSHALLINGERROR;
   }
+  const { multiReadOpsMax, multiReadBytesMax } = context.options.limits;
+  if (multiReadOpsMax > 0 && ops.length > multiReadOpsMax) return ErrorCode.BADARGUMENTS;
+  const bodyStart = body.length;
+  let resultBytes = 0;
   const limit = new ReplyLimit(context);
   const watching: BulkMultiOp[] = [];
   for (const op of ops) {
     const start = body.length;
     const type = op.type === OpCode.filteredList ? OpCode.getChildren2 : op.type;
     writePartHeader(body, type, ErrorCode.OK);
+    const resultStart = body.length;
     const err = readPart(context, op, limit);
     if (err !== ErrorCode.OK) {
       body.reset(start);
       writePartHeader(body, isKeeper ? type : OpCode.error, err);
       if (!isKeeper) body.writeInt(err);
+    } else resultBytes += Math.max(0, body.length - resultStart - uncountedBytes(type));
+    if (multiReadBytesMax > 0 && resultBytes > multiReadBytesMax) {
+      body.reset(bodyStart);
+      return ErrorCode.BADARGUMENTS;
     }
     limit.require();
     const isWatchable = err === ErrorCode.OK || (err === ErrorCode.NONODE && op.type === OpCode.exists);
@@ -55,6 +65,11 @@ export const multiRead = steppedReadOperation("multiRead", function* (context, r
   }
   return ErrorCode.OK;
 });
+
+/** Apache's limit counts neither the length field of a result nor its stat. */
+function uncountedBytes(type: number): number {
+  return type === OpCode.getChildren ? 4 : 4 + STAT_BYTES;
+}
 
 function readPart(context: ReadContext, op: BulkMultiOp, limit: ReplyLimit): ErrorCode {
   const { type } = op;

@@ -1,7 +1,8 @@
 import { type JuteWriter, setLong } from "../../protocol/jute-writer.ts";
 import type { Stat } from "../../protocol/records/data.ts";
 
-const STAT_BYTES = 68;
+/** The size of a stat on the wire. */
+export const STAT_BYTES = 68;
 
 /** Equivalent to `Stat.write`, but without its loop over fields, because nearly every reply contains a Stat. */
 export function writeStat(writer: JuteWriter, stat: Stat): void {

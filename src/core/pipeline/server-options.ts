@@ -88,6 +88,10 @@ export interface LimitOptions {
   readonly outstandingMax: number;
   /** `fairness.sliceMicros`: the cost that one connection may cause before the others get their turn; 0 = off. */
   readonly sliceMicros: number;
+  /** `multiRead.maxOps`: the most reads in one multiRead; 0 or less = off. */
+  readonly multiReadOpsMax: number;
+  /** `multiRead.maxResponseBytes`: the most data and names that one multiRead returns; 0 or less = off. */
+  readonly multiReadBytesMax: number;
   /** `largeRequestMaxBytes`: the maximum total size of the large requests in flight. */
   readonly largeRequestsMaxBytes: number;
   /** `largeRequestThreshold`: a request whose frame exceeds this size counts as large; -1 = off. */
