@@ -94,6 +94,13 @@ export const quorumSaslOptions = {
     default: "QuorumServer",
     ...sasl,
   }),
+  /** The principals of the servers have the canonical names of the hosts in the `server.N` lines, which may be aliases. */
+  canonicalizesHosts: passThrough({
+    key: "kerberos.canonicalizeHostNames",
+    type: bool(),
+    default: false,
+    since: "3.7",
+  }),
   /** The Kerberos principal of the other servers. `_HOST` stands for the peer's host name. */
   kerberosServicePrincipal: named({
     key: "quorum.auth.kerberos.servicePrincipal",

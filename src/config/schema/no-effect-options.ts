@@ -63,7 +63,7 @@ export const noEffectOptions: readonly NoEffectOption[] = [
   row("follower.skipLearnerRequestToNextProcessor", "Reduce memory use with observer masters.", PIPELINE),
   row("testingonly.initialZxid", "First zxid.", TEST_HOOK),
   row("test.allowDiscontinuousProposals", "Allow gaps between zxids.", TEST_HOOK),
-  row("kerberos.canonicalizeHostNames", "Canonicalise the hosts of server lines.", KERBEROS),
+  row("kerberos.shutdownTimeoutMs", "Timeout for stopping the renewal of tickets.", KERBEROS),
   row("kerberos.minReLoginTimeMs", "Minimum time between logins.", KERBEROS),
   row("requireKerberosConfig", "Fail without krb5.conf.", KERBEROS),
   row("kinit", "Program that renews tickets.", KERBEROS),

@@ -50,12 +50,31 @@ function digest(password?: string): Security {
   return { config: { ...LONG_TIMEOUT, ...SASL_REQUIRED }, systemProperties };
 }
 
-function kerberos(learner = "learner/127.0.0.1"): Security {
-  const jaas =
-    kdc.jaasSection("QuorumServer", "zkquorum/127.0.0.1") + kdc.jaasSection("QuorumLearner", learner);
+function kerberos(learner = "learner/127.0.0.1", server = "zkquorum/127.0.0.1"): Security {
+  const jaas = kdc.jaasSection("QuorumServer", server) + kdc.jaasSection("QuorumLearner", learner);
   return {
     config: { ...LONG_TIMEOUT, ...SASL_REQUIRED, "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST" },
     systemProperties: { [JAAS]: kdc.write(jaas), "java.security.krb5.conf": kdc.configFile },
+  };
+}
+
+/** The server lines have the address, whose canonical name is in the principals. */
+function canonicalKerberos(): Security {
+  const { config, systemProperties } = kerberos("learner/localhost", "zkquorum/localhost");
+  return {
+    config,
+    systemProperties: { ...systemProperties, "zookeeper.kerberos.canonicalizeHostNames": "true" },
+  };
+}
+
+function separateStores(): Security {
+  const dialers = new TestCa("Dialers");
+  return {
+    config: {
+      ...tls().config,
+      "ssl.quorum.client.keyStore.location": secrets.write(dialers.issue("dialer")),
+      "ssl.quorum.server.trustStore.location": secrets.write(dialers.pem),
+    },
   };
 }
 
@@ -79,7 +98,12 @@ async function expectNothingLost(ensemble: EnsembleProcesses, workload: Recorded
 
 describe("a mixed ensemble", () => {
   it.each<[string, ServerKind, () => Security]>([
-    ...inFullTier<[string, ServerKind, () => Security]>(["TLS", APACHE, tls], ["DIGEST-MD5", APACHE, digest]),
+    ...inFullTier<[string, ServerKind, () => Security]>(
+      ["TLS", APACHE, tls],
+      ["DIGEST-MD5", APACHE, digest],
+      ["TLS with separate stores", "apache-3.10", separateStores],
+      ["Kerberos with canonical names", "apache-3.10", canonicalKerberos],
+    ),
     ["Kerberos", APACHE, kerberos],
     ["TLS and DIGEST-MD5", "apache-3.8", tlsAndDigest],
   ])("over %s is led by %s and then by ours", async (_, apache, security) => {

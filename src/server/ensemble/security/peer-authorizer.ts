@@ -11,6 +11,7 @@ import { startsWithAuthStep } from "../../../protocol/quorum-auth.ts";
 import type { SaslAcceptors } from "../../clients/section-login.ts";
 import type { HeldLink } from "./held-link.ts";
 import { falseClaim, hostsOf, principalRejection } from "./peer-identity.ts";
+import type { PrincipalHosts } from "./principal-hosts.ts";
 import { acceptLogin } from "./sasl-dialogue.ts";
 
 /** What decides whether a peer is admitted. */
@@ -21,6 +22,8 @@ export interface PeerAuthorizerOptions {
   readonly view: () => QuorumView;
   /** Undefined without `quorum.auth.enableSasl`. */
   readonly acceptors: SaslAcceptors | undefined;
+  /** Present with `kerberos.canonicalizeHostNames`. */
+  readonly principalHosts?: PrincipalHosts | undefined;
   /** Whether a certificate belongs to one of the hosts. Undefined if host names are not verified. */
   readonly certifies: ((names: CertificateNames, hosts: readonly string[]) => Promise<boolean>) | undefined;
 }
@@ -81,8 +84,9 @@ export class PeerAuthorizer {
   }
 
   async #authenticate(held: HeldLink, sid: number | undefined): Promise<string | undefined> {
-    const { acceptors, ensemble } = this.#options;
+    const { acceptors, ensemble, principalHosts, view } = this.#options;
     if (acceptors === undefined) return undefined;
+    if (principalHosts !== undefined) await principalHosts.refresh(hostsOf(view()));
     if (await this.#beginsLogin(held))
       return acceptLogin(held, acceptors.begin(), (user) => this.#rejection(sid, user));
     if (!ensemble.sasl.serverRequires) return undefined;
@@ -106,7 +110,9 @@ export class PeerAuthorizer {
   }
 
   async #authorize(held: HeldLink, claim: ClaimedIdentity): Promise<void> {
-    const { view, ensemble } = this.#options;
+    const { view, ensemble, principalHosts } = this.#options;
+    // A reconfig may have added the peer's host since its login.
+    if (principalHosts !== undefined) await principalHosts.refresh(hostsOf(view(), claim.sid));
     const rejection = this.#rejection(claim.sid, claim.user);
     if (rejection !== undefined) throw new Error(rejection);
     const hosts = hostsOf(view(), claim.sid);
@@ -131,10 +137,11 @@ export class PeerAuthorizer {
   }
 
   #rejection(sid: number | undefined, user: string | undefined): string | undefined {
-    const { ensemble, view, acceptors } = this.#options;
+    const { ensemble, view, acceptors, principalHosts } = this.#options;
     // A DIGEST-MD5 user is not tied to a host.
     if (user === undefined || acceptors?.mechanism !== "GSSAPI") return undefined;
-    return principalRejection(user, sid, view(), ensemble.sasl.kerberosServicePrincipal);
+    const nameOf = (host: string): string => principalHosts?.nameOf(host) ?? host;
+    return principalRejection(user, sid, view(), ensemble.sasl.kerberosServicePrincipal, nameOf);
   }
 
   #noteJoining(held: HeldLink, claim: ClaimedIdentity): void {

@@ -26,20 +26,23 @@ export function servicePrincipalAt(configured: string, host: string): string {
  * If every server has its own principal (`_HOST`), the host must be that of the very server it claims to be.
  *
  * @param sid undefined while the peer has not said which server it is
+ * @param nameOf the name that the host of a server line has in principals
  */
 export function principalRejection(
   principal: string,
   sid: number | undefined,
   view: QuorumView,
   servicePrincipal: string,
+  nameOf: (host: string) => string = (host) => host,
 ): string | undefined {
   const its = `its principal ${JSON.stringify(principal)}`;
   const host = SERVICE_PRINCIPAL.exec(principal)?.[1];
   // A missing host once let every user of the realm join (CVE-2023-44981).
   if (host === undefined) return `${its} does not have the form service/host@REALM`;
-  if (!hostsOf(view).includes(canonicalHost(host))) return `${its} names a host that is in no server.N line`;
+  if (!hostsOf(view).map(nameOf).includes(canonicalHost(host)))
+    return `${its} names a host that is in no server.N line`;
   if (sid === undefined || !HOST_PLACEHOLDER.test(servicePrincipal)) return undefined;
-  const hosts = hostsOf(view, sid);
+  const hosts = hostsOf(view, sid).map(nameOf);
   if (hosts.length === 0 || hosts.includes(canonicalHost(host))) return undefined;
   return falseClaim(sid, hosts, its);
 }

@@ -1,6 +1,7 @@
 import type { Network } from "../../../base/ports.ts";
 import type { Config } from "../../../config/config.ts";
 import type { QuorumView } from "../../../core/quorum/quorum-view.ts";
+import { canonicalHost } from "../../../transport/kerberos/canonical-host.ts";
 import { certifiesAny, LinkEncryption } from "../../../transport/link-encryption.ts";
 import { createNodeNetwork, isNodeNetwork } from "../../../transport/node-network.ts";
 import type { TlsEndpoint } from "../../../transport/tls/tls-endpoint.ts";
@@ -10,6 +11,7 @@ import { GuardedNetwork, type GuardedNetworkOptions } from "./guarded-network.ts
 import type { HeldLink } from "./held-link.ts";
 import { PeerAuthorizer } from "./peer-authorizer.ts";
 import { hostsOf, servicePrincipalAt } from "./peer-identity.ts";
+import { PrincipalHosts } from "./principal-hosts.ts";
 import {
   acceptsTls,
   closeCredentials,
@@ -30,6 +32,7 @@ export class QuorumSecurity {
   readonly #credentials: QuorumCredentials;
   readonly #admission: PeerAuthorizer;
   readonly #shared: Pick<GuardedNetworkOptions, "network" | "timer" | "rejections">;
+  readonly #principalHosts: PrincipalHosts | undefined;
   #view: QuorumView;
 
   /** @throws {@link ServerFailure} or ConfigError if a store, a keytab or a login cannot be used */
@@ -52,12 +55,15 @@ export class QuorumSecurity {
     const network =
       credentials.tls === undefined ? ports.network : this.#encrypted(credentials.tls, rejections);
     this.#shared = { network, timer, rejections };
+    const { isEnabled, canonicalizesHosts } = config.ensemble.sasl;
+    this.#principalHosts = isEnabled && canonicalizesHosts ? new PrincipalHosts(canonicalHost) : undefined;
     this.#admission = new PeerAuthorizer({
       ensemble: config.ensemble,
       timer,
       tickMs: config.sessions.tickTimeMs,
       view: () => this.#view,
       acceptors: credentials.acceptors,
+      principalHosts: this.#principalHosts,
       certifies: verifiesServerName && verifiesClientName ? certifiesAny : undefined,
     });
   }
@@ -106,7 +112,9 @@ export class QuorumSecurity {
 
   async #logIn(held: HeldLink, host: string, preamble?: Uint8Array): Promise<void> {
     const { kerberosServicePrincipal } = this.#config.ensemble.sasl;
-    const initiator = this.#credentials.initiators?.begin(servicePrincipalAt(kerberosServicePrincipal, host));
+    if (this.#principalHosts !== undefined) await this.#principalHosts.refresh([host]);
+    const name = this.#principalHosts?.nameOf(host) ?? host;
+    const initiator = this.#credentials.initiators?.begin(servicePrincipalAt(kerberosServicePrincipal, name));
     if (initiator !== undefined) await logIn(held, initiator, preamble).finally(() => initiator.close());
     else if (preamble !== undefined) held.link.write(preamble);
   }
