@@ -116,6 +116,7 @@ export class GssHelper {
 function missingPackage(detail: string): string {
   return (
     `Kerberos needs the optional package "kerberos", which cannot be loaded (${detail}). ` +
-    "Install it beside menagerie: npm install kerberos (with --global if menagerie is installed globally)"
+    "In a project, run: npm pkg set allowScripts.kerberos=true --json && npm install kerberos && npm rebuild kerberos. " +
+    "If menagerie is installed globally, run: npm install --global --allow-scripts=kerberos kerberos"
   );
 }
