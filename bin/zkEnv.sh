@@ -27,24 +27,30 @@ zk_node() {
   esac
 }
 
-# Bash stumbles over byte order marks, UTF-16 and the line ends of Windows, and takes letters of ISO-8859-1 for others.
+# Without Node.js, which the file itself may name, only byte order marks, UTF-16 and line endings are converted.
 zk_plain_text() {
-  "$(zk_node)" "$ZOOBINDIR/../dist/bin/plain-text.js" "$1" 2>/dev/null ||
-    # The file may be what says where Node is.
-    LC_ALL=C tr -d '\000\376\377' <"$1" | LC_ALL=C sed -e $'1s/^\xef\xbb\xbf//' -e $'s/\r$//' | LC_ALL=C tr '\r' '\n'
+  LC_ALL=C tr -d '\000\376\377' <"$1" |
+    LC_ALL=C sed -e $'1s/^\xef\xbb\xbf//' -e $'s/\r$//' -e s/BASH_SOURCE/zk_source/g | LC_ALL=C tr '\r' '\n'
 }
-set -a
-for zk_file in "$ZOOCFGDIR/zookeeper-env.sh" "$ZOOCFGDIR/java.env"; do
-  [ -f "$zk_file" ] || continue
-  # Tells the program not to run these files again.
-  MENAGERIE_ENV_DIR=${zk_file%/*}
-  if [ -n "$(LC_ALL=C tr -d '\t\n -~' <"$zk_file" | LC_ALL=C tr '\000' x)" ]; then
-    eval "$(zk_plain_text "$zk_file")"
+
+# Prints the command that runs $zk_source. For all but plain ASCII, the program decides, as it does for `check`.
+zk_source_command() {
+  if [ -z "$(LC_ALL=C tr -d '\t\n -~' <"$zk_source" | LC_ALL=C tr '\000' x)" ]; then
+    echo '. "$zk_source"'
   else
-    . "$zk_file"
+    "$(zk_node)" "$ZOOBINDIR/../dist/bin/plain-text.js" "$zk_source" 2>/dev/null ||
+      echo '. /dev/fd/4 4<<<"$(zk_plain_text "$zk_source")"'
   fi
+}
+for zk_source in "$ZOOCFGDIR/zookeeper-env.sh" "$ZOOCFGDIR/java.env"; do
+  [ -f "$zk_source" ] || continue
+  set -a
+  # Tells the program not to run these files again.
+  MENAGERIE_ENV_DIR=${zk_source%/*}
+  eval "$(set +eu; zk_source_command)"
 done
-set +a
+set +aeu
+unset IFS
 
 export ZOOBINDIR ZOOCFGDIR ZOOCFG ZOO_LOG_DIR ZOO_LOG_FILE ZOOPIDFILE ZOO_DATADIR_AUTOCREATE_DISABLE
 export SERVER_JVMFLAGS CLIENT_JVMFLAGS JVMFLAGS ZK_SERVER_HEAP ZK_CLIENT_HEAP USER HOSTNAME

@@ -1,8 +1,6 @@
 import { readFileSync } from "node:fs";
-import { decodeText } from "../base/decode-text.ts";
+import { sourceCommand } from "../config/environment/shell-source.ts";
 
-/**
- * Prints a text file in the form that bash needs: UTF-8, no byte order mark, and Unix line endings. `bin/zkEnv.sh` uses
- * it for the shell files in the configuration directory, which users may have saved in other encodings.
- */
-process.stdout.write(decodeText(readFileSync(process.argv[2]!)).replace(/\r\n?/g, "\n"));
+/** Prints the command with which `bin/zkEnv.sh` runs a shell file that may be in any encoding. */
+const file = process.argv[2]!;
+process.stdout.write(sourceCommand(file, readFileSync(file)));

@@ -1,10 +1,11 @@
+import type { SpawnSyncOptionsWithStringEncoding, SpawnSyncReturns } from "node:child_process";
 import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { decodeText } from "../../base/decode-text.ts";
-import { shellWords } from "../../base/shell-words.ts";
 import { ConfigError } from "../config-error.ts";
 import { applyAssignments, UNKNOWN, type Variables } from "./assignments.ts";
 import { FLAG_VARIABLES } from "./jvm-flags.ts";
+import { shellDiagnostics } from "./shell-diagnostics.ts";
+import { CONVERTED_NAME, decodeShellFile, sourceCommand } from "./shell-source.ts";
 
 /** Names the directory whose files have been applied, by `bin/zkEnv.sh` or here, so that they apply only once. */
 const APPLIED_VARIABLE = "MENAGERIE_ENV_DIR";
@@ -24,6 +25,10 @@ export interface HostEnvironment {
   readonly gaps: readonly string[];
   /** The lines whose effect is lost, such as those that the shell could not run. */
   readonly failures: readonly string[];
+  /** The one of the failures that would prevent a start. */
+  readonly fatal?: string | undefined;
+  /** True if the files may set flags of which not even the names are known. */
+  readonly hasUnknownFlags?: boolean;
   /** Present if a shell has run the files. */
   readonly umask?: number;
 }
@@ -46,7 +51,7 @@ export function isApplied(directory: string, variables: Variables): boolean {
 /** The text of a shell file in any encoding, or undefined if it cannot be read. */
 export function shellText(file: string): string | undefined {
   try {
-    return decodeText(readFileSync(file)).replace(/\r\n?/g, "\n");
+    return decodeShellFile(readFileSync(file));
   } catch {
     return undefined;
   }
@@ -65,7 +70,35 @@ export function applyEnvironmentFiles(
   const readable = files.filter((file) => shellText(file) !== undefined);
   const mayRun = purpose === "start" || (purpose === "inspect" && readable.every(isProtected));
   const ran = mayRun && process.platform !== "win32" ? run(readable, variables, purpose) : undefined;
-  return ran ?? parse(readable, variables);
+  if (ran !== undefined) return ran;
+  const parsed = parse(readable, variables);
+  if (mayRun || process.platform === "win32") return parsed;
+  const notRun = `the commands in ${readable.join(" and ")}, which another user can change. Run this check as the owner, and let nobody else write there.`;
+  return {
+    ...parsed,
+    gaps: purpose === "inspect" ? [...parsed.gaps, notRun] : parsed.gaps,
+    failures: readable.flatMap(syntaxErrors),
+  };
+}
+
+/** With `-n`, bash runs nothing. */
+function syntaxErrors(file: string): string[] {
+  const input = shellText(file)!;
+  const { stderr } = spawnSync("bash", ["--norc", "-n", "-O", "extglob"], {
+    input,
+    encoding: "utf8",
+    env: { PATH: process.env.PATH },
+  });
+  return shellDiagnostics((stderr ?? "").replace(/^bash/gm, CONVERTED_NAME), file, input);
+}
+
+/** Most starts have no files to run, and do not load this module. */
+function spawnSync(
+  command: string,
+  args: readonly string[],
+  options: SpawnSyncOptionsWithStringEncoding,
+): SpawnSyncReturns<string> {
+  return process.getBuiltinModule("node:child_process").spawnSync(command, args, options);
 }
 
 function isOwn(file: string): boolean {
@@ -89,73 +122,81 @@ function isPlanted(file: string): boolean {
 
 /** Undefined on a machine without bash. */
 function run(files: readonly string[], variables: Variables, purpose: Purpose): HostEnvironment | undefined {
-  const steps = files.map((file) => {
-    const text = shellText(file)!;
-    return text === readFileSync(file, "utf8")
-      ? `. ${shellWords(resolve(file))}`
-      : `eval ${shellWords(text)}`;
-  });
+  const isStart = purpose === "start";
+  const steps = files.map((file) => sourceCommand(resolve(file), readFileSync(file)));
   // The script goes through a pipe, because the files may hold passwords and a command line is public.
   const script = [
-    "zk_start=$PWD; set -a",
-    ...steps.map((step) => `${step} </dev/null 3>&-`),
+    "zk_start=$PWD",
+    // Files find the installation through $0.
+    "BASH_ARGV0=$ZOOBINDIR/zkServer.sh",
+    ...steps.map((step) => `set -a; ${isStart ? "" : "printf '\\0' >&2; "}{ ${step}; } </dev/null 3>&-`),
     "set +aeux; unset IFS",
     `for zk_name in $(compgen -e); do printf '%s=%s\\0' "$zk_name" "\${!zk_name}" >&3; done`,
     `[ "$PWD" = "$zk_start" ] || printf moved >&3; printf '\\0' >&3`,
     "umask >&3",
   ];
-  const isStart = purpose === "start";
-  const { error, output } = process
-    .getBuiltinModule("node:child_process")
-    .spawnSync("bash", ["--norc", "-s"], {
-      input: script.join("\n"),
-      env: variables,
-      encoding: "utf8",
-      stdio: isStart ? ["pipe", 2, 2, "pipe"] : ["pipe", "ignore", "pipe", "pipe"],
-      ...(!isStart && { timeout: INSPECTION_TIMEOUT_MS, killSignal: "SIGKILL" }),
-    });
+  const { error, output } = spawnSync("bash", ["--norc", "-s"], {
+    input: script.join("\n"),
+    env: variables,
+    encoding: "utf8",
+    stdio: isStart ? ["pipe", 2, 2, "pipe"] : ["pipe", "ignore", "pipe", "pipe"],
+    ...(!isStart && { timeout: INSPECTION_TIMEOUT_MS, killSignal: "SIGKILL" }),
+  });
   if ((error as NodeJS.ErrnoException | undefined)?.code === "ENOENT") return undefined;
   const entries = (output?.[3] ?? "").split("\0");
   const umask = Number.parseInt(entries.pop()!, 8);
   const hasMoved = entries.pop() === "moved";
   const names = files.join(" or ");
+  // A zero byte precedes the messages of each file.
+  const messages = (output?.[2] ?? "").split("\0").slice(1);
+  const failures = files.flatMap((file, at) =>
+    shellDiagnostics(messages[at] ?? "", resolve(file), shellText(file)!),
+  );
   if (Number.isNaN(umask)) {
     const reason = `${names} exits or hangs before its end`;
     if (isStart) throw new ConfigError([{ reason, advice: "Run it with bash -x to see where" }]);
-    return { ...parse(files, variables), failures: [`${reason}, so the server would not start.`] };
+    const fatal = `${reason}, so the server would not start.`;
+    return { ...parse(files, variables), failures: [...failures, fatal], fatal };
   }
-  // The rest of bash's message can quote a password.
-  const errors = (output[2] ?? "").matchAll(
-    /: (line \d+): .*?(syntax error|unexpected EOF|command not found|No such file|Permission denied)/g,
-  );
-  const failures = [...errors].map(
-    ([, line, cause]) => `bash cannot run ${line} of ${names} (${cause}). Correct that line.`,
-  );
   if (hasMoved)
     failures.push(`Only zkServer.sh obeys the cd in ${names}. Remove it, and use absolute paths.`);
-  return {
-    variables: Object.fromEntries(entries.map((entry) => entry.split(/=(.*)/s, 2))),
-    gaps: [],
-    failures,
-    umask,
-  };
+  const result: Variables = Object.fromEntries(entries.map((entry) => entry.split(/=(.*)/s, 2)));
+  const fatal =
+    isStart || startsNode(result, variables)
+      ? undefined
+      : `Node.js does not run with the NODE and NODE_OPTIONS of ${names}, so the server would not start.`;
+  return { variables: result, gaps: [], failures: failures.concat(fatal ?? []), fatal, umask };
+}
+
+/** Tries what the files have changed. As in `bin/zkEnv.sh`, a `NODE` without a slash need not be a program. */
+function startsNode(env: Variables, before: Variables): boolean {
+  if (env.NODE === before.NODE && env.NODE_OPTIONS === before.NODE_OPTIONS) return true;
+  const node = env.NODE?.includes("/") ? env.NODE : process.execPath;
+  return (
+    spawnSync(node, ["--version"], { env, encoding: "utf8", timeout: INSPECTION_TIMEOUT_MS }).status === 0
+  );
 }
 
 function parse(files: readonly string[], provided: Variables): HostEnvironment {
   let variables = provided;
   const gaps: string[] = [];
+  let hasIncludes = false;
   for (const file of files) {
     const text = shellText(file)!;
     const code = text.replace(/^\s*#.*/gm, "");
-    if (/(^|;|&&|\|\||\bthen)\s*(source|\.)\s/m.test(code)) gaps.push(`the files that ${file} includes.`);
+    if (/(^|;|&&|\|\||\bthen)\s*(source|\.)\s/m.test(code)) {
+      hasIncludes = true;
+      gaps.push(`the files that ${file} includes.`);
+    }
     if (/^\s*(if|case)\s|&&|\|\|/m.test(code))
       gaps.push(`the conditions in ${file}: every assignment was counted.`);
     variables = applyAssignments(text, variables);
   }
-  for (const flag of FLAG_VARIABLES.flatMap((name) => variables[name]?.split(/\s+/) ?? []))
+  const flags = FLAG_VARIABLES.flatMap((name) => variables[name]?.split(/\s+/) ?? []);
+  for (const flag of flags)
     if (flag === UNKNOWN || (flag.startsWith("-D") && flag.includes(UNKNOWN)))
       gaps.push(
         `the flag ${flag.split("=")[0]!.replaceAll(UNKNOWN, "…")}, whose value only a shell can compute.`,
       );
-  return { variables, gaps, failures: [] };
+  return { variables, gaps, failures: [], hasUnknownFlags: hasIncludes || flags.includes(UNKNOWN) };
 }

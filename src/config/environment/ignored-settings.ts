@@ -24,6 +24,11 @@ export function ignoredSettings(
   flags: readonly string[],
 ): string[] {
   const found = flags.flatMap((flag) => flagFileOf(flag) ?? []).map(unreadable);
+  // The shell does not take typographic quotes for quotes, and has no message if they enclose a single word.
+  if (flags.some((flag) => /^[“”‘’„«＂]/.test(flag)))
+    found.push(
+      "A JVM flag begins with a typographic quote, so it is not applied. Use straight quotes in java.env.",
+    );
   const report = (source: Variables, file?: string): void => {
     for (const [name, text] of Object.entries(source)) {
       if (FLAG_VARIABLES.includes(name) ? file === undefined : !FOREIGN_VARIABLE.test(name)) continue;

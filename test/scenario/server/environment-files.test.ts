@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { inspectHost } from "../../../src/cli/installation/script-environment.ts";
 import { Checkout } from "../../support/repository/checkout.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 
@@ -32,4 +33,21 @@ test.each(Object.entries(SAVED))("zookeeper-env.sh and java.env: %s", async (_na
 test("a continued line with Windows line endings", async () => {
   checkout.write("conf/java.env", 'JVMFLAGS="-Done=1 \\\r\n-Dtwo=2"\r\n');
   expect((await checkout.run("bin/zkServer.sh", ["print-cmd"])).stdout).toContain('"-Done=1" "-Dtwo=2"');
+});
+
+test.each([
+  ["a comment in UTF-8", Buffer.from("# 登录\n")],
+  ["a comment in GBK", Buffer.from("2320b5c7c2bc0a", "hex")],
+  ["a Windows line ending", Buffer.from("# login\r\n")],
+  ["strict shell options", Buffer.from("set -eu\n")],
+])("the scripts and check read a file with %s alike", async (_, start) => {
+  checkout.write("conf/zookeeper-env.sh", "");
+  checkout.write("conf/login.env", "JVMFLAGS=-Dlogin=required\n");
+  const rest = '. "$(dirname "${BASH_SOURCE[0]}")/login.env"\nreturn\nJVMFLAGS=\n';
+  writeFileSync(checkout.path("conf/java.env"), Buffer.concat([start, Buffer.from(rest)]));
+  expect((await checkout.run("bin/zkServer.sh", ["print-cmd"])).stdout).toContain('"-Dlogin=required"');
+  expect(inspectHost(checkout.path("conf/zoo.cfg"), {})).toMatchObject({
+    flags: ["-Dlogin=required"],
+    environment: { failures: [] },
+  });
 });

@@ -5,6 +5,7 @@ import { hostEnvironment, inspectHost } from "../../../src/cli/installation/scri
 import { privateTmpWarning } from "../../../src/cli/process/private-tmp.ts";
 import { ignoredSettings } from "../../../src/config/environment/ignored-settings.ts";
 import { jvmFlagsOf } from "../../../src/config/environment/jvm-flags.ts";
+import { shellDiagnostics } from "../../../src/config/environment/shell-diagnostics.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
@@ -65,13 +66,51 @@ test.each(["java.env", "."])("an inspection runs nothing if other users can writ
   expect(existsSync(join(directory, "ran"))).toBe(false);
 });
 
-test.each(["exit 0", 'JVMFLAGS="-Da=s3cr3t', ". /no/such/file"])(
-  "check --strict fails for %s",
+test.each([
+  "exit 0",
+  'JVMFLAGS="-Da=s3cr3t',
+  ". /no/such/file",
+  'export JVMFLAGS = "-Da=s3cr3t"',
+  "export JVMFLAGS=“-Xmx1g -Da=s3cr3t”",
+  "JVMFLAGS=“-Da=s3cr3t”",
+  "JVMFLAGS=-Da=$(cat /no/such/file)",
+  "# 登录\r\nJVMFLAGS=-Da=1 s3cr3t\r\n",
+])("check --strict fails for %s", async (text) => {
+  const { code, err } = await runMenagerie(["check", "--strict", host({ "java.env": text }).file]);
+  expect([code, err]).toEqual([2, expect.stringContaining("java.env")]);
+  expect(err).not.toContain("s3cr3t");
+});
+
+test.each(["exit 0", "set -u; : $UNSET", "NODE=/no/such/node", "NODE_OPTIONS=--no-such-flag"])(
+  "even a lenient check fails for %s",
   async (text) => {
-    const { code, err } = await runMenagerie(["check", "--strict", host({ "java.env": text }).file]);
-    expect([code, err]).toEqual([2, expect.stringContaining("java.env")]);
+    const { code, err } = await runMenagerie([
+      "check",
+      "--accept",
+      "ignored-flags",
+      host({ "java.env": text }).file,
+    ]);
+    expect([code, err]).toEqual([2, expect.stringContaining("would not start")]);
   },
 );
+
+test.each(["line 3:", "Zeile 3:", "行 3:", "第 3 行：", "3. sor:"])(
+  "finds the line in a message with %s",
+  (line) => {
+    expect(
+      shellDiagnostics(`Starting\n/c/java.env: ${line} s3cr3t: 未找到命令\n`, "/c/java.env", "s3cr3t"),
+    ).toEqual(["bash cannot run line 3 of /c/java.env (未找到命令). Correct that line."]);
+  },
+);
+
+test("an inspection that may not run a file says so, and still checks its syntax", () => {
+  const { file, directory } = host({ "java.env": 'JVMFLAGS="-Da=1' });
+  chmodSync(directory, 0o777);
+  expect(inspectHost(file, {}).environment).toMatchObject({
+    gaps: [expect.stringContaining("another user")],
+    failures: expect.arrayContaining([expect.stringContaining("line 1")]),
+  });
+});
 
 test("a file that exits prevents the start", () => {
   expect(() => hostEnvironment({ configName: host({ "java.env": "exit 1" }).file }, {}, "start")).toThrow(

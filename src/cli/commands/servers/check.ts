@@ -61,9 +61,13 @@ export async function check(call: CheckCall, variables: Variables, output: Outpu
   const sources = { variables, nowMs: wallMs(), environment };
   const { found, gaps } = await differencesBeyondStart(configFile, sources, accept);
   const blockers = found
-    .filter(({ impact }) => impact !== "note")
+    .filter(
+      ({ impact, text }) => impact !== "note" && !(environment.fatal && text.startsWith(environment.fatal)),
+    )
     .map(({ text }) => `${call.strict ? "error" : "warn"}: ${printable(text)}\n`);
   try {
+    if (environment.fatal !== undefined)
+      throw new ServerFailure(ExitCode.invalidInvocation, environment.fatal);
     const config = loadConfig(configFile, jvmFlagsOf(known));
     for (const { level, message } of config.notices) output.out(`${level}: ${message}\n`);
     const warn = (_fields: object, message: string): void => output.out(`warn: ${message}\n`);
