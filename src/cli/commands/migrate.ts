@@ -7,6 +7,7 @@ import { isApache } from "../../monitor/server-state.ts";
 import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
 import { rejectedClients } from "../../tools/migrate/admission.ts";
+import { isComparedKey, readEffectiveSettings } from "../../tools/migrate/effective-settings.ts";
 import { makePlan } from "../../tools/migrate/make-plan.ts";
 import { Migration, type RunOptions } from "../../tools/migrate/migration.ts";
 import { type Commands, commandProblems, type OpenStep, type Plan } from "../../tools/migrate/plan.ts";
@@ -47,7 +48,7 @@ export function migratePlan(invocation: Invocation<PlanFlags>): Promise<number> 
     const { named, client } = await namedServers(servers, flags, variables);
     const members = named.map((server) => memberAt(server, client));
     const { accept: accepted = [] } = flags;
-    const mistake = acceptError(accepted);
+    const mistake = acceptError(accepted.filter((name) => !isComparedKey(name)));
     if (mistake !== undefined) throw new BadInputError(mistake);
     const files = await Promise.all(
       flags.configFile.map((file) => readSetup(file, { variables, nowMs: wallMs() })),
@@ -58,7 +59,14 @@ export function migratePlan(invocation: Invocation<PlanFlags>): Promise<number> 
       Promise.all([pool.read(), sleep(1000)]).then(() => 1),
     );
     const states = await pool.read();
-    const assessment = makePlan({ states, observed, files, templates: flags, accepted });
+    const settings = await Promise.all(
+      members.map(async (member, at) => ({
+        ...(await readEffectiveSettings(member)),
+        name: member.name,
+        isApache: isApache(states[at]!),
+      })),
+    );
+    const assessment = makePlan({ states, observed, settings, files, templates: flags, accepted });
     const hasSteps = observed.some((server) => isApache(server));
     const isPossible = assessment.blockers.length === 0;
     const ending = isPossible ? await save(assessment.plan, flags, hasSteps) : ["No plan was saved."];
@@ -92,6 +100,8 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       // The output of the operator's commands is not JSON.
       execute: (command) => runCommand(command, options.timeoutMs, flags.json ? 2 : 1),
       rejectedClients: (address) => rejectedClients(address, client),
+      readSettings: (address) =>
+        readEffectiveSettings(members[plan.servers.findIndex((each) => each.address === address)]!),
       readStep: () => directory.readStep(),
       writeStep: (step) => directory.writeStep(step),
       lock: (servers, isRepair) => ensembleLock.acquire(servers, isRepair),

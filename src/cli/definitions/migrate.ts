@@ -23,7 +23,10 @@ const plan = defineCommand<PlanFlags>({
       default: [],
       complete: "file",
     },
-    ACCEPT_FLAG,
+    {
+      ...ACCEPT_FLAG,
+      description: "accept these differences, or changes of these settings, separated by commas",
+    },
     {
       syntax: "--stop-apache <command>",
       description: "stops Apache on one server, and waits until it has exited",

@@ -17,6 +17,7 @@ import { schema } from "../../config/schema.ts";
 import { visibleProperties } from "../../config/system-properties.ts";
 import { StoreError } from "../../transport/tls/stores/read-store.ts";
 import { readTlsFiles } from "../../transport/tls/tls-material.ts";
+import { acceptingSettings, verifiedPairs } from "../../transport/tls/tls-settings.ts";
 import { certificatesIn } from "../doctor/config/read-certificates.ts";
 import { matching } from "./difference.ts";
 import { type Setup, type StoresInUse, setupOf } from "./setup.ts";
@@ -57,6 +58,7 @@ export async function readSetup(file: string, sources: SetupSources): Promise<Se
     ...setup,
     ...readLogins(setup, reader, gaps),
     variables,
+    hasUnknownFlags: environment.hasUnknownFlags,
     ignored: [...environment.failures, ...ignoredSettings(file, variables, tokens)],
     stores: await readAllStores(setup, reader, sources.nowMs, gaps),
     configText: await readFile(file, "latin1"),
@@ -89,12 +91,12 @@ async function readAllStores(
   gaps: string[],
 ): Promise<StoresInUse[]> {
   const found: StoresInUse[] = [];
+  const read = (options: typeof schema.clientTls) => readTlsStores(options, setup.flags.properties, reader);
   const families = [
-    ["ssl.", schema.clientTls],
-    ["ssl.quorum.", schema.quorumTls],
-  ] as const;
-  for (const [prefix, options] of families) {
-    const settings = readTlsStores(options, setup.flags.properties, reader);
+    ["ssl.", acceptingSettings(read(schema.clientTls))] as const,
+    ...verifiedPairs(read(schema.quorumTls)).map((pair) => ["ssl.quorum.", pair] as const),
+  ];
+  for (const [prefix, settings] of families) {
     if (matching(setup, TLS_USERS[prefix]).length === 0 || settings.keyStoreLocation === null) continue;
     const stores = {
       name: settings.keyStoreLocation,

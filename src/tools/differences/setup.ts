@@ -35,6 +35,8 @@ export interface Setup {
   /** The hosts of the server lines, without wildcard addresses. */
   readonly memberHosts: readonly string[];
   readonly variables: Variables;
+  /** True if the environment files may set further flags. */
+  readonly hasUnknownFlags?: boolean | undefined;
   /** The settings around zoo.cfg that the server does not apply, as sentences. */
   readonly ignored: readonly string[];
   /** The JAAS sections that are in use, by name. */

@@ -8,6 +8,8 @@ import {
   type RollingPorts,
   RolloutStoppedError,
 } from "../rollout/rolling-change.ts";
+import { compareSettings, RESTORE_ADVICE } from "./compare-settings.ts";
+import { type EffectiveSettings, withoutSecrets } from "./effective-settings.ts";
 import type { CommandName, OpenStep, Plan, PlannedServer, Program } from "./plan.ts";
 import { programOf, RULES_NOTE, readinessProblems, remaining } from "./readiness.ts";
 
@@ -19,7 +21,13 @@ export interface MigrationPorts extends RollingPorts {
   writeStep(step: OpenStep | null): Promise<void>;
   /** The kinds of client that a server rejects. Fails if there is no clear result. */
   rejectedClients(address: string): Promise<readonly string[]>;
+  readSettings(address: string): Promise<EffectiveSettings>;
 }
+
+/** What a replacement must have in common with the Apache server before it. */
+type Behaviour = Pick<OpenStep, "rejected" | "settings">;
+
+const UNREAD: EffectiveSettings = { values: {}, hasProperties: false };
 
 /** What one run is to do. */
 export interface RunOptions extends Pace {
@@ -62,19 +70,19 @@ export class Migration {
     const states = await this.#rolling.awaitHealthy();
     if (ruleCountOf(states) > 0 && (target === "Apache" || remaining(states, target).length > 0))
       this.#ports.print(`Warning: ${RULES_NOTE}`);
-    const rejected = new Map<number, readonly string[]>();
+    const behaviours = new Map<number, Behaviour>();
     // Neither check may block the way back.
     for (const state of target === "Menagerie" ? remaining(states, target) : []) {
       const server = this.#serverOf(state.serverId);
       if (server.commands.check !== "") await this.#command(server, "check");
-      rejected.set(server.id, await this.#rejectedBy(server));
+      behaviours.set(server.id, await this.#behaviourOf(server));
     }
     if (hasResumed) await this.#ports.sleep(settleMs);
     const change = async (state: ServerReport, left: number): Promise<void> => {
       const server = this.#serverOf(state.serverId);
       this.#ports.print(`Replacing server ${server.id} (${state.role}). Servers left after it: ${left - 1}.`);
       if (state.role === "leader") this.#ports.print(LEADER_CHANGE[programOf(state)]);
-      await this.#replace(server, programOf(state), rejected.get(server.id));
+      await this.#replace(server, programOf(state), behaviours.get(server.id) ?? {});
     };
     return this.#rolling.run(
       { isPending: (state) => programOf(state) !== target, change },
@@ -101,8 +109,8 @@ export class Migration {
     const state = this.#stateOf(server, states);
     // A server that does not answer may still be loading its data, so it is stopped too.
     const running = isServing(state) ? programOf(state) : step.program;
-    if (isServing(state) && running === this.#options.target) await this.#finish(server, step.rejected);
-    else await this.#replace(server, running, step.rejected);
+    if (isServing(state) && running === this.#options.target) await this.#finish(server, step);
+    else await this.#replace(server, running, step);
     return true;
   }
 
@@ -123,23 +131,57 @@ export class Migration {
     return { ...own, serverId: own.serverId ?? id, membership, numbers };
   }
 
-  async #rejectedBy({ id, address }: PlannedServer): Promise<readonly string[]> {
-    let rejected: readonly string[] = [];
-    await this.#rolling.until(`server ${id} shows which clients it admits`, async () => {
+  async #behaviourOf({ id, address }: PlannedServer): Promise<Behaviour> {
+    let behaviour: Behaviour = {};
+    await this.#rolling.until(`server ${id} shows its settings and which clients it admits`, async () => {
       try {
-        rejected = await this.#ports.rejectedClients(address);
+        const rejected = await this.#ports.rejectedClients(address);
+        behaviour = { rejected, settings: withoutSecrets(await this.#ports.readSettings(address)) };
         return [];
       } catch (error) {
         return [(error as Error).message];
       }
     });
-    return rejected;
+    return behaviour;
   }
 
-  /** A server that has lost a security setting is open to anybody, so it is stopped at once. */
-  async #checkAdmission(server: PlannedServer, before: readonly string[]): Promise<void> {
-    if (this.#options.target !== "Menagerie" || before.length === 0) return;
-    const now = await this.#rejectedBy(server);
+  /** A server that has lost a setting can be open to anybody, or reject what the others commit, so it is stopped at once. */
+  async #checkBehaviour(server: PlannedServer, before: Behaviour): Promise<void> {
+    if (this.#options.target !== "Menagerie") return;
+    const now = await this.#behaviourOf(server);
+    await this.#checkAdmission(server, before.rejected ?? [], now.rejected ?? []);
+    await this.#checkSettings(server, before.settings ?? UNREAD, now.settings ?? UNREAD);
+  }
+
+  async #checkSettings(
+    server: PlannedServer,
+    before: EffectiveSettings,
+    now: EffectiveSettings,
+  ): Promise<void> {
+    const { changes, unverified } = compareSettings(before, now, this.#plan.accepted);
+    const { print } = this.#ports;
+    if (!before.hasProperties)
+      print(
+        `  Warning: most settings of server ${server.id} were not compared, because Apache's AdminServer was not read. That needs --admin in the plan.`,
+      );
+    if (unverified.length > 0)
+      print(
+        `  Warning: these settings were not compared, because server ${server.id} does not report them without admin.enableServer=true: ${unverified.join(", ")}.`,
+      );
+    for (const { text } of changes) print(`  ${text}`);
+    const lost = changes.filter(({ isLoss }) => isLoss).map(({ key }) => key);
+    if (lost.length === 0) return;
+    await this.#command(server, "stopMenagerie");
+    throw new RolloutStoppedError(
+      `Server ${server.id} does not have Apache's ${lost.join(", ")}. It was stopped again. ${RESTORE_ADVICE} If a change is intended, add its key to "accepted" in plan.json.`,
+    );
+  }
+
+  async #checkAdmission(
+    server: PlannedServer,
+    before: readonly string[],
+    now: readonly string[],
+  ): Promise<void> {
     const admitted = before.find((kind) => !now.includes(kind));
     if (admitted === undefined) return;
     const finding = `Server ${server.id} admits a client ${admitted}, which Apache rejected.`;
@@ -150,14 +192,14 @@ export class Migration {
     );
   }
 
-  async #replace(server: PlannedServer, running: Program, rejected: OpenStep["rejected"]): Promise<void> {
+  async #replace(server: PlannedServer, running: Program, before: Behaviour): Promise<void> {
     const { target } = this.#options;
-    await this.#ports.writeStep({ id: server.id, program: running, rejected });
+    await this.#ports.writeStep({ ...before, id: server.id, program: running });
     await this.#command(server, `stop${running}`);
     await this.#awaitDown(server, running);
-    await this.#ports.writeStep({ id: server.id, program: target, rejected });
+    await this.#ports.writeStep({ ...before, id: server.id, program: target });
     await this.#command(server, `start${target}`);
-    await this.#finish(server, rejected);
+    await this.#finish(server, before);
   }
 
   /**
@@ -178,9 +220,9 @@ export class Migration {
     });
   }
 
-  async #finish(server: PlannedServer, rejected: readonly string[] = []): Promise<void> {
+  async #finish(server: PlannedServer, before: Behaviour): Promise<void> {
     await this.#awaitMember(server);
-    await this.#checkAdmission(server, rejected);
+    await this.#checkBehaviour(server, before);
     const state = this.#stateOf(server, await this.#rolling.awaitHealthy());
     if (programOf(state) !== this.#options.target)
       throw new RolloutStoppedError(

@@ -44,6 +44,7 @@ export class PlanDirectory {
       step === null ||
       (Number.isInteger(step.id) &&
         Array.isArray(step.rejected ?? []) &&
+        (step.settings === undefined || step.settings?.values instanceof Object) &&
         ["Apache", "Menagerie"].includes(step.program))
     )
       return step;
@@ -85,12 +86,14 @@ function shapeProblem({
   format,
   membership,
   servers,
+  accepted = [],
   admin = "",
   clientConfiguration = "",
 }: Plan): string | undefined {
   if (format !== 1) return "this release reads only plans of format 1";
   for (const [key, value] of Object.entries({ membership, admin, clientConfiguration }))
     if (typeof value !== "string") return `${key} must be a string`;
+  if (!Array.isArray(accepted)) return "accepted must be a list of keys";
   if (!Array.isArray(servers) || servers.length === 0) return "servers must be a list of the members";
   for (const [at, server] of servers.entries()) {
     if (!Number.isInteger(server?.id) || typeof server.address !== "string")

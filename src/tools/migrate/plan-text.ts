@@ -10,6 +10,7 @@ const HEALTHY = [
   "There is one leader, it counts all voters in sync, and the membership is unchanged.",
   "No member has a digest mismatch.",
   "A replaced server rejects clients without a login or a certificate, if Apache did.",
+  "A replaced server reports the settings that Apache reported.",
 ];
 
 /** The plan as lines that an operator can review, or follow by hand. */

@@ -1,3 +1,5 @@
+import type { EffectiveSettings } from "./effective-settings.ts";
+
 /** The two programs that can run on a member's data directory. */
 export type Program = "Apache" | "Menagerie";
 
@@ -29,6 +31,8 @@ export interface Plan {
   /** The members and their roles when the plan was made. A run rejects any other membership. */
   readonly membership: string;
   readonly servers: readonly PlannedServer[];
+  /** The keys of the settings that may change. */
+  readonly accepted?: readonly string[];
   /** The value of `--admin`. */
   readonly admin?: string | undefined;
   /** The absolute path of `--client-configuration`. */
@@ -42,6 +46,8 @@ export interface OpenStep {
   readonly program: Program;
   /** The kinds of client that Apache rejected there, which its successor must reject too. */
   readonly rejected?: readonly string[] | undefined;
+  /** The settings that Apache had there, without secrets. */
+  readonly settings?: EffectiveSettings | undefined;
 }
 
 /** The reasons why the commands of a plan must not be run. */

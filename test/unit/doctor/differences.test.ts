@@ -69,6 +69,7 @@ async function verdicts(files: Files, accept: string[] = []) {
   const plan = makePlan({
     states,
     observed: [],
+    settings: [],
     files: [await setupIn(file)],
     templates: TEMPLATES,
     accepted: accept,
@@ -95,11 +96,11 @@ const CASES: readonly (readonly [id: string, impact: Impact, files: Files])[] = 
   ["login-module", "breaks", jaas("com.example.LdapLoginModule required")],
   ["admin-callers", "breaks", { cfg: BACKUP_JOB }],
   ["admin-server-off", "breaks", { cfg: "admin.snapshot.enabled=true" }],
-  ["directional-stores", "breaks", { cfg: "ssl.quorum.client.keyStore.location=DIR/client.p12" }],
+  ["fips-mode", "breaks", jaas('DigestLoginModule required user_a="b"', "fips-mode=true")],
+  ["jvm-lookups", "breaks", flags("-Djava.security.krb5.kdc=kdc.test")],
   ["certificate-without-name", "breaks", quorumTls(["192.0.2.1"])],
   ["constrained-authority", "breaks", issued({ days: EXPIRED, extensions: [EXTENSIONS.onlyExampleNames] })],
   ["weak-certificate", LOADS_SHA1_CERTIFICATE ? "breaks" : "refused", issued({}, { hash: "sha1" })],
-  ["metrics-port-shared", "breaks", { cfg: "metricsProvider.httpPort=7000\nmetricsProvider.httpsPort=7000" }],
   ["auth-to-local", "refused", flags("-Dzookeeper.security.auth_to_local=RULE:[1:\\$1](\\\\X)s/a/b/")],
   ["invalid-value", "refused", flags("-Dzookeeper.snapCount=many")],
   ["java-provider", "refused", { ...quorumTls(["zk1"]), "key.pem": "no key" }],
@@ -253,6 +254,7 @@ describe("check, doctor and migrate plan", () => {
     });
     const observed = [{ ...details, before: details, seconds: 1 }];
     const { blockers } = makePlan({
+      settings: [],
       states: new ModelEnsemble().states(),
       observed,
       files: [],
@@ -270,4 +272,21 @@ it.each([
   ["A=$(touch never)/x", `${UNKNOWN}/x`],
 ])("reads the assignments in %j", (text, value) => {
   expect(applyAssignments(text, { B: "b" }).A).toBe(value);
+});
+
+it("accepts certificates with one usage in separate stores, and the names of former differences", async () => {
+  const [servers, dialers] = [buildCa("Servers"), buildCa("Dialers")];
+  const files = {
+    ...quorumTls(
+      [],
+      `${members("zk")}ssl.quorum.client.keyStore.location=DIR/client.pem\nssl.quorum.server.trustStore.location=DIR/dialers.pem`,
+    ),
+    "key.pem": build("zk1", { issuer: servers, host: "zk1", extensions: [EXTENSIONS.serverAuth] }).store,
+    "trust.pem": servers.pem,
+    "client.pem": build("zk1", { issuer: dialers, host: "zk1" }).store,
+    "dialers.pem": dialers.pem,
+  };
+  const { codes, texts } = await verdicts(files, ["directional-stores", "metrics-port-shared"]);
+  expect(codes, texts.join()).toEqual([0, 0, 0]);
+  expect((await verdicts({ ...files, "dialers.pem": servers.pem })).texts[0]).toContain("rejects a peer");
 });

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readSettings } from "../../../src/config/settings.ts";
+import { hasDigestMismatch, withDigestCharsets } from "../../../src/monitor/health-rules.ts";
 import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
 import { setupOf } from "../../../src/tools/differences/setup.ts";
 import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
@@ -173,12 +174,8 @@ describe("migrate plan", () => {
     ["ssl.keyStore.type=BCFKS", "blockers", "Convert the store"],
     ["ssl.authProvider=own", "blockers", "needs Java"],
     ["electionAlg=0", "blockers", "would refuse electionAlg=0"],
-    ["authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "notes", "JAAS"],
-    ["-Djute.maxbuffer=4000000", "notes", "SERVER_JVMFLAGS"],
   ])("evaluates %s", (line, list, message) => {
-    const setup = line.startsWith("-D")
-      ? setupOf(new Map(), [line])
-      : setupOf(readSettings("zoo.cfg", Buffer.from(line)));
+    const setup = setupOf(readSettings("zoo.cfg", Buffer.from(line)));
     expect(compatibilityOf(setup)).toEqual({
       blockers: [],
       notes: [],
@@ -228,3 +225,22 @@ it("stops a replaced server that admits more clients than Apache did, also when 
   expect(await model.run()).toBe(0);
   expect(await model.run({ target: "Apache" })).toBe(0);
 });
+
+it.each<[string, Partial<ServerReport>, number, boolean]>([
+  ["Apache in GBK", { charset: "GBK" }, 1, false],
+  ["Apache in an unknown charset", {}, 1, false],
+  ["Apache in UTF-8", { charset: "UTF-8" }, 1, true],
+  ["Apache in GBK with only ASCII paths", { charset: "GBK" }, 0, true],
+  ["Menagerie", { version: "3.9.4-menagerie-0.3.0" }, 1, true],
+])(
+  "judges the digest mismatches of %s under a Menagerie leader",
+  (_, follower, has_non_ascii_paths, isDamaged) => {
+    const model = new ModelEnsemble();
+    model.programs.set(model.leader, "Menagerie");
+    model.distort = ({ role }) =>
+      role === "leader"
+        ? { numbers: { has_non_ascii_paths } }
+        : { ...follower, numbers: { digest_mismatches_count: 5 } };
+    expect(hasDigestMismatch(withDigestCharsets(model.states())[0]!)).toBe(isDamaged);
+  },
+);

@@ -1,4 +1,5 @@
 import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
+import type { EffectiveSettings } from "../../../src/tools/migrate/effective-settings.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import { Migration, type RunOptions } from "../../../src/tools/migrate/migration.ts";
 import type { OpenStep, Program } from "../../../src/tools/migrate/plan.ts";
@@ -25,6 +26,12 @@ export class ModelEnsemble {
   readonly commands: string[] = [];
   /** The kinds of client that each program rejects. */
   readonly rejected: Record<Program, string[]> = { Apache: [], Menagerie: [] };
+  readonly settings: Record<Program, EffectiveSettings> = {
+    Apache: { values: {}, hasProperties: true },
+    Menagerie: { values: {}, hasProperties: true },
+  };
+  /** What a migration has printed and saved. */
+  readonly written: string[] = [];
   leader = 2;
   /** Changes what a server reports. */
   distort = (_state: ServerReport): Partial<ServerReport> | false => false;
@@ -40,7 +47,7 @@ export class ModelEnsemble {
   readonly plan = this.assess().plan;
 
   assess(templates = TEMPLATES, states = this.states()) {
-    return makePlan({ states, observed: [], files: [], templates });
+    return makePlan({ states, observed: [], settings: [], files: [], templates });
   }
 
   states(): ServerReport[] {
@@ -58,14 +65,15 @@ export class ModelEnsemble {
       {
         read: () => act(() => this.states()),
         execute: (command) => act(() => this.#execute(command)),
-        writeStep: (step) => act(() => void (this.#step = step)),
+        writeStep: (step) => act(() => void this.written.push(JSON.stringify((this.#step = step)))),
         readStep: async () => this.#step,
         probe: this.probe,
         lock: this.lock,
         rejectedClients: async (address) => this.rejected[this.programs.get(Number(address[2]))!],
+        readSettings: async (address) => this.settings[this.programs.get(Number(address[2]))!],
         elapsedMs: () => this.#nowMs,
         sleep: async (ms) => void (this.#nowMs += ms),
-        print: () => {},
+        print: (line) => void this.written.push(line),
       },
     ).run();
   }

@@ -70,6 +70,16 @@ export const jmxPort = detector("jmx-port", "breaks", (setup) => {
   );
 });
 
+/** Properties without which a member may not find its KDC or its peers. */
+export const jvmLookups = detector("jvm-lookups", "breaks", (setup) => [
+  ...matching(setup, /^java\.security\.krb5\.(realm|kdc)=./).map(
+    (line) => `${line} needs Java. Put the realm and its KDC into krb5.conf.`,
+  ),
+  ...matching(setup, /^jdk\.net\.hosts\.file=./).map(
+    (line) => `${line} needs Java. Put its entries into /etc/hosts.`,
+  ),
+]);
+
 /** Settings that another start script would apply. */
 export const ignoredFlags = detector("ignored-flags", "breaks", ({ ignored }) => ignored);
 

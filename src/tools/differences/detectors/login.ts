@@ -1,4 +1,4 @@
-import { detector, matching, rejectionText } from "../difference.ts";
+import { type Detector, detector, matching, rejectionText } from "../difference.ts";
 
 /** Rules whose Java patterns cannot be translated. */
 export const principalRules = detector("auth-to-local", "refused", ({ invalidValues }) =>
@@ -56,3 +56,15 @@ export const quorumLoginOptional = detector(
     matching(setup, /^quorum\.auth\.serverRequireSasl=true$/i).length === 0 &&
     matching(setup, /^quorum\.auth\.enableSasl=true$/i)[0],
 );
+
+/** In FIPS mode, recent releases of Apache reject every DIGEST-MD5 login. */
+export const fipsMode: Detector = {
+  id: "fips-mode",
+  find: (setup) =>
+    matching(setup, /^fips-mode=true$/i).map((line) => {
+      const [name] = [...setup.logins].find(([, { users }]) => users.size > 0) ?? [];
+      if (name === undefined) return { impact: "note", text: line };
+      const text = `${line} makes Apache reject the users of the JAAS section ${name}, and Menagerie admits them. Remove those users, or set fips-mode=false.`;
+      return { impact: "breaks", text };
+    }),
+};

@@ -39,13 +39,3 @@ export const epochLimit = detector(
     epoch >= EPOCH_MAX &&
     `Menagerie supports epochs up to ${EPOCH_MAX}. Export the tree into a new ensemble instead.`,
 );
-
-/** Prometheus over HTTP and HTTPS on the same port. */
-export const metricsPortShared = detector("metrics-port-shared", "breaks", ({ values }) => {
-  const port = values.get("metricsProvider.httpPort");
-  return (
-    Number(port) > 0 &&
-    port === values.get("metricsProvider.httpsPort") &&
-    `metricsProvider.httpPort and httpsPort are both ${port}. Give each a port of its own.`
-  );
-});

@@ -36,13 +36,6 @@ export const onlineRevocation = detector("online-revocation", "refused", ({ stor
   }),
 );
 
-/** Separate stores for the two directions of a connection. */
-export const directionalStores = detector("directional-stores", "breaks", (setup) =>
-  matching(setup, /^ssl\.(quorum\.)?(client|server)\.(key|trust)Store\.location=./).map(
-    (line) => `${line} is not read. Use one key store and one trust store for both directions.`,
-  ),
-);
-
 /** A quorum certificate without names, while all members are dialed by name. */
 export const addressOnlyCertificate = detector("certificate-without-name", "breaks", (setup) =>
   quorumCertificates(setup).map(
@@ -80,6 +73,8 @@ function quorumCertificates({ stores, memberHosts }: Setup) {
   return stores.flatMap(({ name, isForQuorum, settings, chain: [own] }) => {
     if (!isForQuorum || !settings.verifiesServerName || own === undefined || memberHosts.length === 0)
       return [];
+    // Nobody dials the certificate of a separate client key store.
+    if (name === settings.clientKeyStoreLocation) return [];
     const names = certificateNames(own);
     return { name, settings, names, hosts: certificateHosts(names) };
   });

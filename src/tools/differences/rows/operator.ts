@@ -1,6 +1,6 @@
 import { adminCommand, adminServerOff } from "../detectors/admin.ts";
 import { ignoredFlags, jmxExporter, jmxPort, jvmOptions } from "../detectors/java.ts";
-import { byteOrderMark, invalidValue, metricsPortShared, propertyInFile } from "../detectors/settings.ts";
+import { byteOrderMark, invalidValue, propertyInFile } from "../detectors/settings.ts";
 import { type Difference, whenRejected, whenSet } from "../difference.ts";
 
 /** The differences for the operator. */
@@ -99,11 +99,5 @@ export const OPERATOR_ROWS: readonly Difference[] = [
     menagerie: "opens no port",
     why: "there is no JVM",
     check: jmxPort,
-  },
-  {
-    case: "`metricsProvider.httpPort` equal to `httpsPort`",
-    apache: "the development line after 3.9 serves both on one port",
-    menagerie: "needs two ports",
-    check: metricsPortShared,
   },
 ];

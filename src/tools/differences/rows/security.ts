@@ -1,10 +1,9 @@
 import { adminCallers } from "../detectors/admin.ts";
-import { javaClass, javaProvider, loginModule } from "../detectors/java.ts";
-import { jaasUrl, jaasVariable, principalRules, ticketCache } from "../detectors/login.ts";
+import { javaClass, javaProvider, jvmLookups, loginModule } from "../detectors/java.ts";
+import { fipsMode, jaasUrl, jaasVariable, principalRules, ticketCache } from "../detectors/login.ts";
 import {
   addressOnlyCertificate,
   constrainedAuthority,
-  directionalStores,
   nameOnlyCertificate,
   onlineRevocation,
   weakCertificate,
@@ -80,8 +79,8 @@ export const SECURITY_ROWS: readonly Difference[] = [
     case: "`fips-mode`",
     apache: "limits protocols, logins and host name checks",
     menagerie: "no effect",
-    why: "Node's `--enable-fips` selects the algorithms",
-    check: whenSet("fips-mode", /^fips-mode=true$/i),
+    why: "Node's `--enable-fips` selects the algorithms; enforcing the option would lock out the DIGEST-MD5 clients that earlier releases admit",
+    check: fipsMode,
   },
   {
     case: "BCFKS stores; an `ssl.authProvider` other than `x509`",
@@ -142,9 +141,10 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: loginModule,
   },
   {
-    case: "separate stores for each direction (`ssl.quorum.client.keyStore.*` and the like)",
-    apache: "read by the development line after 3.9",
-    menagerie: "not read; one key store serves both directions",
-    check: directionalStores,
+    case: "`java.security.krb5.realm`, `java.security.krb5.kdc`, `jdk.net.hosts.file`",
+    apache: "the JVM uses them to find the KDC and the other members",
+    menagerie: "ignored; krb5.conf and the system's resolver apply",
+    why: "there is no JVM",
+    check: jvmLookups,
   },
 ];
