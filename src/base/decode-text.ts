@@ -48,6 +48,8 @@ export function lineCount(text: string): number {
 
 /** Decodes a byte stream like {@link decodeFile}, and returns each line as soon as it is complete. */
 export class TextLines {
+  /** Whether a line so far was neither UTF-8 nor UTF-16. */
+  isGuessed = false;
   /** Bytes not decoded yet: everything until the first line ending arrives, then at most half a UTF-16 code unit. */
   #bytes: Buffer = Buffer.alloc(0);
   #isRecognized = false;
@@ -89,6 +91,7 @@ export class TextLines {
   }
 
   #decoded(line: string): string {
+    this.isGuessed ||= this.#utf16 === undefined && !isUtf8(Buffer.from(line, "latin1"));
     return withoutMarks(this.#utf16 === undefined ? decodeMixed(line) : line);
   }
 }

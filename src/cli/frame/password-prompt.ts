@@ -2,12 +2,14 @@ import { createInterface } from "node:readline";
 import { PassThrough, type Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { Secret } from "../../base/secret.ts";
+import { garbledInputError } from "./input-encoding.ts";
 
 /**
  * Reads a new password. On a terminal the user types it twice, without echo. From any other input, the first line is
  * used.
  * @param prompt the text that is printed with `write`
  * @returns the password, or undefined after Ctrl-C, at the end of the input, or if it is empty or the entries differ
+ * @throws CliError if it is not UTF-8
  */
 export async function promptNewPassword(
   input: Readable & { readonly isTTY?: boolean },
@@ -16,7 +18,7 @@ export async function promptNewPassword(
 ): Promise<Secret | undefined> {
   if (input.isTTY !== true) {
     const [line = ""] = (await text(input)).split(/\r\n|\r|\n/, 1);
-    return line === "" ? undefined : new Secret(line);
+    return line === "" ? undefined : secretOf(line);
   }
   // readline echoes what is typed to its output, so give it a stream that discards everything.
   const reader = createInterface({
@@ -42,7 +44,13 @@ export async function promptNewPassword(
   }
   const [first, second] = lines;
   if (first === undefined || first === "") return undefined;
-  if (first === second) return new Secret(first);
+  if (first === second) return secretOf(first);
   if (second !== undefined) write("The passwords do not match.\n");
   return undefined;
+}
+
+function secretOf(password: string): Secret {
+  const error = garbledInputError(password);
+  if (error !== undefined) throw error;
+  return new Secret(password);
 }

@@ -11,6 +11,7 @@ import {
   type ProgramContext,
   takesValue,
 } from "./definition.ts";
+import { checkArguments } from "./input-encoding.ts";
 
 /** Parses a command line of `program`, runs its command, and resolves with the exit code. */
 export async function runCommandLine(
@@ -30,6 +31,7 @@ export async function runCommandLine(
     const wantsHelp = /^(-h|--help)$/.test(rest[0] ?? "") && !context.variables.ZOOSCRIPT;
     if (command.emulatesApache && !wantsHelp)
       return await command.run!({ ...context, args: rest, trailing: [], flags: {} as never });
+    checkArguments(rest, context.variables, context.output.err);
     const meant = command.subcommands?.find(({ suggestedFor }) => suggestedFor?.includes(rest[0] ?? ""));
     if (meant !== undefined)
       throw new CliError(`error: unknown command '${rest[0]}'\n(Did you mean ${meant.name}?)`);

@@ -2,6 +2,7 @@ import { TextLines } from "../../base/decode-text.ts";
 import { connectLazily } from "../../client/connect.ts";
 import type { ConnectOptions } from "../../client/options.ts";
 import { CliExit } from "../frame/cli-error.ts";
+import { checkArguments, encodingWarning, GUESS_WARNING } from "../frame/input-encoding.ts";
 import { terminalPrompt } from "../frame/terminal-prompt.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { type Output, plainConsole, processOutput } from "../print/output.ts";
@@ -51,6 +52,7 @@ export async function runZkCli(
 ): Promise<number> {
   const parsed = readArguments(args);
   try {
+    checkArguments(args, variables, streams.output.err);
     if (!parsed.isHelp) return await runShell(parsed, variables, streams, access);
     streams.output.out(helpText());
     return CliExit.ok;
@@ -101,7 +103,7 @@ async function runShell(
     const { Terminal } = await import("./terminal/interactive.ts");
     return new Terminal(base, variables).run(parsed.waitsForConnection);
   }
-  return runPiped(base, parsed.waitsForConnection, streams);
+  return runPiped(base, parsed.waitsForConnection, streams, variables);
 }
 
 /** Runs one command whose arguments the system shell has already split. Ctrl-C aborts it and closes the session. */
@@ -126,13 +128,20 @@ async function runPiped(
   options: ShellOptions,
   waitsForConnection: boolean,
   { input, output }: ShellStreams,
+  variables: Variables,
 ): Promise<number> {
   const shell = new Shell(options);
   if (!options.isJson) output.out("Welcome to ZooKeeper!\nJLine support is disabled\n");
   shell.start();
   try {
     if (waitsForConnection) await shell.awaitConnection();
-    for await (const line of linesOf(input)) {
+    const lines = new TextLines();
+    let warning: string | undefined;
+    for await (const line of linesOf(input, lines)) {
+      if (warning === undefined) {
+        warning = lines.isGuessed ? GUESS_WARNING : encodingWarning(line, variables);
+        if (warning !== undefined) output.err(`${warning}\n`);
+      }
       // Apache treats a whitespace-only line as an unknown command. Skip it, because it looks empty in a file.
       if (line.trim() !== "") await shell.line(line);
       if (shell.hasQuit) break;
@@ -143,8 +152,7 @@ async function runPiped(
   return shell.exitCode;
 }
 
-async function* linesOf(input: NodeJS.ReadableStream): AsyncGenerator<string> {
-  const lines = new TextLines();
+async function* linesOf(input: NodeJS.ReadableStream, lines: TextLines): AsyncGenerator<string> {
   for await (const piece of input) yield* lines.push(Buffer.from(piece));
   yield* lines.end();
 }

@@ -1,0 +1,49 @@
+import { isUtf8 } from "node:buffer";
+import { readFileSync } from "node:fs";
+import type { Variables } from "../installation/script-environment.ts";
+import { CliError } from "./cli-error.ts";
+
+/** Node.js puts it in place of bytes that are not UTF-8, in arguments and in lines from a terminal. */
+const REPLACEMENT = "\ufffd";
+const ADVICE = "Use a UTF-8 terminal and locale, or convert the text with iconv.";
+
+/** For piped text whose encoding had to be guessed. */
+export const GUESS_WARNING = `Warning: the input is not UTF-8, and is read as Windows-1252. ${ADVICE}`;
+
+/** The error for typed text that has lost bytes, or undefined. */
+export function garbledInputError(text: string): CliError | undefined {
+  return text.includes(REPLACEMENT)
+    ? new CliError(`The input is not UTF-8, so nothing was done. ${ADVICE}`)
+    : undefined;
+}
+
+/** A warning for text that may be misread. Short words in charsets such as GBK can happen to be valid UTF-8. */
+export function encodingWarning(text: string, { LC_ALL, LC_CTYPE, LANG }: Variables): string | undefined {
+  if (text.includes(REPLACEMENT))
+    return `Warning: the input contains U+FFFD, which replaces bytes that are not UTF-8. ${ADVICE}`;
+  const charset = /\.([\w-]+)/.exec(LC_ALL || LC_CTYPE || LANG || "")?.[1];
+  if (charset === undefined || /^utf-?8$/i.test(charset) || !/[^\0-\x7f]/.test(text)) return undefined;
+  return `Warning: the input is read as UTF-8, although the locale's charset is ${charset}. ${ADVICE}`;
+}
+
+/** Warns of arguments that may be misread. @throws CliError if they have certainly lost bytes */
+export function checkArguments(
+  args: readonly string[],
+  variables: Variables,
+  write: (text: string) => void,
+): void {
+  const text = args.join(" ");
+  const error = garbledInputError(text);
+  if (error !== undefined && hasInvalidCommandLine()) throw error;
+  const warning = encodingWarning(text, variables);
+  if (warning !== undefined) write(`${warning}\n`);
+}
+
+/** Only Linux shows the original bytes, which tell lost bytes from a U+FFFD that the caller means. */
+function hasInvalidCommandLine(): boolean {
+  try {
+    return !isUtf8(readFileSync("/proc/self/cmdline"));
+  } catch {
+    return false;
+  }
+}
