@@ -32,7 +32,8 @@ it("docs/guides/testing.md shows the current example tests", async () => {
   const vitest = withSection(subject, "vitest", code("ts", "registration.test.ts"));
   const ensemble = withSection(vitest, "ensemble", code("ts", "failover.test.ts"));
   const nodeTest = withSection(ensemble, "node-test", code("js", "registration.node-test.mjs"));
-  await expect(nodeTest).toMatchFileSnapshot(docsPath("guides/testing.md"));
+  const junit = withSection(nodeTest, "junit", code("java", "MenagerieTest.java"));
+  await expect(junit).toMatchFileSnapshot(docsPath("guides/testing.md"));
 });
 
 it("the node:test example passes under node --test", async () => {
