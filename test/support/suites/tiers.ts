@@ -44,6 +44,7 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "interop/client-library/apache", // interop/client-library/apache-3.9
     "interop/client-visible/random", // interop/differential
     "interop/clients/kazoo-suite", // interop/clients/kazoo, interop/recipes
+    "interop/doctor/migrate-charsets", // interop/doctor/migrate, interop/data-directory/charsets
     "interop/ensemble/rolling-replacement", // interop/doctor/migrate
     "interop/examples", // docs/examples
     "interop/feed/under-faults", // simulation/feed, interop/feed/real-callers
