@@ -28,14 +28,14 @@ export const requestsOptions = {
   /** A multiRead with more reads fails with BADARGUMENTS. 0 means no limit; Apache's default is 1000. */
   multiReadOpsMax: passThrough({
     key: "multiRead.maxOps",
-    type: integer("reads"),
+    type: integer("reads", { floor: 0 }),
     default: 0,
     since: "3.9.7",
   }),
   /** A multiRead that returns more data and names fails with BADARGUMENTS. No value raises the limit of 64 MiB. */
   multiReadBytesMax: passThrough({
     key: "multiRead.maxResponseBytes",
-    type: integer("bytes", { bits: 64 }),
+    type: integer("bytes", { floor: 0, bits: 64 }),
     default: 0,
     defaultText: "0 (off)",
     since: "3.9.7",

@@ -30,6 +30,8 @@ export const HIDDEN = "***";
 export const SHARED_OPTIONS: ReadonlyMap<string, Option<unknown>> = new Map(
   allOptions()
     .filter(({ effect, since }) => effect.kind === "now" && !since.startsWith("Menagerie"))
+    // The server line decides the role, and the membership has its own check.
+    .filter(({ key }) => key !== "peerType")
     .map((option) => [option.key, option]),
 );
 

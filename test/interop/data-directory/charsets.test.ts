@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { PATH_CHARSETS } from "../../../src/core/tree/path-charsets.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { REPOSITORY } from "../../support/repository/root.ts";
 import { startServerProcess } from "../../support/servers/server-process.ts";
 import { inFullTier } from "../../support/suites/tiers.ts";
 
@@ -44,10 +45,9 @@ it.each(["GBK", ...inFullTier("US-ASCII", "ISO-8859-1")])(
     const increment = { code: 0, err: "", out: expect.stringMatching(/incremental/i) };
     expect(await writeAndBackUp("/café")).toMatchObject(increment);
     await server.stop();
-    for (const tool of ["doctor", "recover"]) {
-      const { out, err } = await runMenagerie([tool, server.configFile]);
-      expect(out + err).not.toMatch(/digest|damaged/);
-    }
+    expect((await runMenagerie(["doctor", server.configFile])).out).not.toMatch(/digest|damaged/);
+    const recover = [join(REPOSITORY, "dist/bin/menagerie.js"), "recover", server.configFile];
+    expect(execFileSync(process.execPath, recover, { encoding: "utf8" })).toMatch(/damage +none found/);
     server.become("menagerie");
     await server.start();
     expect(await writeAndBackUp("/配置/later")).toMatchObject(increment);

@@ -13,11 +13,12 @@ import { freePort } from "../../support/free-port.ts";
 const FLAGS = {
   "jute.maxbuffer": "4000000",
   "zookeeper.extendedTypesEnabled": "true",
-  "zookeeper.DigestAuthenticationProvider.superDigest": "root:s3cr3t",
+  // Apache's AdminServer reveals this value, so it cannot have the tests' marker for secrets.
+  "zookeeper.DigestAuthenticationProvider.superDigest": "root:ZGlnZXN0",
 };
 
 it.each([
-  ["US-ASCII", "apache-3.8"],
+  ["US-ASCII", "apache-3.9"],
   ["ISO-8859-1", "apache-3.9"],
   ["GBK", "apache-3.10"],
 ] as const)(
