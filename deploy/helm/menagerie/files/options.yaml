@@ -126,6 +126,7 @@ kerberos.canonicalizeHostNames: {}
 kerberos.minReLoginTimeMs: {}
 kerberos.removeHostFromPrincipal: {}
 kerberos.removeRealmFromPrincipal: {}
+kerberos.shutdownTimeoutMs: {}
 kinit: {}
 largeRequestMaxBytes: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":1,"max":2147483647,"allowed":"a whole number (1 or more bytes)"}
 largeRequestThreshold: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":-2147483648,"max":2147483647,"allowed":"a whole number (-1 or more bytes)"}
@@ -196,6 +197,8 @@ minSessionTimeout: {"pattern":"^([+-]?[0-9]+)$","min":-1,"max":2147483647,"allow
 multiAddress.enabled: {"pattern":"(?i)^(true|false)$","allowed":"true or false"}
 multiAddress.reachabilityCheckEnabled: {"pattern":"(?i)^(true|false)$","allowed":"true or false"}
 multiAddress.reachabilityCheckTimeoutMs: {"pattern":"^([+-]?[0-9]+)$","min":1,"max":2147483647,"allowed":"a whole number (1 or more ms)"}
+multiRead.maxOps: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":-2147483648,"max":2147483647,"allowed":"a whole number (0 or more reads)"}
+multiRead.maxResponseBytes: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":-9007199254740991,"max":9007199254740991,"allowed":"a whole number (0 or more bytes)"}
 netty.advancedFlowControl.enabled: {}
 netty.server.earlyDropSecureConnectionHandshakes: {}
 netty.server.outstandingHandshake.limit: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":-2147483648,"max":2147483647,"allowed":"a whole number (-1 or more handshakes)"}
@@ -268,6 +271,10 @@ ssl.allowReverseDnsLookup: {}
 ssl.allowWeakCertificates: {}
 ssl.authProvider: {}
 ssl.ciphersuites: {}
+ssl.client.keyStore.location: {}
+ssl.client.keyStore.password: {}
+ssl.client.keyStore.passwordPath: {}
+ssl.client.keyStore.type: {"pattern":"(?i)^(jks|pem|pkcs12|bcfks)?$","allowed":"jks, pem, pkcs12, bcfks"}
 ssl.clientAuth: {"pattern":"(?i)^(none|want|need)?$","allowed":"none, want, need"}
 ssl.clientCertIdSanExtractMatcherGroupIndex: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":0,"max":2147483647,"allowed":"a whole number (0 or more)"}
 ssl.clientCertIdSanExtractRegex: {}
@@ -290,6 +297,10 @@ ssl.protocol: {}
 ssl.quorum.allowReverseDnsLookup: {}
 ssl.quorum.allowWeakCertificates: {}
 ssl.quorum.ciphersuites: {}
+ssl.quorum.client.keyStore.location: {}
+ssl.quorum.client.keyStore.password: {}
+ssl.quorum.client.keyStore.passwordPath: {}
+ssl.quorum.client.keyStore.type: {"pattern":"(?i)^(jks|pem|pkcs12|bcfks)?$","allowed":"jks, pem, pkcs12, bcfks"}
 ssl.quorum.clientAuth: {"pattern":"(?i)^(none|want|need)?$","allowed":"none, want, need"}
 ssl.quorum.clientHostnameVerification: {}
 ssl.quorum.context.supplier.class: {}
@@ -304,10 +315,18 @@ ssl.quorum.keyStore.passwordPath: {}
 ssl.quorum.keyStore.type: {"pattern":"(?i)^(jks|pem|pkcs12|bcfks)?$","allowed":"jks, pem, pkcs12, bcfks"}
 ssl.quorum.ocsp: {}
 ssl.quorum.protocol: {}
+ssl.quorum.server.trustStore.location: {}
+ssl.quorum.server.trustStore.password: {}
+ssl.quorum.server.trustStore.passwordPath: {}
+ssl.quorum.server.trustStore.type: {"pattern":"(?i)^(jks|pem|pkcs12|bcfks)?$","allowed":"jks, pem, pkcs12, bcfks"}
 ssl.quorum.trustStore.location: {}
 ssl.quorum.trustStore.password: {}
 ssl.quorum.trustStore.passwordPath: {}
 ssl.quorum.trustStore.type: {"pattern":"(?i)^(jks|pem|pkcs12|bcfks)?$","allowed":"jks, pem, pkcs12, bcfks"}
+ssl.server.trustStore.location: {}
+ssl.server.trustStore.password: {}
+ssl.server.trustStore.passwordPath: {}
+ssl.server.trustStore.type: {"pattern":"(?i)^(jks|pem|pkcs12|bcfks)?$","allowed":"jks, pem, pkcs12, bcfks"}
 ssl.sslProvider: {}
 ssl.trustStore.location: {}
 ssl.trustStore.password: {}
