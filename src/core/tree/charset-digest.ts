@@ -1,8 +1,8 @@
 import type { Int64 } from "../../protocol/int64.ts";
-import { contentCrcOf, DigestSum } from "./digest.ts";
+import { DigestSum } from "./digest.ts";
 import { IntField } from "./node-rows.ts";
 import { isAsciiPath, PathCharacters, type PathCharset } from "./path-charsets.ts";
-import { rowDigest } from "./row-digest.ts";
+import { rowDataCrc, rowDigest } from "./row-digest.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
@@ -33,8 +33,7 @@ export class CharsetDigest {
     for (const charset of characters.charsets()) {
       const digest = new CharsetDigest(store, charset, byRow.slice());
       digest.sum.set(asciiSum.toInt64());
-      let at = 0;
-      for (const path of store.paths(otherRows)) digest.changed(otherRows[at++]!, path);
+      digest.#addAll(otherRows);
       if (digest.sum.equals(expected)) return digest;
     }
     return undefined;
@@ -51,12 +50,28 @@ export class CharsetDigest {
     const store = this.#store;
     const digest = isAsciiPath(path)
       ? store.rows.int(row, IntField.digest) >>> 0
-      : rowDigest(store, row, path, path.length, contentCrcOf(path, store.data(row), this.#charset));
+      : rowDigest(store, row, path, path.length, rowDataCrc(store, row, this.#charset.crcOf(path)));
     this.#set(row, digest);
   }
 
   removed(row: NodeRef): void {
     this.#set(row, 0);
+  }
+
+  /** Like {@link changed} for each row. Siblings share the CRC of their parent's path, and no other path is built. */
+  #addAll(rows: readonly NodeRef[]): void {
+    const store = this.#store;
+    let [parent, firstPath, prefixCrc] = [NO_NODE as NodeRef, "", 0];
+    for (const row of rows) {
+      if (store.parent(row) !== parent) {
+        parent = store.parent(row);
+        firstPath = store.path(row);
+        prefixCrc = this.#charset.crcOf(firstPath.slice(0, firstPath.lastIndexOf("/") + 1));
+      }
+      const contentCrc = rowDataCrc(store, row, this.#charset.crcOf(store.name(row), prefixCrc));
+      // With the CRC given, the path only tells whether the znode is below /zookeeper.
+      this.#set(row, rowDigest(store, row, firstPath, firstPath.length, contentCrc));
+    }
   }
 
   #set(row: NodeRef, digest: number): void {

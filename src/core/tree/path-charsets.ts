@@ -28,8 +28,8 @@ export class PathCharset {
   }
 
   /** The state of a digest's CRC after `path`. */
-  crcOf(path: string): number {
-    let crc = -1;
+  crcOf(path: string, state = -1): number {
+    let crc = state;
     for (let at = 0; at < path.length; ) {
       let length = 0;
       while (at < path.length && length <= BYTES.length - 4)

@@ -27,8 +27,11 @@ export function rowDigest(
 
 /** Computes {@link import("./digest.ts").contentCrcOf} from the stored data. */
 export function rowContentCrc(store: ZnodeStore, row: NodeRef, path: string, pathEnd: number): number {
-  const { rows, arena } = store;
-  const crc = row === store.root ? -1 : crc32OfText(-1, path, 0, pathEnd);
+  return rowDataCrc(store, row, row === store.root ? -1 : crc32OfText(-1, path, 0, pathEnd));
+}
+
+/** Continues a CRC with the stored data. */
+export function rowDataCrc({ rows, arena }: ZnodeStore, row: NodeRef, crc: number): number {
   const length = rows.int(row, IntField.dataLength);
   if (length <= 0) return crc;
   const ref = rows.fixed(row, IntField.dataRef);
