@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { GUESS_WARNING } from "../../src/cli/frame/input-encoding.ts";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
 import { SAVED } from "../support/repository/saved-text.ts";
@@ -41,9 +42,9 @@ const WAYS = Object.entries(SAVED);
 describe("a script through a pipe", () => {
   const SCRIPT = 'create /é\nset /é "déjà vu"\nget /é\n';
 
-  test.each(WAYS)("%s", async (_name, save) => {
+  test.each(WAYS)("%s", async (name, save) => {
     const { out, err, exitCode } = await run([], [save(SCRIPT)]);
-    expect(err).toBe("Created /é\n");
+    expect(err).toBe(`${name === "ISO-8859-1" ? `${GUESS_WARNING}\n` : ""}Created /é\n`);
     expect(exitCode).toBe(0);
     expect(out).toMatch(/^déjà vu$/m);
     expect(await dataOf("/é")).toBe("déjà vu");
