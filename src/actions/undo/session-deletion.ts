@@ -1,33 +1,82 @@
-import type { HistoryQuery } from "../../protocol/history.ts";
-import { pathAndAncestors } from "../../protocol/path.ts";
+import { shellWord } from "../../base/text.ts";
+import type { ChangeLine, HistoryLine, HistoryQuery, StepLine } from "../../protocol/history.ts";
+import { parentOf, pathAndAncestors } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { SendQuery } from "./last-deletion.ts";
 import type { SubtreeDeletion } from "./subtree-deletion.ts";
+
+type Period = Pick<HistoryQuery, "from" | "to">;
+
+/** The part of a period that an undo reverts. */
+export interface UndoChoice extends Pick<SubtreeDeletion, "notes" | "paths"> {
+  /** Corrects the period's plan for `paths`. */
+  readonly revise?: (plan: AsyncIterable<HistoryLine>) => AsyncIterable<HistoryLine>;
+}
 
 /** Finds what one session has deleted at or below `root` in a period, and the containers that were reaped as a result. */
 export async function sessionDeletion(
   sendQuery: SendQuery,
   root: string,
   session: bigint,
-  period: Pick<HistoryQuery, "from" | "to">,
-): Promise<Pick<HistoryQuery, "from" | "to"> & Pick<SubtreeDeletion, "notes" | "paths">> {
-  const [paths, ancestors, notes] = [new Set<string>(), new Set<string>(), [] as string[]];
+  period: Period,
+): Promise<Period & UndoChoice> {
+  const [deletions, ancestors, notes] = [new Map<string, ChangeLine>(), new Set<string>(), [] as string[]];
+  const query = { queryType: "changes", path: root, depth: -1 } as const;
+  const skipped: HistoryLine[] = [];
   let { from, to } = period;
-  for await (const line of sendQuery({
-    queryType: "changes",
-    path: root,
-    depth: -1,
-    ...period,
-    dataBytesMax: 0,
-  })) {
+  for await (const line of sendQuery({ ...query, ...period, dataBytesMax: 0 })) {
     if (line.type === "note") notes.push(line.text);
     if (line.type !== "change" || line.kind !== "delete") continue;
     if (line.cause === undefined ? BigInt(line.session) !== session : !ancestors.has(line.path)) continue;
-    if (paths.size === 0) from = zxidText((Number(line.zxid) - 1) as Zxid);
+    if (deletions.size === 0) from = zxidText((Number(line.zxid) - 1) as Zxid);
     to = line.zxid;
-    paths.add(line.path);
+    if (!(Number(line.before?.stat.czxid) > Number(from))) deletions.set(line.path, line);
+    else if (line.before!.mode !== "ephemeral") skipped.push(createdMeanwhile(line));
     for (const path of pathAndAncestors(line.path).slice(1)) ancestors.add(path);
   }
-  if (paths.has(root)) for (const path of pathAndAncestors(root)) paths.add(path);
-  return { from, to, paths, notes };
+  // The plan has the values from the start of the period, so newer ones are fetched.
+  const hasNewerValue = ({ before }: ChangeLine): boolean => Number(before?.stat.mzxid) > Number(from);
+  const values = new Map<string, ChangeLine["before"]>();
+  if ([...deletions.values()].some(hasNewerValue))
+    for await (const line of sendQuery({ ...query, from, to }))
+      if (line.type === "change" && line.zxid === deletions.get(line.path)?.zxid && hasNewerValue(line))
+        values.set(line.path, line.before);
+  const paths = new Set([...deletions.keys(), ...(deletions.has(root) ? pathAndAncestors(root) : [])]);
+
+  async function* revise(plan: AsyncIterable<HistoryLine>): AsyncIterable<HistoryLine> {
+    const rejected = new Map<string | undefined, StepLine["op"]>();
+    for await (const line of plan) {
+      if (line.type !== "step") yield line;
+      else if (!rejected.has(line.path)) {
+        const { path, op } = line;
+        const step = { ...line, after: values.get(path) ?? line.after };
+        // The server has planned the step for its parent's old ACL.
+        const isOrphan = ["create", "setACL"].includes(rejected.get(parentOf(path))!);
+        const reason = isOrphan ? "its parent is not restored" : conflictOf(line, step, deletions.get(path));
+        if (reason !== undefined) rejected.set(path, op);
+        yield reason === undefined ? step : { type: "conflict", path, reason };
+      } else rejected.set(line.path, line.op);
+    }
+    yield* skipped;
+  }
+  return { from, to, paths, notes, revise };
+}
+
+/** Why a step would also revert another client's write, or undefined if it would not. */
+function conflictOf(planned: StepLine, revised: StepLine, deletion?: ChangeLine): string | undefined {
+  if (planned.op !== "create") return "it has been created again";
+  if (!deletion?.before) return undefined;
+  const { aversion, mzxid } = deletion.before.stat;
+  return planned.after!.stat.aversion === aversion && revised.after!.stat.mzxid === mzxid
+    ? undefined
+    : `it was changed during the deletion. ${restoreAdvice(deletion)}`;
+}
+
+function createdMeanwhile(deletion: ChangeLine): HistoryLine {
+  const reason = `it was created during the deletion. ${restoreAdvice(deletion)}`;
+  return { type: "skipped", path: deletion.path, reason };
+}
+
+function restoreAdvice({ zxid, path }: ChangeLine): string {
+  return `To restore it afterwards, run \`menagerie undo ${zxid} ${shellWord(path)} --txn\``;
 }

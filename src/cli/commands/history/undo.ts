@@ -1,5 +1,5 @@
 import { listed, PostconditionError } from "../../../actions/action-error.ts";
-import type { SubtreeDeletion } from "../../../actions/undo/subtree-deletion.ts";
+import type { UndoChoice } from "../../../actions/undo/session-deletion.ts";
 import {
   applyUndo,
   dryRunUndo,
@@ -34,10 +34,10 @@ export async function undo(
   query: HistoryQuery,
   options: HistoricalOptions,
   context: HistoricalContext,
-  choice: Pick<SubtreeDeletion, "notes" | "paths"> = { notes: [] },
+  choice: UndoChoice = { notes: [] },
 ): Promise<void> {
   const { client, console, isJson, signal } = context;
-  const plan = await showPlan(query, choice.paths, isJson || options.dryRun === true, context);
+  const plan = await showPlan(query, choice, isJson || options.dryRun === true, context);
   const { steps, schedule } = plan;
   const { conflict: conflicts, hidden } = plan.counts;
   const raises = new Set([...schedule.early, ...schedule.late].flatMap(({ raise }) => raise ?? []));
@@ -98,7 +98,7 @@ export async function undo(
 
 async function showPlan(
   query: HistoryQuery,
-  paths: SubtreeDeletion["paths"],
+  { paths, revise = (lines) => lines }: UndoChoice,
   showsAll: boolean,
   context: HistoricalContext,
 ): Promise<UndoPlan> {
@@ -108,7 +108,7 @@ async function showPlan(
   let orphan: string | undefined;
   const { client } = context;
   const all = planWithAncestors(context.sendQuery, query);
-  const lines = paths === undefined ? all : restrictedTo(paths, all);
+  const lines = paths === undefined ? all : revise(restrictedTo(paths, all));
   const plan = await planUndo(client, client ? applyRedactions(lines, client) : lines, (line) => {
     if (line.type === "range" && query.zxid !== undefined) return;
     if (line.type === "conflict" && line.reason === PARENT_GONE) orphan ??= line.path;
