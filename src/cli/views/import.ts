@@ -67,7 +67,7 @@ export function rejection(error: unknown, done = "Imported"): unknown {
 export function previewImport(
   { plan, pruning, isAtomic }: ImportChange,
   showsAll: boolean,
-  { out }: ViewContext,
+  out: (line: string) => void,
 ): object {
   const differences = {
     delete:

@@ -36,7 +36,14 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
   const source = await readSource(invocation);
   const root = checkPath(args[1] ?? source.root);
   let hasDrift = false;
+  // Released scripts expect the import of a file to print only its summary.
+  const isSummaryOnly = source.settings === undefined && !flags.prune && !flags.exitCode;
+  const prompt = await invocation.prompt();
   await withSession(invocation, async (context) => {
+    const explain = (line: string): void => {
+      if (!isSummaryOnly) context.out(line);
+      else if (prompt !== undefined) context.err(line);
+    };
     let preview: object | undefined;
     let undo: string | undefined;
     const request: ImportRequest = {
@@ -48,15 +55,11 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       ...source.settings,
       ...(acl !== undefined && { defaultAcl: aclToEntries(checkedAcl(parseAcl(acl), root)) }),
       async onPlanned(change) {
-        preview = previewImport(change, dryRun, context);
+        preview = previewImport(change, dryRun, explain);
         if (dryRun) return;
         const count = change.pruning?.count ?? 0;
         if (count > 0 && !flags.yes)
-          await confirm(
-            await invocation.prompt(),
-            `Import, and delete ${counted(count, "znode")}?`,
-            "Nothing was imported",
-          );
+          await confirm(prompt, `Import, and delete ${counted(count, "znode")}?`, "Nothing was imported");
         context.deferTermination();
       },
       onApplied(target) {
@@ -64,7 +67,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       },
     };
     const result = await runImport("import", source, request, context);
-    if (undo !== undefined) context.out(`To revert this, run: ${undo}`);
+    if (undo !== undefined) explain(`To revert this, run: ${undo}`);
     hasDrift = result.created + result.updated + result.kept + (result.deleted ?? 0) > 0;
     return { file: args[0], ...result, ...preview, undo };
   });

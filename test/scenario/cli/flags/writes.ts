@@ -26,7 +26,7 @@ const changesNothing =
   (line: (t: FlagWorld) => string): FlagCase =>
   async (t) => {
     const before = await t.zk.exists(t.path);
-    expect(await t.ok(`${line(t)} --dry-run`)).toMatch(/^Would .*\n$/m);
+    expect(await t.ok(`${line(t)} --dry-run`)).toMatch(/^Would /);
     expect(await t.zk.exists(t.path)).toEqual(before);
   };
 
