@@ -1,4 +1,5 @@
 import type { Client } from "../../client/index.ts";
+import { pathAndAncestors } from "../../protocol/path.ts";
 import { listed } from "../action-error.ts";
 import { type DeletionPlan, planDeletion } from "../delete-found.ts";
 import { absolutePath, ImportError, type SubtreeExport } from "../export/export-format.ts";
@@ -18,7 +19,7 @@ export async function planPruning(
   if (serverPathOf(client, root) === "/")
     throw new ImportError("pruning / would delete the znodes of every other application", "BADARGUMENTS");
   if ((await client.exists(root)) === null) return undefined;
-  const except = new Set(znodes.map(({ path }) => absolutePath(root, path)));
+  const except = new Set(znodes.flatMap(({ path }) => pathAndAncestors(absolutePath(root, path))));
   const plan = await planDeletion(client, root, { except }, { signal });
   if (plan.unreadable.count > 0)
     throw new ImportError(
