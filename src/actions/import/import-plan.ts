@@ -87,6 +87,8 @@ export async function planImport(
     if (defaultAcl === "inherited") acls.set(znode.path, typeof found === "object" ? found.acl : znode.acl);
     const isAccepted = typeof found === "object" && acceptsData?.(znode.path, found.dataLength);
     const { outcome, write } = decide(znode, isAccepted ? { ...found, hasSameData: true } : found, existing);
+    if (outcome === "updated" && typeof found === "object" && typeof defaultAcl === "object")
+      rejectPublicValue(znode, found.acl, defaultAcl);
     counts[outcome]++;
     if (outcome === "kept") kept.push(znode.path);
     (typeof found === "object" && found.isEphemeral ? ephemerals : expected).push(znode.path);
@@ -127,6 +129,19 @@ export async function planImport(
       `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
     );
   return { counts, warnings, writes, kept, raises, expected };
+}
+
+/** An existing znode keeps its ACL, so a default ACL would not protect its new value. */
+function rejectPublicValue(
+  { path, acl, data, dataBase64 }: ExportedZnode,
+  stored: readonly string[],
+  defaultAcl: readonly string[],
+): void {
+  const world = stored.filter((entry) => entry.startsWith("world:"));
+  if (acl === undefined && (data || dataBase64) && grantsMore(world, defaultAcl, "r"))
+    throw new ImportError(
+      `${path} exists with an ACL that lets more users read it than the specified ACL. Change one of the two before you overwrite its data`,
+    );
 }
 
 function inherited(path: string, parentAcl: ExportedZnode["acl"]): ExportedZnode["acl"] {
