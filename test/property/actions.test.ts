@@ -21,7 +21,13 @@ import { digestId } from "../../src/core/auth/digest-scheme.ts";
 import type { HistoryQuery } from "../../src/protocol/history.ts";
 import { replacePauses } from "../support/cli/directories.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
-import { ActionRun, type Model, SCENARIOS, type Scenario } from "../support/clients/action-model.ts";
+import {
+  ActionRun,
+  type Model,
+  QUOTA_ZNODES,
+  SCENARIOS,
+  type Scenario,
+} from "../support/clients/action-model.ts";
 import { NEVER_ABORTED } from "../support/clients/action-world.ts";
 import { startWithDashboard } from "../support/dashboard/in-process.ts";
 
@@ -83,6 +89,10 @@ function expectExact({ scenario, touched }: ActionRun, error: Error, written: nu
   const hasCause =
     scenario.interruption !== undefined || touched.size > 0 || scenario.rule?.effect === "write=nobody";
   expect(hasCause, error.stack).toBe(true);
+  expectCount(error, written, hidden);
+}
+
+function expectCount(error: Error, written: number, hidden: number): void {
   const [, isLowerBound, count = 0] = /(At least )?(\d+) of \d+/.exec(error.message) ?? [];
   expect(Number(count), error.message).toBeLessThanOrEqual(written + hidden);
   if (!isLowerBound) expect(Number(count), error.message).toBeGreaterThanOrEqual(written);
@@ -225,15 +235,21 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     const result = await settled(importSubtree(run.client(), file, { ...options, dryRun: false }));
     const tree = await run.read();
     const written = [...tree.values()].filter(({ data }) => data === "imported").length;
+    const { code } = (result instanceof IncompleteError ? result.cause : result) as { code?: string };
     if (hasEphemeral) expect([String(result), written]).toEqual([expect.stringContaining("ephemeral"), 0]);
-    else if (result instanceof Error) expectExact(run, result, written, run.touched.size);
+    else if (code === "QUOTAEXCEEDED") {
+      expect(paths.length).toBeGreaterThan(QUOTA_ZNODES);
+      if (run.scenario.hasChroot) expect(warnings.join()).toContain("hard quota");
+      else expect(written).toBe(0);
+      expectCount(result as Error, written, run.touched.size);
+    } else if (result instanceof Error) expectExact(run, result, written, run.touched.size);
     else {
       for (const path of paths)
         if (tree.has(path)) expect(["imported", "changed"], path).toContain(tree.get(path)!.data);
         else expect(run.touched).toContain(path);
       expect(warnings.join().includes("already deleted")).toBe(paths.some((path) => !tree.has(path)));
     }
-    await expectRevertible(run, result);
+    await expectRevertible(run, result, code !== "QUOTAEXCEEDED");
   },
 
   async undo(run) {
@@ -309,6 +325,10 @@ test.each(Object.entries(PROPERTIES))(
         interruption: { before: at >> 1, kind: at % 2 ? "signal" : "lost reply" },
       },
     ]);
+    // Few random imports exceed their quota.
+    const overQuota = { quota: 0, batchSize: 1, variant: false, rule: undefined, interruption: undefined };
+    for (const hasChroot of name === "import" ? [false, true] : [])
+      examples.push([{ ...examples[0]![0], ...overQuota, writes: [], hasChroot }]);
     await fc.assert(property, { numRuns: RUNS + examples.length, examples, seed: SEED, endOnFailure: true });
   },
   600_000,

@@ -8,6 +8,7 @@ import {
   untilQuiet,
 } from "../delete-found.ts";
 import type { SubtreeExport } from "../export/export-format.ts";
+import { inspect } from "../inspect.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "../operation.ts";
 import { fitsOneMulti, writeAtomically } from "./atomic-import.ts";
 import { clientTarget } from "./client-target.ts";
@@ -61,6 +62,10 @@ export async function importSubtree(
   const pruning = prunes ? await planPruning(client, exported, root, signal) : undefined;
   const plan = await planImport(clientTarget(client), exported, options);
   for (const warning of plan.warnings.splice(0)) onWarning(warning);
+  for (const top of plan.writes.length > 0 ? await uncheckedQuotas(client, root) : [])
+    onWarning(
+      `The hard quota of ${top} cannot be checked below a chroot, so the import may exceed it or stop midway`,
+    );
   if (pruning !== undefined && pruning.kept.ephemeral > 0)
     onWarning(`Pruning keeps ${counted(pruning.kept.ephemeral, "ephemeral znode")}, with all ancestors`);
   const deletions = pruning?.levels.flat() ?? [];
@@ -79,6 +84,12 @@ export async function importSubtree(
     onWarning(`Pruning skipped ${counted(changes - done, "znode")} that changed after the comparison`);
   if (done > 0) options.onApplied?.(undo);
   return result(done - plan.writes.length);
+}
+
+/** A chroot hides the quota tree, and an inspection reports limits but no usage. */
+async function uncheckedQuotas(client: Client, root: string): Promise<string[]> {
+  const policies = client.chroot === "" ? [] : ((await inspect(client, "policies", root)) ?? []);
+  return policies.flatMap(({ top, terms }) => (/HardLimit=\d/.test(terms) ? top : []));
 }
 
 /** Makes a change to the subtree at `root`. `done` counts the written and deleted znodes. @throws IncompleteError */

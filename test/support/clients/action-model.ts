@@ -15,6 +15,7 @@ import { DELETE_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { counterOf } from "../../../src/protocol/counter-marker.ts";
 import { parentOf } from "../../../src/protocol/path.ts";
 
+export const QUOTA_ZNODES = 100;
 const OPEN = "world:anyone:cdrwa";
 const MODES = ["persistent", "persistent-sequential", "container", "persistent-ttl", "ephemeral"] as const;
 const RULES = ["write=nobody", "write=ip:127.0.0.1", "read=ip:127.0.0.1", "requests=100000"] as const;
@@ -97,7 +98,7 @@ export class ActionRun {
   /** Adds the rule and the quota. */
   async govern(): Promise<void> {
     const [{ rule, quota }, { admin }] = [this.scenario, this.clients];
-    const limits = { count: -1, bytes: -1, countHardLimit: 100, byteHardLimit: -1 };
+    const limits = { count: -1, bytes: -1, countHardLimit: QUOTA_ZNODES, byteHardLimit: -1 };
     if (quota !== undefined) await createQuota(admin, this.top + this.pick(quota), limits);
     if (rule !== undefined)
       this.ruleId = await addRule(admin, {
