@@ -1,0 +1,62 @@
+import { expect, test } from "vitest";
+import { createQuota } from "../../../src/actions/quota.ts";
+import type { ProgramContext } from "../../../src/cli/frame/definition.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { actionWorld } from "../../support/clients/action-world.ts";
+
+const world = actionWorld();
+
+function importPaths(paths: string[], args: string[], context: Partial<ProgramContext> = {}) {
+  const znodes = paths.map((path) => ({ path, data: "new" }));
+  return runMenagerie(["import", "-", ...args], {
+    variables: { MENAGERIE_SERVER: world.server.connectString },
+    readInput: async () => Buffer.from(JSON.stringify({ format: "menagerie-znodes/1", root: "/", znodes })),
+    ...context,
+  });
+}
+
+test.each([
+  ["Would import", ["--dry-run"]],
+  ["Imported", []],
+])("a script gets only the line %j", async (verb, flags) => {
+  const root = await world.plant();
+  expect(await importPaths(["/a"], [root, ...flags])).toEqual({
+    code: 0,
+    out: `${verb} to ${root}: 1 created, 0 updated, 0 unchanged, 0 kept\n`,
+    err: "",
+  });
+});
+
+test("a user at a terminal gets the preview and the undo on standard error", async () => {
+  const prompt = async () => async () => "";
+  expect(await importPaths(["/a"], [await world.plant()], { prompt })).toMatchObject({
+    out: expect.stringMatching(/^Imported .*\n$/),
+    err: expect.stringMatching(/^create .*\/a\nTo revert this/),
+  });
+});
+
+test("pruning keeps a parent that the file only implies", async () => {
+  const root = await world.plant("/a", "/old");
+  const { code, out } = await importPaths(["/a/b"], [root, "--prune", "--yes"]);
+  expect([code, out.match(/^delete .*/gm), await world.size(root)]).toEqual([0, [`delete ${root}/old`], 3]);
+});
+
+test.each([
+  ["auth::cdrwa", true],
+  ["auth::cdrwa,world:anyone:r", false],
+])("--acl %s over an open znode is rejected: %s", async (acl, isRejected) => {
+  const root = await world.plant("/a");
+  const { err } = await importPaths(["/a"], [root, "--overwrite", "--acl", acl, "--auth", "ann:s3cr3t"]);
+  const { version } = (await world.zk.exists(`${root}/a`))!;
+  expect([err.includes("lets more users read"), version === 0]).toEqual([isRejected, isRejected]);
+});
+
+test.each([
+  [5, true],
+  [-1, false],
+])("below a chroot, the hard quota %i causes a warning: %s", async (countHardLimit, warns) => {
+  const root = await world.plant("/t");
+  await createQuota(world.zk, root, { count: 3, bytes: -1, countHardLimit, byteHardLimit: -1 });
+  const { code, err } = await importPaths(["/a"], ["/t", "--server", world.server.connectString + root]);
+  expect([code, err.includes(`hard quota of ${root} `)]).toEqual([0, warns]);
+});
