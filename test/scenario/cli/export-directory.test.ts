@@ -182,6 +182,22 @@ test("files are private if their ACLs are, and the full check finds new ACLs and
   expect([modes(), filesIn(dir).open]).toEqual(["644 600 600 700 600", "/open"]);
 });
 
+test("a value that follows a restriction of its ACL is never world-readable", async () => {
+  const root = await world.plant("/a", "/d", "/d/x", "/replaced");
+  const { dir, state, update } = await exported(root, { client: world.ann });
+  const stage = vi.spyOn(state, "stage");
+  for (const path of [`${root}/a`, `${root}/d`]) {
+    await world.protect(path, "c");
+    await world.ann.set(path, "secret");
+  }
+  const replaced = `${root}/replaced`;
+  await world.ann.multi([op.delete(replaced), op.create(replaced, { data: "secret", acl: CREATOR_ACL })]);
+  await update();
+  for (const path of ["a", "d/zknode.data", "replaced"])
+    expect([filesIn(dir)[path], modeOf(dir, path)]).toEqual(["secret", "600"]);
+  expect(new Set(stage.mock.calls.map(([, mode]) => mode))).toEqual(new Set([0o600]));
+});
+
 test("a file is private if a rule restricts its readers", async () => {
   await using server = await startTestServer();
   const client = await server.connect({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
