@@ -10,7 +10,7 @@ export interface KnownBug extends PlantedBug {
   readonly source: string;
   /** The checkers that may be the first to detect the bug. */
   readonly detectedBy: readonly string[];
-  /** A seed at which one of those checkers fails. */
+  /** The seed that is tried first, because one of those checkers has failed at it. */
   readonly seed: number;
 }
 

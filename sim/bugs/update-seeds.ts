@@ -10,7 +10,7 @@ const MANUAL = "docs/internals/simulation.md";
 export const UPDATE_COMMAND = "npm run sim -- --update-seeds";
 
 /** Returns the checker that detects the bug at this seed. Failures of other checkers are side effects, and do not count. */
-export async function detectorAt(bug: KnownBug, seed: number): Promise<string | undefined> {
+async function detectorAt(bug: KnownBug, seed: number): Promise<string | undefined> {
   const { violation } = await runEnsemble({ seed, bug });
   return violation !== undefined && bug.detectedBy.includes(violation.checker)
     ? violation.checker
@@ -29,9 +29,9 @@ export async function updateSeeds(
   let stale = 0;
   let missed = 0;
   for (const bug of bugs) {
-    if ((await detectorAt(bug, bug.seed)) !== undefined) continue;
+    const found = await findDetection(bug);
+    if (found?.seed === bug.seed) continue;
     stale++;
-    const found = await search(bug);
     if (found === undefined) {
       missed++;
       print(`${bug.name}: NOT DETECTED at seeds 1 to ${SEEDS_MAX}`);
@@ -44,8 +44,12 @@ export async function updateSeeds(
   return missed;
 }
 
-async function search(bug: KnownBug): Promise<{ seed: number; checker: string } | undefined> {
-  for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+/** Tries the bug's stored seed, and then the seeds up to `seedsMax`, because any change can alter what a seed does. */
+export async function findDetection(
+  bug: KnownBug,
+  seedsMax: number = SEEDS_MAX,
+): Promise<{ seed: number; checker: string } | undefined> {
+  for (const seed of new Set([bug.seed, ...Array.from({ length: seedsMax }, (_, at) => at + 1)])) {
     const checker = await detectorAt(bug, seed);
     if (checker !== undefined) return { seed, checker };
   }

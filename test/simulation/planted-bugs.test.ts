@@ -3,13 +3,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { KNOWN_BUGS, PLANTED_BUGS } from "../../sim/bugs/planted-bugs.ts";
-import { detectorAt, UPDATE_COMMAND, updateSeeds } from "../../sim/bugs/update-seeds.ts";
+import { findDetection, UPDATE_COMMAND, updateSeeds } from "../../sim/bugs/update-seeds.ts";
 
-describe("a checker detects the planted bug at its recorded seed", () => {
-  it.each(KNOWN_BUGS)("$name", async (bug) => {
-    const advice = `seed ${bug.seed} no longer detects ${bug.name}. If a change has altered the runs, run: ${UPDATE_COMMAND}`;
-    expect(await detectorAt(bug, bug.seed), advice).toBeDefined();
+const SEARCH_TIMEOUT_MS = 900_000;
+
+describe("a checker detects the planted bug", () => {
+  it.each(KNOWN_BUGS)("$name", { timeout: SEARCH_TIMEOUT_MS }, async (bug) => {
+    const found = await findDetection(bug);
+    expect(found).toBeDefined();
+    if (found!.seed !== bug.seed)
+      console.info(`${bug.name} needed a search, which this saves: ${UPDATE_COMMAND}`);
   });
+});
+
+it("the search for a bug that no checker detects ends", async () => {
+  expect(
+    await findDetection({ ...PLANTED_BUGS.get("ack-before-fsync")!, detectedBy: [] }, 2),
+  ).toBeUndefined();
 });
 
 it("--update-seeds rewrites a stale seed in the source and the manual, and no other", async () => {
