@@ -134,6 +134,8 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
     }
     case "serving":
       log.info({ epoch: event.epoch }, `serving clients: ${event.state}`);
+      // Test suites of clients wait for this line of Apache's.
+      if (event.state === "read-only") log.info({}, "Read-only server started");
       return;
     case "transferEnded": {
       const { outcome, leader, message } = event.result;

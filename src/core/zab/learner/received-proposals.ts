@@ -68,8 +68,11 @@ export class ReceivedProposals {
     const logged = { txn, entry: { zxid, bytes } };
     this.#pending.push(logged);
     const { counters, summaries } = this.#context.peerStats;
-    counters.learner_proposal_received_count++;
-    summaries.proposal_latency.add(this.#ageOf(txn));
+    // Apache counts proposals on followers only, and dashboards sum them over the ensemble.
+    if (!this.#link.isObserver) {
+      counters.learner_proposal_received_count++;
+      summaries.proposal_latency.add(this.#ageOf(txn));
+    }
     if (isSyncing) return;
     this.#log(logged);
     this.#context.stats.observer?.proposed(logged.entry);
