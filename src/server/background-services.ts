@@ -7,6 +7,7 @@ import { DiskWatch } from "./disk/disk-watch.ts";
 import { startPurges } from "./disk/purge-schedule.ts";
 import { startHistoryMaintenance } from "./history/maintenance-schedule.ts";
 import { startStallMonitor } from "./observability/stall-monitor.ts";
+import { PendingSteps } from "./pending-steps.ts";
 import { ExitCode } from "./startup/exit-code.ts";
 
 type BackgroundContext = AssembledServer & Pick<AdminContext, "metricsPage">;
@@ -16,8 +17,9 @@ type BackgroundContext = AssembledServer & Pick<AdminContext, "metricsPage">;
  * monitor, scheduled backups and the AdminServer. They start after the client ports are open.
  */
 export class BackgroundServices {
+  readonly stopping: PendingSteps = new PendingSteps();
   readonly #context: BackgroundContext;
-  readonly #stoppers: (() => void | Promise<void>)[] = [];
+  readonly #stoppers = new Map<string, () => void | Promise<void>>();
   #admin: AdminServer | undefined;
   #diskWatch: DiskWatch | undefined;
 
@@ -38,32 +40,40 @@ export class BackgroundServices {
   /** Starts the services that the configuration enables. */
   async start(): Promise<void> {
     const { config, ports, storage, metrics, history, timeline } = this.#context;
-    this.#stoppers.push(startPurges(config.storage, ports, storage.directory, storage.owner));
-    this.#stoppers.push(storage.setAside.start(ports.measureDisk));
+    this.#stoppers.set("a purge", startPurges(config.storage, ports, storage.directory, storage.owner));
+    this.#stoppers.set("set-aside files", storage.setAside.start(ports.measureDisk));
     if (ports.measureDisk !== undefined) {
       const directories = [config.files.dataDir, config.files.dataLogDir];
       const watch = new DiskWatch(directories, ports.measureDisk, timeline, ports);
       this.#diskWatch = watch;
-      this.#stoppers.push(watch.stop);
+      this.#stoppers.set("the disk watch", watch.stop);
     }
     if (ports.maintainsHistory !== false)
-      this.#stoppers.push(startHistoryMaintenance(this.#context, history));
-    this.#stoppers.push(this.#context.traffic.startReports());
+      this.#stoppers.set("history", startHistoryMaintenance(this.#context, history));
+    this.#stoppers.set("traffic reports", this.#context.traffic.startReports());
     if (config.log.watchesStalls)
-      this.#stoppers.push(startStallMonitor(config.log, ports, (delayMs) => metrics.stalls.add(delayMs)));
+      this.#stoppers.set(
+        "the stall monitor",
+        startStallMonitor(config.log, ports, (delayMs) => metrics.stalls.add(delayMs)),
+      );
     if (config.backup.location !== null) {
       const { startBackupSchedule } = await import("./backup/backup-schedule.ts");
-      this.#stoppers.push(startBackupSchedule(await this.#backupContext()));
+      this.#stoppers.set("a backup", startBackupSchedule(await this.#backupContext()));
     }
     // A simulated server has no such resources.
     if (ports.tlsEndpoints !== undefined)
-      this.#stoppers.push(this.#context.resources.start(() => this.diskSpace));
+      this.#stoppers.set(
+        "the resource watch",
+        this.#context.resources.start(() => this.diskSpace),
+      );
     if (config.admin.isEnabled) await this.#startAdmin();
   }
 
   /** Stops the running services. Do not call it while {@link start} is in progress. */
   async stop(): Promise<void> {
-    await Promise.all(this.#stoppers.splice(0).map((stop) => stop()));
+    const stoppers = [...this.#stoppers];
+    this.#stoppers.clear();
+    await Promise.all(stoppers.map(([name, stop]) => this.stopping.track(name, stop())));
   }
 
   async #backupContext(): Promise<ServerBackupContext> {
@@ -80,7 +90,7 @@ export class BackgroundServices {
       const admin = await startAdmin({ ...this.#context, hub, backups, diskWatch: this.#diskWatch });
       this.#admin = admin;
       adminEndpoint.started(admin);
-      this.#stoppers.push(() => admin.close());
+      this.#stoppers.set("the AdminServer", () => admin.close());
     } catch (error) {
       adminEndpoint.started(null);
       const what = "the AdminServer cannot be started";

@@ -16,6 +16,7 @@ import type { prepareMember } from "./ensemble/member-start.ts";
 import { Observability } from "./observability/observability.ts";
 import { ServerMetrics } from "./observability/server-metrics.ts";
 import { Timeline } from "./observability/timeline.ts";
+import { PendingSteps } from "./pending-steps.ts";
 import type { RunningServer } from "./running-server.ts";
 import type { ServerContext, SystemPorts } from "./server-context.ts";
 import { finishClients, hasMovableSessions, letSessionsLeave } from "./shutdown.ts";
@@ -34,6 +35,8 @@ export interface ServerSystem extends SystemPorts {
 
 /** How long a failed server may take to release its resources, in ms. */
 const FAIL_MAX_MS = 1_000;
+/** By how much a whole shutdown may exceed the timeout for its clients. */
+const RELEASE_MAX_MS = 5_000;
 
 /**
  * - `starting`: the data is recovered, but no client is served yet
@@ -51,6 +54,7 @@ export class ServerRun implements RunningServer {
   readonly #clientPort: ClientPort;
   readonly #securePort: ClientPort;
   readonly #services: BackgroundServices;
+  readonly #pending = new PendingSteps();
   #resolveEnded: (failure: ServerFailure | undefined) => void = () => {};
   #state: State = "starting";
   #ready: Promise<void> = Promise.resolve();
@@ -189,6 +193,18 @@ export class ServerRun implements RunningServer {
       return;
     }
     this.#state = "stopping";
+    const { config, ports, gateway, replica } = this.#server;
+    const limitMs = config.requests.shutdownTimeoutMs + RELEASE_MAX_MS;
+    if (await within(ports.timer, limitMs, this.#shutDown())) return;
+    // Every acknowledged write is durable, so the remaining steps can be abandoned as in a crash.
+    replica.stop();
+    gateway.destroyAll();
+    const waitingFor = [...this.#pending.names, ...this.#services.stopping.names].join(", ") || undefined;
+    ports.log.warn({ limitMs, waitingFor }, "the shutdown has reached its deadline, and waits no longer");
+    this.#end(undefined);
+  }
+
+  async #shutDown(): Promise<void> {
     const { config, ports, gateway, replica, closeLog, snapshots, audit, ensemble } = this.#server;
     snapshots.stopWaiting();
     if (config.audit.isEnabled) audit.server("serverStop", "invoked");
@@ -202,9 +218,9 @@ export class ServerRun implements RunningServer {
     await stopped;
     await finishClients(this.#server, ports, shutdownTimeoutMs - drainedMs);
     replica.stop();
-    await ensemble?.end();
+    await this.#pending.track("the ensemble's files and links", ensemble?.end());
     try {
-      await closeLog();
+      await this.#pending.track("the transaction log", closeLog());
     } catch (error) {
       this.#fail(ExitCode.unexpected, "the transaction log cannot be closed", error);
       await this.ended;
@@ -265,8 +281,8 @@ export class ServerRun implements RunningServer {
       this.#ready.then(() => this.#services.stop()),
     ]);
     this.#server.waits.flush();
-    await this.#server.snapshots.idle();
-    await this.#server.storage.directory.release();
+    await this.#pending.track("a snapshot", this.#server.snapshots.idle());
+    await this.#pending.track("the directory lock", this.#server.storage.directory.release());
   }
 
   #end(failure: ServerFailure | undefined): void {
