@@ -1,6 +1,6 @@
 import { scaleTimeout } from "../../../base/scale-timeout.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
-import { containsAllQuorums } from "../../quorum/quorum-view.ts";
+import { containsAllQuorums, votersOf } from "../../quorum/quorum-view.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
@@ -11,6 +11,8 @@ import { encodeSuccessor, SUCCESSION_OFFER } from "../transfer/transfer-packets.
 export const OFFER_MAX_MS = 2000;
 /** How long writes may be held for a transfer. */
 export const DRAIN_MAX_MS = 1000;
+
+const NO_QUORUM_LEFT = "the other voters are no quorum without this server";
 
 /** Receives the end of an attempt. Exactly one method is called, unless the leader's role ends first. */
 export interface TransferListener {
@@ -148,9 +150,17 @@ export class OutgoingTransfer {
       return `server ${requested} is not a voter that may lead`;
     if (this.#candidates(requested).length === 0)
       return requested === undefined ? "no follower is in sync" : `server ${requested} is not in sync`;
+    if (this.#leavesNoQuorum()) return NO_QUORUM_LEFT;
     if (blocker === undefined || this.#context.isStopping || this.#isQuorum(this.#followers))
       return undefined;
     return `${blocker}, and the followers that are in sync cannot elect a leader by themselves`;
+  }
+
+  /** A successor would otherwise grant sessions until it notices. With an oracle, the successor may lead alone. */
+  #leavesNoQuorum(followers: readonly ServedLearner[] = this.#followers): boolean {
+    const { isStopping, oracle, view } = this.#context;
+    if (!isStopping || (oracle !== undefined && votersOf(view).size === 2)) return false;
+    return !this.#isQuorum(followers.filter((each) => this.#attempt?.replies.get(each) !== false));
   }
 
   #blocker(requested: number | undefined): string | undefined {
@@ -188,7 +198,7 @@ export class OutgoingTransfer {
 
   /** Begins to drain once a successor and a quorum have replied. Returns why that will not happen, if it will not. */
   #chooseSuccessor(attempt: Attempt): string | undefined {
-    const { nowMs, sid } = this.#context;
+    const { nowMs, sid, tickMs } = this.#context;
     const { replies, requested } = attempt;
     const candidates = this.#candidates(requested).filter(
       (each) => each.isOurs && replies.get(each) !== false,
@@ -197,7 +207,9 @@ export class OutgoingTransfer {
     if (candidates.length === 0) return `${who} is stopping or has disconnected`;
     const replied = [...replies.keys()].filter((each) => this.#isConnected(each));
     attempt.successor = replied.find((each) => candidates.includes(each));
-    if (attempt.successor !== undefined && this.#isQuorum(replied, sid)) {
+    if (this.#leavesNoQuorum()) return NO_QUORUM_LEFT;
+    const heard = this.#followers.filter(({ lastContactMs }) => nowMs - lastContactMs <= tickMs);
+    if (attempt.successor !== undefined && this.#isQuorum(replied, sid) && !this.#leavesNoQuorum(heard)) {
       this.#beginDrain(attempt);
     } else if (nowMs >= this.nextDeadline) {
       const silent = attempt.successor === undefined ? who : "a quorum";
