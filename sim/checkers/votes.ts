@@ -6,7 +6,7 @@ const LOOKING = 0;
 function hasSteppedDown(server: number, message: string): boolean {
   return (
     message.includes("stepping down for an ordinary election") ||
-    message.includes("is stopping, so it is no candidate") ||
+    message.includes(", so it is no candidate") ||
     message.includes(`not heard from leader ${server} `)
   );
 }

@@ -195,7 +195,7 @@ export class Peer {
         this.#roles.oracleChecked();
         break;
       case "flushProbed":
-        context.flushProbe.finished(context.nowMs);
+        this.#roles.flushProbed();
         break;
       case "linkAccepted":
         if (role === null) context.peerOutbox.close(input.link);

@@ -128,6 +128,11 @@ export class Roles {
     else this.#takeover?.attempt();
   }
 
+  flushProbed(): void {
+    this.#context.flushProbe.finished(this.#context.nowMs);
+    this.#transfer.flushProbed();
+  }
+
   tick(): void {
     const { nowMs } = this.#context;
     this.#election.tick(nowMs);
@@ -248,6 +253,7 @@ export class Roles {
     this.#reportAtMs = context.nowMs + FIRST_REPORT_MS;
     this.#takeover?.searchBegan();
     this.#transfer.searchBegan();
+    this.#transfer.abstainIfDiskHangs();
     context.event({
       kind: "roleChanged",
       state: "looking",

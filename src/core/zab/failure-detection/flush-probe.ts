@@ -22,6 +22,11 @@ export class FlushProbe {
     this.#startedMs = undefined;
   }
 
+  /** Whether a flush has been in progress for `minMs`, and for twice as long as the last one took. */
+  isOverdue(nowMs: number, minMs: number): boolean {
+    return this.#startedMs !== undefined && nowMs - this.#startedMs >= Math.max(minMs, 2 * this.#lastMs);
+  }
+
   /** The duration of the last flush, or the age of the one in progress if that is longer. */
   durationMs(nowMs: number): number {
     return Math.max(this.#lastMs, nowMs - (this.#startedMs ?? nowMs));

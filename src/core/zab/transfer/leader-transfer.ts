@@ -43,6 +43,7 @@ export class LeaderTransfer {
   #current: Transfer | undefined;
   #abstainsUntilMs = NEVER;
   #preferredSid: number | undefined;
+  #awaitsFlush = false;
 
   constructor(context: PeerContext, roles: RoleChanges) {
     this.#context = context;
@@ -51,7 +52,7 @@ export class LeaderTransfer {
 
   /** Whether this member is no candidate in the election, so that another one wins. */
   get abstains(): boolean {
-    return this.#abstainsUntilMs !== NEVER || this.#context.isStopping;
+    return this.#abstainsUntilMs !== NEVER || this.#awaitsFlush || this.#context.isStopping;
   }
 
   /** While it abstains, this member still backs a candidate that has this txn, in case a voter has failed. */
@@ -61,7 +62,7 @@ export class LeaderTransfer {
 
   /** The requested successor, whose vote this member waits for while it abstains. */
   get preferredSid(): number | undefined {
-    return this.abstains ? this.#preferredSid : undefined;
+    return this.#abstainsUntilMs === NEVER ? undefined : this.#preferredSid;
   }
 
   get nextDeadline(): number {
@@ -73,6 +74,21 @@ export class LeaderTransfer {
     this.#preferredSid = preferredSid;
     const { nowMs, syncLimitMs, tickMs } = this.#context;
     this.#abstainsUntilMs = nowMs + Math.min(scaleTimeout(ABSTAIN_MAX_MS, tickMs), syncLimitMs);
+  }
+
+  /** A leader must flush its epoch, so all members would wait `initLimit` for one whose disk hangs. */
+  abstainIfDiskHangs(): void {
+    const { detectionTimeMs, flushProbe, nowMs } = this.#context;
+    // The probe begins half a detection time before the other voters leave their leader.
+    this.#awaitsFlush = flushProbe.isOverdue(nowMs, detectionTimeMs / 4);
+    if (this.#awaitsFlush)
+      this.#context.notice("warn", "this server has an overdue flush, so it is no candidate");
+  }
+
+  flushProbed(): void {
+    if (!this.#awaitsFlush) return;
+    this.#awaitsFlush = false;
+    this.#roles.revote();
   }
 
   /** Stops waiting for the vote of a requested successor that has failed. */
