@@ -14,6 +14,9 @@ export type SessionOwner = number;
 export const OWNER_THIS_SERVER: SessionOwner = 0;
 const OWNER_NONE: SessionOwner = -1;
 
+/** The value of `postponedBy` for a timeout that an election has restarted. */
+const ELECTION = -1;
+
 const RECENT_SLOTS = 4096;
 
 /** Each server numbers its sessions from 0, so the server id in the top byte keeps them apart. */
@@ -33,6 +36,8 @@ export class TrackedSession implements Expiring {
   /** The session's connection to this server, or 0 if it has none. */
   connection: ConnectionId = 0;
   expiresAtMs = 0;
+  /** On a leader: the interruption that has given it extra time since its client was last heard, or 0. */
+  postponedBy = 0;
   /** On an ensemble member: when the session's client last sent a request to this server. */
   activeMs = 0;
   /** On an ensemble member: no leader expires the session until one timeout after this time. */
@@ -145,6 +150,7 @@ export class SessionTracker {
    */
   trackRecovered(id: SessionId, timeoutMs: number, nowMs: number): void {
     const session = this.#add(id, timeoutMs, false, nowMs);
+    session.postponedBy = ELECTION;
     this.#touched.delete(session);
   }
 
@@ -176,10 +182,12 @@ export class SessionTracker {
 
   /** On a leader: restarts the timeout of a global session `delayMs` from now. */
   touchLater(session: TrackedSession, delayMs: number, nowMs: number): void {
+    session.postponedBy = 0;
     if (!session.isClosing) this.global.touch(session, delayMs + session.timeoutMs, nowMs);
   }
 
   #restart(session: TrackedSession, nowMs: number): void {
+    session.postponedBy = 0;
     if (session.isLocal) this.local.touch(session, session.timeoutMs, nowMs);
     else if (this.#expiresGlobal) this.global.touch(session, session.timeoutMs, nowMs);
     else this.#touched.add(session);
@@ -190,10 +198,24 @@ export class SessionTracker {
     this.#allowedMs = Math.max(this.#allowedMs, timeMs);
   }
 
-  /** Leaves every global session at least `waitedMs` from now, or its whole timeout if that is shorter. */
-  postponeExpiry(waitedMs: number, nowMs: number): void {
-    for (const session of this.global.expiringBefore(nowMs + waitedMs))
-      this.global.touch(session, Math.min(waitedMs, session.timeoutMs), nowMs);
+  /**
+   * Leaves global sessions at least `waitedMs` from now, or their whole timeout if that is shorter. A session gets extra
+   * time once between two signs of its client, or repeated interruptions would keep a dead client's locks for ever.
+   *
+   * @param interruption a positive number that identifies the interruption
+   * @returns whether a session now expires later
+   */
+  postponeExpiry(interruption: number, waitedMs: number, nowMs: number): boolean {
+    let hasPostponed = false;
+    for (const session of this.global.expiringBefore(nowMs + waitedMs)) {
+      const leftMs = Math.min(waitedMs, session.timeoutMs);
+      const isEligible = session.postponedBy === 0 || session.postponedBy === interruption;
+      if (!isEligible || session.expiresAtMs > nowMs + leftMs) continue;
+      session.postponedBy = interruption;
+      this.global.touch(session, leftMs, nowMs);
+      hasPostponed = true;
+    }
+    return hasPostponed;
   }
 
   /** A learner's global sessions that were touched since the last call, for the reply to the leader's PING. */

@@ -3,6 +3,9 @@ import { Summary } from "../../base/summary.ts";
 /** Limits the per-learner metrics, which servers outside the configuration could otherwise grow without bound. */
 const LEARNERS_MAX = 1000;
 
+/** Why a leader keeps sessions beyond their timeout. */
+export type ExpiryWait = "election" | "interruption" | "quorum" | "member";
+
 /**
  * The statistics of a member of an ensemble, under ZooKeeper's metric names (operations 3). They outlive its roles.
  * They are plain fields that the metrics registry reads on demand. Times are in ms.
@@ -49,6 +52,8 @@ export class PeerStats {
     /** The duration of each hold that ended with a new leader. */
     durationMs: new Summary(),
   };
+  /** How often session expiry has begun to wait. Apache has no such metric. */
+  readonly expiryWaits: Record<ExpiryWait, number> = { election: 0, interruption: 0, quorum: 0, member: 0 };
   readonly #ackLatencies = new Map<number, Summary>();
   /** Bytes of proposals; -1 before the first. */
   lastProposalBytes = -1;

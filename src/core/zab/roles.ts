@@ -104,6 +104,7 @@ export class Roles {
   /** Handles an election notification from another server. */
   notified(from: number, payload: Uint8Array): void {
     const status = statusIn(payload);
+    this.#monitor.limit.heard(from);
     if (status !== undefined) {
       this.#monitor.received(from, status, this.#current);
       this.#joinMonitor.received(from, status, this.#current);

@@ -6,6 +6,7 @@ import { Learner } from "../learner/learner.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkId } from "../peer-io.ts";
 import type { Role } from "../role.ts";
+import { ElectionLimit } from "./election-limit.ts";
 import { isEstablishing } from "./join-monitor.ts";
 import { encodeStatus, type StatusMessage } from "./status-message.ts";
 
@@ -28,6 +29,7 @@ const NEVER = Number.POSITIVE_INFINITY;
  * voters has made such a report, which corresponds to the pre-vote of Raft.
  */
 export class LeaderMonitor {
+  readonly limit: ElectionLimit;
   readonly #context: PeerContext;
   readonly #leave: (reason: string, silentSid: number) => void;
   /** The role in which this member serves, or null if it does not. */
@@ -35,7 +37,6 @@ export class LeaderMonitor {
   /** That role, if this member follows a leader that the other voters could replace. */
   #learner: Learner | undefined;
   #view: QuorumView | undefined;
-  #servingSinceMs = 0;
   #checkedAtMs = 0;
   /** The consecutive checks that found no sign of the leader, and when the last sign before them came. */
   #missed = 0;
@@ -46,13 +47,12 @@ export class LeaderMonitor {
   #countAtMs = NEVER;
   /** The leader that this member has left, and until when its claim to lead is ignored. */
   #deposed: { readonly sid: number; readonly untilMs: number } | undefined;
-  /** The number of consecutive leaders that fell silent as soon as they served. */
-  #earlyFailures = 0;
 
   /** @param leave ends the current role */
   constructor(context: PeerContext, leave: (reason: string, silentSid: number) => void) {
     this.#context = context;
     this.#leave = leave;
+    this.limit = new ElectionLimit(context);
   }
 
   get nextDeadline(): number {
@@ -73,7 +73,10 @@ export class LeaderMonitor {
     const role = current?.isServing ? current : null;
     if (role === this.#role && view === this.#view) return;
     if (role !== this.#role) {
-      this.#servingSinceMs = this.#checkedAtMs = nowMs;
+      // An early election needs a quorum's reports, so the next one needs one of the same voters.
+      if (this.#isReporting) this.limit.deposed(this.#role!.leaderSid);
+      if (role !== null) this.limit.serviceBegan();
+      this.#checkedAtMs = nowMs;
       this.#missed = 0;
       this.#isReporting = false;
       this.#reports.clear();
@@ -158,7 +161,16 @@ export class LeaderMonitor {
     if (learner.state === "observing") return overdue;
     const flushMs = flushProbe.durationMs(nowMs);
     const isTooSlow = CHANGE_STEPS * (flushMs + 2 * roundTrips.typicalMs) > CHANGE_TICKS_MAX * tickMs;
-    const diskChecks = isTooSlow && promises.extension.untilMs > nowMs ? NEVER : checksFor(flushMs);
+    const isLimited = !this.limit.allowsElection;
+    if (isLimited && overdue === 0) {
+      const reason = "another early election would delay the expiry of sessions again";
+      this.#context.notice(
+        "warn",
+        `leader ${learner.leaderSid} is silent, and has until syncLimit: ${reason}`,
+      );
+    }
+    const diskChecks =
+      isLimited || (isTooSlow && promises.extension.untilMs > nowMs) ? NEVER : checksFor(flushMs);
     if (overdue >= -CHECKS / 2 && overdue < diskChecks) flushProbe.start(nowMs);
     return overdue - diskChecks;
   }
@@ -178,12 +190,7 @@ export class LeaderMonitor {
     // A single step of a starved leader can take seconds, and an election among starved servers is no faster.
     if (learner.heardAtMs - learner.starvedAtMs < scaleTimeout(STARVED_MS, this.#context.tickMs))
       return STARVED_PATIENCE;
-    // If the start of a term overloads every leader, quick elections would never let one finish it.
-    return 2 ** (this.#isEarly(learner) ? this.#earlyFailures : 0);
-  }
-
-  #isEarly({ heardAtMs }: Learner): boolean {
-    return heardAtMs - this.#servingSinceMs < this.#context.detectionTimeMs;
+    return 1;
   }
 
   /** Whether this is the vote of a deposed leader that has returned. Rejoining it would close all connections. */
@@ -244,7 +251,7 @@ export class LeaderMonitor {
     const voters = [...this.#reports.keys()].sort((a, b) => a - b);
     if (!containsAllQuorums(view, new Set(voters))) return false;
     if (role instanceof Leader && role.isQuorumConnected) return false;
-    if (role instanceof Learner) this.#earlyFailures = this.#isEarly(role) ? this.#earlyFailures + 1 : 0;
+    if (role instanceof Learner) this.limit.deposed(role.leaderSid);
     this.#deposed = { sid: role.leaderSid, untilMs: nowMs + this.#context.detectionTimeMs };
     const limit = `leaderChange.detectionTime (${this.#context.detectionTimeMs} ms)`;
     this.#leave(

@@ -1,3 +1,4 @@
+import { reportExpiryWait } from "../leases/expiry-waits.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
 
@@ -11,6 +12,9 @@ export class ExpiryPause {
   #checkedAtMs: number;
   /** When the current interruption began, or undefined if there is none. */
   #sinceMs: number | undefined;
+  /** The number of the current or next interruption, and of the last one in the log. */
+  #interruption = 1;
+  #reported = 0;
 
   constructor(context: PeerContext, learners: ServedLearners) {
     this.#context = context;
@@ -26,9 +30,16 @@ export class ExpiryPause {
     const isInterrupted =
       server !== null && (this.#checkedAtMs < recentMs || !this.#hasHeardQuorum(recentMs));
     if (isInterrupted) this.#sinceMs ??= Math.min(this.#checkedAtMs, recentMs);
-    if (this.#sinceMs !== undefined) server?.sessions.postponeExpiry(nowMs - this.#sinceMs, nowMs);
-    if (!isInterrupted) this.#sinceMs = undefined;
     this.#checkedAtMs = nowMs;
+    if (this.#sinceMs === undefined) return;
+    const hasPostponed = server?.sessions.postponeExpiry(this.#interruption, nowMs - this.#sinceMs, nowMs);
+    if (hasPostponed && this.#reported !== this.#interruption) {
+      this.#reported = this.#interruption;
+      reportExpiryWait(this.#context, "interruption");
+    }
+    if (isInterrupted) return;
+    this.#sinceMs = undefined;
+    this.#interruption++;
   }
 
   #hasHeardQuorum(sinceMs: number): boolean {

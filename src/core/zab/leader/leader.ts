@@ -4,6 +4,7 @@ import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import type { LogEntry } from "../../ready.ts";
+import { reportExpiryWait } from "../leases/expiry-waits.ts";
 import { decodeLease } from "../leases/lease-packets.ts";
 import { LeaseRounds } from "../leases/lease-rounds.ts";
 import { readMemoryReport } from "../memory-report.ts";
@@ -424,6 +425,7 @@ export class Leader implements Role {
       reconfigHandler: this.#reconfiguration,
     });
     context.event({ kind: "serving", state: "leading", epoch });
+    if (context.server!.sessions.globalCount > 0) reportExpiryWait(context, "election");
     this.#end.established(epoch);
     this.#admission.admitSynced();
     this.#leases.joined();

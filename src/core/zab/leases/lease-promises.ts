@@ -46,6 +46,11 @@ export class LeasePromises {
     return this.#context.syncLimitMs + this.#context.tickMs;
   }
 
+  /** How long a promise lasts that a round has ordered. */
+  get lengthMs(): number {
+    return this.roundMs + MARGIN_TICKS * this.#context.tickMs;
+  }
+
   get holders(): number[] {
     return this.#holdersIn(this.#ordered, this.#assumed, this.#duringSilence);
   }

@@ -2,6 +2,7 @@ import { containsAllQuorums } from "../../quorum/quorum-view.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
+import { reportExpiryWait } from "./expiry-waits.ts";
 import { encodeLease, type LeaseMessage } from "./lease-packets.ts";
 import { MARGIN_TICKS } from "./lease-promises.ts";
 
@@ -29,6 +30,10 @@ export class LeaseRounds {
   #holdersRound = 0;
   /** The end of their extension, once a quorum has promised it. */
   #extendedUntilMs: number | undefined;
+  /** The holders whose reports the last count of consent lacked. */
+  #missing: readonly number[] = [];
+  /** The wait for consent that the log has named, until it ends. */
+  #reportedWait: string | undefined;
 
   constructor(context: PeerContext, learners: ServedLearners) {
     this.#context = context;
@@ -51,6 +56,7 @@ export class LeaseRounds {
 
   tick(isPingDue: boolean): void {
     const { nowMs, promises } = this.#context;
+    if (isPingDue) this.#reportWait();
     // Without a quorum a round extends nothing, and would only prolong the promises to a member that has failed.
     const isRepeated =
       isPingDue &&
@@ -60,6 +66,18 @@ export class LeaseRounds {
         promises.holders.length > 0 ||
         nowMs >= this.#dueMs);
     if (isRepeated || nowMs >= this.nextDeadline) this.#start();
+  }
+
+  /** Names what timed-out sessions still wait for, once the last round has had time to finish. */
+  #reportWait(): void {
+    const { nowMs, server, tickMs } = this.#context;
+    const lateMs = Math.min(this.#startedMs, nowMs - tickMs / 4);
+    const isWaiting = this.#dueMs <= lateMs && server!.sessions.global.expiringBefore(lateMs + 1).length > 0;
+    const members = this.#learners.formQuorum((each) => this.#isHeard(each)) ? this.#missing : [];
+    const wait = isWaiting ? members.join() : undefined;
+    if (isWaiting && wait !== this.#reportedWait)
+      reportExpiryWait(this.#context, members.length > 0 ? "member" : "quorum", members);
+    this.#reportedWait = wait;
   }
 
   #isHeard({ lastContactMs }: ServedLearner): boolean {
@@ -121,13 +139,11 @@ export class LeaseRounds {
 
   /** Whether a member that is not a holder has revoked its extension, or has been absent for longer than any lasts. */
   #hasNoExtension(member: number): boolean {
-    const { nowMs, promises, sid, tickMs } = this.#context;
+    const { nowMs, promises, sid } = this.#context;
     if (member === sid) return true;
     const learner = [...this.#learners].find((each) => each.sid === member && each.phase === "serving");
     if (learner === undefined)
-      return (
-        nowMs - (this.#leftMs.get(member) ?? this.#servingSinceMs) >= promises.roundMs + MARGIN_TICKS * tickMs
-      );
+      return nowMs - (this.#leftMs.get(member) ?? this.#servingSinceMs) >= promises.lengthMs;
     // A former voter revokes its extension when it begins to serve, which precedes its first report.
     if (learner.isObserver) return learner.reportedBeforeMs > 0;
     return !learner.makesPromises || this.#knowsHolders(learner);
@@ -167,6 +183,8 @@ export class LeaseRounds {
       !learner.isObserver &&
       hasReplied(learner) &&
       (this.#replies.get(learner)?.holders ?? []).every(hasReported);
+    const named = this.#followers.flatMap((each) => this.#replies.get(each)?.holders ?? []);
+    this.#missing = [...new Set([...promises.holders, ...named])].filter((each) => !hasReported(each));
     if (promises.holders.every(hasReported) && this.#learners.formQuorum(consents))
       server?.sessions.allowExpiry(timeMs);
   }
