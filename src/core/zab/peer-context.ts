@@ -113,6 +113,7 @@ export class PeerContext {
     this.stats = options.stats ?? new ServerStats();
     this.turn.set(options.startedAt);
     this.oracle = options.ensemble.rules.hasOracle ? new Oracle(this) : undefined;
+    this.promises.noteTiming(options.previousTiming);
     if (this.acceptedEpoch > 0) this.promises.assume(votersOf(this.view));
   }
 
@@ -434,6 +435,7 @@ export class PeerContext {
       view.lastSeen === null || view.lastSeen.version > view.committed.version,
       "the proposed configuration is not newer than the committed one",
     );
+    this.promises.checkInvariants();
     if (server === null) return;
     invariant(server.database === this.database, "clients are served from a replaced database");
     invariant(!this.isDatabaseLost && !this.isDamaged, "clients are served from lost or damaged data");

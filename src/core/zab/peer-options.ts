@@ -6,6 +6,7 @@ import type { QuorumView } from "../quorum/quorum-view.ts";
 import type { ReconfigRules } from "../quorum/reconfig.ts";
 import type { SaslLogin } from "../sasl/sasl-login.ts";
 import type { Database } from "../tree/database.ts";
+import type { LeaseTiming } from "./leases/lease-timing.ts";
 import type { StoredLineage } from "./lineage/lineage-tracker.ts";
 import type { DamagedExtent } from "./peer-io.ts";
 
@@ -71,6 +72,8 @@ export interface PeerOptions {
   readonly extent?: DamagedExtent | undefined;
   /** Without it, the member neither records nor compares histories, as Apache's. */
   readonly lineage?: StoredLineage | undefined;
+  /** The timing of the promises that this member's previous process may have made. */
+  readonly previousTiming?: LeaseTiming | undefined;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** The zxid of the last log record or snapshot on disk. */

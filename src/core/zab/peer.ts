@@ -7,6 +7,7 @@ import type { ServerMachine } from "../pipeline/server-machine.ts";
 import type { QuorumView } from "../quorum/quorum-view.ts";
 import type { ConnectionOutput, FrameReceived, Input } from "../ready.ts";
 import type { Database } from "../tree/database.ts";
+import type { LeasePromises } from "./leases/lease-promises.ts";
 import type { History } from "./lineage/lineage.ts";
 import type { LineageTracker } from "./lineage/lineage-tracker.ts";
 import type { SafetyStatus } from "./lineage/safety-status.ts";
@@ -52,6 +53,10 @@ export class Peer {
   /** The statistics that only a member of an ensemble has. */
   get peerStats(): PeerStats {
     return this.#context.peerStats;
+  }
+
+  get promises(): LeasePromises {
+    return this.#context.promises;
   }
 
   get role(): Role | null {

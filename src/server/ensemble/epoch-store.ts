@@ -69,6 +69,10 @@ export class EpochStore {
   }
 
   #lineageFile(lineage: Lineage): FileContent {
-    return this.#safetyFiles.lineageFile(lineage, this.#peer.view.committed);
+    return this.#safetyFiles.lineageFile(
+      lineage,
+      this.#peer.view.committed,
+      this.#peer.promises.timingToStore,
+    );
   }
 }

@@ -1,4 +1,5 @@
 import type { QuorumView } from "../../core/quorum/quorum-view.ts";
+import type { LeaseTiming } from "../../core/zab/leases/lease-timing.ts";
 import type { StoredLineage } from "../../core/zab/lineage/lineage-tracker.ts";
 import type { Peer } from "../../core/zab/peer.ts";
 import type { PeerInput } from "../../core/zab/peer-io.ts";
@@ -12,6 +13,7 @@ import type { QuorumSecurity } from "./security/quorum-security.ts";
 export interface MemberStart {
   readonly epochs: Epochs;
   readonly lineage: StoredLineage;
+  readonly previousTiming: LeaseTiming | undefined;
   readonly safetyFiles: SafetyFiles;
   readonly view: QuorumView;
   readonly memberships: MembershipKeeper;

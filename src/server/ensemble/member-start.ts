@@ -36,8 +36,9 @@ export async function prepareMember(
     sid: config.files.serverId,
     members: membership,
   });
+  const { timing: previousTiming, ...stored } = await safetyFiles.read(epochs);
   const lineage = {
-    ...(await safetyFiles.read(epochs)),
+    ...stored,
     standaloneAfter: await standaloneAfter(disk, directory.snapDir, recovered.lastZxid),
   };
   const memberships = new MembershipKeeper(config, disk, log);
@@ -48,5 +49,6 @@ export async function prepareMember(
   const secure =
     hasTls || isPortUnified || sasl.isEnabled ? await modulesOf(ports).quorumSecurity() : undefined;
   const security = await secure?.QuorumSecurity.open(config, ports, view);
-  return (context) => connectMember(context, { epochs, lineage, safetyFiles, view, memberships, security });
+  return (context) =>
+    connectMember(context, { epochs, lineage, previousTiming, safetyFiles, view, memberships, security });
 }

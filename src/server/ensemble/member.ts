@@ -105,7 +105,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
 
 function createMachine(
   { config, ports, storage }: ServerContext,
-  { epochs, lineage, view }: MemberStart,
+  { epochs, lineage, previousTiming, view }: MemberStart,
   startedAt: Instant,
 ): Peer {
   const { storageFactory, recovered, database } = storage;
@@ -118,6 +118,7 @@ function createMachine(
     isDamaged: storage.repair !== undefined,
     extent: storage.repair?.extent,
     lineage,
+    previousTiming,
     acceptedEpoch: epochs.accepted,
     currentEpoch: epochs.current,
     lastZxid: recovered.lastZxid,

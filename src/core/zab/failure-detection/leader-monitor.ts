@@ -142,10 +142,10 @@ export class LeaderMonitor {
 
   /** Leases allow for one detection time, so a longer wait needs an extension. */
   #requestPromises(learner: Learner): void {
-    const { nowMs, sid, view } = this.#context;
+    const { nowMs, promises, sid, view } = this.#context;
     if (this.#missed < CHECKS || learner.state === "observing" || !learner.isLeaderBound) return;
     const voters = [...votersOf(view)].filter((each) => each !== sid && each !== learner.leaderSid);
-    this.#send(voters, { ...this.#about(learner, "extend"), token: nowMs | 0 });
+    this.#send(voters, { ...this.#about(learner, "extend"), token: nowMs | 0, timing: promises.timing });
   }
 
   /**
@@ -218,7 +218,7 @@ export class LeaderMonitor {
     } else if (kind === "confirmed" && role instanceof Learner && from === role.masterSid) {
       role.probes.confirmedUpTo(message.token);
     } else if (kind === "extend") {
-      const isGranted = isOwnLeader && this.#isMissingLeader;
+      const isGranted = isOwnLeader && this.#isMissingLeader && promises.agreesWith(message.timing);
       if (isGranted) promises.promise(from);
       this.#send([from], { ...message, kind: isGranted ? "promised" : "noted" });
     } else if (kind === "promised" && isOwnLeader) {

@@ -1,7 +1,10 @@
 // Members exchange these messages on the election port, because it does not depend on the leader and has no queue of
 // txns (decision 48). Each one follows an abstention, which Apache and earlier versions read and ignore.
 import { Buffer } from "node:buffer";
+import { JuteReader } from "../../../protocol/jute-reader.ts";
+import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { encodeAbstention } from "../../election/notification.ts";
+import { type LeaseTiming, readTiming, writeTiming } from "../leases/lease-timing.ts";
 
 /**
  * The kinds of messages, by their number on the wire.
@@ -32,13 +35,18 @@ export interface StatusMessage {
   readonly epoch: number;
   /** The token of a probe in `confirmed`, the time of the request in `extend` and `promised`, otherwise 0. */
   readonly token: number;
+  /** The sender's settings, in `extend`. */
+  readonly timing?: LeaseTiming | undefined;
 }
 
 const MAGIC = Buffer.from("\0status1", "latin1");
 const [VERSION_AT, MAGIC_AT, KIND_AT, LEADER_AT, EPOCH_AT, TOKEN_AT, BYTES] = [36, 40, 48, 52, 60, 64, 68];
 
 /** Encodes a message of server `sid` as the payload of a notification. */
-export function encodeStatus(sid: number, { kind, leaderSid, epoch, token }: StatusMessage): Uint8Array {
+export function encodeStatus(
+  sid: number,
+  { kind, leaderSid, epoch, token, timing }: StatusMessage,
+): Uint8Array {
   const payload = Buffer.alloc(BYTES);
   payload.set(encodeAbstention(sid));
   // Version 1 has no configuration, so nobody mistakes the following bytes for one.
@@ -48,17 +56,22 @@ export function encodeStatus(sid: number, { kind, leaderSid, epoch, token }: Sta
   payload.writeBigInt64BE(BigInt(leaderSid), LEADER_AT);
   payload.writeUInt32BE(epoch, EPOCH_AT);
   payload.writeInt32BE(token, TOKEN_AT);
-  return payload;
+  if (kind !== "extend") return payload;
+  const writer = new JuteWriter(8);
+  writeTiming(writer, timing);
+  return Buffer.concat([payload, writer.bytes()]);
 }
 
 /** Returns the message in a notification, or undefined if it has none. A kind of a later version reads as `noted`. */
 export function statusIn(payload: Uint8Array): StatusMessage | undefined {
   if (payload.length < BYTES || !MAGIC.equals(payload.subarray(MAGIC_AT, KIND_AT))) return undefined;
   const bytes = Buffer.from(payload.subarray(0, BYTES));
+  const kind = KINDS[bytes.readInt32BE(KIND_AT)] ?? "noted";
   return {
-    kind: KINDS[bytes.readInt32BE(KIND_AT)] ?? "noted",
+    kind,
     leaderSid: Number(bytes.readBigInt64BE(LEADER_AT)),
     epoch: bytes.readUInt32BE(EPOCH_AT),
     token: bytes.readInt32BE(TOKEN_AT),
+    timing: kind === "extend" ? readTiming(new JuteReader(payload.subarray(BYTES))) : undefined,
   };
 }

@@ -104,7 +104,8 @@ export class ClientRelay implements LeaderAccess {
     const { nowMs, promises } = this.#context;
     promises.follow(query);
     this.ping(this.#pingedZxid);
-    this.#link.send(encodeLease({ ...query, followerMs: nowMs, holders: promises.holders, released: [] }));
+    const { holders, timing } = promises;
+    this.#link.send(encodeLease({ ...query, followerMs: nowMs, holders, released: [], timing }));
   }
 
   revalidated(zxid: Zxid, data: Uint8Array): void {

@@ -3,6 +3,7 @@ import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import { encodeWithData, PacketType, requireData } from "../packets.ts";
 import type { Packet } from "../peer-io.ts";
+import { type LeaseTiming, readTiming, writeTiming } from "./lease-timing.ts";
 
 /** The data of LEASE, which is a leader's query or a follower's reply. */
 export interface LeaseMessage {
@@ -15,15 +16,25 @@ export interface LeaseMessage {
   readonly holders: readonly number[];
   /** In a query, the members whose extension has been revoked or has ended. */
   readonly released: readonly number[];
+  /** The sender's settings. */
+  readonly timing: LeaseTiming | undefined;
 }
 
-export function encodeLease({ round, leaderMs, followerMs, holders, released }: LeaseMessage): Packet {
+export function encodeLease({
+  round,
+  leaderMs,
+  followerMs,
+  holders,
+  released,
+  timing,
+}: LeaseMessage): Packet {
   const writer = new JuteWriter(64);
   for (const value of [round, leaderMs, followerMs]) writer.writeLong(Math.floor(value));
   for (const sids of [holders, released]) {
     writer.writeInt(sids.length);
     for (const sid of sids) writer.writeLong(sid);
   }
+  writeTiming(writer, timing);
   return encodeWithData(PacketType.LEASE, ZXID_NONE, writer.bytes());
 }
 
@@ -31,7 +42,14 @@ export function encodeLease({ round, leaderMs, followerMs, holders, released }: 
 export function decodeLease(data: Uint8Array | null): LeaseMessage {
   const reader = new JuteReader(requireData(data));
   const [round, leaderMs, followerMs] = [reader.readLong(), reader.readLong(), reader.readLong()];
-  return { round, leaderMs, followerMs, holders: readSids(reader), released: readSids(reader) };
+  return {
+    round,
+    leaderMs,
+    followerMs,
+    holders: readSids(reader),
+    released: readSids(reader),
+    timing: readTiming(reader),
+  };
 }
 
 function readSids(reader: JuteReader): number[] {

@@ -1,8 +1,10 @@
+import { invariant } from "../../../base/invariant.ts";
 import { LeaseExtension } from "../../pipeline/connections/lease-extension.ts";
 import type { ServerMachine } from "../../pipeline/server-machine.ts";
 import { containsAllQuorums, type QuorumView } from "../../quorum/quorum-view.ts";
 import type { Oracle } from "../oracle.ts";
 import type { LeaseMessage } from "./lease-packets.ts";
+import type { LeaseTiming } from "./lease-timing.ts";
 
 /** What the promises need to know about the member that makes them. */
 interface PromisingMember {
@@ -36,6 +38,9 @@ export class LeasePromises {
   readonly #duringSilence = new Map<number, number>();
   /** When this member sent the latest request that each voter has granted. */
   readonly #granted = new Map<number, number>();
+  /** Until then, an extension may last that was computed from this other timing. */
+  #mixedUntilMs = Number.NEGATIVE_INFINITY;
+  #otherTiming: LeaseTiming | undefined;
 
   constructor(context: PromisingMember) {
     this.#context = context;
@@ -48,7 +53,43 @@ export class LeasePromises {
 
   /** How long a promise lasts that a round has ordered. */
   get lengthMs(): number {
-    return this.roundMs + MARGIN_TICKS * this.#context.tickMs;
+    return promiseMsOf(this.#context);
+  }
+
+  get timing(): LeaseTiming {
+    const { tickMs, syncLimitMs } = this.#context;
+    return { tickMs, syncLimitMs };
+  }
+
+  /** The timing with which the next process must assume promises. Call it when this member joins a leader. */
+  get timingToStore(): LeaseTiming {
+    const other = this.#otherTiming;
+    return other !== undefined && this.#isTimingMixed && promiseMsOf(other) > this.lengthMs
+      ? other
+      : this.timing;
+  }
+
+  get #isTimingMixed(): boolean {
+    return this.#context.nowMs < this.#mixedUntilMs;
+  }
+
+  /** Whether promises with this timing match this member's extensions. Earlier versions do not report theirs. */
+  agreesWith(timing: LeaseTiming | undefined): boolean {
+    const { tickMs, syncLimitMs } = this.#context;
+    return timing === undefined || (timing.tickMs === tickMs && timing.syncLimitMs === syncLimitMs);
+  }
+
+  /** Notes the timing of another member, or of this member's previous process. */
+  noteTiming(timing: LeaseTiming | undefined): void {
+    if (timing === undefined || this.agreesWith(timing)) return;
+    const untilMs = this.#context.nowMs + promiseMsOf(timing);
+    if (untilMs > this.#mixedUntilMs) [this.#otherTiming, this.#mixedUntilMs] = [timing, untilMs];
+  }
+
+  /** When this voter's promises to `holder` end. */
+  endFor(holder: number): number {
+    const kinds = [this.#ordered, this.#assumed, this.#duringSilence];
+    return Math.max(...kinds.map((promises) => promises.get(holder) ?? Number.NEGATIVE_INFINITY));
   }
 
   get holders(): number[] {
@@ -63,19 +104,24 @@ export class LeasePromises {
   /** Stands in for promises that a restart has erased, or that the voters of an earlier configuration have made. */
   assume(holders: Iterable<number>): void {
     if (this.#context.oracle !== undefined) return;
-    for (const holder of holders) this.#assumed.set(holder, this.#endAfter(this.roundMs));
+    const endMs = Math.max(this.#endAfter(this.roundMs), this.#mixedUntilMs);
+    for (const holder of holders) this.#assumed.set(holder, endMs);
   }
 
   /** Applies a leader's query. */
-  follow({ holders, released, followerMs }: LeaseMessage): void {
+  follow({ holders, released, followerMs, timing }: LeaseMessage): void {
     const { nowMs, sid, tickMs } = this.#context;
-    const releasedMs = this.#endAfter(REVOKED_TICKS * tickMs);
+    this.noteTiming(timing);
+    // The leader infers from its own timing that an extension has ended.
+    const releasedMs = this.#isTimingMixed
+      ? Number.POSITIVE_INFINITY
+      : this.#endAfter(REVOKED_TICKS * tickMs);
     for (const holder of holders) this.#ordered.set(holder, this.#endAfter(this.roundMs));
     for (const promises of [this.#ordered, this.#assumed])
       for (const [holder, endMs] of promises)
         if (released.includes(holder)) promises.set(holder, Math.min(endMs, releasedMs));
     if (!holders.includes(sid)) this.revoke();
-    else if (followerMs > nowMs) this.extension.extend(followerMs, nowMs);
+    else if (followerMs > nowMs && this.agreesWith(timing)) this.extension.extend(followerMs, nowMs);
   }
 
   /** Gives up this member's extension. */
@@ -101,6 +147,15 @@ export class LeasePromises {
       this.extension.extend(requestedMs + SILENCE_TICKS * tickMs, nowMs);
   }
 
+  /** The simulator also compares the extension with the promises of the other members. */
+  checkInvariants(): void {
+    const { nowMs, oracle } = this.#context;
+    const { sinceMs, untilMs } = this.extension;
+    invariant(sinceMs <= nowMs, "an extension begins in the future");
+    invariant(untilMs <= nowMs + this.lengthMs, "an extension lasts longer than any promise");
+    invariant(oracle === undefined || this.#assumed.size === 0, "promises are assumed despite an oracle");
+  }
+
   #endAfter(extensionMs: number): number {
     return this.#context.nowMs + extensionMs + MARGIN_TICKS * this.#context.tickMs;
   }
@@ -116,4 +171,8 @@ export class LeasePromises {
     }
     return [...holders];
   }
+}
+
+function promiseMsOf({ tickMs, syncLimitMs }: LeaseTiming): number {
+  return syncLimitMs + (1 + MARGIN_TICKS) * tickMs;
 }

@@ -109,12 +109,20 @@ export class LeaseRounds {
     const { nowMs, promises, sid, view } = this.#context;
     const isFirst = !this.#knowsHolders(follower);
     this.#replies.set(follower, { ...message, receivedMs: nowMs });
+    promises.noteTiming(message.timing);
     this.#countConsent(message.leaderMs);
     if (!this.#knowsHolders(follower)) return;
-    const promised = this.#followers.filter((each) => (this.#replies.get(each)?.round ?? 0) >= message.round);
+    const promised = this.#followers.filter(
+      (each) => this.#canPromise(each) && (this.#replies.get(each)?.round ?? 0) >= message.round,
+    );
     if (containsAllQuorums(view, new Set([sid, ...promised.map((each) => each.sid)])))
       this.#extendedUntilMs = message.leaderMs + promises.roundMs;
     if (isFirst) this.#start();
+  }
+
+  /** A follower derives the length of its promises from its own settings, so those must equal this leader's. */
+  #canPromise(follower: ServedLearner): boolean {
+    return follower.makesPromises && this.#context.promises.agreesWith(this.#replies.get(follower)?.timing);
   }
 
   #knowsHolders(follower: ServedLearner): boolean {
@@ -129,7 +137,7 @@ export class LeaseRounds {
     if (oracle !== undefined || !containsAllQuorums(view, new Set(running))) return false;
     const isNeeded = (member: number): boolean =>
       !containsAllQuorums(view, new Set(running.filter((each) => each !== member)));
-    const holders = heard.every(({ makesPromises }) => makesPromises) ? running.filter(isNeeded) : [];
+    const holders = heard.every((each) => this.#canPromise(each)) ? running.filter(isNeeded) : [];
     if (holders.join() === this.#holders.join()) return false;
     this.#holders = holders;
     this.requireNewReplies();
@@ -156,7 +164,7 @@ export class LeaseRounds {
     const released = [...new Set([sid, ...named, ...promises.holders])].filter(
       (each) => !holders.includes(each) && this.#hasNoExtension(each),
     );
-    const query = { round: ++this.#round, leaderMs: nowMs, holders, released };
+    const query = { round: ++this.#round, leaderMs: nowMs, holders, released, timing: promises.timing };
     this.#startedMs = nowMs;
     promises.follow({ ...query, followerMs: untilMs ?? 0 });
     for (const follower of followers) {

@@ -1,5 +1,6 @@
 import type { Disk, Log } from "../../../base/ports.ts";
 import type { Members, ServerSpec } from "../../../core/quorum/membership.ts";
+import { type LeaseTiming, readTiming, writeTiming } from "../../../core/zab/leases/lease-timing.ts";
 import { type Lineage, NO_LINEAGE } from "../../../core/zab/lineage/lineage.ts";
 import { CHANGE_BOUNDS, readLineage, writeLineage } from "../../../core/zab/lineage/lineage-codec.ts";
 import type { StoredLineage } from "../../../core/zab/lineage/lineage-tracker.ts";
@@ -41,7 +42,10 @@ export class SafetyFiles {
     this.#log = log;
   }
 
-  async read({ current, accepted }: Epochs): Promise<StoredLineage> {
+  async read({
+    current,
+    accepted,
+  }: Epochs): Promise<StoredLineage & { readonly timing: LeaseTiming | undefined }> {
     const reader = await this.#read(LINEAGE);
     const lineage = reader === undefined ? NO_LINEAGE : readLineage(reader);
     const [author, ...peers] = (reader?.remaining ? reader.readString() : null)?.split(" ") ?? [];
@@ -58,16 +62,18 @@ export class SafetyFiles {
       committedChange: record?.remaining ? CHANGE_BOUNDS.read(record) : undefined,
       provenance,
       isNative: provenance === "member" && peers.some(isListed),
+      timing: reader && readTiming(reader),
     };
   }
 
-  /** Encodes the lineage. The file also records this server's address, and its peers'. */
-  lineageFile(lineage: Lineage, { servers }: Members): FileContent {
+  /** Encodes the lineage. The file also records this server's address, its peers', and the timing of its promises. */
+  lineageFile(lineage: Lineage, { servers }: Members, timing?: LeaseTiming): FileContent {
     const own = [...servers, ...this.#members].find(({ id }) => id === this.#sid);
     const addresses = own ? [own, ...servers.filter((each) => each !== own)].map(addressOf) : [];
     const bytes = encodeSafetyRecord((writer) => {
       writeLineage(writer, lineage);
       writer.writeString(addresses.join(" "));
+      writeTiming(writer, timing);
     });
     return { name: LINEAGE, bytes };
   }
