@@ -7,6 +7,7 @@ import type { PeerContext } from "../peer-context.ts";
 export class ElectionLimit {
   readonly #context: PeerContext;
   #deposedSid: number | undefined;
+  #deposedEpoch = 0;
   /** If the deposed leader is still silent at this time, it has failed rather than paused. */
   #failedAtMs = Number.NEGATIVE_INFINITY;
   #hasReturned = false;
@@ -23,8 +24,9 @@ export class ElectionLimit {
   }
 
   deposed(leaderSid: number): void {
-    const { nowMs, syncLimitMs, tickMs } = this.#context;
+    const { currentEpoch, nowMs, syncLimitMs, tickMs } = this.#context;
     this.#deposedSid = leaderSid;
+    this.#deposedEpoch = currentEpoch;
     this.#failedAtMs = nowMs + syncLimitMs + tickMs;
     this.#hasReturned = false;
     this.#expiredAtMs = Number.POSITIVE_INFINITY;
@@ -36,9 +38,10 @@ export class ElectionLimit {
 
   serviceBegan(): void {
     if (this.#expiredAtMs !== Number.POSITIVE_INFINITY) return;
-    const { database, nowMs, promises } = this.#context;
+    const { currentEpoch, database, nowMs, promises } = this.#context;
     let longestMs = 0;
     for (const { timeoutMs } of database.sessions.values()) longestMs = Math.max(longestMs, timeoutMs);
-    this.#expiredAtMs = nowMs + longestMs + promises.lengthMs;
+    // In the same epoch, this member was alone in leaving.
+    this.#expiredAtMs = currentEpoch === this.#deposedEpoch ? nowMs : nowMs + longestMs + promises.lengthMs;
   }
 }
