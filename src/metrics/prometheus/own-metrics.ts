@@ -46,6 +46,7 @@ export interface OwnReadings {
   readonly disks?: readonly { directory: string; free_bytes: number; total_bytes: number }[] | undefined;
   /** Undefined on a standalone server. */
   readonly holds: HoldReadings | undefined;
+  readonly expiryWaits?: Readonly<Record<string, number>> | undefined;
   readonly eventLoopLagMs: Summary;
   readonly fsyncMs: Summary;
   readonly batchTxns: Summary;
@@ -137,7 +138,17 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
       readings.stageTimesUs,
     ),
     ...(readings.holds === undefined ? [] : holdMetrics(readings.holds)),
+    ...(readings.expiryWaits === undefined ? [] : [expiryWaitMetric(readings.expiryWaits)]),
   ];
+}
+
+function expiryWaitMetric(waits: Readonly<Record<string, number>>): ExportedMetric {
+  return {
+    name: "menagerie_session_expiry_waits_total",
+    help: "times that this server, as the leader, kept sessions beyond their timeout",
+    type: "counter",
+    samples: Object.entries(waits).map(([reason, value]) => ({ labels: { reason }, value })),
+  };
 }
 
 function holdMetrics({

@@ -61,6 +61,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
   );
   const gauges = memberGauges(machine, () => ports.clock.now().elapsedMs);
   bindPeerStats(metrics.registry, machine.peerStats, gauges);
+  metrics.expiryWaits = machine.peerStats.expiryWaits;
 
   const replica: Replica<PeerInput, PeerReady> = createReplica(clients, storage.storageManager, {
     machine,

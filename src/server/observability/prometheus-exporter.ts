@@ -122,6 +122,7 @@ export class PrometheusExporter {
       health: isServing ? healthReadings(this.#server, families) : undefined,
       disks: disks(),
       holds: hold?.stats,
+      expiryWaits: this.#server.metrics.expiryWaits,
       eventLoopLagMs: this.#eventLoopLagMs,
       fsyncMs: registry.summary("fsynctime"),
       batchTxns: registry.summary("sync_processor_batch_size"),

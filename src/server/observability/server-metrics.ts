@@ -11,6 +11,8 @@ import { type GaugeSources, serverGauges } from "./server-gauges.ts";
 
 /** The metrics of one server, with the callbacks through which the parts of the host feed them. */
 export class ServerMetrics {
+  /** How often session expiry has waited, by reason. Undefined on a standalone server. */
+  expiryWaits: Readonly<Record<string, number>> | undefined;
   readonly registry = new MetricsRegistry();
   /** Slow writes of the log since `srst` (`fsync.warningthresholdms`). */
   slowSyncs = 0;
