@@ -122,6 +122,14 @@ export const ensembleOptions = {
     importance: "should",
     since: "Menagerie 0.3",
   }),
+  /** Gives this member Apache's timing: no hold, early detection, session leases, transfer at a stop, or pacing. */
+  hasApacheTiming: passThrough({
+    key: "apacheTiming",
+    type: bool(),
+    default: false,
+    importance: "should",
+    since: "Menagerie 0.4",
+  }),
   /** The timeout for opening an election connection. */
   electionConnectTimeoutMs: passThrough({
     key: "cnxTimeout",

@@ -92,7 +92,7 @@ export class Context {
       tickTimeMs: server.tickTimeMs,
       serverId: server.serverId,
       startedAtElapsedMs: startedAt.elapsedMs,
-      needsConsent: provided.quorum !== undefined,
+      needsConsent: provided.quorum !== undefined && provided.hasLeases !== false,
       expiresGlobal: this.makesTxns,
     });
     const byId = new Map<ConnectionId, Connection>();
@@ -155,7 +155,8 @@ export class Context {
   }
 }
 
-function confirmOf({ leader, quorum }: MachineOptions): Confirm | undefined {
+function confirmOf({ hasLeases, leader, quorum }: MachineOptions): Confirm | undefined {
+  if (hasLeases === false) return undefined;
   if (leader !== undefined) return (_activeMs, confirmed) => leader.confirmSessions(confirmed);
   if (quorum !== undefined) return (activeMs, confirmed) => quorum.whenContactSince(activeMs, confirmed);
   return undefined;

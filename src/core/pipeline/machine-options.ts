@@ -43,6 +43,8 @@ export interface MachineOptions {
   readonly sasl?: SaslLogin | undefined;
   /** Ensemble members only: {@link database} contains every txn that was committed in an epoch before this one. */
   readonly completeBeforeEpoch?: number;
+  /** Ensemble members only: false turns off the leases and the consent to expiry. */
+  readonly hasLeases?: boolean;
   /** Ensemble members only: extends the leases of all sessions. */
   readonly extension?: LeaseExtension;
   /** Leader only: commits the txns. By default a txn is committed as soon as it is on the local disk. */

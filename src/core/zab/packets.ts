@@ -224,6 +224,13 @@ export const UPTODATE_BULK_PACKET: Packet = encode(
   Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES | REPLIES_TO_STATUS_MESSAGES | ASKS_CONSENT),
 );
 
+/** The same from a leader with `apacheTiming`. */
+export const UPTODATE_NO_CONSENT_PACKET: Packet = encode(
+  PacketType.UPTODATE,
+  ZXID_NONE,
+  Uint8Array.of(0, 0, 0, KNOWS_BULK_WRITES | REPLIES_TO_STATUS_MESSAGES),
+);
+
 /** Whether the data of an UPTODATE says that the leader knows the bulk writes. */
 export function announcesBulkWrites(data: Uint8Array | null): boolean {
   return ((data?.[3] ?? 0) & KNOWS_BULK_WRITES) !== 0;

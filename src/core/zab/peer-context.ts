@@ -139,6 +139,11 @@ export class PeerContext {
       : Number.POSITIVE_INFINITY;
   }
 
+  /** Whether this member limits its clients by leases, makes promises, and asks for consent to expiry. */
+  get hasLeases(): boolean {
+    return this.ensemble.hasApacheTiming !== true;
+  }
+
   get nowMs(): number {
     return this.turn.elapsedMs;
   }
@@ -304,6 +309,7 @@ export class PeerContext {
       stats,
       outbox,
       recordsMoves,
+      hasLeases: this.hasLeases,
       extension: this.promises.extension,
     };
   }

@@ -18,6 +18,7 @@ export function memberServerOptionsOf(config: Config): ServerOptions {
 export function ensembleOptionsOf({ ensemble, files, storage, requests }: Config): EnsembleOptions {
   return {
     ...ensemble,
+    ...(ensemble.hasApacheTiming && { holdTimeMs: 0, detectionTimeMs: 0 }),
     sid: files.serverId,
     rules: {
       allowsSeveralAddresses: ensemble.multiAddress.isEnabled,

@@ -24,7 +24,8 @@ export class ExpiryPause {
 
   /** Call it at least twice per tick, and before any session expires. */
   check(): void {
-    const { nowMs, tickMs, server } = this.#context;
+    const { hasLeases, nowMs, tickMs, server } = this.#context;
+    if (!hasLeases) return;
     // A follower replies to two pings in every tick.
     const recentMs = nowMs - tickMs;
     const isInterrupted =

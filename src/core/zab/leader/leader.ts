@@ -46,7 +46,7 @@ export class Leader implements Role {
   readonly #admission: LearnerActivation;
   readonly #contact: QuorumContact;
   readonly #expiryPause: ExpiryPause;
-  readonly #leases: LeaseRounds;
+  readonly #leases: LeaseRounds | undefined;
   readonly #syncs: SyncRounds;
   readonly #requests: LearnerRequests;
   readonly #reconfiguration: Reconfiguration;
@@ -87,7 +87,7 @@ export class Leader implements Role {
     });
     this.#contact = new QuorumContact(context, leadership, learners);
     this.#expiryPause = new ExpiryPause(context, learners);
-    this.#leases = new LeaseRounds(context, learners);
+    this.#leases = context.hasLeases ? new LeaseRounds(context, learners) : undefined;
     this.#syncs = new SyncRounds(context, leadership, learners);
     this.#requests = new LearnerRequests(context, {
       leadership,
@@ -187,7 +187,7 @@ export class Leader implements Role {
       this.#leadership.proposals?.nextDeadline ?? Number.POSITIVE_INFINITY,
       this.#learners.nextDeadline,
       this.#roll.nextDeadline,
-      this.#leases.nextDeadline,
+      this.#leases?.nextDeadline ?? Number.POSITIVE_INFINITY,
       this.#transfer.nextDeadline,
     );
   }
@@ -221,7 +221,7 @@ export class Leader implements Role {
 
   #gone(learner: ServedLearner): void {
     this.#leadership.linkEnded(learner.link);
-    this.#leases.left(learner);
+    this.#leases?.left(learner);
     if (learner.isForwarding) this.#context.oracle?.followerLeft(learner.sid);
     this.#leadership.proposals?.forget(learner);
     this.#context.server?.memory.memberLeft(learner.sid);
@@ -295,7 +295,7 @@ export class Leader implements Role {
         if (isServing) this.#requests.revalidate(learner, requireData(data));
         break;
       case PacketType.LEASE:
-        if (isServing) this.#leases.replied(learner, decodeLease(data));
+        if (isServing) this.#leases?.replied(learner, decodeLease(data));
         break;
       case PacketType.SUCCESSION:
         this.#transfer.replyReceived(learner, decodeSuccessionReply(data));
@@ -320,7 +320,7 @@ export class Leader implements Role {
     if (counterOf(zxid) === 0) {
       if (this.#roll.newLeaderAcknowledged(learner, zxid)) this.#advance();
       else if (this.#admission.acknowledged(learner, zxid)) {
-        this.#leases.joined();
+        this.#leases?.joined();
         this.#advance();
       }
       return;
@@ -351,7 +351,7 @@ export class Leader implements Role {
   #reconfigured({ membership, leader }: Activation): void {
     this.#end.reconfigured(membership, leader);
     if (leader !== this.#context.sid) return;
-    this.#leases.requireNewReplies();
+    this.#leases?.requireNewReplies();
     this.#reconfiguration.committed(membership);
     this.#resumeWrites();
   }
@@ -428,7 +428,7 @@ export class Leader implements Role {
     if (context.server!.sessions.globalCount > 0) reportExpiryWait(context, "election");
     this.#end.established(epoch);
     this.#admission.admitSynced();
-    this.#leases.joined();
+    this.#leases?.joined();
     context.resumeClients(context.sid, true);
   }
 
@@ -451,7 +451,7 @@ export class Leader implements Role {
     this.#transfer.advance();
     if (this.#isStopped) return;
     if (nowMs < this.#nextPingMs) {
-      this.#leases.tick(false);
+      this.#leases?.tick(false);
       return;
     }
     this.#nextPingMs = nowMs + tickMs / 2;
@@ -461,7 +461,7 @@ export class Leader implements Role {
       return;
     }
     this.#learners.ping(this.lastProposed);
-    if (this.isServing) this.#leases.tick(true);
+    if (this.isServing) this.#leases?.tick(true);
   }
 
   #hasQuorum(): boolean {

@@ -1,6 +1,12 @@
 import { makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
-import { encodeLineagePing, encodeNewLeader, UPTODATE_BULK_PACKET, UPTODATE_PACKET } from "../packets.ts";
+import {
+  encodeLineagePing,
+  encodeNewLeader,
+  UPTODATE_BULK_PACKET,
+  UPTODATE_NO_CONSENT_PACKET,
+  UPTODATE_PACKET,
+} from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkId, LogInspected } from "../peer-io.ts";
 import { LearnerSync } from "../serving-learners/learner-sync.ts";
@@ -152,7 +158,8 @@ export class LearnerActivation {
     learner.phase = "serving";
     learner.servingSinceMs = nowMs;
     learner.restartAckClock(nowMs);
-    peerOutbox.send(learner.link, learner.isOurs ? UPTODATE_BULK_PACKET : UPTODATE_PACKET);
+    const ours = this.#context.hasLeases ? UPTODATE_BULK_PACKET : UPTODATE_NO_CONSENT_PACKET;
+    peerOutbox.send(learner.link, learner.isOurs ? ours : UPTODATE_PACKET);
     for (const commit of learner.heldCommits ?? []) peerOutbox.send(learner.link, commit);
     learner.heldCommits = null;
     this.#shareLineage(learner);

@@ -146,6 +146,7 @@ export class OutgoingTransfer {
   }
 
   #rejection(requested: number | undefined, blocker: string | undefined): string | undefined {
+    if (this.#context.isStopping && this.#context.ensemble.hasApacheTiming) return "apacheTiming is set";
     if (requested !== undefined && !this.#mayLead(requested))
       return `server ${requested} is not a voter that may lead`;
     if (this.#candidates(requested).length === 0)

@@ -144,7 +144,7 @@ export class Proposals implements Broadcast {
     this.#unsent++;
     this.#pacer.proposed(session, zxid, context.nowMs);
     // A reconfig must reach the log before its configuration is stored, which this turn does (fault scenario F46).
-    if (reconfig !== undefined || context.outbox.hasAppends) this.send();
+    if (reconfig !== undefined || context.outbox.hasAppends || context.ensemble.hasApacheTiming) this.send();
     else this.sendIfDue();
     return entry;
   }

@@ -61,11 +61,11 @@ export class QuorumContact implements QuorumAccess {
 
   /** @param asking the learner that asks. It counts in any case, because it has asked after the time that matters. */
   hasContactSince(sinceMs: number, asking?: ServedLearner): boolean {
-    const { sid, view, oracle } = this.#context;
+    const { hasLeases, sid, view, oracle } = this.#context;
     const onContact = new Set([sid]);
     // Only followers count. An observer that a reconfig is turning into a voter does not acknowledge proposals yet.
     for (const learner of this.#learners) {
-      const hasFollowed = learner === asking || learner.followedAtMs >= sinceMs;
+      const hasFollowed = !hasLeases || learner === asking || learner.followedAtMs >= sinceMs;
       if (learner.isForwarding && !learner.isObserver && hasFollowed) onContact.add(learner.sid);
     }
     return containsAllQuorums(view, onContact) || oracle?.willComplete(onContact) === true;

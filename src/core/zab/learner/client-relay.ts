@@ -91,6 +91,7 @@ export class ClientRelay implements LeaderAccess {
 
   isCutOffFor(ms: number): boolean {
     const { nowMs, promises } = this.#context;
+    if (!this.#context.hasLeases) return false;
     return this.probes.isWaiting && nowMs - this.#link.heardAtMs >= ms && promises.extension.untilMs < nowMs;
   }
 

@@ -158,7 +158,8 @@ export class Learner implements Role {
     // Configuration versions are meaningless when reconfig is disabled.
     const configVersion = options.server.allowsReconfig ? view.committed.version : ZXID_ZERO;
     const info = { serverid: sid, configVersion };
-    this.#link.send(encodeLearnerInfo(type, acceptedEpoch, info, hold.isActive, !this.#link.isObserver));
+    const makesPromises = this.#context.hasLeases && !this.#link.isObserver;
+    this.#link.send(encodeLearnerInfo(type, acceptedEpoch, info, hold.isActive, makesPromises));
   }
 
   linkAccepted(input: LinkAccepted): void {
