@@ -5,6 +5,7 @@ import { counterOf, type Zxid } from "../src/protocol/zxid.ts";
 import { ClientExchange } from "./observe/client-exchange.ts";
 import { ClientStream } from "./observe/client-stream.ts";
 import { DurableView } from "./observe/durable-view.ts";
+import { type ClockedMember, LeaseInvariant } from "./observe/lease-invariant.ts";
 import { quorumRuleIn } from "./observe/membership-txn.ts";
 import type { Checker, Facts, Observation, ObservedLearnerLink } from "./observe/observation.ts";
 import { type QuorumRule, quorumRuleOf } from "./observe/quorum-rule.ts";
@@ -90,6 +91,7 @@ export class World implements Facts, NetworkTap {
   /** How many connections each client has dialled for its session. */
   readonly #dials = new Map<string, number>();
   readonly #exchanges = new Map<number, ClientExchange>();
+  readonly #leases = new LeaseInvariant();
   #violation: Violation | undefined;
   #lastAcknowledged = 0 as Zxid;
   /** The number of syncs started with DIFF, TRUNC and SNAP. */
@@ -147,6 +149,12 @@ export class World implements Facts, NetworkTap {
       this.#checkersByKind.set(kind, checkers);
     }
     return checkers;
+  }
+
+  /** Promises are not observable from outside, so this reads the members' state. */
+  checkLeases(members: readonly ClockedMember[]): void {
+    const violation = this.#leases.check(members);
+    if (violation !== undefined) this.fail("leases", violation);
   }
 
   fail(checker: string, message: string): void {

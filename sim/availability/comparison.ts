@@ -1,7 +1,8 @@
 import type { TraceWriter } from "../observe/trace.ts";
-import { describeSchedule, type Schedule, scheduleOf } from "./schedule.ts";
-import { type RunOutcome, runSchedule } from "./schedule-run.ts";
-import { isLost, regressionsOf } from "./verdict.ts";
+import type { ReleaseOutcome } from "./lock-owners.ts";
+import { describeSchedule, repeated, type Schedule, scheduleOf } from "./schedule.ts";
+import { type RunOutcome, runReleases, runSchedule } from "./schedule-run.ts";
+import { isLost, lateReleasesOf, regressionsOf } from "./verdict.ts";
 
 export interface Comparison {
   readonly plain: RunOutcome;
@@ -28,9 +29,14 @@ export async function runAvailabilitySeeds(
   let failed = 0;
   for (let seed = first; seed < first + count; seed++) {
     const schedule = scheduleOf(seed);
-    const { plain, ours, regressions } = await compare(schedule, write);
+    const { plain, ours, regressions: ofLiving } = await compare(schedule, write);
     totals.plain.add(plain, ours);
     totals.ours.add(ours, plain);
+    totals.plain.addReleases(await runReleases(repeated(schedule), true));
+    write?.("=== with dead clients and repeated faults");
+    const released = await runReleases(repeated(schedule), false, write);
+    totals.ours.addReleases(released);
+    const regressions = [...ofLiving, ...lateReleasesOf(released)];
     if (regressions.length === 0) continue;
     failed++;
     console.log(`seed ${seed} (${describeSchedule(schedule)}): ${regressions.join("; ")}`);
@@ -48,6 +54,12 @@ class Totals {
   #lost = 0;
   #lostAlone = 0;
   #outageMs = 0;
+  /** By how much each dead client's lock has outlasted its session timeout. */
+  readonly #delaysMs: number[] = [];
+
+  addReleases({ releases }: ReleaseOutcome): void {
+    for (const { afterMs, timeoutMs } of releases) this.#delaysMs.push(afterMs - timeoutMs);
+  }
 
   add({ clients }: RunOutcome, other: RunOutcome): void {
     for (const [at, client] of clients.entries()) {
@@ -61,6 +73,8 @@ class Totals {
 
   toString(): string {
     const lost = `${this.#lost} of ${this.#sessions} sessions lost`;
-    return `${lost} (${this.#expired} expired, ${this.#lostAlone} on this side only), ${Math.round(this.#outageMs / 1000)} s of outages`;
+    const delaysMs = this.#delaysMs.toSorted((a, b) => a - b);
+    const delays = `locks released ${delaysMs[delaysMs.length >> 1]} ms after their timeout (median), at most ${delaysMs.at(-1)} ms`;
+    return `${lost} (${this.#expired} expired, ${this.#lostAlone} on this side only), ${Math.round(this.#outageMs / 1000)} s of outages; ${delays}`;
   }
 }

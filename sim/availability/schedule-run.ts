@@ -7,8 +7,9 @@ import { ScriptedCluster } from "../damage/scripted-cluster.ts";
 import type { TraceWriter } from "../observe/trace.ts";
 import type { DiskOperation } from "../virtual/virtual-disk.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
-import { isPlainFlush, PLAIN_SETTINGS, withoutLeases } from "./plain-zab.ts";
-import { type Fault, type Schedule, SESSION_TIMEOUTS_MS } from "./schedule.ts";
+import { LockOwners, type ReleaseOutcome } from "./lock-owners.ts";
+import { isPlainFlush, PLAIN_SETTINGS } from "./plain-zab.ts";
+import { type Fault, type RepeatedSchedule, type Schedule, SESSION_TIMEOUTS_MS } from "./schedule.ts";
 import { type ClientOutcome, TimedClient } from "./timed-client.ts";
 
 /** The timing of conf/zoo_sample.cfg, and the defaults that the other simulations reduce. */
@@ -36,9 +37,27 @@ export interface RunOutcome {
 
 /** Runs a schedule with our additions to Zab, or with plain Zab's timing. */
 export function runSchedule(schedule: Schedule, isPlain: boolean, write?: TraceWriter): Promise<RunOutcome> {
+  return withCluster(schedule, isPlain, write, (run) => run.run());
+}
+
+/** Measures when dead clients lose their locks, while the schedule's interruptions recur every `everyMs`. */
+export function runReleases(
+  schedule: RepeatedSchedule,
+  isPlain: boolean,
+  write?: TraceWriter,
+): Promise<ReleaseOutcome> {
+  return withCluster(schedule, isPlain, write, (run) => run.runReleases(schedule.everyMs));
+}
+
+function withCluster<T>(
+  schedule: Schedule,
+  isPlain: boolean,
+  write: TraceWriter | undefined,
+  script: (run: ScheduleRun) => Promise<T>,
+): Promise<T> {
   const { seed, voters } = schedule;
   const settings = [...SETTINGS, ...(isPlain ? PLAIN_SETTINGS : [])];
-  const checkers = [new Alive(), ...(isPlain ? [] : [new LogAgreement(), new CommittedOrder(), new Locks()])];
+  const checkers = [new Alive(), new LogAgreement(), new CommittedOrder(), ...(isPlain ? [] : [new Locks()])];
   const options = {
     seed,
     voters,
@@ -50,9 +69,7 @@ export function runSchedule(schedule: Schedule, isPlain: boolean, write?: TraceW
     // Random delays are drawn per packet, so our extra packets would give the two runs different networks.
     jitter: { ...createPrng(seed), below: (bound: number) => bound >> 1 },
   };
-  const run = (): Promise<RunOutcome> =>
-    ScriptedCluster.run(options, (cluster) => new ScheduleRun(cluster, schedule, isPlain).run());
-  return isPlain ? withoutLeases(run) : run();
+  return ScriptedCluster.run(options, (cluster) => script(new ScheduleRun(cluster, schedule, isPlain)));
 }
 
 /** The log is opened with O_DSYNC, so each of its writes is a flush. */
@@ -82,10 +99,8 @@ class ScheduleRun {
 
   async run(): Promise<RunOutcome> {
     const { clock, world } = this.#cluster;
-    const { faults, flushMs, seed } = this.#schedule;
-    for (const member of this.#members) member.start();
-    await clock.advance(1500);
-    if (this.#members[0]!.peer?.state !== "leading") throw new Error(`seed ${seed} has an unexpected leader`);
+    const { faults, flushMs } = this.#schedule;
+    await this.#startMembers();
     this.#startClients();
     await clock.advance(1500);
     this.#slowDown();
@@ -99,6 +114,37 @@ class ScheduleRun {
       failure:
         world.violation?.message ?? (hasRecovered ? undefined : `no recovery in ${RECOVERY_MAX_MS} ms`),
     };
+  }
+
+  async runReleases(everyMs: number): Promise<ReleaseOutcome> {
+    const { clock, world } = this.#cluster;
+    await this.#startMembers();
+    const owners = new LockOwners(
+      this.#cluster,
+      this.#members.map(({ host }) => host),
+    );
+    await clock.advance(1500);
+    this.#slowDown();
+    owners.kill();
+    const strike = (fault: Fault): void => {
+      const running = this.#members.filter(({ isOn }) => isOn);
+      const epochLedBy = ({ peer }: VirtualMember): number =>
+        peer?.state === "leading" ? peer.acceptedEpoch : 0;
+      this.#inject(
+        fault,
+        running.toSorted((a, b) => epochLedBy(b) - epochLedBy(a)),
+      );
+      if (fault.durationMs > 0) clock.after(everyMs, () => strike(fault));
+    };
+    for (const fault of this.#schedule.faults) clock.after(fault.atMs, () => strike(fault));
+    return { releases: await owners.releases(), failure: world.violation?.message };
+  }
+
+  async #startMembers(): Promise<void> {
+    for (const member of this.#members) member.start();
+    await this.#cluster.clock.advance(1500);
+    if (this.#members[0]!.peer?.state !== "leading")
+      throw new Error(`seed ${this.#schedule.seed} has an unexpected leader`);
   }
 
   #startClients(): void {
@@ -132,9 +178,9 @@ class ScheduleRun {
     network.path(a, b).slowerByMs = network.path(b, a).slowerByMs = this.#schedule.roundTripMs / 2;
   }
 
-  #inject({ kind, members, durationMs }: Fault): void {
+  #inject({ kind, members, durationMs }: Fault, leaderFirst = this.#members): void {
     const { clock, network, world } = this.#cluster;
-    const targets = members.map((at) => this.#members[at]!);
+    const targets = members.flatMap((at) => leaderFirst[at] ?? []);
     for (const member of targets) {
       world.log(member.sid).warn({}, `FAULT: ${kind}`);
       // Apache exits on SIGTERM without a transfer.

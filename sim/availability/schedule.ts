@@ -58,6 +58,20 @@ export function scheduleOf(seed: number): Schedule {
   return { seed, voters, running, flushMs, roundTripMs, faults };
 }
 
+/** A schedule whose interruptions recur. Member 0 is whichever member leads at that moment. */
+export interface RepeatedSchedule extends Schedule {
+  readonly everyMs: number;
+}
+
+/** Repeats a schedule's interruptions, shortened so that plain Zab keeps its leader and commits between them. */
+export function repeated(schedule: Schedule): RepeatedSchedule {
+  const faults = schedule.faults.map((fault) => ({ ...fault, durationMs: Math.min(fault.durationMs, 5000) }));
+  const flushMs = Math.min(schedule.flushMs, 300);
+  const endMs = Math.max(...faults.map(({ atMs, durationMs }) => atMs + durationMs));
+  const calmMs = 8 * (flushMs + schedule.roundTripMs) + logUniform(createPrng(schedule.seed), 1500, 12_000);
+  return { ...schedule, faults, flushMs, everyMs: Math.round(endMs + calmMs) };
+}
+
 export function describeSchedule({ voters, running, flushMs, roundTripMs, faults }: Schedule): string {
   const described = faults.map(({ kind, members, atMs, durationMs }) => {
     const target = members[0] === 0 ? "the leader" : `follower ${members.join("+")}`;

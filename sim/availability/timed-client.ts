@@ -6,7 +6,12 @@ import { Int64 } from "../../src/protocol/int64.ts";
 import { JuteReader } from "../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../src/protocol/jute-writer.ts";
 import { OpCode, Xid } from "../../src/protocol/opcode.ts";
-import { type ConnectRequest, ReplyHeader, SetDataRequest } from "../../src/protocol/records/proto.ts";
+import {
+  type ConnectRequest,
+  CreateRequest,
+  ReplyHeader,
+  SetDataRequest,
+} from "../../src/protocol/records/proto.ts";
 import type { ScriptedCluster } from "../damage/scripted-cluster.ts";
 import { VirtualClocks, VirtualProcess } from "../virtual/virtual-process.ts";
 import { CLIENT_PORT } from "../world.ts";
@@ -15,6 +20,8 @@ import { CLIENT_PORT } from "../world.ts";
 export const RECONNECT_DELAY_MS = 500;
 const WRITE_INTERVAL_MS = 400;
 
+type Surroundings = Pick<ScriptedCluster, "clock" | "network" | "world">;
+
 export interface TimedClientOptions {
   readonly name: string;
   /** The servers, in the order in which the client tries them. */
@@ -22,6 +29,8 @@ export interface TimedClientOptions {
   readonly timeoutMs: number;
   /** A writer has one write in flight at a time. Any other client only pings. */
   readonly isWriter: boolean;
+  /** The ephemeral znode that it creates when it connects. */
+  readonly lock?: string;
 }
 
 /** What one client has experienced. */
@@ -36,8 +45,9 @@ export interface ClientOutcome extends Omit<TimedClientOptions, "hosts"> {
 /** A client with the timeouts of Apache's Java client, which measures its own outages. */
 export class TimedClient {
   readonly #options: TimedClientOptions;
-  readonly #cluster: ScriptedCluster;
+  readonly #cluster: Surroundings;
   readonly #network: Network;
+  readonly #process: VirtualProcess;
   #session: Pick<ConnectRequest, "sessionId" | "passwd"> = {
     sessionId: Int64.ZERO,
     passwd: new Uint8Array(16),
@@ -54,11 +64,12 @@ export class TimedClient {
   #disconnectedMs = 0;
   #outageMs = 0;
 
-  constructor(cluster: ScriptedCluster, options: TimedClientOptions) {
+  constructor(cluster: Surroundings, options: TimedClientOptions) {
     const { clock, network } = cluster;
     this.#options = options;
     this.#cluster = cluster;
-    this.#network = network.attach(options.name, new VirtualProcess(clock, new VirtualClocks(clock)));
+    this.#process = new VirtualProcess(clock, new VirtualClocks(clock));
+    this.#network = network.attach(options.name, this.#process);
     this.#repliedAtMs = this.#nowMs;
     this.#connect();
   }
@@ -81,11 +92,20 @@ export class TimedClient {
     return !this.#options.isWriter || this.#repliedAtMs > sinceMs;
   }
 
+  /** Falls silent without closing its connection, as when its machine loses power. */
+  kill(): void {
+    this.#cancelTimeout();
+    this.#cancelSend();
+    this.#process.kill();
+    this.#cluster.world.see({ kind: "state", client: this.#options.name, state: "closed" });
+  }
+
   get #nowMs(): number {
     return Math.round(this.#cluster.clock.now().elapsedMs);
   }
 
   #connect(): void {
+    if (this.#process.isDead) return;
     const { hosts, name, timeoutMs } = this.#options;
     const to = { host: hosts[this.#attempts++ % hosts.length]!, port: CLIENT_PORT };
     this.#cluster.world.clientDialled(name);
@@ -133,11 +153,25 @@ export class TimedClient {
     this.#cluster.world.see({ kind: "session", client, session: sessionId.key });
     this.#cluster.world.see({ kind: "state", client, state: "connected" });
     this.#sendAfter(isWriter ? 0 : timeoutMs / 3, isWriter);
+    if (this.#options.lock !== undefined) this.#createEphemeral(this.#options.lock);
+  }
+
+  #createEphemeral(path: string): void {
+    const writer = new JuteWriter(64);
+    writer.writeInt(++this.#xid);
+    writer.writeInt(OpCode.create);
+    CreateRequest.write(writer, {
+      path,
+      data: null,
+      acl: [{ perms: 31, id: { scheme: "world", id: "anyone" } }],
+      flags: 1,
+    });
+    this.#send(writer.bytes());
   }
 
   #replied(frame: Uint8Array): void {
     const { xid, zxid, err } = ReplyHeader.read(new JuteReader(frame));
-    if (xid === Xid.ping) return;
+    if (xid === Xid.ping || !this.#options.isWriter) return;
     this.#lastZxidSeen = zxid;
     this.#sendAfter(WRITE_INTERVAL_MS, true);
     if (err !== 0) return;

@@ -1,4 +1,6 @@
 // The bounds within which our additions may be worse than plain Zab. docs/internals/timeouts.md explains them.
+import type { ReleaseOutcome } from "./lock-owners.ts";
+import { releaseBoundMs } from "./release-bound.ts";
 import type { Fault, Schedule } from "./schedule.ts";
 import type { RunOutcome } from "./schedule-run.ts";
 import { type ClientOutcome, RECONNECT_DELAY_MS } from "./timed-client.ts";
@@ -33,6 +35,14 @@ export function regressionsOf(schedule: Schedule, plain: RunOutcome, ours: RunOu
       found.push(`${name} could not write for ${outageMs} ms against ${other.outageMs}`);
   }
   return found.filter((each) => each !== undefined);
+}
+
+/** Returns one sentence for each lock that has outlasted the bound. Unlike the manual, it excuses no time without a quorum. */
+export function lateReleasesOf({ releases, failure }: ReleaseOutcome): string[] {
+  if (failure !== undefined) return [failure];
+  return releases
+    .filter(({ afterMs, timeoutMs }) => afterMs > releaseBoundMs(timeoutMs))
+    .map(({ name, afterMs }) => `the lock of dead ${name} lasted ${afterMs} ms under repeated faults`);
 }
 
 /** The time from the start of an election until the followers serve. */

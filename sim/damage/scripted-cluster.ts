@@ -56,6 +56,7 @@ export class ScriptedCluster {
     const unpatch = options.bug?.patch?.();
     const unhook = hookPeers({
       hasPlantedBug: options.bug !== undefined,
+      stepped: () => cluster.world.checkLeases(cluster.members),
       created(peer) {
         cluster.members[peer.sid - 1]!.peer = peer;
         return options.bug?.mutate?.(peer.sid);

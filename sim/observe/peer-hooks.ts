@@ -17,6 +17,8 @@ export interface PeerHooks {
   readonly hasPlantedBug?: boolean;
   /** Called when a new state machine is first used. Returns the mutation to apply to it, if any. */
   created(peer: Peer): PeerMutation | undefined;
+  /** Called after each step of any machine, unless a bug is planted. */
+  stepped?(): void;
 }
 
 /** The hooks of the run in progress. */
@@ -50,10 +52,11 @@ function patchPeer(): void {
     if (mutation === null) {
       step.call(this, input, now);
       if (current?.hasPlantedBug !== true) this.checkInvariants();
-      return;
+    } else {
+      for (const injected of mutation.injected?.() ?? []) step.call(this, injected, now);
+      for (const each of mutation.step?.(input, this) ?? [input]) step.call(this, each, now);
     }
-    for (const injected of mutation.injected?.() ?? []) step.call(this, injected, now);
-    for (const each of mutation.step?.(input, this) ?? [input]) step.call(this, each, now);
+    if (current?.hasPlantedBug !== true) current?.stepped?.();
   };
   Peer.prototype.takeReady = function (this: Peer): PeerReady {
     const ready = takeReady.call(this);

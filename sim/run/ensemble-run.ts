@@ -2,12 +2,14 @@ import { createPrng } from "../../src/base/prng.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import { several } from "../bugs/several.ts";
 import { allCheckers } from "../checkers/all-checkers.ts";
+import { Locks } from "../checkers/clients/locks.ts";
 import { Transparency } from "../checkers/clients/transparency.ts";
 import { BrokenConnections } from "../features/broken-connections.ts";
 import { PARTITION_ACTIONS } from "../features/deposed-leaders.ts";
 import type { Feature, FeatureContext, PartitionActions } from "../features/feature.ts";
 import { featuresOf } from "../features/features-of.ts";
 import { CLIENT_LOGIN, CLIENT_WITH_WRONG_PASSWORD } from "../features/sasl.ts";
+import { ShortSessions } from "../features/short-sessions.ts";
 import { fillMemory } from "../fill-memory.ts";
 import { foreignLearners } from "../foreign-learners.ts";
 import { type Mode, type ModeName, modeFlags } from "../modes/mode.ts";
@@ -24,6 +26,7 @@ import { Trace, type TraceWriter } from "../observe/trace.ts";
 import { MemberOperator } from "../shapes/member-operator.ts";
 import { changeQuorums, changeRole } from "../shapes/operators.ts";
 import { membershipTextOf, type Shape, type ShapeName } from "../shapes/shape.ts";
+import { randomTiming } from "../shapes/timings.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
 import { type SlowWalks, walksOf } from "../slow-walks.ts";
 import { VirtualClock } from "../virtual/virtual-clock.ts";
@@ -56,6 +59,8 @@ export interface EnsembleRunOptions {
   readonly hasMemoryLimit?: boolean;
   /** Lets the sessions of all clients move between servers unnoticed. A planted bug can ask for that too. */
   readonly movesSessions?: boolean;
+  /** Adds short sessions, and draws `tickTime` and `syncLimit` at each start. Default: even seeds of the mode `plain`. */
+  readonly testsLeases?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
@@ -118,7 +123,11 @@ const STEP_MS = 250;
 export async function runEnsemble(options: EnsembleRunOptions): Promise<EnsembleRun> {
   const run = new Run(options);
   const unhooks = [
-    hookPeers({ created: (peer) => run.peerCreated(peer), hasPlantedBug: options.bug !== undefined }),
+    hookPeers({
+      created: (peer) => run.peerCreated(peer),
+      stepped: () => run.stepped(),
+      hasPlantedBug: options.bug !== undefined,
+    }),
     run.walks.hook(),
     options.bug?.patch?.() ?? (() => {}),
   ];
@@ -160,9 +169,13 @@ class Run {
     const membership = membershipTextOf(shape);
     const servers = [...shape.voters, ...shape.observers, ...shape.spares];
     this.#trace = write === undefined ? new Trace(nowMs) : new Trace(nowMs, write);
+    // A planted bug is meant for another checker, and Apache's servers make no promises.
+    const hasLeases = bug === undefined && options.isForeign !== true;
+    const testsLeases = options.testsLeases ?? (hasLeases && mode.name === "plain" && seed % 2 === 0);
     const checkers = [
       ...allCheckers(),
       ...modeCheckers(mode),
+      ...(hasLeases ? [new Locks((client, sid) => this.#reaches(client, sid))] : []),
       ...(this.#checksMoves ? [new Transparency()] : []),
     ].filter(({ name }) => name !== bug?.hiddenFrom && (options.checks?.(name) ?? true));
     checkers.push(this.#modeCounts);
@@ -175,7 +188,11 @@ class Run {
       const ended = (member: VirtualMember): void => this.#nemesis.restartLater(member);
       const config = shape.spares.includes(sid) ? undefined : zooCfgOf(sid, membership, shape);
       const mayBeNonMember = shape.operator === "members";
-      const process = { flags: modeFlags(mode), counterMax: mode.counterMax };
+      const process = {
+        flags: modeFlags(mode),
+        counterMax: mode.counterMax,
+        adjust: testsLeases ? randomTiming : undefined,
+      };
       const machine = { clock, network, world, walks: this.walks, ended, ...process, ...wrapped };
       return new VirtualMember({ sid, config, mayBeNonMember, seed, ...machine });
     });
@@ -194,7 +211,8 @@ class Run {
     this.#shape = shape;
     const names = this.#clients.map(({ name }) => name);
     const ofMoves = this.#movesSessions ? [new BrokenConnections(this.#context(), names)] : [];
-    this.#features = [...featuresOf(mode.name, this.#context()), ...ofMoves];
+    const ofLeases = testsLeases ? [new ShortSessions(this.#context())] : [];
+    this.#features = [...featuresOf(mode.name, this.#context()), ...ofMoves, ...ofLeases];
     this.#nemesis = new Nemesis({
       features: this.#features,
       rng: createPrng(seed * 3 + 2),
@@ -248,6 +266,16 @@ class Run {
       restartLater: (member) => this.#nemesis.restartLater(member),
       advanceUntil: (ms, isDone) => this.#advanceUntil(ms, isDone),
     };
+  }
+
+  stepped(): void {
+    this.#world.checkLeases(this.#members);
+  }
+
+  /** Whether the client would see this server close its connection. */
+  #reaches(client: string, sid: number): boolean {
+    const { host, isOn, isPaused } = this.#members.find((each) => each.sid === sid)!;
+    return isOn && !isPaused && !this.#network.path(host, client).isCut;
   }
 
   peerCreated(peer: Peer): PeerMutation | undefined {

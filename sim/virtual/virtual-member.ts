@@ -34,6 +34,8 @@ export interface VirtualMemberOptions {
   readonly flags?: readonly string[];
   /** Overrides the highest zxid counter of an epoch. */
   readonly counterMax?: number | undefined;
+  /** Changes the configuration at each start. */
+  readonly adjust?: ((config: Config, rng: Rng) => Config) | undefined;
   readonly seed: number;
   readonly clock: VirtualClock;
   readonly network: VirtualNetwork;
@@ -301,8 +303,9 @@ export class VirtualMember {
   }
 
   #config(): Config {
-    const { sid, flags, counterMax } = this.#options;
-    const config = configOn(this.#disk, sid, flags);
+    const { sid, flags, counterMax, adjust } = this.#options;
+    const stored = configOn(this.#disk, sid, flags);
+    const config = adjust?.(stored, this.#rng) ?? stored;
     return counterMax === undefined ? config : { ...config, ensemble: { ...config.ensemble, counterMax } };
   }
 

@@ -6,17 +6,25 @@ import { show } from "../../observe/txn-history.ts";
 
 /**
  * The guarantee of the leases: a session never expires while its client considers itself connected, and so relies on its
- * locks. It holds only if clients and their servers run and reach each other, so the nemesis' runs do not use it.
+ * locks. It holds only while the client's server runs and can reach it.
  */
 export class Locks implements Checker {
   readonly name = "locks";
-  readonly kinds = ["session", "state", "committed"] as const;
+  readonly kinds = ["session", "state", "connectReplied", "committed"] as const;
   readonly #sessions = new Map<string, string>();
   readonly #connected = new Set<string>();
+  readonly #servers = new Map<string, number>();
+  readonly #reaches: (client: string, server: number) => boolean;
   /** The number of sessions that have expired. */
   expired = 0;
 
+  /** @param reaches whether a client would see a server close its connection */
+  constructor(reaches: (client: string, server: number) => boolean = () => true) {
+    this.#reaches = reaches;
+  }
+
   see(seen: Observation): string | undefined {
+    if (seen.kind === "connectReplied") this.#servers.set(seen.client, seen.server);
     if (seen.kind === "session") this.#sessions.set(seen.client, seen.session);
     if (seen.kind === "state" && seen.state === "connected") this.#connected.add(seen.client);
     else if (seen.kind === "state") this.#connected.delete(seen.client);
@@ -28,7 +36,7 @@ export class Locks implements Checker {
       if (cxid !== 0) continue;
       this.expired++;
       const holder = [...this.#connected].find((client) => this.#sessions.get(client) === clientId.key);
-      if (holder !== undefined)
+      if (holder !== undefined && this.#reaches(holder, this.#servers.get(holder)!))
         return `${show(zxid)} expires the session of ${holder}, which is still connected`;
     }
     return undefined;

@@ -1,3 +1,4 @@
+import { type ClockedMember, LeaseInvariant } from "../../../sim/observe/lease-invariant.ts";
 import type { Instant, Rng } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { MachineEvent } from "../../../src/core/machine-event.ts";
@@ -25,11 +26,15 @@ import {
   type ServerStep,
 } from "./peer-node.ts";
 
+/** Machines boot at different times. Neighbours differ in both directions, so that mixing up clocks always shows. */
+const uptimeMsOf = (sid: number): number => ((sid * 2) % 5) * 3_600_000;
+
 export interface ClusterOptions {
   readonly ensemble?: Partial<EnsembleOptions>;
   readonly server?: DeepPartial<ServerOptions>;
   /** Per-server overrides. */
   readonly serverOf?: (sid: number) => DeepPartial<ServerOptions>;
+  readonly ensembleOf?: (sid: number) => Partial<EnsembleOptions>;
   /** True: a digest mismatch is recorded. Otherwise it fails the test. */
   readonly survivesMismatches?: boolean;
   /** How many txns are kept in memory for learners. Default: 500. */
@@ -66,6 +71,8 @@ export class PeerCluster {
   readonly network: PeerNetwork;
   readonly disks: PeerDisks;
   readonly #clients = new Map<number, { readonly client: HarnessClient; readonly sid: number }>();
+  readonly #machines = new Map<number, ClockedMember>();
+  readonly #leases = new LeaseInvariant();
   #elapsedMs = 1000;
   #stalled: number | undefined;
   /** The inputs queued for the stalled server. */
@@ -94,6 +101,10 @@ export class PeerCluster {
 
   get now(): Instant {
     return { elapsedMs: this.#elapsedMs, wallMs: WALL_MS + this.#elapsedMs + this.wallShiftMs };
+  }
+
+  #nowOf(sid: number): Instant {
+    return { ...this.now, elapsedMs: this.#elapsedMs + uptimeMsOf(sid) };
   }
 
   peer(sid: number): Peer {
@@ -128,6 +139,7 @@ export class PeerCluster {
   /** Adds a server of this configuration that was not in the cluster's initial one. */
   add(sid: number, membership: Membership): void {
     this.nodes.set(sid, newNode(sid));
+    this.#machines.delete(sid);
     this.store(sid).view = { committed: membership, lastSeen: null };
     this.start(sid);
   }
@@ -144,7 +156,7 @@ export class PeerCluster {
       store.current = Math.max(store.current, epochOf(lastZxid));
       node.peer = new Peer({
         server: this.#optionsOf(sid),
-        ensemble: { ...ENSEMBLE_OPTIONS, ...this.#options.ensemble, sid },
+        ensemble: { ...ENSEMBLE_OPTIONS, ...this.#options.ensemble, ...this.#options.ensembleOf?.(sid), sid },
         view: store.view ?? { committed: this.#membership, lastSeen: null },
         database,
         createDatabase: () => this.#createDatabase(sid),
@@ -154,8 +166,17 @@ export class PeerCluster {
         currentEpoch: store.current,
         lastZxid,
         rng: createPrng(this.#options.rng?.uint32() ?? sid),
-        startedAt: this.now,
+        startedAt: this.#nowOf(sid),
       });
+      if (!this.#machines.has(sid)) {
+        const clocks = { rate: 1, now: () => this.#nowOf(sid) };
+        this.#machines.set(sid, {
+          clocks,
+          get peer() {
+            return node.peer;
+          },
+        });
+      }
       this.step(sid, { kind: "tick" });
     }
   }
@@ -337,9 +358,10 @@ export class PeerCluster {
   /** Advances time to the next deadline, by at most `limitMs`. */
   tick(limitMs: number): void {
     const isDue = ({ sid, peer }: PeerNode, atMs: number) =>
-      peer !== undefined && sid !== this.#stalled && peer.nextDeadline <= atMs;
+      peer !== undefined && sid !== this.#stalled && peer.nextDeadline - uptimeMsOf(sid) <= atMs;
     let next = this.#elapsedMs + limitMs;
-    for (const node of this.nodes.values()) if (isDue(node, next)) next = node.peer!.nextDeadline;
+    for (const node of this.nodes.values())
+      if (isDue(node, next)) next = node.peer!.nextDeadline - uptimeMsOf(node.sid);
     if (next > this.#elapsedMs) this.#elapsedMs = Math.ceil(next);
     for (const node of this.nodes.values())
       if (isDue(node, this.#elapsedMs)) this.step(node.sid, { kind: "tick" });
@@ -361,8 +383,10 @@ export class PeerCluster {
       this.#waiting.push(input);
       return;
     }
-    peer.step(input, this.now);
+    peer.step(input, this.#nowOf(node.sid));
     peer.checkInvariants();
+    const violation = this.#leases.check([...this.#machines.values()]);
+    if (violation !== undefined) throw new Error(violation);
     // A host reuses its read buffer, so whatever the machine keeps must be a copy.
     if (input.kind === "frame") input.bytes.fill(0xdd);
     const ready = peer.takeReady();
