@@ -8,10 +8,14 @@ import { dirname, resolve } from "node:path";
 export function severedLink(path: string): string | undefined {
   for (let at = resolve(path); !existsSync(at); at = dirname(at)) {
     const target = targetOf(at);
-    if (target !== undefined) return `${at} is a link to ${resolve(dirname(at), target)}, which is not there`;
+    if (target !== undefined) return describeSeveredLink(at, target);
     if (dirname(at) === at) return undefined;
   }
   return undefined;
+}
+
+export function describeSeveredLink(link: string, target: string): string {
+  return `${link} is a link to ${resolve(dirname(link), target)}, which is not there`;
 }
 
 function targetOf(path: string): string | undefined {

@@ -2,6 +2,7 @@ import type { Clock, Disk, Log, Rng, Timer } from "../base/ports.ts";
 import type { WorkingMemory } from "../base/working-memory.ts";
 import type { MemoryBudget } from "../core/memory/memory-budget.ts";
 import type { TlsEndpoint } from "../transport/tls/tls-endpoint.ts";
+import type { OptionalDisks } from "./disk/optional-disks.ts";
 
 /** Queries the space on the file system of a directory. The result is null if that is unknown. */
 export type MeasureDisk = (
@@ -11,6 +12,7 @@ export type MeasureDisk = (
 /** The machine on which a server runs, real or simulated. */
 export interface HostPorts {
   readonly disk: Disk;
+  readonly optionalDisks?: OptionalDisks;
   readonly clock: Clock;
   readonly timer: Timer;
   readonly rng: Rng;

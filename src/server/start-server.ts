@@ -6,6 +6,7 @@ import { SERVER_ADDRESSES } from "../transport/address-cache.ts";
 import { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
 import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
+import { optionalDisksOf } from "./disk/optional-disks.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
 import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
 import type { RunningServer } from "./running-server.ts";
@@ -80,6 +81,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
       measureDisk,
       dashboard,
       disk,
+      optionalDisks: optionalDisksOf(disk),
       clock,
       timer: admission.pacedTimer,
       rng,

@@ -1,6 +1,7 @@
 import { mkdirSync, statSync } from "node:fs";
-import { dirname } from "node:path";
-import { severedLink } from "../base/severed-link.ts";
+import { mkdir, readlink, stat } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { describeSeveredLink, severedLink } from "../base/severed-link.ts";
 import { codeOf } from "./node-errors.ts";
 
 /**
@@ -38,10 +39,51 @@ function isDirectory(path: string): boolean {
 }
 
 /** If a dangling symbolic link caused `error`, returns an error that names the link. Otherwise returns `error`. */
-export function explained(path: string, error: unknown): unknown {
+function explained(path: string, error: unknown): unknown {
   if (!["ENOENT", "EEXIST"].includes(codeOf(error))) return error;
   const reason = severedLink(path);
   return reason === undefined ? error : systemError("ENOLINK", path, reason);
+}
+
+/**
+ * Like {@link makeDirectory}, for a running server, whose main thread must not wait for a file system. Returns the
+ * directories that were missing, innermost first.
+ */
+export async function makeDirectoryAsync(path: string): Promise<string[]> {
+  const missing = await missingDirectories(path);
+  // What exists may be a file, which mkdir then reports.
+  for (const directory of missing.length > 0 ? missing.toReversed() : [path]) {
+    await mkdir(directory).catch(async (error: unknown) => {
+      if (await isDirectoryAsync(directory)) return;
+      if (codeOf(error) === "ENOENT")
+        throw systemError("ENOENT", directory, `${dirname(directory)} takes no new directories`);
+      throw await explainedAsync(directory, error);
+    });
+  }
+  return missing;
+}
+
+/** Like {@link explained}. */
+export async function explainedAsync(path: string, error: unknown): Promise<unknown> {
+  if (!["ENOENT", "EEXIST"].includes(codeOf(error))) return error;
+  const link = (await missingDirectories(path)).at(-1);
+  const target = link && (await readlink(link).catch(() => undefined));
+  return link && target ? systemError("ENOLINK", path, describeSeveredLink(link, target)) : error;
+}
+
+async function missingDirectories(path: string): Promise<string[]> {
+  const missing: string[] = [];
+  for (
+    let at = resolve(path);
+    at !== dirname(at) && !(await stat(at).catch(() => undefined));
+    at = dirname(at)
+  )
+    missing.push(at);
+  return missing;
+}
+
+async function isDirectoryAsync(path: string): Promise<boolean> {
+  return (await stat(path).catch(() => undefined))?.isDirectory() === true;
 }
 
 function systemError(code: string, path: string, message: string): NodeJS.ErrnoException {

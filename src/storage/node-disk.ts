@@ -1,5 +1,5 @@
 import * as fs from "node:fs";
-import { dirname, resolve } from "node:path";
+import { dirname } from "node:path";
 import {
   type Disk,
   DiskError,
@@ -10,7 +10,7 @@ import {
   type Log,
 } from "../base/ports.ts";
 import { lockDirectory } from "./directory/directory-lock.ts";
-import { explained, makeDirectory } from "./node-directory.ts";
+import { explainedAsync, makeDirectoryAsync } from "./node-directory.ts";
 import { attempt, codeOf, diskError } from "./node-errors.ts";
 import { createNodeLockSystem } from "./node-lock-system.ts";
 import { copyPermissions } from "./node-permissions.ts";
@@ -44,18 +44,15 @@ class NodeDisk implements Disk {
   }
 
   list(directory: string): Promise<string[]> {
-    return fs.promises.readdir(directory).catch((error: unknown) => {
-      throw diskError("list", directory, explained(directory, error));
+    return fs.promises.readdir(directory).catch(async (error: unknown) => {
+      throw diskError("list", directory, await explainedAsync(directory, error));
     });
   }
 
   async makeDirectory(directory: string): Promise<void> {
-    const parents: string[] = [];
-    for (let at = resolve(directory); at !== dirname(at) && !fs.existsSync(at); at = dirname(at))
-      parents.push(dirname(at));
-    await attempt("create directory", directory, async () => makeDirectory(directory));
+    const created = await attempt("create directory", directory, () => makeDirectoryAsync(directory));
     // A new directory is an entry of its parent. A power failure that loses the entry loses every file below it.
-    for (const parent of parents) {
+    for (const parent of created.map((path) => dirname(path))) {
       await this.syncDirectory(parent).catch((error: unknown) => {
         // A parent may take new entries and yet be unreadable. It cannot be synced then.
         if (codeOf(error) !== "EACCES") throw error;

@@ -22,8 +22,8 @@ export function enterEnvironment(
   for (const name of Object.keys(process.env))
     if (/^\w+$/.test(name) && !(name in variables)) delete process.env[name];
   Object.assign(process.env, knownVariables(variables));
-  // Half of these threads may look up names. With Node's 4, two lookups that hang would hold up all others.
-  process.env.UV_THREADPOOL_SIZE ||= "8";
+  // Half of these threads may look up names, and other optional work has its shares (`base/pool-share.ts`).
+  process.env.UV_THREADPOOL_SIZE ||= "20";
   if (umask !== undefined) process.umask(umask);
 }
 

@@ -32,6 +32,7 @@ import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { TransferResult } from "../../core/zab/transfer/transfer-result.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import type { Gateway } from "../clients/gateway.ts";
+import { diskFor } from "../disk/optional-disks.ts";
 import type { SnapshotWorker } from "../disk/snapshot-worker.ts";
 import type { LeaderTransfers } from "../ensemble/leader-transfers.ts";
 import type { MemberView } from "../ensemble/member-view.ts";
@@ -161,8 +162,8 @@ export class ServerView implements AdminView {
   async directorySizes(): Promise<DirectorySizes> {
     const { ports, storage } = this.#context;
     const [dataDirBytes, dataLogDirBytes] = await Promise.all([
-      directoryBytes(ports.disk, storage.directory.snapDir),
-      directoryBytes(ports.disk, storage.directory.logDir),
+      directoryBytes(diskFor(ports, "listings"), storage.directory.snapDir),
+      directoryBytes(diskFor(ports, "listings"), storage.directory.logDir),
     ]);
     return { dataDirBytes, dataLogDirBytes };
   }

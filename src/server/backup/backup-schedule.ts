@@ -2,6 +2,7 @@ import type { BackupStore } from "../../backup/locations/store.ts";
 import { openArchive } from "../../backup/open-archive.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
+import { diskFor } from "../disk/optional-disks.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { CrashMarker } from "./crash-marker.ts";
 import { serverSource } from "./server-source.ts";
@@ -95,7 +96,10 @@ class BackupSchedule {
     const { config, ports } = this.#context;
     const [location, { signal }] = [this.#location, this.#stopped];
     try {
-      const archive = await openArchive({ ...config.backup, location }, ports, () => signal.throwIfAborted());
+      const storePorts = { ...ports, disk: diskFor(ports, "backups") };
+      const archive = await openArchive({ ...config.backup, location }, storePorts, () =>
+        signal.throwIfAborted(),
+      );
       this.#store = archive.store;
       this.#succeeded(await takeBackup(serverSource(this.#context), archive, ports.rng, config.backup));
       return config.backup.intervalMs;

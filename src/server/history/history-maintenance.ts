@@ -2,6 +2,7 @@ import { ActorJournal } from "../../history/actor-journal.ts";
 import type { HistoryReader } from "../../history/history-reader.ts";
 import { nextZxid, type Zxid } from "../../protocol/zxid.ts";
 import { logNames } from "../../storage/directory/file-names.ts";
+import { diskFor } from "../disk/optional-disks.ts";
 import type { HistoryContext } from "./history-context.ts";
 import { WorkShare } from "./work-share.ts";
 
@@ -19,7 +20,7 @@ export class HistoryMaintenance {
     const { ports, storage, machine } = context;
     this.#context = context;
     this.#reader = reader;
-    this.journal = new ActorJournal(ports.disk, storage.directory.logDir);
+    this.journal = new ActorJournal(diskFor(ports, "history"), storage.directory.logDir);
     this.#savedThrough = storage.recovered.lastZxid;
     // A follower is also busy with the txns of other members' clients.
     const requests = () => machine().stats.packetsReceived + machine().database.lastProcessedZxid;
@@ -60,7 +61,7 @@ export class HistoryMaintenance {
   async #index(): Promise<void> {
     const { ports, storage } = this.#context;
     await this.#reader.index.update((work) => this.#share.run(work));
-    const [oldest] = logNames(await ports.disk.list(storage.directory.logDir));
+    const [oldest] = logNames(await diskFor(ports, "history").list(storage.directory.logDir));
     if (oldest !== undefined) await this.journal.prune(oldest.zxid);
   }
 }

@@ -14,6 +14,7 @@ import {
   type HistoryQuery,
 } from "../../protocol/history.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { diskFor } from "../disk/optional-disks.ts";
 import { nextTurn } from "../timers.ts";
 import type { HistoryContext } from "./history-context.ts";
 import { HistoryMaintenance } from "./history-maintenance.ts";
@@ -141,10 +142,10 @@ export class HistoryService {
 }
 
 function createReader(context: HistoryContext): HistoryReader {
-  const { disk, timer, log } = context.ports;
+  const { timer, log } = context.ports;
   let hasWarned = false;
   return new HistoryReader({
-    disk,
+    disk: diskFor(context.ports, "history"),
     directory: context.storage.directory,
     savesIndex: true,
     onScanned: (bytes) => context.ports.workingMemory?.streamed(bytes),
