@@ -5,7 +5,7 @@ import { isPkcs12, readPkcs12 } from "./pkcs12.ts";
 import type { StoreEntries } from "./store-entries.ts";
 
 /** Reads JKS, PKCS#12 or a DER certificate. @throws Error that names the problem or the unsupported format */
-export function readBinaryStore(bytes: Uint8Array, password: string): StoreEntries {
+export async function readBinaryStore(bytes: Uint8Array, password: string): Promise<StoreEntries> {
   if (isJks(bytes)) return readJks(bytes, password);
   if (isPkcs12(bytes)) return readPkcs12(bytes, password);
   const certificate = certificateOf(bytes);

@@ -3,10 +3,10 @@ import { bytesOf, partsOf, readAsn1 } from "./asn1.ts";
 import { decipher, decryptWithPassword, tripleDesKey } from "./password-encryption.ts";
 
 /**
- * Opens a PEM key whose cipher Node does not know any more: DES, RC2 or RC4.
+ * Opens an encrypted PKCS#8 key, or a PEM key whose cipher Node does not know any more: DES, RC2 or RC4.
  * @throws Error when the password is wrong, or the cipher another one
  */
-export function openOldKey(pem: string, password: string): Buffer {
+export async function openOldKey(pem: string, password: string): Promise<Buffer> {
   const [, head = "", body = ""] = /^-----[^\n]*\n((?:[\w-]+:.*\n)*)([^-]*)/.exec(pem) ?? [];
   const data = Buffer.from(body, "base64");
   if (head === "") {

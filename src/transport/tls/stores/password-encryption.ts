@@ -1,10 +1,19 @@
-import { createDecipheriv, hash as digestOf, pbkdf2Sync } from "node:crypto";
+import { createDecipheriv, hash as digestOf, pbkdf2 } from "node:crypto";
+import { promisify } from "node:util";
 import forge from "node-forge";
+import { PoolShare } from "../../../base/pool-share.ts";
+import { setImmediate } from "../../../base/real-time.ts";
 import { type Asn1, bytesOf, isAsn1, numberOf, oidOf, partsOf, Tag } from "./asn1.ts";
 import { WRONG_PASSWORD } from "./store-entries.ts";
 
 /** Java has this limit too. A damaged iteration count could keep the process busy for hours. */
 const ITERATIONS_MAX = 5_000_000;
+/** A server reloads its stores while it serves, so a derivation runs on one thread of the pool, or in slices. */
+const DERIVATIONS = new PoolShare(1);
+const SLICE_ROUNDS = 256;
+
+/** A computation that yields after each slice. */
+type Sliced = Generator<void, Buffer>;
 
 /** The hash functions of PBKDF2, by the end of 1.2.840.113549.2. */
 const PBKDF2_HASHES: Readonly<Record<string, string>> = {
@@ -40,14 +49,18 @@ const PBES1_HASHES: Readonly<Record<string, string>> = { "3": "md5", "10": "sha1
  * Decrypts password-protected ASN.1 from PKCS#8 or PKCS#12. It also supports RC2, RC4 and DES, which Node has dropped.
  * @throws Error when the cipher is unknown, or the password is wrong
  */
-export function decryptWithPassword(algorithm: Asn1 | undefined, data: Buffer, password: string): Buffer {
-  const out = decrypted(algorithm, data, password);
+export async function decryptWithPassword(
+  algorithm: Asn1 | undefined,
+  data: Buffer,
+  password: string,
+): Promise<Buffer> {
+  const out = await decrypted(algorithm, data, password);
   // One wrong password in 256 yields valid padding, so the result is checked too.
   if (!isAsn1(out)) throw new Error(WRONG_PASSWORD);
   return out;
 }
 
-function decrypted(algorithm: Asn1 | undefined, data: Buffer, password: string): Buffer {
+async function decrypted(algorithm: Asn1 | undefined, data: Buffer, password: string): Promise<Buffer> {
   const [name, parameters] = partsOf(algorithm);
   const oid = oidOf(name);
   const family = oid.slice(0, oid.lastIndexOf("."));
@@ -60,22 +73,26 @@ function decrypted(algorithm: Asn1 | undefined, data: Buffer, password: string):
   if (family === "1.2.840.113549.1.12.1" && pkcs12 !== undefined) {
     const [cipher, keyBytes] = pkcs12;
     const derive = (purpose: 1 | 2, bytes: number) =>
-      pkcs12Key({ ...stretching, hash: "sha1", password, purpose, bytes });
-    const [key, iv] = [derive(1, keyBytes), derive(2, 8)];
+      pkcs12KeyAsync({ ...stretching, hash: "sha1", password, purpose, bytes });
+    const [key, iv] = [await derive(1, keyBytes), await derive(2, 8)];
     if (cipher === "rc4") return decryptRc4(key, data);
     return cipher === "rc2"
       ? decryptRc2(key, iv, data)
       : decipher("des-ede3-cbc", tripleDesKey(key), iv, data);
   }
   if (family === "1.2.840.113549.1.5" && pbes1 !== undefined) {
-    let derived: Buffer = Buffer.concat([Buffer.from(password), stretching.salt]);
-    for (let round = 0; round < stretching.iterations; round++) derived = digestOf(pbes1, derived, "buffer");
+    const input = Buffer.concat([Buffer.from(password), stretching.salt]);
+    const derived = await inTurns(hashRepeatedly(pbes1, input, stretching.iterations));
     return decipher("des-ede3-cbc", tripleDesKey(derived.subarray(0, 8)), derived.subarray(8, 16), data);
   }
   throw new Error(`it is encrypted with an unsupported algorithm (${oid})`);
 }
 
-function decryptPbes2([derivation, encryption]: readonly Asn1[], data: Buffer, password: string): Buffer {
+async function decryptPbes2(
+  [derivation, encryption]: readonly Asn1[],
+  data: Buffer,
+  password: string,
+): Promise<Buffer> {
   const [cipherName, iv] = partsOf(encryption);
   const [derivationName, parameters] = partsOf(derivation);
   const cipher = PBES2_CIPHERS[oidOf(cipherName)];
@@ -89,7 +106,8 @@ function decryptPbes2([derivation, encryption]: readonly Asn1[], data: Buffer, p
     prf === undefined ? "sha1" : PBKDF2_HASHES[oidOf(partsOf(prf)[0]).replace("1.2.840.113549.2.", "")];
   if (hash === undefined) throw new Error("it uses an unsupported key derivation function");
   const [name, keyBytes] = cipher;
-  const key = pbkdf2Sync(password, bytesOf(salt), checkedIterations(numberOf(iterations)), keyBytes, hash);
+  const rounds = checkedIterations(numberOf(iterations));
+  const key = await DERIVATIONS.run(() => promisify(pbkdf2)(password, bytesOf(salt), rounds, keyBytes, hash));
   return decipher(name, key, bytesOf(iv), data);
 }
 
@@ -104,16 +122,47 @@ export interface Pkcs12Stretching {
 }
 
 /** The key derivation function of PKCS#12 (RFC 7292, appendix B.2). */
-export function pkcs12Key({ hash, password, salt, iterations, purpose, bytes }: Pkcs12Stretching): Buffer {
+export function pkcs12Key(stretching: Pkcs12Stretching): Buffer {
+  for (const slices = pkcs12Slices(stretching); ; ) {
+    const { done, value } = slices.next();
+    if (done) return value;
+  }
+}
+
+/** Like {@link pkcs12Key}, without blocking the event loop. */
+export function pkcs12KeyAsync(stretching: Pkcs12Stretching): Promise<Buffer> {
+  return inTurns(pkcs12Slices(stretching));
+}
+
+async function inTurns(slices: Sliced): Promise<Buffer> {
+  for (;;) {
+    const { done, value } = slices.next();
+    if (done) return value;
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}
+
+function* hashRepeatedly(hash: string, input: Buffer, rounds: number): Sliced {
+  let digest = digestOf(hash, input, "buffer");
+  for (let round = 1; round < rounds; round++) {
+    if (round % SLICE_ROUNDS === 0) yield;
+    digest = digestOf(hash, digest, "buffer");
+  }
+  return digest;
+}
+
+function* pkcs12Slices({ hash, password, salt, iterations, purpose, bytes }: Pkcs12Stretching): Sliced {
   const blockBytes = /^sha(384|512)$/.test(hash) ? 128 : 64;
   const secret = Buffer.from(`${password}\0`, "utf16le").swap16();
   const input = Buffer.concat([repeated(salt, blockBytes), repeated(secret, blockBytes)]);
   const purposeBlock = Buffer.alloc(blockBytes, purpose);
   const out: Buffer[] = [];
   for (let length = 0; length < bytes; length += out.at(-1)!.length) {
-    let digest = digestOf(hash, Buffer.concat([purposeBlock, input]), "buffer");
-    for (let round = 1; round < checkedIterations(iterations); round++)
-      digest = digestOf(hash, digest, "buffer");
+    const digest = yield* hashRepeatedly(
+      hash,
+      Buffer.concat([purposeBlock, input]),
+      checkedIterations(iterations),
+    );
     out.push(digest);
     const addend = repeated(digest, blockBytes).subarray(0, blockBytes);
     for (let at = 0; at < input.length; at += blockBytes)

@@ -39,6 +39,15 @@ function normalizeBlock(block: string): string {
 }
 
 async function openedKey(pem: string, password: string): Promise<Buffer> {
+  if (password !== "" && pem.startsWith("-----BEGIN ENCRYPTED")) {
+    // Node derives the key on the main thread, so it gets only the algorithms that we lack.
+    const { openOldKey } = await import("./old-key.ts");
+    try {
+      return await openOldKey(pem, password);
+    } catch (error) {
+      if ((error as Error).message === WRONG_PASSWORD) throw error;
+    }
+  }
   try {
     const passphrase = password === "" ? {} : { passphrase: password };
     return createPrivateKey({ key: pem, ...passphrase }).export({ type: "pkcs8", format: "der" });

@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { type Asn1, bytesOf, isOctetString, isSequence, numberOf, oidOf, partsOf, readAsn1 } from "./asn1.ts";
-import { decryptWithPassword, pkcs12Key } from "./password-encryption.ts";
+import { decryptWithPassword, pkcs12KeyAsync } from "./password-encryption.ts";
 import { type StoreEntries, WRONG_PASSWORD } from "./store-entries.ts";
 
 export const DATA = "1.2.840.113549.1.7.1";
@@ -36,11 +36,11 @@ interface Certificate {
 }
 
 /** @throws Error that says what is wrong: the password, the structure, or an unknown cipher */
-export function readPkcs12(bytes: Uint8Array, password: string): StoreEntries {
+export async function readPkcs12(bytes: Uint8Array, password: string): Promise<StoreEntries> {
   const [, authenticated, seal] = partsOf(readAsn1(bytes));
   const contents = bytesOf(partsOf(partsOf(authenticated)[1])[0]);
-  if (seal !== undefined) checkSeal(partsOf(seal), contents, password);
-  const keys: (() => Buffer)[] = [];
+  if (seal !== undefined) await checkSeal(partsOf(seal), contents, password);
+  const keys: (() => Buffer | Promise<Buffer>)[] = [];
   const certificates: Certificate[] = [];
   const readBags = (safe: Asn1): void => {
     for (const [kind, value, attributes] of partsOf(safe).map(partsOf)) {
@@ -56,25 +56,29 @@ export function readPkcs12(bytes: Uint8Array, password: string): StoreEntries {
       }
     }
   };
-  for (const info of partsOf(readAsn1(contents))) readBags(readAsn1(safeOf(info, password)));
+  for (const info of partsOf(readAsn1(contents))) readBags(readAsn1(await safeOf(info, password)));
   // A store without such marks was not made by Java. Its certificates are trusted if it has no key.
   const hasMarks = certificates.some(({ isMarked }) => isMarked);
   const trusted = certificates.filter(({ isMarked }) => isMarked || (!hasMarks && keys.length === 0));
   const ders = (list: readonly Certificate[]) => list.map(({ der }) => der);
   return {
-    openKeys: () => keys.map((open) => open()),
+    openKeys: () => Promise.all(keys.map(async (open) => open())),
     certificates: ders(certificates),
     trusted: ders(trusted),
   };
 }
 
-function checkSeal([info, salt, iterations]: readonly Asn1[], contents: Buffer, password: string): void {
+async function checkSeal(
+  [info, salt, iterations]: readonly Asn1[],
+  contents: Buffer,
+  password: string,
+): Promise<void> {
   const [algorithm, expected] = partsOf(info);
   const oid = oidOf(partsOf(algorithm)[0]);
   const hash = SEAL_HASHES[oid];
   if (hash === undefined) throw new Error(`it uses an unsupported integrity check (${oid})`);
   const wanted = bytesOf(expected);
-  const key = pkcs12Key({
+  const key = await pkcs12KeyAsync({
     hash,
     password,
     salt: bytesOf(salt),
@@ -87,7 +91,7 @@ function checkSeal([info, salt, iterations]: readonly Asn1[], contents: Buffer, 
 }
 
 /** What one part of the store holds, decrypted. */
-function safeOf(info: Asn1, password: string): Buffer {
+async function safeOf(info: Asn1, password: string): Promise<Buffer> {
   const [type, content] = partsOf(info);
   const oid = oidOf(type);
   const [value] = partsOf(content);
@@ -97,7 +101,7 @@ function safeOf(info: Asn1, password: string): Buffer {
 }
 
 /** Decrypts a key or a whole part of the store. */
-function opened([algorithm, encrypted]: readonly Asn1[], password: string): Buffer {
+function opened([algorithm, encrypted]: readonly Asn1[], password: string): Promise<Buffer> {
   return decryptWithPassword(algorithm, bytesOf(encrypted), password);
 }
 
