@@ -2,7 +2,7 @@ import { Fifo } from "./fifo.ts";
 import { performance } from "./real-time.ts";
 
 /** The running calls of all shares, oldest first. The thread pool belongs to the process too. */
-const RUNNING = new Set<{ readonly beganMs: number }>();
+const RUNNING = new Set<{ readonly share: PoolShare; readonly beganMs: number }>();
 
 /**
  * Limits the threads of Node's pool that one kind of optional work can occupy. That pool also writes the transaction
@@ -20,7 +20,7 @@ export class PoolShare {
   async run<T>(call: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free--;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    const running = { beganMs: performance.now() };
+    const running = { share: this, beganMs: performance.now() };
     RUNNING.add(running);
     try {
       return await call();
@@ -32,8 +32,8 @@ export class PoolShare {
   }
 }
 
-/** For how long the oldest call of any share has been running, or 0. */
-export function longestOptionalCallMs(): number {
-  const [oldest] = RUNNING;
+/** For how long the oldest call of this share, or of any, has been running, or 0. */
+export function longestOptionalCallMs(share?: PoolShare): number {
+  const oldest = [...RUNNING].find((call) => call.share === (share ?? call.share));
   return oldest === undefined ? 0 : performance.now() - oldest.beganMs;
 }

@@ -37,6 +37,10 @@ export class LogOutput {
     this.#system = system;
   }
 
+  get isBusy(): boolean {
+    return this.#waitingBytes > 0;
+  }
+
   /**
    * Writes or buffers a line.
    * @throws Error if the line is lost because the disk or the buffer is full

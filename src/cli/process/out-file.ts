@@ -1,20 +1,14 @@
 import {
   accessSync,
-  appendFileSync,
-  closeSync,
   constants,
-  existsSync,
-  fstatSync,
   openSync,
   readdirSync,
   readlinkSync,
-  readSync,
   realpathSync,
   renameSync,
-  statSync,
-  truncateSync,
 } from "node:fs";
-import { copyFile, rm } from "node:fs/promises";
+import { appendFile, copyFile, open, readdir, rename, rm, stat, truncate } from "node:fs/promises";
+import { basename, dirname } from "node:path";
 import { makeDirectory } from "../../storage/node-directory.ts";
 import type { ScriptEnvironment, Variables } from "../installation/script-environment.ts";
 
@@ -32,7 +26,9 @@ export function openOutFile({ logDir, outFile }: ScriptEnvironment): number {
   makeDirectory(logDir);
   accessSync(logDir, constants.W_OK);
   try {
-    if (!isWrittenTo(realpathSync(outFile))) keepAsNewest(outFile, outFile);
+    if (!isWrittenTo(realpathSync(outFile)))
+      for (const [from, to] of renamesFor(outFile, outFile, readdirSync(dirname(outFile))))
+        renameSync(from, to);
   } catch (error) {
     // The file may not exist, and Windows cannot rename a file that is open for writing.
     if (!["ENOENT", "EPERM", "EBUSY"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
@@ -40,12 +36,15 @@ export function openOutFile({ logDir, outFile }: ScriptEnvironment): number {
   return openSync(outFile, "a");
 }
 
-/** Renames `file` to `<outFile>.1`, and the older files to the next number. The oldest is replaced. */
-function keepAsNewest(file: string, outFile: string): void {
-  let free = 1;
-  while (free < OLD_FILES_MAX && existsSync(`${outFile}.${free}`)) free++;
-  for (; free > 1; free--) renameSync(`${outFile}.${free - 1}`, `${outFile}.${free}`);
-  renameSync(file, `${outFile}.1`);
+/**
+ * The renames that make `file` `<outFile>.1`, and give the older files the next number. The oldest is replaced.
+ * @param names the entries of the directory
+ */
+function renamesFor(file: string, outFile: string, names: readonly string[]): [from: string, to: string][] {
+  const renames: [string, string][] = [[file, `${outFile}.1`]];
+  for (let at = 1; at < OLD_FILES_MAX && names.includes(`${basename(outFile)}.${at}`); at++)
+    renames.unshift([`${outFile}.${at}`, `${outFile}.${at + 1}`]);
+  return renames;
 }
 
 /** The rotation for a server that `start` has launched, or undefined for any other. */
@@ -74,7 +73,7 @@ export class OutFileRotation {
     this.#bytesMax = bytesMax;
   }
 
-  /** Counts output. Returns the rotation if one begins, which never rejects. */
+  /** Counts output. Returns the rotation if one begins, which never rejects. Write no line until it ends. */
   written(bytes: number): Promise<void> | undefined {
     this.#uncheckedBytes += bytes;
     if (this.#isRotating || this.#uncheckedBytes < this.#bytesMax / 32) return undefined;
@@ -89,15 +88,16 @@ export class OutFileRotation {
 
   async #rotate(): Promise<void> {
     const [path, copy] = [this.#path, `${this.#path}.${process.pid}.tmp`];
-    if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) < this.#bytesMax) return;
+    if (((await stat(path).catch(() => undefined))?.size ?? 0) < this.#bytesMax) return;
     try {
       await copyFile(path, copy);
-      // The rest is synchronous, so that this process writes no line in between.
-      const rest = bytesAfter(path, statSync(copy).size);
+      const renames = renamesFor(copy, path, await readdir(dirname(path)));
+      // Another server may have appended to the file meanwhile.
+      const rest = await bytesAfter(path, (await stat(copy)).size);
       if (rest === undefined) return;
-      appendFileSync(copy, rest);
-      keepAsNewest(copy, path);
-      truncateSync(path);
+      await appendFile(copy, rest);
+      for (const [from, to] of renames) await rename(from, to);
+      await truncate(path);
     } finally {
       await rm(copy, { force: true });
     }
@@ -105,15 +105,15 @@ export class OutFileRotation {
 }
 
 /** Undefined if the file has shrunk, because another server that shares it has rotated it. */
-function bytesAfter(path: string, position: number): Buffer | undefined {
-  const descriptor = openSync(path, "r");
+async function bytesAfter(path: string, position: number): Promise<Buffer | undefined> {
+  const file = await open(path, "r");
   try {
-    const length = fstatSync(descriptor).size - position;
+    const length = (await file.stat()).size - position;
     if (length < 0) return undefined;
-    const bytes = Buffer.alloc(length);
-    return bytes.subarray(0, readSync(descriptor, bytes, 0, length, position));
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position);
+    return buffer.subarray(0, bytesRead);
   } finally {
-    closeSync(descriptor);
+    await file.close();
   }
 }
 

@@ -1,3 +1,5 @@
+import { fstatSync } from "node:fs";
+import { longestOptionalCallMs } from "../../../base/pool-share.ts";
 import type { Config } from "../../../config/config.ts";
 import { ConfigError } from "../../../config/config-error.ts";
 import { ignoredSettings } from "../../../config/environment/ignored-settings.ts";
@@ -9,8 +11,10 @@ import { startServer } from "../../../server/start-server.ts";
 import { ExitCode, ServerFailure } from "../../../server/startup/exit-code.ts";
 import { RELAUNCHED_VARIABLE } from "../../installation/enter-environment.ts";
 import type { Output } from "../../print/output.ts";
+import { EXIT_MAX_MS, exitBySignal, prepareExit } from "../../process/bounded-exit.ts";
 import { diagnosticReport } from "../../process/diagnostic-report.ts";
 import { endOnSignal, stopSignals } from "../../process/end-on-signal.ts";
+import { FileLogOutput } from "../../process/file-log-output.ts";
 import { listInJps } from "../../process/jps-entry.ts";
 import { LogOutput, standardStream } from "../../process/log-output.ts";
 import { outFileRotation } from "../../process/out-file.ts";
@@ -80,12 +84,14 @@ export async function serve(
   const { level, format } = config.log;
   const serverId =
     config.files.serverId === 0 && !config.ensemble.isDistributed ? null : config.files.serverId;
-  const logOutput = new LogOutput(standardStream(1));
-  const rotation = outFileRotation(process.env, (err) => log.warn({ err }, "cannot rotate this log"));
-  const write = (line: string): void => {
-    void rotation?.written(line.length);
-    logOutput.write(line);
+  // The start is logged synchronously, so that its last line shows where a start has crashed.
+  let logOutput: LogOutput | FileLogOutput = new LogOutput(standardStream(1));
+  const writeInBackground = (): void => {
+    if (logOutput instanceof FileLogOutput || !fstatSync(1).isFile()) return;
+    const rotation = outFileRotation(process.env, (err) => log.warn({ err }, "cannot rotate this log"));
+    logOutput = new FileLogOutput(1, rotation);
   };
+  const write = (line: string): void => logOutput.write(line);
   const processLog: ProcessLog = new ProcessLog({ level, format, serverId, write });
   const { log } = processLog;
   const onUncaughtError = (error: unknown): never => {
@@ -95,6 +101,7 @@ export async function serve(
     );
     processLog.flush();
     logOutput.flush();
+    if (longestOptionalCallMs() > EXIT_MAX_MS) exitBySignal("SIGKILL");
     process.exit(ExitCode.unexpected);
   };
   process.on("uncaughtException", onUncaughtError);
@@ -119,12 +126,14 @@ export async function serve(
     const announce = (): void => {
       if (isAnnounced) return;
       isAnnounced = true;
+      writeInBackground();
       announceReady(process.env);
       systemd.start();
     };
     // A script that starts the servers one by one must not wait for the first to be admitted.
     const started = await startServer(config, { log, waiting: announce });
     server = started;
+    writeInBackground();
     if (process.env[RELAUNCHED_VARIABLE])
       for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => {});
     // Scripts call the AdminServer right after `start`. A standalone server that could not open it is about to exit.
@@ -144,8 +153,10 @@ export async function serve(
   }
   if (failure !== undefined) log.fatal({ exitCode: failure.exitCode }, failure.message);
   processLog.flush();
-  logOutput.flush();
-  if (failure !== undefined) {
+  // Supervisors take SIGTERM for a clean stop, and restart a server after SIGKILL.
+  await prepareExit(logOutput, failure === undefined ? "SIGTERM" : "SIGKILL");
+  // Standard error is usually the same file.
+  if (failure !== undefined && !(logOutput instanceof FileLogOutput && logOutput.isBusy)) {
     const exitMessage = EXIT_MESSAGES[failure.exitCode];
     if (exitMessage !== undefined) printExitMessage(`${exitMessage}\n`);
   }
