@@ -35,6 +35,7 @@ export class Operator {
   readonly episodes: Episodes;
   readonly groups: SessionGroup[] = [];
   readonly figures: Record<string, number> = {};
+  readonly allowances: Record<string, number> = {};
   readonly unmet: string[] = [];
   intervention: Intervention = "nothing";
   /** The member that last led when the operator looked. */
@@ -111,6 +112,12 @@ export class Operator {
   freeze(...ids: number[]): void {
     this.note(`freeze ${ids.join() || "all"}`);
     for (const server of this.servers(...ids)) if (server.isRunning) server.pause();
+  }
+
+  async freezeFor(ms: number, ...ids: number[]): Promise<void> {
+    this.freeze(...ids);
+    await sleep(ms);
+    this.thaw(...ids);
   }
 
   thaw(...ids: number[]): void {
@@ -337,8 +344,12 @@ export class Operator {
     if (this.intervention !== "the service") this.intervention = restoring;
   }
 
-  /** Records a figure that must not exceed Apache's. A name that ends in " ms" gets the tolerance for times. */
-  measure(name: string, value: number): void {
+  /**
+   * Records a figure that must not exceed Apache's. A name that ends in " ms" gets the tolerance for times.
+   * @param allowance the excess that docs/compatibility.md admits
+   */
+  measure(name: string, value: number, allowance = 0): void {
+    this.allowances[name] = allowance;
     this.figures[name] = Math.round(value);
   }
 

@@ -96,6 +96,7 @@ async function assess(op: Operator): Promise<DrillOutcome> {
       },
     }),
     figures: op.figures,
+    allowances: op.allowances,
     unmet: op.unmet,
   };
 }

@@ -10,12 +10,6 @@ async function slowAllDisks(op: Operator, flushMs: number): Promise<void> {
   await op.wait(2 * flushMs);
 }
 
-async function pauseFor(op: Operator, ms: number, ...ids: number[]): Promise<void> {
-  op.freeze(...ids);
-  await op.wait(ms);
-  op.thaw(...ids);
-}
-
 /** Keeps the faults in place until a write succeeds, because the end of a drill heals them. */
 async function awaitRecovery(op: Operator): Promise<void> {
   await op.write(1);
@@ -58,7 +52,7 @@ export const DRILLS: readonly Drill[] = [
     summary: "The leader pauses for 2 s while every flush takes 1 s.",
     async run(op) {
       await slowAllDisks(op, 1000);
-      await pauseFor(op, 2000, await op.leader());
+      await op.freezeFor(2000, await op.leader());
       await awaitRecovery(op);
       // Whether a pause of 2 s disconnects a session of 4 s depends on the moment of its last ping.
       const groups = op.groups.filter(({ timeoutMs }) => timeoutMs > 4000);
@@ -79,13 +73,30 @@ export const DRILLS: readonly Drill[] = [
     },
   },
   {
+    name: "leader-pauses-beside-hung-disk",
+    summary: "The disk of the highest follower hangs in an idle ensemble, and the leader pauses for 4 s.",
+    voters: 5,
+    async run(op) {
+      const [leader, hung] = [await op.leader(), (await op.followers()).at(-1)!];
+      // A pending write would keep that follower out of the election anyway.
+      op.site.hasHealthChecks = false;
+      await op.pauseLoad();
+      await op.wait(1000);
+      op.hazards.slowDisk(hung, 60_000);
+      const pausedMs = performance.now();
+      await op.freezeFor(4000, leader);
+      await op.write(1);
+      op.measure("first write ms", performance.now() - pausedMs);
+    },
+  },
+  {
     name: "last-follower-pauses",
     summary: "One member is down, and the other follower pauses for 8 s.",
     async run(op) {
       const [down, paused] = (await op.followers()) as [number, number];
       await op.stop(down);
       await op.wait(2000);
-      await pauseFor(op, 8000, paused);
+      await op.freezeFor(8000, paused);
       await awaitRecovery(op);
     },
   },

@@ -128,7 +128,8 @@ function shortfallsOf(ours: DrillOutcome, apache: DrillOutcome, toleranceMs: num
     const their = apache.figures[name];
     if (their === undefined) continue;
     const isTime = name.endsWith(" ms");
-    check(isTime ? isSlower(our, their) : our > their, isTime ? "time" : "figure", name, our, their);
+    const judged = our - (ours.allowances?.[name] ?? 0);
+    check(isTime ? isSlower(judged, their) : judged > their, isTime ? "time" : "figure", name, our, their);
   }
   return findings;
 }

@@ -49,6 +49,8 @@ export interface DrillOutcome extends Outages {
   readonly areOnlyForeignOut: boolean;
   /** The drill's own figures. Lower is better. A name that ends in " ms" is a time. */
   readonly figures: Readonly<Record<string, number>>;
+  /** By how much each figure may exceed Apache's. */
+  readonly allowances?: Readonly<Record<string, number>>;
   /** The drill's own expectations that did not hold. */
   readonly unmet: readonly string[];
   /** Why the steps could not be completed. */

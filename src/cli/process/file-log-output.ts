@@ -6,15 +6,17 @@ import type { OutFileRotation } from "./out-file.ts";
 
 /** More than a pipe's buffer, because a healthy file takes a burst of audit lines only after their turn. */
 export const FILE_BUFFER_BYTES_MAX: number = 32 * 1024 * 1024;
+/** Longer text moves into a chunk, so that a backlog does not fill the heap. */
+const TEXT_LENGTH_MAX = 1024 * 1024;
 
 /** A server's log in a regular file. Files have no non-blocking mode, so one thread of the pool writes the lines. */
 export class FileLogOutput {
   readonly #descriptor: number;
   readonly #rotation: OutFileRotation | undefined;
   readonly #share = new PoolShare(1);
-  #lines: string[] = [];
-  /** What a short or failed write has left. It precedes the lines. */
-  #rest: Buffer | undefined;
+  readonly #chunks: Buffer[] = [];
+  /** The lines that follow the chunks. */
+  #text = "";
   #bufferedBytes = 0;
   #isWriting = false;
 
@@ -31,7 +33,8 @@ export class FileLogOutput {
   write(line: string): void {
     const isFull = this.#bufferedBytes >= FILE_BUFFER_BYTES_MAX;
     if (!isFull) {
-      this.#lines.push(line);
+      this.#text += line;
+      if (this.#text.length >= TEXT_LENGTH_MAX) this.#chunks.push(this.#takeText());
       this.#bufferedBytes += Buffer.byteLength(line);
     }
     if (!this.#isWriting) void this.#drain();
@@ -42,7 +45,7 @@ export class FileLogOutput {
   flush(): void {
     if (longestOptionalCallMs(this.#share) > EXIT_MAX_MS) return;
     try {
-      writeSync(this.#descriptor, this.#lines.splice(0).join(""));
+      for (const bytes of [...this.#chunks.splice(0), this.#takeText()]) writeSync(this.#descriptor, bytes);
     } catch {
       // The disk is full, and there will be no later chance.
     }
@@ -53,8 +56,7 @@ export class FileLogOutput {
     // The lines of one callback share a write, and a crash in that callback leaves them all to `flush`.
     await undefined;
     try {
-      while (this.#rest !== undefined || this.#lines.length > 0)
-        await this.#share.run(() => this.#writeBatch());
+      while (this.#chunks.length > 0 || this.#text !== "") await this.#share.run(() => this.#writeBatch());
     } catch {
       // The bytes stay buffered, and the next line tries again.
     }
@@ -62,10 +64,20 @@ export class FileLogOutput {
   }
 
   async #writeBatch(): Promise<void> {
-    const bytes = (this.#rest ??= Buffer.from(this.#lines.splice(0).join("")));
-    const { bytesWritten } = await promisify(write)(this.#descriptor, bytes);
-    this.#rest = bytesWritten < bytes.length ? bytes.subarray(bytesWritten) : undefined;
-    this.#bufferedBytes -= bytesWritten;
-    await this.#rotation?.written(bytesWritten);
+    const bytes = this.#chunks.shift() ?? this.#takeText();
+    let count = 0;
+    try {
+      count = (await promisify(write)(this.#descriptor, bytes)).bytesWritten;
+    } finally {
+      if (count < bytes.length) this.#chunks.unshift(bytes.subarray(count));
+    }
+    this.#bufferedBytes -= count;
+    await this.#rotation?.written(count);
+  }
+
+  #takeText(): Buffer {
+    const bytes = Buffer.from(this.#text);
+    this.#text = "";
+    return bytes;
   }
 }

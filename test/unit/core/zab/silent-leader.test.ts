@@ -217,16 +217,57 @@ describe("no member looks for a leader", () => {
   });
 });
 
-test("a new leader gets more time if its predecessor fell silent as soon as it served", () => {
+describe("after an early election", () => {
+  test("the next leader has syncLimit until the longest session has had time to expire", () => {
+    const cluster = servingCluster(3);
+    cluster.connect(1, 20_000);
+    cluster.stall(3, 1500, () => {});
+    const idlers = new Idlers(cluster, 1, 3);
+    idlers.run(20_000);
+    cluster.stall(2, 8000, idlers.ping, STEP_MS);
+    idlers.run(5000);
+    expect([epochs(cluster, 1, 2, 3), idlers.closed]).toEqual([[2, 2, 2], 0]);
+    cluster.stall(2, 1500, () => {});
+    expect(epochs(cluster, 1, 3)).toEqual([3, 3]);
+  });
+
+  test("the next leader is replaced early if the first has stayed silent for syncLimit", () => {
+    const cluster = servingCluster(5);
+    cluster.connect(1, 40_000);
+    cluster.mute(5);
+    cluster.advance(14_000);
+    cluster.stall(4, 1500, () => {});
+    expect(epochs(cluster, 1, 2, 3)).toEqual([3, 3, 3]);
+  });
+});
+
+test("a follower that has left alone still reports its leader afterwards", () => {
   const cluster = servingCluster(3);
+  cluster.mute(1);
+  cluster.advance(2000);
+  cluster.heal();
+  cluster.advance(3000);
   cluster.stall(3, 1500, () => {});
-  cluster.advance(300);
-  expect(cluster.leader()).toBe(2);
-  cluster.stall(2, 2000, () => {});
-  expect(epochs(cluster, 1, 2, 3)).toEqual([2, 2, 2]);
-  cluster.advance(1500);
-  cluster.stall(2, 1500, () => {});
-  expect(epochs(cluster, 1, 3)).toEqual([3, 3]);
+  expect(epochs(cluster, 1, 2)).toEqual([2, 2]);
+});
+
+test("a member whose disk hangs is no candidate", () => {
+  const cluster = servingCluster(5);
+  cluster.slowDisks.add(4);
+  cluster.mute(5);
+  cluster.advance(2000);
+  expect([cluster.peer(3).state, cluster.peer(3).isServing]).toEqual(["leading", true]);
+});
+
+test("members whose disks all hang elect a leader as soon as they have flushed", () => {
+  const cluster = servingCluster(3);
+  cluster.slowDisks.add(1).add(2);
+  cluster.mute(3);
+  cluster.advance(11_000);
+  cluster.slowDisks.clear();
+  for (const sid of [1, 2]) cluster.step(sid, { kind: "flushProbed" });
+  cluster.advance(500);
+  expect(epochs(cluster, 1, 2)).toEqual([2, 2]);
 });
 
 describe("a member that lags 8 s behind", () => {
