@@ -136,7 +136,8 @@ export class VirtualNetwork {
   async #listen(host: string, port: number, listener: Listener): Promise<NetListener> {
     const { listeners } = this.machine(host);
     if (listeners.has(port)) throw new Error(`cannot listen on ${host}:${port}: it is in use`);
-    listeners.set(port, listener);
+    // A start that a power failure has interrupted still runs its pending promises.
+    if (!listener.process.isDead) listeners.set(port, listener);
     return {
       port,
       close: async () => {
