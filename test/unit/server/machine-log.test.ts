@@ -26,3 +26,8 @@ it("a role change is logged with the leader, the last zxid and the epoch", () =>
     "FOLLOWING leader=3 zxid=0x200000007 epoch=2",
   );
 });
+
+it("only read-only mode begins with Apache's line for it", () => {
+  expect(lineOf({ kind: "serving", state: "read-only", epoch: 2 })).toContain("Read-only server started");
+  expect(lineOf({ kind: "serving", state: "following", epoch: 2 })).not.toContain("Read-only");
+});

@@ -20,14 +20,6 @@ function reportsAfter(fault: (cluster: PeerCluster) => void) {
   return { lines, counts: cluster.peer(cluster.leader()!).peerStats.expiryWaits };
 }
 
-function stallLastFollower(cluster: PeerCluster, ...stallsMs: number[]): void {
-  cluster.kill(1);
-  for (const ms of stallsMs) {
-    cluster.advance(1500);
-    cluster.stall(2, ms, () => {});
-  }
-}
-
 test("an expiry on time reports no wait", () => {
   expect(reportsAfter(() => {})).toEqual({
     lines: [],
@@ -37,8 +29,24 @@ test("an expiry on time reports no wait", () => {
 
 test.each<[ExpiryWait, RegExp, (cluster: PeerCluster) => void]>([
   ["election", /this new leader/, (cluster) => cluster.kill(3)],
-  ["interruption", /clients to return/, (cluster) => stallLastFollower(cluster, 4000)],
-  ["quorum", /a quorum to report/, (cluster) => stallLastFollower(cluster, 4000, 8000)],
+  [
+    "interruption",
+    /clients to return/,
+    (cluster) => {
+      cluster.kill(1);
+      cluster.advance(3000);
+      cluster.stall(2, 4000, () => {});
+    },
+  ],
+  [
+    "quorum",
+    /a quorum to report/,
+    (cluster) => {
+      cluster.kill(3);
+      cluster.advance(3000);
+      cluster.stall(1, 8000, () => {});
+    },
+  ],
   [
     "member",
     /leases: server 1$/,
