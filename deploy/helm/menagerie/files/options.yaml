@@ -31,6 +31,7 @@ admin.trustLocalCallers: {}
 advancedFlowControlEnabled: {}
 allowSaslFailedClients: {}
 answerOversizeRequests: {}
+apacheTiming: {}
 audit.enable: {}
 audit.impl.class: {}
 authProvider.<any>: {}
