@@ -71,8 +71,9 @@ export class LeaseRounds {
   /** Names what timed-out sessions still wait for, once the last round has had time to finish. */
   #reportWait(): void {
     const { nowMs, server, tickMs } = this.#context;
-    const lateMs = Math.min(this.#startedMs, nowMs - tickMs / 4);
-    const isWaiting = this.#dueMs <= lateMs && server!.sessions.global.expiringBefore(lateMs + 1).length > 0;
+    const lateMs = nowMs - tickMs / 4;
+    const isWaiting =
+      this.#dueMs <= this.#startedMs && server!.sessions.global.expiringBefore(lateMs).length > 0;
     const members = this.#learners.formQuorum((each) => this.#isHeard(each)) ? this.#missing : [];
     const wait = isWaiting ? members.join() : undefined;
     if (isWaiting && wait !== this.#reportedWait)
