@@ -15,6 +15,7 @@ function prometheusRows({ ownMetrics, OversizeMetrics, trafficMetrics, errorMetr
   const empty = new Summary();
   const readings = {
     holds: { durationMs: empty },
+    expiryWaits: { election: 0 },
     eventLoopLagMs: empty,
     fsyncMs: empty,
     batchTxns: empty,

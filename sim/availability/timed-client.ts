@@ -12,15 +12,20 @@ import {
   ReplyHeader,
   SetDataRequest,
 } from "../../src/protocol/records/proto.ts";
-import type { ScriptedCluster } from "../damage/scripted-cluster.ts";
+import type { VirtualClock } from "../virtual/virtual-clock.ts";
+import type { VirtualNetwork } from "../virtual/virtual-network.ts";
 import { VirtualClocks, VirtualProcess } from "../virtual/virtual-process.ts";
-import { CLIENT_PORT } from "../world.ts";
+import { CLIENT_PORT, type World } from "../world.ts";
 
 /** The mean of the Java client's random delay before a connection attempt. A constant keeps two runs comparable. */
 export const RECONNECT_DELAY_MS = 500;
 const WRITE_INTERVAL_MS = 400;
 
-type Surroundings = Pick<ScriptedCluster, "clock" | "network" | "world">;
+interface Surroundings {
+  readonly clock: VirtualClock;
+  readonly network: VirtualNetwork;
+  readonly world: World;
+}
 
 export interface TimedClientOptions {
   readonly name: string;

@@ -103,7 +103,7 @@ export class PeerCluster {
     return { elapsedMs: this.#elapsedMs, wallMs: WALL_MS + this.#elapsedMs + this.wallShiftMs };
   }
 
-  #nowOf(sid: number): Instant {
+  nowOf(sid: number): Instant {
     return { ...this.now, elapsedMs: this.#elapsedMs + uptimeMsOf(sid) };
   }
 
@@ -166,10 +166,10 @@ export class PeerCluster {
         currentEpoch: store.current,
         lastZxid,
         rng: createPrng(this.#options.rng?.uint32() ?? sid),
-        startedAt: this.#nowOf(sid),
+        startedAt: this.nowOf(sid),
       });
       if (!this.#machines.has(sid)) {
-        const clocks = { rate: 1, now: () => this.#nowOf(sid) };
+        const clocks = { rate: 1, now: () => this.nowOf(sid) };
         this.#machines.set(sid, {
           clocks,
           get peer() {
@@ -383,7 +383,7 @@ export class PeerCluster {
       this.#waiting.push(input);
       return;
     }
-    peer.step(input, this.#nowOf(node.sid));
+    peer.step(input, this.nowOf(node.sid));
     peer.checkInvariants();
     const violation = this.#leases.check([...this.#machines.values()]);
     if (violation !== undefined) throw new Error(violation);

@@ -27,7 +27,7 @@ function metricsOf(cluster: PeerCluster, sid: number): Record<string, number> {
   bindPeerStats(
     registry,
     peer.peerStats,
-    memberGauges(peer, () => cluster.now.elapsedMs),
+    memberGauges(peer, () => cluster.nowOf(sid).elapsedMs),
   );
   return Object.fromEntries([...registry.values()].map(({ name, value }) => [name, value]));
 }
