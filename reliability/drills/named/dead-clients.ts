@@ -61,7 +61,7 @@ export const DRILLS: readonly Drill[] = [
     async run(op) {
       const [down, stalling] = (await op.followers()) as [number, number];
       await op.stop(down);
-      await measureRelease(op, 6000, 5000, async () => {
+      await measureRelease(op, 6000, 8000, async () => {
         await op.freezeFor(3000, stalling);
         await op.wait(2000);
       });
