@@ -434,6 +434,14 @@ groups:
           condition: process-memory-low
           summary: "{{ $labels.instance }}: A Menagerie server uses over 85 % of its memory or heap after a garbage collection."
           description: Backups and history queries fail. With further growth, the server disconnects the largest clients. Give the server more memory, or find the clients with the most watches with menagerie sessions.
+      - alert: MenagerieConnectionsWaiting
+        expr: recent_connection_wait_ms > 2000
+        labels:
+          severity: warning
+        annotations:
+          condition: connections-waiting
+          summary: "{{ $labels.instance }}: In the last minute, a new connection has waited over 2 s for a Menagerie server to start its handshake."
+          description: More clients reconnect at once than the server can admit in time. With a few more, sessions expire. Give the servers more processor time, spread the clients over more members or observers, or lengthen the sessions.
       - alert: MenagerieChildListNearLimit
         expr: child_list_limit_percent > 80
         for: 5m
