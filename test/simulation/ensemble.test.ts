@@ -32,7 +32,7 @@ describe("an ensemble of production servers with and without faults", { timeout:
     const snapshotsWith = async (hasSnapshotInterval: boolean): Promise<number> => {
       let count = 0;
       const write = (line: string): void => void (count += Number(line.includes("snapshot written")));
-      await expectNoViolation({ seed: 6, mode: "plain", hasSnapshotInterval, write });
+      await expectNoViolation({ seed: 6, mode: "plain", testsLeases: false, hasSnapshotInterval, write });
       return count;
     };
     const [eager, resting] = [await snapshotsWith(false), await snapshotsWith(true)];
