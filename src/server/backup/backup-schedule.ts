@@ -3,6 +3,7 @@ import { openArchive } from "../../backup/open-archive.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { diskFor } from "../disk/optional-disks.ts";
+import { awaitLocation } from "./await-location.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { CrashMarker } from "./crash-marker.ts";
 import { serverSource } from "./server-source.ts";
@@ -96,6 +97,8 @@ class BackupSchedule {
     const { config, ports } = this.#context;
     const [location, { signal }] = [this.#location, this.#stopped];
     try {
+      if (ports.measureDisk !== undefined) await awaitLocation(location, signal);
+      signal.throwIfAborted();
       const storePorts = { ...ports, disk: diskFor(ports, "backups") };
       const archive = await openArchive({ ...config.backup, location }, storePorts, () =>
         signal.throwIfAborted(),
