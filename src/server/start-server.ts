@@ -81,7 +81,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
       measureDisk,
       dashboard,
       disk,
-      optionalDisks: optionalDisksOf(disk),
+      optionalDisks: optionalDisksOf(disk, admission),
       clock,
       timer: admission.pacedTimer,
       rng,

@@ -5,7 +5,16 @@ import type { HistoryService } from "../history/history-service.ts";
 export interface ServerBackupContext
   extends Pick<
     AssembledServer,
-    "config" | "ports" | "storage" | "metrics" | "view" | "machine" | "snapshots" | "restorer" | "timeline"
+    | "config"
+    | "ports"
+    | "storage"
+    | "metrics"
+    | "view"
+    | "machine"
+    | "snapshots"
+    | "restorer"
+    | "timeline"
+    | "waits"
   > {
   readonly history: HistoryService;
 }

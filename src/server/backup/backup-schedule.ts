@@ -10,6 +10,8 @@ import { serverSource } from "./server-source.ts";
 
 /** How often a member checks whether it has become the leader. */
 const ROLE_CHECK_MS = 5_000;
+/** A new leader's first backup is due just when clients reconnect. It waits for them for this long at most. */
+const OVERLOAD_DELAY_MS_MAX = 60_000;
 const RETRY_MS = 300_000;
 const CRASH_DELAY_MS_MAX = 24 * 3_600_000;
 
@@ -84,11 +86,14 @@ class BackupSchedule {
   }
 
   async #run(): Promise<void> {
-    const { config, view, ports } = this.#context;
+    const { config, view, ports, waits } = this.#context;
     const isInCharge = view.isServing() && ["leader", "standalone"].includes(view.serverState());
     if (!isInCharge) this.#failures = 0;
     this.#dueSinceMs = isInCharge ? (this.#dueSinceMs ?? ports.clock.now().elapsedMs) : undefined;
-    const waitMs = isInCharge ? await this.#marker.during(() => this.#attempt()) : ROLE_CHECK_MS;
+    const isDelayed =
+      waits.isOverloaded && ports.clock.now().elapsedMs - (this.#dueSinceMs ?? 0) < OVERLOAD_DELAY_MS_MAX;
+    const waitMs =
+      isInCharge && !isDelayed ? await this.#marker.during(() => this.#attempt()) : ROLE_CHECK_MS;
     this.#runAfter(Math.min(waitMs, config.backup.intervalMs));
   }
 

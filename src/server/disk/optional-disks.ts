@@ -1,5 +1,6 @@
 import { PoolShare } from "../../base/pool-share.ts";
 import type { Disk, DiskFile, DiskReader } from "../../base/ports.ts";
+import type { ConnectionAdmission } from "../../transport/admission/connection-admission.ts";
 
 /** The most threads that each kind of work occupies. */
 const THREADS = { backups: 1, certificates: 1, history: 2, listings: 1 };
@@ -7,11 +8,17 @@ const THREADS = { backups: 1, certificates: 1, history: 2, listings: 1 };
 /** A disk for each kind of optional work. However slow their calls are, they leave threads for the transaction log. */
 export type OptionalDisks = Readonly<Record<keyof typeof THREADS, Disk>>;
 
-export function optionalDisksOf(disk: Disk): OptionalDisks {
-  const entries = Object.entries(THREADS).map(([work, threads]) => [
-    work,
-    limitedDisk(disk, new PoolShare(threads)),
-  ]);
+/** During a round of the `admission`, each call waits for the round's end, because its result starts more work. */
+export function optionalDisksOf(disk: Disk, admission?: Pick<ConnectionAdmission, "round">): OptionalDisks {
+  const entries = Object.entries(THREADS).map(([work, threads]) => {
+    const share = new PoolShare(threads);
+    const run: PoolShare["run"] = async (call) => {
+      const round = admission?.round;
+      if (round !== undefined) await new Promise<void>((resolve) => round.atEnd(resolve));
+      return share.run(call);
+    };
+    return [work, limitedDisk(disk, { run })];
+  });
   return Object.fromEntries(entries);
 }
 
@@ -23,7 +30,7 @@ export function diskFor(
   return ports.optionalDisks?.[work] ?? ports.disk;
 }
 
-function limitedDisk(disk: Disk, share: PoolShare): Disk {
+function limitedDisk(disk: Disk, share: Pick<PoolShare, "run">): Disk {
   const limitedReader = (reader: DiskReader): DiskReader => ({
     size: reader.size,
     read: (into, position) => share.run(() => reader.read(into, position)),

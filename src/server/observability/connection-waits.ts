@@ -31,6 +31,12 @@ export class ConnectionWaits {
     });
   }
 
+  /** Whether a connection has had to wait in the last few seconds. */
+  get isOverloaded(): boolean {
+    const sinceMs = this.#ports.clock.now().elapsedMs - 2 * SUMMARY_MS;
+    return this.#storms.some(({ beganMs }) => beganMs > sinceMs);
+  }
+
   readonly observe: WaitObserver = (waitMs, isAbandoned) => {
     this.#summary.add(Math.round(waitMs));
     if (this.#cancelSummary === undefined) {

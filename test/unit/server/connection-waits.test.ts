@@ -13,7 +13,8 @@ it("logs one summary for a storm, and reports its longest wait for a minute", as
   const [clock, registry, lines] = [new VirtualClock(), new MetricsRegistry(), [] as object[]];
   const note = (level: string) => (fields: object) => lines.push({ level, ...fields });
   const log = { ...SILENT_LOG, info: note("info"), warn: note("warn") };
-  const { observe } = new ConnectionWaits({ clock, timer: clock, log }, registry);
+  const waits = new ConnectionWaits({ clock, timer: clock, log }, registry);
+  const { observe } = waits;
   const gauge = () => registry.gaugeValues(/^recent/).recent_connection_wait_ms;
   observe(250, true);
   await clock.advance(SUMMARY_MS);
@@ -21,7 +22,9 @@ it("logs one summary for a storm, and reports its longest wait for a minute", as
   observe(300, false);
   observe(3000, true);
   observe(1, false);
+  expect(waits.isOverloaded).toBe(true);
   await clock.advance(RECENT_MS);
+  expect(waits.isOverloaded).toBe(false);
   observe(400, false);
   expect(gauge()).toBe(3000);
   await clock.advance(SUMMARY_MS);
