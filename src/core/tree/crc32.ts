@@ -127,3 +127,23 @@ export function crc32OfText(state: number, text: string, start: number, end: num
   }
   return c;
 }
+
+/** Multiplies two states as polynomials, modulo that of the CRC. */
+export function crc32Product(a: number, b: number): number {
+  let product = 0;
+  for (let bits = a | 0, term = b | 0; bits !== 0; bits <<= 1) {
+    product ^= term & (bits >> 31);
+    term = (term >>> 1) ^ (0xedb88320 & -(term & 1));
+  }
+  return product;
+}
+
+/** If two states are updated with the same `length` bytes, their XOR is multiplied by this factor, x^(8 * length). */
+export function crc32Factor(length: number): number {
+  let factor = 1 << 31;
+  for (let bits = length, power = 1 << 23; bits !== 0; bits >>>= 1) {
+    if (bits & 1) factor = crc32Product(factor, power);
+    power = crc32Product(power, power);
+  }
+  return factor;
+}

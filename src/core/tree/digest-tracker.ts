@@ -9,6 +9,11 @@ import type { ZnodeStore } from "./znode-store.ts";
 /** The digest is recorded at every 128th zxid, so that servers can be compared at the same points. */
 const LOG_INTERVAL = 128;
 const LOG_LENGTH_MAX = 1024;
+/**
+ * The unexplained mismatches of an epoch at which a charset is searched. A search blocks the server, so it cannot run for
+ * each. One is not enough either, because the tree may differ only briefly, as after a fuzzy snapshot.
+ */
+const SEARCHED_MISMATCHES = [1, 2, 32, 1024, 32_768];
 
 /**
  * Maintains the tree digest, records its history and verifies it (quorum-protocol 7). A loaded snapshot is fuzzy until
@@ -22,8 +27,8 @@ export class DigestTracker {
   inCharset: CharsetDigest | undefined;
   readonly #options: DataTreeOptions;
   readonly #store: ZnodeStore | undefined;
-  /** The epoch of a mismatch that no charset has explained, until a digest agrees again. */
-  #differingEpoch: number | undefined;
+  /** The mismatches of one epoch since a charset was last found. */
+  #unexplained = { epoch: -1, count: 0 };
   readonly #log: ZxidDigest[] = [];
   #logStart = 0;
   #snapshotDigest: ZxidDigest | undefined;
@@ -102,21 +107,21 @@ export class DigestTracker {
 
   /** Whether the tree has the digest that a server recorded at `zxid`, in UTF-8 or in another charset. */
   agrees(zxid: Zxid, expected: Int64): boolean {
-    if (!this.inCharset?.sum.equals(expected)) {
-      if (this.sum.equals(expected)) this.inCharset = undefined;
-      else if (!this.#findCharset(epochOf(zxid), expected)) return false;
-    }
-    this.#differingEpoch = undefined;
+    if (this.inCharset?.sum.equals(expected)) return true;
+    if (!this.sum.equals(expected)) return this.#findCharset(epochOf(zxid), expected);
+    this.inCharset = undefined;
     return true;
   }
 
-  /** An epoch has one leader and therefore one charset, so a damaged tree is walked only once for it. */
   #findCharset(epoch: number, expected: Int64): boolean {
-    if (epoch === this.#differingEpoch) return false;
-    this.#differingEpoch = epoch;
-    const found = this.#store && CharsetDigest.find(this.#store, expected);
-    this.inCharset = found ?? this.inCharset;
-    return found !== undefined;
+    if (!this.#store?.hasWideNames) return false;
+    if (epoch !== this.#unexplained.epoch) this.#unexplained = { epoch, count: 0 };
+    if (!SEARCHED_MISMATCHES.includes(++this.#unexplained.count)) return false;
+    const found = CharsetDigest.find(this.#store, expected);
+    if (found === undefined) return false;
+    this.inCharset = found;
+    this.#unexplained.count = 0;
+    return true;
   }
 
   #compareSnapshot(awaited: ZxidDigest, zxid: Zxid): void {

@@ -47,9 +47,11 @@ export class PathCharset {
 function decoded(name: string, label: string, forms: string, overrides = ""): PathCharset {
   return new PathCharset(name, (codes) => {
     const decode = decoderOf(label);
-    for (const bytes of forms.split(", ").flatMap(sequencesOf)) {
-      const text = decode(Uint8Array.from(bytes));
-      if (text.length === 1) codes[text.charCodeAt(0)] ||= packed(bytes);
+    for (const form of forms.split(", ")) {
+      const sequences = sequencesOf(form);
+      const texts = decode(asLines(sequences)).split(/\n+/);
+      for (let at = 0; at < sequences.length; at++)
+        if (texts[at]?.length === 1) codes[texts[at]!.charCodeAt(0)] ||= sequences[at]!;
     }
     for (const [, character, hex] of overrides.matchAll(/(.)=(\w+)/g))
       codes[character!.charCodeAt(0)] = packed(bytesIn(hex!));
@@ -75,13 +77,24 @@ function decoderOf(label: string): (bytes: Uint8Array) => string {
   }
 }
 
-function sequencesOf(form: string): number[][] {
-  let sequences: number[][] = [[]];
-  for (const [from = 0, to = from] of form.split(" ").map(bytesIn))
-    sequences = sequences.flatMap((start) =>
-      Array.from({ length: to - from + 1 }, (_, at) => [...start, from + at]),
-    );
+/** Each sequence is {@link packed}. */
+function sequencesOf(form: string): number[] {
+  let sequences = [0];
+  for (const [at, [from = 0, to = from]] of form.split(" ").map(bytesIn).entries()) {
+    const starts = sequences;
+    sequences = [];
+    for (const start of starts)
+      for (let byte = from; byte <= to; byte++) sequences.push(start | (byte << (8 * at)));
+  }
   return sequences;
+}
+
+/** Lets one call decode all sequences. At least two line feeds follow each, because an invalid one can consume one. */
+function asLines(sequences: readonly number[]): Uint8Array {
+  const bytes = new Uint8Array(6 * sequences.length).fill(0x0a);
+  for (let line = 0; line < sequences.length; line++)
+    for (let code = sequences[line]!, at = 6 * line; code !== 0; code >>>= 8) bytes[at++] = code;
+  return bytes;
 }
 
 /** The default charsets of common locales, the most likely first. */
@@ -101,7 +114,7 @@ export const PATH_CHARSETS: readonly PathCharset[] = [
   ),
   decoded("windows-1255", "windows-1255", "80-c9, cb-ff"),
   decoded("windows-1253", "windows-1253", "80-ff", "ª=3f"),
-  ...[15, 2, 5, 7, 8, 9, 13].map((part) => decoded(`ISO-8859-${part}`, `iso-8859-${part}`, "a0-ff")),
+  ...[15, 2, 3, 4, 5, 6, 7, 8, 9, 13].map((part) => decoded(`ISO-8859-${part}`, `iso-8859-${part}`, "a0-ff")),
   decoded("KOI8-R", "koi8-r", "80-ff"),
   decoded("KOI8-U", "koi8-u", "80-ff", "╝=ae ╬=be Ў=3f ў=3f"),
   decoded(
@@ -138,12 +151,10 @@ export function isAsciiPath(path: string): boolean {
 export class PathCharacters {
   readonly #units = new Set<number>();
 
-  /** Returns whether the path has any. */
-  add(path: string): boolean {
-    if (isAsciiPath(path)) return false;
+  add(path: string): void {
+    if (isAsciiPath(path)) return;
     for (let at = 0; at < path.length; at++)
       if (path.charCodeAt(at) >= 0x80) this.#units.add(path.charCodeAt(at));
-    return true;
   }
 
   /** One charset for each way to encode these characters, other than UTF-8. */

@@ -43,7 +43,7 @@ const BODIES: readonly TxnBody[] = [
 ];
 
 /** The txns of a leader with this charset. */
-function txnsIn(charset: string): LoggedTxn[] {
+function txnsIn(charset: string, bodies = BODIES): LoggedTxn[] {
   const { tree } = newDatabase();
   const crcOf = (path: string): number =>
     ~crc32(
@@ -52,7 +52,7 @@ function txnsIn(charset: string): LoggedTxn[] {
         "latin1",
       ),
     );
-  return BODIES.map((body, at) => {
+  return bodies.map((body, at) => {
     const txn = logged(at + 1, body, OWNER);
     tree.apply(txn.header, body, NO_CHANGE_SINK);
     if ("ephemeral" in body && body.ephemeral) return txn;
@@ -92,7 +92,27 @@ describe.each(Object.keys(NAMES))("digests in %s", (charset) => {
     ],
     ["a missing txn", txns.toSpliced(3, 1), 5],
   ])("reveal %s, without a walk for each later txn", (_, damaged, firstMismatch) => {
-    expect(replay(damaged)).toEqual({ verdict: "differs", firstMismatch, walks: 2 });
+    expect(replay(damaged)).toEqual({ verdict: "differs", firstMismatch, walks: 3 });
+  });
+
+  it("agree again if only the first comparison differs", () => {
+    const wrong = { ...txns[1]!, digest: txns[0]!.digest };
+    expect(replay(txns.with(1, wrong))).toMatchObject({ verdict: "agrees", firstMismatch: 2 });
+  });
+
+  it("are recognised in a tree of any shape", () => {
+    const names = ["a", "é", "配置-1", "配置-22", "xéy配置"];
+    const below = (parent: string, depth: number): string[] =>
+      depth === 0
+        ? []
+        : names.flatMap((name) => [`${parent}/${name}`, ...below(`${parent}/${name}`, depth - 1)]);
+    const paths = [...below("", 3), "/zookeeper/é"];
+    const creates = paths.map((path, at) =>
+      createBody(path, at % 3 === 0 ? null : new Uint8Array(at * 7).fill(at)),
+    );
+    const all = txnsIn(charset, [...creates, deleteBody("/é/a/配置-1"), deleteBody("/a/a/a")]);
+    const lastThree = all.map((txn, at) => (at < all.length - 3 ? { ...txn, digest: undefined } : txn));
+    expect(replay(lastThree)).toEqual({ verdict: "agrees", walks: 1 });
   });
 
   it("may be followed by digests in another charset", () => {
@@ -102,4 +122,11 @@ describe.each(Object.keys(NAMES))("digests in %s", (charset) => {
     ]);
     expect([verdict, firstMismatch]).toEqual(["agrees", undefined]);
   });
+});
+
+it("does not walk the tree for each lock whose name is in an unknown charset", () => {
+  const locks = Array.from({ length: 20 }, () => [createBody("/é"), deleteBody("/é")]);
+  const txns = txnsIn("GBK", [createBody("/plain"), ...locks.flat()]);
+  const unknown = txns.map((txn, at) => (at % 2 === 1 ? { ...txn, digest: txns[0]!.digest } : txn));
+  expect(replay(unknown)).toEqual({ verdict: "agrees", firstMismatch: 2, walks: 2 });
 });
