@@ -18,20 +18,23 @@ export function settingsVerdict(
   accepted: readonly string[],
 ): Compatibility {
   const [blockers, notes] = [new Map<string, string[]>(), new Map<string, string[]>()];
+  const pairs = pairUp(members, files);
   for (const member of members.filter(({ isApache }) => isApache)) {
     const add = (list: typeof notes, text: string) =>
-      list.set(text, [...(list.get(text) ?? []), member.name]);
+      list.set(text, [...new Set(list.get(text)).add(member.name)]);
     if (!member.hasProperties)
       add(
         notes,
         "The -D flags and most keys of zoo.cfg were not read, so a lost setting can go unnoticed. That needs --admin.",
       );
-    const file = fileOf(member, members, files);
-    if (file === undefined) {
+    const own = pairs.filter((pair) => pair.member === member);
+    if (own.length === 0) {
       add(notes, "The settings were not compared. Name a copy of each member's zoo.cfg with --config-file.");
       continue;
     }
-    const { changes, unverified } = compareSettings(member, file, accepted);
+    const comparisons = own.map(({ file }) => compareSettings(member, file, accepted));
+    const changes = comparisons.flatMap((each) => each.changes);
+    const unverified = [...new Set(comparisons.flatMap((each) => each.unverified))];
     for (const { key, isLoss, text } of changes) {
       if (isLoss) add(blockers, `${text} ${RESTORE_ADVICE} If the change is intended, pass --accept ${key}.`);
       else add(notes, text);
@@ -47,22 +50,36 @@ export function settingsVerdict(
   return { blockers: lines(blockers), notes: lines(notes) };
 }
 
+interface Pair {
+  readonly member: RunningSettings;
+  readonly file: EffectiveSettings;
+}
+
 /**
- * A copy does not say whose it is. It is taken for another member's if it sets a value, such as a port, that the other
- * member has in place of this one's. That does not apply if every member has a file: the closest one is then its own.
+ * A copy does not say whose it is, so the most similar members and files are paired. They are first paired one to one,
+ * so that a complete file cannot hide a loss in another. With fewer files than members, a file is taken for another
+ * member's if it sets a value, such as a port, that the other member has in place of this one's.
  */
-function fileOf(
-  member: EffectiveSettings,
-  members: readonly RunningSettings[],
-  files: readonly EffectiveSettings[],
-): EffectiveSettings | undefined {
-  const changesBy = (file: EffectiveSettings) => compareSettings(member, file).changes;
-  const foreignValues = (file: EffectiveSettings): number =>
-    changesBy(file).filter(
-      ({ key }) =>
-        file.values[key] && member.values[key] && members.some((other) => agreeOn(key, other, file)),
-    ).length;
-  return files
-    .filter((file) => files.length >= members.length || foreignValues(file) === 0)
-    .sort((a, b) => foreignValues(a) - foreignValues(b) || changesBy(a).length - changesBy(b).length)[0];
+function pairUp(members: readonly RunningSettings[], files: readonly EffectiveSettings[]): Pair[] {
+  const candidates = members
+    .flatMap((member) =>
+      files.map((file) => {
+        const { changes } = compareSettings(member, file);
+        const foreign = changes.filter(
+          ({ key }) =>
+            file.values[key] && member.values[key] && members.some((other) => agreeOn(key, other, file)),
+        );
+        // A replaced member may report so little that it resembles every file.
+        const distance = member.isApache ? changes.length : Number.MAX_SAFE_INTEGER;
+        return { member, file, foreignValues: foreign.length, distance };
+      }),
+    )
+    .filter(({ foreignValues }) => files.length >= members.length || foreignValues === 0)
+    .sort((a, b) => a.foreignValues - b.foreignValues || a.distance - b.distance);
+  const pairs: Pair[] = [];
+  const isFree = (pair: Pair, side: keyof Pair): boolean =>
+    pairs.every((other) => other[side] !== pair[side]);
+  for (const pair of candidates) if (isFree(pair, "member") && isFree(pair, "file")) pairs.push(pair);
+  for (const pair of candidates) if (isFree(pair, "member") || isFree(pair, "file")) pairs.push(pair);
+  return pairs;
 }

@@ -64,6 +64,23 @@ describe("a plan", () => {
     });
   });
 
+  it.each([
+    ["yes yes yes", "yes no yes", 1],
+    ["yes yes yes", "yes no", 1],
+    ["yes yes no", "no no yes", 1],
+    ["yes", "yes no", 1],
+    ["yes no no", "no no yes", 0],
+    ["yes yes no", "no yes", 0],
+  ])("compares members with skipACL %s with every file of %s", async (running, copies, losses) => {
+    const members = running
+      .split(" ")
+      .map((value, at) => apache({ skipACL: value === "yes" ? value : null }, `zk${at}`));
+    const files = await Promise.all(
+      copies.split(" ").map((value) => planned(value === "yes" ? "skipACL=yes" : "")),
+    );
+    expect(settingsVerdict(members, files, []).blockers).toHaveLength(losses);
+  });
+
   it("compares a file only with the members that it can belong to", async () => {
     const members = ["1", "2"].map((clientPort) => apache({ clientPort, skipACL: "yes" }, `zk${clientPort}`));
     expect(settingsVerdict(members, [await planned("clientPort=2")], [])).toEqual({
