@@ -42,6 +42,7 @@ zk_source_command() {
       echo '. /dev/fd/4 4<<<"$(zk_plain_text "$zk_source")"'
   fi
 }
+zk_options=${-//[^eu]/} zk_ifs=${IFS-$' \t\n'}
 for zk_source in "$ZOOCFGDIR/zookeeper-env.sh" "$ZOOCFGDIR/java.env"; do
   [ -f "$zk_source" ] || continue
   set -a
@@ -49,8 +50,10 @@ for zk_source in "$ZOOCFGDIR/zookeeper-env.sh" "$ZOOCFGDIR/java.env"; do
   MENAGERIE_ENV_DIR=${zk_source%/*}
   eval "$(set +eu; zk_source_command)"
 done
+# The files must not change how the rest of the calling script runs.
 set +aeu
-unset IFS
+IFS=$zk_ifs
+[ -z "$zk_options" ] || set "-$zk_options"
 
 export ZOOBINDIR ZOOCFGDIR ZOOCFG ZOO_LOG_DIR ZOO_LOG_FILE ZOOPIDFILE ZOO_DATADIR_AUTOCREATE_DISABLE
 export SERVER_JVMFLAGS CLIENT_JVMFLAGS JVMFLAGS ZK_SERVER_HEAP ZK_CLIENT_HEAP USER HOSTNAME

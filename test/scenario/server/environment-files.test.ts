@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { inspectHost } from "../../../src/cli/installation/script-environment.ts";
@@ -50,4 +51,11 @@ test.each([
     flags: ["-Dlogin=required"],
     environment: { failures: [] },
   });
+});
+
+test("a script that sources zkEnv.sh keeps its shell options and IFS", () => {
+  checkout.write("conf/java.env", "set -u; IFS=,\n");
+  const script = 'set -e; IFS=:; . "$ZOOBINDIR/zkEnv.sh"; echo "${-//[^aeu]/}$IFS"';
+  const env = { PATH: process.env.PATH, NODE: process.execPath, ZOOBINDIR: checkout.path("bin") };
+  expect(execFileSync("bash", ["--norc", "-c", script], { env, encoding: "utf8" })).toBe("e:\n");
 });
