@@ -155,6 +155,11 @@ function run(files: readonly string[], variables: Variables, purpose: Purpose): 
   if (Number.isNaN(umask)) {
     const reason = `${names} exits or hangs before its end`;
     if (isStart) throw new ConfigError([{ reason, advice: "Run it with bash -x to see where" }]);
+    // A start has no time limit, so a slow file need not prevent it.
+    if ((error as NodeJS.ErrnoException | undefined)?.code === "ETIMEDOUT") {
+      const slow = `${names} did not finish within ${INSPECTION_TIMEOUT_MS / 1000} s, so the server may not start.`;
+      return { ...parse(files, variables), failures: [...failures, slow] };
+    }
     const fatal = `${reason}, so the server would not start.`;
     return { ...parse(files, variables), failures: [...failures, fatal], fatal };
   }

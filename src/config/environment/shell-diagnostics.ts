@@ -1,9 +1,9 @@
 import { CONVERTED_NAME } from "./shell-source.ts";
 
 /** In every language, bash begins a message with the file, and then the line number between a few letters. */
-const LOCATED = /^(\/[^:]*):(?:[^:\d]*:)?[^:\d]{0,20}(\d+)[^:：\d]{0,10}[:：]/;
+const LOCATED = /^([^\s:/]*\/[^:]*):(?:[^:\d]*:)?[^:\d]{0,20}(\d+)[^:：\d]{0,10}[:：]/;
 /** Other commands begin with their name. */
-const NAMED = /^[a-z/][\w./-]*[:：]/;
+const NAMED = /^[a-z./][\w./-]*[:：]/;
 const CAUSE = /[:：] ?([\p{L} ]+)$/u;
 
 /**

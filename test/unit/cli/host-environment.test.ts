@@ -160,3 +160,24 @@ test.each([
   expect(backup.location).toBe(location);
   expect(notices).toContainEqual(expect.objectContaining({ level: "warn", key: "backup.to" }));
 });
+
+test.each(["./more.env", "../conf/more.env", "配置/more.env"])(
+  "reports an error in the included file %s",
+  (name) => {
+    expect(shellDiagnostics(`${name}: line 2: x: command not found\n`, "/c/java.env", "")).toEqual([
+      expect.stringContaining(`line 2 of ${name}`),
+    ]);
+  },
+);
+
+test("only a strict check fails for a file that is too slow to inspect", async () => {
+  const spawn = vi.spyOn(process.getBuiltinModule("node:child_process"), "spawnSync");
+  onTestFinished(() => spawn.mockRestore());
+  spawn.mockReturnValue({ error: { code: "ETIMEDOUT" }, output: [] } as never);
+  const { file } = host({ "java.env": "fetch-secrets" });
+  expect(await runMenagerie(["check", file])).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("did not finish"),
+  });
+  expect((await runMenagerie(["check", "--strict", file])).code).toBe(2);
+});
