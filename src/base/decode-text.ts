@@ -48,8 +48,11 @@ export function lineCount(text: string): number {
 
 /** Decodes a byte stream like {@link decodeFile}, and returns each line as soon as it is complete. */
 export class TextLines {
-  /** Whether a line so far was neither UTF-8 nor UTF-16. */
+  /** Whether a line so far was read as Windows-1252. */
   isGuessed = false;
+  /** Whether a non-ASCII line so far was read as UTF-8. */
+  hasUtf8 = false;
+  readonly #decodeOther: ((line: Uint8Array) => string | undefined) | undefined;
   /** Bytes not decoded yet: everything until the first line ending arrives, then at most half a UTF-16 code unit. */
   #bytes: Buffer = Buffer.alloc(0);
   #isRecognized = false;
@@ -58,6 +61,11 @@ export class TextLines {
   #partialLine = "";
   /** Whether the last chunk ended in CR, so that a following LF is part of the same line ending. */
   #isAfterReturn = false;
+
+  /** @param decodeOther is tried before Windows-1252, for a line that is not UTF-8 */
+  constructor(decodeOther?: (line: Uint8Array) => string | undefined) {
+    this.#decodeOther = decodeOther;
+  }
 
   push(piece: Uint8Array): string[] {
     this.#bytes = Buffer.concat([this.#bytes, piece]);
@@ -91,8 +99,15 @@ export class TextLines {
   }
 
   #decoded(line: string): string {
-    this.isGuessed ||= this.#utf16 === undefined && !isUtf8(Buffer.from(line, "latin1"));
-    return withoutMarks(this.#utf16 === undefined ? decodeMixed(line) : line);
+    if (this.#utf16 !== undefined) return withoutMarks(line);
+    const bytes = Buffer.from(line, "latin1");
+    if (isUtf8(bytes)) this.hasUtf8 ||= /[\x80-\xff]/.test(line);
+    else {
+      const text = this.#decodeOther?.(bytes);
+      if (text !== undefined) return text;
+      this.isGuessed = true;
+    }
+    return withoutMarks(decodeMixed(line));
   }
 }
 

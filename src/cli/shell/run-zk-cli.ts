@@ -2,7 +2,7 @@ import { TextLines } from "../../base/decode-text.ts";
 import { connectLazily } from "../../client/connect.ts";
 import type { ConnectOptions } from "../../client/options.ts";
 import { CliExit } from "../frame/cli-error.ts";
-import { checkArguments, encodingWarning, GUESS_WARNING } from "../frame/input-encoding.ts";
+import { checkArguments, decodeInLocale, encodingWarning, GUESS_WARNING } from "../frame/input-encoding.ts";
 import { terminalPrompt } from "../frame/terminal-prompt.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { type Output, plainConsole, processOutput } from "../print/output.ts";
@@ -135,10 +135,10 @@ async function runPiped(
   shell.start();
   try {
     if (waitsForConnection) await shell.awaitConnection();
-    const lines = new TextLines();
+    const lines = new TextLines((bytes) => decodeInLocale(bytes, variables));
     let warning: string | undefined;
     for await (const line of linesOf(input, lines)) {
-      if (warning === undefined) {
+      if (warning === undefined && (lines.isGuessed || lines.hasUtf8)) {
         warning = lines.isGuessed ? GUESS_WARNING : encodingWarning(line, variables);
         if (warning !== undefined) output.err(`${warning}\n`);
       }

@@ -28,6 +28,15 @@ test.each([
   expect([code === 0, (await (await server.connect()).exists("/x")) !== null]).toEqual([isStored, isStored]);
 });
 
+test("piped text is read in the locale's charset", async () => {
+  await using server = await startTestServer();
+  const env = { PATH: process.env.PATH, NODE: process.execPath, SERVER: server.connectString };
+  const command = `echo create /${GBK} | LANG=zh_CN.GBK ${SHELL}`;
+  const child = spawn("sh", ["-c", command], { env, cwd: REPOSITORY, stdio: ["ignore", "ignore", "pipe"] });
+  expect(await text(child.stderr)).not.toContain("UTF-8");
+  expect(await (await server.connect()).exists("/北京")).not.toBeNull();
+});
+
 test("a new password that is not UTF-8 is rejected", async () => {
   const input = Readable.from([Buffer.from("s3cr3t\xb1\xb1\n", "latin1")]);
   await expect(promptNewPassword(input, "", () => {})).rejects.toThrow("not UTF-8");
