@@ -23,6 +23,14 @@ export function delayedLayout(dueMs = 0): QueueLayout {
   };
 }
 
+/** A delayed job that is due and has no lock. */
+export interface DueJob {
+  readonly name: string;
+  /** The start of the names of all jobs with its priority. */
+  readonly prefix: string;
+  readonly dueMs: number;
+}
+
 /**
  * One worker's view of the jobs that were added with a delay. They form a locking queue of their own, so consumers that
  * know no delays cannot take one early. Their names cannot be guessed, so a recursive watch reports them.
@@ -47,27 +55,24 @@ export class DelayedJobs {
     this.#notify = notify;
   }
 
-  /** Claims the first due job, but none with a lower priority than the entry `rival`. */
-  async claim<R>(claimer: Claimer<R>, deadline: Deadline, rival?: string): Promise<R | undefined> {
-    for (let hasWaited = false; ; hasWaited = !hasWaited) {
-      await this.#update(deadline);
-      const name = this.#firstDue();
-      if (name === undefined || (rival !== undefined && NAME.exec(name)![1]! > rival)) return undefined;
-      if (!hasWaited) {
-        await this.#backoff.wait(deadline);
-        continue;
-      }
-      this.#backoff.started();
-      const claim = await claimer(name, false);
-      if (claim === "skipped") this.#skipped.add(name);
-      else if (claim === "missed") this.#backoff.collided();
-      else {
-        this.#backoff.succeeded();
-        return claim.item;
-      }
-      // The event that explains a miss arrives before the reply, unless events were lost.
-      if (claim === "missed" && this.#events?.length === 0) this.#events = undefined;
+  /** Waits if a job is due and this worker has recently lost a race for one. */
+  async backOff(deadline: Deadline): Promise<void> {
+    if ((await this.first(deadline)) !== undefined) await this.#backoff.wait(deadline);
+  }
+
+  /** Resolves with undefined if the job was missed or skipped. */
+  async claim<R>(name: string, claimer: Claimer<R>): Promise<R | undefined> {
+    this.#backoff.started();
+    const claim = await claimer(name, false);
+    if (typeof claim === "object") {
+      this.#backoff.succeeded();
+      return claim.item;
     }
+    if (claim === "skipped") this.#skipped.add(name);
+    else this.#backoff.collided();
+    // The event that explains a miss arrives before the reply, unless events were lost.
+    if (claim === "missed" && this.#events?.length === 0) this.#events = undefined;
+    return undefined;
   }
 
   close(): void {
@@ -77,14 +82,15 @@ export class DelayedJobs {
   }
 
   /** If no job is due, it sets the timer for the next one. */
-  #firstDue(): string | undefined {
+  async first(deadline: Deadline): Promise<DueJob | undefined> {
+    await this.#update(deadline);
     clearTimeout(this.#timer);
     let waitMs = Number.POSITIVE_INFINITY;
     for (let name = this.#names.after(""); name !== undefined; name = this.#names.after(name)) {
       if (this.#locked.has(name) || this.#skipped.has(name)) continue;
       const [, priority, dueMs] = NAME.exec(name)!;
       const leftMs = Number(dueMs) - Date.now();
-      if (leftMs <= 0) return name;
+      if (leftMs <= 0) return { name, prefix: priority!, dueMs: Number(dueMs) };
       waitMs = Math.min(waitMs, leftMs, TIMEOUT_MS_MAX);
       // Sorts after all names with this priority.
       name = `${priority}.`;

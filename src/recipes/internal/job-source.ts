@@ -4,11 +4,10 @@ import { childOf } from "../../protocol/path.ts";
 import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { TakenItem } from "../taken-item.ts";
 import type { Deadline } from "./deadline.ts";
-import { DelayedJobs } from "./delayed-jobs.ts";
 import { InvalidItems } from "./item-values.ts";
+import { JobIndex } from "./job-index.ts";
 import { lockItem, lockingPaths } from "./lock-item.ts";
-import { type Claimer, QueueConsumer } from "./queue-consumer.ts";
-import { KAZOO_PRIORITY, kazooQueue } from "./queue-layout.ts";
+import type { Claimer } from "./queue-consumer.ts";
 import { ValueFormat, type ValueOptions } from "./value-format.ts";
 import { Wakeup } from "./wakeup.ts";
 import { readStat, readZnode } from "./znode-calls.ts";
@@ -28,8 +27,7 @@ export class JobSource<T> {
   readonly #format: ValueFormat<T>;
   readonly #onInvalid: InvalidJobPolicy;
   readonly #invalid: InvalidItems;
-  #entries: QueueConsumer;
-  readonly #delayed: DelayedJobs;
+  readonly #index: JobIndex;
   readonly #changed = new Wakeup();
   /** The highest mzxid of a rejected job. */
   #rejectedZxid: Zxid = ZXID_ZERO;
@@ -42,49 +40,24 @@ export class JobSource<T> {
     this.#format = new ValueFormat(options);
     this.#onInvalid = (options.schema ?? options.codec) === undefined ? "dead" : onInvalid;
     this.#invalid = new InvalidItems("a job is left to other workers", options);
-    this.#entries = this.#newConsumer();
-    this.#delayed = new DelayedJobs(client, childOf(path, "delayed"), this.#changed.notify);
+    this.#index = new JobIndex(client, path, this.#changed.notify);
   }
 
   async take(deadline: Deadline): Promise<TakenJob<T>> {
-    const entry = this.#claimer(this.#path, deadline);
-    const delayed = this.#claimer(childOf(this.#path, "delayed"), deadline);
-    let mayHaveEntries = true;
-    const entriesChanged = new Wakeup(() => {
-      mayHaveEntries = true;
-      this.#changed.notify();
-    });
-    const stop = entriesChanged.notifyOnEnd(this.#client);
-    try {
-      for (;;) {
-        const rival = this.#entries.nextName ?? kazooQueue.prefixOf(KAZOO_PRIORITY);
-        let job = await this.#delayed.claim(delayed, deadline, rival);
-        if (job === undefined && mayHaveEntries) {
-          mayHaveEntries = false;
-          job = await this.#entries.claim(entry, deadline, entriesChanged);
-        }
-        job ??= await this.#delayed.claim(delayed, deadline);
-        if (job !== undefined) return job;
-        if (this.#onInvalid !== "wait" || this.#rejectedZxid <= this.#abandonedZxid)
-          await this.#changed.wait(deadline);
-        else if (await this.#staysIdle(deadline)) {
-          this.#abandonedZxid = this.#rejectedZxid;
-          this.#entries = this.#newConsumer();
-          this.#delayed.invalidate();
-          mayHaveEntries = true;
-        }
+    for (;;) {
+      const job = await this.#index.claim((queue) => this.#claimer(queue, deadline), deadline);
+      if (job !== undefined) return job;
+      if (this.#onInvalid !== "wait" || this.#rejectedZxid <= this.#abandonedZxid)
+        await this.#changed.wait(deadline);
+      else if (await this.#staysIdle(deadline)) {
+        this.#abandonedZxid = this.#rejectedZxid;
+        this.#index.invalidate();
       }
-    } finally {
-      stop();
     }
   }
 
   close(): void {
-    this.#delayed.close();
-  }
-
-  #newConsumer(): QueueConsumer {
-    return new QueueConsumer(this.#client, lockingPaths(this.#path), kazooQueue, { cachesSkipped: true });
+    this.#index.close();
   }
 
   /** Waits for a change. Resolves with true if there is none for `IDLE_MS`, and no worker is busy with a job. */

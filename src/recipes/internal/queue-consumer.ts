@@ -11,13 +11,16 @@ import type { Wakeup } from "./wakeup.ts";
 /** `missed` means that another consumer was faster, and `skipped` that this one cannot use the item. */
 export type Claim<R> = { readonly item: R } | "missed" | "skipped";
 
-export type Claimer<R> = (name: string, wasSkipped: boolean) => Promise<Claim<R>>;
+/** `deferred` leaves the item first in the queue, and ends the search as if none were available. */
+export type Claimer<R> = (name: string, wasSkipped: boolean) => Promise<Claim<R> | "deferred">;
 
 /** Up to these lengths, a listing is the cheapest way to find an item, and to wait for one. */
 const LISTED_TO_TAKE_MAX = 16;
 const LISTED_TO_WAIT_MAX = 200;
 /** After this many misses the consumer updates its index again. */
 const MISSES_MAX = 2;
+/** Adding and removing the watches of a long queue takes as many requests as this many updates of its index. */
+const DEFERRALS_TO_WATCH = 4;
 /** A listing drops the names of deleted items, and finds cached skipped items that have been repaired. */
 const INDEX_AGE_MS_MAX = 300_000;
 
@@ -34,6 +37,8 @@ export class QueueConsumer {
   #skipped = new Set<string>();
   #index: QueueIndex | undefined;
   #listedMs = 0;
+  /** The number of consecutive searches that were deferred. */
+  #deferrals = 0;
 
   /** With `cachesSkipped`, a skipped item of a long queue is not read again for each claim. */
   constructor(client: Client, paths: QueuePaths, layout: QueueLayout, { cachesSkipped = false } = {}) {
@@ -43,9 +48,9 @@ export class QueueConsumer {
     this.#layout = layout;
   }
 
-  /** The item that was next at the last claim. */
-  get nextName(): string | undefined {
-    return this.#index?.first(1, this.#skipped)[0];
+  /** Returns the first `count` items that were available at the last search. */
+  peek(count: number): string[] {
+    return this.#index?.first(count, this.#skipped) ?? [];
   }
 
   /** Resolves with undefined if no item is available. `wakeup` is then notified when that may have changed. */
@@ -55,6 +60,7 @@ export class QueueConsumer {
       const unlock = await this.#mutex.lock(deadline);
       try {
         const result = await this.#attempt(claimer, deadline, wakeup);
+        if (result === "deferred") return undefined;
         if (result !== "missed") return result?.item;
       } finally {
         unlock();
@@ -66,6 +72,7 @@ export class QueueConsumer {
     const createdBefore = this.#createdCount;
     this.#backoff.started();
     const result = await this.#search(claimer, deadline, wakeup);
+    this.#deferrals = result === "deferred" ? this.#deferrals + 1 : 0;
     if (result === undefined && wakeup !== undefined) {
       // Another consumer took the new item that woke this one, or is working through items that this one skips.
       const isWasted = this.#createdCount > createdBefore || this.#skipped.size > LISTED_TO_TAKE_MAX;
@@ -87,6 +94,11 @@ export class QueueConsumer {
       const update = await index.update(this.#skipped, deadline);
       if (update === "stale") break;
       const result = await this.#claimFrom(index, claimer, this.#skipped, update === "contended");
+      if (result === "deferred" && wakeup !== undefined) {
+        const wasWatched =
+          this.#deferrals >= DEFERRALS_TO_WATCH && !(await this.#reads.watch(deadline, wakeup));
+        if (!wasWatched) wakeup.notify();
+      }
       if (result !== undefined) return result;
       if (wakeup === undefined || index.stat.numChildren <= LISTED_TO_WAIT_MAX) break;
       if (!(await this.#reads.watch(deadline, wakeup))) return undefined;
@@ -118,6 +130,7 @@ export class QueueConsumer {
     for (const name of index.candidates()) {
       const isCached = this.#cachesSkipped && this.#skipped.has(name);
       const claim = isCached ? "skipped" : await claimer(name, wasSkipped.has(name));
+      if (claim === "deferred") return claim;
       if (claim === "skipped") {
         this.#skipped.add(name);
         continue;
@@ -133,4 +146,4 @@ export class QueueConsumer {
   }
 }
 
-type Found<R> = Exclude<Claim<R>, "skipped"> | undefined;
+type Found<R> = Exclude<Claim<R>, "skipped"> | "deferred" | undefined;
