@@ -13,8 +13,8 @@ import { type Client, DeadlineError, type Zxid } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
 import type { DeadLetters } from "./internal/dead-letters.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { type AttemptKind, Isolation } from "./internal/isolation.ts";
 import { JobSource, type TakenJob } from "./internal/job-source.ts";
-import { Mutex } from "./internal/mutex.ts";
 import { report } from "./internal/report.ts";
 import { isEnded, isSessionExpired, isSessionRenewed } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
@@ -114,18 +114,17 @@ interface Failure {
 const ERROR_PAUSE_MS = 1000;
 /** How long `stop` waits for a connection, to record the results of the last attempts. */
 const RECONNECT_MS = 2000;
-/** A job runs alone after this many interrupted attempts. A single one is usually a deployment or an outage. */
-const INTERRUPTIONS_MAX = 2;
+/** How long a job that this process cannot admit stays locked, before other processes get a chance to take it. */
+const POSTPONE_MS = 5000;
 
-/** A crash interrupts the jobs of all queues in the process, so their isolated attempts must not overlap either. */
-const ISOLATION = new Mutex();
+/** A crash interrupts the jobs of all queues in the process, so its workers share this. */
+const ISOLATION = new Isolation();
 
 /**
  * Takes jobs from a {@link WorkerQueue} and runs a handler for each, until it is stopped or its client is closed.
  *
- * The version of a job's znode counts its attempts, and the ACL version those that failed without an interruption. A job
- * stays locked during its backoff, but does not count towards the concurrency. The queue therefore needs no znodes that
- * a kazoo consumer would leave behind.
+ * The version of a job's znode counts its attempts. A job stays locked during its backoff, but does not count towards
+ * the concurrency. The queue therefore needs no znodes that a kazoo consumer would leave behind.
  */
 export class QueueWorker<T = unknown> implements AsyncDisposable {
   readonly #queue: WorkerContext<T>;
@@ -203,6 +202,13 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
     const { signal } = this.#stop;
     const deadline = new Deadline(`working on ${path}`, { signal });
     const tasks = new Set<Promise<void>>();
+    const releaseAfter = (job: TakenJob<T>, work: Promise<void>): void => {
+      const task: Promise<void> = work
+        .then(() => job.release())
+        .catch((error) => this.#report(error))
+        .then(() => void tasks.delete(task));
+      tasks.add(task);
+    };
     while (!signal.aborted) {
       try {
         while (this.#running.size >= this.#concurrency) await this.#slotFreed.wait(deadline);
@@ -210,12 +216,15 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
         // The last attempt's worker may have stopped during the backoff. Both times are the servers', so clocks may differ.
         const delayMs = this.#backoffAfter(job.stat.version);
         const leftMs = Math.min(delayMs, job.stat.mtime + delayMs - job.takenAtMs);
-        const start = (): void => {
-          const task: Promise<void> = this.#process(job, leftMs).then(() => void tasks.delete(task));
-          tasks.add(task);
-        };
-        if (leftMs <= 0 && this.#isSuspect(job)) await this.#isolate(start, deadline);
-        else start();
+        const kind = this.#nextAttemptOf(job);
+        const leave = leftMs > 0 ? undefined : ISOLATION.admit(this, kind);
+        if (leave === undefined) {
+          releaseAfter(job, leftMs > 0 ? this.#delay(job, leftMs) : this.#postpone(job, kind));
+          continue;
+        }
+        if (kind === "extra") await this.#idle(deadline);
+        releaseAfter(job, this.#process(job, leave));
+        if (kind === "extra") await this.#idle(deadline);
       } catch (error) {
         if (signal.aborted || isEnded(error) || (isSessionExpired(error) && !isSessionRenewed(client, error)))
           break;
@@ -227,46 +236,43 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
     await Promise.all(tasks);
   }
 
-  /** Whether the next attempt has to show if this job or another one crashes the process. */
-  #isSuspect({ stat: { version: attempts, aversion: failures } }: TakenJob<T>): boolean {
-    if (attempts >= this.#attemptsMax) return attempts === this.#attemptsMax;
-    return attempts - failures >= INTERRUPTIONS_MAX;
+  #nextAttemptOf({ stat: { version: attempts } }: TakenJob<T>): AttemptKind {
+    if (attempts === 0) return "first";
+    return attempts === this.#attemptsMax ? "extra" : "retry";
   }
 
-  /** Calls `start` once no other attempt is running, and resolves when the attempt that it starts has ended. */
-  async #isolate(start: () => void, deadline: Deadline): Promise<void> {
-    const idle = async (deadline: Deadline): Promise<void> => {
-      // A handler that ignores its signal must not stall the worker.
-      while ([...this.#running].some(({ signal }) => !signal.aborted)) await this.#slotFreed.wait(deadline);
-    };
-    let unlock: () => void;
-    try {
-      await idle(deadline);
-      unlock = await ISOLATION.lock(deadline);
-    } finally {
-      // If the worker has stopped, this only releases the job.
-      start();
-    }
-    await idle(new Deadline("an isolated attempt"));
-    unlock();
+  /** Resolves once no attempt is running, or the worker stops. */
+  async #idle(deadline: Deadline): Promise<void> {
+    // A handler that ignores its signal must not stall the worker.
+    while (!this.#stop.signal.aborted && [...this.#running].some(({ signal }) => !signal.aborted))
+      await this.#slotFreed.wait(deadline).catch(() => {});
   }
 
-  /** Never rejects. It occupies a slot before it returns, unless `backoffMs` of the job's backoff are left. */
-  async #process(job: TakenJob<T>, backoffMs: number): Promise<void> {
-    let leftMs = backoffMs;
-    if (leftMs <= 0 && !this.#stop.signal.aborted) {
-      const attempt = new AbortController();
-      attempt.signal.addEventListener("abort", this.#slotFreed.notify);
-      this.#running.add(attempt);
-      leftMs = await this.#attempt(job, attempt).catch((error) => {
-        this.#report(error);
-        return ERROR_PAUSE_MS;
-      });
-      this.#running.delete(attempt);
+  /** Keeps a job locked without a slot, as in a backoff, so that the worker takes the jobs behind it. */
+  async #postpone(job: TakenJob<T>, kind: AttemptKind): Promise<void> {
+    const delay = new AbortController();
+    const off = ISOLATION.onAdmissible(this, kind, () => delay.abort());
+    await this.#delay(job, POSTPONE_MS, delay);
+    off();
+  }
+
+  /** Runs an attempt and its backoff, and never rejects. It occupies a slot before it returns. */
+  async #process(job: TakenJob<T>, leave: () => void): Promise<void> {
+    if (this.#stop.signal.aborted) return leave();
+    const attempt = new AbortController();
+    const ended = (): void => {
+      leave();
       this.#slotFreed.notify();
-    }
-    if (leftMs > 0) await this.#delay(job, leftMs);
-    await job.release().catch((error) => this.#report(error));
+    };
+    attempt.signal.addEventListener("abort", ended);
+    this.#running.add(attempt);
+    const backoffMs = await this.#attempt(job, attempt).catch((error) => {
+      this.#report(error);
+      return ERROR_PAUSE_MS;
+    });
+    this.#running.delete(attempt);
+    ended();
+    if (backoffMs > 0) await this.#delay(job, backoffMs);
   }
 
   /** Resolves with the time for which the job has to stay locked. */
@@ -287,7 +293,6 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
       if (ended.attempt >= this.#attemptsMax && !wasAborted)
         return this.#moveToDeadLetters(job, ended.attempt, error);
       this.#events.emit({ type: "failed", ...ended, error });
-      await job.countFailure();
       return this.#backoffAfter(ended.attempt);
     }
     const isCompleted = await job.consume().catch((error) => {
@@ -354,9 +359,8 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
   }
 
   /** Waits, unless the worker stops or the lock is lost. */
-  async #delay(item: TakenJob<T>, delayMs: number): Promise<void> {
+  async #delay(item: TakenJob<T>, delayMs: number, delay = new AbortController()): Promise<void> {
     if (this.#stop.signal.aborted || item.signal.aborted) return;
-    const delay = new AbortController();
     item.signal.addEventListener("abort", () => delay.abort(), { once: true });
     this.#delayed.add(delay);
     await new Deadline("a backoff", { signal: delay.signal }).pause(delayMs).catch(() => {});

@@ -1,12 +1,4 @@
-import {
-  type Client,
-  type KeeperError,
-  op,
-  type Stat,
-  type WriteOp,
-  ZooKeeperError,
-  type Zxid,
-} from "../client/index.ts";
+import { type Client, type KeeperError, op, type Stat, type WriteOp, type Zxid } from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { Hold } from "./hold.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
@@ -122,21 +114,6 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
     } catch (error) {
       if (isCode(error, "NONODE", "BADVERSION") || isInterrupted(this.#client, error)) return false;
       throw error;
-    }
-  }
-
-  /**
-   * @internal Increments the ACL version of the item's znode, which counts the attempts that failed without being
-   * interrupted. If that is not possible, the attempt counts as interrupted.
-   */
-  async countFailure(): Promise<void> {
-    if (!this.#hold.isHeld) return;
-    try {
-      const { acl, stat } = await this.#client.getAcl(this.path);
-      if (stat.czxid === this.stat.czxid)
-        await this.#client.setAcl(this.path, acl, { aversion: stat.aversion });
-    } catch (error) {
-      if (!(error instanceof ZooKeeperError)) throw error;
     }
   }
 

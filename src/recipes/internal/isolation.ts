@@ -1,0 +1,37 @@
+import { Emitter } from "../../base/emitter.ts";
+
+/** An `extra` attempt repeats an interrupted last attempt. If it is interrupted too, its job becomes a dead letter. */
+export type AttemptKind = "first" | "retry" | "extra";
+
+/**
+ * Keeps an extra attempt apart from the retries of other workers, because any job that has run before may have crashed
+ * the process. First attempts are always admitted, so the other queues keep running.
+ */
+export class Isolation {
+  readonly #admitted = new Set<{ readonly worker: object; readonly kind: AttemptKind }>();
+  readonly #ended = new Emitter<void>();
+
+  /** Returns the function that ends the admission, or undefined if the attempt has to wait. */
+  admit(worker: object, kind: AttemptKind): (() => void) | undefined {
+    if (kind === "first") return () => {};
+    if (this.#conflicts(worker, kind)) return undefined;
+    const attempt = { worker, kind };
+    this.#admitted.add(attempt);
+    return () => {
+      if (this.#admitted.delete(attempt)) this.#ended.emit();
+    };
+  }
+
+  /** Calls `listener` when such an attempt would be admitted. Returns a function that removes the listener. */
+  onAdmissible(worker: object, kind: AttemptKind, listener: () => void): () => void {
+    return this.#ended.on(() => {
+      if (!this.#conflicts(worker, kind)) listener();
+    });
+  }
+
+  #conflicts(worker: object, kind: AttemptKind): boolean {
+    for (const other of this.#admitted)
+      if (other.worker !== worker && (kind === "extra" || other.kind === "extra")) return true;
+    return false;
+  }
+}
