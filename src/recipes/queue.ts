@@ -12,7 +12,7 @@ import {
   kazooQueue,
   zookeeperQueue,
 } from "./internal/queue-layout.ts";
-import { OPTIONAL_VALUES, type ValueOptions } from "./internal/value-format.ts";
+import { OPTIONAL_VALUES, type Storable, type ValueOptions } from "./internal/value-format.ts";
 
 const FIFO_LAYOUTS = { zookeeper: zookeeperQueue, kazoo: kazooQueue, curator: curatorQueue } as const;
 const PRIORITY_LAYOUTS = { kazoo: kazooQueue, curator: curatorPriorityQueue } as const;
@@ -26,9 +26,9 @@ export const QUEUE = options({
   ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link Queue}. */
-export interface QueueOptions<T = Uint8Array>
+export interface QueueOptions<T = Uint8Array, Input = T>
   extends Pick<OptionsOf<typeof QUEUE>, "layout">,
-    ValueOptions<T> {}
+    ValueOptions<T, Input> {}
 
 /**
  * A distributed FIFO queue for any number of producers and consumers. A consumer takes an item by deleting its znode,
@@ -42,12 +42,12 @@ export interface QueueOptions<T = Uint8Array>
  * console.log(await jobs.take());
  * ```
  */
-export class Queue<T = Uint8Array> {
+export class Queue<T = Uint8Array, Input = T> {
   /** The parent path of the items' znodes. */
   readonly path: string;
   readonly #items: ItemStore<T>;
 
-  constructor(client: Client, path: string, options: QueueOptions<T> = {}) {
+  constructor(client: Client, path: string, options: QueueOptions<T, Input> = {}) {
     checkClientAndPath("Queue", client, path);
     this.path = path;
     const { layout, ...values } = QUEUE.read(options, "Queue");
@@ -55,7 +55,7 @@ export class Queue<T = Uint8Array> {
   }
 
   /** Appends an item; resolves with its path. */
-  async put(data: Item<T>, options: PutOptions = {}): Promise<string> {
+  async put(data: Item<Input> | Storable<T, Input>, options: PutOptions = {}): Promise<string> {
     return this.#items.put("Queue.put", data, KAZOO_PRIORITY, PUT.validate(options, "Queue.put"));
   }
 
@@ -84,9 +84,9 @@ export const PRIORITY_QUEUE = options({
   ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link PriorityQueue}. */
-export interface PriorityQueueOptions<T = Uint8Array>
+export interface PriorityQueueOptions<T = Uint8Array, Input = T>
   extends Pick<OptionsOf<typeof PRIORITY_QUEUE>, "layout">,
-    ValueOptions<T> {}
+    ValueOptions<T, Input> {}
 
 const PRIORITIES = {
   kazoo: kazooPriorities,
@@ -98,13 +98,13 @@ const PRIORITIES = {
  *
  * Layout: persistent sequential znodes `<path>/entry-<ppp>-<seq>` (kazoo) or `<path>/queue-<s><8 hex><seq>` (Curator).
  */
-export class PriorityQueue<T = Uint8Array> {
+export class PriorityQueue<T = Uint8Array, Input = T> {
   /** The parent path of the items' znodes. */
   readonly path: string;
   readonly #priorities: Schema<number>;
   readonly #items: ItemStore<T>;
 
-  constructor(client: Client, path: string, options: PriorityQueueOptions<T> = {}) {
+  constructor(client: Client, path: string, options: PriorityQueueOptions<T, Input> = {}) {
     checkClientAndPath("PriorityQueue", client, path);
     const { layout, ...values } = PRIORITY_QUEUE.read(options, "PriorityQueue");
     this.path = path;
@@ -116,7 +116,11 @@ export class PriorityQueue<T = Uint8Array> {
    * Adds an item and resolves with its path.
    * @throws MisuseError if the priority is outside the layout's range
    */
-  async put(data: Item<T>, priority: number, options: PutOptions = {}): Promise<string> {
+  async put(
+    data: Item<Input> | Storable<T, Input>,
+    priority: number,
+    options: PutOptions = {},
+  ): Promise<string> {
     this.#priorities.check(priority, "PriorityQueue.put", "priority");
     return this.#items.put("PriorityQueue.put", data, priority, PUT.validate(options, "PriorityQueue.put"));
   }

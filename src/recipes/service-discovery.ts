@@ -46,7 +46,7 @@ type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<stri
  * console.log(services.pick("web")?.address);
  * ```
  */
-export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
+export class ServiceDiscovery<T = unknown, Input = T> implements AsyncDisposable {
   /** The base path of the registry. */
   readonly path: string;
   readonly #client: Client;
@@ -55,7 +55,7 @@ export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
   readonly #cache: TreeCache<ServiceInstance<T>>;
   readonly #payloads: ValueFormat<T> | undefined;
 
-  constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
+  constructor(client: Client, path: string, options: ValueOptions<T, Input> = {}) {
     checkClientAndPath("ServiceDiscovery", client, path);
     this.path = path;
     this.#client = client;
@@ -80,7 +80,13 @@ export class ServiceDiscovery<T = unknown> implements AsyncDisposable {
    * expiry, until it is unregistered or this object is closed.
    * @throws MisuseError if the description is invalid or its type is DYNAMIC_SEQUENTIAL
    */
-  async register(service: ServiceDescription<T>, options: WaitOptions = {}): Promise<Registration<T>> {
+  register(service: ServiceDescription<T>, options?: WaitOptions): Promise<Registration<T>>;
+  /** Registers an instance whose payload has the schema's input type. */
+  register(service: ServiceDescription<Input>, options?: WaitOptions): Promise<Registration<Input>>;
+  async register(
+    service: ServiceDescription<T | Input>,
+    options: WaitOptions = {},
+  ): Promise<Registration<T> | Registration<Input>> {
     const provided = WAIT.validate(options, "ServiceDiscovery.register");
     SERVICE.validate(service, "ServiceDiscovery.register");
     const instance = completed(service, Date.now()) as ServiceInstance<T>;

@@ -18,7 +18,7 @@ import { Denials } from "./internal/denials.ts";
 import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
 import { isInterrupted, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
 import { isSameWrite } from "./internal/same-write.ts";
-import { aCodec, VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
+import { aCodec, type Storable, VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { readIfExists, readStat } from "./internal/znode-calls.ts";
 
 /** A value together with its version. */
@@ -33,7 +33,7 @@ export interface Versioned<T> {
 const encoded: Schema<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
 
 /** Computes a new value from the current one. After a conflicting write it is called again with the newer value. */
-export type Change<T> = (value: T) => T;
+export type Change<T, Input = T> = (value: T) => Storable<T, Input>;
 
 /**
  * A value that several processes share through a znode. Updates use the znode's version for optimistic locking, so none
@@ -44,7 +44,7 @@ export type Change<T> = (value: T) => T;
  *
  * Layout (Curator's SharedValue): the persistent znode `<path>` stores the value. It is created with the initial value.
  */
-export class SharedValue<T = Uint8Array> implements AsyncDisposable {
+export class SharedValue<T = Uint8Array, Input = T> implements AsyncDisposable {
   /** The path of the znode that stores the value. */
   readonly path: string;
   readonly #client: Client;
@@ -58,8 +58,15 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   constructor(
     client: Client,
     path: string,
-    initial: T,
-    codec: ValueCodec<T> | ValueOptions<T> = RAW as unknown as ValueCodec<T>,
+    initial: NoInfer<Input>,
+    codec: ValueOptions<T, Input> & { readonly schema: object },
+  );
+  constructor(client: Client, path: string, initial: T, codec?: ValueCodec<T> | ValueOptions<T, Input>);
+  constructor(
+    client: Client,
+    path: string,
+    initial: T | Input,
+    codec: ValueCodec<T> | ValueOptions<T, Input> = RAW as unknown as ValueCodec<T>,
   ) {
     checkClientAndPath("SharedValue", client, path);
     if (isOptions(codec)) {
@@ -70,7 +77,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
     if ((codec as unknown) === RAW) znodeData.check(initial, "SharedValue", "initial");
     this.path = path;
     this.#client = client;
-    this.#initial = (codec as unknown) === RAW ? (ownData(initial as Data) as T) : initial;
+    this.#initial = (codec as unknown) === RAW ? (ownData(initial as Data) as T) : (initial as T);
     this.#codec = codec as ValueCodec<T>;
   }
 
@@ -80,7 +87,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   }
 
   /** Sets the value if the znode still has the version `expected`. Resolves with whether it was set. */
-  async trySet(value: T, expected: number, options: WaitOptions = {}): Promise<boolean> {
+  async trySet(value: Storable<T, Input>, expected: number, options: WaitOptions = {}): Promise<boolean> {
     version.check(expected, "SharedValue.trySet", "version");
     const deadline = startDeadline(`setting ${this.path}`, options, "SharedValue.trySet");
     const data = this.#encoded(value);
@@ -88,11 +95,11 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   }
 
   /** Sets the value unconditionally and resolves with it and its new version. */
-  async set(value: T, options: WaitOptions = {}): Promise<Versioned<T>> {
+  async set(value: Storable<T, Input>, options: WaitOptions = {}): Promise<Versioned<T>> {
     const deadline = startDeadline(`setting ${this.path}`, options, "SharedValue.set");
     const data = this.#encoded(value);
     if (data instanceof Promise) await data;
-    const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as T) : value;
+    const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as Input) : value;
     return (await this.#update(() => own, deadline)).after;
   }
 
@@ -102,7 +109,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
    * @throws ConnectionError with `outcome: "unknown"` if the reply was lost and the version has changed since
    */
   async update(
-    change: Change<T>,
+    change: Change<T, Input>,
     options: WaitOptions = {},
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
     aFunction.check(change, "SharedValue.update", "change");
@@ -111,7 +118,7 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
   }
 
   async #update(
-    change: Change<T>,
+    change: Change<T, Input>,
     deadline: Deadline,
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
     for (;;) {
@@ -121,8 +128,9 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
         throw new MisuseError(
           `SharedValue ${this.path}: what \`change\` returns must be the value, not a Promise`,
         );
-      const stat = await this.#write(await this.#encoded(value), before.version, deadline);
-      if (stat !== undefined) return { before, after: { value, version: stat.version } };
+      const [data, output] = await Promise.all([this.#encoded(value), this.#outputOf(value)]);
+      const stat = await this.#write(data, before.version, deadline);
+      if (stat !== undefined) return { before, after: { value: output, version: stat.version } };
     }
   }
 
@@ -196,14 +204,19 @@ export class SharedValue<T = Uint8Array> implements AsyncDisposable {
 
   async #decoded(data: Uint8Array | null, { version }: Stat): Promise<Versioned<T>> {
     // kazoo creates the path without data, so an empty znode stands for the initial value.
-    if (data === null || data.length === 0) return { value: this.#initial, version };
+    if (data === null || data.length === 0)
+      return { value: await this.#outputOf(this.#initial).catch(() => this.#initial), version };
     if (this.#format === undefined) return { value: this.#codec.decode(data), version };
     return { value: await this.#format.decode(this.path, data), version };
   }
 
-  #encoded(value: T): Data | Promise<Data> {
+  async #outputOf(value: unknown): Promise<T> {
+    return this.#format === undefined ? (value as T) : this.#format.outputOf(this.path, value);
+  }
+
+  #encoded(value: unknown): Data | Promise<Data> {
     if (this.#format !== undefined) return this.#format.encode(this.path, value);
-    const data: Data = this.#codec.encode(value);
+    const data: Data = this.#codec.encode(value as T);
     if ((this.#codec as unknown) === RAW) znodeData.check(data, `SharedValue ${this.path}`, "the value");
     else encoded.check(data, `SharedValue ${this.path}`, "what codec.encode returns");
     return data;

@@ -17,7 +17,7 @@ import { ItemStore } from "./internal/item-store.ts";
 import { ItemValues } from "./internal/item-values.ts";
 import { lockingPaths } from "./internal/lock-item.ts";
 import { kazooQueue } from "./internal/queue-layout.ts";
-import { VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
+import { type Storable, VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { LOCKING_QUEUE_PUT } from "./locking-queue.ts";
 import { type JobHandler, QueueWorker, type WorkOptions } from "./queue-worker.ts";
 
@@ -53,7 +53,7 @@ export interface WorkerQueuePutOptions extends OptionsOf<typeof WORKER_QUEUE_PUT
  * await mails.drained();
  * ```
  */
-export class WorkerQueue<T = unknown> {
+export class WorkerQueue<T = unknown, Input = T> {
   /** The parent path of the queue's znodes. */
   readonly path: string;
   readonly #client: Client;
@@ -62,7 +62,7 @@ export class WorkerQueue<T = unknown> {
   readonly #deadLetters: DeadLetters<T>;
   readonly #options: ValueOptions<T>;
 
-  constructor(client: Client, path: string, options: ValueOptions<T> = {}) {
+  constructor(client: Client, path: string, options: ValueOptions<T, Input> = {}) {
     checkClientAndPath("WorkerQueue", client, path);
     const provided = VALUES.validate(options, "WorkerQueue");
     this.path = path;
@@ -78,7 +78,7 @@ export class WorkerQueue<T = unknown> {
    * @throws InvalidDataError if the job does not match the schema
    * @throws MisuseError if it takes more than 1,000,000 bytes
    */
-  async put(job: T, options: WorkerQueuePutOptions = {}): Promise<string> {
+  async put(job: Storable<T, Input>, options: WorkerQueuePutOptions = {}): Promise<string> {
     const { delayMs = 0, priority, ...put } = WORKER_QUEUE_PUT.read(options, "WorkerQueue.put");
     const encoded = this.#format.encode(this.path, job);
     const data = encoded instanceof Promise ? await encoded : encoded;

@@ -36,10 +36,27 @@ export const OPTIONAL_VALUES = options({
   onError: lenient(ERRORS.fields.onError),
 });
 
-/** Options that give a recipe typed values. */
-export interface ValueOptions<T> extends ErrorOptions {
+/** Lets the compiler infer a schema's input type. Every schema matches it, so a program may name the output type alone. */
+interface WithInput<Input> {
+  readonly "~standard": {
+    readonly version: 1;
+    readonly types?: { readonly input: Input } | object | undefined;
+  };
+}
+
+type AsJson<T> = T extends { toJSON(): infer Json }
+  ? Json
+  : T extends object
+    ? { [K in keyof T]: AsJson<T[K]> }
+    : T;
+
+/** What a recipe can store: the schema's input, and its output if the JSON of that is valid input, as with a Date. */
+export type Storable<T, Input> = Input | (T extends unknown ? (AsJson<T> extends Input ? T : never) : never);
+
+/** Options that give a recipe typed values. It reads values of type `T`, and writes those of the schema's `Input`. */
+export interface ValueOptions<T, Input = T> extends ErrorOptions {
   /** Validates values and gives them their type, as in `getJson`. They are stored as JSON unless there is a `codec`. */
-  readonly schema?: StandardSchema<T> | undefined;
+  readonly schema?: (StandardSchema<T> & WithInput<Input>) | undefined;
   /** Converts between values and bytes: `jsonCodec()`, `textCodec` or your own. */
   readonly codec?: ValueCodec<T> | undefined;
 }
@@ -87,9 +104,14 @@ export class ValueFormat<T> {
     }
   }
 
+  /** Resolves with a written value as readers get it, after the schema's defaults and transforms. */
+  async outputOf(path: string, value: unknown): Promise<T> {
+    return this.#schema === undefined ? (value as T) : this.decode(path, await this.encode(path, value));
+  }
+
   /** Validates the stored form, which ensures that readers accept it. @throws InvalidDataError */
-  encode(path: string, value: T): Uint8Array | Promise<Uint8Array> {
-    const encoded: unknown = this.#codec.encode(value);
+  encode(path: string, value: unknown): Uint8Array | Promise<Uint8Array> {
+    const encoded: unknown = this.#codec.encode(value as T);
     if (!isBytes(encoded) && !isText(encoded))
       throw misuse(path, "what codec.encode returns", mustBe("bytes", encoded));
     const data = isText(encoded) ? utf8(encoded) : new Uint8Array(encoded);
