@@ -4,7 +4,7 @@ import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { VirtualServer } from "../../../sim/virtual/virtual-server.ts";
 import type { Rng } from "../../../src/base/ports.ts";
 import { Client } from "../../../src/client/client.ts";
-import type { ClientLink, ClientLinkHandler } from "../../../src/client/client-ports.ts";
+import type { ClientLink, ClientLinkHandler, ClientPorts } from "../../../src/client/client-ports.ts";
 import { type ConnectOptions, resolveOptions } from "../../../src/client/options.ts";
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
@@ -54,18 +54,23 @@ export class SimulatedServer {
     await this.start();
   }
 
-  client(options: ConnectOptions = {}): Client {
+  /** `adapt` lets a test inject faults into this client alone. */
+  client(options: ConnectOptions = {}, adapt = (ports: ClientPorts): ClientPorts => ports): Client {
     const rng = this.#rng;
-    return new Client({ servers: [{ host: "virtual", port: 1 }], chroot: "" }, resolveOptions(options), {
-      clock: this.clock,
-      timer: this.clock,
-      rng,
-      log: SILENT_LOG,
-      dial: (_server, handler) => this.#dial(handler),
-      md5: () => {
-        throw new Error("no SASL here");
-      },
-    });
+    return new Client(
+      { servers: [{ host: "virtual", port: 1 }], chroot: "" },
+      resolveOptions(options),
+      adapt({
+        clock: this.clock,
+        timer: this.clock,
+        rng,
+        log: SILENT_LOG,
+        dial: (_server, handler) => this.#dial(handler),
+        md5: () => {
+          throw new Error("no SASL here");
+        },
+      }),
+    );
   }
 
   #dial(handler: ClientLinkHandler): ClientLink {
