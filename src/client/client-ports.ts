@@ -30,6 +30,8 @@ export interface ExternalLogin {
 
 /** The client's I/O. `connect.ts` provides Node's implementations, and the simulator virtual ones. */
 export interface ClientPorts {
+  /** Shows a warning that must not go unnoticed in a program without a logger. */
+  readonly emitWarning?: ((message: string) => void) | undefined;
   readonly clock: Clock;
   /** Its `soon` runs before the next I/O, so that requests do not wait for another turn of the event loop. */
   readonly timer: Timer;

@@ -136,7 +136,8 @@ function open(
   const where = parseConnectTarget(servers);
   const warning = chrootWarning(where.chroot);
   if (warning !== undefined) resolved.log?.warn({}, warning);
-  const client = new Client(where, resolved, nodePorts(resolved, time));
+  const emitWarning = resolved.log ? undefined : (message: string) => process.emitWarning(message);
+  const client = new Client(where, resolved, { ...nodePorts(resolved, time), emitWarning });
   const log = resolved.log ?? SILENT;
   if (resolved.serverList === "followsEnsemble") followEnsemble(client, log, resolved.tls !== undefined);
   if (where.srvName === undefined) return { client };

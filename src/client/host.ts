@@ -117,6 +117,10 @@ export class Host {
       case "session":
         this.#observer.session();
         break;
+      case "warning":
+        this.#ports.log.warn({}, delivery.message);
+        this.#ports.emitWarning?.(delivery.message);
+        break;
       case "notice":
         this.#ports.log.info(delivery.fields ?? {}, delivery.message);
         break;

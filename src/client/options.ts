@@ -126,6 +126,11 @@ export const CONNECT = options({
   /** After a session expires, the client opens a new one and moves its watches, or ends. Default: "newSession". */
   afterExpiry: oneOf("newSession", "end").default("newSession"),
   /**
+   * If most addresses lead to a rebuilt or restored ensemble, the client lets its session "expire" and continues there,
+   * or it can "wait" for servers that have its data. Default: "expire".
+   */
+  afterRollback: lenient(oneOf("expire", "wait").defaultText('"expire"')),
+  /**
    * "transparent" moves the session to another member of a Menagerie ensemble, unnoticed, when its server stops or
    * dies. With "reconnect" that is a connection loss. Default: "transparent".
    */

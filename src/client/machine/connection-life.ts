@@ -253,8 +253,10 @@ export class ConnectionLife {
       this.#attempts.list.servers,
     );
     if (isConfirmed) {
-      const message = "the ensemble was rebuilt or restored to an earlier state";
-      this.#flow.calls.deliver({ kind: "notice", message });
+      const message =
+        `the ensemble at ${formatAddress(this.#server!)} was rebuilt or restored to an earlier state, so the client ` +
+        'gives up its session. If that address is a load balancer, check its backends and set afterRollback: "wait"';
+      this.#flow.calls.deliver({ kind: "warning", message });
       // This also makes the new session's watches fire for every znode that exists.
       this.#flow.lastZxid = ZXID_ZERO;
     }
@@ -309,7 +311,7 @@ export class ConnectionLife {
     if (wasServing) this.#setup.rollback.disconnected(this.session!.timeoutMs, nowMs);
     if (wasServing) this.#attempts.followsMove = this.#isLinkMoving;
     const mayBeRolledBack = failure.kind === "rejected" && !this.#setup.isCheck && this.#flow.lastZxid > 0;
-    if (mayBeRolledBack && this.#setup.rollback.isDue(nowMs)) {
+    if (mayBeRolledBack && !this.#options.waitsAfterRollback && this.#setup.rollback.isDue(nowMs)) {
       this.#disconnect();
       this.#setup.isCheck = true;
       this.#phase = "waiting";

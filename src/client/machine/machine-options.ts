@@ -15,6 +15,8 @@ export interface ClientMachineOptions {
   readonly allowsReadOnly: boolean;
   /** Whether a new session follows an expired one. */
   readonly renewsSession: boolean;
+  /** Whether the client keeps its session when its servers have an older state than it has seen. */
+  readonly waitsAfterRollback?: boolean;
   /** Whether the session moves between servers without a connection loss where that is possible (`client/move`). */
   readonly movesSession?: boolean;
   /** Starts a SASL exchange on a new connection. With "external", the host performs the steps. */
