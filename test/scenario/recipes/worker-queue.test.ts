@@ -33,13 +33,12 @@ async function roundTrips(): Promise<void> {
 }
 
 it.each([
-  ["two interrupted attempts runs alone", 0, 1],
-  ["two failed attempts runs beside others", 2, 3],
-])("a job with %s", async (_, failures, runningMax) => {
+  ["an interrupted last attempt runs alone", 2, 1],
+  ["attempts left runs beside others", 3, 3],
+])("a job with %s", async (_, attemptsMax, runningMax) => {
   const queue = new WorkerQueue<number>(zk, "/q");
   const [, id] = [await queue.put(0), await queue.put(1), await queue.put(2)];
   for (let attempt = 0; attempt < 2; attempt++) await zk.set(`/q/entries/${id}`, "1");
-  for (let n = 0; n < failures; n++) await zk.setAcl(`/q/entries/${id}`, parseAcl("world:anyone:cdrwa"));
   await server.advanceClock(1);
   const seen: number[] = [];
   let running = 0;
@@ -48,7 +47,7 @@ it.each([
     await roundTrips();
     running--;
   };
-  await using _worker = queue.work(handler, { concurrency: 3, ...FAST });
+  await using _worker = queue.work(handler, { concurrency: 3, attemptsMax, ...FAST });
   await queue.drained();
   expect(Math.max(...seen)).toBe(runningMax);
 });
@@ -98,6 +97,46 @@ it.each([0, 1])(
     expect(await queue.deadLetters()).toHaveLength(20);
   },
 );
+
+it("an extra attempt postpones the retries of another queue, but not its new jobs", async () => {
+  const [exports, mails] = [new WorkerQueue(zk, "/exports"), new WorkerQueue(zk, "/mails")];
+  for (const queue of [exports, mails]) await zk.set(`${queue.path}/entries/${await queue.put(0)}`, "0");
+  await mails.put(1);
+  await server.advanceClock(1);
+  let finish: ((value?: unknown) => void) | undefined;
+  await using _exporter = exports.work(() => new Promise((resolve) => (finish = resolve)), {
+    attemptsMax: 1,
+    ...FAST,
+  });
+  await eventually(() => finish !== undefined);
+  const sent: unknown[] = [];
+  await using _sender = mails.work((job) => sent.push(job), FAST);
+  await eventually(() => sent.length > 0).finally(finish);
+  await mails.drained();
+  expect(sent).toEqual([1, 0]);
+});
+
+it.each([0, 3, 40])("an urgent job overtakes due delayed jobs, with %i other entries", async (entries) => {
+  const queue = new WorkerQueue(zk, "/q");
+  for (let n = 0; n < entries; n++) await queue.put("last", { priority: 200 });
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() - 1000);
+  for (let n = 0; n < 12; n++) await queue.put("delayed", { delayMs: 1 });
+  clock.mockRestore();
+  const started: unknown[] = [];
+  await using _ = queue.work((job) => started.push(job) === 9 && queue.put("urgent", { priority: 0 }));
+  await queue.drained();
+  expect([started.indexOf("urgent"), started.lastIndexOf("delayed")]).toEqual([9, 12]);
+});
+
+it("a dead letter keeps the causes of its error, even if they form a cycle", async () => {
+  const queue = new WorkerQueue(zk, "/q");
+  await queue.put(1);
+  const refused = new Error("ECONNREFUSED");
+  refused.cause = new Error("fetch failed", { cause: new AggregateError([refused, { status: 503 }]) });
+  await using worker = queue.work(() => Promise.reject(refused.cause), { attemptsMax: 1 });
+  await new Promise((resolve) => worker.on(resolve));
+  expect(await queue.deadLetters()).toMatchObject([{ error: 'fetch failed: ECONNREFUSED: {"status":503}' }]);
+});
 
 it("each job can have its own time limit", async () => {
   const queue = new WorkerQueue<{ limitMs?: number }>(zk, "/q");

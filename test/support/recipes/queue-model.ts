@@ -1,0 +1,101 @@
+export const ATTEMPTS_MAX = 5;
+export const BACKOFF_MS = 300;
+/** Covers a backoff, the pauses after lost races, and the round trips of a claim. */
+const SLACK_MS = 3000;
+/** The model knows when a put began, and the queue when it arrived. */
+const PUT_MS = 400;
+
+export interface ModelJob {
+  readonly name: string;
+  readonly queue: string;
+  readonly priority: number;
+  readonly dueMs: number;
+  attempts: number;
+  /** Since when a worker could have started it. Infinity while it is running and after it has left the queue. */
+  availableMs: number;
+  /** Whether it has completed or become a dead letter. */
+  isOver: boolean;
+}
+
+export interface ModelWorker {
+  readonly queue: string;
+  readonly process: object;
+  readonly concurrency: number;
+  readonly running: Set<ModelJob>;
+  /** When it last started a job, or had a reason not to. */
+  busyMs: number;
+}
+
+/** What a worker queue promises about order and progress, judged only by what producers and handlers see. */
+export class QueueModel {
+  readonly jobs: ModelJob[] = [];
+  readonly workers = new Set<ModelWorker>();
+  /** The first violation of each rule. */
+  readonly violations: Record<string, string> = {};
+  readonly #now: () => number;
+  #settledMs = 0;
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  /** The jobs that may need an extra attempt. A crash can hide one attempt from the handler. */
+  get suspects(): ModelJob[] {
+    return this.jobs.filter((job) => !job.isOver && job.attempts >= ATTEMPTS_MAX - 1);
+  }
+
+  /** Records a fault, after which an absent worker may hold any lock for this long. */
+  disturbed(forMs: number): void {
+    this.#settledMs = Math.max(this.#settledMs, this.#now() + forMs);
+  }
+
+  started(worker: ModelWorker, job: ModelJob, attempt: number): void {
+    if (this.#now() < job.dueMs) this.violated("delay", `${job.name} started early`);
+    if (job.isOver || attempt <= job.attempts || [...this.workers].some(({ running }) => running.has(job)))
+      this.violated("exclusion", `${job.name} started twice`);
+    if (worker.running.size >= worker.concurrency) this.violated("concurrency", `${job.name} had no slot`);
+    const overtaken = this.#overdue(job.queue).find(({ priority, dueMs }) =>
+      priority === job.priority ? dueMs + PUT_MS < job.dueMs : priority < job.priority,
+    );
+    // An extra attempt keeps its turn while its worker's other jobs end.
+    if (overtaken && attempt <= ATTEMPTS_MAX)
+      this.violated("order", `${job.name} overtook ${overtaken.name}`);
+    job.attempts = attempt;
+    job.availableMs = Number.POSITIVE_INFINITY;
+    worker.running.add(job);
+    worker.busyMs = this.#now();
+  }
+
+  ended(worker: ModelWorker, job: ModelJob, mayRunAgain: boolean): void {
+    if (worker.running.delete(job) && mayRunAgain) job.availableMs = this.#now();
+  }
+
+  /** No worker has a free slot for long while a job is due. */
+  checkProgress(): void {
+    const nowMs = this.#now();
+    // Retries may have to wait for an extra attempt.
+    if (this.suspects.length > 0 && [...this.workers].some(({ running }) => running.size > 0))
+      for (const job of this.jobs) if (job.attempts > 0) job.availableMs = Math.max(job.availableMs, nowMs);
+    for (const worker of this.workers) {
+      if (worker.running.size === worker.concurrency || this.#mayIsolate(worker)) worker.busyMs = nowMs;
+      const [job] = this.#overdue(worker.queue);
+      if (job && nowMs - worker.busyMs > SLACK_MS)
+        this.violated("progress", `${job.name} waits beside a free slot after ${job.attempts} attempts`);
+    }
+  }
+
+  violated(rule: string, message: string): void {
+    this.violations[rule] ??= `at ${Math.round(this.#now())} ms: ${message}`;
+  }
+
+  /** A worker may wait for its own jobs, but never for those of another queue. */
+  #mayIsolate({ queue, running }: ModelWorker): boolean {
+    return running.size > 0 && this.suspects.some((job) => job.queue === queue);
+  }
+
+  #overdue(queue: string): ModelJob[] {
+    const sinceMs = this.#now() - SLACK_MS;
+    if (sinceMs < this.#settledMs) return [];
+    return this.jobs.filter((job) => job.queue === queue && !job.isOver && job.availableMs < sinceMs);
+  }
+}
