@@ -82,7 +82,10 @@ export class ServiceDiscovery<T = unknown, Input = T> implements AsyncDisposable
    */
   register(service: ServiceDescription<T>, options?: WaitOptions): Promise<Registration<T>>;
   /** Registers an instance whose payload has the schema's input type. */
-  register(service: ServiceDescription<Input>, options?: WaitOptions): Promise<Registration<Input>>;
+  register<Payload extends Input = Input>(
+    service: ServiceDescription<NoInfer<Payload>>,
+    options?: WaitOptions,
+  ): Promise<Registration<Payload>>;
   async register(
     service: ServiceDescription<T | Input>,
     options: WaitOptions = {},

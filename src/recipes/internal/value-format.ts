@@ -50,8 +50,15 @@ type AsJson<T> = T extends { toJSON(): infer Json }
     ? { [K in keyof T]: AsJson<T[K]> }
     : T;
 
-/** What a recipe can store: the schema's input, and its output if the JSON of that is valid input, as with a Date. */
-export type Storable<T, Input> = Input | (T extends unknown ? (AsJson<T> extends Input ? T : never) : never);
+/**
+ * What a recipe can store: the schema's input, and its output if the JSON of that is valid input, as with a Date.
+ * `Required` makes the compiler compare recipes by structure, so a `Queue<Date, string>` is also a `Queue<Date>`.
+ */
+export type Storable<T, Input> =
+  | Input
+  | (Required<T | Input> extends unknown ? ValidOutput<T, Input> : never);
+
+type ValidOutput<T, Input> = T extends unknown ? (AsJson<T> extends Input ? T : never) : never;
 
 /** Options that give a recipe typed values. It reads values of type `T`, and writes those of the schema's `Input`. */
 export interface ValueOptions<T, Input = T> extends ErrorOptions {

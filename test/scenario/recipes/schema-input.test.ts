@@ -52,5 +52,13 @@ it("a program may name only the output type, and write output whose JSON is vali
   const inferred = new Queue(zk, "/dates", dates);
   await inferred.put(new Date(1));
   const named: Queue<Date>[] = [inferred, new Queue<Date>(zk, "/dates", dates)];
+  const jobs = new WorkerQueue(zk, "/jobs", dates);
+  const locking = new LockingQueue(zk, "/locking", dates);
+  const shared = new SharedValue(zk, "/shared", new Date(1), dates);
+  const services = new ServiceDiscovery(zk, "/services", dates);
+  jobs satisfies WorkerQueue<Date>;
+  locking satisfies LockingQueue<Date>;
+  shared satisfies SharedValue<Date>;
+  services satisfies ServiceDiscovery<Date>;
   expect(await named[1]!.take()).toEqual(new Date(1));
 });
