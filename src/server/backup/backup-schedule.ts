@@ -1,8 +1,10 @@
 import type { BackupStore } from "../../backup/locations/store.ts";
 import { openArchive } from "../../backup/open-archive.ts";
+import type { Source } from "../../backup/source.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { diskFor } from "../disk/optional-disks.ts";
+import { within } from "../timers.ts";
 import { awaitLocation } from "./await-location.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { CrashMarker } from "./crash-marker.ts";
@@ -14,6 +16,8 @@ const ROLE_CHECK_MS = 5_000;
 const OVERLOAD_DELAY_MS_MAX = 60_000;
 const RETRY_MS = 300_000;
 const CRASH_DELAY_MS_MAX = 24 * 3_600_000;
+/** How long a cancelled backup may delay a shutdown. The data directory must be released before the deadline. */
+const CANCEL_MAX_MS = 3_000;
 
 /**
  * Takes a backup immediately, and then after every `backup.interval`. Only a leader or a standalone server does, so all
@@ -36,6 +40,7 @@ class BackupSchedule {
   readonly #marker: CrashMarker;
   #running: Promise<void>;
   #cancelTimer = (): void => {};
+  #abandon = (): void => {};
   #store: BackupStore | undefined;
   #lastSuccessMs = 0;
   #failures = 0;
@@ -61,6 +66,10 @@ class BackupSchedule {
     this.#stopped.abort();
     this.#cancelTimer();
     this.#store?.close?.();
+    const { log, timer } = this.#context.ports;
+    if (await within(timer, CANCEL_MAX_MS, this.#running)) return;
+    log.warn({ location: this.#location }, "the backup does not respond, and the shutdown abandons it");
+    this.#abandon();
     await this.#running;
   }
 
@@ -93,8 +102,29 @@ class BackupSchedule {
     const isDelayed =
       waits.isOverloaded && ports.clock.now().elapsedMs - (this.#dueSinceMs ?? 0) < OVERLOAD_DELAY_MS_MAX;
     const waitMs =
-      isInCharge && !isDelayed ? await this.#marker.during(() => this.#attempt()) : ROLE_CHECK_MS;
+      isInCharge && !isDelayed
+        ? await this.#marker.during(() => this.#attemptUntilAbandoned())
+        : ROLE_CHECK_MS;
     this.#runAfter(Math.min(waitMs, config.backup.intervalMs));
+  }
+
+  #attemptUntilAbandoned(): Promise<number> {
+    return new Promise((resolve, reject) => {
+      this.#abandon = () => resolve(RETRY_MS);
+      this.#attempt().then(resolve, reject);
+    });
+  }
+
+  /** An abandoned backup can resume after another server has taken the data directory. */
+  #source(): Source {
+    const source = serverSource(this.#context);
+    return {
+      ...source,
+      txns: (after, through) => {
+        this.#stopped.signal.throwIfAborted();
+        return source.txns(after, through);
+      },
+    };
   }
 
   /** Returns the time until the next attempt, in ms. */
@@ -109,7 +139,7 @@ class BackupSchedule {
         signal.throwIfAborted(),
       );
       this.#store = archive.store;
-      this.#succeeded(await takeBackup(serverSource(this.#context), archive, ports.rng, config.backup));
+      this.#succeeded(await takeBackup(this.#source(), archive, ports.rng, config.backup));
       return config.backup.intervalMs;
     } catch (error) {
       this.#failures++;

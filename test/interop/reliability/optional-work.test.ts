@@ -34,8 +34,6 @@ interface HungWork {
   readonly provoke?: (server: ServerProcess, directory: string) => unknown;
   /** Called once a call hangs. */
   readonly proceed?: (directory: string) => void;
-  /** What the shutdown names at its deadline. */
-  readonly abandons?: string;
   /** By default SIGTERM, because a thread still hangs. */
   readonly exit?: number;
 }
@@ -69,7 +67,6 @@ const WORK: readonly HungWork[] = [
       for (let part = 100; part < 250; part++)
         writeFileSync(join(directory, `share/99999999-00000000-00000${part}-00000000.zkbackup`), "");
     },
-    abandons: "a backup",
   },
   {
     name: "the creation of a backup directory",
@@ -77,7 +74,6 @@ const WORK: readonly HungWork[] = [
     config: backups,
     provoke: (_server, directory) =>
       existsSync(join(directory, "share")) && renameSync(join(directory, "share"), join(directory, "old")),
-    abandons: "a backup",
   },
   {
     name: "history",
@@ -160,5 +156,5 @@ test.concurrent.each(WORK)("a server writes, elects and stops despite a hang in 
   await server.stop(DEADLINE_MS);
   expect(await server.exited).toBe(work.exit ?? "SIGTERM");
   expect(server.log()).not.toContain("cannot reload");
-  if (work.abandons !== undefined) expect(server.log()).toMatch(new RegExp(`waitingFor=.*${work.abandons}`));
+  if (work.config === backups) expect(server.log()).toContain("the shutdown abandons it");
 });
