@@ -1,4 +1,4 @@
-import { createDecipheriv, hash as digestOf, pbkdf2 } from "node:crypto";
+import { createDecipheriv, hash as digestOf, pbkdf2, scrypt } from "node:crypto";
 import { promisify } from "node:util";
 import forge from "node-forge";
 import { PoolShare } from "../../../base/pool-share.ts";
@@ -14,6 +14,11 @@ const SLICE_ROUNDS = 256;
 
 /** A computation that yields after each slice. */
 type Sliced = Generator<void, Buffer>;
+
+const PBES2_DERIVATIONS: Readonly<Record<string, typeof pbkdf2Key>> = {
+  "1.2.840.113549.1.5.12": pbkdf2Key,
+  "1.3.6.1.4.1.11591.4.11": scryptKey,
+};
 
 /** The hash functions of PBKDF2, by the end of 1.2.840.113549.2. */
 const PBKDF2_HASHES: Readonly<Record<string, string>> = {
@@ -96,19 +101,39 @@ async function decryptPbes2(
   const [cipherName, iv] = partsOf(encryption);
   const [derivationName, parameters] = partsOf(derivation);
   const cipher = PBES2_CIPHERS[oidOf(cipherName)];
-  if (oidOf(derivationName) !== "1.2.840.113549.1.5.12" || cipher === undefined) {
+  const derive = PBES2_DERIVATIONS[oidOf(derivationName)];
+  if (derive === undefined || cipher === undefined) {
     const names = `${oidOf(derivationName)}, ${oidOf(cipherName)}`;
     throw new Error(`it is encrypted with an unsupported algorithm (${names})`);
   }
-  const [salt, iterations, ...optional] = partsOf(parameters);
+  const [name, keyBytes] = cipher;
+  const key = await DERIVATIONS.run(() => derive(partsOf(parameters), password, keyBytes));
+  return decipher(name, key, bytesOf(iv), data);
+}
+
+function pbkdf2Key(
+  [salt, iterations, ...optional]: readonly Asn1[],
+  password: string,
+  bytes: number,
+): Promise<Buffer> {
   const prf = optional.find(({ tag }) => tag !== Tag.integer);
   const hash =
     prf === undefined ? "sha1" : PBKDF2_HASHES[oidOf(partsOf(prf)[0]).replace("1.2.840.113549.2.", "")];
   if (hash === undefined) throw new Error("it uses an unsupported key derivation function");
-  const [name, keyBytes] = cipher;
   const rounds = checkedIterations(numberOf(iterations));
-  const key = await DERIVATIONS.run(() => promisify(pbkdf2)(password, bytesOf(salt), rounds, keyBytes, hash));
-  return decipher(name, key, bytesOf(iv), data);
+  return promisify(pbkdf2)(password, bytesOf(salt), rounds, bytes, hash);
+}
+
+/** Node rejects parameters that need over 32 MiB, as OpenSSL does. */
+function scryptKey(
+  [salt, cost, blockSize, lanes]: readonly Asn1[],
+  password: string,
+  bytes: number,
+): Promise<Buffer> {
+  const options = { N: numberOf(cost), r: numberOf(blockSize), p: numberOf(lanes) };
+  return new Promise((resolve, reject) =>
+    scrypt(password, bytesOf(salt), bytes, options, (error, key) => (error ? reject(error) : resolve(key))),
+  );
 }
 
 export interface Pkcs12Stretching {
