@@ -38,6 +38,8 @@ test.each(Object.keys(CLIENTS))(
     });
     expect(lines, stderr).toEqual(["create -8", "multi -8", "create -100", "multi -100", "small 0"]);
     expect(exitCode).toBe(0);
-    expect(subject.log().match(/answering with BADARGUMENTS.*\/large/g)).toHaveLength(2);
+    await expect
+      .poll(() => subject.log().match(/answering with BADARGUMENTS.*\/large/g), { timeout: 20_000 })
+      .toHaveLength(2);
   },
 );

@@ -1,4 +1,5 @@
 import type { ServerProcess } from "../../support/servers/server-process.ts";
+import { until } from "../../support/until.ts";
 
 export type SyncMode = "DIFF" | "TRUNC" | "SNAP";
 
@@ -13,6 +14,9 @@ const WORDS: readonly (readonly [SyncMode, RegExp])[] = [
 export async function syncModeOf(learner: ServerProcess, start: () => Promise<void>): Promise<SyncMode> {
   const before = learner.log().length;
   await start();
+  // Our log is written in the background.
+  if (learner.kind === "menagerie")
+    await until("it logs that it serves", () => learner.log().includes("serving clients:", before), 20_000);
   let last: SyncMode | undefined;
   const output = learner.log().slice(before);
   for (const line of output.split("\n")) {

@@ -181,12 +181,14 @@ it.each(["an empty directory", "an older copy", "a deleted log"])(
     if (replacement === "an older copy") cpSync(filesOf(second), filesOf(third), { recursive: true });
     await ensemble.startMembers(2, 3);
     if (replacement === "a deleted log")
-      expect(second.log() + third.log()).toContain("has lost the committed txns");
+      await expect
+        .poll(() => second.log() + third.log(), { timeout: 30_000 })
+        .toContain("has lost the committed txns");
     await write(ensemble, "c");
 
     first.launch();
     for (const member of ensemble.members) await untilLogged(member, HALTED);
-    expect(first.log()).toContain("menagerie recover");
+    await untilLogged(first, "menagerie recover");
     expect([...(await ensemble.roles()).values()]).toEqual(["none", "none", "none"]);
     expect(logWith(first, `/b-${COUNT}`)).toBeDefined();
 

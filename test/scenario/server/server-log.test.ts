@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { constants, openSync, readSync, rmSync } from "node:fs";
+import { constants, openSync, readFileSync, readSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import { WireClient } from "../../support/clients/wire-client.ts";
@@ -40,9 +40,15 @@ async function start(port: number, prelude = ":"): Promise<ServerProcess> {
   return server;
 }
 
+/** The last lines of a start follow the first connections, and must not be among the lost ones. */
+function untilStarted(read: Reader): Promise<unknown> {
+  return until("the start is logged", () => read().includes("open ports: "), 20_000);
+}
+
 /** Node gives its children sockets, as systemd gives them to services. */
 async function behindSocket(port: number): Promise<Reader> {
   const server = await start(port);
+  await untilStarted(() => server.log());
   server.child.stdout?.pause();
   return () => {
     server.child.stdout?.resume();
@@ -59,7 +65,7 @@ async function behindPipe(port: number): Promise<Reader> {
   await start(port, `exec >'${pipe}'`);
   const buffer = Buffer.alloc(1 << 16);
   let text = "";
-  return () => {
+  const read = (): string => {
     try {
       for (let bytes = 1; bytes > 0; ) {
         bytes = readSync(descriptor, buffer);
@@ -71,6 +77,8 @@ async function behindPipe(port: number): Promise<Reader> {
     }
     return text;
   };
+  await untilStarted(read);
+  return read;
 }
 
 it.each([
@@ -114,6 +122,30 @@ it("a server whose log is not read still shuts down gracefully", async () => {
     await Promise.all(Array.from({ length: BATCH }, (_, n) => client.create(`/${NAME}${batch}-${n}`)));
   }
   expect(await exitOf(processes[0]!)).toBe(0);
+});
+
+it.each<[string, (server: ServerProcess) => unknown]>([
+  ["uncaught error", ({ child }) => child.kill("SIGUSR2")],
+  [
+    "the transaction log cannot be written",
+    ({ port }) =>
+      WireClient.connect(port)
+        .then((client) => client.create("/a", Buffer.alloc(900_000)))
+        .catch(() => {}),
+  ],
+])("a log file has the fatal line of a running server: %s", async (line, fail) => {
+  const directory = temporaryDirectory("file");
+  directories.push(directory);
+  const file = join(directory, "log");
+  const injected = "--import data:text/javascript,process.on('SIGUSR2',()=>{throw(Error())})";
+  const server = await start(
+    await freePort(),
+    `ulimit -f 512; export NODE_OPTIONS="${injected}"; exec >'${file}'`,
+  );
+  await untilStarted(() => readFileSync(file, "utf8"));
+  await fail(server);
+  expect(await server.exited).toBe(1);
+  expect(readFileSync(file, "utf8").match(/ FATAL .*/g)).toEqual([expect.stringContaining(line)]);
 });
 
 /** Its streams stay open until they have been read. */
