@@ -25,7 +25,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
     name: "read-only-uninvited",
     source: "client-protocol 2.2",
     detectedBy: ["read-only"],
-    seed: 3,
+    seed: 1,
     mode: "read-only",
     mutate: readOnlyUnrequested,
   },
