@@ -4,6 +4,8 @@ import { text } from "node:stream/consumers";
 import { Secret } from "../../base/secret.ts";
 import { garbledInputError } from "./input-encoding.ts";
 
+type Input = Readable & { readonly isTTY?: boolean };
+
 /**
  * Reads a new password. On a terminal the user types it twice, without echo. From any other input, the first line is
  * used.
@@ -11,10 +13,20 @@ import { garbledInputError } from "./input-encoding.ts";
  * @returns the password, or undefined after Ctrl-C, at the end of the input, or if it is empty or the entries differ
  * @throws CliError if it is not UTF-8
  */
-export async function promptNewPassword(
-  input: Readable & { readonly isTTY?: boolean },
+export function promptNewPassword(
+  input: Input,
   prompt: string,
   write: (text: string) => void,
+): Promise<Secret | undefined> {
+  return promptPassword(input, prompt, write, 2);
+}
+
+/** Like {@link promptNewPassword}, but by default the user types the password once. */
+export async function promptPassword(
+  input: Input,
+  prompt: string,
+  write: (text: string) => void,
+  entries: 1 | 2 = 1,
 ): Promise<Secret | undefined> {
   if (input.isTTY !== true) {
     const [line = ""] = (await text(input)).split(/\r\n|\r|\n/, 1);
@@ -33,7 +45,7 @@ export async function promptNewPassword(
       reader.on("line", (line) => {
         write("\n");
         lines.push(line);
-        if (lines.length === 2 || line === "") resolve();
+        if (lines.length === entries || line === "") resolve();
         else write(`${prompt}, again: `);
       });
       reader.once("SIGINT", resolve).once("close", resolve);
@@ -44,7 +56,7 @@ export async function promptNewPassword(
   }
   const [first, second] = lines;
   if (first === undefined || first === "") return undefined;
-  if (first === second) return secretOf(first);
+  if (entries === 1 || first === second) return secretOf(first);
   if (second !== undefined) write("The passwords do not match.\n");
   return undefined;
 }
