@@ -10,6 +10,7 @@ export interface Expiry {
   readonly kind: "certificate" | "authority" | "revocation_list" | "client_certificate";
   /** The subject of a certificate, or the file of a revocation list. */
   readonly name: string;
+  readonly startMs: number;
   readonly endMs: number;
   /** The address of a client. */
   readonly address?: string | undefined;
@@ -23,6 +24,7 @@ export function certificateExpiries(chainPem = "", anchorPems: readonly string[]
   const expiry = (kind: Expiry["kind"], certificate: X509Certificate): Expiry => ({
     kind,
     name: (certificate.subject ?? "").split("\n").reverse().join(","),
+    startMs: Date.parse(certificate.validFrom),
     endMs: endOf(certificate),
   });
   // Validation ends at the first trusted certificate, so the dates of those above it do not count.
@@ -49,6 +51,9 @@ export function certificateExpiries(chainPem = "", anchorPems: readonly string[]
 /** The expiries of the revocation lists of one file. A list without a next update never expires. */
 export function listExpiries(file: string, pems: readonly string[]): Expiry[] {
   return pems
-    .map((pem): Expiry => ({ kind: "revocation_list", name: file, endMs: new RevocationList(pem).toMs }))
+    .map((pem) => new RevocationList(pem))
+    .map(
+      ({ fromMs, toMs }): Expiry => ({ kind: "revocation_list", name: file, startMs: fromMs, endMs: toMs }),
+    )
     .filter(({ endMs }) => Number.isFinite(endMs));
 }

@@ -27,6 +27,8 @@ export class TlsContext {
   #lastProblem: string | undefined;
   #cancelCheck: (() => void) | undefined;
   #isClosed = false;
+  /** Whether the files with `#fingerprint` were rejected. */
+  #isRejected = false;
 
   /** @throws Error that names the file or the key that cannot be used */
   static async load(options: TlsContextOptions): Promise<TlsContext> {
@@ -42,6 +44,11 @@ export class TlsContext {
 
   get current(): TlsMaterial {
     return this.#current;
+  }
+
+  /** Whether the files on the disk cannot be used, so that earlier ones are. */
+  get isStale(): boolean {
+    return this.#isRejected || this.#lastProblem !== undefined;
   }
 
   /** Reloads changed files until {@link close}. Files that cannot be used leave the current context in place. */
@@ -65,7 +72,11 @@ export class TlsContext {
     this.#lastProblem = undefined;
     if (files.fingerprint === this.#fingerprint) return;
     this.#fingerprint = files.fingerprint;
-    this.#current = await contextOf(files, this.#options);
+    this.#current = await contextOf(files, this.#options).catch((error) => {
+      this.#isRejected = true;
+      throw error;
+    });
+    this.#isRejected = false;
     log.info({}, `reloaded the files of ${prefix}*; new connections use them`);
     reloaded?.();
   }

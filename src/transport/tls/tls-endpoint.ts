@@ -90,6 +90,11 @@ export class TlsEndpoint implements TlsAcceptor {
     yield* this.#clientCertificates;
   }
 
+  /** The keys, such as `ssl.*`, whose changed files cannot be loaded. */
+  get failedReload(): string | undefined {
+    return this.#context.isStale ? `${this.#options.prefix}*` : undefined;
+  }
+
   accept(socket: Socket, observer: AcceptObserver): () => void {
     const handshake = this.#begin(socket, observer);
     const withoutTls = (rejection: Rejection, closingBytes?: AcceptObserver["closingBytes"]): void => {
@@ -196,12 +201,13 @@ export class TlsEndpoint implements TlsAcceptor {
     });
   }
 
-  #track(socket: TLSSocket, { valid_to, ext_key_usage }: PeerCertificate, name: string): void {
+  #track(socket: TLSSocket, { valid_from, valid_to, ext_key_usage }: PeerCertificate, name: string): void {
     const isMember = !this.#options.isClientPort && (ext_key_usage?.includes(SERVER_AUTH) ?? true);
     if (isMember || socket.destroyed) return;
     const expiry: Expiry = {
       kind: "client_certificate",
       name,
+      startMs: Date.parse(valid_from),
       endMs: Date.parse(valid_to),
       address: socket.remoteAddress,
     };
