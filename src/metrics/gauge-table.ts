@@ -111,6 +111,24 @@ export const RESOURCE_GAUGES = {
     fedBy: "transport",
     help: "Unix time at which the first certificate of a connected client expires (requires one)",
   },
+  certificate_warning_time: {
+    fedBy: "transport",
+    help: "Unix time from which the renewal of one of the server's certificates is overdue (requires TLS)",
+  },
+  authority_warning_time: {
+    fedBy: "transport",
+    help: "Unix time from which the renewal of a trusted CA is overdue (requires TLS)",
+  },
+  revocation_list_warning_time: {
+    fedBy: "transport",
+    help: "Unix time from which the renewal of a revocation list is overdue (requires one)",
+  },
+  client_certificate_warning_time: {
+    fedBy: "transport",
+    help: "Unix time from which the renewal of a connected client's certificate is overdue (requires one)",
+  },
+  tls_reload_failing: { fedBy: "transport", help: "1 while changed TLS files cannot be loaded, otherwise 0" },
+  fullest_quota_percent: { fedBy: "machine", help: "usage of the fullest quota in percent of its limit" },
   child_list_limit_percent: {
     fedBy: "machine",
     help: "size of the largest child list in percent of jute.maxbuffer, or 0 while all are below half of it",

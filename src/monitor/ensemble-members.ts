@@ -3,9 +3,9 @@ import { performance } from "../base/real-time.ts";
 import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
 import type { ConnectOptions } from "../client/options.ts";
 import { discoverAdmin } from "./admin-discovery.ts";
-import { ignoreFailure } from "./commands.ts";
 import {
   addressKey,
+  formerMembers,
   type LocatedMember,
   type OtherMembers,
   otherMembers,
@@ -31,18 +31,24 @@ export interface MemberSearch {
 
 /** All members of an ensemble, found from any of them. The servers that the user has named come first. */
 export class EnsembleMembers {
-  readonly named: readonly Member[];
+  readonly #named: readonly Member[];
   readonly #addresses: readonly ServerAddress[];
   readonly #search: MemberSearch;
   readonly #refresh = shared(REFRESH_MS, () => this.#find());
   #found: OtherMembers | undefined;
   #others: Member[] = [];
+  #former: readonly ServerAddress[] = [];
   #hasSearched = false;
 
   constructor(named: readonly MemberEndpoints[], search: MemberSearch) {
     this.#addresses = named;
     this.#search = search;
-    this.named = named.map((server) => this.#memberAt(server, search.admin === undefined));
+    this.#named = named.map((server) => this.#memberAt(server, search.admin === undefined));
+  }
+
+  /** The servers that the user has named, without any that {@link all} has found to be removed and stopped. */
+  get named(): readonly Member[] {
+    return this.#named.filter((_, at) => !this.#former.includes(this.#addresses[at]!));
   }
 
   /** The members besides the named ones, or undefined if no server has listed them. Call {@link all} first. */
@@ -74,10 +80,20 @@ export class EnsembleMembers {
     const { client, variables } = this.#search;
     const usesTls = client.tls !== undefined;
     const named = await this.#listings(this.#addresses);
-    const found = otherMembers(named, usesTls);
-    if (found !== undefined) return found;
+    const answering = named.filter(({ isSilent }) => !isSilent);
     const keys = this.#addresses.map(addressKey);
     const isNamed = (server: ServerAddress): boolean => keys.includes(addressKey(server));
+    const listed = answering.length < named.length ? (otherMembers(answering, usesTls)?.others ?? []) : [];
+    this.#former = formerMembers(
+      named,
+      await this.#listings(listed.filter((each) => !isNamed(each))),
+      usesTls,
+    );
+    const found = otherMembers(
+      named.filter(({ server }) => !this.#former.includes(server)),
+      usesTls,
+    );
+    if (found !== undefined) return found;
     const earlier =
       this.#found?.others ?? this.#addresses.flatMap((each) => rememberedMembers(each, variables));
     const candidates = new Map(
@@ -101,7 +117,10 @@ export class EnsembleMembers {
     return Promise.all(
       servers.map(async (server) => {
         const member = memberAt({ ...server, adminUrl: undefined }, client);
-        return { server, listing: await readListing(member, session).catch(ignoreFailure) };
+        return readListing(member, session).then(
+          (listing) => ({ server, listing }),
+          () => ({ server, listing: undefined, isSilent: true }),
+        );
       }),
     );
   }

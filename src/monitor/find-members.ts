@@ -17,6 +17,8 @@ export interface LocatedMember extends ServerAddress {
 export interface ServerListing {
   readonly server: ServerAddress;
   readonly listing: EnsembleListing | undefined;
+  /** The server could not be reached. */
+  readonly isSilent?: boolean;
 }
 
 /** The members of an ensemble besides those that the user has named. */
@@ -66,6 +68,32 @@ function parseListing(text: string): EnsembleListing | undefined {
 async function readConfig({ address }: Member, options: ConnectOptions): Promise<string> {
   return (await inSession(address, options, MONITOR_LIMITS.memberTimeoutMs, (client) => client.config()))
     .text;
+}
+
+/**
+ * The named servers that are no longer members, as an outdated connect string has them. A server that is silent may be
+ * a member under another name, so it counts only if every member has been identified without it.
+ *
+ * @param found further servers, which the named ones have listed
+ */
+export function formerMembers(
+  named: readonly ServerListing[],
+  found: readonly ServerListing[],
+  usesTls: boolean,
+): ServerAddress[] {
+  const all = [...named, ...found];
+  const [source, ...rest] = all.filter(({ listing }) => listing !== undefined);
+  const idsOf = ({ listing }: ServerListing): string => listing!.members.map(({ id }) => id).join();
+  if (!source?.listing?.members.length || rest.some((each) => idsOf(each) !== idsOf(source))) return [];
+  const members = source.listing.members.map((member) => {
+    const address = clientAddressOf(member, source.listing!, source.server, usesTls);
+    return [
+      ...named.filter(({ server }) => address !== undefined && isSameAddress(server, address)),
+      ...all.filter(({ listing }) => listing?.serverId === member.id),
+    ];
+  });
+  if (members.some((servers) => servers.length === 0)) return [];
+  return named.filter((each) => each.isSilent && !members.flat().includes(each)).map(({ server }) => server);
 }
 
 /** Derives the other members from what the named servers have reported. Undefined if none has reported anything. */

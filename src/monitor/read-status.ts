@@ -27,7 +27,7 @@ const USED = new RegExp(
   "^(znode_count|watch_count|ephemerals_count|approximate_data_size|num_alive_connections|outstanding_requests|" +
     "avg_latency|uptime|synced_followers|quorum_size|digest_mismatches_count|(open|max)_file_descriptor_count|" +
     "rule_count|set_aside_doubtful|connection_request_count|p99_propagation_latency|(cnt|p50|p95|p99)_(read|update)latency|" +
-    "(cnt|sum|avg|max)_(fsynctime|snapshottime|jvm_pause_time_ms))$",
+    "backup_last_success_time|\\w+_expiry_time|(cnt|sum|avg|max)_(fsynctime|snapshottime|jvm_pause_time_ms))$",
 );
 
 const SERVING_ROLES: readonly MemberRole[] = ["leader", "follower", "observer", "standalone", "read-only"];
@@ -43,7 +43,13 @@ export async function readByCommands(member: Member): Promise<Reading> {
   const version = typeof monitor.version === "string" ? monitor.version : undefined;
   const numbers = numbersOf(Object.entries(monitor));
   const safety = safetyIn(monitor);
-  if (stats === undefined) return { role: "looking", version, numbers, safety };
+  if (stats === undefined) {
+    // A server without a leader may report an empty tree, which would look like a loss of data.
+    const known = Object.entries(numbers).filter(
+      ([name]) => !/^(znode_count|ephemerals_count|approximate_data_size)$/.test(name),
+    );
+    return { role: "looking", version, numbers: Object.fromEntries(known), safety };
+  }
   const { server_state, last_processed_zxid, data_dir_size, log_dir_size } = stats.server_stats;
   return {
     role: roleOf(server_state),

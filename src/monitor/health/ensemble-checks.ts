@@ -18,7 +18,7 @@ import type { Alert, Check } from "./check.ts";
 import { voterCount, votingText } from "./membership-checks.ts";
 import { hasAdminServer } from "./read-server.ts";
 import { RESYNC, type ServerFacts } from "./server-checks.ts";
-import { FEATURES, TIMEOUTS } from "./shared-settings.ts";
+import { FEATURES, otherSharedSettings, TIMEOUTS } from "./shared-settings.ts";
 
 type Servers = readonly ServerFacts[];
 
@@ -277,6 +277,34 @@ export const ENSEMBLE_CHECKS: readonly Check<Servers>[] = [
           hasAdminServer(server) ? `${key}=${read(server.options)}` : undefined,
         ),
       ),
+  },
+  {
+    id: "settings-differ",
+    level: "warning",
+    when: "Menagerie servers of one version differ in any other option, apart from addresses, paths, logging and secrets.",
+    meaning: "Backups, limits or access then depend on which server leads, or on the server of a client.",
+    fix: "Use the same values on all members, for example with menagerie apply.",
+    title: "The servers have different settings",
+    alerts: [
+      {
+        ...settingsDiffer("SettingsDiffer", "other"),
+        summary: "The servers of {{ $labels.job }} have different settings, which menagerie doctor lists",
+      },
+    ],
+    find: (servers) => {
+      // Only Menagerie's AdminServer reports all options.
+      const reporting = servers.filter((server) => server.settings.has("backup.keep"));
+      const values = new Map(
+        reporting.map((server) => [server, otherSharedSettings((key) => server.settings.get(key)?.value)]),
+      );
+      // Versions differ in their options and defaults.
+      return [...new Set(reporting.map(({ version }) => version))].flatMap((version) => {
+        const group = reporting.filter((server) => server.version === version);
+        return [...values.get(group[0]!)!.keys()].flatMap((key) =>
+          differences(group, (server) => `${key}=${values.get(server)!.get(key)}`),
+        );
+      });
+    },
   },
   {
     id: "releases-differ",

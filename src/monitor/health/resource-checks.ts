@@ -1,11 +1,12 @@
 import { isNearlyFull } from "../../admin/insights.ts";
 import { WARNING_FULLNESS } from "../../core/memory/memory-guard.ts";
+import type { Expiry } from "../../transport/tls/expiries.ts";
 import type { MemberStatus } from "../types.ts";
 import type { Check } from "./check.ts";
 import { DAY_MS, mebibytes } from "./units.ts";
 
-/** How long before its expiry a certificate or revocation list is reported. */
-export const NOTICE_MS: number = 30 * DAY_MS;
+/** How long before its expiry a certificate or revocation list is reported, at the most. */
+const NOTICE_MS = 30 * DAY_MS;
 const DESCRIPTOR_SHARE = 0.85;
 /** A server reserves this many for itself. Under a low limit, it rejects clients before the share is reached. */
 const FREE_DESCRIPTORS_MIN = 128;
@@ -13,7 +14,20 @@ const CHILD_LIST_PERCENT = 80;
 const COUNTER_HIGH = 2_000_000_000;
 /** With the usual timeouts, clients give an attempt up after 1.5 to 10 s. */
 const CONNECTION_WAIT_MS = 2_000;
-const QUOTA_SHARE = 0.9;
+/** The usage above which a quota is reported. */
+export const QUOTA_PERCENT = 90;
+const QUOTA_SHARE = QUOTA_PERCENT / 100;
+
+/**
+ * When a renewal counts as overdue. Tools renew a certificate with a third of its lifetime left, and a list with as
+ * little as a sixth.
+ */
+export function warningTimeMs({ kind, startMs, endMs }: Pick<Expiry, "kind" | "startMs" | "endMs">): number {
+  const noticeSeconds = Math.floor(
+    Math.max(0, endMs - startMs) / (kind === "revocation_list" ? 8 : 4) / 1000,
+  );
+  return endMs - Math.min(NOTICE_MS, noticeSeconds * 1000);
+}
 
 /** One of the certificates or znodes whose worst value a gauge reports. */
 export interface Measurement {
@@ -41,7 +55,7 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
   {
     id: "certificate-expiring",
     level: "warning",
-    when: "A certificate in a key store expires within 30 days.",
+    when: "A certificate in a key store has less than 30 days and a quarter of its lifetime left.",
     meaning: "New connections will fail once it expires.",
     fix: "Renew it, for example with menagerie certs renew.",
     ...expiry("certificate_expiry_time", "CertificateExpiring", "expiring"),
@@ -49,9 +63,9 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
   {
     id: "authority-expiring",
     level: "warning",
-    when: "A trusted CA expires within 30 days, or has expired.",
+    when: "A trusted CA has less than 30 days and a quarter of its lifetime left, or has expired.",
     meaning: "Menagerie and Java go on trusting it, but other clients reject all its certificates.",
-    fix: "Add a new CA to all trust stores first, then issue new certificates from it, and remove the old CA.",
+    fix: "Run menagerie apply --replace-cas. Without init, first give all servers the new CA and its revocation list, then new certificates, and then remove the old CA.",
     ...expiry("authority_expiry_time", "AuthorityExpiring", "either"),
   },
   {
@@ -65,7 +79,7 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
   {
     id: "revocation-list-expiring",
     level: "warning",
-    when: "The next update of a revocation list is due within 30 days.",
+    when: "A revocation list has less than 30 days and an eighth of its lifetime left.",
     meaning: "After that date, every certificate of its CA is rejected.",
     fix: "Install a new list from the CA on every server.",
     ...expiry("revocation_list_expiry_time", "RevocationListExpiring", "expiring"),
@@ -73,10 +87,23 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
   {
     id: "client-certificate-expiring",
     level: "warning",
-    when: "The certificate of a connected client expires within 30 days, or has expired.",
+    when: "The certificate of a connected client has less than 30 days and a quarter of its lifetime left, or has expired.",
     meaning: "After that date the client cannot reconnect, so it loses its session with its connection.",
     fix: "Renew it, for example with menagerie certs renew, and reconnect the client. The server's log has its subject.",
     ...expiry("client_certificate_expiry_time", "ClientCertificateExpiring", "either"),
+  },
+  {
+    id: "tls-reload-failing",
+    level: "warning",
+    when: "A server cannot load its changed key store, trust store or revocation list.",
+    meaning:
+      "It uses the earlier files, so renewals and revocations have no effect. It would not start again.",
+    fix: "Do not restart it. Its log and menagerie check name the file. Replace that, for example with menagerie apply.",
+    alerts: [{ name: "TlsReloadFailing", expr: "tls_reload_failing > 0", for: "1m" }],
+    find: (facts) =>
+      measured(facts, "tls_reload_failing", "TLS").map(
+        ({ name, value }) => value > 0 && `The files of ${name} cannot be reloaded.`,
+      ),
   },
   {
     id: "backup-failing",
@@ -238,20 +265,31 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
         for: "5m",
         summary: "/{{ $labels.key }} uses more than 90 % of its quota",
       },
+      { name: "FullestQuotaAlmostUsed", expr: `fullest_quota_percent > ${QUOTA_PERCENT}`, for: "5m" },
     ],
-    find: ({ numbers }) =>
-      Object.keys(numbers).map((name) => {
-        const [, top, unit] = /^(.*)_quota_(count|bytes)_limit_per_namespace$/.exec(name) ?? [];
-        const limit = top === undefined ? 0 : numbers[name]!;
-        if (limit <= 0) return false;
-        const used = numbers[`${top}_quota_${unit}_usage_per_namespace`] ?? 0;
-        return (
-          used > QUOTA_SHARE * limit &&
-          `The quotas in /${top} have ${used} of ${limit} ${unit === "count" ? "znodes" : unit} in use.`
-        );
-      }),
+    find: (facts) => {
+      const quotas = measured(facts, "fullest_quota_percent", "a subtree");
+      if (quotas.length === 0) return summedQuotaProblems(facts);
+      return quotas.map(
+        ({ name, value }) => value > QUOTA_PERCENT && `The quota of ${name} is ${value} % used.`,
+      );
+    },
   },
 ];
+
+/** Apache ZooKeeper and earlier releases report only the sums for each top-level znode. */
+function summedQuotaProblems({ numbers }: ResourceFacts): (string | false)[] {
+  return Object.keys(numbers).map((name) => {
+    const [, top, unit] = /^(.*)_quota_(count|bytes)_limit_per_namespace$/.exec(name) ?? [];
+    const limit = top === undefined ? 0 : numbers[name]!;
+    if (limit <= 0) return false;
+    const used = numbers[`${top}_quota_${unit}_usage_per_namespace`] ?? 0;
+    return (
+      used > QUOTA_SHARE * limit &&
+      `The quotas in /${top} have ${used} of ${limit} ${unit === "count" ? "znodes" : unit} in use.`
+    );
+  });
+}
 
 function measured(
   { measurements, numbers }: ResourceFacts,
@@ -269,13 +307,20 @@ function expiry(
 ): Pick<Check<ResourceFacts>, "find" | "alerts"> {
   const noticeMs = stage === "expired" ? 0 : NOTICE_MS;
   const subject = `The ${gauge.replace("_expiry_time", "").replace("_", " ")}`;
+  // Earlier releases lack this gauge.
+  const warning = gauge.replace("_expiry_", "_warning_");
+  const unlessEarly = stage === "expired" ? "" : ` unless ${warning} > time()`;
   return {
     alerts: [
-      { name: alert, expr: `${gauge} - time() < ${noticeMs / 1000}${stage === "expiring" ? " >= 0" : ""}` },
+      {
+        name: alert,
+        expr: `${gauge} - time() < ${noticeMs / 1000}${stage === "expiring" ? " >= 0" : ""}${unlessEarly}`,
+      },
     ],
     find: (facts) =>
       measured(facts, gauge, subject).map(({ name, value }) => {
         const leftMs = value * 1000 - facts.time;
+        if (leftMs >= 0 && (facts.numbers[warning] ?? 0) * 1000 > facts.time) return false;
         if (leftMs >= noticeMs || (leftMs < 0 && stage === "expiring")) return false;
         return `${name} ${leftMs < 0 ? "expired" : "expires"} on ${new Date(value * 1000).toUTCString()}.`;
       }),

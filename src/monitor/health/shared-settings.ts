@@ -1,3 +1,5 @@
+import type { Option, OptionSection } from "../../config/option.ts";
+import { schema } from "../../config/schema.ts";
 import type { OptionValues } from "./option-values.ts";
 
 type Readers = Readonly<Record<string, (options: OptionValues) => number | boolean>>;
@@ -18,3 +20,45 @@ export const FEATURES: Readers = {
   enforceQuota: ({ tree }) => tree.enforcesQuota,
   skipACL: ({ auth }) => auth.skipsAcl,
 };
+
+/** These sections, types and keys describe one machine or its role. Every other option must agree, including new ones. */
+const OWN_SECTIONS = ["files", "joining", "log", "logThresholds", "observersPersist"];
+const OWN_KEYS = /(Port|Address|Host|Hosts|Urls)$|^(peerType|dynamicConfigFile|quorumListenOnAllIPs)$/;
+
+const SHARED_OPTIONS = Object.entries<OptionSection>(schema)
+  .flatMap(([section, options]) => (OWN_SECTIONS.includes(section) ? [] : Object.values(options)))
+  .filter(({ key, effect }) => effect.kind === "now" && !OWN_KEYS.test(key));
+
+/** Whether members may differ in this option. */
+export function isHostSpecific(key: string): boolean {
+  return Object.values<OptionSection>(schema)
+    .flatMap(Object.values)
+    .some((option) => option.key === key && !SHARED_OPTIONS.includes(option));
+}
+
+/**
+ * The other settings that all members should share, in a form that does not depend on their spelling. Files may be in
+ * different places, so a path only has to be set. Servers do not report secrets.
+ *
+ * @param textOf the value that a server reports
+ */
+export function otherSharedSettings(textOf: (key: string) => string | null | undefined): Map<string, string> {
+  const normalised = ({ key, type }: Option<unknown>): string => {
+    const text = textOf(key);
+    if (!text) return "(not set)";
+    if (type.name === "path") return "(a file)";
+    const parsed = type.parse(text, "property");
+    if (!parsed.ok || parsed.value instanceof RegExp) return text;
+    const { value } = parsed;
+    return Array.isArray(value)
+      ? value.toSorted().join()
+      : typeof value === "object"
+        ? JSON.stringify(value)
+        : String(value);
+  };
+  return new Map(
+    SHARED_OPTIONS.filter(({ key, type }) => !type.isSecret && !(key in TIMEOUTS || key in FEATURES)).map(
+      (option) => [option.key, normalised(option)],
+    ),
+  );
+}

@@ -1,4 +1,6 @@
+import { createHash } from "node:crypto";
 import type { Summary } from "../../base/summary.ts";
+import { MENAGERIE_VERSION } from "../../base/version.ts";
 import { parseMembershipText } from "../../core/quorum/membership-text.ts";
 import type { MetricFamily } from "../../metrics/metric-family.ts";
 import type { HealthReadings } from "../../metrics/prometheus/own-metrics.ts";
@@ -7,7 +9,8 @@ import { LIMIT_CHECKS, type LimitFacts } from "../../monitor/health/limit-checks
 import { MEMBERSHIP_CHECKS, votingText } from "../../monitor/health/membership-checks.ts";
 import { SECURITY_CHECKS } from "../../monitor/health/security-checks.ts";
 import { SETTING_CHECKS } from "../../monitor/health/setting-checks.ts";
-import { FEATURES, TIMEOUTS } from "../../monitor/health/shared-settings.ts";
+import { FEATURES, otherSharedSettings, TIMEOUTS } from "../../monitor/health/shared-settings.ts";
+import { settingsInEffect } from "../admin/settings-in-effect.ts";
 import type { ClientServices } from "../clients/client-services.ts";
 
 type Server = Pick<ClientServices, "config" | "view" | "machine">;
@@ -27,6 +30,7 @@ export function healthReadings(server: Server, families: readonly MetricFamily[]
   const settings = Object.entries({ timeouts: TIMEOUTS, features: FEATURES }).flatMap(([group, readers]) =>
     Object.entries(readers).map(([key, read]) => ({ group, key, value: String(read(config)) })),
   );
+  if (membership) settings.push({ group: "other", key: MENAGERIE_VERSION, value: settingsHash(server) });
   if (membership) settings.push({ group: "membership", key: "server.N", value: votingText(membership) });
   return {
     findings: findings
@@ -35,6 +39,17 @@ export function healthReadings(server: Server, families: readonly MetricFamily[]
     settings,
     lastZxid: machine().database.lastProcessedZxid,
   };
+}
+
+/** One series stands for some 200 options. */
+function settingsHash({ config, view }: Server): string {
+  const texts = new Map(
+    settingsInEffect(config, [], view.clientLimits()).map(({ key, value }) => [key, value]),
+  );
+  return createHash("sha256")
+    .update(JSON.stringify([...otherSharedSettings((key) => texts.get(key))]))
+    .digest("hex")
+    .slice(0, 12);
 }
 
 function limitFacts({ config, machine }: Server, families: readonly MetricFamily[]): LimitFacts {

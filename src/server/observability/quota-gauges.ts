@@ -15,6 +15,35 @@ export function quotaGauges(tree: () => DataTree): Readonly<Record<GaugeSetName,
   };
 }
 
+/** One limit of a quota, and how much of it is used. */
+export interface QuotaUsage {
+  readonly path: string;
+  readonly unit: "znodes" | "bytes";
+  readonly used: number;
+  readonly limit: number;
+}
+
+/** Every limit by itself, because a sum would hide a full quota beside an empty one. */
+export function quotaUsages(tree: DataTree): QuotaUsage[] {
+  return [...tree.quota.prefixes].flatMap((path) => {
+    const [limits, stats] = [
+      numbersAt(tree, path, "zookeeper_limits"),
+      numbersAt(tree, path, "zookeeper_stats"),
+    ];
+    if (limits === undefined || stats === undefined) return [];
+    const usages: QuotaUsage[] = [
+      { path, unit: "znodes", used: stats.count, limit: countLimit(limits) },
+      { path, unit: "bytes", used: stats.bytes, limit: bytesLimit(limits) },
+    ];
+    return usages.filter(({ limit }) => limit > 0);
+  });
+}
+
+function numbersAt(tree: DataTree, prefix: string, znode: string): QuotaNumbers | undefined {
+  const node = tree.lookup(`${QUOTA_PATH}${prefix}/${znode}`);
+  return node < 0 ? undefined : parseQuota(tree.data(node));
+}
+
 /** Returns the hard limit if there is one, otherwise the soft limit, or -1 if neither is set. */
 const countLimit = (limits: QuotaNumbers): number =>
   limits.countHardLimit > -1 ? limits.countHardLimit : limits.count;
@@ -28,8 +57,7 @@ function perNamespace(
 ): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
   for (const prefix of tree.quota.prefixes) {
-    const node = tree.lookup(`${QUOTA_PATH}${prefix}/${znode}`);
-    const numbers = node < 0 ? undefined : parseQuota(tree.data(node));
+    const numbers = numbersAt(tree, prefix, znode);
     const value = numbers === undefined ? -1 : numberOf(numbers);
     const namespace = namespaceOf(prefix);
     if (value > -1 && namespace !== "") sums.set(namespace, (sums.get(namespace) ?? 0) + value);

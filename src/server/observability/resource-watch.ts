@@ -3,18 +3,24 @@ import { isNearlyFull } from "../../admin/insights.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { NodeRef } from "../../core/tree/tree-types.ts";
 import { type Finding, runChecks } from "../../monitor/health/check.ts";
-import { type Measurement, NOTICE_MS, RESOURCE_CHECKS } from "../../monitor/health/resource-checks.ts";
+import {
+  type Measurement,
+  QUOTA_PERCENT,
+  RESOURCE_CHECKS,
+  warningTimeMs,
+} from "../../monitor/health/resource-checks.ts";
 import { DAY_MS, HOUR_MS } from "../../monitor/health/units.ts";
 import type { Expiry } from "../../transport/tls/expiries.ts";
 import type { ServerContext } from "../server-context.ts";
 import { repeat } from "../timers.ts";
+import { type QuotaUsage, quotaUsages } from "./quota-gauges.ts";
 
 const INTERVAL_MS = 5000;
 /** The disk watch and the memory guard log these conditions as they arise. */
 const LOGGED_ELSEWHERE = ["server-disk-nearly-full", "tree-memory-low"];
 /** Counting file descriptors blocks in proportion to their number, so many are counted only near the limit. */
 const CHEAP_DESCRIPTORS_MAX = 1000;
-const GAUGES_READ = /^(backup_|quota_|tree_memory_|container_backlog|memory_shortage|recent_connection_wait)/;
+const GAUGES_READ = /^(backup_|tree_memory_|container_backlog|memory_shortage|recent_connection_wait)/;
 
 const EXPIRY_SUBJECTS: Readonly<Record<Expiry["kind"], string>> = {
   certificate: "The certificate of",
@@ -52,6 +58,13 @@ export class ResourceWatch {
       authority_expiry_time: () => this.#firstExpiry("authority"),
       revocation_list_expiry_time: () => this.#firstExpiry("revocation_list"),
       client_certificate_expiry_time: () => this.#firstExpiry("client_certificate"),
+      certificate_warning_time: () => this.#firstExpiry("certificate", warningTimeMs),
+      authority_warning_time: () => this.#firstExpiry("authority", warningTimeMs),
+      revocation_list_warning_time: () => this.#firstExpiry("revocation_list", warningTimeMs),
+      client_certificate_warning_time: () => this.#firstExpiry("client_certificate", warningTimeMs),
+      tls_reload_failing: () => Number(this.#failedReloads().length > 0),
+      fullest_quota_percent: () =>
+        quotaUsages(machine().database.tree).reduce((most, each) => Math.max(most, percentOf(each)), 0),
       child_list_limit_percent: () => Math.max(0, ...this.#childLists().map(([, percent]) => percent)),
       high_sequence_counter: () => machine().database.tree.highSequenceCounter,
       container_backlog: () => machine().containerBacklog,
@@ -99,7 +112,11 @@ export class ResourceWatch {
       time,
       numbers: { ...metrics.registry.gaugeValues(GAUGES_READ), ...this.#descriptors() },
       disk: full && { freeBytes: full.free_bytes, totalBytes: full.total_bytes },
-      measurements: { ...this.#expiring(time, reader), ...this.#znodes(reader) },
+      measurements: {
+        ...this.#expiring(time, reader),
+        ...this.#znodes(reader),
+        tls_reload_failing: this.#failedReloads(),
+      },
     });
   }
 
@@ -114,12 +131,21 @@ export class ResourceWatch {
   #znodes(reader: Reader): Record<string, Measurement[]> {
     const { machine, publicPath } = this.#context;
     const { tree } = machine().database;
-    const named = ([node, value]: [NodeRef, number]): Measurement => {
-      const path = tree.pathOf(node);
+    const nameOf = (path: string): string => {
       const visible = reader === "log" ? path : publicPath(path);
-      return { name: visible === path ? path : `a znode below ${visible}`, value };
+      return visible === path ? path : `a znode below ${visible}`;
     };
+    const named = ([node, value]: [NodeRef, number]): Measurement => ({
+      name: nameOf(tree.pathOf(node)),
+      value,
+    });
     return {
+      fullest_quota_percent: quotaUsages(tree)
+        .filter((each) => percentOf(each) > QUOTA_PERCENT)
+        .map((each) => ({
+          name: `${nameOf(each.path)} (${each.used} of ${each.limit} ${each.unit})`,
+          value: percentOf(each),
+        })),
       child_list_limit_percent: this.#childLists().map(named),
       high_sequence_counter: tree.highCounters().map(named),
     };
@@ -135,7 +161,7 @@ export class ResourceWatch {
 
   #expiring(nowMs: number, reader: Reader): Record<string, Measurement[]> {
     const byGauge: Record<string, Measurement[]> = {};
-    const soon = this.#expiries().filter(({ endMs }) => endMs < nowMs + NOTICE_MS);
+    const soon = this.#expiries().filter((each) => warningTimeMs(each) < nowMs);
     // Many connections can share one certificate.
     const distinct = new Map(soon.map((each) => [`${each.kind} ${each.endMs} ${each.name}`, each]));
     for (const { kind, name, address, endMs } of [...distinct.values()].sort((a, b) => a.endMs - b.endMs)) {
@@ -148,13 +174,24 @@ export class ResourceWatch {
     return byGauge;
   }
 
-  #firstExpiry(wanted: Expiry["kind"]): number | null {
+  #firstExpiry(wanted: Expiry["kind"], timeOf = ({ endMs }: Expiry): number => endMs): number | null {
     let firstMs = Number.POSITIVE_INFINITY;
-    for (const { kind, endMs } of this.#expiries()) if (kind === wanted && endMs < firstMs) firstMs = endMs;
+    for (const each of this.#expiries())
+      if (each.kind === wanted && timeOf(each) < firstMs) firstMs = timeOf(each);
     return Number.isFinite(firstMs) ? firstMs / 1000 : null;
+  }
+
+  #failedReloads(): Measurement[] {
+    return [...(this.#context.ports.tlsEndpoints ?? [])].flatMap(({ failedReload: name }) =>
+      name === undefined ? [] : { name, value: 1 },
+    );
   }
 
   #expiries(): Expiry[] {
     return [...(this.#context.ports.tlsEndpoints ?? [])].flatMap((endpoint) => [...endpoint.expiries()]);
   }
+}
+
+function percentOf({ used, limit }: QuotaUsage): number {
+  return Math.ceil((100 * used) / limit);
 }

@@ -292,10 +292,12 @@ it("alerts fire for edited metrics of a real server", async () => {
   const soon = Date.now() / 1000 + 29 * 86_400;
   const stages: Record<string, Record<string, number>>[] = [
     {
-      CertificateExpiring: { certificate_expiry_time: soon },
-      AuthorityExpiring: { authority_expiry_time: soon },
-      RevocationListExpiring: { revocation_list_expiry_time: soon },
-      ClientCertificateExpiring: { client_certificate_expiry_time: soon },
+      CertificateExpiring: { certificate_expiry_time: soon, certificate_warning_time: 1 },
+      AuthorityExpiring: { authority_expiry_time: soon, authority_warning_time: 1 },
+      RevocationListExpiring: { revocation_list_expiry_time: soon, revocation_list_warning_time: 1 },
+      ClientCertificateExpiring: { client_certificate_expiry_time: soon, client_certificate_warning_time: 1 },
+      TlsReloadFailing: { tls_reload_failing: 1 },
+      FullestQuotaAlmostUsed: { fullest_quota_percent: 91 },
       ProcessMemoryLow: { memory_shortage: 1 },
       ConnectionsWaiting: { recent_connection_wait_ms: 2001 },
       ChildListNearLimit: { child_list_limit_percent: 81 },
@@ -358,6 +360,7 @@ it("alerts fire for members that differ, in the edited metrics of a real ensembl
       StandaloneAmongMembers: [[2, 'role="follower"', 'role="standalone"']],
       MembershipsDiffer: [[0, "participant 3", "observer 3"]],
       TimeoutsDiffer: [[0, 'key="tickTime",value="', "$&1"]],
+      SettingsDiffer: [[0, /group="other".*value="/, "$&1"]],
       FeaturesDiffer: [[0, 'key="jute.maxbuffer",value="', "$&1"]],
       RulesNotEnforced: [
         [0, /^rule_count .*\n/m, ""],

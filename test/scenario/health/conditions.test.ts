@@ -130,3 +130,18 @@ it("the probes of the dashboard and the commands are not failing requests", asyn
     await runMenagerie(`${line} --server ${address}`.split(" "));
   expect((await dashboard.call("traffic")).error_paths).toEqual([]);
 });
+
+it("the dashboard's probes are not among the top paths, but a client's are", async () => {
+  const { address, dashboard } = await start({});
+  await dashboard.call("stats", { paths: ["/brokers"] });
+  await runMenagerie(["stat", "/app", "--server", address]);
+  expect((await dashboard.call("traffic")).paths.map(({ path }) => path)).toEqual(["/app"]);
+});
+
+it("settings that differ only in their spelling or in a path are no finding", async () => {
+  const servers = [
+    await withAdmin({ "backup.interval": "60m", "backup.passwordFile": "/a", snapCount: "100000" }),
+    await withAdmin({ "backup.passwordFile": "/b" }),
+  ];
+  expect(idsOf(await examine(servers))).not.toContain("settings-differ");
+});

@@ -218,6 +218,8 @@ const REAL: Faults = {
     examine([leaderOf(healthy), at((await single({ tickTime: "1000" })).port)]),
   "features-differ standalone-among-members": async () =>
     examine([await withAdmin(), await withAdmin({ "jute.maxbuffer": "4000000" })]),
+  "settings-differ standalone-among-members": async () =>
+    examine([await withAdmin(), await withAdmin({ "backup.passwordFile": "/etc/zookeeper/key" })]),
   "roles-changing server-unreachable": () => during({}, (server) => server.close()),
   "host-near-connection-limit": () =>
     during({ maxClientCnxns: "20" }, (server) => Promise.all(range(1, 17).map(() => server.connect()))),

@@ -86,20 +86,21 @@ const creating =
 /** By the ids of the conditions that each one causes. */
 const FAULTS: Record<string, Fault> = {
   "certificate-expiring authority-expiring revocation-list-expiring": replaced("CN=soon expires on", {
-    key: ca.issue("soon", validDays(-1, 29)),
+    key: ca.issue("soon", validDays(-336, 29)),
     trust: ca.pem + new TestCa("Old", 29).pem,
-    crl: ca.revocationList([], validDays(-1, 29)),
+    crl: ca.revocationList([], validDays(-336, 29)),
   }),
   "certificate-expired revocation-list-expired": replaced("CN=past expired on", {
     key: ca.issue("past", validDays(-3, -1)),
     crl: ca.revocationList([], validDays(-3, -1)),
   }),
+  "tls-reload-failing": replaced("cannot be reloaded", { key: FILES.key.slice(0, 300) }),
   "client-certificate-expiring": {
     text: "the client at 127.0.0.1 expires",
     logged: "the client CN=billing at 127.0.0.1 expires",
     settings: withTls,
     async provoke({ securePort }) {
-      const pem = ca.issue("billing", validDays(-1, 29));
+      const pem = ca.issue("billing", validDays(-336, 29));
       const client = await connect(`127.0.0.1:${securePort}`, { tls: { ca: ca.pem, cert: pem, key: pem } });
       return () => client.close();
     },
@@ -151,10 +152,13 @@ const FAULTS: Record<string, Fault> = {
   "quota-nearly-used": {
     text: "95 of 100 bytes",
     async provoke({ zk }) {
-      await zk.create("/app", { data: "x".repeat(95) });
-      await zk.createAll("/zookeeper/quota/app/zookeeper_limits", { data: "count=-1,bytes=100" });
-      await zk.create("/zookeeper/quota/app/zookeeper_stats", { data: "count=0,bytes=0" });
-      return () => zk.set("/app", "");
+      // The sum of both quotas is less than half used.
+      for (const [path, data] of Object.entries({ "/app/full": "x".repeat(95), "/app/empty": "" })) {
+        await zk.createAll(path, { data });
+        await zk.createAll(`/zookeeper/quota${path}/zookeeper_limits`, { data: "count=-1,bytes=100" });
+        await zk.create(`/zookeeper/quota${path}/zookeeper_stats`, { data: "count=0,bytes=0" });
+      }
+      return () => zk.set("/app/full", "");
     },
   },
   "process-memory-low": {

@@ -18,7 +18,7 @@ export class TestCa {
   readonly #issuer: Required<Issuer>;
 
   constructor(name = "Test Authority", days = 365) {
-    this.#issuer = make({ name, use: "authority", hosts: [], ...validDays(-30, days) });
+    this.#issuer = make({ name, use: "authority", hosts: [], ...validDays(-365, days) });
   }
 
   /** The CA's certificate, as a trust store. */

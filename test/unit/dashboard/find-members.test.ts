@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { listedMembers } from "../../../src/admin/listed-members.ts";
 import { parseConnectString } from "../../../src/client/index.ts";
-import { otherMembers } from "../../../src/monitor/find-members.ts";
+import { formerMembers, otherMembers } from "../../../src/monitor/find-members.ts";
 import { membershipIn } from "../../../src/monitor/server-state.ts";
 
 function found(address: string, serverId: number | undefined, lines: readonly string[], usesTls = false) {
@@ -34,4 +34,17 @@ test("an address that could lead to another server is not used", () => {
   expect(found("a:11", 1, LOCAL), "another machine").toEqual([2]);
   expect(found("a:11", 1, ["a:1:2", "a:3:4"]), "a shared host").toEqual([2]);
   expect(found("10.0.0.1:11", undefined, ["a:1:2;11", "b:1:2;11"]), "an unknown id").toEqual([1, 2]);
+});
+
+test("a silent server counts as removed only if every member is known without it", () => {
+  const members = listedMembers(membershipIn("server.1=a:1:2;11\nserver.2=b:1:2;11")!.servers);
+  const answering = (host: string, serverId: number) => ({
+    server: { host, port: 11 },
+    listing: { serverId, members },
+  });
+  const silent = (host: string) => ({ server: { host, port: 11 }, listing: undefined, isSilent: true });
+  const [a, old] = [answering("a", 1), silent("old")];
+  expect(formerMembers([a, old], [answering("b", 2)], false)).toEqual([old.server]);
+  expect(formerMembers([a, silent("b"), old], [], false)).toEqual([old.server]);
+  expect(formerMembers([a, silent("alias-of-b")], [silent("b")], false)).toEqual([]);
 });

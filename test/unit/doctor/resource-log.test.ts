@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { runChecks } from "../../../src/monitor/health/check.ts";
+import { RESOURCE_CHECKS } from "../../../src/monitor/health/resource-checks.ts";
 import { DAY_MS, HOUR_MS } from "../../../src/monitor/health/units.ts";
 import { ResourceWatch } from "../../../src/server/observability/resource-watch.ts";
 import type { Expiry } from "../../../src/transport/tls/expiries.ts";
@@ -6,6 +8,7 @@ import type { Expiry } from "../../../src/transport/tls/expiries.ts";
 function watched() {
   const expiries: Expiry[] = [];
   const descriptors = { open: 10, max: 1000 };
+  const gauges: Record<string, () => number | null> = {};
   const lines: string[] = [];
   const record = (_: object, line: string) => lines.push(line);
   let nowMs = 0;
@@ -17,8 +20,12 @@ function watched() {
   new ResourceWatch({
     config: { requests: { juteMaxBufferBytes: 1 } },
     gateway: { size: 0 },
-    machine: () => ({ database: { tree: { largestChildLists: () => [], highCounters: () => [] } } }),
-    metrics: { registry: { registerGauges() {}, gaugeValues: () => ({}) } },
+    machine: () => ({
+      database: { tree: { quota: { prefixes: [] }, largestChildLists: () => [], highCounters: () => [] } },
+    }),
+    metrics: {
+      registry: { registerGauges: (more: object) => Object.assign(gauges, more), gaugeValues: () => ({}) },
+    },
     ports: {
       clock: { now: () => ({ wallMs: nowMs, elapsedMs: nowMs }) },
       timer: { after },
@@ -32,12 +39,13 @@ function watched() {
     tick();
     return lines.splice(0).join("\n");
   };
-  return { expiries, descriptors, loggedAfter };
+  return { expiries, descriptors, gauges, loggedAfter };
 }
 
 test("a further expiring certificate is logged within an hour, and a known one daily", () => {
   const { expiries, loggedAfter } = watched();
-  const add = (name: string) => expiries.push({ kind: "client_certificate", name, endMs: 20 * DAY_MS });
+  const add = (name: string) =>
+    expiries.push({ kind: "client_certificate", name, startMs: -345 * DAY_MS, endMs: 20 * DAY_MS });
   add("CN=first");
   expect(loggedAfter(5000)).toContain("CN=first");
   add("CN=second");
@@ -53,4 +61,33 @@ test("a shortage of file descriptors and its end are logged", () => {
   expect(loggedAfter(5000)).toContain("851 of 1000 file descriptors");
   descriptors.open = 850;
   expect(loggedAfter(5000)).toContain("descriptors-nearly-used has cleared");
+});
+
+test("each expiry gauge reports the earliest of its kind", () => {
+  const { expiries, gauges } = watched();
+  const kinds = ["certificate", "authority", "revocation_list", "client_certificate"] as const;
+  const read = () => kinds.map((kind) => gauges[`${kind}_expiry_time`]!());
+  expect(read()).toEqual([null, null, null, null]);
+  for (const [at, kind] of kinds.entries())
+    for (const seconds of [300, 100, 200])
+      expiries.push({ kind, name: "", startMs: 0, endMs: (seconds + at) * 1000 });
+  expect(read()).toEqual([100, 101, 102, 103]);
+});
+
+test.each([
+  ["certificate", 28 * DAY_MS, 7 * DAY_MS],
+  ["certificate", 365 * DAY_MS, 30 * DAY_MS],
+  ["revocation_list", 72 * HOUR_MS, 9 * HOUR_MS],
+] as const)("a %s that lasts %i ms is reported only for its last %i ms", (kind, endMs, noticeMs) => {
+  const { expiries, gauges, loggedAfter } = watched();
+  expiries.push({ kind, name: "CN=short", startMs: 0, endMs });
+  const numbers = Object.fromEntries(
+    [`${kind}_expiry_time`, `${kind}_warning_time`].map((name) => [name, gauges[name]!()!]),
+  );
+  const fromGauges = (time: number) => runChecks(RESOURCE_CHECKS, { numbers, time }).length;
+  expect([loggedAfter(endMs - noticeMs - 1), fromGauges(endMs - noticeMs - 1)]).toEqual(["", 0]);
+  expect([loggedAfter(2), fromGauges(endMs - noticeMs + 1)]).toEqual([
+    expect.stringContaining("CN=short"),
+    1,
+  ]);
 });

@@ -80,6 +80,7 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
       ...gaps.filter((each) => !each.endsWith(NAME_ALL)).map((each) => `Not examined: ${each}`),
       ...summaryOf(all, others),
       ...(gap === undefined ? [] : [gap]),
+      ...(findings.length === 0 ? [] : ["menagerie doctor explains each finding, and what to do."]),
     ];
     printResult(invocation, json, lines.map(printable));
     return isHealthy ? CliExit.ok : CliExit.failed;
@@ -98,16 +99,10 @@ function verdictOf(findings: readonly HealthFinding[], isComplete: boolean): str
 }
 
 /** Scripts search the output for the role of the one server that they have named, so a warning must not name a role. */
-function findingLine({ id, level, title, advice }: HealthFinding, isProbe: boolean): string {
-  const forms = [
-    `${title}. ${advice}`,
-    `${title}. See menagerie doctor.`,
-    `Warning ${id}: see menagerie doctor.`,
-  ];
-  return (
-    forms.find((text) => !isProbe || level === "bad" || !/leader|follower|observer|standalone/i.test(text)) ??
-    forms[1]!
-  );
+function findingLine({ id, level, title }: HealthFinding, isProbe: boolean): string {
+  const namesRole = (text = ""): boolean => /leader|follower|observer|standalone/i.test(text);
+  const isHidden = isProbe && level !== "bad" && namesRole(title) && !namesRole(id);
+  return `${level === "bad" ? "Error" : "Warning"}: ${isHidden ? id : title}.`;
 }
 
 function tableOf(members: readonly MemberStatus[]): string[] {

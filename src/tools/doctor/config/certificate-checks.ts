@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { certificateMatchesHost } from "../../../base/certificate-hosts.ts";
 import type { Check } from "../../../monitor/health/check.ts";
 import { condition } from "../../../monitor/health/conditions.ts";
-import { NOTICE_MS } from "../../../monitor/health/resource-checks.ts";
+import { warningTimeMs } from "../../../monitor/health/resource-checks.ts";
 import {
   isKeyTooSmall,
   keyWeakness,
@@ -23,7 +23,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
   {
     ...condition("certificate-expiring"),
     find: ({ chain, nowMs }) =>
-      chain.map((each) => endOf(each) >= nowMs && endOf(each) < nowMs + NOTICE_MS && endText(each)),
+      chain.map((each) => endOf(each) >= nowMs && isOverdue(each, nowMs) && endText(each)),
   },
   {
     id: "certificate-not-yet-valid",
@@ -42,7 +42,7 @@ export const CERTIFICATE_CHECKS: readonly Check<CertificateFacts>[] = [
     ...condition("authority-expiring"),
     find: (facts) => {
       const issuers = trustedIssuers(facts);
-      return issuers.every((each) => endOf(each) < facts.nowMs + NOTICE_MS) && issuers.map(endText);
+      return issuers.every((each) => isOverdue(each, facts.nowMs)) && issuers.map(endText);
     },
   },
   {
@@ -151,4 +151,14 @@ export function constrainedCas({ chain, trustedCas, allowsWeakCertificates, nowM
       other.publicKey.equals(each.publicKey) && Date.parse(other.validTo) >= nowMs;
     return trustedCas.some(isUsable) ? [] : [`${start}, and expired on ${each.validTo}.`];
   });
+}
+
+function isOverdue(certificate: X509Certificate, nowMs: number): boolean {
+  return (
+    warningTimeMs({
+      kind: "certificate",
+      startMs: Date.parse(certificate.validFrom),
+      endMs: endOf(certificate),
+    }) < nowMs
+  );
 }
