@@ -56,7 +56,7 @@ export function App() {
           {PAGES.map(({ name, title }) => (
             <a key={name} href={hrefOf(name)} aria-current={name === page?.name ? "page" : undefined}>
               <Icon name={name} />
-              {title}
+              <span>{title}</span>
             </a>
           ))}
         </nav>

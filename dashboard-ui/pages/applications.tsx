@@ -6,6 +6,8 @@ import { findApplications } from "../viewers/applications.ts";
 
 /** A root with more children is not listed. Only the usual chroots are tried there. */
 const LISTED_MAX = 5_000;
+/** A search takes up to 200 reads, which would dominate the request rate of a quiet ensemble. */
+const POLL_MS = 300_000;
 
 async function load() {
   const stats = (paths: string[]) => call("stats", { paths });
@@ -16,7 +18,7 @@ async function load() {
 
 /** The applications that the tree shows, with links to their views. */
 export function Applications() {
-  const { value: applications = [] } = usePoll(load, 15_000);
+  const { value: applications = [] } = usePoll(load, POLL_MS);
   if (applications.length === 0) return null;
   return (
     <section class="applications" aria-label="Applications">

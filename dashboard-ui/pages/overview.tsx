@@ -6,7 +6,17 @@ import { Empty, Loaded, Loading } from "../components/states.tsx";
 import { ensemble } from "../state/health.ts";
 import { hrefOf } from "../state/route.ts";
 import { about, mayWrite } from "../state/visitor.ts";
-import { bytes, count, DASH, duration, millis, plural, product, timeOfDay } from "../values/format.ts";
+import {
+  bytes,
+  count,
+  DASH,
+  dateAndTime,
+  duration,
+  millis,
+  plural,
+  product,
+  timeOfDay,
+} from "../values/format.ts";
 import { Applications } from "./applications.tsx";
 import { TransferDialog } from "./dialogs/transfer.tsx";
 import { Timeline } from "./timeline.tsx";
@@ -33,6 +43,7 @@ export function OverviewPage() {
           <>
             <Verdict overview={overview} isOld={polled.failure !== undefined} />
             {polled.failure === undefined && <Totals members={overview.members} />}
+            {polled.failure === undefined && <Upkeep overview={overview} />}
             <div class="members">
               {overview.members.map((member) => (
                 <MemberCard
@@ -144,6 +155,44 @@ function Totals({ members }: { members: readonly MemberStatus[] }) {
         Connections: sum("num_alive_connections"),
         Ephemerals: count(tree.ephemerals_count),
         Watches: sum("watch_count"),
+      }}
+    />
+  );
+}
+
+const EXPIRIES = {
+  certificate_expiry_time: "server certificate",
+  authority_expiry_time: "CA",
+  revocation_list_expiry_time: "revocation list",
+  client_certificate_expiry_time: "client certificate",
+};
+
+/** The last scheduled backup and the next expiry, as far as the servers have either. */
+function Upkeep({ overview: { members, time } }: { overview: Overview }) {
+  const timesOf = (gauge: string): number[] =>
+    members.flatMap(({ numbers }) => numbers[gauge] ?? []).map((seconds) => seconds * 1000);
+  const backups = timesOf("backup_last_success_time");
+  const lastBackup = Math.max(0, ...backups);
+  const [next] = Object.entries(EXPIRIES)
+    .flatMap(([gauge, what]) => timesOf(gauge).map((at) => ({ what, at })))
+    .sort((a, b) => a.at - b.at);
+  if (backups.length === 0 && next === undefined) return null;
+  const relative = (at: number) => (
+    <span title={dateAndTime(at)}>
+      {at > time ? `in ${duration(at - time)}` : `${duration(time - at)} ago`}
+    </span>
+  );
+  return (
+    <Facts
+      look="figures"
+      facts={{
+        "Last backup":
+          lastBackup > 0
+            ? relative(Math.min(lastBackup, time))
+            : backups.length > 0
+              ? "None yet"
+              : "Not scheduled",
+        ...(next && { [`Next expiry: ${next.what}`]: relative(next.at) }),
       }}
     />
   );

@@ -154,3 +154,6 @@ export function totalOf(rows: Iterable<TrafficUsage>): TrafficUsage {
   for (const row of rows) for (const measure of TRAFFIC_MEASURES) total[measure] += row[measure];
   return total;
 }
+
+/** The name of the dashboard's sessions, whose probes are left out of the top lists. */
+export const DASHBOARD_CLIENT_NAME = "menagerie dashboard";

@@ -59,6 +59,7 @@ export function ZnodeView({ path, listing }: { path: string; listing: Listing | 
     );
   const isOwn = mayWrite.value && !/^\/(zookeeper(\/.*)?)?$/.test(path);
   const isLasting = polled.value?.stat.owner === null;
+  const [showsMore, setShowsMore] = useState(false);
   const request = shownRequest(path);
   const decoded = decodedName(nameOf(path));
   return (
@@ -68,17 +69,25 @@ export function ZnodeView({ path, listing }: { path: string; listing: Listing | 
         <div class="actions">
           {/* A visitor sees the main actions too. They lead to the sign-in. */}
           {opener("New child", "create", isWritable.value && isLasting)}
-          {opener("Copy to…", "copy", isOwn && isLasting)}
-          {opener("Move to…", "move", isOwn && isLasting)}
-          {opener("Set quota", "quota", isOwn && quota === null)}
-          {opener("Import", "import")}
-          {opener("Export", "export", true)}
           {polled.failure?.code === "NONODE" && (
             <RestoreButton label="Restore deleted znode" path={path} scope="subtree" />
           )}
           <button type="button" onClick={() => (location.hash = hrefAt(path, "now"))}>
             History
           </button>
+          <button
+            type="button"
+            class="more"
+            aria-expanded={showsMore}
+            onClick={() => setShowsMore(!showsMore)}
+          >
+            More
+          </button>
+          {opener("Copy to…", "copy", isOwn && isLasting)}
+          {opener("Move to…", "move", isOwn && isLasting)}
+          {opener("Set quota", "quota", isOwn && quota === null)}
+          {opener("Import", "import")}
+          {opener("Export", "export", true)}
           {opener("Delete", "delete", isOwn)}
         </div>
       </div>

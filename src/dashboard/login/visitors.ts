@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { DASHBOARD_CLIENT_NAME } from "../../admin/top-traffic.ts";
 import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { type Client, type ConnectOptions, DeadlineError } from "../../client/index.ts";
 import { CallRejectedError } from "../failure.ts";
@@ -8,6 +9,7 @@ import type { Caller } from "../site.ts";
 
 /** How all clients of the dashboard connect. Somebody is waiting, so they retry quickly. */
 export const CLIENT_OPTIONS: ConnectOptions = {
+  name: DASHBOARD_CLIENT_NAME,
   readOnly: "allowed",
   requestDeadlineMs: 20_000,
   replyBytesMax: 64 * 1024 * 1024,

@@ -1,5 +1,6 @@
 import {
   type ClientLabel,
+  DASHBOARD_CLIENT_NAME,
   mergedTraffic,
   sumBy,
   type TopTraffic,
@@ -72,7 +73,7 @@ export class TrafficMeter implements UsageObserver {
 
   served(request: Request, connection: Connection, bytes: number, cost: number, nowMs: number): void {
     const weight = this.#sampler.weightOf(cost, nowMs);
-    if (weight > 0) {
+    if (weight > 0 && !isProbe(request, connection)) {
       const usage = { requests: weight, bytes: weight * bytes, time_ms: (weight * cost) / 1000 };
       this.#count(request, connection, usage, this.#slots.at(nowMs));
     }
@@ -198,6 +199,14 @@ export class TrafficMeter implements UsageObserver {
     let cancel = timer.after(this.#pathOptions.initialDelayMs, report);
     return () => cancel();
   }
+}
+
+/** Any client can take the dashboard's name, so this covers no write, no read of data and no listing but that of `/`. */
+function isProbe(request: Request, { clientName }: Connection): boolean {
+  if (clientName !== DASHBOARD_CLIENT_NAME) return false;
+  const { type } = request.operation;
+  if (type === OpCode.getChildren || type === OpCode.getChildren2) return pathLabel(request, 1) === "/";
+  return type === OpCode.exists || type === OpCode.getACL || type === OpCode.ping;
 }
 
 function rounded({ requests, bytes, time_ms }: TrafficUsage): TrafficUsage {
