@@ -1,9 +1,11 @@
+import { resolve } from "node:path";
 import { listedMembers } from "../../admin/listed-members.ts";
 import { performance, sleep } from "../../base/real-time.ts";
 import { formatTable } from "../../base/table.ts";
 import { connect } from "../../client/connect.ts";
 import type { ServerAddress } from "../../client/connect-string.ts";
 import { KeeperError } from "../../client/errors.ts";
+import type { ConnectOptions } from "../../client/options.ts";
 import {
   failuresTolerated,
   isInSync,
@@ -27,6 +29,9 @@ import type { Invocation } from "../frame/definition.ts";
 import type { SessionFlags } from "../frame/flags.ts";
 import { addressesOf } from "../frame/members.ts";
 import { printResult } from "../print/output.ts";
+import { withMembers } from "./init/ensemble-plan.ts";
+import { recordPlan } from "./init/host-folders.ts";
+import { savedPlan } from "./init/saved-plan.ts";
 
 /** The flags of `menagerie member`. */
 export interface MemberFlags extends SessionFlags {
@@ -127,6 +132,10 @@ function change(
     if (outcome.rejection !== undefined)
       throw new CliError(`Rejected: ${outcome.rejection}.`, CliExit.failed, "REJECTED");
     const { summary, isChange, members } = outcome;
+    if (!isDryRun) {
+      const request = requestFor(members);
+      recordMembers(invocation, members, request.kind === "remove" ? request.ids : []);
+    }
     const verdict = isChange ? (isDryRun ? "Would" : "Done:") : "Nothing to do:";
     const json = { changed: isChange && !isDryRun, dryRun: isDryRun, summary };
     printResult(invocation, { ...json, members: members.servers.map(describe) }, [
@@ -135,12 +144,34 @@ function change(
   });
 }
 
-async function withEditor(
+/** Keeps the directory of `init` up to date, if the command uses the certificate of its administrator. */
+function recordMembers(
+  { flags, variables, output }: MemberInvocation,
+  members: Members,
+  removedIds: readonly number[],
+): void {
+  const certificate = flags.cert ?? variables.MENAGERIE_CERT;
+  try {
+    const plan = certificate ? savedPlan(resolve(certificate, "../../..")) : undefined;
+    if (plan !== undefined) recordPlan(withMembers(plan, members, removedIds));
+  } catch (error) {
+    output.err(`Warning: admin.env was not updated: ${(error as Error).message}\n`);
+  }
+}
+
+function withEditor(
   { flags, variables }: MemberInvocation,
   work: (editor: MemberEditor) => Promise<void>,
 ): Promise<number> {
-  const servers = serverOf(flags, variables);
-  const options = connectOptionsOf(flags, variables);
+  return editMembers(serverOf(flags, variables), connectOptionsOf(flags, variables), work);
+}
+
+/** Runs `work` with a session on these servers. @throws CliError, or the client's errors */
+export async function editMembers(
+  servers: string,
+  options: ConnectOptions,
+  work: (editor: MemberEditor) => Promise<void>,
+): Promise<number> {
   const provided = addressesOf(servers);
   // The configuration is outside of any chroot.
   const client = await connect(servers.replace(/\/.*/s, ""), { ...options, requestDeadlineMs: TIMEOUT_MS });

@@ -30,7 +30,7 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
   const { trailing: template, flags, variables, output } = invocation;
   if (!template[0])
     throw new CliError(
-      "Give a command after --, as in: menagerie rollout -- ssh {host} sudo systemctl restart zookeeper",
+      "Give a command after --, as in: menagerie rollout -- ssh -t {host} sudo systemctl restart zookeeper",
       NOT_EXAMINED,
       "USAGE",
     );

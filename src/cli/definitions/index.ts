@@ -1,6 +1,7 @@
 import { COMMIT, MENAGERIE_VERSION, ZOOKEEPER_VERSION } from "../../base/version.ts";
 import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG } from "../frame/flags.ts";
+import { apply } from "./apply.ts";
 import { BACKUP_COMMANDS } from "./backup.ts";
 import { completionCommand } from "./completion.ts";
 import { COORDINATION_COMMANDS } from "./coordination.ts";
@@ -51,6 +52,7 @@ export const PROGRAM: CommandDefinition = {
     ...HISTORY_COMMAND_DEFINITIONS,
     ...SERVER_COMMANDS,
     init,
+    apply,
     proxy,
     ...MONITOR_COMMANDS,
     ...BACKUP_COMMANDS,

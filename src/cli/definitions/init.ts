@@ -8,9 +8,9 @@ export const init = defineCommand<InitFlags>({
   group: "run",
   summary: "write the configuration and certificates of a production ensemble or a single server",
   details:
-    "Each host gets a folder with zoo.cfg, myid, certificates, a systemd unit and the remaining commands. The servers " +
+    "It writes the shared zoo.cfg, two CAs and a folder for each host. `menagerie apply` then installs the hosts. The servers " +
     "have TLS on every port, an administrator, the dashboard, metrics, purging, scheduled backups and the authors in " +
-    "history. The command contacts no host and overwrites nothing. For hosts on this machine, such as localhost or " +
+    "history. The command contacts no host, and overwrites no setting. For hosts on this machine, such as localhost or " +
     "127.0.0.2, the files are used where they are.",
   args: [
     {

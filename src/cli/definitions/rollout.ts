@@ -20,6 +20,12 @@ export const PACE_FLAGS: readonly FlagDefinition[] = [
   },
 ];
 
+export const SKIP_FLAG: FlagDefinition = {
+  syntax: "--skip <ids>",
+  description: "leave out these members, separated by commas; they may be down",
+  parse: (text, previous: readonly number[] = []) => [...previous, ...text.split(",").map(wholeNumber(0))],
+};
+
 /** For a command that polls every member. */
 export const ADMIN_LIST_FLAG: FlagDefinition = {
   syntax: "--admin <list>",
@@ -38,22 +44,9 @@ export const rollout = defineCommand<RolloutFlags>({
     "rollout. Members may run Apache ZooKeeper.",
   usageExitCode: NOT_EXAMINED,
   trailing: { syntax: "<command...>", description: "the program and its arguments" },
-  flags: [
-    DRY_RUN_FLAG,
-    {
-      syntax: "--skip <ids>",
-      description: "leave out these members, separated by commas; they may be down",
-      parse: (text, previous: readonly number[] = []) => [
-        ...previous,
-        ...text.split(",").map(wholeNumber(0)),
-      ],
-    },
-    ...PACE_FLAGS,
-    ...SESSION_FLAGS,
-    ADMIN_LIST_FLAG,
-  ],
+  flags: [DRY_RUN_FLAG, SKIP_FLAG, ...PACE_FLAGS, ...SESSION_FLAGS, ADMIN_LIST_FLAG],
   examples: [
-    "menagerie rollout -- ssh {host} sudo systemctl restart zookeeper",
+    "menagerie rollout -- ssh -t {host} sudo systemctl restart zookeeper",
     "menagerie rollout --dry-run --skip 3 -- docker restart zk{id}",
   ],
   run: async (invocation) => (await import("../commands/rollout.ts")).rollout(invocation),

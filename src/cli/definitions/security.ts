@@ -103,7 +103,7 @@ const certs = defineCommand({
     certsCommand("revoke", {
       summary: "revoke certificates, and write the revocation list",
       details:
-        "The list also covers earlier versions of a renewed certificate, and is valid for as long as the CA. " +
+        "The list covers every certificate that a name has ever had, and is valid for as long as the CA. " +
         "To reuse a revoked name, delete its directory and create a new certificate.",
       args: [
         {

@@ -6,7 +6,7 @@ import { type CertsVerb, certs } from "../../../src/cli/commands/security/certs/
 import { connect } from "../../../src/client/index.ts";
 import { firstFailure, secureServer, tlsAs } from "../../support/security/secure-server.ts";
 
-it("menagerie certs revoke permanently revokes every certificate of a key, and no others", async () => {
+it("menagerie certs revoke permanently revokes every certificate of a name, and no others", async () => {
   const dir = mkdtempSync(join(tmpdir(), "certs-revoke-"));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
   const read = (path: string) => readFileSync(join(dir, path), "utf8");
@@ -19,7 +19,12 @@ it("menagerie certs revoke permanently revokes every certificate of a key, and n
   run("client", "alice");
   const first = read("alice/keystore.pem");
   run("renew", "alice");
-  expect(run("revoke", "alice")).toMatch(/^0 alice: revoked/);
+  const renewed = read("alice/keystore.pem");
+  run("client", "carol");
+  const deleted = read("carol/keystore.pem");
+  for (const name of ["alice", "carol"]) rmSync(join(dir, name), { recursive: true });
+  run("client", "alice");
+  expect(run("revoke", "alice/", "carol")).toMatch(/^0 alice: revoked/);
   expect(run("renew", "alice")).toMatch(/^2 alice is revoked/);
   expect(run("revoke", "authority")).toMatch(/^2 the CA cannot revoke itself/);
   expect(run("renew", "authority")).toMatch(/^0 authority: .*\nCopy/);
@@ -31,7 +36,7 @@ it("menagerie certs revoke permanently revokes every certificate of a key, and n
     "ssl.crl.location": read("authority/crl.pem"),
   };
   const { secure } = await secureServer({}, files);
-  for (const keyStore of [first, read("alice/keystore.pem")])
+  for (const keyStore of [first, renewed, deleted, read("alice/keystore.pem")])
     expect(await firstFailure(secure, tlsAs(keyStore))).toContain("has been revoked");
   await (await connect(secure, { tls: tlsAs(read("bob/keystore.pem")) })).close();
 

@@ -1,5 +1,4 @@
-import { execFileSync } from "node:child_process";
-import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
@@ -81,44 +80,4 @@ test("local servers without revocation lists get them on every port", async () =
   );
   expect((await check()).code).toBe(0);
   expect((await certs("revoke")).out).not.toContain("Restart");
-});
-
-test("the printed script sends a host its files, and restarts it only to add the lists", async () => {
-  const { path, read, certs, removeLists } = await initialised(["zk1.example", "zk2.example", "zk3.example"]);
-  removeLists();
-  cpSync(path("zk1.example"), path("host/etc"), { recursive: true });
-  // The host is a directory, and the commands that would change this machine are stand-ins.
-  const programs = {
-    ssh: `[ "$1" != -t ] || shift; cd ${path("host")}; exec sh -c "$2"`,
-    sudo: 'exec "$@"',
-    install: 'cp "$7" "$8"',
-    menagerie: "",
-    systemctl: 'echo "$@"',
-  };
-  mkdirSync(path("bin"));
-  for (const [name, text] of Object.entries(programs))
-    writeFileSync(path(`bin/${name}`), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-  const follow = ({ out }: { out: string }): string => {
-    const script = /menagerie rollout -- sh (\S+) \{host\}/.exec(out)![1]!;
-    writeFileSync(
-      script,
-      readFileSync(script, "utf8")
-        .replaceAll("/etc/zookeeper", path("host/etc"))
-        .replaceAll("/opt/menagerie/bin/", ""),
-    );
-    return execFileSync("sh", [script, "zk1.example"], {
-      env: { PATH: `${path("bin")}:${process.env.PATH}` },
-      encoding: "utf8",
-    });
-  };
-  await certs("client", "app");
-  expect(follow(await certs("revoke", "app"))).toBe("restart zookeeper\n");
-  expect(follow(await certs("renew", "zk1.example"))).toBe("");
-  expect(read("host/etc/zoo.cfg").replaceAll(path("host/etc"), "/etc/zookeeper")).toBe(
-    read("zk1.example/zoo.cfg"),
-  );
-  for (const prefix of ["", "quorum-"]) {
-    expect(read(`host/etc/${prefix}tls/crl.pem`)).toBe(read(`${prefix}certs/authority/crl.pem`));
-    expect(read(`host/etc/${prefix}tls/keystore.pem`)).toBe(read(`${prefix}certs/zk1.example/keystore.pem`));
-  }
 });

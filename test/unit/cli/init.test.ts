@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -41,34 +41,6 @@ test("each host gets its own keys and no CA's, and nobody else may read anything
   execFileSync("sh", ["-n", join(directory, "zk1.example/install.sh")]);
 });
 
-test("install.sh takes over no directory that has files", async () => {
-  const { directory, init, read } = workspace();
-  const [data, backups] = [join(directory, "data"), join(directory, "shared")];
-  await init("zk1.example", "--data-dir", "/ROOT/data", "--backup-to", "/ROOT/shared");
-  // The commands that would change this machine only print their arguments.
-  const stubs = ["menagerie", "id", "useradd", "install", "systemctl"].map(
-    (name) => `${name}() { echo "$@"; }`,
-  );
-  const script = read("zk1.example/install.sh")
-    .replaceAll("/opt/menagerie/bin/", "")
-    .replaceAll(/\/ROOT|\/etc/g, ".");
-  const run = () =>
-    spawnSync("sh", ["-c", [...stubs, script].join("\n"), "./install.sh"], {
-      cwd: directory,
-      encoding: "utf8",
-    });
-  for (const path of [data, backups]) mkdirSync(join(path, "lost+found"), { recursive: true });
-  expect(run()).toMatchObject({ status: 0, stdout: expect.stringMatching(/^-d .*data\n-d .*shared$/m) });
-  writeFileSync(join(backups, "other"), "");
-  expect(run()).toMatchObject({ status: 0, stdout: expect.not.stringMatching(/^-d .*shared$/m) });
-  writeFileSync(join(data, "other"), "");
-  expect(run()).toMatchObject({
-    status: 1,
-    stdout: "version\n",
-    stderr: expect.stringContaining("not empty"),
-  });
-});
-
 test("the unit hides no directory of the server, and does not require that of the backups", async () => {
   const { init, read } = workspace();
   await init("zk1.example", "--data-dir", "/home/zk", "--backup-to", "/var/tmp/zk");
@@ -76,7 +48,7 @@ test("the unit hides no directory of the server, and does not require that of th
     expect.arrayContaining([
       "ProtectHome=read-only",
       "PrivateTmp=false",
-      "ReadWritePaths=/etc/zookeeper /home/zk -/var/tmp/zk",
+      "ReadWritePaths=/etc/zookeeper /home/zk",
     ]),
   );
 });
@@ -91,12 +63,13 @@ test("nothing is overwritten, and an added host gets the next id and the saved s
   );
   expect((await init("--add", "d.example", "--ports", "2001,2002,2003,2004,2005")).code).toBe(1);
   expect(contents()).toEqual(before);
-  expect((await init("--add", "d.example")).out).toContain(
-    "menagerie member add 4 'd.example:2888:3888;;2281'",
+  writeFileSync(join(directory, "zoo.cfg"), "maxClientCnxns=200\n", { flag: "a" });
+  expect((await init("--add", "d.example")).out).toContain("menagerie apply");
+  expect(contents()).toMatchObject(
+    Object.fromEntries(Object.entries(before).filter(([path]) => /\.pem$|\/zoo.cfg$/.test(path))),
   );
-  expect(contents()).toMatchObject(before);
   expect(read("d.example/zoo.cfg")).toMatch(
-    /^dataDir=\/srv\/zk\n.*server.4=d.example:2888:3888:observer;;2281\n.*s3:/s,
+    /^dataDir=\/srv\/zk\n.*s3:.*maxClientCnxns=200\n.*server.4=d.example:2888:3888:observer;;2281\n/ms,
   );
   // The folders with keys may be deleted once they have been copied.
   rmSync(join(directory, "d.example"), { recursive: true });
@@ -109,12 +82,12 @@ test("nothing is overwritten, and an added host gets the next id and the saved s
   });
 });
 
-test("an added host gets its own instructions, and the last id is 254", async () => {
+test("the last id is 254", async () => {
   const { directory, init, read } = workspace();
   await init("a.example");
   writeFileSync(join(directory, "quorum-certs/server-ids/253"), "b.example\n");
   await init("--add", "c.example");
-  expect(read("c.example/README.txt")).toContain("menagerie member add 254 ");
+  expect(read("c.example/myid")).toBe("254\n");
   expect((await init("--add", "d.example")).err).toContain("ids end at 254");
 });
 

@@ -1,6 +1,7 @@
 import { join, resolve } from "node:path";
 import { isLoopback } from "../../../base/hosts.ts";
 import { parseIpAddress } from "../../../core/auth/ip-address.ts";
+import type { Members } from "../../../core/quorum/membership.ts";
 import { CliError } from "../../frame/cli-error.ts";
 
 /** The name of the administrator's certificate and folder. */
@@ -12,13 +13,25 @@ export const QUORUM_CERTS = "quorum-certs";
 /** The script that sends a host its current certificates. */
 export const UPDATE_SCRIPT = "update-certs.sh";
 
-/** For each CA: its folder, the folder of its files on a host, and the start of their keys in zoo.cfg. */
+/** The script that checks and installs the files on a host. */
+export const HOST_SCRIPT = "install.sh";
+/** On a host, and in the operator's directory, where it has the settings of all hosts. */
+export const CONFIG_FILE = "zoo.cfg";
+export const UNIT_FILE = "zookeeper.service";
+/** The folder with the operator's other files for the hosts, which may be secret. */
+export const EXTRA_FILES = "files";
+export const CA_DAYS = 3650;
+export const CERTIFICATE_DAYS = 365;
+
+/** For each CA: its folder, the folder of its files on a host, the start of their keys in zoo.cfg, and its name. */
 export const AUTHORITIES = [
-  { source: CLIENT_CERTS, folder: "tls", prefix: "ssl" },
-  { source: QUORUM_CERTS, folder: "quorum-tls", prefix: "ssl.quorum" },
+  { source: CLIENT_CERTS, folder: "tls", prefix: "ssl", subject: "ZooKeeper clients" },
+  { source: QUORUM_CERTS, folder: "quorum-tls", prefix: "ssl.quorum", subject: "ZooKeeper servers" },
 ] as const;
 
-/** The settings that all hosts share. They are saved, so that a host that is added later gets the same ones. */
+export type Authority = (typeof AUTHORITIES)[number];
+
+/** The flags of the first `init`. The shared zoo.cfg overrides them. */
 export interface SharedSettings {
   /** Null for the default. */
   readonly dataDir: string | null;
@@ -35,13 +48,21 @@ export interface PlannedServer {
 /** An ensemble, and the directory on this machine with its files. */
 export interface EnsemblePlan extends SharedSettings {
   readonly directory: string;
+  /** The members as they were last seen, and the hosts that are to join. */
   readonly hosts: readonly PlannedServer[];
+  /** The hosts from `init --add` that have not been seen as voters yet. */
+  readonly joining: readonly string[];
+  /** What the ensemble is to be created from. Null once it exists, after which a server without data only joins. */
+  readonly origin: "empty" | "backup" | null;
+  /** Whether `apply` has taken over what was edited on the hosts before its first run. */
+  readonly isAdopted: boolean;
 }
 
 /** Where a server's files are when it runs. */
 export interface HostPaths {
   readonly configDir: string;
   readonly dataDir: string;
+  readonly dataLogDir?: string | undefined;
   readonly backupTo: string;
 }
 
@@ -59,6 +80,9 @@ const RESERVED = [
   UPDATE_SCRIPT,
   "server-ids",
   "backups",
+  "state.json",
+  CONFIG_FILE,
+  EXTRA_FILES,
 ];
 /** Anything else would need a different escape in zoo.cfg, the unit and the shell. */
 const PLAIN_PATH = /^\/[\w./+@=,-]*$/;
@@ -86,8 +110,12 @@ export function settingsOf(flags: { dataDir?: string; backupTo?: string; ports?:
   return { dataDir, backupTo, ports: Object.fromEntries(entries) };
 }
 
-/** Validates the names of new hosts, and gives them the next ids. @throws CliError */
-export function newHosts(texts: readonly string[], existing: readonly PlannedServer[]): PlannedServer[] {
+/** Validates the names of new hosts, and gives them the ids after `lastId`. @throws CliError */
+export function newHosts(
+  texts: readonly string[],
+  existing: readonly PlannedServer[],
+  lastId = 0,
+): PlannedServer[] {
   const names = texts.map((text) => text.toLowerCase());
   const all = [...existing.map(({ name }) => name), ...names];
   const keys = all.map((name) => (name === "localhost" ? "127.0.0.1" : name));
@@ -110,9 +138,30 @@ export function newHosts(texts: readonly string[], existing: readonly PlannedSer
     throw new CliError(
       `The other hosts could not reach ${all.find(isLoopback)}. Use its name on the network.`,
     );
-  const lastId = Math.max(0, ...existing.map(({ id }) => id));
   if (lastId + names.length > 254) throw new CliError("Server ids end at 254.");
   return names.map((name, at) => ({ id: lastId + at + 1, name }));
+}
+
+/**
+ * The plan of an ensemble that has been seen with these members.
+ * @param cancelledIds hosts that are no longer to join
+ * @throws CliError for a name that is unfit for a folder or for ssh
+ */
+export function withMembers(
+  plan: EnsemblePlan,
+  { servers }: Members,
+  cancelledIds: readonly number[] = [],
+): EnsemblePlan {
+  const members = servers.map(({ id, addresses }) => ({ ...newHosts([addresses[0]!.host], [])[0]!, id }));
+  const voters = members.filter((_, at) => servers[at]!.peerType === "participant").map(({ name }) => name);
+  const joining = plan.hosts.filter(
+    ({ id, name }) => plan.joining.includes(name) && !voters.includes(name) && !cancelledIds.includes(id),
+  );
+  const unlisted = joining.filter(
+    ({ id, name }) => !members.some((each) => each.name === name || each.id === id),
+  );
+  const hosts = [...members, ...unlisted].sort((a, b) => a.id - b.id);
+  return { ...plan, hosts, joining: joining.map(({ name }) => name), origin: null };
 }
 
 /** The name of a host's folders. Windows has no colon in file names. */

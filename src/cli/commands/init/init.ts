@@ -6,11 +6,16 @@ import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import { CertificateFolders } from "../security/certs/certificate-folders.ts";
 import { CertsError } from "../security/certs/certs-error.ts";
+import { EnsembleFiles } from "./ensemble-files.ts";
 import {
   ADMIN,
   AUTHORITIES,
+  CA_DAYS,
+  CERTIFICATE_DAYS,
   CLIENT_CERTS,
+  CONFIG_FILE,
   type EnsemblePlan,
+  EXTRA_FILES,
   folderOf,
   newHosts,
   type PlannedServer,
@@ -20,11 +25,10 @@ import {
   settingsOf,
   UPDATE_SCRIPT,
 } from "./ensemble-plan.ts";
-import { adminEnvironment, installScript, nextSteps } from "./instructions.ts";
-import { IDS, SETTINGS_FILE, savedPlan } from "./saved-plan.ts";
-import { zooCfg } from "./server-files.ts";
-import { serverUnit } from "./systemd-units.ts";
-import { updateScript } from "./update-certificates.ts";
+import { hostFolder, IGNORE_FILE, issueCertificates, recordPlan, updateScript } from "./host-folders.ts";
+import { adminEnvironment, nextSteps } from "./instructions.ts";
+import { issuedIds, SETTINGS_FILE, savedPlan, savePlan } from "./saved-plan.ts";
+import { initialSettings } from "./server-files.ts";
 
 /** The flags of `menagerie init`. */
 export interface InitFlags {
@@ -35,8 +39,8 @@ export interface InitFlags {
   readonly ports?: string;
 }
 
-const CA_DAYS = 3650;
-const CERTIFICATE_DAYS = 365;
+/** What a directory may have before `init`, such as a checkout of the settings. */
+const OPERATORS_FILES = [CONFIG_FILE, EXTRA_FILES, ".git", ".gitignore"];
 
 /** `menagerie init HOST...` @throws CliError */
 export function init({ args, flags, output }: Invocation<InitFlags>): number {
@@ -54,8 +58,15 @@ export function init({ args, flags, output }: Invocation<InitFlags>): number {
 }
 
 function create(directory: string, names: readonly string[], settings: SharedSettings): string {
-  const plan = { ...settings, directory, hosts: newHosts(names, []) };
-  if (existsSync(directory) && readdirSync(directory).length > 0) {
+  const plan: EnsemblePlan = {
+    ...settings,
+    directory,
+    hosts: newHosts(names, []),
+    joining: [],
+    origin: "empty",
+    isAdopted: false,
+  };
+  if (existsSync(directory) && readdirSync(directory).some((name) => !OPERATORS_FILES.includes(name))) {
     const advice = existsSync(join(directory, SETTINGS_FILE)) ? "Add a host with --add, or choose" : "Choose";
     throw new CliError(
       `${directory} is not empty, and nothing was changed. ${advice} another --dir.`,
@@ -67,13 +78,20 @@ function create(directory: string, names: readonly string[], settings: SharedSet
   const steps = nextSteps(plan, plan.hosts, false);
   writeFolders(directory, (staging) => {
     const [clients, quorum] = authoritiesIn(staging);
-    clients.makeCa("ZooKeeper clients", CA_DAYS);
-    quorum.makeCa("ZooKeeper servers", CA_DAYS);
+    clients.makeCa(AUTHORITIES[0].subject, CA_DAYS);
+    quorum.makeCa(AUTHORITIES[1].subject, CA_DAYS);
     clients.make(ADMIN, "client", [], CERTIFICATE_DAYS);
     write(join(staging, SETTINGS_FILE), `${JSON.stringify(settings, null, 2)}\n`);
     write(join(staging, "admin.env"), adminEnvironment(plan));
     write(join(staging, UPDATE_SCRIPT), updateScript(plan));
     write(join(staging, "README.txt"), steps);
+    for (const [name, text] of Object.entries({
+      [CONFIG_FILE]: initialSettings(plan),
+      ".gitignore": IGNORE_FILE,
+    }))
+      if (!existsSync(join(directory, name))) write(join(staging, name), text);
+    if (!existsSync(join(directory, EXTRA_FILES))) mkdirSync(join(staging, EXTRA_FILES), 0o700);
+    savePlan({ ...plan, directory: staging });
     for (const host of plan.hosts) writeHost(plan, host, staging, staging, false);
   });
   return finished(plan, plan.hosts, steps);
@@ -85,20 +103,32 @@ function addHosts(directory: string, names: readonly string[]): string {
     throw new CliError(
       `${directory} has no ensemble to add to. Name the directory that menagerie init wrote with --dir.`,
     );
-  const hosts = newHosts(names, saved.hosts);
-  const plan = { ...saved, hosts: [...saved.hosts, ...hosts] };
+  const issued = issuedIds(directory);
+  const hosts = newHosts(names, saved.hosts, issued.at(-1)?.id);
+  const plan = {
+    ...saved,
+    hosts: [...saved.hosts, ...hosts],
+    joining: [...saved.joining, ...hosts.map(({ name }) => name)],
+  };
+  const foldersOf = (host: PlannedServer): string[] =>
+    ["", CLIENT_CERTS, QUORUM_CERTS].map((parent) => join(directory, parent, folderOf(host)));
+  // A removed member's name can be used again, with a new id and new keys. A folder on this machine has its data.
+  const returning = hosts.filter(
+    ({ name }) => !isLoopback(name) && issued.some((each) => each.name === name),
+  );
   const taken = hosts
-    .flatMap((host) =>
-      ["", CLIENT_CERTS, QUORUM_CERTS].map((parent) => join(directory, parent, folderOf(host))),
-    )
+    .filter((host) => !returning.includes(host))
+    .flatMap(foldersOf)
     .find((path) => existsSync(path));
   if (taken !== undefined)
     throw new CliError(`${taken} exists already, and nothing was changed.`, CliExit.failed, "EXISTS");
   requireNoData(plan, hosts);
   for (const authority of authoritiesIn(directory)) authority.names();
+  for (const folder of returning.flatMap(foldersOf)) rmSync(folder, { recursive: true, force: true });
   writeFolders(directory, (staging) => {
     for (const host of hosts) writeHost(plan, host, directory, staging, true);
   });
+  recordPlan(plan);
   return finished(plan, hosts, nextSteps(plan, hosts, true));
 }
 
@@ -110,21 +140,14 @@ function writeHost(
   staging: string,
   isAdded: boolean,
 ): void {
-  const [name, isLocal] = [folderOf(host), isLoopback(host.name)];
-  const [clients, quorum] = authoritiesIn(root);
-  // Commands on the host itself use localhost. Between servers on one machine, connections come from that address.
-  const withLoopback = [...new Set([host.name, "localhost", "127.0.0.1"])];
-  clients.make(name, "server", withLoopback, CERTIFICATE_DAYS);
-  quorum.make(name, "server", isLocal ? withLoopback : [host.name], CERTIFICATE_DAYS);
-  for (const [at, authority] of [clients, quorum].entries())
+  const name = folderOf(host);
+  for (const [file, text] of Object.entries(hostFolder(plan, host, new EnsembleFiles(plan))))
+    write(join(staging, name, file), Buffer.from(text, "latin1"));
+  issueCertificates(root, host);
+  for (const [at, authority] of authoritiesIn(root).entries())
     for (const [file, text] of Object.entries(authority.serverFiles(name)))
       write(join(staging, name, AUTHORITIES[at]!.folder, file), text);
-  write(join(staging, name, "zoo.cfg"), zooCfg(plan, host, isAdded));
-  write(join(staging, name, "myid"), `${host.id}\n`);
-  write(join(staging, name, "zookeeper.service"), serverUnit(pathsOf(plan, host)));
-  if (!isLocal) write(join(staging, name, "install.sh"), installScript(plan, host));
   write(join(staging, name, "README.txt"), nextSteps(plan, [host], isAdded));
-  write(join(root, QUORUM_CERTS, IDS, String(host.id)), `${host.name}\n`);
 }
 
 /** The data directories outside their folders of the servers on this machine, which need a `myid` too. */
@@ -167,7 +190,7 @@ function authoritiesIn(root: string): [clients: CertificateFolders, quorum: Cert
 }
 
 /** Only the owner may read anything here, and no file is replaced. */
-function write(path: string, text: string): void {
+function write(path: string, text: string | Buffer): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   writeFileSync(path, text, { mode: 0o600, flag: "wx", flush: true });
 }

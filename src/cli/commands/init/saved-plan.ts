@@ -1,29 +1,80 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { makeDirectory } from "../../../storage/node-directory.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
-import { type EnsemblePlan, QUORUM_CERTS, type SharedSettings, settingsOf } from "./ensemble-plan.ts";
+import { replaceFiles } from "../security/certs/private-files.ts";
+import {
+  type EnsemblePlan,
+  type PlannedServer,
+  QUORUM_CERTS,
+  type SharedSettings,
+  settingsOf,
+} from "./ensemble-plan.ts";
 
 export const SETTINGS_FILE = "settings.json";
 /** In the directory of the quorum CA: one file for each id that has been given out, with the name of its host. */
-export const IDS = "server-ids";
+const IDS = "server-ids";
+/** The part of a plan that changes. The directories of earlier releases lack it. */
+const STATE_FILE = "state.json";
+
+type State = Pick<EnsemblePlan, "hosts" | "joining" | "origin" | "isAdopted">;
 
 /** The ensemble that `init` wrote in a directory, or undefined if there is none. @throws CliError */
 export function savedPlan(directory: string): EnsemblePlan | undefined {
-  const [file, ids] = [join(directory, SETTINGS_FILE), join(directory, QUORUM_CERTS, IDS)];
-  if (![file, ids].every(existsSync)) return undefined;
-  const hosts = readdirSync(ids)
+  const [settings, state] = [join(directory, SETTINGS_FILE), join(directory, STATE_FILE)];
+  if (!existsSync(settings) || ![state, join(directory, QUORUM_CERTS, IDS)].some(existsSync))
+    return undefined;
+  return {
+    ...readFile(settings, parseSettings),
+    ...(existsSync(state)
+      ? readFile(state, parseState)
+      : { hosts: issuedIds(directory), joining: [], origin: null, isAdopted: false }),
+    directory,
+  };
+}
+
+/** Stores the part of a plan that changes. */
+export function savePlan({ directory, hosts, joining, origin, isAdopted }: EnsemblePlan): void {
+  const ids = join(directory, QUORUM_CERTS, IDS);
+  makeDirectory(ids, 0o700);
+  replaceFiles(ids, Object.fromEntries(hosts.map(({ id, name }) => [id, `${name}\n`])));
+  replaceFiles(directory, {
+    [STATE_FILE]: `${JSON.stringify({ hosts, joining, origin, isAdopted }, null, 2)}\n`,
+  });
+}
+
+/** Every host that has ever had an id, in the order of the ids. */
+export function issuedIds(directory: string): PlannedServer[] {
+  const ids = join(directory, QUORUM_CERTS, IDS);
+  return readdirSync(ids)
     .filter((id) => /^\d+$/.test(id))
     .map((id) => ({ id: Number(id), name: readFileSync(join(ids, id), "utf8").trim() }))
     .sort((a, b) => a.id - b.id);
-  return { ...readSettings(file), directory, hosts };
 }
 
-function readSettings(file: string): SharedSettings {
+function readFile<T>(file: string, parse: (text: string) => T): T {
   try {
-    const { dataDir, backupTo, ports } = JSON.parse(readFileSync(file, "utf8"));
-    const { client, quorum, election, admin, metrics } = ports;
-    return settingsOf({ dataDir, backupTo, ports: [client, quorum, election, admin, metrics].join(",") });
+    return parse(readFileSync(file, "utf8"));
   } catch (error) {
     throw new CliError(`${file} cannot be used: ${(error as Error).message}`, CliExit.badConfiguration);
   }
+}
+
+function parseSettings(text: string): SharedSettings {
+  const { dataDir, backupTo, ports } = JSON.parse(text);
+  const { client, quorum, election, admin, metrics } = ports;
+  return settingsOf({ dataDir, backupTo, ports: [client, quorum, election, admin, metrics].join(",") });
+}
+
+function parseState(text: string): State {
+  const { hosts, joining, origin, isAdopted }: State = JSON.parse(text);
+  const isHost = ({ id, name }: PlannedServer): boolean => Number.isInteger(id) && typeof name === "string";
+  if (
+    !hosts?.length ||
+    !hosts.every(isHost) ||
+    !Array.isArray(joining) ||
+    ![null, "empty", "backup"].includes(origin)
+  )
+    throw new Error("it is damaged. Delete it, and run menagerie apply");
+  return { hosts, joining, origin, isAdopted };
 }

@@ -2,63 +2,82 @@ import { isLoopback } from "../../../base/hosts.ts";
 import {
   ADMIN,
   AUTHORITIES,
+  type Authority,
   type EnsemblePlan,
   type PlannedServer,
   pathsOf,
   serverLine,
 } from "./ensemble-plan.ts";
 
-/**
- * The zoo.cfg of one host.
- * @param isAdded whether it joins a running ensemble. It then starts as an observer, so that it cannot sway a vote.
- */
-export function zooCfg(plan: EnsemblePlan, host: PlannedServer, isAdded: boolean): string {
-  const { ports, hosts } = plan;
-  const { configDir, dataDir, backupTo } = pathsOf(plan, host);
+/** The first contents of the shared zoo.cfg. */
+export function initialSettings(plan: EnsemblePlan): string {
+  return `# The settings of all servers. After an edit, run menagerie apply, which adds each host's paths, ports and TLS.
+# Secrets belong in files/zoo.cfg, so that this file can be kept in version control.
+
+tickTime=2000
+initLimit=10
+syncLimit=5
+4lw.commands.whitelist=srvr,ruok,mntr,conf
+
+# The leader takes a backup every hour. Old snapshots and logs are purged, and history names each author.
+backup.to=${escaped(pathsOf(plan, plan.hosts[0]!).backupTo)}
+autopurge.purgeInterval=1
+history.keep=7d,10GiB
+history.recordClients=true
+`;
+}
+
+/** The `server.N` lines of a new server. One that is to join starts as an observer, so that it cannot sway a vote. */
+export function firstMembers(plan: EnsemblePlan, host: PlannedServer): string[] {
+  const isJoining = ({ name }: PlannedServer): boolean => plan.joining.includes(name);
+  return plan.hosts
+    .filter((each) => !isJoining(each) || each.id <= host.id)
+    .map(
+      (each) =>
+        `server.${each.id}=${serverLine(plan, each, isJoining(each) && each.id === host.id ? "observer" : undefined)}`,
+    );
+}
+
+/** The settings that follow from the layout of a host. */
+export function layoutSettings(plan: EnsemblePlan, host: PlannedServer): string {
+  const { ports } = plan;
+  const { configDir, dataDir } = pathsOf(plan, host);
   const stores = (prefix: string, folder: string): string[] =>
     ["key", "trust"].map(
       (kind) => `${prefix}.${kind}Store.location=${escaped(`${configDir}/${folder}/${kind}store.pem`)}`,
     );
   // Servers on one machine use the same ports, each on its own address.
   const bound = (key: string): string[] => (isLoopback(host.name) ? [`${key}=${host.name}`] : []);
-  const servers = hosts
-    .filter(({ id }) => !isAdded || id <= host.id)
-    .map(
-      (each) =>
-        `server.${each.id}=${serverLine(plan, each, isAdded && each === host ? "observer" : undefined)}`,
-    );
   const sections = [
-    [`dataDir=${escaped(dataDir)}`, "tickTime=2000", "initLimit=10", "syncLimit=5"],
+    [`dataDir=${escaped(dataDir)}`],
     [
-      "# The members can change while they run. At its first start, a server moves these lines to a file of their own.",
+      // The members can change while they run.
       "standaloneEnabled=false",
       "reconfigEnabled=true",
       ...(isLoopback(host.name) ? [] : ["quorumListenOnAllIPs=true"]),
-      ...servers,
     ],
     [
-      "# Clients need a certificate from the clients' CA.",
+      // Clients need a certificate from the clients' CA.
       `secureClientPort=${ports.client}`,
       ...bound("secureClientPortAddress"),
       ...stores("ssl", "tls"),
       revocationSetting(configDir, AUTHORITIES[0]),
       "client.certReload=true",
-      "4lw.commands.whitelist=srvr,ruok,mntr,conf",
     ],
     [
-      "# The servers have a CA of their own, so that no client can join the ensemble.",
+      // The servers have a CA of their own, so that no client can join the ensemble.
       "sslQuorum=true",
       ...stores("ssl.quorum", "quorum-tls"),
       revocationSetting(configDir, AUTHORITIES[1]),
       "sslQuorumReloadCertFiles=true",
     ],
     [
-      "# The administrator bypasses all ACLs, and alone may change the ACL of /.",
+      // The administrator bypasses all ACLs, and alone may change the ACL of /.
       `X509AuthenticationProvider.superUser=CN=${ADMIN}`,
       `admin.initialAdministrator=CN=${ADMIN}`,
     ],
     [
-      "# The dashboard, the HTTP API and the admin commands.",
+      // The dashboard, the HTTP API and the admin commands.
       "admin.enableServer=true",
       `admin.serverPort=${ports.admin}`,
       ...bound("admin.serverAddress"),
@@ -67,28 +86,18 @@ export function zooCfg(plan: EnsemblePlan, host: PlannedServer, isAdded: boolean
       "admin.tlsStores=client",
     ],
     [
-      "# Prometheus needs a client certificate too.",
+      // Prometheus needs a client certificate too.
       "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
       `metricsProvider.httpsPort=${ports.metrics}`,
       ...bound("metricsProvider.httpHost"),
       ...stores("metricsProvider.ssl", "tls"),
     ],
-    [
-      "# The leader takes a backup every hour. Old snapshots and logs are purged, and history names each author.",
-      `backup.to=${escaped(backupTo)}`,
-      "autopurge.purgeInterval=1",
-      "history.keep=7d,10GiB",
-      "history.recordClients=true",
-    ],
   ];
-  return `${sections.map((lines) => lines.join("\n")).join("\n\n")}\n`;
+  return `${sections.flat().join("\n")}\n`;
 }
 
 /** The line of zoo.cfg that names a CA's revocation list. */
-export function revocationSetting(
-  configDir: string,
-  { prefix, folder }: (typeof AUTHORITIES)[number],
-): string {
+export function revocationSetting(configDir: string, { prefix, folder }: Authority): string {
   return `${prefix}.crl.location=${escaped(`${configDir}/${folder}/crl.pem`)}`;
 }
 

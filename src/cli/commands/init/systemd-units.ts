@@ -36,12 +36,12 @@ const GENERIC_DIRECTORIES = [
 
 /** A server's unit. */
 export function serverUnit(paths?: HostPaths): string {
-  const { configDir = "/etc/zookeeper", dataDir = "/var/lib/zookeeper" } = paths ?? {};
+  const { configDir = "/etc/zookeeper", dataDir = "/var/lib/zookeeper", dataLogDir = dataDir } = paths ?? {};
   return unit(
     "server",
     [
       "# Prevents a start with an empty data directory before the disk is mounted.",
-      `RequiresMountsFor=${quoted(dataDir)}`,
+      `RequiresMountsFor=${[...new Set([dataDir, dataLogDir])].map(quoted).join(" ")}`,
     ],
     [
       "RestartSec=5",
@@ -56,17 +56,28 @@ export function serverUnit(paths?: HostPaths): string {
   );
 }
 
-function protection({ configDir, dataDir, backupTo }: HostPaths): string[] {
-  const backups = backupTo.startsWith("s3://") ? [] : [backupTo];
-  // systemd would hide these from the server, whatever ReadWritePaths says.
-  const usesHome = [configDir, dataDir, ...backups].some((path) =>
-    /^\/(home|root|run\/user)(\/|$)/.test(path),
-  );
+/** systemd resolves ReadWritePaths before a start, so listing the backups would make the start depend on their share. */
+function protection({ configDir, dataDir, dataLogDir = dataDir, backupTo }: HostPaths): string[] {
+  const written = [...new Set([configDir, dataDir, dataLogDir])];
+  // ProtectHome=true would hide these from the server, whatever ReadWritePaths says.
+  const isInHome = (path: string): boolean => /^\/(home|root|run\/user)(\/|$)/.test(path);
   return [
-    `ProtectHome=${usesHome ? "read-only" : true}`,
+    `ProtectHome=${isInHome(backupTo) ? false : written.some(isInHome) ? "read-only" : true}`,
+    `ProtectSystem=${/^\/(etc|usr|boot|efi)(\/|$)/.test(backupTo) ? false : "full"}`,
+    "# The server rewrites its configuration when the members change.",
+    `ReadWritePaths=${written.map(quoted).join(" ")}`,
+  ];
+}
+
+/** The settings that only the units of earlier releases had. */
+export function formerUnitLines({ configDir, dataDir, backupTo }: HostPaths): string[] {
+  return [
+    `ExecStart=/opt/menagerie/bin/zkServer start-foreground ${configDir}/zoo.cfg`,
+    "RestartPreventExitStatus=2",
+    "PrivateTmp=true",
+    "ProtectHome=read-only",
     "ProtectSystem=full",
-    "# The server rewrites its configuration when the members change. It starts without the directory of the backups too.",
-    `ReadWritePaths=${[...new Set([configDir, dataDir]), ...backups.map((path) => `-${path}`)].map(quoted).join(" ")}`,
+    `ReadWritePaths=${configDir} ${dataDir} -${backupTo}`,
   ];
 }
 

@@ -6,9 +6,11 @@ import {
   randomBytes,
   X509Certificate,
 } from "node:crypto";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
 import { decodeText } from "../../../../base/decode-text.ts";
+import { RevocationList } from "../../../../transport/tls/revocation-status.ts";
+import { pemBlocks } from "../../../../transport/tls/stores/pem.ts";
 import { CertsError } from "./certs-error.ts";
 import { type CertificateContent, newCertificate } from "./new-certificate.ts";
 import { makeFolder, replaceFiles } from "./private-files.ts";
@@ -27,8 +29,18 @@ const CERTIFICATE_FILE = "certificate.pem";
 const KEY_STORE = "keystore.pem";
 const PASSWORD_FILE = "password";
 const REVOCATION_FILE = "crl.pem";
-/** In the CA's folder: a line with the name and the serial number of each certificate that a renewal replaced. */
+/** In the CA's folder: a line with the name and the serial number of each certificate that was issued. */
+const ISSUED_FILE = "issued";
+/** The same format. Earlier releases recorded only what a renewal replaced, under the name as it was typed. */
 const REPLACED_FILE = "replaced";
+/** In the CA's folder: the files of the CA that it replaces, while that is still trusted. The key may be missing. */
+const PREVIOUS = "previous";
+
+/** The certificates and revocation lists of CAs, as PEM. */
+export interface TrustFiles {
+  readonly certificates: string;
+  readonly lists: string;
+}
 
 /** The holder of a certificate, as read from its folder. */
 export interface Certified {
@@ -64,7 +76,8 @@ export class CertificateFolders {
     const key = newKey();
     const certificate = this.#certificate({ name, use, hosts, key, days }, issuer);
     const password = randomBytes(24).toString("base64url");
-    const stores = storesOf({ alias: name, key, certificate, password }, issuer.certificate, this.#nowMs);
+    const stores = storesOf({ alias: name, key, certificate, password }, this.#trusted(), this.#nowMs);
+    if (!existsSync(join(this.directory, name))) this.#record(name, certificate);
     makeFolder(this.directory, name, { ...stores, [PASSWORD_FILE]: `${password}\n` });
     return this.find(name);
   }
@@ -86,49 +99,127 @@ export class CertificateFolders {
       throw new CertsError(
         `${name} is revoked, and a renewal would keep its key: delete its folder and make it again`,
       );
-    const replaced = `${this.#readIfThere(REPLACED_FILE) ?? ""}${name} ${old.serialNumber}\n`;
-    replaceFiles(join(this.directory, CA_FOLDER), { [REPLACED_FILE]: replaced });
-    const issuer = this.find(CA_FOLDER);
-    const certificate = this.#certificate(content, issuer);
-    const password = this.#read(name, PASSWORD_FILE).trimEnd();
-    const stores = storesOf({ alias: name, key, certificate, password }, issuer.certificate, this.#nowMs);
-    replaceFiles(join(this.directory, name), stores);
+    this.#reissue(name, key, this.#certificate(content, this.find(CA_FOLDER)));
     return this.find(name);
   }
 
+  /** The serial numbers of all certificates that a name has had, even if its folder has been deleted. */
+  serialNumbersOf(name: string): string[] {
+    const recorded = [ISSUED_FILE, REPLACED_FILE]
+      .flatMap((file) => (this.#readIfThere(file) ?? "").split(/\r?\n/))
+      .map((line) => line.split(" "))
+      .flatMap(([holder, serialNumber]) => (basename(holder!) === name && serialNumber) || []);
+    return this.has(name) ? [...recorded, this.find(name).certificate.serialNumber] : recorded;
+  }
+
+  /** Whether a server or client has a folder. */
+  has(name: string): boolean {
+    return existsSync(join(this.directory, name, KEY_STORE));
+  }
+
   /**
-   * Adds the certificates of `names` to the revocation list, with their earlier ones, which have the same key.
+   * Adds every certificate of `names` to the revocation list, and those with `serialNumbers`.
    * @returns the path of the list
    */
-  revoke(names: readonly string[]): string {
+  revoke(names: readonly string[], serialNumbers: readonly string[] = []): string {
     if (names.includes(CA_FOLDER))
       throw new CertsError("the CA cannot revoke itself: make a new one in another --dir");
-    const issuer = this.find(CA_FOLDER);
-    const replaced = (this.#readIfThere(REPLACED_FILE) ?? "").split(/\r?\n/).map((line) => line.split(" "));
-    const serialNumbers = new Set([
-      ...names.map((name) => this.find(name).certificate.serialNumber),
-      ...replaced.flatMap(([name, serialNumber]) => (names.includes(name!) && serialNumber) || []),
-    ]);
-    const content = {
-      serialNumbers: [...serialNumbers],
-      validFromMs: this.#nowMs - CLOCKS_APART_MS,
-      validToMs: Date.parse(issuer.certificate.validTo),
+    const all = [...new Set([...serialNumbers, ...names.flatMap((name) => this.serialNumbersOf(name))])];
+    const sign = (folder: string): void => {
+      const issuer = this.find(folder);
+      const content = {
+        serialNumbers: all,
+        validFromMs: this.#nowMs - CLOCKS_APART_MS,
+        validToMs: Date.parse(issuer.certificate.validTo),
+      };
+      const list = this.#withList((previous) => newRevocationList({ ...content, previous }, issuer));
+      replaceFiles(join(this.directory, folder), { [REVOCATION_FILE]: list });
     };
-    const list = this.#withList((previous) => newRevocationList({ ...content, previous }, issuer));
-    replaceFiles(join(this.directory, CA_FOLDER), { [REVOCATION_FILE]: list });
+    sign(CA_FOLDER);
+    if (this.previous()?.hasKey) sign(join(CA_FOLDER, PREVIOUS));
     return join(this.directory, CA_FOLDER, REVOCATION_FILE);
+  }
+
+  /** The CA that is being replaced, if any. */
+  previous(): (TrustFiles & { readonly hasKey: boolean }) | undefined {
+    const [certificates, lists = "", key] = [CERTIFICATE_FILE, REVOCATION_FILE, KEY_FILE].map((file) =>
+      this.#readIfThere(join(PREVIOUS, file)),
+    );
+    return certificates === undefined ? undefined : { certificates, lists, hasKey: key !== undefined };
+  }
+
+  /** Begins to replace the CA that the servers trust, whose key may be lost. {@link succeedPrevious} follows. */
+  setPrevious({ certificates, lists }: TrustFiles): void {
+    const own = this.#usableCa();
+    const isOwn = own !== undefined && new X509Certificate(certificates).checkPrivateKey(own.key);
+    makeFolder(join(this.directory, CA_FOLDER), PREVIOUS, {
+      [CERTIFICATE_FILE]: certificates,
+      [REVOCATION_FILE]: lists,
+      ...(isOwn && { [KEY_FILE]: pemOf(own.key) }),
+    });
+  }
+
+  /** Creates the successor of the previous CA, and new keys for all holders. It resumes after an interruption. */
+  succeedPrevious(subject: string, days: number): void {
+    const own = this.#usableCa()?.certificate;
+    if (
+      own === undefined ||
+      certificatesIn(this.previous()!.certificates).some((old) => old.subject === own.subject)
+    ) {
+      const key = newKey();
+      // Some clients choose a CA by its name alone.
+      const name = `${subject} ${randomBytes(4).toString("hex")}`;
+      const certificate = this.#certificate({ name, use: CA_FOLDER, hosts: [], key, days });
+      replaceFiles(join(this.directory, CA_FOLDER), {
+        [KEY_FILE]: pemOf(key),
+        [CERTIFICATE_FILE]: `${certificate}`,
+      });
+    }
+    const issuer = this.find(CA_FOLDER);
+    if (
+      !this.#withList((list) => list !== undefined && new RevocationList(list).isSignedBy(issuer.certificate))
+    )
+      this.revoke([]);
+    for (const { name, use, hosts, certificate } of this.#holders()) {
+      if (certificate.verify(issuer.certificate.publicKey)) continue;
+      const key = newKey();
+      this.#reissue(
+        name,
+        key,
+        this.#certificate({ name, use, hosts, key, days: daysOf(certificate) }, issuer),
+      );
+    }
+  }
+
+  /** Ends a replacement: the trust stores no longer have the previous CA. */
+  dropPrevious(): void {
+    const trusted = [this.find(CA_FOLDER).certificate];
+    for (const { name, key, certificate } of this.#holders())
+      this.#writeStores(name, key, certificate, trusted);
+    // A deletion is not atomic.
+    const dropped = join(this.directory, CA_FOLDER, `.dropped-${this.#nowMs}`);
+    renameSync(join(this.directory, CA_FOLDER, PREVIOUS), dropped);
+    rmSync(dropped, { recursive: true });
+  }
+
+  /** The current CA. An empty revocation list is created if there is none. */
+  trustFiles(): TrustFiles {
+    if (this.#readIfThere(REVOCATION_FILE) === undefined) this.revoke([]);
+    return {
+      certificates: this.#read(CA_FOLDER, CERTIFICATE_FILE),
+      lists: this.#read(CA_FOLDER, REVOCATION_FILE),
+    };
   }
 
   /** The PEM files that a server needs from this CA, by name. An empty revocation list is created if there is none. */
   serverFiles(name: string): Record<string, string> {
-    if (this.#readIfThere(REVOCATION_FILE) === undefined) this.revoke([]);
     // The server of a deleted folder still needs the list.
     const stores = ["truststore.pem", KEY_STORE].filter((file) =>
       existsSync(join(this.directory, name, file)),
     );
     return {
       ...Object.fromEntries(stores.map((file) => [file, this.#read(name, file)])),
-      [REVOCATION_FILE]: this.#read(CA_FOLDER, REVOCATION_FILE),
+      [REVOCATION_FILE]: this.trustFiles().lists,
     };
   }
 
@@ -139,15 +230,13 @@ export class CertificateFolders {
   /** The names of all folders, the CA first. @throws CertsError when there is no CA */
   names(): string[] {
     this.find(CA_FOLDER);
-    const others = readdirSync(this.directory).filter(
-      (name) => name !== CA_FOLDER && existsSync(join(this.directory, name, KEY_STORE)),
-    );
+    const others = readdirSync(this.directory).filter((name) => name !== CA_FOLDER && this.has(name));
     return [CA_FOLDER, ...others.sort()];
   }
 
   /** Reads a folder. @throws CertsError if it does not exist, or its files cannot be used */
   find(name: string): Certified {
-    const isCa = name === CA_FOLDER;
+    const isCa = [CA_FOLDER, join(CA_FOLDER, PREVIOUS)].includes(name);
     const [keyFile, certificateFile] = isCa ? [KEY_FILE, CERTIFICATE_FILE] : [KEY_STORE, KEY_STORE];
     if (!existsSync(join(this.directory, name, certificateFile))) {
       throw new CertsError(
@@ -171,6 +260,52 @@ export class CertificateFolders {
         cause,
       });
     }
+  }
+
+  #usableCa(): Certified | undefined {
+    try {
+      return this.find(CA_FOLDER);
+    } catch (error) {
+      if (error instanceof CertsError) return undefined;
+      throw error;
+    }
+  }
+
+  /** The servers and clients that are not revoked. */
+  #holders(): Certified[] {
+    return this.names()
+      .slice(1)
+      .map((name) => this.find(name))
+      .filter(({ certificate }) => !this.isRevoked(certificate));
+  }
+
+  #trusted(): X509Certificate[] {
+    return [this.find(CA_FOLDER).certificate, ...certificatesIn(this.previous()?.certificates)];
+  }
+
+  #reissue(name: string, key: KeyObject, certificate: X509Certificate): void {
+    // An earlier release has not recorded the certificate that is being replaced.
+    this.#record(name, this.find(name).certificate, certificate);
+    this.#writeStores(name, key, certificate, this.#trusted());
+  }
+
+  #writeStores(
+    name: string,
+    key: KeyObject,
+    certificate: X509Certificate,
+    trusted: readonly X509Certificate[],
+  ): void {
+    const password = this.#read(name, PASSWORD_FILE).trimEnd();
+    replaceFiles(
+      join(this.directory, name),
+      storesOf({ alias: name, key, certificate, password }, trusted, this.#nowMs),
+    );
+  }
+
+  /** Appends, so that commands which run at the same time lose no record. */
+  #record(name: string, ...certificates: X509Certificate[]): void {
+    const lines = certificates.map(({ serialNumber }) => `${name} ${serialNumber}\n`).join("");
+    appendFileSync(join(this.directory, CA_FOLDER, ISSUED_FILE), lines, { mode: 0o600, flush: true });
   }
 
   #certificate(
@@ -209,6 +344,17 @@ export class CertificateFolders {
   #read(name: string, file: string): string {
     return decodeText(readFileSync(join(this.directory, name, file)));
   }
+}
+
+/** The certificates of a PEM file, without any that are damaged. */
+export function certificatesIn(pem = ""): X509Certificate[] {
+  return pemBlocks(pem, "CERTIFICATE").flatMap((block) => {
+    try {
+      return new X509Certificate(block);
+    } catch {
+      return [];
+    }
+  });
 }
 
 function newKey(): KeyObject {

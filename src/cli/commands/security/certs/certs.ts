@@ -1,15 +1,14 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseWholeUnits } from "../../../../base/duration.ts";
-import { isLoopback } from "../../../../base/hosts.ts";
 import { shellWords } from "../../../../base/shell-words.ts";
 import { formatTable } from "../../../../base/table.ts";
 import { parseIpAddress } from "../../../../core/auth/ip-address.ts";
 import { ExitCode } from "../../../../server/startup/exit-code.ts";
 import type { Output } from "../../../print/output.ts";
-import { ADMIN, AUTHORITIES, type EnsemblePlan, folderOf, UPDATE_SCRIPT } from "../../init/ensemble-plan.ts";
+import { ADMIN, AUTHORITIES, type EnsemblePlan, folderOf } from "../../init/ensemble-plan.ts";
+import { updateHostFolders } from "../../init/host-folders.ts";
 import { savedPlan } from "../../init/saved-plan.ts";
-import { updateHostFolders } from "../../init/update-certificates.ts";
 import { CA_FOLDER, CertificateFolders, type Certified } from "./certificate-folders.ts";
 import { CertsError } from "./certs-error.ts";
 import { clientSettings, serverSettings } from "./settings-text.ts";
@@ -46,7 +45,9 @@ export function certs(
     const { directories, ensemble } = locate(resolve(options.dir), verb);
     const authorities = directories.map((directory) => new CertificateFolders(directory, nowMs));
     const print = (text: string): void => output.out(`${text}\n`);
-    VERBS[verb]({ folders: authorities[0]!, authorities, ensemble, args, options, nowMs, print });
+    // A shell completes the name of a folder with a slash.
+    const names = verb === "server" || verb === "client" ? args : args.map((name) => basename(name));
+    VERBS[verb]({ folders: authorities[0]!, authorities, ensemble, args: names, options, nowMs, print });
     return 0;
   } catch (error) {
     const isOfSystem = error instanceof Error && "syscall" in error;
@@ -69,10 +70,16 @@ function locate(
 }
 
 /** The CAs with the names that each has issued. A name that none has issued fails before anything is changed. */
-function issuersOf({ authorities, folders, args }: Call): [CertificateFolders, string[]][] {
+function issuersOf(
+  { authorities, folders, args }: Call,
+  includesDeleted = false,
+): [CertificateFolders, string[]][] {
   const issuers = authorities.map((each): [CertificateFolders, string[]] => [
     each,
-    args.filter((name) => existsSync(join(each.directory, name))),
+    args.filter(
+      (name) =>
+        name === CA_FOLDER || each.has(name) || (includesDeleted && each.serialNumbersOf(name).length > 0),
+    ),
   ]);
   for (const name of args) if (!issuers.some(([, names]) => names.includes(name))) folders.find(name);
   return issuers.filter(([, names]) => args.length === 0 || names.length > 0);
@@ -176,7 +183,7 @@ function renewIn({ folders, authorities, args: names, options, nowMs, print }: C
 
 function revoke(call: Call): void {
   const { ensemble, args, nowMs, print } = call;
-  const issuers = issuersOf(call);
+  const issuers = issuersOf(call, true);
   const [path] = issuers.map(([folders, names]) => folders.revoke(names));
   for (const name of args) print(`${name}: revoked`);
   if (ensemble === undefined) {
@@ -186,14 +193,14 @@ function revoke(call: Call): void {
     );
     return;
   }
+  if (issuers.some(([folders]) => folders.previous()?.hasKey === false))
+    print("The key of the previous CA is lost, so its certificates work until menagerie apply --retire-cas.");
+  const inUse = [ADMIN, ...ensemble.hosts.map(folderOf)];
   const replacements = issuers.flatMap(([folders, names]) =>
-    names.flatMap((name) => replacementOf(folders.find(name), folders.directory)),
+    names
+      .filter((name) => inUse.includes(name) && folders.has(name))
+      .map((name) => replacementOf(folders.find(name), folders.directory)),
   );
-  const hosts = ensemble.hosts
-    .filter((host) => args.includes(folderOf(host)) && !isLoopback(host.name))
-    .map(({ name }) => name);
-  if (hosts.length > 0)
-    replacements.push(shellWords("sh", join(ensemble.directory, UPDATE_SCRIPT), ...hosts));
   if (replacements.length > 0)
     print(
       [
@@ -205,10 +212,9 @@ function revoke(call: Call): void {
 }
 
 /** The commands that give a server or the administrator a new key. */
-function replacementOf({ name, use, hosts }: Certified, directory: string): string[] {
-  if (use !== "server" && name !== ADMIN) return [];
+function replacementOf({ name, use, hosts }: Certified, directory: string): string {
   const create = ["menagerie", "certs", use, ...(use === "server" ? hosts : [name]), "--dir", directory];
-  return [`${shellWords("rm", "-r", join(directory, name))} && ${shellWords(...create)} >/dev/null`];
+  return `${shellWords("rm", "-r", join(directory, name))} && ${shellWords(...create)} >/dev/null`;
 }
 
 function list({ folders, ensemble, args: [name], options, nowMs, print }: Call): void {
@@ -266,7 +272,9 @@ function reportCreated(
     print(`# ${head} These files belong on the server.\n${serverSettings(there, ensemble?.ports.client)}`);
   else {
     const servers = everybody(folders).found.filter((other) => other.use === "server");
-    const hosts = servers.length === 0 ? ["localhost"] : servers.map(({ hosts: [first] }) => first!);
+    const hosts =
+      ensemble?.hosts.map((host) => host.name) ??
+      (servers.length === 0 ? ["localhost"] : servers.map(({ hosts: [first] }) => first!));
     print(`${head} In ACLs: x509:CN=${name}\n\n${clientSettings(there, hosts, ensemble?.ports.client)}`);
   }
 }

@@ -16,22 +16,22 @@ export interface Holder {
 /** The key store and the trust store in all three formats, by file name. */
 export function storesOf(
   { alias, key, certificate, password }: Holder,
-  ca: X509Certificate,
+  authorities: readonly X509Certificate[],
   nowMs: number,
 ): Record<string, string | Buffer> {
   const own = { alias, key: key.export({ type: "pkcs8", format: "der" }), chain: [certificate.raw] };
-  const trusted = { alias: "authority", certificate: ca.raw };
-  const binary = (name: string, entry: NewEntry) => ({
-    [`${name}.p12`]: writePkcs12([entry], password),
-    [`${name}.jks`]: writeJks([entry], password, nowMs),
+  const trusted = authorities.map(({ raw }, at) => ({ alias: `authority${at || ""}`, certificate: raw }));
+  const binary = (name: string, entries: NewEntry[]) => ({
+    [`${name}.p12`]: writePkcs12(entries, password),
+    [`${name}.jks`]: writeJks(entries, password, nowMs),
   });
   return {
     // The trust stores are written first, so that the folder is always consistent.
-    "truststore.pem": ca.toString(),
+    "truststore.pem": authorities.join(""),
     ...binary("truststore", trusted),
     // Java servers need the key and the certificate in one file. Other programs can use this file for both settings.
     "keystore.pem": `${pemOf(key)}${certificate}`,
-    ...binary("keystore", own),
+    ...binary("keystore", [own]),
   };
 }
 

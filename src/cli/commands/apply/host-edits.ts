@@ -1,0 +1,139 @@
+/** Finds what was edited on the hosts, and copies it into the operator's files. */
+
+import { isHostSpecific } from "../../../monitor/health/shared-settings.ts";
+import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
+import { type EnsembleFiles, extraPath, settingsIn } from "../init/ensemble-files.ts";
+import { CONFIG_FILE, type EnsemblePlan, pathsOf, UNIT_FILE } from "../init/ensemble-plan.ts";
+import { initialSettings, layoutSettings } from "../init/server-files.ts";
+import { formerUnitLines, serverUnit } from "../init/systemd-units.ts";
+import { unitLines, withoutSecret } from "./host-changes.ts";
+import { type HostState, isInstalled, settingsAmong } from "./host-state.ts";
+
+/** Something on a host that neither was installed there nor is wanted there. */
+export interface HostEdit {
+  readonly host: HostState;
+  /** A setting of zoo.cfg, text that was added to a generated file, or a whole file. */
+  readonly kind: "setting" | "addition" | "file";
+  /** The key of a setting, or else the name of the file. */
+  readonly name: string;
+  /** Undefined for a deletion. */
+  readonly value: string | undefined;
+  readonly description: string;
+  /** The operator's directory has changed the same thing. */
+  readonly isConflict?: boolean;
+}
+
+const ENVIRONMENT_FILES = ["java.env", "zookeeper-env.sh"];
+
+/** The edits of a host, except those of its certificates. Before the adoption, that is all which `init` did not write. */
+export function editsOf(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
+  if (!isInstalled(host)) return [];
+  const known = plan.isAdopted ? host : { ...host, applied: {}, attempted: {} };
+  return [settingEdits, unitEdits, fileEdits].flatMap((find) => find(plan, files, known));
+}
+
+function settingEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
+  const hasRecord = CONFIG_FILE in host.applied;
+  const base = hasRecord
+    ? settingsAmong(host.applied)
+    : settingsIn(layoutSettings(plan, host) + initialSettings(plan));
+  const [live, wanted] = [settingsAmong(host.live), files.settingsOf(host)];
+  const expected = [base, wanted, ...(CONFIG_FILE in host.attempted ? [settingsAmong(host.attempted)] : [])];
+  return (
+    [...new Set([...live.keys(), ...base.keys()])]
+      .filter((key) => expected.every((settings) => settings.get(key) !== live.get(key)))
+      // The first release of `init` had no revocation lists.
+      .filter((key) => hasRecord || live.has(key) || !key.endsWith(".crl.location"))
+      .map((name) => ({
+        host,
+        kind: "setting",
+        name,
+        value: live.get(name),
+        description: live.has(name) ? withoutSecret(`${name}=${live.get(name)}`) : `${name} was deleted`,
+        isConflict: wanted.get(name) !== base.get(name),
+      }))
+  );
+}
+
+function unitEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
+  const paths = pathsOf(plan, host);
+  const base = host.applied[UNIT_FILE] ?? [serverUnit(paths), ...formerUnitLines(paths)].join("\n");
+  const wanted = files.of(host, [])[UNIT_FILE];
+  const expected = [base, host.attempted[UNIT_FILE], wanted]
+    .flatMap((text) => unitLines(text))
+    .map(({ line }) => line);
+  const backups = [paths.backupTo, settingsAmong(host.live).get("backup.to")];
+  // Units had to list the backups, which made a start depend on their share.
+  const withoutBackups = (line: string): string =>
+    line.startsWith("ReadWritePaths=")
+      ? line.replace(/ -?(\S+)/g, (word, path) => (backups.includes(path) ? "" : word))
+      : line;
+  return unitLines(host.live[UNIT_FILE])
+    .filter(({ line }) => !expected.includes(line) && !expected.includes(withoutBackups(line)))
+    .map(({ section, line }) => ({
+      host,
+      kind: "addition",
+      name: UNIT_FILE,
+      // systemd adds a second command to the first, unless the list is reset.
+      value: `${section}\n${line.startsWith("ExecStart=") ? "ExecStart=\n" : ""}${withoutBackups(line)}\n`,
+      description: `${withoutSecret(line)} in ${UNIT_FILE}`,
+    }));
+}
+
+/** A file that the server does not use is left alone. */
+function fileEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
+  const { live, applied, attempted } = host;
+  const wanted = files.of(host, []);
+  const words = Object.values(live).flatMap((text) => text.replace(/^\s*#.*/gm, "").split(/[\s="';]+-?/));
+  const isUsed = (name: string): boolean =>
+    ENVIRONMENT_FILES.includes(name) ||
+    name in wanted ||
+    name in applied ||
+    words.includes(`${pathsOf(plan, host).configDir}/${name}`);
+  return Object.entries(live)
+    .filter(([name]) => !name.includes("/") && name !== CONFIG_FILE && name !== UNIT_FILE && isUsed(name))
+    .filter(([name, text]) => [applied, attempted, wanted].every((version) => version[name] !== text))
+    .map(([name, value]) => ({
+      host,
+      kind: "file",
+      name,
+      value,
+      description: `the file ${name}`,
+      isConflict: wanted[name] !== applied[name],
+    }));
+}
+
+/**
+ * Copies edits into the operator's files, and returns the path for each. An edit applies to all hosts, unless they
+ * disagree or it describes one machine.
+ */
+export function keepEdits(
+  edits: readonly HostEdit[],
+  files: EnsembleFiles,
+  hosts: readonly HostState[],
+): string[] {
+  const appended = new Set<string>();
+  const installed = hosts.filter(isInstalled);
+  return edits.map(({ host, kind, name, value, description }) => {
+    const related = edits.filter((other) => other.kind === kind && other.name === name);
+    const equalCount = related.filter((other) => other.value === value).length;
+    const isOwn =
+      kind === "setting"
+        ? isHostSpecific(name) && (equalCount < installed.length || installed.length === 1)
+        : name.endsWith("keystore.pem") || (kind === "file" && files.has(extraPath(name, host)));
+    const owner =
+      isOwn || equalCount < (kind === "addition" ? installed.length : related.length) ? host : undefined;
+    if (kind === "setting") {
+      const path = files.set(name, value, owner);
+      if (files.settingsOf(host).get(name) === value) return path;
+      throw new RolloutStoppedError(
+        `An edit on ${host.name} cannot be kept: ${description}. Give it a value in ${CONFIG_FILE}, or use --edits discard.`,
+      );
+    }
+    const path = extraPath(name, owner);
+    if (kind === "file") files.put(path, value!);
+    else if (!appended.has(path + value)) files.append(path, value!);
+    appended.add(path + value);
+    return path;
+  });
+}

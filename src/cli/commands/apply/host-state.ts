@@ -1,0 +1,58 @@
+import type { Membership } from "../../../core/quorum/membership.ts";
+import { membershipIn } from "../../../monitor/server-state.ts";
+import { type HostFiles, isMembershipKey, settingsIn } from "../init/ensemble-files.ts";
+import { CONFIG_FILE, type PlannedServer } from "../init/ensemble-plan.ts";
+
+/** What the host script reports about a host. */
+export interface HostState extends PlannedServer {
+  readonly live: HostFiles;
+  /** The files of the last finished installation, without the certificates. Empty if there was none. */
+  readonly applied: HostFiles;
+  /** The same for an installation that was interrupted. */
+  readonly attempted: HostFiles;
+  readonly hasData: boolean;
+  readonly isUnfinished: boolean;
+  /** The members that the server has stored, which it does once it has had a leader. */
+  readonly membership: Membership | undefined;
+}
+
+/** The values of the host script's lines of one kind. A login script may print other lines. */
+export function tagged(lines: readonly string[], tag: string): string[] {
+  return lines.filter((line) => line.startsWith(`${tag}: `)).map((line) => line.slice(tag.length + 2));
+}
+
+/** Parses the output of the step `show`. */
+export function parseHostState({ id, name }: PlannedServer, lines: readonly string[]): HostState {
+  const files = tagged(lines, "file").map((line) => line.split(" "));
+  const below = (prefix: string): HostFiles =>
+    Object.fromEntries(
+      files
+        .filter(([path]) => path!.startsWith(prefix))
+        .map(([path, text = ""]) => [path!.slice(prefix.length), atob(text)]),
+    );
+  const [live, facts, members] = [below("live/"), tagged(lines, "fact"), below("members")[""]];
+  const version = /^dynamicConfigFile=.*\.dynamic\.([\da-f]+)\s*$/m.exec(live[CONFIG_FILE] ?? "")?.[1];
+  return {
+    id,
+    name,
+    live,
+    applied: below("applied/"),
+    attempted: below("new/"),
+    hasData: facts.includes("data"),
+    isUnfinished: facts.includes("unfinished"),
+    membership: members && version ? membershipIn(`${members}\nversion=${version}`) : undefined,
+  };
+}
+
+export function isInstalled({ live }: HostState): boolean {
+  return live[CONFIG_FILE] !== undefined;
+}
+
+/** The settings among a host's files, without the members. A file that no server could read has none. */
+export function settingsAmong(files: HostFiles): Map<string, string> {
+  try {
+    return new Map([...settingsIn(files[CONFIG_FILE])].filter(([key]) => !isMembershipKey(key)));
+  } catch {
+    return new Map();
+  }
+}

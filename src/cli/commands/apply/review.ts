@@ -1,0 +1,127 @@
+import { isServing } from "../../../monitor/health-rules.ts";
+import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
+import { settingsIn } from "../init/ensemble-files.ts";
+import { CONFIG_FILE } from "../init/ensemble-plan.ts";
+import { layoutSettings } from "../init/server-files.ts";
+import type { Deployment } from "./deployment.ts";
+import { describeChanges } from "./host-changes.ts";
+import { editsOf, keepEdits } from "./host-edits.ts";
+import { type HostState, isInstalled, settingsAmong, tagged } from "./host-state.ts";
+
+type Print = (line: string) => void;
+
+/** `apply` itself depends on these settings. */
+const FIXED_KEYS = [
+  "secureClientPort",
+  "client.certReload",
+  "sslQuorumReloadCertFiles",
+  "reconfigEnabled",
+  "standaloneEnabled",
+];
+/** These warnings describe a list of members that may be about to change. */
+const ABOUT_MEMBERS = /^(No server failure|Non-optim|Peer type from)/;
+
+/**
+ * Prints the edits on the hosts, and keeps or discards them in memory. Returns whether there are any.
+ * @param choice if undefined, the adoption keeps them, and a later run stops
+ */
+export function reviewEdits(
+  deployment: Deployment,
+  choice: "keep" | "discard" | undefined,
+  print: Print,
+): boolean {
+  const { plan, files, hosts, certificates } = deployment;
+  const edits = hosts.flatMap((host) => [
+    ...editsOf(plan, files, host),
+    ...certificates.flatMap((each) => each.editsOf(host, files)),
+  ]);
+  const isUndecided = choice === undefined && (plan.isAdopted || edits.some(({ isConflict }) => isConflict));
+  const kept = isUndecided || choice === "discard" ? [] : edits.filter(({ isConflict }) => !isConflict);
+  const paths = keepEdits(kept, files, hosts);
+  for (const edit of edits) {
+    const fate = kept.includes(edit)
+      ? `; to be kept in ${paths[kept.indexOf(edit)]}`
+      : isUndecided
+        ? ""
+        : "; to be discarded";
+    print(
+      `Edited on ${edit.host.name}: ${edit.description}${edit.isConflict ? ", which a change in the directory overrides" : ""}${fate}`,
+    );
+    if (edit.kind === "file" && !kept.includes(edit)) deployment.discard(edit.host, edit.name);
+  }
+  if (isUndecided && edits.length > 0)
+    throw new RolloutStoppedError(
+      "Copy these edits into the directory with --edits keep, or undo them with --edits discard.",
+    );
+  return edits.length > 0;
+}
+
+/** Whether a host needs the step `install`, even if its server is healthy. */
+export function isOutdated(deployment: Deployment, host: HostState): boolean {
+  const wanted = deployment.wanted(host);
+  const names = Object.keys({ ...host.applied, ...wanted }).filter((name) => !name.includes("/"));
+  return (
+    host.isUnfinished ||
+    deployment.changesOf(host).length > 0 ||
+    describeChanges(host.applied, wanted, names).length > 0
+  );
+}
+
+/** Checks the new files on every host, and prints what would change. Resolves with whether there is anything to do. */
+export async function reviewHosts(deployment: Deployment, print: Print): Promise<boolean> {
+  const { plan, hosts } = deployment;
+  const serving = (await deployment.read()).filter(isServing).map(({ serverId }) => serverId);
+  let hasWork = false;
+  for (const host of hosts) {
+    requireSafeSettings(deployment, host);
+    const isUp = serving.includes(host.id);
+    const isPending = !isUp || deployment.isJoining(host) || isOutdated(deployment, host);
+    const output = await deployment.send(host, "check");
+    const restarts = tagged(output, "fact").includes("restart");
+    hasWork ||= isPending;
+    print(
+      `${host.name} (server ${host.id}): ${isPending ? actionFor(deployment, host, isUp, restarts) : "up to date"}`,
+    );
+    if (isInstalled(host)) for (const change of deployment.changesOf(host)) print(`  ${change}`);
+    for (const warning of [...tagged(output, "warn"), ...tagged(output, "info")]) {
+      if (ABOUT_MEMBERS.test(warning)) continue;
+      const misspelled = /(\S+) is not an option of this server(; did you mean|:)/.exec(warning)?.[1];
+      if (misspelled !== undefined && !settingsAmong(host.live).has(misspelled))
+        throw new RolloutStoppedError(`${host.name}: ${warning}`);
+      print(`  Warning: ${warning}`);
+    }
+    if (isUp && restarts && plan.hosts.length < 3)
+      print("  Warning: with fewer than three voters, a restart interrupts the service.");
+  }
+  return hasWork;
+}
+
+function actionFor(deployment: Deployment, host: HostState, isUp: boolean, restarts: boolean): string {
+  const { origin } = deployment.plan;
+  if (deployment.isJoining(host)) return "install, and add to the voters";
+  if (origin !== null)
+    return `install, and create the ensemble${origin === "backup" ? " from the newest backup" : ""}`;
+  if (!host.hasData) return "install, and copy the data from the leader";
+  if (!isUp) return "update, and restart only if it is down or its settings change";
+  return restarts ? "update and restart" : "update without a restart";
+}
+
+function requireSafeSettings({ plan, files }: Deployment, host: HostState): void {
+  const [wanted, layout] = [files.settingsOf(host), settingsIn(layoutSettings(plan, host))];
+  for (const key of FIXED_KEYS)
+    if (wanted.get(key) !== layout.get(key))
+      throw new RolloutStoppedError(
+        `${key} must stay ${layout.get(key)}, because menagerie apply depends on it.`,
+      );
+  const live = settingsAmong(host.live);
+  for (const key of ["dataDir", "dataLogDir"]) {
+    const [path = "", used] = [wanted, live].map((settings) => settings.get(key) || settings.get("dataDir"));
+    if (!/^\/[ -[\]-~]+$/.test(path))
+      throw new RolloutStoppedError(`${key} must be an absolute path of ASCII characters.`);
+    // The server would start without some of its txns, and vote.
+    if (host.hasData && used !== undefined && path !== used)
+      throw new RolloutStoppedError(
+        `${key} cannot change on ${host.name}, which uses ${used}. Stop that server, move its files, edit its own ${CONFIG_FILE}, and use --edits keep.`,
+      );
+  }
+}
