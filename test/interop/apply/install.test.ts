@@ -1,0 +1,39 @@
+import { expect, test } from "vitest";
+import { BACKUPS, Site } from "./site.ts";
+
+const HOSTS = ["zk1", "zk2", "zk3"];
+
+test("apply installs three hosts over ssh, stops at mistakes, and rebuilds a dead host", {
+  timeout: 600_000,
+}, async () => {
+  const site = await Site.start(...HOSTS);
+  await site.root("zk3", "useradd --system agent");
+  await site.operator(
+    `menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}; cp ensemble/zoo.cfg first.cfg`,
+  );
+  await site.root("zk1", "install -D /dev/null /var/lib/zookeeper/other");
+  expect(await site.stoppedApply()).toContain("/var/lib/zookeeper is not empty");
+  await site.root("zk1", "mv /var/lib/zookeeper/{other,lost+found}");
+  expect(await site.apply()).not.toContain("Warning");
+  for (const host of HOSTS) await site.root(host, `sudo -u zookeeper test -w ${BACKUPS}`);
+
+  const stoppedBy = async (line: string): Promise<string> => {
+    await site.operator(`echo ${line} >>ensemble/zoo.cfg`);
+    const text = await site.stoppedApply();
+    await site.operator("cp first.cfg ensemble/zoo.cfg");
+    return text;
+  };
+  expect(await stoppedBy("maxSessionTimeout=2min")).toMatch(/2min.*No host was changed/s);
+  expect(await site.starts(HOSTS)).toEqual([1, 1, 1]);
+  // No check can tell that the server may not open this port.
+  expect(await stoppedBy("clientPort=22")).toContain("has its old files again");
+  expect((await site.starts(HOSTS)).sort()).toEqual([1, 1, 3]);
+
+  await site.eventually("menagerie status --cluster");
+  await site.operator("menagerie create /kept");
+  await site.control("destroy", "zk1");
+  await site.control("boot", "zk1");
+  await site.apply();
+  await site.operator("menagerie get /kept --server zk1:2281");
+  await site.expectEnsemble(HOSTS);
+});

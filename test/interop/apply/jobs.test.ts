@@ -1,0 +1,112 @@
+// The jobs of the guides, one after another on one ensemble. APPLY_SEEDS=3,4 runs other orders and interruptions.
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { BACKUPS, Site } from "./site.ts";
+
+const ENCRYPTION = "backup.passwordFile=/etc/zookeeper/backup.password";
+
+test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
+  "the jobs in the order of seed %i",
+  { timeout: 3_600_000 },
+  async (seed) => {
+    const numbers = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 100 });
+    const below = (limit: number): number => numbers.pop()! % limit;
+    const site = await Site.start("zk1");
+    const settings = [ENCRYPTION, "backup.interval=20s"];
+    let hosts = ["zk1"];
+    let lastId = 1;
+
+    /** @param steps how many steps the job has at least */
+    async function apply(steps: number, flags = ""): Promise<void> {
+      await site.interruptApply(flags, 1 + below(steps));
+      await site.apply(flags);
+    }
+    async function add(count: number): Promise<void> {
+      const added = Array.from({ length: count }, () => `zk${++lastId}`);
+      hosts.push(...added);
+      await site.control("boot", ...added);
+      await site.operator(`menagerie init --add ${added.join(" ")}`);
+      await apply(2 * count);
+    }
+    async function lose(): Promise<string> {
+      const host = hosts[below(hosts.length)]!;
+      await site.control("destroy", host);
+      return host;
+    }
+    const connects = async (folder: string): Promise<boolean> =>
+      (await site.try(`menagerie status --ca ${folder}/truststore.pem --cert ${folder}/keystore.pem`))
+        .code === 0;
+    async function replaceCas(loss: string): Promise<void> {
+      await site.operator(`rm -rf old new; cp -r ensemble/certs/app old; ${loss}`);
+      const starts = await site.starts(hosts);
+      await apply(6 * hosts.length, "--replace-cas");
+      await site.operator(
+        "[ -d ensemble/certs/app ] || menagerie certs client app --dir ensemble; cp -r ensemble/certs/app new",
+      );
+      expect([await connects("old"), await connects("new")]).toEqual([true, true]);
+      await apply(4 * hosts.length, "--retire-cas");
+      await site.operator("cp new/truststore.pem old/");
+      expect([await connects("old"), await connects("new")]).toEqual([false, true]);
+      expect(await site.starts(hosts)).toEqual(starts);
+    }
+
+    const jobs = Object.entries({
+      async "change a setting"() {
+        settings.push("jute.maxbuffer=4000000");
+        await site.operator(`echo ${settings.at(-1)} >>ensemble/zoo.cfg`);
+        await apply(2 * hosts.length);
+      },
+      "grow to five": () => add(2),
+      async "rebuild under the old name"() {
+        await site.control("boot", await lose());
+        await apply(2);
+      },
+      async "rebuild under a new name"() {
+        const lost = await lose();
+        hosts = hosts.filter((host) => host !== lost);
+        // The shell still has the earlier connect string.
+        expect(
+          await site.operator(
+            `menagerie member remove ${lost.slice(2)}; cat ensemble/admin.env; menagerie certs list app --dir ensemble; menagerie status --cluster`,
+          ),
+        ).not.toContain(lost);
+        await add(1);
+      },
+      async "renew, and revoke a member's key"() {
+        const host = hosts[below(hosts.length)];
+        await site.operator(`cp -r ensemble/certs/${host} leaked; menagerie certs renew ${hosts.join(" ")} --dir ensemble
+        menagerie certs revoke ${host} --dir ensemble; rm -r ensemble/{certs,quorum-certs}/${host}`);
+        await apply(4 * hosts.length);
+        expect(await connects("leaked")).toBe(false);
+      },
+      "replace the CAs": () => replaceCas(seed % 2 === 0 ? "true" : "rm ensemble/*certs/authority/key.pem"),
+      "replace the CAs of a lost directory": () =>
+        replaceCas(`rm -r ensemble; menagerie init ${hosts.join(" ")} --backup-to ${BACKUPS}`),
+      async "lose everything"() {
+        await site.operator("menagerie create /last");
+        const asServer = `ssh ${hosts[0]} sudo -S -u zookeeper sh -ec`;
+        await site.eventually(
+          `${asServer} "'cd /tmp; rm -rf copy; menagerie restore ${BACKUPS} --password-file /etc/zookeeper/backup.password --data-dir copy; grep -rq /last copy'" <<<s3cr3t`,
+        );
+        await site.control("destroy", ...hosts);
+        await site.control("boot", ...hosts);
+        expect(await site.stoppedApply()).toContain("--recreate backup");
+        await site.interruptApply("--recreate backup", 1 + below(hosts.length));
+        await site.apply();
+      },
+    });
+
+    await site.operator(`menagerie init zk1 --backup-to ${BACKUPS}; menagerie certs client app --dir ensemble
+    echo s3cr3t-of-the-backups >ensemble/files/backup.password; printf '%s\\n' ${settings.join(" ")} >>ensemble/zoo.cfg`);
+    const order: typeof jobs = [
+      ["install", () => apply(2)],
+      ["grow to three", () => add(2)],
+    ];
+    while (jobs.length > 0) order.push(...jobs.splice(below(jobs.length), 1));
+    for (const [name, job] of order) {
+      process.stderr.write(`seed ${seed}: ${name}\n`);
+      await job();
+      await site.expectEnsemble(hosts, ...settings);
+    }
+  },
+);

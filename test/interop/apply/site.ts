@@ -1,0 +1,135 @@
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { expect, onTestFinished } from "vitest";
+import { temporaryDirectory } from "../../support/servers/test-server.ts";
+import { until } from "../../support/until.ts";
+
+interface Result {
+  readonly code: number;
+  readonly text: string;
+}
+
+export const BACKUPS = "/mnt/shared/zookeeper";
+const DEADLINE_MS = 120_000;
+
+/** The machines of site.sh, for one test. */
+export class Site {
+  readonly directory = temporaryDirectory("site");
+  /** The znodes whose creation was acknowledged. */
+  readonly #written: string[] = [];
+
+  static async start(...hosts: string[]): Promise<Site> {
+    const site = new Site();
+    onTestFinished(async () => void (await site.control("down")));
+    await site.control("up");
+    await site.control("boot", ...hosts);
+    return site;
+  }
+
+  /** Runs a command of site.sh that must succeed. */
+  async control(...args: string[]): Promise<string> {
+    return outputOf(await this.#run(args));
+  }
+
+  /** Runs a line as the operator, with admin.env loaded. */
+  try(line: string): Promise<Result> {
+    return this.#run(["operator", `set -e; [ ! -e ensemble/admin.env ] || . ensemble/admin.env; ${line}`]);
+  }
+
+  async operator(line: string): Promise<string> {
+    return outputOf(await this.try(line));
+  }
+
+  root(host: string, line: string): Promise<string> {
+    return this.control("root", host, line);
+  }
+
+  apply(flags = ""): Promise<string> {
+    return this.operator(applyLine(flags));
+  }
+
+  /** Resolves with the output of an `apply` that must stop. */
+  async stoppedApply(flags = ""): Promise<string> {
+    const { code, text } = await this.try(applyLine(flags));
+    expect(code, text).toBe(1);
+    return text;
+  }
+
+  /** Kills `apply` as it sends a host its nth step that changes something. The host still gets that step. */
+  async interruptApply(flags: string, nth: number): Promise<void> {
+    const ssh = `#!/bin/sh
+input=$(cat)
+if echo "$input" | grep -E "^sh install.sh (install|certificates|commit)" >>steps && [ $(wc -l <steps) = ${nth} ]; then kill -KILL $PPID; fi
+printf "%s\\n" "$input" | /usr/bin/ssh "$@"`;
+    const { code, text } = await this.try(
+      `mkdir -p bin; rm -f steps; echo '${ssh}' >bin/ssh; chmod +x bin/ssh; PATH=~/bin:$PATH ${applyLine(flags)}; exit`,
+    );
+    expect(code, text).toBe(137);
+  }
+
+  eventually(line: string): Promise<string> {
+    return until(line, async () => `${await this.operator(line)}\n`, DEADLINE_MS, 500);
+  }
+
+  /** How often each host's server has been started. */
+  starts(hosts: readonly string[]): Promise<number[]> {
+    return Promise.all(hosts.map(async (host) => Number(await this.root(host, "wc -l </var/log/starts"))));
+  }
+
+  /** Expects one ensemble of these voters, with all the data and equal settings, that survives the loss of its leader. */
+  async expectEnsemble(hosts: readonly string[], ...settings: string[]): Promise<void> {
+    const status = JSON.parse(await this.eventually("menagerie status --cluster --json"));
+    const members: { address: string; role: string }[] = status.members;
+    expect(members.map(({ address }) => address)).toEqual(hosts.map((host) => `${host}:2281`));
+    expect(members.map(({ role }) => role).sort()).toEqual([
+      ...hosts.slice(1).map(() => "follower"),
+      "leader",
+    ]);
+    expect(JSON.stringify(status.findings)).not.toMatch(/-differ|reload/);
+    const configs = new Set<string>();
+    for (const host of hosts) {
+      const listing = await this.operator(
+        `printf 'sync /\\nls /\\n' | MENAGERIE_ZKCLI=true MENAGERIE_SERVER=${host}:2281 zkCli`,
+      );
+      expect(listing.match(/job\d+/g)?.sort() ?? []).toEqual(expect.arrayContaining(this.#written));
+      configs.add(
+        await this.root(host, "grep -v -e ^dynamicConfigFile -e Password= /etc/zookeeper/zoo.cfg | sort"),
+      );
+    }
+    expect([...configs]).toHaveLength(1);
+    expect([...configs][0]!.split("\n")).toEqual(expect.arrayContaining(settings));
+    const leader = hosts[members.findIndex(({ role }) => role === "leader")]!;
+    const survivors = hosts
+      .filter((host) => host !== leader || hosts.length === 1)
+      .map((host) => `${host}:2281`);
+    if (hosts.length > 1) await this.control("off", leader);
+    this.#written.push(
+      /job\d+/.exec(await this.eventually(`menagerie create --sequential /job --server ${survivors}`))![0],
+    );
+    if (hosts.length > 1) await this.control("boot", leader);
+    await this.eventually("menagerie status --cluster");
+  }
+
+  #run(args: readonly string[]): Promise<Result> {
+    const env = { ...process.env, NODE: process.execPath };
+    return new Promise((resolve) => {
+      execFile(
+        "bash",
+        [join(import.meta.dirname, "site.sh"), this.directory, ...args],
+        { env },
+        (error, out, err) =>
+          resolve({ code: error === null ? 0 : Number(error.code ?? -1), text: out + err }),
+      ).stdin!.end();
+    });
+  }
+}
+
+function applyLine(flags: string): string {
+  return `menagerie apply --yes --settle 0 ${flags} <<<s3cr3t`;
+}
+
+function outputOf({ code, text }: Result): string {
+  expect(code, text).toBe(0);
+  expect(text).not.toContain("s3cr3t");
+  return text;
+}
