@@ -13,6 +13,7 @@ const APACHE = "installs Apache ZooKeeper with apt-get, and takes minutes";
 const NGINX = "needs nginx; test/interop/tools/config-files.test.ts runs it";
 const DOCKER = "needs Docker";
 const CLUSTER = "needs a cluster; test/kubernetes runs such commands";
+const HOSTS = "needs hosts; test/interop/apply runs it over ssh";
 const FOR_HOURS = "takes minutes to hours";
 
 /** All exceptions. A row whose command no longer appears on its page fails the tests. */
@@ -108,6 +109,15 @@ export const EXCEPTIONS: readonly Exception[] = [
       "kubectl wait statefulset/zk --for \"jsonpath={.status.updatedReplicas}=$(kubectl get statefulset/zk -o 'jsonpath={.spec.replicas}')\" --timeout 30m",
     why: CLUSTER,
   },
+  { page: "docs/guides/install.md", command: "menagerie apply", why: HOSTS },
+  { page: "docs/guides/recovery.md", command: "menagerie apply --recreate backup", why: HOSTS },
+  ...[
+    "menagerie init --add zk4 zk5",
+    "menagerie member remove 3",
+    "menagerie init --add zk6",
+    "menagerie apply --replace-cas",
+    "menagerie apply --retire-cas",
+  ].map((command) => ({ page: "docs/guides/maintenance.md", command, why: HOSTS })),
   {
     page: "docs/guides/install.md",
     command: ". ensemble/admin.env",

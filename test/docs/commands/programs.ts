@@ -62,6 +62,7 @@ export function ownPrograms(
 export MENAGERIE_SERVER="\${MENAGERIE_SERVER:-localhost:${client}}"
 case "$*" in
   rollout*) shift; ${run("menagerie")} rollout --settle 0 "$@" ;;
+  apply*) ${run("menagerie")} "$@" --yes --settle 0 ;;
   "server --quickstart") ${run("menagerie")} "$@" --port ${client} --admin-port ${ports.get("8080")} ;;
   certs*"--dir ensemble") ${run("menagerie")} "$@" ;;
   certs*) (${run("menagerie")} "$@") | sed "s/2281/${ports.get("2281")}/" ;;
@@ -80,6 +81,7 @@ wait
 for host in $(echo "$MENAGERIE_SERVER" | tr , ' '); do menagerie cli -server "$host" -waitforconnection sync /; done
 `,
     ssh: `#!/bin/sh
+[ "$1" != -t ] || shift
 export HOST_DIR="${root}/ensemble/$(echo "$1" | sed s/^zk/127.0.0./)"
 shift
 exec sh -c "$(echo "$*" | sed -e "s|${root}/system/etc/zookeeper|$HOST_DIR|g" -e "s|${root}/system/var/lib/zookeeper|$HOST_DIR|g" -e "s|${root}/system/opt/menagerie/bin/||g")"
