@@ -10,6 +10,9 @@ import { DEADLINE_MS } from "./support/run.ts";
 
 const [PLAIN_PORT, TLS_PORT] = [2182, 2281];
 const UNITS = "/opt/menagerie/lib/node_modules/menagerie/deploy";
+// The guest's ports are forwarded, so `apply` could not reach them by its name. These run the same host script.
+const INSTALL = "scp -rp ensemble/guest guest:setup && ssh guest 'sh setup/install.sh && rm -r setup'";
+const SEND_CERTIFICATES = "sh ensemble/update-certs.sh guest";
 const MIB = 2 ** 20;
 
 const guest = new Guest();
@@ -63,7 +66,7 @@ async function follow(advice: string, programs: string): Promise<void> {
 
 async function removeServer(): Promise<void> {
   await guest.run(`systemctl disable --now zookeeper
-    rm -r /etc/zookeeper /var/lib/zookeeper /var/backups/zookeeper /etc/systemd/system/zookeeper.service
+    rm -r /etc/zookeeper /etc/zookeeper.apply /var/lib/zookeeper /var/backups/zookeeper /etc/systemd/system/zookeeper.service
     systemctl daemon-reload`);
   await guest.operate("rm -r ensemble");
   written = [];
@@ -83,7 +86,7 @@ describe(`a server from the init of ${EARLIER}`, () => {
 
   test("restarts once to get its revocation lists, and keeps its data", async () => {
     const pid = await property("MainPID");
-    await follow(await menagerie("current", "certs revoke --dir ensemble"), "sh");
+    await menagerie("current", `certs revoke --dir ensemble && ${SEND_CERTIFICATES}`);
     expect(await property("MainPID")).not.toBe(pid);
     await verifyAndWrite(asAdmin());
   });
@@ -94,7 +97,7 @@ describe(`a server from the init of ${EARLIER}`, () => {
       fourLetterWord(guest.port(TLS_PORT), "ruok", DEADLINE_MS, "127.0.0.1", certificateOf(name));
     await menagerie("current", "certs client billing --dir ensemble");
     expect(await reply("billing")).toBe("imok");
-    await follow(await menagerie("current", "certs revoke billing --dir ensemble"), "sh");
+    await menagerie("current", `certs revoke billing --dir ensemble && ${SEND_CERTIFICATES}`);
     await eventually("the certificate is rejected", async () => /CERT_REVOKED/.test(await reply("billing")));
     expect([await reply("admin"), await property("MainPID")]).toEqual(["imok", pid]);
   });
@@ -103,8 +106,8 @@ describe(`a server from the init of ${EARLIER}`, () => {
 describe("a server from init", () => {
   beforeAll(removeServer);
 
-  test("is installed with the printed commands, and keeps its configuration private", async () => {
-    await follow(await menagerie("current", "init guest"), "scp|ssh");
+  test("is installed by the host script, and keeps its configuration private", async () => {
+    await menagerie("current", `init guest && ${INSTALL}`);
     await verifyAndWrite(asAdmin());
     await eventually("systemd shows that it serves", async () =>
       /^Serving/.test(await property("StatusText")),

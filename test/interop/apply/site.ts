@@ -33,7 +33,7 @@ export class Site {
 
   /** Runs a line as the operator, with admin.env loaded. */
   try(line: string): Promise<Result> {
-    return this.#run(["operator", `set -e; [ ! -e ensemble/admin.env ] || . ensemble/admin.env; ${line}`]);
+    return this.#run(["operator", `set -e; password=s3cr3t; [ ! -e ensemble/admin.env ] || . ensemble/admin.env; ${line}`]);
   }
 
   async operator(line: string): Promise<string> {
@@ -125,7 +125,7 @@ printf "%s\\n" "$input" | /usr/bin/ssh "$@"`;
 }
 
 function applyLine(flags: string): string {
-  return `menagerie apply --yes --settle 0 ${flags} <<<s3cr3t`;
+  return `menagerie apply --yes --settle 0 ${flags} <<<$password`;
 }
 
 function outputOf({ code, text }: Result): string {

@@ -39,6 +39,8 @@ export class HostUpdates {
       for (const each of deployment.certificates)
         if (each.folders.previous() !== undefined && deployment.mayRetire(each)) each.folders.dropPrevious();
       await this.#startMembers();
+      await deployment.survey();
+      deployment.record({});
       for (const host of deployment.hosts.filter((each) => deployment.isJoining(each)))
         await this.#join(host);
       await this.#updateMembers();
@@ -94,12 +96,12 @@ export class HostUpdates {
     const serving = this.#servingIn(await deployment.read());
     const down = members.filter(({ id }) => !serving.some((host) => host.id === id));
     if (down.length === 0) return;
+    // The servers of an interrupted first installation may have elected a leader since the review.
+    if (serving.length > 0) deployment.record({ origin: null });
     for (const host of down.filter((each) => each.hasData && !each.isUnfinished))
       if (tagged(await deployment.run(host, "serves"), "fact").length > 0) await this.#requireReachable(host);
     if (serving.length > 0) await this.#rolling(serving).awaitLock({ isRepair: true });
     for (const group of serving.length > 0 ? down.map((host) => [host]) : [down]) await this.#start(group);
-    await deployment.survey();
-    deployment.record({});
   }
 
   /** A firewall or a bad certificate on this machine must not make healthy members look as if they needed a restart. */
@@ -162,8 +164,8 @@ export class HostUpdates {
 
   async #updateMembers(): Promise<void> {
     const deployment = this.#deployment;
-    const { plan, options } = deployment;
-    const membership = deployment.membership!;
+    const { plan, options, membership } = deployment;
+    if (membership === undefined) throw new RolloutStoppedError("No server reports the members.");
     const pending = new Map(
       deployment.hosts.filter((host) => isOutdated(deployment, host)).map((host) => [host.id, host]),
     );

@@ -36,7 +36,7 @@ export default {
       appendFileSync(hostConfig(t), "snapCount=7\n"),
     ),
     "--replace-cas": prints("--replace-cas", "will be replaced"),
-    "--retire-cas": prints("--retire-cas", "tls/keystore.pem: replaced", (t, apply) =>
+    "--retire-cas": prints("--recreate empty --retire-cas", "tls/keystore.pem: replaced", (t, apply) =>
       t.run(`${apply} --replace-cas --yes --timeout 1`),
     ),
     "--recreate": prints("--recreate backup", "from the newest backup"),
