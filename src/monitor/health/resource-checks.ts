@@ -269,7 +269,7 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
     ],
     find: (facts) => {
       const quotas = measured(facts, "fullest_quota_percent", "a subtree");
-      if (quotas.length === 0) return summedQuotaProblems(facts);
+      if (quotas.every(({ value }) => value === 0)) return summedQuotaProblems(facts);
       return quotas.map(
         ({ name, value }) => value > QUOTA_PERCENT && `The quota of ${name} is ${value} % used.`,
       );

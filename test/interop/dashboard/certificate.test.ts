@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { expect, it } from "vitest";
-import { chromiumOptions, Tab } from "../../support/dashboard/browser.ts";
+import { chromiumOptions, NARROW, Tab } from "../../support/dashboard/browser.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 
 /** Imports the files that the installation guide names into Chromium's own store, and returns a profile. */
@@ -44,6 +44,12 @@ it("the administrator of an ensemble from init signs in with the imported certif
   await tab.answer("Sign in");
   await tab.see("CN=admin");
   await tab.see("Healthy");
+  await tab.see(/^Last backup\s*\d+ (s|min) ago$/);
+  await tab.see(/^Next expiry: \w+ certificate\s*in 364 days$/);
+  await page.setViewportSize(NARROW);
   await tab.go("tree/private", "for the administrator");
+  expect(await page.getByRole("button", { name: "Export" }).count()).toBe(0);
+  await tab.press("More");
+  await tab.see("Export");
   expect(tab.problems).toEqual([]);
 });

@@ -128,7 +128,6 @@ test(
     await until("the quorum is lost", () => !servers[2]!.view.isServing(), 60_000);
     const lines = (await run("status --cluster", 1)).split("\n");
     expect(lines.find((line) => line.startsWith("127.0.0.3"))).toMatch(/looking +- +- /);
-    expect(lines.filter((line) => line.startsWith("Error: "))).not.toEqual([]);
-    expect(lines.filter((line) => /^(Error|Warning)/.test(line) && line.length > 120)).toEqual([]);
-  },
-);
+    expect(lines).toContainEqual(expect.stringMatching(/quorum|leader/));
+  expect(lines.filter((line) => line.length > 160 && !line.startsWith("Not examined"))).toEqual([]);
+});

@@ -92,7 +92,8 @@ it("a member with doubtful txns serves, and reports them until they are acknowle
   expect(JSON.parse(before.ready).ready).toBe(true);
   expect(before.prometheus).toMatch(/^set_aside_doubtful 1/m);
   expect(before.srvr).toContain("Set aside doubtful: 1\n");
-  expect(before.status).toContain(NEXT_STEPS.doubtful);
+  expect(before.status).toContain(before.dashboard[0]!.title);
+  expect(before.dashboard[0]!.advice).toContain(NEXT_STEPS.doubtful);
   expect([before.doctor, before.dashboard]).toMatchObject([
     [{ id: "doubtful-txns" }],
     [{ id: "doubtful-txns" }],

@@ -143,5 +143,5 @@ it("settings that differ only in their spelling or in a path are no finding", as
     await withAdmin({ "backup.interval": "60m", "backup.passwordFile": "/a", snapCount: "100000" }),
     await withAdmin({ "backup.passwordFile": "/b" }),
   ];
-  expect(idsOf(await examine(servers))).not.toContain("settings-differ");
+  expect((await examine(servers)).findings.filter(({ id }) => id === "settings-differ")).toEqual([]);
 });

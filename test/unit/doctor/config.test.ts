@@ -140,7 +140,7 @@ const FAULTS: Record<string, Entries | ((fixture: ConfigFixture) => Entries | un
   "super-digest-malformed": { "DigestAuthenticationProvider.superDigest": "root:hunter2" },
   "quorum-unauthenticated": { sslQuorum: false },
   "certificate-expired": (fixture) => fixture.tls(validDays(-9, -1)),
-  "certificate-expiring": (fixture) => fixture.tls(validDays(-9, 5)),
+  "certificate-expiring": (fixture) => fixture.tls(validDays(-90, 5)),
   "certificate-not-yet-valid": (fixture) => fixture.tls(validDays(2, 90)),
   "authority-expiring": (fixture) => {
     fixture.machine.nowMs = () => Date.now() + 340 * DAY_MS;

@@ -102,7 +102,7 @@ function verdictOf(findings: readonly HealthFinding[], isComplete: boolean): str
 function findingLine({ id, level, title }: HealthFinding, isProbe: boolean): string {
   const namesRole = (text = ""): boolean => /leader|follower|observer|standalone/i.test(text);
   const isHidden = isProbe && level !== "bad" && namesRole(title) && !namesRole(id);
-  return `${level === "bad" ? "Error" : "Warning"}: ${isHidden ? id : title}.`;
+  return isHidden ? `Warning ${id}.` : `${title}.`;
 }
 
 function tableOf(members: readonly MemberStatus[]): string[] {
