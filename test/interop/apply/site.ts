@@ -33,7 +33,10 @@ export class Site {
 
   /** Runs a line as the operator, with admin.env loaded. */
   try(line: string): Promise<Result> {
-    return this.#run(["operator", `set -e; password=s3cr3t; [ ! -e ensemble/admin.env ] || . ensemble/admin.env; ${line}`]);
+    return this.#run([
+      "operator",
+      `set -e; password=s3cr3t; [ ! -e ensemble/admin.env ] || . ensemble/admin.env; ${line}`,
+    ]);
   }
 
   async operator(line: string): Promise<string> {

@@ -129,5 +129,6 @@ test(
     const lines = (await run("status --cluster", 1)).split("\n");
     expect(lines.find((line) => line.startsWith("127.0.0.3"))).toMatch(/looking +- +- /);
     expect(lines).toContainEqual(expect.stringMatching(/quorum|leader/));
-  expect(lines.filter((line) => line.length > 160 && !line.startsWith("Not examined"))).toEqual([]);
-});
+    expect(lines.filter((line) => line.length > 160 && !line.startsWith("Not examined"))).toEqual([]);
+  },
+);

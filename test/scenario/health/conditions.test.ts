@@ -140,7 +140,7 @@ it("the dashboard's probes are not among the top paths, but a client's are", asy
 
 it("settings that differ only in their spelling or in a path are no finding", async () => {
   const servers = [
-    await withAdmin({ "backup.interval": "60m", "backup.passwordFile": "/a", snapCount: "100000" }),
+    await withAdmin({ "backup.interval": "60m", "backup.passwordFile": "/a", "backup.keep": "7" }),
     await withAdmin({ "backup.passwordFile": "/b" }),
   ];
   expect((await examine(servers)).findings.filter(({ id }) => id === "settings-differ")).toEqual([]);

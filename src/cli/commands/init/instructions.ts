@@ -64,7 +64,14 @@ export function nextSteps(plan: EnsemblePlan, hosts: readonly PlannedServer[], i
       ],
     ),
     ...(isAdded
-      ? ["Add the new hosts to the connect strings of your clients.\n", ...(isLocal ? [`If you have edited a server's own zoo.cfg, run this instead of the steps above: ${applyCommand(plan)}\n`] : [])]
+      ? [
+          "Add the new hosts to the connect strings of your clients.\n",
+          ...(isLocal
+            ? [
+                `If you have edited a server's own zoo.cfg, run this instead of the steps above: ${applyCommand(plan)}\n`,
+              ]
+            : []),
+        ]
       : [
           block(
             "Give each application, and Prometheus, a certificate. The command prints the client's settings:",
