@@ -126,6 +126,15 @@ groups:
           condition: features-differ
           summary: The servers of {{ $labels.job }} differ in {{ $labels.key }}
           description: One server accepts what another refuses. A follower may be unable to apply the leader's writes. Use the same values on all members, also in their -D flags.
+      - alert: MenagerieSettingsDiffer
+        expr: count by (job, key) (count by (job, key, value) (menagerie_shared_setting{group="other"})) > 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          condition: settings-differ
+          summary: The servers of {{ $labels.job }} have different settings, which menagerie doctor lists
+          description: Backups, limits or access then depend on which server leads, or on the server of a client. Use the same values on all members, for example with menagerie apply.
       - alert: MenagerieRulesNotEnforced
         expr: (znode_count unless rule_count) and on (job) rule_count > 0
         for: 15m
@@ -334,21 +343,21 @@ groups:
           summary: "{{ $labels.instance }}: A certificate in a key store has expired."
           description: Open connections go on, but every new handshake fails. Renew it before you restart any server, for example with menagerie certs renew.
       - alert: MenagerieCertificateExpiring
-        expr: certificate_expiry_time - time() < 2592000 >= 0
+        expr: certificate_expiry_time - time() < 2592000 >= 0 unless certificate_warning_time > time()
         labels:
           severity: warning
         annotations:
           condition: certificate-expiring
-          summary: "{{ $labels.instance }}: A certificate in a key store expires within 30 days."
+          summary: "{{ $labels.instance }}: A certificate in a key store has less than 30 days and a quarter of its lifetime left."
           description: New connections will fail once it expires. Renew it, for example with menagerie certs renew.
       - alert: MenagerieAuthorityExpiring
-        expr: authority_expiry_time - time() < 2592000
+        expr: authority_expiry_time - time() < 2592000 unless authority_warning_time > time()
         labels:
           severity: warning
         annotations:
           condition: authority-expiring
-          summary: "{{ $labels.instance }}: A trusted CA expires within 30 days, or has expired."
-          description: Menagerie and Java go on trusting it, but other clients reject all its certificates. Add a new CA to all trust stores first, then issue new certificates from it, and remove the old CA.
+          summary: "{{ $labels.instance }}: A trusted CA has less than 30 days and a quarter of its lifetime left, or has expired."
+          description: Menagerie and Java go on trusting it, but other clients reject all its certificates. Run menagerie apply --replace-cas. Without init, first give all servers the new CA and its revocation list, then new certificates, and then remove the old CA.
       - alert: MenagerieRevocationListExpired
         expr: revocation_list_expiry_time - time() < 0
         labels:
@@ -358,21 +367,30 @@ groups:
           summary: "{{ $labels.instance }}: A revocation list is past its next update."
           description: Every certificate of its CA is rejected in new handshakes. Install a new list from the CA on every server.
       - alert: MenagerieRevocationListExpiring
-        expr: revocation_list_expiry_time - time() < 2592000 >= 0
+        expr: revocation_list_expiry_time - time() < 2592000 >= 0 unless revocation_list_warning_time > time()
         labels:
           severity: warning
         annotations:
           condition: revocation-list-expiring
-          summary: "{{ $labels.instance }}: The next update of a revocation list is due within 30 days."
+          summary: "{{ $labels.instance }}: A revocation list has less than 30 days and an eighth of its lifetime left."
           description: After that date, every certificate of its CA is rejected. Install a new list from the CA on every server.
       - alert: MenagerieClientCertificateExpiring
-        expr: client_certificate_expiry_time - time() < 2592000
+        expr: client_certificate_expiry_time - time() < 2592000 unless client_certificate_warning_time > time()
         labels:
           severity: warning
         annotations:
           condition: client-certificate-expiring
-          summary: "{{ $labels.instance }}: The certificate of a connected client expires within 30 days, or has expired."
+          summary: "{{ $labels.instance }}: The certificate of a connected client has less than 30 days and a quarter of its lifetime left, or has expired."
           description: After that date the client cannot reconnect, so it loses its session with its connection. Renew it, for example with menagerie certs renew, and reconnect the client. The server's log has its subject.
+      - alert: MenagerieTlsReloadFailing
+        expr: tls_reload_failing > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          condition: tls-reload-failing
+          summary: "{{ $labels.instance }}: A server cannot load its changed key store, trust store or revocation list."
+          description: It uses the earlier files, so renewals and revocations have no effect. It would not start again. Do not restart it. Its log and menagerie check name the file. Replace that, for example with menagerie apply.
       - alert: MenagerieBackupFailing
         expr: backup_failures > 0
         for: 10m
@@ -476,6 +494,15 @@ groups:
         annotations:
           condition: quota-nearly-used
           summary: /{{ $labels.key }} uses more than 90 % of its quota
+          description: Beyond an enforced hard limit, writes fail. Beyond a soft limit, the server only logs warnings. Delete what is not needed, or raise the quota with setquota.
+      - alert: MenagerieFullestQuotaAlmostUsed
+        expr: fullest_quota_percent > 90
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          condition: quota-nearly-used
+          summary: "{{ $labels.instance }}: A subtree uses more than 90 % of its quota."
           description: Beyond an enforced hard limit, writes fail. Beyond a soft limit, the server only logs warnings. Delete what is not needed, or raise the quota with setquota.
       - alert: MenagerieFinding
         expr: menagerie_finding
