@@ -60,7 +60,7 @@ it.each([
   async ({ state, cause, id }) => {
     const ensemble = await create();
     await cause(ensemble, (sid) => ensemble.start(sid));
-    const { top, ...all } = await reports(ensemble);
+    const { top, status, ...all } = await reports(ensemble);
     for (const [name, report] of Object.entries(all))
       expect(JSON.stringify(report), name).toContain(NEXT_STEPS[state]);
     for (const text of [all.ready, all.monitor])
@@ -72,7 +72,8 @@ it.each([
     expect(all.prometheus).toMatch(
       new RegExp(`^menagerie_safety_state\\{state="${state}",.*server="1",.* 1`, "m"),
     );
-    expect(all.status).toMatch(/^Server 1 .* to protect/m);
+    expect(status).toMatch(/^Server 1 .* to protect/m);
+    expect(status).toContain("menagerie doctor");
     expect(top).toMatch(/^Server 1 .* to protect.*\n.{80,120}\n/m);
     expect(top.replaceAll("\n", " ")).toContain(NEXT_STEPS[state]);
     expect(all.doctor).toMatchObject([{ id, problems: [expect.stringMatching(/^Server 1 /)] }]);
