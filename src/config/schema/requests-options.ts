@@ -126,7 +126,7 @@ export const requestsOptions = {
     default: true,
     since: "3.6",
   }),
-  /** How long a shutdown waits for requests in progress. */
+  /** How long a shutdown may take to release its clients and to complete their requests. */
   shutdownTimeoutMs: passThrough({
     key: "request_throttler.shutdownTimeout",
     type: integer("ms", { min: 0 }),

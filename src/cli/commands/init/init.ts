@@ -28,7 +28,7 @@ import {
 import { hostFolder, IGNORE_FILE, issueCertificates, recordPlan, updateScript } from "./host-folders.ts";
 import { adminEnvironment, nextSteps } from "./instructions.ts";
 import { issuedIds, SETTINGS_FILE, savedPlan, savePlan } from "./saved-plan.ts";
-import { initialSettings } from "./server-files.ts";
+import { initialSettings, NEW_ENSEMBLE_SETTINGS } from "./server-files.ts";
 
 /** The flags of `menagerie init`. */
 export interface InitFlags {
@@ -86,7 +86,7 @@ function create(directory: string, names: readonly string[], settings: SharedSet
     write(join(staging, UPDATE_SCRIPT), updateScript(plan));
     write(join(staging, "README.txt"), steps);
     for (const [name, text] of Object.entries({
-      [CONFIG_FILE]: initialSettings(plan),
+      [CONFIG_FILE]: initialSettings(plan) + NEW_ENSEMBLE_SETTINGS,
       ".gitignore": IGNORE_FILE,
     }))
       if (!existsSync(join(directory, name))) write(join(staging, name), text);

@@ -9,7 +9,13 @@ import {
   serverLine,
 } from "./ensemble-plan.ts";
 
-/** The first contents of the shared zoo.cfg. */
+/** What a new ensemble gets besides {@link initialSettings}. Hosts of earlier releases lack it without an edit. */
+export const NEW_ENSEMBLE_SETTINGS = `
+# Enough for a member to release 3,000 clients gradually. With few clients, it stops at once.
+request_throttler.shutdownTimeout=30000
+`;
+
+/** The settings that `init` has written in every release. */
 export function initialSettings(plan: EnsemblePlan): string {
   return `# The settings of all servers. After an edit, run menagerie apply, which adds each host's paths, ports and TLS.
 # Secrets belong in files/zoo.cfg, so that this file can be kept in version control.
