@@ -177,9 +177,10 @@ function run(files: readonly string[], variables: Variables, purpose: Purpose): 
 function startsNode(env: Variables, before: Variables): boolean {
   if (env.NODE === before.NODE && env.NODE_OPTIONS === before.NODE_OPTIONS) return true;
   const node = env.NODE?.includes("/") ? env.NODE : process.execPath;
-  return (
-    spawnSync(node, ["--version"], { env, encoding: "utf8", timeout: INSPECTION_TIMEOUT_MS }).status === 0
-  );
+  const run = (...args: string[]) =>
+    spawnSync(node, args, { env, encoding: "utf8", timeout: INSPECTION_TIMEOUT_MS });
+  // Other errors of a preloaded module prove nothing: it may need a port that the running server has.
+  return run("--version").status === 0 && !run("-e", "process.exit()").stderr.includes("MODULE_NOT_FOUND");
 }
 
 function parse(files: readonly string[], provided: Variables): HostEnvironment {

@@ -81,18 +81,21 @@ test.each([
   expect(err).not.toContain("s3cr3t");
 });
 
-test.each(["exit 0", "set -u; : $UNSET", "NODE=/no/such/node", "NODE_OPTIONS=--no-such-flag"])(
-  "even a lenient check fails for %s",
-  async (text) => {
-    const { code, err } = await runMenagerie([
-      "check",
-      "--accept",
-      "ignored-flags",
-      host({ "java.env": text }).file,
-    ]);
-    expect([code, err]).toEqual([2, expect.stringContaining("would not start")]);
-  },
-);
+test.each([
+  "exit 0",
+  "set -u; : $UNSET",
+  "NODE=/no/such/node",
+  "NODE_OPTIONS=--no-such-flag",
+  "NODE_OPTIONS=--require=/missing",
+])("even a lenient check fails for %s", async (text) => {
+  const { code, err } = await runMenagerie([
+    "check",
+    "--accept",
+    "ignored-flags",
+    host({ "java.env": text }).file,
+  ]);
+  expect([code, err]).toEqual([2, expect.stringContaining("would not start")]);
+});
 
 test.each(["line 3:", "Zeile 3:", "行 3:", "第 3 行：", "3. sor:"])(
   "finds the line in a message with %s",
