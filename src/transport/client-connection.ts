@@ -128,6 +128,8 @@ export class ClientConnection implements BacklogHolder {
   /** The large outputs that were queued behind earlier output since the last `drain`. */
   #largeQueued = 0;
   #wasClosedHere = false;
+  /** Whether the client has closed its side after frames that a pause has kept from being delivered. */
+  #isEndPending = false;
   /** Whether the budget counts bytes of this connection. */
   #hasBacklog = false;
   #cancelGrace: (() => void) | undefined;
@@ -323,18 +325,25 @@ export class ClientConnection implements BacklogHolder {
 
   #receive(bytes: Buffer): void {
     if (!this.isOpen || this.#state === "command") return;
-    if (this.#frames.pendingBytes === 0) this.#records?.received(bytes);
+    if (this.#frames.pendingBytes === 0 && this.#oversize === undefined) this.#records?.received(bytes);
     this.#frames.push(bytes);
     if (this.#state === "greeting" && (this.#isTlsMismatch(bytes) || !this.#greet())) return;
+    const framesLeft = this.#framesLeft;
     this.#deliver();
+    // TLS delivers a large request in hundreds of parts. With a round for each, its session would expire.
+    const isPartial = this.#pauses === 0 && this.#framesLeft === framesLeft;
     this.#framesLeft =
       bytes.length < FULL_READ_BYTES ? FRAMES_PER_TURN_MAX : this.#framesLeft - FULL_READ_FRAMES;
-    if (this.#setupReadsLeft > 0) this.#setupReadsLeft--;
-    else if (this.#context.admission?.round !== undefined) this.#framesLeft = 0;
+    if (!isPartial) this.#countRead();
     if (this.#framesLeft <= 0 && this.isOpen) this.waitForTurn();
     // Copy the undelivered bytes out of the shared buffer.
     if (this.#pauses !== 0 && this.isOpen) this.#frames.push(this.#frames.takeRest());
     if (this.#hasBacklog || this.#frames.pendingBytes > UNCOUNTED_BYTES_MAX) this.#countBacklog();
+  }
+
+  #countRead(): void {
+    if (this.#setupReadsLeft > 0) this.#setupReadsLeft--;
+    else if (this.#context.admission?.round !== undefined) this.#framesLeft = 0;
   }
 
   /** Closes the connection with a clear message if its first bytes show that the two sides disagree about TLS. */
@@ -430,7 +439,8 @@ export class ClientConnection implements BacklogHolder {
     this.#pauses &= ~reason;
     if (this.#pauses !== 0) return;
     this.#deliver();
-    if (this.#pauses === 0) this.#socket.resume();
+    if (this.#isEndPending) this.#ended();
+    else if (this.#pauses === 0) this.#socket.resume();
     if (this.#hasBacklog) this.#countBacklog();
   }
 
@@ -464,7 +474,10 @@ export class ClientConnection implements BacklogHolder {
   /** The client has closed its side. Only a four-letter word still gets a response, as `echo ruok | nc` expects. */
   #ended(): void {
     this.#leaveQueue?.();
-    if (this.#state === "greeting" || this.#state === "frames") this.#finish();
+    if (this.#state !== "greeting" && this.#state !== "frames") return;
+    // A paused TLS socket still reports the rest of its read, which may be a closeSession and the end.
+    this.#isEndPending = this.encryption !== undefined && this.#pauses !== 0 && this.#frames.pendingBytes > 0;
+    if (!this.#isEndPending) this.#finish();
   }
 
   #closed(): void {

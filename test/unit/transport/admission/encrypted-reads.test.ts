@@ -1,0 +1,74 @@
+import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import { expect, it } from "vitest";
+import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import { ClientConnection, type ListenerContext } from "../../../../src/transport/client-connection.ts";
+
+const READ_BYTES = 4096;
+const SETUP_READS = 6;
+
+function frameOf(length: number): Buffer {
+  const frame = Buffer.alloc(4 + length);
+  frame.writeInt32BE(length);
+  return frame;
+}
+
+/** An established TLS connection during a round. Like TLS, the test may deliver the rest of a read after a pause. */
+function connectionInRound() {
+  const [lengths, records, paused] = [[] as number[], [] as number[], [] as (() => void)[]];
+  const socket = new Duplex({
+    read() {},
+    write(chunk, _, done) {
+      records.push(chunk.length);
+      done();
+    },
+  });
+  const context = {
+    log: SILENT_LOG,
+    timer: { after: () => () => {} },
+    words: { wordOf() {} },
+    handler: { frame: (_: unknown, { length }: Buffer) => lengths.push(length), closed() {} },
+    admission: { round: { atEnd: (resume: () => void) => paused.push(resume) } },
+    oversize: { isAnswered: true, count() {} },
+    frameBytesMax: 200_000,
+  };
+  const connection = new ClientConnection(
+    1,
+    Object.assign(socket, { destroySoon() {} }) as Socket,
+    "",
+    context as unknown as ListenerContext,
+    { protocol: "TLSv1.3", cipher: "", certificate: undefined },
+  );
+  const receive = (bytes: Buffer): void => {
+    for (let at = 0; at < bytes.length; at += READ_BYTES)
+      socket.emit("data", bytes.subarray(at, at + READ_BYTES));
+  };
+  for (let read = 0; read < SETUP_READS; read++) receive(frameOf(8));
+  lengths.length = 0;
+  return { connection, socket, receive, lengths, records, endRound: () => paused.shift()!() };
+}
+
+it("reads one whole request in a round, however many records it has", () => {
+  const { socket, receive, lengths } = connectionInRound();
+  receive(frameOf(100_000));
+  receive(frameOf(8));
+  expect([lengths, socket.isPaused()]).toEqual([[100_000], true]);
+});
+
+it("delivers the last requests of a client that closes while it is paused", () => {
+  const { connection, socket, receive, lengths, endRound } = connectionInRound();
+  receive(frameOf(20));
+  receive(frameOf(8));
+  socket.emit("end");
+  endRound();
+  expect([lengths, connection.isOpen, connection.wasClosedHere]).toEqual([[20, 8], false, false]);
+});
+
+it("does not mistake the data of an oversize request for packed frames", () => {
+  const { connection, receive, records } = connectionInRound();
+  const setData = frameOf(300_000);
+  setData.set([0, 0, 0, 1, 0, 0, 0, 5, 0, 0, 0, 2, ...Buffer.from("/a")], 4);
+  receive(setData);
+  connection.send(Buffer.concat([frameOf(16), frameOf(16)]));
+  expect(records).toEqual([20, 20]);
+});
