@@ -126,6 +126,8 @@ function createLearnerLinks(
 ): LearnerLinks {
   return new LearnerLinks({
     ...ports,
+    // With one slice in each round of the admission, a learner could not synchronize while clients reconnect.
+    timer: ports.admission?.outputTimer ?? ports.timer,
     network,
     step,
     hasTcpKeepAlive: config.ensemble.hasTcpKeepAlive,
