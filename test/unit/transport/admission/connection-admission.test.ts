@@ -20,7 +20,7 @@ describe("a storm of handshakes", () => {
   );
 
   it.each([1, 10])(
-    "keeps 80 %% of its best rate at three times the capacity, at 1/%i of the speed",
+    "keeps four fifths of its best rate at three times the capacity, at 1/%i of the speed",
     (slowness) => {
       const costMs = HANDSHAKE_MS * slowness;
       const arrivals = peers(Math.ceil((3 * 5000) / costMs), (index) => ({
