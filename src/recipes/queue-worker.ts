@@ -13,6 +13,7 @@ import { type Client, DeadlineError, type Zxid } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
 import type { DeadLetters } from "./internal/dead-letters.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { isSuspect, recordFailure, recordStart } from "./internal/interruptions.ts";
 import { type AttemptKind, Isolation } from "./internal/isolation.ts";
 import { JobSource, type TakenJob } from "./internal/job-source.ts";
 import { report } from "./internal/report.ts";
@@ -222,9 +223,10 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
           releaseAfter(job, leftMs > 0 ? this.#delay(job, leftMs) : this.#postpone(job, kind));
           continue;
         }
-        if (kind === "extra") await this.#idle(deadline);
+        const runsAlone = kind === "suspect" || kind === "extra";
+        if (runsAlone) await this.#idle(deadline);
         releaseAfter(job, this.#process(job, leave));
-        if (kind === "extra") await this.#idle(deadline);
+        if (runsAlone) await this.#idle(deadline);
       } catch (error) {
         if (signal.aborted || isEnded(error) || (isSessionExpired(error) && !isSessionRenewed(client, error)))
           break;
@@ -236,9 +238,10 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
     await Promise.all(tasks);
   }
 
-  #nextAttemptOf({ stat: { version: attempts } }: TakenJob<T>): AttemptKind {
-    if (attempts === 0) return "first";
-    return attempts === this.#attemptsMax ? "extra" : "retry";
+  #nextAttemptOf({ stat }: TakenJob<T>): AttemptKind {
+    if (stat.version === 0) return "first";
+    if (stat.version === this.#attemptsMax) return "extra";
+    return stat.version < this.#attemptsMax && isSuspect(stat) ? "suspect" : "retry";
   }
 
   /** Resolves once no attempt is running, or the worker stops. */
@@ -284,7 +287,11 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
     if (attempts > this.#attemptsMax)
       return this.#moveToDeadLetters(job, attempts, new Error("its worker crashed or lost its connection"));
     held.addEventListener("abort", () => controller.abort(held.reason), { once: true });
-    if (!(await job.incrementVersion())) return 0;
+    if (held.aborted) return 0;
+    const { client } = this.#queue;
+    // The writes are pipelined, so that another job's crash is unlikely to separate them.
+    const [isCounted] = await Promise.all([job.incrementVersion(), recordStart(client, job)]);
+    if (!isCounted || held.aborted) return 0;
     const ended = { id: nameOf(job.path), attempt: attempts + 1 };
     const signal = selfCheckingSignal(controller.signal, () => void held.aborted);
     const failure = await this.#handle(decoded.value, { ...ended, signal, fencingToken }, controller);
@@ -293,6 +300,7 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
       if (ended.attempt >= this.#attemptsMax && !wasAborted)
         return this.#moveToDeadLetters(job, ended.attempt, error);
       this.#events.emit({ type: "failed", ...ended, error });
+      if (!held.aborted) await recordFailure(client, job);
       return this.#backoffAfter(ended.attempt);
     }
     const isCompleted = await job.consume().catch((error) => {

@@ -57,6 +57,7 @@ it.each(seeds)(
         priority,
         dueMs,
         attempts: 0,
+        lastFailure: 0,
         availableMs: dueMs,
         isOver: false,
       });
@@ -79,6 +80,7 @@ it.each(seeds)(
           model.started(worker, job, attempt);
           const fail = (): void => {
             cancel();
+            if (signal.reason?.name !== "LostError") job.lastFailure = attempt;
             model.ended(worker, job, true);
             reject(new Error("failed"));
           };
@@ -86,6 +88,9 @@ it.each(seeds)(
             if (kind === "crashes") return crash(host);
             if (kind === "hangsOnce" && attempt === 1) return;
             if (kind === "throws" || (kind === "throwsTwice" && attempt <= 2)) return fail();
+            // No episode has more than two kills or one crashing job.
+            if (kind === "healthy" && attempt > 3)
+              model.violated("isolation", `${job.name} took ${attempt} attempts`);
             succeeded.add(index);
             model.ended(worker, job, false);
             resolve();
@@ -128,7 +133,7 @@ it.each(seeds)(
     async function run(forMs: number): Promise<void> {
       for (let ms = 0; ms < forMs; ms += 500) {
         // A crash can lose the event of a dead letter.
-        if (model.suspects.length > 0)
+        if (model.exhausted.length > 0)
           void deadLetters().then((dead) => dead.map((index) => (model.jobs[index]!.isOver = true)));
         await clock.advance(500);
         model.checkProgress();

@@ -1,11 +1,14 @@
 import { Emitter } from "../../base/emitter.ts";
 
-/** An `extra` attempt repeats an interrupted last attempt. If it is interrupted too, its job becomes a dead letter. */
-export type AttemptKind = "first" | "retry" | "extra";
+/**
+ * A `suspect` attempt follows two interrupted ones. An `extra` attempt repeats an interrupted last attempt, and if it is
+ * interrupted too, its job becomes a dead letter.
+ */
+export type AttemptKind = "first" | "retry" | "suspect" | "extra";
 
 /**
- * Keeps an extra attempt apart from the retries of other workers, because any job that has run before may have crashed
- * the process. First attempts are always admitted, so the other queues keep running.
+ * Keeps the suspects of different workers apart. An extra attempt also excludes their retries, because any job that has
+ * run before may have crashed the process. First attempts are always admitted, so the other queues keep running.
  */
 export class Isolation {
   readonly #admitted = new Set<{ readonly worker: object; readonly kind: AttemptKind }>();
@@ -31,7 +34,11 @@ export class Isolation {
 
   #conflicts(worker: object, kind: AttemptKind): boolean {
     for (const other of this.#admitted)
-      if (other.worker !== worker && (kind === "extra" || other.kind === "extra")) return true;
+      if (other.worker !== worker && areExclusive(kind, other.kind)) return true;
     return false;
   }
+}
+
+function areExclusive(one: AttemptKind, other: AttemptKind): boolean {
+  return one === "extra" || other === "extra" || (one === "suspect" && other === "suspect");
 }

@@ -23,11 +23,11 @@ it(`workers complete every healthy job despite kills, expiries and poison jobs (
   await using server = await startTestServer();
   const queue = new WorkerQueue<number>(await server.connect(), "/jobs");
   const rng = createPrng(SEED);
-  const putAll = async (jobs: number[]): Promise<void> => {
-    for (const job of jobs) await queue.put(job, { delayMs: rng.below(8) === 0 ? 1 : 0 });
-  };
-  await putAll(HEALTHY.slice(0, 30));
+  const jobs = [...HEALTHY];
+  for (const poison of [-1, -2]) jobs.splice(rng.below(20), 0, poison);
+  for (const job of jobs) await queue.put(job, { delayMs: rng.below(8) === 0 ? 1 : 0 });
 
+  // A job has six attempts. Poison jobs can take two of them, which leaves room for three other faults.
   const faults = new Map(["kill", "expire", "kill"].map((fault, at) => [10 * at + rng.below(10), fault]));
   const handled = new Set<number>();
   const startWorker = (): void => {
@@ -51,11 +51,6 @@ it(`workers complete every healthy job despite kills, expiries and poison jobs (
   startWorker();
   startWorker();
 
-  await queue.drained();
-  // The neighbours of a poison job may have only their extra attempt left, which a kill would interrupt.
-  const jobs = HEALTHY.slice(30);
-  for (const poison of [-1, -2]) jobs.splice(rng.below(5), 0, poison);
-  await putAll(jobs);
   await queue.drained();
   expect((await queue.deadLetters()).map(({ value }) => value).sort()).toEqual([-1, -2]);
   expect([handled, faults.size]).toEqual([new Set(HEALTHY), 0]);

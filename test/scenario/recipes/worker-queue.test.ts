@@ -32,25 +32,52 @@ async function roundTrips(): Promise<void> {
   for (let trip = 0; trip < 30; trip++) await zk.exists("/");
 }
 
-it.each([
-  ["an interrupted last attempt runs alone", 2, 1],
-  ["attempts left runs beside others", 3, 3],
-])("a job with %s", async (_, attemptsMax, runningMax) => {
-  const queue = new WorkerQueue<number>(zk, "/q");
-  const [, id] = [await queue.put(0), await queue.put(1), await queue.put(2)];
-  for (let attempt = 0; attempt < 2; attempt++) await zk.set(`/q/entries/${id}`, "1");
+type Outcome = "interrupted" | "failed" | "unrecorded";
+
+/** Makes one attempt at the only job of a queue. An early release leaves a failure `unrecorded`. */
+async function attemptOnce(queue: WorkerQueue<number>, id: string, outcome: Outcome): Promise<void> {
+  if (outcome === "unrecorded") return void (await zk.set(`${queue.path}/entries/${id}`, "1"));
   await server.advanceClock(1);
-  const seen: number[] = [];
-  let running = 0;
-  const handler = async (): Promise<void> => {
-    seen.push(++running);
-    await roundTrips();
-    running--;
-  };
-  await using _worker = queue.work(handler, { concurrency: 3, attemptsMax, ...FAST });
-  await queue.drained();
-  expect(Math.max(...seen)).toBe(runningMax);
-});
+  await new Promise((resolve) => {
+    const worker: QueueWorker<number> = queue.work(async () => {
+      resolve(worker.stop());
+      if (outcome === "failed") throw new Error("failed");
+      await zk.delete(`${queue.path}/taken/${id}`);
+    }, FAST);
+    eventsOf(worker);
+  });
+}
+
+it.each<[Outcome[], number, number]>([
+  [["interrupted", "interrupted"], 5, 1],
+  [["failed", "interrupted", "interrupted"], 5, 1],
+  [["failed", "interrupted"], 2, 1],
+  [["failed", "interrupted"], 5, 3],
+  [["failed", "failed"], 5, 3],
+  [["unrecorded", "unrecorded"], 5, 3],
+  [["unrecorded", "unrecorded", "failed"], 5, 3],
+  [["unrecorded", "failed", "unrecorded", "unrecorded"], 5, 3],
+])(
+  "after the attempts %j of at most %i, %i jobs run at a time",
+  async (outcomes, attemptsMax, runningMax) => {
+    const queue = new WorkerQueue<number>(zk, "/q");
+    const id = await queue.put(1);
+    for (const outcome of outcomes) await attemptOnce(queue, id, outcome);
+    await queue.put(0, { priority: 0 });
+    await queue.put(2);
+    await server.advanceClock(1);
+    const seen: number[] = [];
+    let running = 0;
+    const handler = async (): Promise<void> => {
+      seen.push(++running);
+      await roundTrips();
+      running--;
+    };
+    await using _worker = queue.work(handler, { concurrency: 3, attemptsMax, ...FAST });
+    await queue.drained();
+    expect(Math.max(...seen)).toBe(runningMax);
+  },
+);
 
 it.each([0, 1])(
   "an older schema leaves the jobs of a newer one untouched, with a delay of %i ms",

@@ -11,6 +11,8 @@ export interface ModelJob {
   readonly priority: number;
   readonly dueMs: number;
   attempts: number;
+  /** The number of the last attempt that threw or timed out. */
+  lastFailure: number;
   /** Since when a worker could have started it. Infinity while it is running and after it has left the queue. */
   availableMs: number;
   /** Whether it has completed or become a dead letter. */
@@ -24,6 +26,11 @@ export interface ModelWorker {
   readonly running: Set<ModelJob>;
   /** When it last started a job, or had a reason not to. */
   busyMs: number;
+}
+
+/** Whether the job's last two attempts were interrupted, not counting one that is running. */
+function isSuspect({ isOver, attempts, lastFailure, availableMs }: ModelJob): boolean {
+  return !isOver && attempts - lastFailure >= (Number.isFinite(availableMs) ? 2 : 3);
 }
 
 /** What a worker queue promises about order and progress, judged only by what producers and handlers see. */
@@ -40,7 +47,7 @@ export class QueueModel {
   }
 
   /** The jobs that may need an extra attempt. A crash can hide one attempt from the handler. */
-  get suspects(): ModelJob[] {
+  get exhausted(): ModelJob[] {
     return this.jobs.filter((job) => !job.isOver && job.attempts >= ATTEMPTS_MAX - 1);
   }
 
@@ -57,8 +64,8 @@ export class QueueModel {
     const overtaken = this.#overdue(job.queue).find(({ priority, dueMs }) =>
       priority === job.priority ? dueMs + PUT_MS < job.dueMs : priority < job.priority,
     );
-    // An extra attempt keeps its turn while its worker's other jobs end.
-    if (overtaken && attempt <= ATTEMPTS_MAX)
+    // An isolated attempt keeps its turn while its worker's other jobs end.
+    if (overtaken && attempt <= ATTEMPTS_MAX && attempt - job.lastFailure <= 2)
       this.violated("order", `${job.name} overtook ${overtaken.name}`);
     job.attempts = attempt;
     job.availableMs = Number.POSITIVE_INFINITY;
@@ -73,9 +80,12 @@ export class QueueModel {
   /** No worker has a free slot for long while a job is due. */
   checkProgress(): void {
     const nowMs = this.#now();
-    // Retries may have to wait for an extra attempt.
-    if (this.suspects.length > 0 && [...this.workers].some(({ running }) => running.size > 0))
-      for (const job of this.jobs) if (job.attempts > 0) job.availableMs = Math.max(job.availableMs, nowMs);
+    // Retries may have to wait for an extra attempt, and a suspect for another one.
+    const [hasExhausted, hasSuspects] = [this.exhausted.length > 0, this.jobs.filter(isSuspect).length > 1];
+    if ([...this.workers].some(({ running }) => running.size > 0))
+      for (const job of this.jobs)
+        if (hasExhausted ? job.attempts > 0 : hasSuspects && isSuspect(job))
+          job.availableMs = Math.max(job.availableMs, nowMs);
     for (const worker of this.workers) {
       if (worker.running.size === worker.concurrency || this.#mayIsolate(worker)) worker.busyMs = nowMs;
       const [job] = this.#overdue(worker.queue);
@@ -90,7 +100,10 @@ export class QueueModel {
 
   /** A worker may wait for its own jobs, but never for those of another queue. */
   #mayIsolate({ queue, running }: ModelWorker): boolean {
-    return running.size > 0 && this.suspects.some((job) => job.queue === queue);
+    return (
+      running.size > 0 &&
+      [...this.exhausted, ...this.jobs.filter(isSuspect)].some((job) => job.queue === queue)
+    );
   }
 
   #overdue(queue: string): ModelJob[] {

@@ -250,10 +250,10 @@ export function typedRecipesSuite(world: SuiteWorld): void {
         if (job === 7) await queue.put("delayed", { priority: 200, delayMs: 1 });
         if (job !== "delayed") return handled.push(job);
         if (attempt === 1) throw new Error("failed");
-        return handled.push((await zk.exists(`${path}/delayed/entries/${id}`))?.version);
+        return handled.push((await zk.exists(`${path}/delayed/entries/${id}`))?.aversion);
       }, FAST);
       await queue.drained();
-      expect(handled).toEqual([...numbers.slice(0, 6), "urgent", ...numbers.slice(6), 60, 2]);
+      expect(handled).toEqual([...numbers.slice(0, 6), "urgent", ...numbers.slice(6), 60, 1]);
     });
 
     it("runs a crashed worker's job again, but not a job that crashes every worker", async () => {
