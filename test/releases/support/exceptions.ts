@@ -64,6 +64,11 @@ export const EXCEPTIONS: readonly ReleaseException[] = [
     { kind: "assertion", failure: /^promise resolved |to throw error including .* but got/s },
     [second("unit/testing/test-server.test.ts", 226)],
   ),
+  ...except(
+    "The test simulates interruptions with the writes of a job that threw on 3f77f50c, which must not run alone.",
+    { kind: "assertion", failure: /^expected 3 to be 1/ },
+    [{ commit: "eede5173", file: "scenario/recipes/worker-queue.test.ts", lines: [53] }],
+  ),
   ...except("Calls after close worked in the first release, so they are not rejected.", { kind: "test" }, [
     second("unit/testing/closing.test.ts", 60, 112, 154),
   ]),
