@@ -14,7 +14,7 @@ import {
 import { SESSION_TIMEOUT_MS, WorkerProcess } from "../support/recipes/worker-process.ts";
 import { IS_FULL_TIER } from "../support/suites/tiers.ts";
 
-const { SEED, SEEDS = IS_FULL_TIER ? 30 : 6 } = process.env;
+const { SEED, SEEDS = IS_FULL_TIER ? 30 : 8 } = process.env;
 const seeds = SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, at) => at + 1);
 const QUEUES = ["/mails", "/exports"];
 /** The server rounds an expiry up to its next tick. */
