@@ -8,6 +8,7 @@ import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../support/free-port.ts";
 import { RELEASES } from "../support/release/releases.ts";
 import { bundle } from "../support/repository/bundle.ts";
+import { firstFailure } from "../support/security/secure-server.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
 import { extract } from "./support/released-tests.ts";
@@ -15,7 +16,7 @@ import { extract } from "./support/released-tests.ts";
 // The release's own code writes the folders, because a recording would hold private keys and expiring certificates.
 it.each(RELEASES.filter(({ hasFeatureFiles }) => hasFeatureFiles))(
   "the folders of $commit's init serve, renew their certificates and accept a new host",
-  async ({ commit }) => {
+  async ({ commit, hasRevocationLists }) => {
     const root = temporaryDirectory("release");
     onTestFinished(() => rmSync(root, { recursive: true }));
     extract(commit, ["src"], root);
@@ -24,15 +25,10 @@ it.each(RELEASES.filter(({ hasFeatureFiles }) => hasFeatureFiles))(
     const offsets = [0, 1, 2, 3, 4];
     const port = await freeBasePort(offsets);
     const ports = offsets.map((offset) => port + offset).join();
-    execFileSync(process.execPath, [
-      join(root, "main.mjs"),
-      "init",
-      "127.0.0.1",
-      "--dir",
-      directory,
-      "--ports",
-      ports,
-    ]);
+    const runRelease = (...args: string[]): Buffer =>
+      execFileSync(process.execPath, [join(root, "main.mjs"), ...args, "--dir", directory]);
+    runRelease("init", "127.0.0.1", "--ports", ports);
+    if (hasRevocationLists) for (const verb of ["client", "revoke"]) runRelease("certs", verb, "billing");
 
     const exported = readFileSync(join(directory, "admin.env"), "utf8").matchAll(/^export (\w+)=(.*)$/gm);
     const variables = Object.fromEntries([...exported].map((match) => match.slice(1)));
@@ -46,12 +42,23 @@ it.each(RELEASES.filter(({ hasFeatureFiles }) => hasFeatureFiles))(
       onTestFinished(() => server.close());
       await until(`${host} serves`, () => server.view.isServing(), 40_000);
     }
+    async function expectRevoked(host: string, client: string): Promise<void> {
+      const read = (name: string): Buffer => readFileSync(join(directory, "certs", client, name));
+      const tls = { ca: read("truststore.pem"), keyStore: read("keystore.pem") };
+      expect(await firstFailure(`${host}:${port}`, tls)).toContain("has been revoked");
+    }
 
     await start("127.0.0.1");
+    if (hasRevocationLists) {
+      await expectRevoked("127.0.0.1", "billing");
+      for (const verb of ["client", "revoke"]) await asAdmin("certs", verb, "shop", "--dir", directory);
+    }
     await asAdmin("create", "/kept", "text");
     await asAdmin("certs", "renew", "admin", "--dir", join(directory, "certs"));
     await asAdmin("init", "--add", "127.0.0.2", "--dir", directory);
     await start("127.0.0.2");
     expect(await asAdmin("get", "/kept", "--server", `127.0.0.2:${port}`)).toContain("text");
+    if (hasRevocationLists)
+      for (const client of ["billing", "shop"]) await expectRevoked("127.0.0.2", client);
   },
 );

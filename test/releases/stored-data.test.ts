@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connect } from "../../src/client/index.ts";
 import { loadConfig } from "../../src/config/load.ts";
-import { WorkerQueue } from "../../src/recipes/index.ts";
+import { liveConfig, WorkerQueue } from "../../src/recipes/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { RELEASES, recordedLines } from "../support/release/releases.ts";
@@ -20,6 +20,7 @@ import {
 } from "../support/release/stored-data.ts";
 import { InProcessEnsemble } from "../support/servers/in-process-ensemble.ts";
 import { RecordedLog, temporaryDirectory } from "../support/servers/test-server.ts";
+import { until } from "../support/until.ts";
 
 const parsed = (lines: string[]): object[] => lines.map((line) => JSON.parse(line));
 
@@ -66,6 +67,10 @@ describe.each(RELEASES)("what $commit stored", (release) => {
     const ensemble = await InProcessEnsemble.create(3, SETTINGS);
     onTestFinished(() => ensemble.end());
     for (const id of ensemble.ids) dataDirOf(`member-${id}`, ensemble.member(id).dataDir);
+    if (release.hasStagedFiles)
+      expect(
+        ensemble.ids.flatMap((id) => readdirSync(join(ensemble.member(id).dataDir, "version-2"))),
+      ).toContain("safety.next.acceptedEpoch");
     await ensemble.start();
     await ensemble.untilServing();
     for (const id of ensemble.ids) {
@@ -196,5 +201,26 @@ describe.each(RELEASES)("what $commit stored", (release) => {
     await using _worker = queue.work(({ name }, { attempt }) => attempts.push(`${name} ${attempt}`));
     await queue.drained();
     expect(attempts).toEqual(["urgent 1", "failed 2", "new 1", "dead 1"]);
+  });
+
+  if (!release.hasRecipeFiles) return;
+
+  it("delayed jobs keep their due times, priorities and attempts", async () => {
+    await using server = await startTestServer({ storage: "disk", dataDir: dataDirOf("tools/delayed-jobs") });
+    const queue = new WorkerQueue<string>(await server.connect(), "/jobs");
+    const attempts: string[] = [];
+    await using worker = queue.work((name, { attempt }) => attempts.push(`${name} ${attempt}`));
+    await until("the due jobs have run", () => attempts.length >= 3, 40_000);
+    await worker.stop();
+    expect(attempts).toEqual(["urgent 1", "failed 2", "due 1"]);
+    expect(await queue.size()).toBe(1);
+  });
+
+  it("the cache file of liveConfig provides the value of a missing znode", async () => {
+    await using server = await startTestServer();
+    const cacheFile = join(newDirectory(), "config");
+    cpSync(toolFile("live-config"), cacheFile);
+    await using config = await liveConfig(await server.connect(), "/config", { cacheFile });
+    expect([config.source, config.value]).toEqual(["file", { name: "dépôt 数据", pool: 10 }]);
   });
 });

@@ -11,6 +11,12 @@ export interface Release {
   readonly hasRecoveryFiles?: boolean;
   /** Whether it had set-aside files, rules, worker queues and `init`. */
   readonly hasFeatureFiles?: boolean;
+  /** Whether it had staged epoch files. */
+  readonly hasStagedFiles?: boolean;
+  /** Whether it had delayed jobs and the cache file of `liveConfig`. */
+  readonly hasRecipeFiles?: boolean;
+  /** Whether its `init` configured revocation lists. */
+  readonly hasRevocationLists?: boolean;
 }
 
 const recording = (name: string): string => join(import.meta.dirname, "../../golden/vectors/releases", name);
@@ -26,6 +32,16 @@ export const RELEASES: readonly Release[] = [
     hasOperatorFiles: true,
     hasRecoveryFiles: true,
     hasFeatureFiles: true,
+  },
+  {
+    commit: "eede5173",
+    recording: recording("eede5173"),
+    hasOperatorFiles: true,
+    hasRecoveryFiles: true,
+    hasFeatureFiles: true,
+    hasStagedFiles: true,
+    hasRecipeFiles: true,
+    hasRevocationLists: true,
   },
 ];
 
