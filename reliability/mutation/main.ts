@@ -1,18 +1,27 @@
 // npm run prove -- mutation: mutation testing of the production code. See docs/internals/reliability/checks.md.
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { isInTier, TIER } from "../../test/support/suites/tiers.ts";
 import { seconds, wholeNumber } from "../reports/command.ts";
 import { type CampaignProgress, tryTestGroup } from "./campaign.ts";
+import { changedSince } from "./changes.ts";
 import { drawMutants, hashOf, type Mutant } from "./mutants.ts";
 import { coverageOf, type TestFileCoverage } from "./reach.ts";
 import { report, reportUnreached, type Sample } from "./report.ts";
-import { AREAS, type AreaName, FEATURE_AREAS, filesUnder, possibleMutants } from "./scope.ts";
+import {
+  AREAS,
+  type AreaName,
+  FEATURE_AREAS,
+  filesUnder,
+  OVERLAPPING_AREAS,
+  possibleMutants,
+} from "./scope.ts";
 import { makeScratchCopy } from "./scratch-copy.ts";
 import { TestProcess } from "./test-process.ts";
 
 interface Options {
-  readonly area: readonly AreaName[];
+  readonly area?: readonly AreaName[];
+  readonly since?: (mutant: Mutant) => boolean;
   readonly confirm: boolean;
   readonly seed: number;
   readonly except?: readonly (readonly [seed: number, count: number])[];
@@ -37,10 +46,19 @@ function pattern(text: string): RegExp {
 
 function areaNames(text: string): AreaName[] {
   const names = text.split(",");
-  if (names.length > 1 && names.includes("durability"))
-    throw new InvalidArgumentError("The area durability has other operators, so run it alone.");
+  const overlapping = names.find((name) => OVERLAPPING_AREAS.includes(name));
+  if (names.length > 1 && overlapping !== undefined)
+    throw new InvalidArgumentError(`The area "${overlapping}" overlaps the others, so run it alone.`);
   if (names.every((name) => name in AREAS)) return names as AreaName[];
   throw new InvalidArgumentError(`Give some of ${Object.keys(AREAS).join(",")}.`);
+}
+
+function changedLines(commit: string): (mutant: Mutant) => boolean {
+  try {
+    return changedSince(commit);
+  } catch {
+    throw new InvalidArgumentError("Give a commit of this repository. A shallow clone may lack it.");
+  }
 }
 
 function earlierDraws(text: string): number[][] {
@@ -49,7 +67,12 @@ function earlierDraws(text: string): number[][] {
 }
 
 const command = new Command("npm run prove -- mutation")
-  .option("--area <names>", "the areas to mutate, separated by commas", areaNames, FEATURE_AREAS)
+  .option("--area <names>", "the areas to mutate, separated by commas (default: all)", areaNames)
+  .addOption(
+    new Option("--since <commit>", "mutate only the lines changed since this commit")
+      .argParser(changedLines)
+      .conflicts("sample"),
+  )
   .option("--seed <number>", "the seed of the draw", wholeNumber(1), 2)
   .option("--count <number>", "how many mutants to draw, in equal shares from the areas", wholeNumber(1), 120)
   .option("--except <draws>", "leave out the mutants of earlier draws, such as 1:40", earlierDraws)
@@ -110,7 +133,7 @@ async function coveragesOf(files: readonly string[]): Promise<TestFileCoverage[]
 async function tryMutants(): Promise<boolean> {
   const name =
     options.all === undefined ? `seed-${options.seed}-${options.count}` : hashOf(options.all.source);
-  const path = `${cache}/${areas.join("-")}-${options.sample ? "sample" : name}.json`;
+  const path = `${cache}/${areas.join("-")}-${options.sample ? "sample" : name}${selection}.json`;
   const isResumed = options.resume && existsSync(path);
   const progress: CampaignProgress = isResumed
     ? JSON.parse(readFileSync(path, "utf8"))
@@ -136,10 +159,15 @@ async function tryMutants(): Promise<boolean> {
   return report(samples, progress, reasons, Math.min(...areas.map((area) => AREAS[area].scoreMin)));
 }
 
-const areas: readonly AreaName[] = options.quick ? ["durability"] : options.area;
-const isChosen = ({ file }: Mutant): boolean => !options.quick || file.startsWith("src/core/watch/");
+const areas: readonly AreaName[] = options.quick
+  ? ["durability"]
+  : (options.area ?? (options.sample ? FEATURE_AREAS : ["all"]));
+const isChosen = (mutant: Mutant): boolean =>
+  (!options.quick || mutant.file.startsWith("src/core/watch/")) && (options.since?.(mutant) ?? true);
 const places = new Map(areas.map((area) => [area, possibleMutants(AREAS[area]).filter(isChosen)]));
 const allPlaces = [...places.values()].flat();
+if (allPlaces.length === 0)
+  command.error("No line that --since selects has a mutant. Give an earlier commit.");
 const samples = areas.map(options.sample ? fixedSampleOf : sampleOf);
 const testFiles = filesUnder("test", ".test.ts").filter((file) => isInTier(file, TIER ?? "ci"));
 const usedFiles = [...new Set(areas.flatMap(groupsOf).flat())];
@@ -147,10 +175,16 @@ if (samples.every(({ mutants }) => mutants.length === 0))
   command.error("No mutant matches --all. Give an operator, a path under src/ or an id.");
 if (usedFiles.length === 0) command.error("No test file matches --tests. Give a part of a path under test/.");
 
+// A switch at every site of src/ would slow down all tests.
+const plantsOnlyDrawn = options.sample || (areas.includes("all") && !options.unreached);
+const planted = plantsOnlyDrawn ? samples.flatMap(({ mutants }) => mutants) : allPlaces;
+// Recorded coverage and progress hold only for the mutants that were planted.
+const selection =
+  areas.includes("all") || options.since ? `-${hashOf(planted.map(({ id }) => id).join())}` : "";
 const cache = `.cache/reliability/mutation${options.quick ? "-quick" : ""}`;
-const reachDirectory = `${cache}/reach-${options.sample ? "sample-" : ""}${areas.join("-")}`;
+const reachDirectory = `${cache}/reach-${options.sample ? "sample-" : ""}${areas.join("-")}${selection}`;
 if (!options.keepReach && !options.resume) rmSync(reachDirectory, { recursive: true, force: true });
-const tree = makeScratchCopy(options.sample ? samples.flatMap(({ mutants }) => mutants) : allPlaces);
+const tree = makeScratchCopy(planted);
 const runner = new TestProcess(tree);
 process.on("exit", () => {
   runner.stop();

@@ -56,6 +56,7 @@ export const AREAS = {
     /^test\/(unit\/storage\/|golden\/storage)/,
     /^test\/(fault\/.*(cuts|errors)|property\/storage|simulation\/(repair|damage|doubtful))/,
   ),
+  all: feature(/^src\//, /^test\/unit\//, /^test\/(golden|property|fault)\//, /^test\/scenario\//),
   durability: {
     sources: [
       [
@@ -75,8 +76,13 @@ export const AREAS = {
 
 export type AreaName = keyof typeof AREAS;
 
-/** The areas of a run that names none. */
-export const FEATURE_AREAS = Object.keys(AREAS).filter((name) => name !== "durability") as AreaName[];
+/** These areas overlap the others, so each needs a run of its own. */
+export const OVERLAPPING_AREAS: readonly string[] = ["all", "durability"];
+
+/** The areas of the fixed sample. */
+export const FEATURE_AREAS = Object.keys(AREAS).filter(
+  (name) => !OVERLAPPING_AREAS.includes(name),
+) as AreaName[];
 
 /** The sorted paths of the files below `directory` whose names have this suffix. */
 export function filesUnder(directory: string, ending: string): string[] {
