@@ -17,7 +17,29 @@ export function inFullTier<const T>(...cases: T[]): T[] {
 
 /** The first tier of folders and files of test/. The most specific entry applies, and the default is `ci`. */
 export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
-  quick: ["unit", "repo", "golden", "docs", "scenario/build", "scenario/client", "scenario/proxy"],
+  quick: [
+    "unit",
+    "repo",
+    "golden",
+    "docs",
+    "scenario/build",
+    "scenario/client",
+    "scenario/proxy",
+    "scenario/recipes/live-config",
+    "scenario/recipes/schema-input",
+    "scenario/recipes/worker-queue",
+    // The cheap files of folders that otherwise begin in `ci`.
+    "unit/backup/backups",
+    "unit/doctor/commands",
+    "unit/doctor/migrate-lock",
+    "unit/doctor/migrate-settings",
+    "unit/history/commands",
+    "unit/history/operations",
+    "unit/testing/fault-proxy",
+    "unit/testing/memory-disk",
+    "unit/testing/memory-network",
+    "unit/testing/test-time",
+  ],
   // Parts of the quick folders that take several CPU seconds.
   ci: [
     "docs/commands",
@@ -30,11 +52,14 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "unit/core/memory/memory-guard",
     "unit/core/pipeline/long-paths",
     "unit/core/zab/faults/lost-links",
+    "unit/core/zab/faults/observers",
+    "unit/core/zab/oracle-random",
     "unit/core/zab/session-leases",
     "unit/doctor",
     "unit/history",
     "unit/testing",
-    "unit/transport/tls",
+    "unit/transport/tls/scrypt-key",
+    "unit/transport/tls/tls-endpoint",
   ],
   // Each comment names what covers the same behaviour in `ci`.
   full: [
