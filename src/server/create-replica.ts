@@ -53,6 +53,7 @@ export function createReplica<In, Out extends Ready>(
     ...options,
     clock,
     timer: ports.admission?.outputTimer ?? timer,
+    isDeferring: () => ports.admission?.round !== undefined,
     handlers,
     failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
     observe: metrics.turn,

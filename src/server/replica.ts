@@ -49,6 +49,8 @@ export interface ReplicaOptions<In = Input, Out extends Ready = Ready> {
   readonly late?: (delayMs: number) => void;
   /** Called repeatedly during a long turn, whose output has not been performed yet. It must not step the machine. */
   readonly busy?: () => void;
+  /** Whether `timer` may defer the end of a turn, which then has several reads of one socket. */
+  readonly isDeferring?: () => boolean;
 }
 
 /**
@@ -100,7 +102,12 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     // A reading costs as much as decoding a small request, so consecutive inputs of one socket share it. Another
     // socket's request may have been sent after that reading, and its txn must not get an earlier time.
     const { connection, link } = input as { readonly connection?: number; readonly link?: number };
-    if (this.#now === undefined || connection !== this.#connection || link !== this.#link)
+    if (
+      this.#now === undefined ||
+      connection !== this.#connection ||
+      link !== this.#link ||
+      this.#options.isDeferring?.()
+    )
       this.#now = this.#clock.now();
     this.#connection = connection;
     this.#link = link;

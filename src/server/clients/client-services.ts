@@ -48,7 +48,10 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   stats.usage = traffic;
   stats.limitRules = parseLimitRules(config.requests.clientLimits);
   const waits = new ConnectionWaits(ports, metrics.registry);
-  if (ports.admission !== undefined) ports.admission.observe = waits.observe;
+  if (ports.admission !== undefined) {
+    ports.admission.observe = waits.observe;
+    ports.admission.isServing = context.servesClients;
+  }
   const logins = new LoginQueue(ports.clock, waits.observe);
   const gateway: Gateway = new Gateway({
     step,

@@ -33,18 +33,28 @@ interface Arrival extends Waiter {
  */
 export class ConnectionAdmission {
   observe: WaitObserver;
+  /** A server that does not serve can admit nobody, so the work by which it joins its ensemble is not paced. */
+  isServing: () => boolean = () => true;
   /** The timer for work in slices, such as a snapshot. Like a busy client, it gets one slice in each round. */
   readonly pacedTimer: Timer = {
     after: (delayMs, callback) => this.#timer.after(delayMs, callback),
     soon: (callback) =>
-      this.#round === undefined ? this.#timer.soon(callback) : this.#round.atEnd(callback),
+      this.#round !== undefined && this.isServing()
+        ? this.#round.atEnd(callback)
+        : this.outputTimer.soon(callback),
   };
   /**
    * The timer for the output of a turn, which waits only while connections are accepted in a row. Otherwise its fixed
    * cost, with its packets and its flush, would be paid for each of them.
    */
   readonly outputTimer: Timer = {
-    after: this.pacedTimer.after,
+    after: (delayMs, callback) =>
+      this.#timer.after(delayMs, () => {
+        // After a stall of the process, the pings of paused clients must be read before a tick expires their sessions.
+        if (this.#round !== undefined && this.#nowMs() - this.#turnBeganMs > ADMISSION_MS_MAX)
+          this.#round.resumeAll();
+        callback();
+      }),
     soon: (callback) =>
       this.#round === undefined ? this.#timer.soon(callback) : this.#deferred.push(callback),
   };
@@ -171,6 +181,6 @@ export class ConnectionAdmission {
     const round = this.#round;
     if (hasWork && round?.isOver(nowMs) === false) return;
     this.#round = this.#acceptingTurns > 1 || this.#queue.size > 0 ? new ReadRound(nowMs) : undefined;
-    round?.end();
+    round?.resumeAll();
   }
 }

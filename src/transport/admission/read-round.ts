@@ -40,7 +40,7 @@ export class ReadRound {
     return nowMs >= this.#endsMs;
   }
 
-  end(): void {
-    for (const resume of this.#paused) resume();
+  resumeAll(): void {
+    for (const resume of this.#paused.splice(0)) resume();
   }
 }

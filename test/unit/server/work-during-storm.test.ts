@@ -12,7 +12,7 @@ it("a call of an optional disk waits for one round, although another follows", a
   await new Promise(setImmediate);
   expect(size).not.toHaveBeenCalled();
   admission.round = new ReadRound(0);
-  round.end();
+  round.resumeAll();
   expect(await result).toBe(7);
 });
 

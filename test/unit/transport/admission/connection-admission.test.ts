@@ -112,3 +112,37 @@ it("the queue serves overdue waiters last, and learns from those that give up un
   for (const waiter of waiters) queue.add(waiter);
   expect(take()).toBe(2);
 });
+
+describe("during a round", () => {
+  function inRound() {
+    const [due, seen, time] = [[] as (() => void)[], [] as string[], { nowMs: 0 }];
+    const after = (_: number, callback: () => void) => {
+      callback();
+      return () => {};
+    };
+    const admission = new ConnectionAdmission(
+      { soon: (each) => due.push(each), after },
+      undefined,
+      () => time.nowMs,
+    );
+    for (let count = 0; count < 100; count++) admission.enqueue({ kind: "dial", start() {} });
+    const turn = () => due.shift()!();
+    while (admission.round === undefined) turn();
+    return { admission, seen, time, turn };
+  }
+
+  it("a tick after a stall first resumes the paused clients, whose pings are unread", () => {
+    const { admission, seen, time } = inRound();
+    admission.round!.atEnd(() => seen.push("resumed"));
+    for (time.nowMs of [100, 5000, 6000]) admission.outputTimer.after(0, () => seen.push("tick"));
+    expect(seen).toEqual(["tick", "resumed", "tick", "tick"]);
+  });
+
+  it.each([true, false])("a slice of work waits only if the server is serving (%s)", (isServing) => {
+    const { admission, seen, turn } = inRound();
+    admission.isServing = () => isServing;
+    admission.pacedTimer.soon(() => seen.push("slice"));
+    turn();
+    expect(seen).toEqual(isServing ? [] : ["slice"]);
+  });
+});
