@@ -56,7 +56,8 @@ export class ScriptedCluster {
     const unpatch = options.bug?.patch?.();
     const unhook = hookPeers({
       hasPlantedBug: options.bug !== undefined,
-      stepped: () => cluster.world.checkLeases(cluster.members),
+      // A script without checkers may run two ensembles on purpose.
+      stepped: () => cluster.world.checkLeases(options.checkers?.length === 0 ? [] : cluster.members),
       created(peer) {
         cluster.members[peer.sid - 1]!.peer = peer;
         return options.bug?.mutate?.(peer.sid);
