@@ -1,7 +1,11 @@
+import { ANY_VERSION } from "../../../protocol/any-version.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
+import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
+import { DeleteRequest } from "../../../protocol/records/proto.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import type { Connection } from "../../pipeline/connections/connection.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
 import { isKnown } from "../../quorum/quorum-view.ts";
 import type { LogEntry } from "../../ready.ts";
@@ -26,6 +30,11 @@ import { LearnerSync } from "./learner-sync.ts";
 import type { ServedLearner } from "./served-learner.ts";
 import { ServedLearners } from "./served-learners.ts";
 
+/** A REQUEST begins with the session and the cxid. */
+const TYPE_AT = 12;
+/** A leader accepts these from any server. */
+const UNOWNED_TYPES: readonly number[] = [OpCode.sync, OpCode.createSession, OpCode.closeSession];
+
 /** How the observers of a follower reach its leader. */
 export interface Upstream {
   /** Sends a packet on the link to the leader. */
@@ -45,6 +54,8 @@ export class ObserverMaster {
   readonly #learners: ServedLearners;
   /** The observers that are in the middle of a change of the epoch. */
   readonly #changing = new Map<ServedLearner, "requested" | "accepted">();
+  /** This server's connections whose sessions an observer has resumed since. */
+  readonly #superseded = new WeakSet<Connection>();
   #epoch: number;
   #nextPingMs: number;
 
@@ -192,9 +203,7 @@ export class ObserverMaster {
       case PacketType.REQUEST:
         learner.requests++;
         if (data === null || data.length < 16) throw new JuteError("a REQUEST without its header");
-        if (new JuteReader(data.subarray(12)).readInt() === OpCode.sync)
-          this.#upstream.syncRequested(learner);
-        this.#upstream.send(encodeRequest(data, authinfo));
+        this.#forwardRequest(learner, data, authinfo);
         return;
       case PacketType.REVALIDATE:
         if (data === null) throw new JuteError("a REVALIDATE without a session");
@@ -203,6 +212,21 @@ export class ObserverMaster {
       default:
         this.#learners.close(learner, `packet of type ${type}, which no observer sends`);
     }
+  }
+
+  #forwardRequest(learner: ServedLearner, data: Uint8Array, authinfo: QuorumPacket["authinfo"]): void {
+    const type = new JuteReader(data.subarray(TYPE_AT)).readInt();
+    if (type === OpCode.sync) this.#upstream.syncRequested(learner);
+    // The leader takes this server for the owner in both cases, so it would apply a delayed write after later ones.
+    const own = this.#ownConnection(data);
+    const isStale = own !== undefined && !this.#superseded.has(own) && !UNOWNED_TYPES.includes(type);
+    this.#upstream.send(encodeRequest(isStale ? failingRequest(data) : data, authinfo));
+  }
+
+  /** This server's connection of the session with which a packet's data begins. */
+  #ownConnection(data: Uint8Array): Connection | undefined {
+    const { server } = this.#context;
+    return server?.connections.get(server.sessions.get(new JuteReader(data).readInt64())?.connection ?? 0);
   }
 
   #revalidate(learner: ServedLearner, zxid: Zxid, data: Uint8Array): void {
@@ -217,6 +241,8 @@ export class ObserverMaster {
       return;
     }
     this.#context.peerStats.counters.revalidate_count++;
+    const own = this.#ownConnection(data);
+    if (own !== undefined) this.#superseded.add(own);
     this.#context.server?.moves.reclaim(new JuteReader(data).readInt64());
     this.#upstream.revalidationRequested(learner);
     this.#upstream.send(encodeWithData(PacketType.REVALIDATE, zxid, data));
@@ -312,4 +338,13 @@ export class ObserverMaster {
     this.#learners.closeAll();
     this.#context.peerOutbox.listen({ quorum: false, observerMaster: false });
   }
+}
+
+/** The observer waits for a txn with this session and cxid. Every leader rejects the deletion of the root. */
+function failingRequest(request: Uint8Array): Uint8Array {
+  const writer = new JuteWriter(32);
+  writer.writeRaw(request.subarray(0, TYPE_AT));
+  writer.writeInt(OpCode.delete);
+  DeleteRequest.write(writer, { path: "/", version: ANY_VERSION });
+  return writer.bytes();
 }
