@@ -36,7 +36,8 @@ test.each(["3f77f50c", "eede5173"])(
       await site.root(
         host,
         `cd /etc/zookeeper; printf '%s\\n' ${edits.join(" ")} >>zoo.cfg; echo s3cr3t-of-the-backups >key
-      echo SERVER_JVMFLAGS=-Djute.maxbuffer=4000000 >java.env; sed -i s/65536/99999/ ${UNIT}`,
+      echo SERVER_JVMFLAGS=-Djute.maxbuffer=4000000 >java.env; sed -i s/65536/99999/ ${UNIT}
+      mkdir ${UNIT}.d; printf '[Service]\\nNice=-5\\n' >${UNIT}.d/override.conf`,
       );
     await site.operator("menagerie init --add zk4");
     await site.apply();
@@ -44,9 +45,9 @@ test.each(["3f77f50c", "eede5173"])(
     for (const host of ["zk1", "zk4"]) {
       const files = await site.root(
         host,
-        `test -s /etc/zookeeper/key && cat /etc/zookeeper/java.env ${UNIT}`,
+        `test -s /etc/zookeeper/key && cat /etc/zookeeper/java.env ${UNIT} ${UNIT}.d/override.conf`,
       );
-      expect(files).toMatch(/4000000.*LimitNOFILE=99999/s);
+      expect(files).toMatch(/4000000.*LimitNOFILE=99999.*Nice=-5/s);
       expect(files).not.toMatch(/RestartPreventExitStatus|mnt.shared/);
     }
     await site.expectEnsemble(

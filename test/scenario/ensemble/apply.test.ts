@@ -1,5 +1,5 @@
 // The decisions of `apply`, with servers in this process. test/interop/apply has real hosts and restarts.
-import { appendFileSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
@@ -71,6 +71,27 @@ test("the first run adopts the hosts' edits, and later ones need a decision", LO
     /server 2\): update and restart.*\+ maxClientCnxns=300/s,
   );
   expect(read("zoo.cfg")).toContain("maxClientCnxns=200");
+});
+
+test("a drop-in is an edit, and no file of a new host is replaced silently", LONG, async () => {
+  const { append, apply, path, read, run } = await running(HOSTS.slice(0, 1));
+  const dropIns = "127.0.0.1/zookeeper.service.d";
+  mkdirSync(path(dropIns));
+  append(`${dropIns}/override.conf`, "[Service]\nEnvironment=KEY=s3cr3t");
+  expect(await apply()).not.toContain("s3cr3t");
+  expect(read("files/zookeeper.service.override.conf")).toContain("s3cr3t");
+  append(`${dropIns}/later.conf`, "[Service]\nNice=5");
+  expect(await apply("", 1)).toContain("the file zookeeper.service.later.conf");
+  rmSync(path(`${dropIns}/override.conf`));
+  await apply("--edits discard");
+  expect(existsSync(path(`${dropIns}/later.conf`))).toBe(false);
+  expect(read(`${dropIns}/override.conf`)).toContain("s3cr3t");
+
+  append("files/java.env", "A=1");
+  await run(`init --add 127.0.0.2 --dir ${path("")}`);
+  rmSync(path("127.0.0.2/zoo.cfg"));
+  append("127.0.0.2/java.env", "A=2");
+  expect(await apply("--dry-run")).toMatch(/add to the voters\n {2}java.env: replaced/);
 });
 
 test("unsafe settings and a second creation are rejected", LONG, async () => {

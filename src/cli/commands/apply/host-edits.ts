@@ -24,6 +24,8 @@ export interface HostEdit {
 }
 
 const ENVIRONMENT_FILES = ["java.env", "zookeeper-env.sh"];
+/** The host script's name for `zookeeper.service.d/NAME.conf`. */
+const DROP_IN = /^zookeeper\.service\..+\.conf$/;
 
 /** The edits of a host, except those of its certificates. Before the adoption, that is all which `init` did not write. */
 export function editsOf(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
@@ -87,6 +89,7 @@ function fileEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): H
   const words = Object.values(live).flatMap((text) => text.replace(/^\s*#.*/gm, "").split(/[\s="';]+-?/));
   const isUsed = (name: string): boolean =>
     ENVIRONMENT_FILES.includes(name) ||
+    DROP_IN.test(name) ||
     name in wanted ||
     name in applied ||
     words.includes(`${pathsOf(plan, host).configDir}/${name}`);
@@ -121,8 +124,8 @@ export function keepEdits(
       kind === "setting"
         ? isHostSpecific(name) && (equalCount < installed.length || installed.length === 1)
         : name.endsWith("keystore.pem") || (kind === "file" && files.has(extraPath(name, host)));
-    const owner =
-      isOwn || equalCount < (kind === "addition" ? installed.length : related.length) ? host : undefined;
+    const needsAll = kind === "addition" || DROP_IN.test(name);
+    const owner = isOwn || equalCount < (needsAll ? installed.length : related.length) ? host : undefined;
     if (kind === "setting") {
       const path = files.set(name, value, owner);
       if (files.settingsOf(host).get(name) === value) return path;

@@ -82,7 +82,8 @@ export async function reviewHosts(deployment: Deployment, print: Print): Promise
     print(
       `${host.name} (server ${host.id}): ${isPending ? actionFor(deployment, host, isUp, restarts) : "up to date"}`,
     );
-    if (isInstalled(host)) for (const change of deployment.changesOf(host)) print(`  ${change}`);
+    for (const change of deployment.changesOf(host))
+      if (isInstalled(host) || !change.endsWith(": new")) print(`  ${change}`);
     for (const warning of [...tagged(output, "warn"), ...tagged(output, "info")]) {
       if (ABOUT_MEMBERS.test(warning)) continue;
       const misspelled = /(\S+) is not an option of this server(; did you mean|:)/.exec(warning)?.[1];

@@ -51,7 +51,13 @@ data=$(setting dataDir) logs=$(setting dataLogDir) backups=$(setting backup.to)
 [ -n "$logs" ] || logs=$data
 
 files_in() { [ ! -d "$1" ] || (cd "$1" && find . -type f | cut -c3- | grep -xE '((quorum-)?tls/)?[A-Za-z0-9_][A-Za-z0-9_.-]*' | grep -vxE 'install.sh|myid|README.txt' | sort); }
-live() { if [ "$1" = zookeeper.service ]; then echo "$unit"; else echo "$config/$1"; fi; }
+live() {
+  case $1 in
+    zookeeper.service) echo "$unit" ;;
+    zookeeper.service.*.conf) echo "$unit.d/\${1#zookeeper.service.}" ;;
+    *) echo "$config/$1" ;;
+  esac
+}
 # Links are followed only with the permissions of the server, which can create them.
 contents() { if [ -L "$1" ]; then as_server cat "$1"; else cat "$1"; fi; }
 has_data() { ls "$data/version-2" "$logs/version-2" 2>/dev/null | grep -qE '^(snapshot|log)[.]'; }
@@ -95,7 +101,7 @@ add_user() {
   id zookeeper >/dev/null 2>&1 || useradd --system --uid $uid --gid zookeeper --shell /usr/sbin/nologin zookeeper
 }
 is_unmounted() {
-  for target in $(findmnt --fstab -rno TARGET); do
+  for target in $(findmnt --fstab -rno TARGET 2>/dev/null); do
     case $1/ in "$target"/*) findmnt -rno TARGET | grep -qxF "$target" || return 0 ;; esac
   done
   false
@@ -214,6 +220,8 @@ put() {
   write='rm -f "$1.new" && cat >"$1.new" && chmod $2 "$1.new" && sync "$1.new" && mv "$1.new" "$1"'
   case $2 in
     zookeeper.service) sh -c "$write" - "$path" 644 <"$1/$2" ;;
+    # A drop-in may have credentials.
+    zookeeper.service.*.conf) mkdir -p -m 755 "$unit.d"; cmp -s "$1/$2" "$path" || sh -c "$write" - "$path" 600 <"$1/$2" ;;
     zoo.cfg) with_members "$1/$2" >"$state/merged"; as_server sh -c "$write" - "$path" 600 <"$state/merged"; rm "$state/merged" ;;
     *) as_server sh -c "$write" - "$path" 600 <"$1/$2" ;;
   esac
@@ -303,8 +311,9 @@ const STEPS = String.raw`
 print_file() {
   if [ -f "$2" ] && [ "$(wc -c <"$2")" -le ${FILE_BYTES_MAX} ]; then echo "file: $1 $(contents "$2" | base64 | tr -d '\n')"; fi
 }
+drop_ins() { ls "$unit.d" 2>/dev/null | grep -xE '[A-Za-z0-9_.-]+[.]conf' | sed 's/^/zookeeper.service./'; }
 show() {
-  for file in $(cd "$config" 2>/dev/null && ls -d -- * tls/* quorum-tls/* 2>/dev/null | grep -xE '[A-Za-z0-9_./-]+' | grep -v '^zoo[.]cfg[.]') zookeeper.service; do
+  for file in $(cd "$config" 2>/dev/null && ls -d -- * tls/* quorum-tls/* 2>/dev/null | grep -xE '[A-Za-z0-9_./-]+' | grep -v '^zoo[.]cfg[.]') zookeeper.service $(drop_ins); do
     print_file "live/$file" "$(live "$file")"
   done
   for version in applied new; do
