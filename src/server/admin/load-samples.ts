@@ -21,6 +21,8 @@ export interface LoadSources extends TimePorts {
   readonly stats: ServerStats;
   /** The failed requests since the start. */
   readonly errors?: () => number;
+  /** The dashboard's probes since the start, which `stats` counts as reads. */
+  readonly probes?: () => number;
   /** How often an operator has reset `stats`. */
   readonly resets: () => number;
   /** The durations of the log's syncs. They are reset after each sample. */
@@ -48,6 +50,7 @@ export class LoadSamples {
   #pauseMaxMs = 0;
   #handshakes = 0;
   #errors = 0;
+  #probes = 0;
   #isStorm = false;
 
   constructor(sources: LoadSources) {
@@ -92,11 +95,13 @@ export class LoadSamples {
     const lag = this.#addedTo(stats.summaries.propagation_latency);
     const errors = (this.#sources.errors?.() ?? 0) - this.#errors;
     this.#errors += errors;
+    const probes = (this.#sources.probes?.() ?? 0) - this.#probes;
+    this.#probes += probes;
     const at = (values: Histogram, share: number) =>
       values.total === 0 ? null : rounded(values.quantiles([share])[0]!);
     return {
       time,
-      reads_per_s: rounded(reads.total / seconds),
+      reads_per_s: rounded(Math.max(0, reads.total - probes) / seconds),
       writes_per_s: rounded(writes.total / seconds),
       errors_per_s: rounded(errors / seconds),
       read_p50_ms: at(reads, 0.5),

@@ -72,6 +72,7 @@ function startInsights(context: AdminContext, ownPort: () => number): Insights &
     syncs: storage.storageFactory.recentSyncs,
     stats: machine().stats,
     errors: () => traffic.errorTotals.reduce((sum, [, count]) => sum + count, 0),
+    probes: () => traffic.probeCount,
     resets: () => view.statisticsResets,
     slowSyncMs: config.storage.fsyncWarningThresholdMs,
     gauges: () => ({

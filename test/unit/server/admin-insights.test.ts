@@ -22,7 +22,7 @@ import { servingCluster, write } from "../../support/zab/cluster-fixtures.ts";
 
 function recording() {
   const ports = new ManualPorts();
-  const state = { resets: 0, lateMs: 0 };
+  const state = { resets: 0, lateMs: 0, probes: 0 };
   const clock = { now: () => ({ elapsedMs: ports.nowMs + state.lateMs, wallMs: ports.nowMs }) };
   const parts = { timeline: new Timeline(clock), stats: new ServerStats(), syncs: new Summary() };
   const gauges = () => ({ connections: 300, outstanding_requests: 0, znodes: 1, data_bytes: 0, watches: 0 });
@@ -32,6 +32,7 @@ function recording() {
     timer: ports.timer,
     slowSyncMs: 1000,
     resets: () => state.resets,
+    probes: () => state.probes,
     gauges,
   });
   const next = () => {
@@ -64,6 +65,16 @@ describe("the load history", () => {
     expect(next()).toMatchObject({ reads_per_s: 40, read_p99_ms: 3 });
     for (let count = 0; count < 720; count++) next();
     expect([history.samples.length, history.samples[0]!.time]).toEqual([720, 20_000]);
+  });
+
+  test("leaves the dashboard's probes out of the rate", () => {
+    const { stats, state, next } = recording();
+    const rates = [10, 0, 20].map((probes) => {
+      for (let count = 0; count < 15; count++) stats.readLatency.add(1);
+      state.probes += probes;
+      return next()!.reads_per_s;
+    });
+    expect(rates).toEqual([1, 3, 0]);
   });
 });
 

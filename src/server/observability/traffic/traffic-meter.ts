@@ -53,6 +53,7 @@ export class TrafficMeter implements UsageObserver {
   readonly #slots = new TimeSlots(SLOTS, SLOT_MS, () => new Slot());
   readonly #pathStats: PathStats | undefined;
   readonly #problems: ProblemMeter;
+  #probeCount = 0;
   #slowSecond = 0;
   #slowLines = 0;
   #slowOmitted = 0;
@@ -73,7 +74,8 @@ export class TrafficMeter implements UsageObserver {
 
   served(request: Request, connection: Connection, bytes: number, cost: number, nowMs: number): void {
     const weight = this.#sampler.weightOf(cost, nowMs);
-    if (weight > 0 && !isProbe(request, connection)) {
+    if (isProbe(request, connection)) this.#probeCount++;
+    else if (weight > 0) {
       const usage = { requests: weight, bytes: weight * bytes, time_ms: (weight * cost) / 1000 };
       this.#count(request, connection, usage, this.#slots.at(nowMs));
     }
@@ -88,6 +90,11 @@ export class TrafficMeter implements UsageObserver {
 
   limited(connection: Connection, rule: string, nowMs: number): void {
     this.#problems.limited(connection, rule, nowMs);
+  }
+
+  /** The dashboard's probes since the start. */
+  get probeCount(): number {
+    return this.#probeCount;
   }
 
   /** The failed requests since the start, by the name of the error. */
