@@ -92,6 +92,21 @@ test("the commands from before apply work, and a folder creates no second ensemb
   expect(await site.stoppedApply("--recreate empty")).toContain("There is data on zk3");
 });
 
+test("folders that no command has rewritten create the ensemble only once", LONG, async () => {
+  const site = await Site.start(...HOSTS);
+  await site.operator(
+    `menagerie init ${HOSTS.join(" ")}; menagerie init --add zk4; menagerie certs renew zk1 --dir ensemble`,
+  );
+  for (const host of HOSTS) await site.operator(installFromFolder(host));
+  await site.eventually("menagerie create --sequential /kept --server zk3:2281");
+  await site.control("destroy", "zk1", "zk2");
+  await site.control("boot", "zk1", "zk2");
+  for (const host of ["zk1", "zk2"])
+    expect(await site.operator(installFromFolder(host))).toContain("waits for the data");
+  await site.control("off", "zk3");
+  expect(await site.operator(installFromFolder("zk1"))).toContain("waits for the data");
+});
+
 test("apply repairs members, and restarts none that the quorum needs", LONG, async () => {
   const site = await Site.start(...HOSTS);
   await site.operator(`menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}`);

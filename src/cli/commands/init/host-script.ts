@@ -1,4 +1,4 @@
-import { isLoopback } from "../../../base/hosts.ts";
+import { hostAndPort, isLoopback } from "../../../base/hosts.ts";
 import { shellWords } from "../../../base/shell-words.ts";
 import { FILE_BYTES_MAX } from "./ensemble-files.ts";
 import { AUTHORITIES, type EnsemblePlan, type PlannedServer, pathsOf } from "./ensemble-plan.ts";
@@ -22,6 +22,9 @@ export function hostScript(
 ): string {
   const { configDir } = pathsOf(plan, host);
   const lists = AUTHORITIES.map((authority) => revocationSetting(configDir, authority));
+  const peers = plan.hosts
+    .filter(({ id }) => id !== host.id)
+    .map(({ name }) => hostAndPort(name, plan.ports.client));
   return `#!/bin/sh
 # Installs or updates server ${host.id} from this folder. menagerie apply runs the steps at the end of this file.
 # Without it, install Menagerie in /opt/menagerie on ${host.name}, and run this script there as root.
@@ -30,6 +33,7 @@ cd "$(dirname "$0")"
 export LC_ALL=C
 umask 077
 id=${host.id} origin=${origin ?? "leader"} seconds=${Math.ceil(timeoutSeconds)} config=${shellWords(configDir)}
+peers=${shellWords(peers.join())}
 list_settings() { printf '%s\\n' ${shellWords(...lists)}; }
 ${COMMON}${isLoopback(host.name) ? LOCAL_SYSTEM : SYSTEMD}${CHECK}${INSTALL}${STEPS}`;
 }
@@ -336,6 +340,13 @@ require_no_edits() {
     if [ -e "$path" ] && differ "$file" "$path"; then fail "$path exists already, and nothing was changed. Run menagerie apply."; fi
   done
 }
+# A folder cannot know whether it has been installed before. A peer that serves has a zxid, and one that has lost its
+# quorum has synced its log.
+ensemble_exists() {
+  if [ -e "$data/version-2/awaiting-leader" ] && [ -s "$data/myid" ]; then return; fi
+  [ -n "$peers" ] && menagerie status --json --server "$peers" --admin "$(setting admin.serverPort)" \
+    --ca tls/truststore.pem --cert tls/keystore.pem 2>/dev/null | grep -qE '"zxid": *"0x|"cnt_fsynctime": *[1-9]'
+}
 finish() {
   restart || { [ ! -f "$state/old/zoo.cfg" ] || revert; fail "Server $id did not start."; }
   commit
@@ -363,10 +374,11 @@ case $1 in
   all)
     require_no_edits
     check
+    if [ $origin = empty ] && ! has_data && ensemble_exists; then origin=leader; fi
     install_all
     finish
     service start
-    [ $origin != leader ] || has_data || echo "Server $id waits for the data of the ensemble. To create an ensemble, run menagerie apply."
+    [ $origin != leader ] || has_data || echo "Server $id waits for the data of the ensemble. If there is no ensemble, run menagerie apply."
     echo "Server $id is running. Delete this copy of the folder, which contains its keys." ;;
   *) fail "Usage: sh $0" ;;
 esac
