@@ -1,5 +1,5 @@
 // The decisions of `apply`, with servers in this process. test/interop/apply has real hosts and restarts.
-import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
@@ -112,6 +112,17 @@ test("unsafe settings and a second creation are rejected", LONG, async () => {
   expect(await apply("", 1)).toContain("only the first installation creates");
   append("zoo.cfg", "ssl.keyStore.password=s3cr3t");
   expect(await apply("", 2)).toContain("must hold no secret");
+});
+
+test("--recreate backup stops before any change if the hosts have different backups", LONG, async () => {
+  const root = temporaryDirectory("apply");
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const { directory, PATH } = await initLocalHosts(root, HOSTS);
+  writeFileSync(join(root, "bin/menagerie"), '#!/bin/sh\necho "The backup holds $$ znodes."\n');
+  const args = ["apply", "--dir", directory, "--recreate", "backup", "--yes"];
+  const { out, err } = await runMenagerie(args, { variables: { PATH } });
+  expect(out.match(/The backup holds/g)).toHaveLength(3);
+  expect(err).toMatch(/different backups.*No host was changed/s);
 });
 
 test("the members elect a leader after their lost CAs were replaced", LONG, async () => {

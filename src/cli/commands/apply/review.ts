@@ -71,6 +71,7 @@ export function isOutdated(deployment: Deployment, host: HostState): boolean {
 export async function reviewHosts(deployment: Deployment, print: Print): Promise<boolean> {
   const { plan, hosts } = deployment;
   const serving = (await deployment.read()).filter(isServing).map(({ serverId }) => serverId);
+  const backups = new Set<string>();
   let hasWork = false;
   for (const host of hosts) {
     requireSafeSettings(deployment, host);
@@ -84,6 +85,10 @@ export async function reviewHosts(deployment: Deployment, print: Print): Promise
     );
     for (const change of deployment.changesOf(host))
       if (isInstalled(host) || !change.endsWith(": new")) print(`  ${change}`);
+    for (const backup of tagged(output, "restored")) {
+      backups.add(backup);
+      print(`  ${backup}`);
+    }
     for (const warning of [...tagged(output, "warn"), ...tagged(output, "info")]) {
       if (ABOUT_MEMBERS.test(warning)) continue;
       const misspelled = /(\S+) is not an option of this server(; did you mean|:)/.exec(warning)?.[1];
@@ -94,6 +99,11 @@ export async function reviewHosts(deployment: Deployment, print: Print): Promise
     if (isUp && restarts && plan.hosts.length < 3)
       print("  Warning: with fewer than three voters, a restart interrupts the service.");
   }
+  // The first majority to start decides on the data, even if a later host has a newer backup.
+  if (backups.size > 1)
+    throw new RolloutStoppedError(
+      "The hosts have different backups. Give each the same backup directory, with the newest backup.",
+    );
   return hasWork;
 }
 

@@ -249,6 +249,16 @@ restart() {
   rm -f "$state/restart"
 }
 
+# Restores the newest backup with the password that a zoo.cfg names, and prints its point in time.
+restore() {
+  password=$(value_in "$1" backup.passwordFile)
+  shift
+  [ -z "$password" ] || set -- "$@" --password-file "$password"
+  [ -z "$(setting backup.s3.endpoint)" ] || set -- "$@" --s3-endpoint "$(setting backup.s3.endpoint)"
+  report=$(as_server menagerie restore "$backups" "$@")
+  printf '%s\n' "$report" | sed -n '1s/^/restored: /p' || true
+}
+
 # myid comes last, because a server does not start without it.
 prepare_data() {
   marker=$data/version-2/awaiting-leader
@@ -262,12 +272,8 @@ prepare_data() {
   as_server touch "$marker"
   sync "$data/version-2"
   if [ $origin = backup ]; then
-    set -- "$backups" --data-dir "$data/.restored"
-    [ -z "$(setting backup.passwordFile)" ] || set -- "$@" --password-file "$(setting backup.passwordFile)"
-    [ -z "$(setting backup.s3.endpoint)" ] || set -- "$@" --s3-endpoint "$(setting backup.s3.endpoint)"
     rm -rf "$data/.restored"
-    report=$(as_server menagerie restore "$@")
-    printf '%s\n' "$report" | head -n 1 | sed 's|/[.]restored||; s/^/restored: /' || true
+    restore zoo.cfg --data-dir "$data/.restored"
   fi
   echo $id | as_server sh -c 'cat >"$1" && sync "$1"' - "$data/myid"
   case $origin in
@@ -360,7 +366,10 @@ case " $* " in *" --down "*) is_down=true ;; esac
 case $1 in
   show) show ;;
   serves) if as_server zkServer --config "$config" status 2>&1 | grep -qE '^Mode: (leader|follower|observer)'; then echo "fact: serves"; fi ;;
-  check) check; if needs_restart; then echo "fact: restart"; fi ;;
+  check)
+    check
+    [ $origin != backup ] || restore "$stage/zoo.cfg" --data-dir "$stage/.restored" --dry-run
+    if needs_restart; then echo "fact: restart"; fi ;;
   certificates) check; install_certificates ;;
   install) check; install_all; restart ;;
   commit) commit ;;
