@@ -50,7 +50,11 @@ export function hostFolder(plan: EnsemblePlan, host: PlannedServer, files: Ensem
 
 /** Nobody learns when a folder has been installed, so its script asks the other hosts before it creates an ensemble. */
 function folderScript(plan: EnsemblePlan, host: PlannedServer): string {
-  return hostScript(plan, host, plan.origin === "empty" && !plan.joining.includes(host.name) ? "empty" : null);
+  return hostScript(
+    plan,
+    host,
+    plan.origin === "empty" && !plan.joining.includes(host.name) ? "empty" : null,
+  );
 }
 
 /** Saves a plan, and updates what is derived from its members: admin.env, and the folders of remote hosts. */

@@ -22,9 +22,9 @@ export function hostScript(
 ): string {
   const { configDir } = pathsOf(plan, host);
   const lists = AUTHORITIES.map((authority) => revocationSetting(configDir, authority));
-  const peers = plan.hosts
-    .filter(({ id }) => id !== host.id)
-    .map(({ name }) => hostAndPort(name, plan.ports.client));
+  const peers = plan.hosts.filter(({ id }) => id !== host.id);
+  const addresses = peers.map(({ name }) => hostAndPort(name, plan.ports.client));
+  const adminUrls = peers.map(({ name }) => `https://${hostAndPort(name, plan.ports.admin)}`);
   return `#!/bin/sh
 # Installs or updates server ${host.id} from this folder. menagerie apply runs the steps at the end of this file.
 # Without it, install Menagerie in /opt/menagerie on ${host.name}, and run this script there as root.
@@ -33,7 +33,7 @@ cd "$(dirname "$0")"
 export LC_ALL=C
 umask 077
 id=${host.id} origin=${origin ?? "leader"} seconds=${Math.ceil(timeoutSeconds)} config=${shellWords(configDir)}
-peers=${shellWords(peers.join())}
+peers=${shellWords(addresses.join())} admin_urls=${shellWords(adminUrls.join())}
 list_settings() { printf '%s\\n' ${shellWords(...lists)}; }
 ${COMMON}${isLoopback(host.name) ? LOCAL_SYSTEM : SYSTEMD}${CHECK}${INSTALL}${STEPS}`;
 }
@@ -350,7 +350,7 @@ require_no_edits() {
 # quorum has synced its log.
 ensemble_exists() {
   if [ -e "$data/version-2/awaiting-leader" ] && [ -s "$data/myid" ]; then return; fi
-  [ -n "$peers" ] && menagerie status --json --server "$peers" --admin "$(setting admin.serverPort)" \
+  [ -n "$peers" ] && menagerie status --json --server "$peers" --admin "$admin_urls" \
     --ca tls/truststore.pem --cert tls/keystore.pem 2>/dev/null | grep -qE '"zxid": *"0x|"cnt_fsynctime": *[1-9]'
 }
 finish() {
