@@ -41,6 +41,14 @@ test("each host gets its own keys and no CA's, and nobody else may read anything
   execFileSync("sh", ["-n", join(directory, "zk1.example/install.sh")]);
 });
 
+test.each(["zk1.example", "127.0.0.1"])("the first folder of %s has every shared setting", async (host) => {
+  const { init, read } = workspace();
+  await init(host);
+  const shared = read("zoo.cfg").match(/^\w.*/gm)!;
+  expect(shared).toContain("request_throttler.shutdownTimeout=30000");
+  expect(read(`${host}/zoo.cfg`).split("\n")).toEqual(expect.arrayContaining(shared));
+});
+
 test("the unit hides no directory of the server, and does not require that of the backups", async () => {
   const { init, read } = workspace();
   await init("zk1.example", "--data-dir", "/home/zk", "--backup-to", "/var/tmp/zk");

@@ -68,7 +68,8 @@ export class EnsembleFiles {
   readonly #files = new Map<string, string>();
   readonly #changed = new Set<string>();
 
-  constructor(plan: EnsemblePlan) {
+  /** @param defaults the shared zoo.cfg of a directory that has none yet */
+  constructor(plan: EnsemblePlan, defaults: string = initialSettings(plan)) {
     this.#plan = plan;
     const { directory, isAdopted } = plan;
     const extras = join(directory, EXTRA_FILES);
@@ -93,7 +94,7 @@ export class EnsembleFiles {
     }
     if (!this.#files.has(CONFIG_FILE)) {
       if (isAdopted) throw this.#invalid(CONFIG_FILE, "is missing. Restore it from your copy");
-      this.put(CONFIG_FILE, initialSettings(plan));
+      this.put(CONFIG_FILE, defaults);
     }
     // The directory of an earlier release has no such file, so the operator may have begun it with a single line.
     const shared = this.#settingsAt(CONFIG_FILE);

@@ -76,6 +76,8 @@ function create(directory: string, names: readonly string[], settings: SharedSet
   }
   requireNoData(plan, plan.hosts);
   const steps = nextSteps(plan, plan.hosts, false);
+  const defaults = initialSettings(plan) + NEW_ENSEMBLE_SETTINGS;
+  const files = new EnsembleFiles(plan, defaults);
   writeFolders(directory, (staging) => {
     const [clients, quorum] = authoritiesIn(staging);
     clients.makeCa(AUTHORITIES[0].subject, CA_DAYS);
@@ -85,14 +87,11 @@ function create(directory: string, names: readonly string[], settings: SharedSet
     write(join(staging, "admin.env"), adminEnvironment(plan));
     write(join(staging, UPDATE_SCRIPT), updateScript(plan));
     write(join(staging, "README.txt"), steps);
-    for (const [name, text] of Object.entries({
-      [CONFIG_FILE]: initialSettings(plan) + NEW_ENSEMBLE_SETTINGS,
-      ".gitignore": IGNORE_FILE,
-    }))
+    for (const [name, text] of Object.entries({ [CONFIG_FILE]: defaults, ".gitignore": IGNORE_FILE }))
       if (!existsSync(join(directory, name))) write(join(staging, name), text);
     if (!existsSync(join(directory, EXTRA_FILES))) mkdirSync(join(staging, EXTRA_FILES), 0o700);
     savePlan({ ...plan, directory: staging });
-    for (const host of plan.hosts) writeHost(plan, host, staging, staging, false);
+    for (const host of plan.hosts) writeHost(plan, host, files, staging, staging, false);
   });
   return finished(plan, plan.hosts, steps);
 }
@@ -123,10 +122,11 @@ function addHosts(directory: string, names: readonly string[]): string {
   if (taken !== undefined)
     throw new CliError(`${taken} exists already, and nothing was changed.`, CliExit.failed, "EXISTS");
   requireNoData(plan, hosts);
+  const files = new EnsembleFiles(plan);
   for (const authority of authoritiesIn(directory)) authority.names();
   for (const folder of returning.flatMap(foldersOf)) rmSync(folder, { recursive: true, force: true });
   writeFolders(directory, (staging) => {
-    for (const host of hosts) writeHost(plan, host, directory, staging, true);
+    for (const host of hosts) writeHost(plan, host, files, directory, staging, true);
   });
   recordPlan(plan);
   return finished(plan, hosts, nextSteps(plan, hosts, true));
@@ -136,12 +136,13 @@ function addHosts(directory: string, names: readonly string[]): string {
 function writeHost(
   plan: EnsemblePlan,
   host: PlannedServer,
+  files: EnsembleFiles,
   root: string,
   staging: string,
   isAdded: boolean,
 ): void {
   const name = folderOf(host);
-  for (const [file, text] of Object.entries(hostFolder(plan, host, new EnsembleFiles(plan))))
+  for (const [file, text] of Object.entries(hostFolder(plan, host, files)))
     write(join(staging, name, file), Buffer.from(text, "latin1"));
   issueCertificates(root, host);
   for (const [at, authority] of authoritiesIn(root).entries())
