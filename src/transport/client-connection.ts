@@ -6,12 +6,12 @@ import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import type { SharedReader } from "./accepted-socket.ts";
 import type { ConnectionAdmission } from "./admission/connection-admission.ts";
 import { BacklogBudget, type BacklogHolder, UNCOUNTED_BYTES_MAX } from "./backlog-budget.ts";
+import { type FourLetterWordParser, readGreeting } from "./client-greeting.ts";
 import type { ClientSocket } from "./client-socket.ts";
 import { readDecrypted } from "./decrypted-reader.ts";
 import type { LeanSocket } from "./lean-socket.ts";
 import { OversizeFrame, type OversizePolicy } from "./oversize-frame.ts";
 import { RecordWriter } from "./record-writer.ts";
-import { readRejectionNote } from "./tls/rejection-note.ts";
 
 /** How many frames one connection may deliver before the others get their turn. */
 const FRAMES_PER_TURN_MAX = 64;
@@ -36,22 +36,8 @@ export const OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
  */
 export const UNCOPIED_OUTPUTS_MAX = 4;
 
-const WORD_BYTES = 4;
-
-/** The first two bytes of a TLS handshake. */
-const TLS_HELLO = 0x1603;
-const SPEAKS_TLS = "this port is plain; use secureClientPort, or set client.portUnification=true";
-
 /** How long a closing connection may take to accept its last bytes. */
 const CLOSE_GRACE_MS = 5_000;
-
-/** The four-letter words that may come in place of the first frame (client-protocol 1.4). */
-export interface FourLetterWordParser {
-  /** The word that the first four bytes spell, read as a big-endian signed int; undefined when they are a length. */
-  wordOf(code: number): string | undefined;
-  /** Bytes that belong to the command and follow the word: 8 for `stmk`, else 0. */
-  argumentBytesOf(word: string): number;
-}
 
 /** Handles the connections of a listener. Calls arrive in the order of the events. */
 export interface ClientHandler {
@@ -327,7 +313,7 @@ export class ClientConnection implements BacklogHolder {
     if (!this.isOpen || this.#state === "command") return;
     if (this.#frames.pendingBytes === 0 && this.#oversize === undefined) this.#records?.received(bytes);
     this.#frames.push(bytes);
-    if (this.#state === "greeting" && (this.#isTlsMismatch(bytes) || !this.#greet())) return;
+    if (this.#state === "greeting" && !this.#greet(bytes)) return;
     const framesLeft = this.#framesLeft;
     this.#deliver();
     // TLS delivers a large request in hundreds of parts. With a round for each, its session would expire.
@@ -346,40 +332,23 @@ export class ClientConnection implements BacklogHolder {
     else if (this.#context.admission?.round !== undefined) this.#framesLeft = 0;
   }
 
-  /** Closes the connection with a clear message if its first bytes show that the two sides disagree about TLS. */
-  #isTlsMismatch(bytes: Buffer): boolean {
-    const first = this.#frames.peekInt() ?? 0;
-    const isHello = first >>> 16 === TLS_HELLO && first > this.#context.frameBytesMax;
-    const reason = this.encryption ? readRejectionNote(bytes) : isHello ? SPEAKS_TLS : undefined;
-    if (reason === undefined) return false;
-    this.#log("warn", {}, `a TLS client cannot connect: ${reason}`);
-    this.destroy();
-    return true;
-  }
-
-  /** Checks whether the first four bytes are a four-letter word or a frame length. Returns true for a length. */
-  #greet(): boolean {
-    const first = this.#frames.peekInt();
-    if (first === undefined) return false;
-    const { words, handler } = this.#context;
-    const word = words.wordOf(first);
-    if (word === undefined) {
+  /** Handles the first bytes. Returns whether frames follow. */
+  #greet(bytes: Buffer): boolean {
+    const greeting = readGreeting(this.#frames, this.encryption && bytes, this.#context);
+    if (greeting.kind === "tlsMismatch") {
+      this.#log("warn", {}, `a TLS client cannot connect: ${greeting.reason}`);
+      this.destroy();
+    } else if (greeting.kind === "command") {
+      this.#state = "command";
+      this.#context.handler.command(this, greeting.word, greeting.argument);
+    } else if (greeting.kind === "frames") {
       this.#state = "frames";
       // An encrypted connection has been admitted for its TLS handshake.
       if (this.encryption === undefined)
         this.#leaveQueue = this.#context.admission?.enqueue({ kind: "plain", start: () => this.endBurst() });
       if (this.#leaveQueue !== undefined) this.awaitBurst();
-      return true;
     }
-    const length = WORD_BYTES + words.argumentBytesOf(word);
-    const bytes = this.#frames.takeRest();
-    if (bytes.length >= length) {
-      this.#state = "command";
-      handler.command(this, word, bytes.subarray(WORD_BYTES, length));
-    } else {
-      this.#frames.push(bytes);
-    }
-    return false;
+    return greeting.kind === "frames";
   }
 
   #deliver(): void {
