@@ -9,11 +9,13 @@ import type { Turn } from "../turn.ts";
 import { expectedCost } from "./request-cost.ts";
 import type { Share } from "./share.ts";
 
-// These four are multiples of the slice.
+// These five are multiples of the slice.
 /** A read of this cost is long. */
 const LONG_READ = 1 / 10;
 /** No long read starts in a turn in which the long reads of all clients have cost this much. */
 const LONG_READS_PER_TURN = 2;
+/** That limit is at least this much for each waiting connection. Every turn visits them all, so a fan-out needs few. */
+const LONG_READS_PER_WAITER = 1 / 160;
 /** In a turn that has cost this much, each connection gets only one read. */
 const FULL_TURN = 40;
 /** The debt at which a writer is paused. Ordinary batches of commits stay below it, because a pause has a cost too. */
@@ -59,6 +61,9 @@ export class FairShare {
   #turn = -1;
   #turnCost = 0;
   #longReadsCost = 0;
+  /** How many connections have had to wait in this turn, and in the previous one. */
+  #waiters = 0;
+  #previousWaiters = 0;
   /** The first turn after the latest one without any work. Older debts are void. */
   #busySince = 0;
   #lastServed = 0;
@@ -92,7 +97,8 @@ export class FairShare {
   #hasRoomFor(request: Request, share: Share): boolean {
     const slice = this.#slice;
     if (this.#turnCost >= slice * FULL_TURN && share.servedTurn === this.#turn) return false;
-    if (this.#longReadsCost < slice * LONG_READS_PER_TURN) return true;
+    const longReads = Math.max(LONG_READS_PER_TURN, this.#previousWaiters * LONG_READS_PER_WAITER);
+    if (this.#longReadsCost < slice * longReads) return true;
     return expectedCost(request, this.#deps.tree) < this.#longRead;
   }
 
@@ -145,6 +151,7 @@ export class FairShare {
   wait(connection: Connection): void {
     const { pressure, stats } = this.#deps;
     stats.counters.fair_share_waits++;
+    this.#waiters++;
     this.#outbox.postpone(connection, connection.share.servedTurn === this.#turn);
     pressure.outputFull(connection);
   }
@@ -166,6 +173,7 @@ export class FairShare {
     this.#turn = turn;
     const { pressure, slice } = this.#deps;
     pressure.isContended = slice > 0 && this.#deps.turn.elapsedMs < this.#contendedUntilMs;
-    this.#turnCost = this.#longReadsCost = 0;
+    this.#previousWaiters = this.#waiters;
+    this.#turnCost = this.#longReadsCost = this.#waiters = 0;
   }
 }

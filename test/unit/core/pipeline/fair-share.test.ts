@@ -89,6 +89,17 @@ describe("fair scheduling", () => {
     expect(Math.min(...counts(readers))).toBeGreaterThan(0);
   });
 
+  it("serves more long reads in a turn while hundreds of clients wait", () => {
+    const { harness, send, endTurn } = start(15);
+    const readers = Array.from({ length: 802 }, () => harness.connect());
+    for (const client of readers) send(client, OpCode.getData, get("/large"));
+    const served = [1, 2, 3].map(() => {
+      endTurn();
+      return counts(readers).filter((count) => count > 0).length;
+    });
+    expect(served).toEqual([3, 10, 17]);
+  });
+
   it("answers the ping of a client that has used up its slice in the same turn", () => {
     const { harness, send, endTurn } = start();
     const client = harness.connect();
