@@ -1,3 +1,4 @@
+import { ratio } from "../../test/support/figures/statistics.ts";
 import { tableOf } from "../../test/support/repository/generated-section.ts";
 import { type Column, cell, figureOf, figureText, type MetricReport, sideCell } from "../report.ts";
 import type { StoredResult } from "./stored-results.ts";
@@ -21,9 +22,11 @@ function bothSides(metric: MetricReport | undefined): string {
   return [figure(metric, "menagerie"), figure(metric, "apache")].filter((each) => each !== "").join(" vs ");
 }
 
-/** Formats a ratio with the range of its rounds. */
+/** Formats the ratio of the two figures that a table shows, with the range of the rounds. */
 export function ratioOf(metric: MetricReport | undefined): string {
-  return metric?.ratio === undefined ? "" : cell(metric.ratios, metric.ratio);
+  if (metric?.ratios === undefined) return "";
+  const shown = (side: Column): number => Number(figure(metric, side).replaceAll(",", ""));
+  return cell(metric.ratios, ratio(shown("menagerie"), shown("apache"), metric.better));
 }
 
 /**

@@ -116,6 +116,13 @@ describe("bench --store", () => {
     expect(readme).toContain("| 100 | 250 | 2.50 |");
   });
 
+  it("publishes the ratio of the figures beside it, although the median round has another", () => {
+    const rounds = { apache: [[100], [50], [200]], menagerie: [[90], [60], [220]] };
+    expect(pageFiles(checkoutWith(multi([], rounds))).get(PAGE)).toContain(
+      "| 90.0 | 100 | 0.90 (0.90 … 1.20) |",
+    );
+  });
+
   it("discloses a noisy measurement", () => {
     const page = pageFiles(checkoutWith({ ...multi([1, 1, 1]), otherCpuShare: 0.42 })).get(PAGE);
     expect(page).toMatch(/`multi`: noisy: .*42 %/);
