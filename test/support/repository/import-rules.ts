@@ -194,10 +194,10 @@ function breachOf(
   if (!isNode && NO_THIRD_PARTY.has(layer))
     out.push(`${path}: ${layer} must not use the package ${specifier}`);
   if ((layer === "core" || layer === "protocol") && isNode) {
-    const isHash =
+    const isPure =
       (specifier === "node:crypto" && layer === "core") ||
-      (specifier === "node:zlib" && path === "src/core/tree/crc32.ts");
-    if (specifier !== "node:buffer" && !isHash) out.push(`${path}: ${specifier} in ${layer}/`);
+      (specifier === "node:zlib" && /^src\/core\/tree\/(crc32|path-charsets)\.ts$/.test(path));
+    if (specifier !== "node:buffer" && !isPure) out.push(`${path}: ${specifier} in ${layer}/`);
   }
   for (const { modules, homes } of NODE_MODULE_HOMES) {
     if (modules.test(specifier) && !homes.test(path))
