@@ -1,48 +1,41 @@
 import type { Int64 } from "../../protocol/int64.ts";
-import { crc32Factor, crc32OfText, crc32Product } from "./crc32.ts";
+import { Crc32Shift } from "./crc32.ts";
 import { DigestSum } from "./digest.ts";
-import { decodeName } from "./node-name.ts";
 import { IntField } from "./node-rows.ts";
 import { ZOOKEEPER_PATH } from "./path.ts";
-import { PathCharacters, type PathCharset } from "./path-charsets.ts";
+import type { PathCharset } from "./path-charsets.ts";
+import { PathPrefixes } from "./path-prefixes.ts";
 import { NO_NODE, type NodeRef } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
 
 const DIGESTED_STAT_BYTES = 60;
 const NO_PREFIX = -1;
 
-/** A path up to its last non-ASCII character. */
-interface Prefix {
-  /** With a final slash. Siblings share the string. */
-  readonly parentPath: string;
-  readonly name: string;
-  readonly utf8Crc: number;
-}
-
 /**
- * Finds the charset of a tree digest with one walk, and without reading any data. After a {@link Prefix}, a digest covers
- * the same bytes in every charset. A CRC is linear, so the stored digest, the prefix and the number of those bytes
- * determine the digest in another charset.
+ * Finds the charset of a tree digest with one walk, and without reading any data. After the prefix that ends with a
+ * path's last non-ASCII character, a digest covers the same bytes in every charset. A CRC is linear, so the stored
+ * digest, the prefix and the number of those bytes determine the digest in another charset.
  */
 export class CharsetSearch {
   readonly #store: ZnodeStore;
-  readonly #characters = new PathCharacters();
-  readonly #prefixes: Prefix[] = [];
-  /** The row, UTF-8 digest, prefix index and CRC factor of each znode with a non-ASCII path. */
+  readonly #prefixes: PathPrefixes;
+  readonly #shifts: Crc32Shift[] = [];
+  /** The row, UTF-8 digest, prefix index and shift index of each znode with a non-ASCII path. */
   readonly #entries: Int32Array;
   readonly #asciiSum = new DigestSum();
   #byRow: Uint32Array;
-  #lastParent = { row: NO_NODE as NodeRef, path: "", crc: 0 };
+  #lastParent: NodeRef = NO_NODE;
 
   constructor(store: ZnodeStore) {
     this.#store = store;
     this.#byRow = new Uint32Array(store.rows.count);
+    this.#prefixes = new PathPrefixes(store.rows.count);
     this.#entries = this.#walk();
   }
 
   /** The charset in which the tree has the digest `expected`, and the digest of each row in it. */
   find(expected: Int64): { charset: PathCharset; byRow: Uint32Array } | undefined {
-    for (const charset of this.#characters.charsets())
+    for (const charset of this.#prefixes.characters.charsets())
       if (this.#digestIn(charset).equals(expected)) return { charset, byRow: this.#byRow };
     return undefined;
   }
@@ -50,7 +43,7 @@ export class CharsetSearch {
   #walk(): Int32Array {
     const store = this.#store;
     const entries = new Int32Array(4 * store.rows.count);
-    const factors = new Map<number, number>();
+    const shiftByLength = new Map<number, number>();
     const system = store.lookup(ZOOKEEPER_PATH);
     const ancestors = [{ row: store.root, prefix: NO_PREFIX, suffixBytes: 0 }];
     let end = 0;
@@ -67,11 +60,12 @@ export class CharsetSearch {
       if (prefix === NO_PREFIX) this.#asciiSum.add(digest >>> 0);
       else {
         const length = suffixBytes + store.dataLength(row) + DIGESTED_STAT_BYTES;
-        if (!factors.has(length)) factors.set(length, crc32Factor(length));
+        if (!shiftByLength.has(length))
+          shiftByLength.set(length, this.#shifts.push(new Crc32Shift(length)) - 1);
         entries[end++] = row;
         entries[end++] = digest;
         entries[end++] = prefix;
-        entries[end++] = factors.get(length)!;
+        entries[end++] = shiftByLength.get(length)!;
       }
       // The znodes below /zookeeper have the digest 0.
       row = row === system ? store.nextAfterSubtree(row, store.root) : store.nextInWalk(row, store.root);
@@ -91,49 +85,27 @@ export class CharsetSearch {
     return length;
   }
 
-  /** Returns its index. Sequential znodes share one prefix. */
+  /** Returns its index. */
   #addPrefix(row: NodeRef, length: number): number {
     const store = this.#store;
     const parent = store.parent(row);
-    if (parent !== this.#lastParent.row) {
-      const path = parent === store.root ? "/" : `${store.path(parent)}/`;
-      this.#lastParent = { row: parent, path, crc: crc32OfText(-1, path, 0, path.length) };
-    }
-    const { path: parentPath, crc } = this.#lastParent;
-    const name = decodeName(store.nameView(row), 0, length);
-    const last = this.#prefixes.at(-1);
-    if (last?.name !== name || last.parentPath !== parentPath) {
-      this.#characters.add(name);
-      this.#prefixes.push({ parentPath, name, utf8Crc: crc32OfText(crc, name, 0, name.length) });
-    }
-    return this.#prefixes.length - 1;
+    if (parent !== this.#lastParent)
+      this.#prefixes.setParent(parent === store.root ? "/" : `${store.path(parent)}/`);
+    this.#lastParent = parent;
+    const ref = store.rows.fixed(row, IntField.nameRef);
+    const start = store.arena.offsetOf(ref);
+    return this.#prefixes.add(store.arena.bytesOf(ref), start, start + length);
   }
 
   /** Also leaves the digest of each row in `#byRow`. */
   #digestIn(charset: PathCharset): DigestSum {
-    const differences = new Int32Array(this.#prefixes.length);
-    let [lastPath, parentCrc] = ["", 0];
-    for (let at = 0; at < differences.length; at++) {
-      const { parentPath, name, utf8Crc } = this.#prefixes[at]!;
-      if (parentPath !== lastPath) parentCrc = charset.crcOf(parentPath);
-      lastPath = parentPath;
-      differences[at] = charset.crcOf(name, parentCrc) ^ utf8Crc;
-    }
+    const differences = this.#prefixes.differences(charset);
     const entries = this.#entries;
     const sum = new DigestSum();
     sum.set(this.#asciiSum.toInt64());
-    // Many znodes have the same prefix and size, so the products are cached by some bits of the factor.
-    const cache = new Int32Array(0x4000);
     for (let at = 0; at < entries.length; at += 4) {
       const difference = differences[entries[at + 2]!]!;
-      const factor = entries[at + 3]!;
-      const slot = factor & 0x3ffc;
-      if (cache[slot] !== difference || cache[slot + 1] !== factor) {
-        cache[slot] = difference;
-        cache[slot + 1] = factor;
-        cache[slot + 2] = crc32Product(factor, difference);
-      }
-      const digest = (entries[at + 1]! ^ cache[slot + 2]!) >>> 0;
+      const digest = (entries[at + 1]! ^ this.#shifts[entries[at + 3]!]!.apply(difference)) >>> 0;
       this.#byRow[entries[at]!] = digest;
       sum.add(digest);
     }

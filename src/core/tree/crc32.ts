@@ -128,8 +128,20 @@ export function crc32OfText(state: number, text: string, start: number, end: num
   return c;
 }
 
+/** Updates the CRC with the one to four bytes of an encoded character, given as a big-endian number. */
+export function crc32OfCode(state: number, code: number): number {
+  const t = TABLE;
+  let c = state;
+  if (code > 0xff) {
+    if (code > 0xffffff) c = (c >>> 8) ^ t[(c ^ (code >>> 24)) & 0xff]!;
+    if (code > 0xffff) c = (c >>> 8) ^ t[(c ^ (code >>> 16)) & 0xff]!;
+    c = (c >>> 8) ^ t[(c ^ (code >>> 8)) & 0xff]!;
+  }
+  return (c >>> 8) ^ t[(c ^ code) & 0xff]!;
+}
+
 /** Multiplies two states as polynomials, modulo that of the CRC. */
-export function crc32Product(a: number, b: number): number {
+function crc32Product(a: number, b: number): number {
   let product = 0;
   for (let bits = a | 0, term = b | 0; bits !== 0; bits <<= 1) {
     product ^= term & (bits >> 31);
@@ -138,12 +150,26 @@ export function crc32Product(a: number, b: number): number {
   return product;
 }
 
-/** If two states are updated with the same `length` bytes, their XOR is multiplied by this factor, x^(8 * length). */
-export function crc32Factor(length: number): number {
-  let factor = 1 << 31;
-  for (let bits = length, power = 1 << 23; bits !== 0; bits >>>= 1) {
-    if (bits & 1) factor = crc32Product(factor, power);
-    power = crc32Product(power, power);
+/** If two states are updated with the same `length` bytes, their XOR is multiplied by x^(8 * length). */
+export class Crc32Shift {
+  /** Entry `16 * n + value` is the product for that value of the XOR's nth nibble. */
+  readonly #products = new Int32Array(8 * 16);
+
+  constructor(length: number) {
+    let factor = 1 << 31;
+    for (let bits = length, power = 1 << 23; bits !== 0; bits >>>= 1) {
+      if (bits & 1) factor = crc32Product(factor, power);
+      power = crc32Product(power, power);
+    }
+    for (let at = 0; at < this.#products.length; at++)
+      this.#products[at] = crc32Product((at & 15) << (4 * (at >> 4)), factor);
   }
-  return factor;
+
+  /** The XOR of two states after the bytes, given their XOR before. */
+  apply(difference: number): number {
+    const products = this.#products;
+    let product = 0;
+    for (let n = 0; n < 8; n++) product ^= products[16 * n + ((difference >>> (4 * n)) & 15)]!;
+    return product;
+  }
 }

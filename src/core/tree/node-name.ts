@@ -99,12 +99,13 @@ function decodeWide(bytes: Uint8Array, at: number, end: number): string {
   return text;
 }
 
-function widthOf(first: number): number {
+/** The number of bytes of the code unit that begins with this byte. */
+export function widthOf(first: number): number {
   if (first < 0x80) return 1;
   return first < 0xe0 ? 2 : 3;
 }
 
-function unitAt(bytes: Uint8Array, at: number, width: number): number {
+export function unitAt(bytes: Uint8Array, at: number, width: number): number {
   const first = bytes[at]!;
   if (width === 1) return first;
   const second = bytes[at + 1]! & 0x3f;

@@ -7,24 +7,18 @@ import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { REPOSITORY } from "../../support/repository/root.ts";
 import { startServerProcess } from "../../support/servers/server-process.ts";
 import { inFullTier } from "../../support/suites/tiers.ts";
+import { javaCodes } from "./java-codes.mjs";
 
 it("encodes every character that a path may have as Java does", () => {
-  const args = [
-    "-XX:TieredStopAtLevel=1",
-    join(import.meta.dirname, "CharsetCodes.java"),
-    ...PATH_CHARSETS.map(({ name }) => name),
-  ];
-  const lines = execFileSync("java", args, { encoding: "utf8", maxBuffer: 1 << 26 }).split("\n");
-  const isAllowed = (unit: number): boolean =>
-    (unit >= 0xa0 && unit < 0xd800) || (unit > 0xf8ff && unit < 0xfff0);
+  const tables = javaCodes(PATH_CHARSETS.map(({ name }) => name));
   for (const [at, charset] of PATH_CHARSETS.entries()) {
-    const codes = lines[at]!.trim().split(" ").map(Number);
-    const wrong = [...codes.keys()].filter((unit) => isAllowed(unit) && codes[unit] !== charset.codeOf(unit));
-    expect([codes.length, String.fromCharCode(...wrong)], charset.name).toEqual([0x10000, ""]);
+    const codes = tables[at]!;
+    const wrong = [...codes.keys()].filter((unit) => codes.get(unit) !== charset.codeOf(unit));
+    expect([codes.size, String.fromCharCode(...wrong)], charset.name).toEqual([56_912, ""]);
   }
 });
 
-it.each(["GBK", ...inFullTier("US-ASCII", "ISO-8859-1")])(
+it.each(["GBK", ...inFullTier("US-ASCII", "ISO-8859-1", "x-EUC-TW")])(
   "a directory from Apache in %s is intact for every tool",
   async (charset) => {
     await using server = await startServerProcess("apache-3.10", {

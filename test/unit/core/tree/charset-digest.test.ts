@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CharsetDigest } from "../../../../src/core/tree/charset-digest.ts";
 import { DIGEST_VERSION, DigestSum, nodeDigest } from "../../../../src/core/tree/digest.ts";
 import { BULK_DELETION_MIN } from "../../../../src/core/tree/observed-rows.ts";
-import type { PathCharset } from "../../../../src/core/tree/path-charsets.ts";
+import { PATH_CHARSETS, type PathCharset } from "../../../../src/core/tree/path-charsets.ts";
 import { NO_CHANGE_SINK } from "../../../../src/core/tree/tree-types.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { encodeTxn, type LoggedTxn, type TxnBody } from "../../../../src/protocol/txn.ts";
@@ -101,7 +101,7 @@ describe.each(Object.keys(NAMES))("digests in %s", (charset) => {
   });
 
   it("are recognised in a tree of any shape", () => {
-    const names = ["a", "é", "配置-1", "配置-22", "xéy配置"];
+    const names = ["a", "é", "éé", "é1", "配置-1", "配置-22", "xéy配置"];
     const below = (parent: string, depth: number): string[] =>
       depth === 0
         ? []
@@ -129,4 +129,16 @@ it("does not walk the tree for each lock whose name is in an unknown charset", (
   const txns = txnsIn("GBK", [createBody("/plain"), ...locks.flat()]);
   const unknown = txns.map((txn, at) => (at % 2 === 1 ? { ...txn, digest: txns[0]!.digest } : txn));
   expect(replay(unknown)).toEqual({ verdict: "agrees", firstMismatch: 2, walks: 2 });
+});
+
+it.each([
+  ["x-windows-949", "똠", "8c63"],
+  ["Big5-HKSCS", "嘅", "9def"],
+  ["x-EUC-TW", "一乂", "c4a18ea2a1a1"],
+  ["EUC-JP", "é", "8fabb1"],
+  ["x-euc-jp-linux", "é", "3f"],
+  ["TIS-620", "ก€", "a13f"],
+])("encodes a path in %s", (name, text, hex) => {
+  const charset = PATH_CHARSETS.find((each) => each.name === name)!;
+  expect(charset.crcOf(`/${text}`)).toBe(~crc32(Buffer.from(`2f${hex}`, "hex")));
 });
