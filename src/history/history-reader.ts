@@ -8,6 +8,7 @@ import type { HistoricalChange, Scope } from "./history-types.ts";
 import { keysOfScope } from "./index/keys.ts";
 import { LogIndex } from "./index/log-index.ts";
 import { Archive } from "./replay/archive.ts";
+import { isCharsetChange } from "./replay/charset-change.ts";
 import { completeSpan, replayAt } from "./replay/reach.ts";
 import { heldFor } from "./replay/replay.ts";
 
@@ -47,7 +48,12 @@ export class HistoryReader {
     const { server } = this.#options;
     const committed = server?.committed();
     for (const waitMs of LOG_WAITS_MS) {
-      const archive = await Archive.open({ ...this.#options, copyBytesMax }, this.index, committed);
+      const archive = await Archive.open(
+        { ...this.#options, copyBytesMax },
+        this.index,
+        committed,
+        isCharsetChange,
+      );
       const { stored, present } = archive;
       if (server === undefined || stored >= present || counterOf(present) === 0) return archive;
       await new Promise<void>((resolve) => server.timer.after(waitMs, resolve));

@@ -40,6 +40,11 @@ export class CharsetSearch {
     return undefined;
   }
 
+  /** The tree's digest for each encoding of its paths, other than UTF-8. */
+  digests(): Int64[] {
+    return Array.from(this.#prefixes.characters.charsets(), (charset) => this.#digestIn(charset).toInt64());
+  }
+
   #walk(): Int32Array {
     const store = this.#store;
     const entries = new Int32Array(4 * store.rows.count);

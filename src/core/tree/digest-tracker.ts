@@ -2,6 +2,7 @@ import type { Int64 } from "../../protocol/int64.ts";
 import type { TxnDigest } from "../../protocol/records/txn.ts";
 import { epochOf, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import { CharsetDigest } from "./charset-digest.ts";
+import { CharsetSearch } from "./charset-search.ts";
 import { DIGEST_VERSION, DigestSum } from "./digest.ts";
 import type { DataTreeOptions, DigestMismatch, ZxidDigest } from "./tree-types.ts";
 import type { ZnodeStore } from "./znode-store.ts";
@@ -111,6 +112,14 @@ export class DigestTracker {
     if (!this.sum.equals(expected)) return this.#findCharset(epochOf(zxid), expected);
     this.inCharset = undefined;
     return true;
+  }
+
+  /** Every digest that a server may have recorded for the tree. This walks the tree. */
+  inAllCharsets(): Int64[] {
+    return [
+      this.sum.toInt64(),
+      ...(this.#store?.hasWideNames ? new CharsetSearch(this.#store).digests() : []),
+    ];
   }
 
   #findCharset(epoch: number, expected: Int64): boolean {

@@ -24,6 +24,16 @@ interface Mark {
   readonly digest?: string | undefined;
 }
 
+/** The digest after the txn `zxid`, and the different one with which the next epoch begins. */
+export interface DigestChange {
+  readonly zxid: Zxid;
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Decides whether the tree is the same although its digest has changed. */
+type ChangeVerifier = (archive: Archive, change: DigestChange) => Promise<boolean>;
+
 /** A part of the log in which no txn is missing. */
 export interface LogSpan {
   readonly segments: readonly Segment[];
@@ -45,6 +55,7 @@ export class Archive {
   /** The last zxid that a server has confirmed. */
   #committed: Zxid = ZXID_ZERO;
   readonly #segments = new Map<string, Segment[]>();
+  #verifyChange: ChangeVerifier | undefined;
 
   private constructor(files: HistoryFiles, index: LogIndex, snapshots: SnapshotName[], logs: LogName[]) {
     this.files = files;
@@ -54,11 +65,17 @@ export class Archive {
   }
 
   /** Lists the files. Without `committed`, everything in them counts as committed. */
-  static async open(files: HistoryFiles, index: LogIndex, committed: Zxid | undefined): Promise<Archive> {
+  static async open(
+    files: HistoryFiles,
+    index: LogIndex,
+    committed: Zxid | undefined,
+    verifyChange?: ChangeVerifier,
+  ): Promise<Archive> {
     const { disk, directory } = files;
     const snapshots = snapshotNames(await disk.list(directory.snapDir));
     const archive = new Archive(files, index, snapshots, logNames(await disk.list(directory.logDir)));
     archive.#committed = committed ?? ZXID_ZERO;
+    archive.#verifyChange = verifyChange;
     let newest: Segment | undefined;
     for (const log of archive.logs.toReversed()) newest ??= (await archive.segmentsOf(log)).at(-1);
     archive.stored = Math.max(newest?.last ?? 0, snapshots[0]?.zxid ?? 0) as Zxid;
@@ -153,12 +170,17 @@ export class Archive {
     const isBetween = ({ zxid }: { zxid: Zxid }) => zxid > mark.zxid && zxid < next;
     const between = this.snapshots.filter(isBetween);
     if (between.some(({ zxid }) => counterOf(zxid) !== 0)) return false;
-    if (mark.digest !== undefined && digestBefore !== undefined) return mark.digest === digestBefore;
+    if (mark.digest !== undefined && digestBefore !== undefined) return this.#isSameTree(mark, digestBefore);
     if (await this.#isDamagedAfter(mark.zxid, this.logs.filter(isBetween))) return false;
     if (between[0] === undefined) return true;
     const loaded = await loadSnapshot(this.files, between[0], { path: "/", depth: 0 });
     if (mark.zxid === 0) return loaded?.tree.znode("/")?.stat.pzxid === 0;
-    return mark.digest !== undefined && loaded?.digest === mark.digest;
+    return this.#isSameTree(mark, loaded?.digest);
+  }
+
+  async #isSameTree({ zxid, digest: from }: Mark, to: string | undefined): Promise<boolean> {
+    if (from === undefined || to === undefined) return false;
+    return from === to || (await this.#verifyChange?.(this, { zxid, from, to })) === true;
   }
 
   /** Whether unreadable bytes follow this txn, in its own file or in the given ones. */

@@ -39,6 +39,8 @@ export interface Held extends Scope {
   readonly keeps?: (path: string) => boolean;
   /** Selects the znodes whose data is kept. The others have null. */
   readonly keepsData?: (path: string) => boolean;
+  /** Whether the digest of the held znodes is maintained. */
+  readonly hasDigest?: boolean;
 }
 
 /** The part of the tree that a query covers. Txns are applied to it by the same code as on a server. */
@@ -50,9 +52,7 @@ export class PartialTree {
    * before it.
    */
   lastMisfit: Zxid = ZXID_NONE;
-  // The writer's settings are unknown. Without extended types no owner is rejected, and `znode` recognizes a TTL
-  // itself.
-  readonly #tree = new DataTree({ hasDigest: false, hasExtendedTypes: false, emulate353TTLNodes: false });
+  readonly #tree: DataTree;
   readonly #bytesMax: number;
   readonly #claim: Pick<MemoryClaim, "grow"> | undefined;
   #claimedBytes = 0;
@@ -63,6 +63,10 @@ export class PartialTree {
     this.#claim = claim;
     this.held = held;
     this.#bytesMax = bytesMax;
+    const { hasDigest = false } = held;
+    // The writer's settings are unknown. Without extended types no owner is rejected, and `znode` recognizes a TTL
+    // itself.
+    this.#tree = new DataTree({ hasDigest, hasExtendedTypes: false, emulate353TTLNodes: false });
     this.#tree.loader.begin();
     this.#tree.loader.node("", null, OPEN_ACL_ID, ZERO_STAT);
     // The loader adds this znode to an old snapshot that lacks it, but only below an existing parent.
@@ -159,6 +163,11 @@ export class PartialTree {
   aclOf(path: string): readonly ACL[] | null {
     const row = this.#tree.lookup(path);
     return row === NO_NODE ? null : this.#tree.acl(row);
+  }
+
+  /** Requires {@link Held.hasDigest}. */
+  digestsInAllCharsets(): Int64[] {
+    return this.#tree.digests.inAllCharsets();
   }
 
   #holds(path: string): boolean {

@@ -109,6 +109,10 @@ it.each([
       expect(member.log()).not.toMatch(/is damaged|digest is not the expected/);
     }
 
+    const history = await runMenagerie(["history", "/配置", "--recursive", "--server", first.address]);
+    expect(history.out + history.err).not.toContain("missing");
+    for (const path of paths) expect(history.out).toContain(path);
+
     expect(await run("--back")).toMatchObject({ code: 0, err: "" });
     await write();
     for (const { address, kind } of ensemble.members) {
