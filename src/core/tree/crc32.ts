@@ -167,9 +167,16 @@ export class Crc32Shift {
 
   /** The XOR of two states after the bytes, given their XOR before. */
   apply(difference: number): number {
-    const products = this.#products;
-    let product = 0;
-    for (let n = 0; n < 8; n++) product ^= products[16 * n + ((difference >>> (4 * n)) & 15)]!;
-    return product;
+    const t = this.#products;
+    return (
+      t[difference & 15]! ^
+      t[0x10 | ((difference >>> 4) & 15)]! ^
+      t[0x20 | ((difference >>> 8) & 15)]! ^
+      t[0x30 | ((difference >>> 12) & 15)]! ^
+      t[0x40 | ((difference >>> 16) & 15)]! ^
+      t[0x50 | ((difference >>> 20) & 15)]! ^
+      t[0x60 | ((difference >>> 24) & 15)]! ^
+      t[0x70 | ((difference >>> 28) & 15)]!
+    );
   }
 }

@@ -18,15 +18,17 @@ export class PathCharset {
     this.name = name;
   }
 
-  /** The bytes of a UTF-16 code unit, as a big-endian number. A valid path has no surrogates. */
-  codeOf(unit: number): number {
-    return (this.#codes ?? this.#load())[unit]!;
+  /** The bytes of each UTF-16 code unit, as a big-endian number. A valid path has no surrogates. */
+  get codes(): Uint32Array {
+    this.#codes ??= this.#load();
+    return this.#codes;
   }
 
   /** The state of a digest's CRC after `path`. */
   crcOf(path: string): number {
+    const { codes } = this;
     let crc = -1;
-    for (let at = 0; at < path.length; at++) crc = crc32OfCode(crc, this.codeOf(path.charCodeAt(at)));
+    for (let at = 0; at < path.length; at++) crc = crc32OfCode(crc, codes[path.charCodeAt(at)]!);
     return crc;
   }
 
@@ -41,7 +43,6 @@ export class PathCharset {
       code += codeDifferences[at]!;
       codes[unit] = code;
     }
-    this.#codes = codes;
     return codes;
   }
 }
@@ -77,7 +78,7 @@ export class PathCharacters {
   *charsets(): Iterable<PathCharset> {
     const seen = new Set([""]);
     for (const charset of PATH_CHARSETS) {
-      const codes = this.#units.map((unit) => charset.codeOf(unit)).join();
+      const codes = this.#units.map((unit) => charset.codes[unit]).join();
       if (!seen.has(codes)) yield charset;
       seen.add(codes);
     }

@@ -57,13 +57,14 @@ export class PathPrefixes {
   differences(charset: PathCharset): Int32Array {
     const differences = this.#utf8Crcs.slice(0, this.#count);
     const units = this.#units;
+    const { codes } = charset;
     let index = 0;
     let at = 0;
     for (const { parentPath, count } of this.#groups) {
       const parentCrc = charset.crcOf(parentPath);
       for (const end = index + count; index < end; index++, at++) {
-        let crc = parentCrc;
-        while (units[at]) crc = crc32OfCode(crc, charset.codeOf(units[at++]!));
+        let crc = parentCrc | 0;
+        while (units[at]) crc = crc32OfCode(crc, codes[units[at++]!]!);
         differences[index]! ^= crc;
       }
     }

@@ -13,7 +13,7 @@ it("encodes every character that a path may have as Java does", () => {
   const tables = javaCodes(PATH_CHARSETS.map(({ name }) => name));
   for (const [at, charset] of PATH_CHARSETS.entries()) {
     const codes = tables[at]!;
-    const wrong = [...codes.keys()].filter((unit) => codes.get(unit) !== charset.codeOf(unit));
+    const wrong = [...codes.keys()].filter((unit) => codes.get(unit) !== charset.codes[unit]);
     expect([codes.size, String.fromCharCode(...wrong)], charset.name).toEqual([56_912, ""]);
   }
 });

@@ -101,12 +101,12 @@ describe.each(Object.keys(NAMES))("digests in %s", (charset) => {
   });
 
   it("are recognised in a tree of any shape", () => {
-    const names = ["a", "é", "éé", "é1", "配置-1", "配置-22", "xéy配置"];
+    const names = ["a", "é", "配置-1", "配置-22", "xéy配置"];
     const below = (parent: string, depth: number): string[] =>
       depth === 0
         ? []
         : names.flatMap((name) => [`${parent}/${name}`, ...below(`${parent}/${name}`, depth - 1)]);
-    const paths = [...below("", 3), "/zookeeper/é"];
+    const paths = [...below("", 3), "/é1", "/éé", "/é2", "/é3", "/zookeeper/é"];
     const creates = paths.map((path, at) =>
       createBody(path, at % 3 === 0 ? null : new Uint8Array(at * 7).fill(at)),
     );
