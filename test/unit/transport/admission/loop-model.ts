@@ -13,10 +13,16 @@ export interface Peer {
   readonly retries?: boolean;
 }
 
-interface Socket extends Peer {
-  end?: () => void;
-  finishAtMs?: number;
-  isPaused?: boolean;
+interface Socket extends Required<Peer> {
+  end: (() => void) | undefined;
+  finishAtMs: number;
+  isPaused: boolean;
+}
+
+/** Every turn reads all sockets, which is only fast if they have one shape in V8. */
+function socketOf({ atMs, timeoutMs, roundTripMs = 1, retries = false }: Peer): Socket {
+  const finishAtMs = Number.POSITIVE_INFINITY;
+  return { atMs, timeoutMs, roundTripMs, retries, end: undefined, finishAtMs, isPaused: false };
 }
 
 /** Node's event loop on virtual time: a turn accepts one connection, and reads every socket that is ready. */
@@ -44,7 +50,7 @@ export class LoopModel {
 
   /** @param slowness how many times slower than usual the processor is */
   constructor(peers: readonly Peer[], { busyClients = 0, slowness = 1 } = {}) {
-    this.#kernel = peers.map((peer) => ({ ...peer }));
+    this.#kernel = peers.map(socketOf);
     this.#busyClients = busyClients;
     this.#slowness = slowness;
   }
@@ -93,7 +99,7 @@ export class LoopModel {
     if (socket.end === undefined) {
       const start = () => {
         this.#spend(COSTS.hello);
-        socket.finishAtMs = this.nowMs + (socket.roundTripMs ?? 1);
+        socket.finishAtMs = this.nowMs + socket.roundTripMs;
       };
       socket.end = this.#admission.enqueue({
         kind: "tls",
@@ -102,13 +108,13 @@ export class LoopModel {
       });
       return;
     }
-    const { atMs, timeoutMs, retries, finishAtMs = Number.POSITIVE_INFINITY } = socket;
+    const { atMs, timeoutMs, retries, finishAtMs } = socket;
     const hasGone = polledMs >= atMs + timeoutMs;
     if (!hasGone && polledMs < finishAtMs) return;
     this.#spend(hasGone ? COSTS.close : COSTS.finish);
     this.#sockets.delete(socket);
     socket.end();
     if (!hasGone) this.completed++;
-    else if (retries) this.#kernel.push({ atMs: atMs + timeoutMs, timeoutMs, retries });
+    else if (retries) this.#kernel.push(socketOf({ atMs: atMs + timeoutMs, timeoutMs, retries }));
   }
 }
