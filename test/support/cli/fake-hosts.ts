@@ -1,0 +1,146 @@
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, vi } from "vitest";
+import { Deployment } from "../../../src/cli/commands/apply/deployment.ts";
+import { HostCertificates } from "../../../src/cli/commands/apply/host-certificates.ts";
+import { HostShell, HostUnreachableError } from "../../../src/cli/commands/apply/host-shell.ts";
+import { type HostFiles, writeFiles } from "../../../src/cli/commands/init/ensemble-files.ts";
+import { HOST_SCRIPT } from "../../../src/cli/commands/init/ensemble-plan.ts";
+import { savedPlan } from "../../../src/cli/commands/init/saved-plan.ts";
+import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
+import { RollingChange, RolloutStoppedError } from "../../../src/tools/rollout/rolling-change.ts";
+import type { ServerPool } from "../../../src/tools/rollout/server-pool.ts";
+import { confineToOwnPorts } from "../own-ports.ts";
+import { temporaryDirectory } from "../servers/test-server.ts";
+import { runMenagerie } from "./run-menagerie.ts";
+
+/** A host in memory, which answers the steps of the host script. */
+export class FakeHost {
+  readonly id: number;
+  readonly name: string;
+  live: Record<string, string> = {};
+  applied: HostFiles = {};
+  hasData = false;
+  isUp = false;
+  /** Additional output, by step. */
+  readonly output: Record<string, string[]> = {};
+  failingStep: string | undefined;
+  #beforeInstall: HostFiles | undefined;
+
+  constructor(id: number) {
+    this.id = id;
+    this.name = `zk${id}.invalid`;
+  }
+
+  run(step: string, { [HOST_SCRIPT]: _, ...files }: HostFiles): string[] {
+    if (step === "install") {
+      [this.#beforeInstall, this.live] = [this.live, files];
+      this.hasData = this.isUp = true;
+    }
+    if (step === this.failingStep) throw new HostUnreachableError(`${step} failed on ${this.name}.`);
+    if (step === "revert") this.live = { ...this.#beforeInstall };
+    if (step === "commit")
+      this.applied = Object.fromEntries(Object.entries(this.live).filter(([name]) => !name.includes("/")));
+    return [...(step === "show" ? this.#show() : []), ...(this.output[step] ?? [])];
+  }
+
+  #show(): string[] {
+    const lines = (folder: "live" | "applied"): string[] =>
+      Object.entries(this[folder]).map(([name, text]) => `file: ${folder}/${name} ${btoa(text)}`);
+    return ["Welcome!", ...lines("live"), ...lines("applied"), ...(this.hasData ? ["fact: data"] : [])];
+  }
+}
+
+let initialFiles: (readonly [name: string, content: Buffer])[] | undefined;
+
+/** Runs `init` only once, because its key stores are expensive. */
+async function initialise(directory: string, hosts: readonly FakeHost[]): Promise<void> {
+  for (const [name, content] of initialFiles ?? []) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), content);
+  }
+  if (initialFiles !== undefined) return;
+  await runMenagerie(["init", ...hosts.map(({ name }) => name), "--dir", directory]);
+  initialFiles = readdirSync(directory, { recursive: true, encoding: "utf8" })
+    .filter((name) => statSync(join(directory, name)).isFile())
+    .map((name) => [name, readFileSync(join(directory, name))]);
+}
+
+/**
+ * A directory of `init` with three empty hosts, for the decisions of `apply`. The host script, the hosts' certificates
+ * and the loop of `rollout` are replaced; scenario/ensemble/apply.test.ts runs the real ones.
+ */
+export async function fakeHosts() {
+  const directory = temporaryDirectory("apply");
+  onTestFinished(confineToOwnPorts());
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    rmSync(directory, { recursive: true });
+  });
+  const hosts = [new FakeHost(1), new FakeHost(2), new FakeHost(3)] as const;
+  await initialise(directory, hosts);
+  const read = (name: string): string => readFileSync(join(directory, name), "latin1");
+  const lines = read("zk1.invalid/zoo.cfg").match(/^server\..*/gm)!;
+  const membership = membershipIn(`${lines.join("\n")}\nversion=1`);
+  const reportOf = ({ id, name, isUp }: FakeHost): ServerReport =>
+    ({
+      serverId: id,
+      name,
+      address: name,
+      role: isUp ? "follower" : "unreachable",
+      membership,
+    }) as ServerReport;
+  /** What the last `apply` has changed and awaited, in order. */
+  const steps: string[] = [];
+
+  vi.spyOn(HostShell.prototype, "run").mockImplementation(async (name, files, args) => {
+    const host = hosts.find((each) => each.name === name)!;
+    if (["install", "certificates", "commit", "revert"].includes(args[0]!))
+      steps.push([host.id, ...args.filter((each) => each !== "--new-members")].join(" "));
+    return host.run(args[0]!, files);
+  });
+  vi.spyOn(Deployment.prototype, "poolOf").mockImplementation(
+    (some) => ({ read: async () => some.map(({ id }) => reportOf(hosts[id - 1]!)) }) as unknown as ServerPool,
+  );
+  vi.spyOn(HostCertificates.prototype, "next").mockReturnValue({});
+  vi.spyOn(HostCertificates.prototype, "editsOf").mockReturnValue([]);
+  const rolling = RollingChange.prototype;
+  vi.spyOn(rolling, "until").mockImplementation(async () => void steps.push("wait") as never);
+  vi.spyOn(rolling, "awaitHealthy").mockImplementation(async () => void steps.push("wait") as never);
+  vi.spyOn(rolling, "awaitLock").mockImplementation(async () => void steps.push("lock") as never);
+  vi.spyOn(rolling, "run").mockImplementation(async ({ isPending, change }) => {
+    for (const report of hosts.map(reportOf)) {
+      if (isPending(report)) await Reflect.apply(change, undefined, [report]);
+      if (isPending(report)) throw new RolloutStoppedError(`${report.name} would be changed again.`);
+    }
+  });
+
+  const menagerie = (...args: string[]) => {
+    steps.length = 0;
+    return runMenagerie([...args, "--dir", directory]);
+  };
+  const apply = (...flags: string[]) => menagerie("apply", "--yes", "--settle", "0", ...flags);
+  return {
+    directory,
+    hosts,
+    steps,
+    read,
+    menagerie,
+    apply,
+    write: (name: string, text: string): void => writeFiles(directory, { [name]: text }),
+    plan: () => savedPlan(directory)!,
+    /** Expects `apply` to fail with this message before it changes a host. */
+    async expectStop(message: string, ...flags: string[]): Promise<void> {
+      const { code, err } = await apply(...flags);
+      expect(err).toContain(message);
+      expect([code === 0, steps]).toEqual([false, []]);
+    },
+  };
+}
+
+/** The same after the first `apply`. */
+export async function installedHosts(): ReturnType<typeof fakeHosts> {
+  const ensemble = await fakeHosts();
+  expect(await ensemble.apply()).toMatchObject({ code: 0, err: "" });
+  return ensemble;
+}

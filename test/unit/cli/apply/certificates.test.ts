@@ -1,0 +1,143 @@
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { HostCertificates } from "../../../../src/cli/commands/apply/host-certificates.ts";
+import { type HostState, parseHostState } from "../../../../src/cli/commands/apply/host-state.ts";
+import type { EnsembleFiles } from "../../../../src/cli/commands/init/ensemble-files.ts";
+import { AUTHORITIES } from "../../../../src/cli/commands/init/ensemble-plan.ts";
+import { certificatesIn } from "../../../../src/cli/commands/security/certs/certificate-folders.ts";
+import { revokedSerialNumbers } from "../../../../src/cli/commands/security/certs/revocation-list.ts";
+import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
+import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
+import { temporaryDirectory } from "../../../support/servers/test-server.ts";
+
+const NO_FILES = { versionsOf: () => [] } as unknown as EnsembleFiles;
+const certificateOf = ({ live }: HostState) => certificatesIn(live["tls/keystore.pem"])[0]!;
+
+function accepts({ live }: HostState, peer: HostState): boolean {
+  const certificate = certificateOf(peer);
+  const ca = certificatesIn(live["tls/truststore.pem"]).find((each) => certificate.verify(each.publicKey));
+  const list =
+    ca && pemBlocks(live["tls/crl.pem"]!, "X509 CRL").find((pem) => new RevocationList(pem).isSignedBy(ca));
+  return list !== undefined && !revokedSerialNumbers(list).includes(certificate.serialNumber);
+}
+
+function twoHosts() {
+  const directory = temporaryDirectory("certificates");
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const certificates = new HostCertificates(directory, AUTHORITIES[0]);
+  const { folders } = certificates;
+  folders.makeCa("first", 100);
+  const hosts = ["a", "b"].map((name, at): HostState => {
+    folders.make(name, "server", [name], 10);
+    return {
+      ...parseHostState({ id: at + 1, name }, []),
+      live: {
+        "zoo.cfg": "",
+        ...Object.fromEntries(
+          Object.entries(folders.serverFiles(name)).map(([file, text]) => [`tls/${file}`, text]),
+        ),
+      },
+    };
+  });
+  /** Gives each host its next files. The hosts must accept each other after every one. */
+  const step = (mayRetire = true): void => {
+    for (const [at, host] of hosts.entries()) {
+      hosts[at] = { ...host, live: { ...host.live, ...certificates.next(host, hosts, NO_FILES, mayRetire) } };
+      expect([accepts(hosts[0]!, hosts[1]!), accepts(hosts[1]!, hosts[0]!)]).toEqual([true, true]);
+    }
+  };
+  const path = (name: string): string => join(folders.directory, name);
+  return { certificates, folders, hosts, step, path, old: hosts[1]! };
+}
+
+test.each([true, false])(
+  "members accept each other while their CA is replaced (with its key: %s)",
+  (hasKey) => {
+    const { certificates, folders, hosts, step, path, old } = twoHosts();
+    if (!hasKey) rmSync(path("authority/key.pem"));
+    certificates.beginReplacement(hosts);
+    certificates.continueReplacement();
+    expect([folders.previous()!.hasKey, certificates.isUnknownTo(hosts)]).toEqual([hasKey, false]);
+    const issued = folders.serverFiles("a");
+    expect(certificatesIn(issued["truststore.pem"])).toHaveLength(2);
+    certificates.beginReplacement(hosts);
+    certificates.continueReplacement();
+    expect(folders.serverFiles("a")).toEqual(issued);
+
+    for (let round = 0; round < 3; round++) step();
+    expect(hosts.map((host) => accepts(host, old))).toEqual([false, false]);
+    expect(certificateOf(hosts[1]!).publicKey.equals(certificateOf(old).publicKey)).toBe(false);
+    expect(folders.find("b")).toMatchObject({ use: "server", hosts: ["b"] });
+    folders.dropPrevious();
+    expect([folders.previous(), certificatesIn(folders.serverFiles("a")["truststore.pem"]).length]).toEqual([
+      undefined,
+      1,
+    ]);
+  },
+);
+
+test("until the old CA may be retired, members keep its keys, and it still revokes", () => {
+  const { certificates, folders, hosts, step, old } = twoHosts();
+  const [early, late] = ["early", "late"].map(
+    (name) => folders.make(name, "client", [], 10).certificate.serialNumber,
+  );
+  folders.revoke(["early"]);
+  certificates.beginReplacement(hosts);
+  certificates.continueReplacement();
+  step(false);
+  step(false);
+  expect(certificateOf(hosts[1]!).serialNumber).toBe(certificateOf(old).serialNumber);
+  expect(folders.find("early").certificate.serialNumber).toBe(early);
+  folders.revoke(["late"]);
+  expect(revokedSerialNumbers(folders.previous()!.lists)).toEqual(expect.arrayContaining([early, late]));
+});
+
+test("a member's revocation is distributed only after its new key", () => {
+  const { folders, hosts, step, path, old } = twoHosts();
+  folders.renew("b");
+  folders.revoke(["b"]);
+  expect(step).toThrow("The certificate of b is revoked");
+  rmSync(path("b"), { recursive: true });
+  folders.make("b", "server", ["b"], 10);
+  step();
+  step();
+  expect(hosts.map((host) => accepts(host, old))).toEqual([false, false]);
+});
+
+test("a directory from an old copy learns the revocations of the hosts", () => {
+  const { certificates, folders, hosts, step, path, old } = twoHosts();
+  const { certificate } = folders.make("app", "client", [], 10);
+  rmSync(path("app"), { recursive: true });
+  folders.revoke(["app"]);
+  step();
+  writeFileSync(path("authority/crl.pem"), old.live["tls/crl.pem"]!);
+  certificates.keepRevocations([old]);
+  expect(folders.trustFiles().lists).toBe(old.live["tls/crl.pem"]);
+  certificates.keepRevocations([old, hosts[0]!]);
+  expect(folders.isRevoked(certificate)).toBe(true);
+});
+
+test("the files of another CA are edits, but those of a renewed CA are not", () => {
+  const [{ certificates, folders, old }, { old: foreign }] = [twoHosts(), twoHosts()];
+  folders.renew("authority");
+  expect(certificates.editsOf(old, NO_FILES)).toEqual([]);
+  expect(certificates.editsOf(foreign, NO_FILES).map(({ kind, name }) => `${kind} ${name}`)).toEqual([
+    "addition tls/truststore.pem",
+    "addition tls/crl.pem",
+    "file tls/keystore.pem",
+  ]);
+  expect([[], [foreign], [foreign, old]].map((hosts) => certificates.isUnknownTo(hosts))).toEqual([
+    false,
+    true,
+    false,
+  ]);
+  expect(() => certificates.beginReplacement([])).toThrow("No host is installed");
+});
+
+test("a damaged key or list is reported with its cause", () => {
+  const { folders, old, path } = twoHosts();
+  for (const name of ["a/keystore.pem", "authority/crl.pem"]) writeFileSync(path(name), "nonsense");
+  for (const read of [() => folders.find("a"), () => folders.isRevoked(certificateOf(old))])
+    expect(read).toThrow(expect.objectContaining({ cause: expect.any(Error) }));
+});

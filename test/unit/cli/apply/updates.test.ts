@@ -1,0 +1,122 @@
+import { expect, test } from "vitest";
+import { fakeHosts, installedHosts } from "../../../support/cli/fake-hosts.ts";
+
+test("the first run starts all hosts before it waits, and only that run creates an ensemble", async () => {
+  const { apply, expectStop, hosts, menagerie, plan, steps } = await fakeHosts();
+  await expectStop("needs every host", "--skip", "1");
+  expect([(await apply("--dry-run")).out, steps]).toEqual([
+    expect.stringContaining("create the ensemble"),
+    [],
+  ]);
+  expect([(await menagerie("apply")).code, steps]).toEqual([1, []]);
+
+  expect((await apply()).out).toContain("3 of 3");
+  expect(steps.join()).toBe(
+    "1 install --down,2 install --down,3 install --down,wait,1 commit,2 commit,3 commit",
+  );
+  expect(plan()).toMatchObject({ origin: null, isAdopted: true });
+  expect([(await menagerie("apply")).code, steps]).toEqual([0, []]);
+
+  await expectStop("There is data on", "--recreate", "empty");
+  for (const host of hosts.slice(1)) host.hasData = host.isUp = false;
+  expect((await apply("--dry-run")).out).toContain("too few members have data");
+  hosts[0].hasData = hosts[0].isUp = false;
+  await expectStop("No host has any data");
+  for (const host of hosts) host.output.check = ["restored: backup 1"];
+  expect((await apply("--recreate", "backup", "--dry-run")).out).toContain(
+    "from the newest backup\n  backup 1",
+  );
+  hosts[2].output.check = ["restored: backup 2"];
+  await expectStop("different backups", "--recreate", "backup");
+});
+
+test.each([
+  [2, "empty"],
+  [3, null],
+])("if the first run fails on host %i, the next one has the origin %s", async (id, origin) => {
+  const { apply, hosts, plan, steps } = await fakeHosts();
+  hosts[id - 1]!.failingStep = "install";
+  expect((await apply()).err).toContain("run menagerie apply again");
+  expect([plan().origin, steps.at(-1)]).toEqual([origin, `${id} install --down`]);
+});
+
+test("a change is verified on each host before the next, and reverted where it fails", async () => {
+  const { apply, hosts, read, steps, write } = await installedHosts();
+  write("files/zoo.cfg", "maxClientCnxns=7\nssl.keyStore.password=s3cr3t\n");
+  hosts[0].output.check = ["fact: restart"];
+  hosts[1].failingStep = "install";
+  hosts[1].output.revert = ["log: no space left"];
+  const { out, err } = await apply();
+  expect(out).toContain("(server 1): update and restart\n  zoo.cfg: + maxClientCnxns=7");
+  expect(out).toContain("updating and restarting server 1");
+  expect(out).not.toMatch(/s3cr3t|fewer than three/);
+  expect(err).toContain("no space left");
+  expect(steps).toEqual(["1 install", "wait", "1 commit", "2 install", "2 revert"]);
+
+  hosts[1].failingStep = undefined;
+  await apply("--skip", "3");
+  expect(steps).toEqual(["2 install", "wait", "2 commit"]);
+  expect(read("zk2.invalid/zoo.cfg")).toContain("maxClientCnxns=7");
+});
+
+test("a member is repaired under the lock, unless it is only unreachable from here", async () => {
+  const { apply, expectStop, hosts, steps } = await installedHosts();
+  hosts[1].isUp = false;
+  hosts[1].output.serves = ["fact: serves"];
+  await expectStop("zk2.invalid serves, but");
+  hosts[1].output.serves = [];
+  await apply();
+  expect(steps).toEqual(["lock", "2 install --down", "wait", "2 commit"]);
+
+  hosts[2].output.show = ["fact: unfinished"];
+  await apply();
+  expect(steps).toEqual(["3 install", "wait", "3 commit"]);
+});
+
+test("a host that is edited after the review is not overwritten", async () => {
+  const { expectStop, hosts, write } = await installedHosts();
+  const [host, run] = [hosts[0], hosts[0].run.bind(hosts[0])];
+  const original = host.live["zoo.cfg"]!;
+  host.run = (step, files) => {
+    if (step === "check") host.live["zoo.cfg"] = `${original}snapCount=5000\n`;
+    return run(step, files);
+  };
+  write("files/zoo.cfg", "maxClientCnxns=7\n");
+  for (const isUp of [true, false]) {
+    for (const each of hosts) each.isUp = isUp;
+    host.live["zoo.cfg"] = original;
+    await expectStop("edited in the meantime");
+  }
+});
+
+test("unsafe settings, wrong ids and lost hosts stop the run before any change", async () => {
+  const { expectStop, hosts, write } = await installedHosts();
+  for (const [line, message] of [
+    ["reconfigEnabled=false", "must stay true"],
+    ["dataDir=data", "absolute path"],
+    ["dataDir=/other", "dataDir cannot change"],
+    ["dataLogDir=/other", "dataLogDir cannot change"],
+    ["server.4=zk4.invalid:1:2", "cannot have server.4"],
+  ] as const) {
+    write("files/zoo.cfg", `${line}\n`);
+    await expectStop(message);
+  }
+  write("files/zoo.cfg", "");
+  await expectStop("names server 4", "--skip", "4");
+  hosts[0].output.check = ["warn: tickTim is not an option of this server; did you mean tickTime?"];
+  await expectStop("tickTim is not");
+  hosts[1].failingStep = "show";
+  await expectStop("--skip 2");
+});
+
+test("while no server serves, the members are those that a host with data has stored", async () => {
+  const { apply, hosts, read } = await installedHosts();
+  const members = read("zk1.invalid/zoo.cfg")
+    .match(/^server\.[12].*/gm)!
+    .join("\n");
+  hosts[0].live["zoo.cfg"] += "dynamicConfigFile=/etc/zoo.cfg.dynamic.2\n";
+  hosts[0].output.show = [`file: members ${btoa(members)}`];
+  expect((await apply("--dry-run")).out).toContain("(server 3)");
+  for (const host of hosts) host.isUp = false;
+  expect((await apply("--dry-run")).out.match(/\(server \d\)/g)).toEqual(["(server 1)", "(server 2)"]);
+});

@@ -1,0 +1,13 @@
+import { expect, test } from "vitest";
+import { HOST_SCRIPT } from "../../../src/cli/commands/init/ensemble-plan.ts";
+import { updateHostFolders } from "../../../src/cli/commands/init/host-folders.ts";
+import { fakeHosts } from "../../support/cli/fake-hosts.ts";
+
+test("new certificates come with the current scripts that install them", async () => {
+  const { plan, read, write } = await fakeHosts();
+  const scripts = ["update-certs.sh", `zk1.invalid/${HOST_SCRIPT}`];
+  const current = scripts.map(read);
+  for (const name of scripts) write(name, "# An earlier release wrote this.\n");
+  updateHostFolders(plan(), Date.now());
+  expect(scripts.map(read)).toEqual(current);
+});
