@@ -41,3 +41,16 @@ test("the sampling ends at a majority", async () => {
   const { queries } = await choose(CREATION, DELETION, CREATION, PARTIAL);
   expect(queries.filter(({ from, depth }) => from !== undefined && depth === undefined)).toHaveLength(8);
 });
+
+test.each([
+  [3, false],
+  [4, true],
+])("if %i of 6 znodes were created again, the deletion counts as undone: %s", async (count, isUndone) => {
+  const { paths } = await choose(
+    CREATION.slice(0, 6),
+    DELETION.slice(-6),
+    CREATION.slice(0, count),
+    DELETION.slice(-3, -1),
+  );
+  expect(paths !== undefined).toBe(isUndone);
+});

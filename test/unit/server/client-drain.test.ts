@@ -80,8 +80,25 @@ it("asks a movable session to leave, instead of closing its connection", async (
   expect([told, clients[90]]).toMatchObject([[90], { isOpen: true, isLeaving: false }]);
 });
 
-it("ends when the quorum is lost", async () => {
+it.each([{ queue: [1] }, { held: [1] }, { isLimited: true }])(
+  "keeps a client whose request waits: %j",
+  async (waiting) => {
+    const { clock, clients, drain } = member(100);
+    Object.assign(clients[99]!, waiting);
+    await clock.runUntil(drain());
+    expect(clients.slice(-2).map(({ isOpen }) => isOpen)).toEqual([false, true]);
+  },
+);
+
+it("spends no time on clients that have left", async () => {
+  const { clock, clients, drain } = member(1000);
+  const drained = drain();
+  for (const client of clients) client.isOpen = false;
+  expect(await clock.runUntil(drained)).toBe(20);
+});
+
+it.each(["lacksQuorum", "holdsClients"] as const)("ends when the member %s", async (condition) => {
   const { clock, ensemble, drain } = member(1000);
-  clock.after(990, () => (ensemble.lacksQuorum = () => true));
+  clock.after(990, () => (ensemble[condition] = () => true));
   expect(await clock.runUntil(drain())).toBe(1000);
 });

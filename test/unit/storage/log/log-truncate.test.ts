@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { TruncationError, truncateLog } from "../../../../src/storage/log/log-truncate.ts";
 import { livePaths } from "../../../support/data/set-aside.ts";
@@ -142,3 +142,13 @@ async function truncateLogTo(disk: VirtualDisk, last: number, zxid: number): Pro
   const after = await recoverZxids(disk, { directory: before.directory });
   expect(after.lastZxid).toBe(zxid);
 }
+
+it("a truncation syncs the snapshots' directory only if it removes a snapshot", async () => {
+  const syncsWith = async (snapshot: string): Promise<number> => {
+    const disk = diskWith({ "log.1": range(1, 10) }, ["snapshot.0", snapshot]);
+    const sync = vi.spyOn(disk, "syncDirectory");
+    await truncate(disk, 5);
+    return sync.mock.calls.length;
+  };
+  expect((await syncsWith("snapshot.6")) - (await syncsWith("snapshot.5"))).toBe(1);
+});

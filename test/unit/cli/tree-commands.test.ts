@@ -1,0 +1,37 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { ChangeWatch } from "../../../src/actions/follow/change-watch.ts";
+import { directoryWith, filesIn } from "../../support/cli/directories.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { actionWorld } from "../../support/clients/action-world.ts";
+
+const world = actionWorld();
+const menagerie = (...args: string[]) =>
+  runMenagerie(args, { variables: { MENAGERIE_SERVER: world.server.connectString } });
+afterEach(() => void vi.restoreAllMocks());
+
+test("find --json describes each znode", async () => {
+  const root = await world.plant("/a", "/a/b");
+  const { ctime, mtime } = (await world.zk.exists(`${root}/a`))!;
+  const { out } = await menagerie("find", root, "--name", "a", "--json");
+  expect(JSON.parse(out.split("\n")[0]!)).toMatchObject({
+    path: `${root}/a`,
+    kind: "persistent",
+    owner: null,
+    bytes: 2,
+    children: 1,
+    ctime,
+    mtime,
+  });
+});
+
+test("a new, empty root can be exported to a directory", async () => {
+  const directory = directoryWith();
+  expect((await menagerie("export", await world.plant(), "--dir", directory)).code).toBe(0);
+  expect(filesIn(directory)).toEqual({});
+});
+
+test("export --watch ends with an unexpected error, and does not retry it", async () => {
+  vi.spyOn(ChangeWatch.prototype, "start").mockRejectedValue(new RangeError("a bug"));
+  const run = menagerie("export", await world.plant("/a"), "--dir", directoryWith(), "--watch");
+  expect(await run.then(({ err }) => err, String)).toContain("a bug");
+});
