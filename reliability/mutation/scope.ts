@@ -26,7 +26,7 @@ export const AREAS = {
   hold: feature(
     /^src\/core\/(zab\/client-hold|pipeline\/hold\/)/,
     /^test\/unit\/core\/.*(client-hold|held-clients|resubmit)/,
-    /^test\/unit\/core\/zab\/(?!client-hold|held-clients).*(transfer|lease|detection|silent)/,
+    /^test\/unit\/core\/zab\/(?!client-hold|held-clients).*(transfer|lease|detection|silent|slow-changes)/,
   ),
   fairness: feature(
     /^src\/core\/pipeline\/fairness\//,
@@ -48,7 +48,7 @@ export const AREAS = {
   proxy: feature(/^src\/proxy\//, /^test\/(unit|scenario)\/proxy\//),
   move: feature(
     /^src\/client\/move\//,
-    /^test\/(unit\/(client|testing)\/.*mov(e|ing)|simulation\/move-)/,
+    /^test\/(unit\/(client|testing)\/.*(mov(e|ing)|hedged|rotation)|simulation\/move-)/,
     /^test\/scenario\/(proxy\/|ensemble\/session-move)/,
   ),
   storage: feature(

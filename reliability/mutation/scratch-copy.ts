@@ -14,6 +14,9 @@ import { type Mutant, plantMutants } from "./mutants.ts";
 const COPIED = [
   "src",
   "sim",
+  "dashboard-ui",
+  "bin",
+  "examples",
   "scripts",
   "deploy",
   "test",
