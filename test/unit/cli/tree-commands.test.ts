@@ -35,3 +35,11 @@ test("export --watch ends with an unexpected error, and does not retry it", asyn
   const run = menagerie("export", await world.plant("/a"), "--dir", directoryWith(), "--watch");
   expect(await run.then(({ err }) => err, String)).toContain("a bug");
 });
+
+test("import --prune needs a confirmation, but its dry run does not", async () => {
+  const root = await world.plant("/old");
+  const args = ["import", directoryWith({ new: "1" }), root, "--prune"];
+  expect((await menagerie(...args)).err).toContain("Nothing was imported");
+  expect((await menagerie(...args, "--dry-run")).code).toBe(0);
+  expect((await world.zk.children(root)).children).toEqual(["old"]);
+});
