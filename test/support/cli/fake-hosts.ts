@@ -113,6 +113,7 @@ export async function fakeHosts() {
       if (isPending(report)) await Reflect.apply(change, undefined, [report]);
       if (isPending(report)) throw new RolloutStoppedError(`${report.name} would be changed again.`);
     }
+    return 0;
   });
 
   const menagerie = (...args: string[]) => {

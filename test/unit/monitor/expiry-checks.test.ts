@@ -2,10 +2,7 @@ import { rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { CertificateFolders } from "../../../src/cli/commands/security/certs/certificate-folders.ts";
 import { RESOURCE_CHECKS, type ResourceFacts } from "../../../src/monitor/health/resource-checks.ts";
-import {
-  CERTIFICATE_CHECKS,
-  type CertificateFacts,
-} from "../../../src/tools/doctor/config/certificate-checks.ts";
+import { CERTIFICATE_CHECKS } from "../../../src/tools/doctor/config/certificate-checks.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 const DAY_MS = 86_400_000;
@@ -44,7 +41,7 @@ test("a key store's certificate goes from expiring to expired without a gap", ()
       chain: [certificate],
       trustedCas: [],
       nowMs: END_MS - leftMs,
-    } as unknown as CertificateFacts),
+    } as never),
   );
   expect(stages).toEqual([[], ["expiring"], ["expired"]]);
 });

@@ -29,7 +29,7 @@ it("is rejected when its results would be larger than any client accepts", () =>
 });
 
 it("counts only the data of its results towards multiRead.maxResponseBytes", () => {
-  const client = new CoreHarness({ server: { multiReadBytesMax: 20 } }).connect();
+  const client = new CoreHarness({ server: { limits: { multiReadBytesMax: 20 } } }).connect();
   client.call(OpCode.setData, encode(ustring, "/", buffer, new Uint8Array(10), int, -1));
   const errors = [2, 3].map((count) => client.call(OpCode.multiRead, multiReadOf(count)).err);
   expect(errors).toEqual([ErrorCode.OK, ErrorCode.BADARGUMENTS]);
