@@ -75,8 +75,6 @@ async function bundle(root, define) {
     const { output } = await build.generate({
       format: "cjs",
       strict: true,
-      // The declarations have the same comments.
-      comments: { jsdoc: false },
       keepNames: true,
       esModule: true,
       // Test frameworks that run CommonJS reject `import()`.
