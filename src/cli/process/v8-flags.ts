@@ -25,8 +25,8 @@ export function tuneV8(): void {
 
 /**
  * Sets the flags of a proxy, which runs beside every application and keeps few objects. V8 would grow the young
- * generation to 32 MiB under load, and let the old one reach several times its live size.
+ * generation to 32 MiB under load.
  */
 export function tuneV8ForSize(): void {
-  for (const flag of ["--semi-space-growth-factor=1", "--optimize-for-size"]) setFlagsFromString(flag);
+  setFlagsFromString("--semi-space-growth-factor=1");
 }
