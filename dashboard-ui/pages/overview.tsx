@@ -43,7 +43,7 @@ export function OverviewPage() {
           <>
             <Verdict overview={overview} isOld={polled.failure !== undefined} />
             {polled.failure === undefined && <Totals members={overview.members} />}
-            {polled.failure === undefined && <Upkeep overview={overview} />}
+            {polled.failure === undefined && <BackupAndExpiry overview={overview} />}
             <div class="members">
               {overview.members.map((member) => (
                 <MemberCard
@@ -168,7 +168,7 @@ const EXPIRIES = {
 };
 
 /** The last scheduled backup and the next expiry, as far as the servers have either. */
-function Upkeep({ overview: { members, time } }: { overview: Overview }) {
+function BackupAndExpiry({ overview: { members, time } }: { overview: Overview }) {
   const timesOf = (gauge: string): number[] =>
     members.flatMap(({ numbers }) => numbers[gauge] ?? []).map((seconds) => seconds * 1000);
   const backups = timesOf("backup_last_success_time");
