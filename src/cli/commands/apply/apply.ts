@@ -146,11 +146,15 @@ async function replaceCas(
   print: Print,
 ): Promise<boolean> {
   if (isChangingOver(deployment)) return true;
-  print(
-    `Both CAs in ${deployment.plan.directory} will be replaced, and every server and client gets a new key.`,
-  );
+  for (const line of [
+    `Both CAs in ${deployment.plan.directory} will be replaced:`,
+    "  1. The directory gets two new CAs, and a new key and certificate for each server and client.",
+    "  2. The members switch to the new quorum CA, and trust both the old and the new client CA.",
+    "  3. Applications keep working with their old files until you run menagerie apply --retire-cas.",
+  ])
+    print(line);
   if (invocation.flags.dryRun) return false;
-  await confirmed(invocation, "Replace them?");
+  await confirmed(invocation, "Create the new CAs?");
   // The clients' CA comes last, because it marks the replacement as begun.
   for (const each of deployment.certificates.toReversed()) each.beginReplacement(deployment.hosts);
   deployment.record({});
