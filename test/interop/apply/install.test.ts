@@ -9,12 +9,15 @@ test("apply installs three hosts over ssh, stops at mistakes, and rebuilds a dea
   const site = await Site.start(...HOSTS);
   await site.root("zk3", "useradd --system agent");
   await site.operator(
-    `menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}; cp ensemble/zoo.cfg first.cfg`,
+    `mkdir -p ensemble/files; touch ensemble/files/{kept,deleted}.txt
+    menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}; cp ensemble/zoo.cfg first.cfg
+    rm ensemble/{files,zk3}/deleted.txt; touch ensemble/zk1/notes.txt`,
   );
   await site.root("zk1", "install -D /dev/null /var/lib/zookeeper/other");
   expect(await site.stoppedApply()).toContain("/var/lib/zookeeper is not empty");
   await site.root("zk1", "mv /var/lib/zookeeper/{other,lost+found}");
   expect(await site.apply()).not.toContain("Warning");
+  expect(await site.operator("cd ensemble/zk1; echo *.txt")).toBe("README.txt kept.txt notes.txt\n");
   for (const host of HOSTS) await site.root(host, `sudo -u zookeeper test -w ${BACKUPS}`);
 
   const stoppedBy = async (line: string): Promise<string> => {

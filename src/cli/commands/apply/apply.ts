@@ -9,7 +9,7 @@ import type { Invocation } from "../../frame/definition.ts";
 import { promptPassword } from "../../frame/password-prompt.ts";
 import { writeFiles } from "../init/ensemble-files.ts";
 import { ADMIN, CERTIFICATE_DAYS, folderOf } from "../init/ensemble-plan.ts";
-import { hostFolder, IGNORE_FILE, issueCertificates } from "../init/host-folders.ts";
+import { hostFolder, IGNORE_FILE, issueCertificates, rewriteHostFolder } from "../init/host-folders.ts";
 import { savedPlan } from "../init/saved-plan.ts";
 import { CertsError } from "../security/certs/certs-error.ts";
 import { Deployment } from "./deployment.ts";
@@ -186,10 +186,11 @@ function refreshDirectory(deployment: Deployment): void {
   const { plan, files } = deployment;
   if (!existsSync(join(plan.directory, ".gitignore")))
     writeFiles(plan.directory, { ".gitignore": IGNORE_FILE });
-  for (const host of deployment.hosts.filter(({ name }) => !isLoopback(name)))
-    writeFiles(join(plan.directory, folderOf(host)), {
-      ...deployment.wanted(host),
-      ...hostFolder(plan, host, files),
-    });
+  for (const host of plan.hosts.filter(({ name }) => !isLoopback(name))) {
+    const state = deployment.hosts.find(({ id }) => id === host.id);
+    const folder = join(plan.directory, folderOf(host));
+    if (state !== undefined || existsSync(folder))
+      rewriteHostFolder(folder, { ...(state && deployment.wanted(state)), ...hostFolder(plan, host, files) });
+  }
   deployment.record({});
 }

@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { isLoopback } from "../../../base/hosts.ts";
 import { replaceSettings } from "../../../server/ensemble/static-config-edit.ts";
@@ -7,7 +7,7 @@ import { makeDirectory } from "../../../storage/node-directory.ts";
 import { pemBlocks } from "../../../transport/tls/stores/pem.ts";
 import { CA_FOLDER, CertificateFolders } from "../security/certs/certificate-folders.ts";
 import { replaceFiles } from "../security/certs/private-files.ts";
-import { type EnsembleFiles, type HostFiles, isMembershipKey } from "./ensemble-files.ts";
+import { type EnsembleFiles, type HostFiles, isMembershipKey, writeFiles } from "./ensemble-files.ts";
 import {
   AUTHORITIES,
   CERTIFICATE_DAYS,
@@ -28,6 +28,9 @@ import { firstMembers, revocationSetting } from "./server-files.ts";
 /** The .gitignore of the operator's directory. */
 export const IGNORE_FILE = `# Everything else has keys or secrets, or is derived.\n/*\n!/.gitignore\n!/${CONFIG_FILE}\n`;
 
+/** In the folder of a remote host: the names of its generated files. Any other file there may be the only copy. */
+const MANIFEST = ".generated";
+
 /** Gives a host the certificates that it lacks. @param root the directory with the CAs */
 export function issueCertificates(root: string, host: PlannedServer): void {
   // Commands on the host itself use localhost. Between servers on one machine, connections come from that address.
@@ -41,11 +44,23 @@ export function issueCertificates(root: string, host: PlannedServer): void {
 
 /** The folder from which a host can be installed without `apply`, apart from its certificates. */
 export function hostFolder(plan: EnsemblePlan, host: PlannedServer, files: EnsembleFiles): HostFiles {
+  const generated = { ...files.of(host, firstMembers(plan, host)), myid: `${host.id}\n` };
+  if (isLoopback(host.name)) return generated;
   return {
-    ...files.of(host, firstMembers(plan, host)),
-    myid: `${host.id}\n`,
-    ...(!isLoopback(host.name) && { [HOST_SCRIPT]: folderScript(plan, host) }),
+    [MANIFEST]: `${Object.keys(generated).join("\n")}\n`,
+    ...generated,
+    [HOST_SCRIPT]: folderScript(plan, host),
   };
+}
+
+/** Writes a {@link hostFolder}, and removes the files that only its previous version had. */
+export function rewriteHostFolder(folder: string, files: HostFiles): void {
+  if (existsSync(join(folder, MANIFEST))) {
+    const previous = readFileSync(join(folder, MANIFEST), "utf8").split("\n");
+    for (const name of readdirSync(folder))
+      if (previous.includes(name) && !Object.hasOwn(files, name)) rmSync(join(folder, name));
+  }
+  writeFiles(folder, files);
 }
 
 /** Nobody learns when a folder has been installed, so its script asks the other hosts before it creates an ensemble. */
