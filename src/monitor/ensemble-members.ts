@@ -27,6 +27,8 @@ export interface MemberSearch {
   readonly admin?: string | undefined;
   /** Whether a session may be opened to read the members of a server that reports them in no other way. */
   readonly opensSession?: boolean;
+  /** Receives a line for each named server that the first search leaves out. */
+  readonly warn?: (line: string) => void;
 }
 
 /** All members of an ensemble, found from any of them. The servers that the user has named come first. */
@@ -65,6 +67,11 @@ export class EnsembleMembers {
 
   async #find(): Promise<void> {
     const found = await this.#ask();
+    // A mistyped name cannot be told from that of a removed member.
+    for (const server of this.#hasSearched ? [] : this.#former)
+      this.#search.warn?.(
+        `Warning: ignoring ${formatAddress(server)}, which does not answer and is not a member. Correct the connect string.\n`,
+      );
     this.#hasSearched = true;
     if (found === undefined) return;
     this.#found = found;

@@ -38,6 +38,7 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
     printResult(invocation, { ...fields, message }, [printable(message)]);
   return reportBadInput(output, async () => {
     const { ensemble, client } = await accessEnsemble(serverOf(flags, variables), flags, variables, {
+      warn: output.err,
       opensSession: true,
       logsIn: true,
     });

@@ -103,10 +103,10 @@ export function endSession(invocation: SessionsInvocation): Promise<number> {
 }
 
 async function withSources(
-  { flags, variables }: SessionsInvocation,
+  { flags, variables, output }: SessionsInvocation,
   work: (sources: Sources) => Promise<void>,
 ): Promise<number> {
-  const search = { opensSession: true, logsIn: true };
+  const search = { opensSession: true, logsIn: true, warn: output.err };
   const { ensemble, client: options } = await accessEnsemble(
     serverOf(flags, variables),
     flags,

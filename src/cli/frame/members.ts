@@ -122,7 +122,7 @@ export async function accessEnsemble(
   servers: string,
   options: AdminFlags,
   variables: Variables,
-  search: Pick<MemberSearch, "opensSession"> & { readonly logsIn?: boolean } = {},
+  search: Pick<MemberSearch, "opensSession" | "warn"> & { readonly logsIn?: boolean } = {},
 ): Promise<{ readonly ensemble: EnsembleMembers; readonly client: ConnectOptions }> {
   const { named, client } = await namedServers(servers, options, variables, search.logsIn);
   return {

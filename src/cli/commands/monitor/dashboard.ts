@@ -42,6 +42,7 @@ export async function dashboard({
       variables,
       admin: flags.admin,
       opensSession: true,
+      warn: output.err,
     });
     // The list is needed before the named server can fail.
     await ensemble.all();

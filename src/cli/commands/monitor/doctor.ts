@@ -81,7 +81,7 @@ export function doctorTarget(
 
 async function examine(
   target: string,
-  { args, flags, variables }: Invocation<DoctorFlags>,
+  { args, flags, variables, output }: Invocation<DoctorFlags>,
   machine: HostMachine,
 ): Promise<Examination> {
   // The port is required, so that a mistyped file name is never looked up as a host.
@@ -97,7 +97,7 @@ async function examine(
   if (flags.dataLogDir !== undefined)
     throw new BadInputError("--data-log-dir applies only to a data directory. Leave it out.");
   if (isServers) {
-    const { ensemble } = await accessEnsemble(target, flags, variables);
+    const { ensemble } = await accessEnsemble(target, flags, variables, { warn: output.err });
     const servers = await observeServers(await ensemble.all(), () =>
       sleep(flags.seconds * 1000).then(() => flags.seconds),
     );

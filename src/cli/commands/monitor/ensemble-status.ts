@@ -36,6 +36,7 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
   return reportBadInput(output, async () => {
     const isCluster = flags.cluster === true;
     const { ensemble, client } = await accessEnsemble(serverOf(flags, variables), flags, variables, {
+      warn: output.err,
       opensSession: isCluster,
     });
     const everybody = await ensemble.all();

@@ -23,6 +23,7 @@ export function top(invocation: Invocation<TopFlags>): Promise<number> {
   const servers = serversOf(args[0], flags, variables);
   return reportBadInput(output, async () => {
     const { ensemble, client } = await accessEnsemble(servers, flags, variables, {
+      warn: output.err,
       opensSession: true,
       logsIn: true,
     });
