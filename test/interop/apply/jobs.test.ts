@@ -16,10 +16,11 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
     let hosts = ["zk1"];
     let lastId = 1;
 
-    /** @param steps how many steps the job has at least */
-    async function apply(steps: number, flags = ""): Promise<void> {
-      await site.interruptApply(flags, 1 + below(steps));
+    /** Resolves with the output until the interruption. @param steps how many steps the job has at least */
+    async function apply(steps: number, flags = ""): Promise<string> {
+      const output = await site.interruptApply(flags, 1 + below(steps));
       await site.apply(flags);
+      return output;
     }
     async function add(count: number): Promise<void> {
       const added = Array.from({ length: count }, () => `zk${++lastId}`);
@@ -39,7 +40,8 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
     async function replaceCas(loss: string): Promise<void> {
       await site.operator(`rm -rf old new; cp -r ensemble/certs/app old; ${loss}`);
       const starts = await site.starts(hosts);
-      await apply(6 * hosts.length, "--replace-cas");
+      const plan = await apply(6 * hosts.length, "--replace-cas");
+      expect(plan.match(/update without a restart/g), plan).toHaveLength(hosts.length);
       await site.operator(
         "[ -d ensemble/certs/app ] || menagerie certs client app --dir ensemble; cp -r ensemble/certs/app new",
       );

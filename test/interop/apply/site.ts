@@ -59,7 +59,7 @@ export class Site {
   }
 
   /** Kills `apply` as it sends a host its nth step that changes something. The host still gets that step. */
-  async interruptApply(flags: string, nth: number): Promise<void> {
+  async interruptApply(flags: string, nth: number): Promise<string> {
     const ssh = `#!/bin/sh
 input=$(cat)
 if echo "$input" | grep -E "^sh install.sh (install|certificates|commit)" >>steps && [ $(wc -l <steps) = ${nth} ]; then kill -KILL $PPID; fi
@@ -68,6 +68,7 @@ printf "%s\\n" "$input" | /usr/bin/ssh "$@"`;
       `mkdir -p bin; rm -f steps; echo '${ssh}' >bin/ssh; chmod +x bin/ssh; PATH=~/bin:$PATH ${applyLine(flags)}; exit`,
     );
     expect(code, text).toBe(137);
+    return text;
   }
 
   eventually(line: string): Promise<string> {

@@ -27,7 +27,7 @@ import { firstMembers } from "../init/server-files.ts";
 import { HostCertificates } from "./host-certificates.ts";
 import { describeChanges } from "./host-changes.ts";
 import { type HostShell, HostUnreachableError } from "./host-shell.ts";
-import { type HostState, parseHostState } from "./host-state.ts";
+import { type HostState, parseHostState, tagged } from "./host-state.ts";
 
 export interface DeploymentOptions {
   readonly skippedIds: readonly number[];
@@ -136,6 +136,11 @@ export class Deployment {
     const state = parseHostState(host, await this.run(host, "show"));
     this.#surveyed.set(host.name, state);
     return state;
+  }
+
+  /** Asks a server on its own host. */
+  async serves(host: PlannedServer): Promise<boolean> {
+    return tagged(await this.run(host, "serves"), "fact").includes("serves");
   }
 
   record(changes: Partial<EnsemblePlan>): void {

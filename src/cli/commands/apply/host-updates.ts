@@ -99,7 +99,7 @@ export class HostUpdates {
     // The servers of an interrupted first installation may have elected a leader since the review.
     if (serving.length > 0) deployment.record({ origin: null });
     for (const host of down.filter((each) => each.hasData && !each.isUnfinished))
-      if (tagged(await deployment.run(host, "serves"), "fact").length > 0) await this.#requireReachable(host);
+      if (await deployment.serves(host)) await this.#requireReachable(host);
     if (serving.length > 0) await this.#rolling(serving).awaitLock({ isRepair: true });
     for (const group of serving.length > 0 ? down.map((host) => [host]) : [down]) await this.#start(group);
   }

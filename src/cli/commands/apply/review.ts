@@ -75,8 +75,10 @@ export async function reviewHosts(deployment: Deployment, print: Print): Promise
   let hasWork = false;
   for (const host of hosts) {
     requireSafeSettings(deployment, host);
-    const isUp = serving.includes(host.id);
-    const isPending = !isUp || deployment.isJoining(host) || isOutdated(deployment, host);
+    const isReached = serving.includes(host.id);
+    // A healthy server rejects the administrator's certificate from a new CA.
+    const isUp = isReached || (host.hasData && (await deployment.serves(host)));
+    const isPending = !isReached || deployment.isJoining(host) || isOutdated(deployment, host);
     const output = await deployment.send(host, "check");
     const restarts = tagged(output, "fact").includes("restart");
     hasWork ||= isPending;
