@@ -112,6 +112,8 @@ test("folders create no ensemble while a survivor is off, unless the operator in
   await site.operator(`menagerie init ${HOSTS.join(" ")}; ${installFromFolder("zk3")}`);
   await Promise.all(["zk1", "zk2"].map((host) => site.operator(installFromFolder(host))));
   await site.eventually("menagerie status --cluster");
+  await site.operator("sed -i /shutdownTimeout/d ensemble/zoo.cfg");
+  expect(await site.apply("--dry-run")).toContain("zoo.cfg: - request_throttler.shutdownTimeout=30000");
   await site.control("off", "zk3");
   await site.control("destroy", "zk1", "zk2");
   await site.control("boot", "zk1", "zk2");

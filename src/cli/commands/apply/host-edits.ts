@@ -4,7 +4,7 @@ import { isHostSpecific } from "../../../monitor/health/shared-settings.ts";
 import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
 import { type EnsembleFiles, extraPath, settingsIn } from "../init/ensemble-files.ts";
 import { CONFIG_FILE, type EnsemblePlan, pathsOf, UNIT_FILE } from "../init/ensemble-plan.ts";
-import { initialSettings, layoutSettings } from "../init/server-files.ts";
+import { initialSettings, layoutSettings, NEW_ENSEMBLE_SETTINGS } from "../init/server-files.ts";
 import { formerUnitLines, serverUnit } from "../init/systemd-units.ts";
 import { unitLines, withoutSecret } from "./host-changes.ts";
 import { type HostState, isInstalled, settingsAmong } from "./host-state.ts";
@@ -31,7 +31,12 @@ const DROP_IN = /^zookeeper\.service\..+\.conf$/;
 export function editsOf(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
   if (!isInstalled(host)) return [];
   const known = plan.isAdopted ? host : { ...host, applied: {}, attempted: {} };
-  return [settingEdits, unitEdits, fileEdits].flatMap((find) => find(plan, files, known));
+  const sources = [settingsIn(NEW_ENSEMBLE_SETTINGS), settingsAmong(host.applied)];
+  const isFromInit = ({ name, value }: HostEdit): boolean =>
+    value !== undefined && sources.every((settings) => settings.get(name) === value);
+  return [settingEdits, unitEdits, fileEdits]
+    .flatMap((find) => find(plan, files, known))
+    .filter((edit) => !isFromInit(edit));
 }
 
 function settingEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
