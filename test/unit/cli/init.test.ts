@@ -49,6 +49,15 @@ test.each(["zk1.example", "127.0.0.1"])("the first folder of %s has every shared
   expect(read(`${host}/zoo.cfg`).split("\n")).toEqual(expect.arrayContaining(shared));
 });
 
+test("the unit waits for a long shutdown", async () => {
+  const { directory, init, read } = workspace();
+  await init("zk1.example");
+  writeFileSync(join(directory, "files/zoo.cfg"), "request_throttler.shutdownTimeout=100000\n");
+  await init("--add", "zk2.example");
+  expect(read("zk1.example/zookeeper.service")).not.toContain("TimeoutStopSec");
+  expect(read("zk2.example/zookeeper.service")).toContain("\nTimeoutStopSec=115\n");
+});
+
 test("the unit hides no directory of the server, and does not require that of the backups", async () => {
   const { init, read } = workspace();
   await init("zk1.example", "--data-dir", "/home/zk", "--backup-to", "/var/tmp/zk");

@@ -122,12 +122,15 @@ export class EnsembleFiles {
         .filter(([path]) => `${dirname(path)}/` === prefix)
         .map(([path, text]) => [basename(path), text]),
     );
-    const unit = serverUnit({
-      ...pathsOf(this.#plan, host),
-      dataDir: settings.get("dataDir")!,
-      dataLogDir: settings.get("dataLogDir") || undefined,
-      backupTo: settings.get("backup.to") ?? "",
-    });
+    const unit = serverUnit(
+      {
+        ...pathsOf(this.#plan, host),
+        dataDir: settings.get("dataDir")!,
+        dataLogDir: settings.get("dataLogDir") || undefined,
+        backupTo: settings.get("backup.to") ?? "",
+      },
+      Number(settings.get("request_throttler.shutdownTimeout") ?? 0),
+    );
     const lines = [...settings].map(([key, value]) => `${escapeValue(key)}=${escapeValue(value)}`);
     const header = "# Generated. Edit zoo.cfg in the directory of menagerie init, and run menagerie apply.";
     const additions = this.versionsOf(UNIT_FILE, host).map((text) => decodeText(Buffer.from(text, "latin1")));

@@ -34,8 +34,14 @@ const GENERIC_DIRECTORIES = [
   "ReadWritePaths=-/etc/zookeeper -/usr/local",
 ];
 
+/** The shortest default of TimeoutStopSec among the common distributions. That of systemd itself is 90. */
+const DEFAULT_STOP_SECONDS = 45;
+/** A server ends at most 7 seconds after its shutdown timeout. */
+const STOP_MARGIN_SECONDS = 15;
+
 /** A server's unit. */
-export function serverUnit(paths?: HostPaths): string {
+export function serverUnit(paths?: HostPaths, shutdownTimeoutMs = 0): string {
+  const stopSeconds = Math.ceil(shutdownTimeoutMs / 1000) + STOP_MARGIN_SECONDS;
   const { configDir = "/etc/zookeeper", dataDir = "/var/lib/zookeeper", dataLogDir = dataDir } = paths ?? {};
   return unit(
     "server",
@@ -46,6 +52,7 @@ export function serverUnit(paths?: HostPaths): string {
     [
       "RestartSec=5",
       "TimeoutStartSec=infinity",
+      ...(stopSeconds > DEFAULT_STOP_SECONDS ? [`TimeoutStopSec=${stopSeconds}`] : []),
       "User=zookeeper",
       "# The directory has zoo.cfg, and may have java.env and zookeeper-env.sh.",
       `ExecStart=/opt/menagerie/bin/zkServer --config ${quoted(configDir)} start-foreground`,
