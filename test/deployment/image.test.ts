@@ -28,10 +28,12 @@ async function startAndWrite(build: Build): Promise<void> {
   written.push(String(written.length));
 }
 
-test(`the image takes over the volumes of ${EARLIER}`, async () => {
-  await images.build(EARLIER);
-  await startAndWrite(EARLIER);
-  await container.stop("SIGTERM");
+test(`the image takes over the volumes of ${EARLIER.join(" and ")}`, async () => {
+  for (const release of EARLIER) {
+    await images.build(release);
+    await startAndWrite(release);
+    await container.stop("SIGTERM");
+  }
   await images.build("current");
   await startAndWrite("current");
 });
@@ -48,7 +50,10 @@ test("a killed container loses no write", async () => {
   await startAndWrite("current");
 });
 
-test(`a container stops cleanly, and ${EARLIER} can take its volumes back`, async () => {
-  expect(await container.stop("SIGTERM")).toContain("the server is shutting down");
-  await startAndWrite(EARLIER);
-});
+test.each(EARLIER.toReversed())(
+  "a container stops cleanly, and %s can take its volumes back",
+  async (release) => {
+    expect(await container.stop("SIGTERM")).toContain("the server is shutting down");
+    await startAndWrite(release);
+  },
+);

@@ -72,10 +72,12 @@ async function removeServer(): Promise<void> {
   written = [];
 }
 
-describe(`a server from the init of ${EARLIER}`, () => {
+describe.each(EARLIER)("a server from the init of %s", (release) => {
+  afterAll(removeServer);
+
   test("is installed with the printed commands", async () => {
-    await installPackage(EARLIER);
-    await follow(await menagerie(EARLIER, "init guest"), "scp|ssh");
+    await installPackage(release);
+    await follow(await menagerie(release, "init guest"), "scp|ssh");
     await verifyAndWrite(asAdmin());
   });
 
@@ -84,10 +86,10 @@ describe(`a server from the init of ${EARLIER}`, () => {
     await verifyAndWrite(asAdmin());
   });
 
-  test("restarts once to get its revocation lists, and keeps its data", async () => {
+  test("restarts only if it had no revocation lists, and keeps its data", async () => {
     const pid = await property("MainPID");
     await menagerie("current", `certs revoke --dir ensemble && ${SEND_CERTIFICATES}`);
-    expect(await property("MainPID")).not.toBe(pid);
+    expect((await property("MainPID")) !== pid).toBe(release === "3f77f50c");
     await verifyAndWrite(asAdmin());
   });
 
@@ -104,7 +106,8 @@ describe(`a server from the init of ${EARLIER}`, () => {
 });
 
 describe("a server from init", () => {
-  beforeAll(removeServer);
+  beforeAll(() => installPackage("current"));
+  afterAll(removeServer);
 
   test("is installed by the host script, and keeps its configuration private", async () => {
     await menagerie("current", `init guest && ${INSTALL}`);
@@ -138,7 +141,6 @@ describe("a server from init", () => {
 
 describe("the units in deploy/", () => {
   beforeAll(async () => {
-    await removeServer();
     await guest.run(`cp ${UNITS}/*.service /etc/systemd/system/
       install -d -o zookeeper /etc/zookeeper
       cd /etc/zookeeper

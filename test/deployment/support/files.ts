@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { REPOSITORY } from "../../support/repository/root.ts";
 
-/** The release from which the tests upgrade. */
-export const EARLIER = "3f77f50c";
+/** The releases from which the tests upgrade, oldest first. */
+export const EARLIER = ["3f77f50c", "eede5173"] as const;
 
 /** What build-roots.sh writes. */
 export const ROOTS = join(REPOSITORY, ".cache/deployment/roots");
 
-export type Build = typeof EARLIER | "current";
+export type Build = (typeof EARLIER)[number] | "current";
 
 /** The directory with the tarball of a build, which is also the context of its image. */
 export const packedIn = (build: Build): string => join(REPOSITORY, ".cache/deployment", build);

@@ -24,10 +24,11 @@ export default function prepare() {
     const npm = join(process.env.npm_execpath, "../..");
     execFileSync("bash", [script, ROOTS, installNode(node), npm], { stdio: "inherit" });
   });
-  cached(packedIn(EARLIER), EARLIER, () => {
-    buildProduct(EARLIER);
-    pack(productOf(EARLIER).checkout, packedIn(EARLIER));
-  });
+  for (const release of EARLIER)
+    cached(packedIn(release), release, () => {
+      buildProduct(release);
+      pack(productOf(release).checkout, packedIn(release));
+    });
   empty(packedIn("current"));
   pack(REPOSITORY, packedIn("current"));
 }
