@@ -101,7 +101,7 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
 
     await site.operator(`menagerie init zk1 --backup-to ${BACKUPS}; menagerie certs client app --dir ensemble
     echo s3cr3t-of-the-backups >ensemble/files/backup.password; printf '%s\\n' ${settings.join(" ")} >>ensemble/zoo.cfg`);
-    const order: typeof jobs = [
+    const order: [name: string, job: () => Promise<unknown>][] = [
       ["install", () => apply(2)],
       ["grow to three", () => add(2)],
     ];
