@@ -1,29 +1,22 @@
-import { invariant, unreachable } from "../../../base/invariant.ts";
+import { invariant } from "../../../base/invariant.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
-import { counterOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
+import { makeZxid, type Zxid } from "../../../protocol/zxid.ts";
 import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import type { LogEntry } from "../../ready.ts";
 import { reportExpiryWait } from "../leases/expiry-waits.ts";
-import { decodeLease } from "../leases/lease-packets.ts";
 import { LeaseRounds } from "../leases/lease-rounds.ts";
-import { readMemoryReport } from "../memory-report.ts";
-import { PacketType, requireData } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkAccepted, LinkId, LogInspected } from "../peer-io.ts";
 import type { Role, RoleEnd, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import { ServedLearners } from "../serving-learners/served-learners.ts";
-import {
-  decodeSuccessionReply,
-  decodeTransferRequest,
-  encodeTransferReply,
-} from "../transfer/transfer-packets.ts";
 import { EpochChoice } from "./epoch-choice.ts";
 import { EpochRoll } from "./epoch-roll.ts";
 import { ExpiryPause } from "./expiry-pause.ts";
 import { Leadership } from "./leadership.ts";
 import { LearnerActivation } from "./learner-activation.ts";
+import { LearnerPackets } from "./learner-packets.ts";
 import { LearnerRequests } from "./learner-requests.ts";
 import { OutgoingTransfer, type TransferListener } from "./outgoing-transfer.ts";
 import { type Activation, Proposals } from "./proposals.ts";
@@ -32,7 +25,7 @@ import { Reconfiguration } from "./reconfiguration.ts";
 import { SyncRounds } from "./sync-rounds.ts";
 
 /**
- * The leader's side of Zab 1.0 (quorum-protocol 3.2, 3.4, 3.9 to 3.14). It dispatches the learners' packets, starts
+ * The leader's side of Zab 1.0 (quorum-protocol 3.2, 3.4, 3.9 to 3.14). It connects the leader's parts, starts
  * serving, and steps down on a timeout or when it loses its quorum. See {@link Leadership} for the phases.
  */
 export class Leader implements Role {
@@ -51,6 +44,7 @@ export class Leader implements Role {
   readonly #requests: LearnerRequests;
   readonly #reconfiguration: Reconfiguration;
   readonly #transfer: OutgoingTransfer;
+  readonly #packets: LearnerPackets;
   readonly #startedMs: number;
   #servingSinceMs: number | undefined;
   #nextPingMs: number;
@@ -103,6 +97,20 @@ export class Leader implements Role {
       commitTimeMs: () => leadership.proposals?.commitTimeMs ?? 0,
       resume: () => this.#resumeWrites(),
       ping: () => learners.ping(this.lastProposed),
+    });
+    this.#packets = new LearnerPackets(context, {
+      leadership,
+      learners,
+      epochChoice: this.#epochChoice,
+      admission: this.#admission,
+      roll: this.#roll,
+      requests: this.#requests,
+      syncs: this.#syncs,
+      leases: this.#leases,
+      transfer: this.#transfer,
+      end,
+      nextPingMs: () => this.#nextPingMs,
+      advance: () => this.#advance(),
     });
     context.peerOutbox.listen({ quorum: true, observerMaster: false });
     this.#epochChoice.begin();
@@ -241,98 +249,13 @@ export class Leader implements Role {
     learner.lastContactMs = this.#context.nowMs;
     this.#contact.heard(learner, packet);
     try {
-      this.#packet(learner, packet);
+      this.#packets.dispatch(learner, packet);
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
       this.#learners.close(learner, error.message);
     }
     this.#releaseWaiters();
     this.#transfer.advance();
-  }
-
-  #packet(learner: ServedLearner, packet: QuorumPacket): void {
-    const { nowMs, syncLimitMs } = this.#context;
-    switch (learner.phase) {
-      case "connected":
-        this.#epochChoice.introduced(learner, packet);
-        break;
-      case "informed":
-        this.#epochChoice.acknowledged(learner, packet);
-        break;
-      case "introduced":
-      case "electing":
-      case "inspecting":
-      case "waiting":
-        this.#learners.close(learner, `packet of type ${packet.type} before the leader sent it a request`);
-        break;
-      case "syncing":
-      case "synced":
-      case "serving":
-        learner.deadlineMs = nowMs + syncLimitMs;
-        this.#following(learner, packet);
-        break;
-      default:
-        unreachable(learner.phase, "learner phase");
-    }
-  }
-
-  #following(learner: ServedLearner, { type, zxid, data, authinfo }: QuorumPacket): void {
-    const isServing = learner.phase === "serving";
-    switch (type) {
-      case PacketType.ACK:
-        this.#acked(learner, zxid);
-        break;
-      case PacketType.PING:
-        this.#requests.touched(learner, data, this.#nextPingMs);
-        readMemoryReport(data, learner.sid, this.#context);
-        this.#syncs.pingReplyReceived(learner, zxid);
-        this.#transfer.pingReplyReceived(learner);
-        break;
-      case PacketType.REQUEST:
-        if (isServing) this.#requests.request(learner, requireData(data), authinfo);
-        break;
-      case PacketType.REVALIDATE:
-        if (isServing) this.#requests.revalidate(learner, requireData(data));
-        break;
-      case PacketType.LEASE:
-        if (isServing) this.#leases?.replied(learner, decodeLease(data));
-        break;
-      case PacketType.SUCCESSION:
-        this.#transfer.replyReceived(learner, decodeSuccessionReply(data));
-        break;
-      case PacketType.TRANSFER:
-        if (!isServing) break;
-        this.#end.transferRequested(decodeTransferRequest(data), (reply) => {
-          if (this.#learners.get(learner.link) === learner)
-            this.#context.peerOutbox.send(learner.link, encodeTransferReply(reply));
-        });
-        break;
-      case PacketType.ACKEPOCH:
-        if (this.#roll.epochAcknowledged(learner, zxid)) break;
-        this.#learners.close(learner, "an unexpected ACKEPOCH");
-        break;
-      default:
-        this.#learners.close(learner, `packet of type ${type}, which no learner sends`);
-    }
-  }
-
-  #acked(learner: ServedLearner, zxid: Zxid): void {
-    if (counterOf(zxid) === 0) {
-      if (this.#roll.newLeaderAcknowledged(learner, zxid)) this.#advance();
-      else if (this.#admission.acknowledged(learner, zxid)) {
-        this.#leases?.joined();
-        this.#advance();
-      }
-      return;
-    }
-    if (zxid > (this.#leadership.proposals?.sent ?? this.lastProposed)) {
-      this.#learners.close(learner, `ACK of ${zxidText(zxid)}, which was never proposed`);
-      return;
-    }
-    this.#leadership.proposals?.countAck(learner.sid, zxid);
-    this.#context.stats.observer?.acknowledged(learner.sid, zxid);
-    learner.ackedUpTo(zxid);
-    this.#advance();
   }
 
   #advance(): void {
