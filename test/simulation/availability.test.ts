@@ -76,6 +76,7 @@ it.each([
   ["a reconnect waits for a quorum", 311],
   ["a follower cannot reach the successor", 1339],
   ["an overdue acknowledgement arrives before the next ping", 1965],
+  ["a proposal waits behind one that a pause has delayed", 31],
   ["a held write would outlast its client's timeout", 1115],
   ["a client tries a follower that is cut off", 208],
   ["a session is reported early, and its server then loses power", 429],

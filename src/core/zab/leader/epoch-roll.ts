@@ -158,7 +158,7 @@ export class EpochRoll implements EpochGuard {
     this.#accepted.add(learner);
     if (this.#stage !== "accepting") this.#sendNewLeader(learner);
     else {
-      learner.ackedUpTo(lastZxid);
+      learner.ackedUpTo(lastZxid, this.#context.nowMs);
       if (!learner.isObserver) this.#acked.add(learner.sid);
       this.#countEpochAcks();
     }

@@ -134,7 +134,7 @@ export class LearnerPackets {
     }
     leadership.proposals?.countAck(learner.sid, zxid);
     this.#context.stats.observer?.acknowledged(learner.sid, zxid);
-    learner.ackedUpTo(zxid);
+    learner.ackedUpTo(zxid, this.#context.nowMs);
     advance();
   }
 }

@@ -86,13 +86,13 @@ export class ServedLearner {
   /** The number of writes and syncs that the learner has forwarded. */
   requests = 0;
   /**
-   * Two proposals are tracked to detect overdue ACKs. `#late*` is the unacknowledged proposal being timed. `#next*` is
-   * the most recent one, which is timed once the former is acknowledged.
+   * Two proposals are tracked to detect overdue ACKs. `#late*` is the unacknowledged proposal being timed. `#nextZxid`
+   * is the most recent one, which is timed from the former's acknowledgement. Apache times it from its sending, which
+   * is the same under load. With few writes, that disconnects a follower that is recovering from a shorter stall.
    */
   #lateZxid: Zxid = ZXID_ZERO;
   #lateSinceMs = 0;
   #nextZxid: Zxid = ZXID_ZERO;
-  #nextSinceMs = 0;
 
   constructor(link: LinkId, remote: string, deadlineMs: number, establishedWallMs: number) {
     this.link = link;
@@ -129,21 +129,20 @@ export class ServedLearner {
       this.#lateSinceMs = nowMs;
     } else {
       this.#nextZxid = zxid;
-      this.#nextSinceMs = nowMs;
     }
   }
 
   /** Restarts the ACK timeout, so that proposals sent during the sync are not treated as overdue. */
   restartAckClock(nowMs: number): void {
-    this.#lateSinceMs = this.#nextSinceMs = nowMs;
+    this.#lateSinceMs = nowMs;
   }
 
-  ackedUpTo(zxid: Zxid): void {
+  ackedUpTo(zxid: Zxid, nowMs: number): void {
     if (zxid > this.acked) this.acked = zxid;
     if (this.#lateZxid === ZXID_ZERO || zxid < this.#lateZxid) return;
     const hasNext = this.#nextZxid > zxid;
     this.#lateZxid = hasNext ? this.#nextZxid : ZXID_ZERO;
-    this.#lateSinceMs = this.#nextSinceMs;
+    this.#lateSinceMs = nowMs;
     this.#nextZxid = ZXID_ZERO;
   }
 
