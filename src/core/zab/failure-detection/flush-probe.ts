@@ -1,5 +1,8 @@
 import type { PeerOutbox } from "../peer-outbox.ts";
 
+/** A leader change takes this many flushes in series, and at least as many round trips. */
+export const CHANGE_STEPS = 3;
+
 /** Measures on demand how long a flush takes. The log cannot tell: it may be idle, or on another disk than the epochs. */
 export class FlushProbe {
   readonly #outbox: PeerOutbox;

@@ -7,6 +7,7 @@ import type { PeerContext } from "../peer-context.ts";
 import type { LinkId } from "../peer-io.ts";
 import type { Role } from "../role.ts";
 import { ElectionLimit } from "./election-limit.ts";
+import { CHANGE_STEPS } from "./flush-probe.ts";
 import { isEstablishing } from "./join-monitor.ts";
 import { encodeStatus, type StatusMessage } from "./status-message.ts";
 
@@ -17,8 +18,6 @@ const EAGER_REPORTS = 4;
 /** For this long after a leader has shown that it is starved, it gets this many detection times. */
 const STARVED_MS = 10_000;
 const STARVED_PATIENCE = 4;
-/** A leader change takes this many flushes in series, and at least as many round trips. */
-const CHANGE_STEPS = 3;
 /** A longer change would cost the shortest sessions, so a member with extended leases waits for `syncLimit`. */
 const CHANGE_TICKS_MAX = 2;
 const NEVER = Number.POSITIVE_INFINITY;

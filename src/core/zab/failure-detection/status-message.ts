@@ -28,12 +28,15 @@ const KINDS = [
   "promised",
 ] as const;
 
+/** The token of `lagging` from a voter that has waited for a new leader's epoch for longer than its own disk explains. */
+export const EPOCH_OVERDUE = 1;
+
 /** A message about the leader of one epoch. */
 export interface StatusMessage {
   readonly kind: (typeof KINDS)[number];
   readonly leaderSid: number;
   readonly epoch: number;
-  /** The token of a probe in `confirmed`, the time of the request in `extend` and `promised`, otherwise 0. */
+  /** A probe's token in `confirmed`, the request's time in `extend` and `promised`, {@link EPOCH_OVERDUE}, or 0. */
   readonly token: number;
   /** The sender's settings, in `extend`. */
   readonly timing?: LeaseTiming | undefined;

@@ -259,6 +259,30 @@ test("a member whose disk hangs is no candidate", () => {
   expect([cluster.peer(3).state, cluster.peer(3).isServing]).toEqual(["leading", true]);
 });
 
+describe("a member that gets the votes after an exit, and cannot flush its epoch,", () => {
+  function exitBesideHungDisk(...alsoHung: number[]): PeerCluster {
+    const cluster = servingCluster(5);
+    for (const sid of [4, ...alsoHung]) {
+      cluster.slowDisks.add(sid);
+      cluster.slowEpochs.add(sid);
+    }
+    cluster.kill(5);
+    return cluster;
+  }
+
+  test("withdraws for a quorum with working disks", () => {
+    const cluster = exitBesideHungDisk();
+    cluster.advance(2500);
+    expect([cluster.peer(3).state, cluster.peer(3).isServing]).toEqual(["leading", true]);
+  });
+
+  test("stays if the working disks are no quorum", () => {
+    const cluster = exitBesideHungDisk(1);
+    cluster.advance(9000);
+    expect([1, 2, 3, 4].map((sid) => cluster.peer(sid).leaderSid)).toEqual([4, 4, 4, 4]);
+  });
+});
+
 test("members whose disks all hang elect a leader as soon as they have flushed", () => {
   const cluster = servingCluster(3);
   cluster.slowDisks.add(1).add(2);
