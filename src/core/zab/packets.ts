@@ -252,11 +252,6 @@ export function encodeNewLeader(epoch: number, membership: string | null): Packe
   return encode(PacketType.NEWLEADER, makeZxid(epoch, 0), data);
 }
 
-/** Encodes a REQUEST. `body` holds the session id, the cxid, the type and the client's record. */
-export function encodeRequest(body: Uint8Array, authinfo: AuthInfo): Packet {
-  return encode(PacketType.REQUEST, ZXID_NONE, body, authinfo);
-}
-
 /** Encodes the REQUEST for a client's frame, which holds the cxid, the type and the record. */
 export function encodeClientRequest(session: SessionId, frame: Uint8Array, authinfo: AuthInfo): Packet {
   const dataBytes = int64.bytesMin + frame.length;

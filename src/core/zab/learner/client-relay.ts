@@ -67,11 +67,12 @@ export class ClientRelay implements LeaderAccess {
 
   /** Sends a local client's write or sync to the leader. */
   forward(request: Request): void {
-    const { frame, ids, operation } = request;
+    const { ids, operation, sessionId } = request;
+    const frame = this.#master?.fence.check(sessionId, this.#context.sid, request.frame) ?? request.frame;
     request.requestedAfter = this.#proposals.last;
     if (operation.type === OpCode.sync) this.#syncRequesters.push(null);
     const authinfo = operation.type === OpCode.createSession ? null : ids;
-    this.#link.send(encodeClientRequest(request.sessionId, frame, authinfo));
+    this.#link.send(encodeClientRequest(sessionId, frame, authinfo));
   }
 
   syncReplyReceived(): void {
@@ -85,6 +86,7 @@ export class ClientRelay implements LeaderAccess {
     const body = new JuteWriter(12);
     body.writeInt64(session);
     body.writeInt(timeoutMs);
+    this.#master?.fence.resumed(session, this.#context.sid);
     this.#revalidationRequesters.push(null);
     this.#link.send(encodeWithData(PacketType.REVALIDATE, ZXID_NONE, body.bytes()));
   }

@@ -1,21 +1,17 @@
-import { ANY_VERSION } from "../../../protocol/any-version.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
-import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
-import { DeleteRequest } from "../../../protocol/records/proto.ts";
 import type { QuorumPacket } from "../../../protocol/records/quorum.ts";
 import { counterOf, epochOf, makeZxid, type Zxid, zxidText } from "../../../protocol/zxid.ts";
-import type { Connection } from "../../pipeline/connections/connection.ts";
 import { formatMembership } from "../../quorum/membership-text.ts";
 import { isKnown } from "../../quorum/quorum-view.ts";
 import type { LogEntry } from "../../ready.ts";
 import {
   decodeLearnerInfo,
+  encodeClientRequest,
   encodeInform,
   encodeInformAndActivate,
   encodeLeaderInfo,
   encodeNewLeader,
-  encodeRequest,
   encodeWithData,
   PacketType,
   PROTOCOL_VERSION,
@@ -29,16 +25,12 @@ import { encodeProbeReply, isProbe, tokenOfProbe } from "../session-probe.ts";
 import { LearnerSync } from "./learner-sync.ts";
 import type { ServedLearner } from "./served-learner.ts";
 import { ServedLearners } from "./served-learners.ts";
-
-/** A REQUEST begins with the session and the cxid. */
-const TYPE_AT = 12;
-/** A leader accepts these from any server. */
-const UNOWNED_TYPES: readonly number[] = [OpCode.sync, OpCode.createSession, OpCode.closeSession];
+import { SessionFence } from "./session-fence.ts";
 
 /** How the observers of a follower reach its leader. */
 export interface Upstream {
   /** Sends a packet on the link to the leader. */
-  send(bytes: ReturnType<typeof encodeRequest>): void;
+  send(bytes: ReturnType<typeof encodeClientRequest>): void;
   /** Records that a sync or a revalidation of `asker` went to the leader, which replies in the same order. */
   syncRequested(requester: ServedLearner): void;
   revalidationRequested(requester: ServedLearner): void;
@@ -48,19 +40,19 @@ export interface Upstream {
 
 /** A follower that feeds observers, so that the leader need not (quorum-protocol 3.16). */
 export class ObserverMaster {
+  readonly fence: SessionFence;
   readonly #context: PeerContext;
   readonly #upstream: Upstream;
   readonly #sync: LearnerSync;
   readonly #learners: ServedLearners;
   /** The observers that are in the middle of a change of the epoch. */
   readonly #changing = new Map<ServedLearner, "requested" | "accepted">();
-  /** This server's connections whose sessions an observer has resumed since. */
-  readonly #superseded = new WeakSet<Connection>();
   #epoch: number;
   #nextPingMs: number;
 
   constructor(context: PeerContext, epoch: number, upstream: Upstream) {
     this.#context = context;
+    this.fence = new SessionFence(context);
     this.#epoch = epoch;
     this.#upstream = upstream;
     // An observer master exists only under an established leader, so its history is always safe to pass on.
@@ -215,18 +207,14 @@ export class ObserverMaster {
   }
 
   #forwardRequest(learner: ServedLearner, data: Uint8Array, authinfo: QuorumPacket["authinfo"]): void {
-    const type = new JuteReader(data.subarray(TYPE_AT)).readInt();
-    if (type === OpCode.sync) this.#upstream.syncRequested(learner);
-    // The leader takes this server for the owner in both cases, so it would apply a delayed write after later ones.
-    const own = this.#ownConnection(data);
-    const isStale = own !== undefined && !this.#superseded.has(own) && !UNOWNED_TYPES.includes(type);
-    this.#upstream.send(encodeRequest(isStale ? failingRequest(data) : data, authinfo));
-  }
-
-  /** This server's connection of the session with which a packet's data begins. */
-  #ownConnection(data: Uint8Array): Connection | undefined {
-    const { server } = this.#context;
-    return server?.connections.get(server.sessions.get(new JuteReader(data).readInt64())?.connection ?? 0);
+    const reader = new JuteReader(data);
+    const session = reader.readInt64();
+    const frame = data.subarray(data.length - reader.remaining);
+    reader.readInt();
+    if (reader.readInt() === OpCode.sync) this.#upstream.syncRequested(learner);
+    this.#upstream.send(
+      encodeClientRequest(session, this.fence.check(session, learner.sid, frame), authinfo),
+    );
   }
 
   #revalidate(learner: ServedLearner, zxid: Zxid, data: Uint8Array): void {
@@ -241,9 +229,9 @@ export class ObserverMaster {
       return;
     }
     this.#context.peerStats.counters.revalidate_count++;
-    const own = this.#ownConnection(data);
-    if (own !== undefined) this.#superseded.add(own);
-    this.#context.server?.moves.reclaim(new JuteReader(data).readInt64());
+    const session = new JuteReader(data).readInt64();
+    this.fence.resumed(session, learner.sid);
+    this.#context.server?.moves.reclaim(session);
     this.#upstream.revalidationRequested(learner);
     this.#upstream.send(encodeWithData(PacketType.REVALIDATE, zxid, data));
   }
@@ -338,13 +326,4 @@ export class ObserverMaster {
     this.#learners.closeAll();
     this.#context.peerOutbox.listen({ quorum: false, observerMaster: false });
   }
-}
-
-/** The observer waits for a txn with this session and cxid. Every leader rejects the deletion of the root. */
-function failingRequest(request: Uint8Array): Uint8Array {
-  const writer = new JuteWriter(32);
-  writer.writeRaw(request.subarray(0, TYPE_AT));
-  writer.writeInt(OpCode.delete);
-  DeleteRequest.write(writer, { path: "/", version: ANY_VERSION });
-  return writer.bytes();
 }

@@ -1,0 +1,68 @@
+import { expect, test } from "vitest";
+import { ErrorCode } from "../../../../src/protocol/error-code.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { zk } from "../../../support/core/core-client.ts";
+import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
+import { startServing } from "../../../support/zab/cluster-fixtures.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { expectAgreement, hasNode } from "../../../support/zab/findings.ts";
+import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
+
+const [MASTER, LEADER, OBSERVER, OTHER] = [1, 2, 3, 4];
+
+function withOneMaster(): PeerCluster {
+  const cluster = new PeerCluster(membershipOf(2, 2), { ensemble: { observerMasterPort: 2191 } });
+  startServing(cluster, MASTER, LEADER, OBSERVER, OTHER);
+  return cluster;
+}
+
+function resume(cluster: PeerCluster, sid: number, { sessionId, password }: HarnessClient): HarnessClient {
+  const client = cluster.open(sid);
+  client.connect(30_000, sessionId, password);
+  return client;
+}
+
+test.each([
+  ["the master", MASTER, false],
+  ["another observer", OTHER, true],
+])("an observer's delayed write fails after its client has gone to %s", (_name, sid, writes) => {
+  const cluster = withOneMaster();
+  const old = cluster.connect(OBSERVER);
+  cluster.hold(OBSERVER, MASTER);
+  old.request(OpCode.create, zk.createBody("/delayed"), 100);
+  const current = resume(cluster, sid, old);
+  if (writes) expect(zk.create(current, "/later")).toBe(0);
+  cluster.release();
+  expect([old.reply().err, hasNode(cluster, LEADER, "/delayed")]).toEqual([ErrorCode.BADARGUMENTS, false]);
+  expect(zk.create(current, "/next")).toBe(0);
+  expect(zk.create(resume(cluster, OBSERVER, old), "/returned")).toBe(0);
+  expectAgreement(cluster);
+});
+
+test.each([
+  [MASTER, OBSERVER],
+  [OBSERVER, MASTER],
+])("the old connection to server %i stays fenced after the new one has closed", (from, to) => {
+  const cluster = withOneMaster();
+  const old = cluster.connect(from);
+  const current = resume(cluster, to, old);
+  expect(zk.create(current, "/later")).toBe(0);
+  cluster.drop(current);
+  expect([zk.create(old, "/delayed"), zk.multi(old, [])]).toEqual([
+    ErrorCode.BADARGUMENTS,
+    ErrorCode.BADARGUMENTS,
+  ]);
+  expect(old.call(OpCode.closeSession).err).toBe(0);
+});
+
+test("an abandoned handshake that arrives late does not fence the current connection", () => {
+  const cluster = withOneMaster();
+  const first = cluster.connect(LEADER);
+  cluster.hold(OBSERVER, MASTER);
+  cluster
+    .open(OBSERVER)
+    .send(connectPayload({ timeoutMs: 30_000, session: first.sessionId, password: first.password }));
+  const current = resume(cluster, OTHER, first);
+  cluster.release();
+  expect(zk.create(current, "/a")).toBe(0);
+});
