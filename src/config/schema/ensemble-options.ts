@@ -122,7 +122,7 @@ export const ensembleOptions = {
     importance: "should",
     since: "Menagerie 0.3",
   }),
-  /** Gives this member Apache's timing: no hold, early detection, session leases, transfer at a stop, or pacing. */
+  /** Gives this member Apache's timing: no hold, early detection, session leases, drain or transfer at a stop, or pacing. */
   hasApacheTiming: passThrough({
     key: "apacheTiming",
     type: bool(),

@@ -4,7 +4,7 @@ import type { AssembledServer } from "../assembled-server.ts";
 import type { ServicePorts } from "../host-ports.ts";
 import { nextTurn, sleep } from "../timers.ts";
 
-type DrainContext = Pick<AssembledServer, "gateway" | "machine" | "ensemble">;
+type DrainContext = Pick<AssembledServer, "config" | "gateway" | "machine" | "ensemble">;
 
 /** The time between two releases. One slow processor keeps up with the reconnects at this pace. */
 export const RELEASE_INTERVAL_MS = { plain: 1, tls: 7 } as const;
@@ -18,7 +18,8 @@ export const REPLIES_MS_MAX = 500;
 
 /** Whether a member has more clients than the other members can admit at once. */
 export function needsDrain(context: DrainContext): boolean {
-  return context.ensemble !== undefined && drainedClients(context).length > 0;
+  if (context.ensemble === undefined || context.config.ensemble.hasApacheTiming) return false;
+  return drainedClients(context).length > 0;
 }
 
 /**

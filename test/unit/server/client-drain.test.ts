@@ -25,20 +25,27 @@ function member(count: number, hasTls = true) {
   const connections = new Map(clients.entries());
   const ensemble = { lacksQuorum: () => false, holdsClients: () => false };
   const gateway = { size: count, connections: () => clients, announceStop: (id: number) => told.push(id) };
-  const context = { ensemble, gateway, machine: () => ({ connections }) } as unknown as Parameters<
+  const config = { ensemble: { hasApacheTiming: false } };
+  const context = { config, ensemble, gateway, machine: () => ({ connections }) } as unknown as Parameters<
     typeof needsDrain
   >[0];
   const drain = (timeoutMs = 10_000) =>
     drainClients(context, { clock, timer: clock, log: SILENT_LOG }, timeoutMs);
   const released = () => clients.filter(({ isOpen }) => !isOpen).length;
-  return { clock, clients, told, ensemble, context, drain, released };
+  return { clock, clients, told, config, ensemble, context, drain, released };
 }
 
 it("drains only a member with many clients", () => {
   const members = [member(71), member(72), member(500, false), member(501, false)];
   expect(members.map(({ context }) => needsDrain(context))).toEqual([false, true, false, true]);
-  const { gateway, machine } = member(1000).context;
-  expect(needsDrain({ gateway, machine })).toBe(false);
+  const { config, gateway, machine } = member(1000).context;
+  expect(needsDrain({ config, gateway, machine })).toBe(false);
+});
+
+it("drains no member with apacheTiming", () => {
+  const { config, context } = member(1000);
+  config.ensemble.hasApacheTiming = true;
+  expect(needsDrain(context)).toBe(false);
 });
 
 it("releases clients at a steady pace, and keeps reading from the others", async () => {
