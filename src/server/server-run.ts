@@ -19,7 +19,7 @@ import { Timeline } from "./observability/timeline.ts";
 import { PendingSteps } from "./pending-steps.ts";
 import type { RunningServer } from "./running-server.ts";
 import type { ServerContext, SystemPorts } from "./server-context.ts";
-import { finishClients, hasMovableSessions, letSessionsLeave } from "./shutdown.ts";
+import { finishClients, hasMovableSessions, letSessionsLeave, shutdownLimitMs } from "./shutdown.ts";
 import { connectStandalone } from "./standalone.ts";
 import { ExitCode, ServerFailure } from "./startup/exit-code.ts";
 import { openPortsLine } from "./startup/open-ports.ts";
@@ -35,8 +35,6 @@ export interface ServerSystem extends SystemPorts {
 
 /** How long a failed server may take to release its resources, in ms. */
 const FAIL_MAX_MS = 1_000;
-/** By how much a whole shutdown may exceed the timeout for its clients. */
-const RELEASE_MAX_MS = 5_000;
 
 /**
  * - `starting`: the data is recovered, but no client is served yet
@@ -194,7 +192,7 @@ export class ServerRun implements RunningServer {
     }
     this.#state = "stopping";
     const { config, ports, gateway, replica } = this.#server;
-    const limitMs = config.requests.shutdownTimeoutMs + RELEASE_MAX_MS;
+    const limitMs = shutdownLimitMs(config);
     if (await within(ports.timer, limitMs, this.#shutDown())) return;
     // Every acknowledged write is durable, so the remaining steps can be abandoned as in a crash.
     replica.stop();

@@ -1,3 +1,4 @@
+import type { Config } from "../config/config.ts";
 import type { ClientConnection } from "../transport/client-connection.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import { hasPendingRequests } from "./clients/client-drain.ts";
@@ -18,6 +19,13 @@ const SESSION_WAIT_MAX = 1 / 3;
 const RELEASE_GROUPS_MAX = 100;
 /** The delay between two groups, and between two checks of the accepted requests. */
 const PAUSE_MS = 5;
+/** By how much a whole shutdown may exceed the timeout for its clients. */
+const RELEASE_MAX_MS = 5_000;
+
+/** The overall deadline of a shutdown. */
+export function shutdownLimitMs({ requests }: Config): number {
+  return requests.shutdownTimeoutMs + RELEASE_MAX_MS;
+}
 
 /** Whether a connection's session can move to another server. */
 export function hasMovableSessions({ machine }: ShutdownContext): boolean {

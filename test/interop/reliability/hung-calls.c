@@ -1,5 +1,5 @@
 // Preloaded into a server. A call hangs while "NAME ARGUMENT" matches the pattern that the symbolic link HUNG_CALLS
-// points to. Each such call appends a byte to the file HUNG_CALLS_SEEN.
+// points to. Each such call appends a byte to the file HUNG_CALLS_SEEN. HUNG_CALLS_MS limits each hang.
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <dlfcn.h>
@@ -27,7 +27,8 @@ static void hang(const char *name, const char *argument) {
   FILE *seen = fopen(getenv("HUNG_CALLS_SEEN"), "a");
   fputc('.', seen);
   fclose(seen);
-  while (matches(name, argument)) usleep(20000);
+  const char *limit = getenv("HUNG_CALLS_MS");
+  for (long ms = 0; matches(name, argument) && (!limit || ms < atol(limit)); ms += 20) usleep(20000);
 }
 
 int open64(const char *path, int flags, ...) {

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { EXIT_MAX_MS } from "../../../src/cli/process/bounded-exit.ts";
 import { connect } from "../../../src/client/index.ts";
 import {
   integer,
@@ -24,6 +25,8 @@ import { until } from "../../support/until.ts";
 const DEADLINE_MS = 60_000;
 /** Node's default, which an embedded server has. */
 const THREADS = 4;
+/** How a clean stop ends while a thread still hangs. */
+const HUNG_EXIT = "execve" in process ? 0 : "SIGTERM";
 
 interface HungWork {
   readonly name: string;
@@ -32,9 +35,11 @@ interface HungWork {
   readonly config?: (directory: string) => ServerProcessOptions["config"];
   /** Causes such calls, if the server does not make them by itself. */
   readonly provoke?: (server: ServerProcess, directory: string) => unknown;
+  /** Whether the calls hang before the server starts. */
+  readonly hangsAtStart?: boolean;
   /** Called once a call hangs. */
   readonly proceed?: (directory: string) => void;
-  /** By default SIGTERM, because a thread still hangs. */
+  /** By default {@link HUNG_EXIT}. */
   readonly exit?: number;
 }
 
@@ -109,6 +114,7 @@ const WORK: readonly HungWork[] = [
     provoke: (server) => write(server),
   },
   { name: "the server's log", calls: "write stdout", provoke: ({ child }) => child.kill("SIGQUIT") },
+  { name: "the log of a start", calls: "write stdout", hangsAtStart: true },
 ];
 
 let scratch: string;
@@ -118,6 +124,15 @@ beforeAll(() => {
   execFileSync("cc", ["-shared", "-fPIC", "-o", join(scratch, "hung-calls.so"), source, "-ldl"]);
 });
 afterAll(() => rmSync(scratch, { recursive: true }));
+
+function launcherFor(calls: string, seen: string): string[] {
+  const preload = [
+    `LD_PRELOAD=${join(scratch, "hung-calls.so")}`,
+    `HUNG_CALLS=${calls}`,
+    `HUNG_CALLS_SEEN=${seen}`,
+  ];
+  return ["env", ...preload, `UV_THREADPOOL_SIZE=${THREADS}`, "UV_USE_IO_URING=0"];
+}
 
 /** Makes some writes, and returns the epoch of the last. */
 async function write(server: ServerProcess): Promise<bigint> {
@@ -129,19 +144,15 @@ async function write(server: ServerProcess): Promise<bigint> {
 test.concurrent.each(WORK)("a server writes, elects and stops despite a hang in $name", async (work) => {
   const directory = mkdtempSync(join(scratch, "run-"));
   const [calls, seen] = [join(directory, "calls"), join(directory, "seen")];
-  const preload = [
-    `LD_PRELOAD=${join(scratch, "hung-calls.so")}`,
-    `HUNG_CALLS=${calls}`,
-    `HUNG_CALLS_SEEN=${seen}`,
-  ];
-  const launcher = ["env", ...preload, `UV_THREADPOOL_SIZE=${THREADS}`, "UV_USE_IO_URING=0"];
+  const launcher = launcherFor(calls, seen);
   const member = { kind: "menagerie", host: "localhost" } as const;
+  if (work.hangsAtStart) symlinkSync(work.calls, calls);
   await using ensemble = await EnsembleProcesses.start({
     members: [member, { ...member, launcher, config: work.config?.(directory) }],
     config: { tickTime: 2000, "request_throttler.shutdownTimeout": 0 },
   });
   const server = ensemble.member(2);
-  symlinkSync(work.calls, calls);
+  if (!work.hangsAtStart) symlinkSync(work.calls, calls);
   await work.provoke?.(server, directory);
   await until("a call hangs", () => existsSync(seen), DEADLINE_MS);
   work.proceed?.(directory);
@@ -154,7 +165,22 @@ test.concurrent.each(WORK)("a server writes, elects and stops despite a hang in 
   expect(await write(server)).toBeGreaterThan(epoch);
 
   await server.stop(DEADLINE_MS);
-  expect(await server.exited).toBe(work.exit ?? "SIGTERM");
+  expect(await server.exited).toBe(work.exit ?? HUNG_EXIT);
   expect(server.log()).not.toContain("cannot reload");
   if (work.config === backups) expect(server.log()).toContain("the shutdown abandons it");
+});
+
+test.concurrent("an exit keeps its code during a name lookup that outlasts the wait for the pool", async () => {
+  const directory = mkdtempSync(join(scratch, "run-"));
+  const [calls, seen] = [join(directory, "calls"), join(directory, "seen")];
+  const member = { kind: "menagerie", host: "localhost" } as const;
+  const launcher = [...launcherFor(calls, seen), `HUNG_CALLS_MS=${3 * EXIT_MAX_MS}`];
+  await using ensemble = await EnsembleProcesses.start({
+    members: [member, { ...member, launcher }],
+    config: { "request_throttler.shutdownTimeout": DEADLINE_MS },
+  });
+  symlinkSync("lookup *", calls);
+  await until("a call hangs", () => existsSync(seen), DEADLINE_MS);
+  await ensemble.member(2).stop(DEADLINE_MS);
+  expect(await ensemble.member(2).exited).toBe(0);
 });

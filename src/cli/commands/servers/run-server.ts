@@ -1,5 +1,5 @@
 import { fstatSync } from "node:fs";
-import { longestOptionalCallMs } from "../../../base/pool-share.ts";
+import { performance } from "../../../base/real-time.ts";
 import type { Config } from "../../../config/config.ts";
 import { ConfigError } from "../../../config/config-error.ts";
 import { ignoredSettings } from "../../../config/environment/ignored-settings.ts";
@@ -7,11 +7,12 @@ import { jvmFlagsOf } from "../../../config/environment/jvm-flags.ts";
 import { configFromArguments, loadConfig } from "../../../config/load.ts";
 import { ProcessLog } from "../../../server/logging/process-log.ts";
 import type { RunningServer } from "../../../server/running-server.ts";
+import { shutdownLimitMs } from "../../../server/shutdown.ts";
 import { startServer } from "../../../server/start-server.ts";
 import { ExitCode, ServerFailure } from "../../../server/startup/exit-code.ts";
 import { RELAUNCHED_VARIABLE } from "../../installation/enter-environment.ts";
 import type { Output } from "../../print/output.ts";
-import { EXIT_MAX_MS, exitBySignal, prepareExit } from "../../process/bounded-exit.ts";
+import { prepareExit, prepareImmediateExit } from "../../process/bounded-exit.ts";
 import { diagnosticReport } from "../../process/diagnostic-report.ts";
 import { endOnSignal, stopSignals } from "../../process/end-on-signal.ts";
 import { FileLogOutput } from "../../process/file-log-output.ts";
@@ -84,13 +85,8 @@ export async function serve(
   const { level, format } = config.log;
   const serverId =
     config.files.serverId === 0 && !config.ensemble.isDistributed ? null : config.files.serverId;
-  // The start is logged synchronously, so that its last line shows where a start has crashed.
-  let logOutput: LogOutput | FileLogOutput = new LogOutput(standardStream(1));
-  const writeInBackground = (): void => {
-    if (logOutput instanceof FileLogOutput || !fstatSync(1).isFile()) return;
-    const rotation = outFileRotation(process.env, (err) => log.warn({ err }, "cannot rotate this log"));
-    logOutput = new FileLogOutput(1, rotation);
-  };
+  const rotation = outFileRotation(process.env, (err) => log.warn({ err }, "cannot rotate this log"));
+  const logOutput = fstatSync(1).isFile() ? new FileLogOutput(1, rotation) : new LogOutput(standardStream(1));
   const write = (line: string): void => logOutput.write(line);
   const processLog: ProcessLog = new ProcessLog({ level, format, serverId, write });
   const { log } = processLog;
@@ -101,16 +97,20 @@ export async function serve(
     );
     processLog.flush();
     logOutput.flush();
-    if (longestOptionalCallMs() > EXIT_MAX_MS) exitBySignal("SIGKILL");
+    prepareImmediateExit();
     process.exit(ExitCode.unexpected);
   };
   process.on("uncaughtException", onUncaughtError);
   process.on("unhandledRejection", onUncaughtError);
   let server: RunningServer | undefined;
+  let stopBeganMs: number | undefined;
   const systemd = new SystemdNotifier(process.env, log, () => server?.view.isServing() === true);
   endOnSignal(
     () => server,
-    (signal) => log.info({ signal }, "the server is shutting down"),
+    (signal) => {
+      stopBeganMs ??= performance.now();
+      log.info({ signal }, "the server is shutting down");
+    },
     process,
     stopSignals(process.env, () =>
       log.info({ signal: "SIGHUP" }, "the signal is ignored; SIGTERM stops the server"),
@@ -126,14 +126,12 @@ export async function serve(
     const announce = (): void => {
       if (isAnnounced) return;
       isAnnounced = true;
-      writeInBackground();
       announceReady(process.env);
       systemd.start();
     };
     // A script that starts the servers one by one must not wait for the first to be admitted.
     const started = await startServer(config, { log, waiting: announce });
     server = started;
-    writeInBackground();
     if (process.env[RELAUNCHED_VARIABLE])
       for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => {});
     // Scripts call the AdminServer right after `start`. A standalone server that could not open it is about to exit.
@@ -153,8 +151,8 @@ export async function serve(
   }
   if (failure !== undefined) log.fatal({ exitCode: failure.exitCode }, failure.message);
   processLog.flush();
-  // Supervisors take SIGTERM for a clean stop, and restart a server after SIGKILL.
-  await prepareExit(logOutput, failure === undefined ? "SIGTERM" : "SIGKILL");
+  const usedMs = stopBeganMs === undefined ? 0 : performance.now() - stopBeganMs;
+  await prepareExit(logOutput, shutdownLimitMs(config) - usedMs);
   // Standard error is usually the same file.
   if (failure !== undefined && !(logOutput instanceof FileLogOutput && logOutput.isBusy)) {
     const exitMessage = EXIT_MESSAGES[failure.exitCode];
