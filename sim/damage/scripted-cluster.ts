@@ -26,6 +26,8 @@ export interface ScriptedClusterOptions {
   readonly bug?: PlantedBug | undefined;
   /** Replaces the usual checkers. */
   readonly checkers?: readonly Checker[];
+  /** Turns off the check of leases, which assumes that any two quorums intersect. */
+  readonly hasSeveralEnsembles?: boolean;
   /** Whether a member that fails or loses power at a write is restarted. The default is true. */
   readonly restartsMembers?: boolean;
   /** Lines of zoo.cfg that override the usual ones. */
@@ -56,8 +58,7 @@ export class ScriptedCluster {
     const unpatch = options.bug?.patch?.();
     const unhook = hookPeers({
       hasPlantedBug: options.bug !== undefined,
-      // A script without checkers may run two ensembles on purpose.
-      stepped: () => cluster.world.checkLeases(options.checkers?.length === 0 ? [] : cluster.members),
+      stepped: () => cluster.world.checkLeases(options.hasSeveralEnsembles ? [] : cluster.members),
       created(peer) {
         cluster.members[peer.sid - 1]!.peer = peer;
         return options.bug?.mutate?.(peer.sid);

@@ -11,8 +11,9 @@ function withEnsemble(
   voters: number,
   settings: string[],
   script: (ensemble: OperatedEnsemble) => Promise<void>,
+  hasSeveralEnsembles = false,
 ): Promise<void> {
-  const options = { seed: 1, voters, settings, checkers: [], restartsMembers: false };
+  const options = { seed: 1, voters, settings, checkers: [], restartsMembers: false, hasSeveralEnsembles };
   return ScriptedCluster.run(options, (cluster) => script(new OperatedEnsemble(cluster, voters)));
 }
 
@@ -65,20 +66,25 @@ describe("a new voter does not halt the ensemble", { timeout: 120_000 }, () => {
     }));
 
   it("after it was started as an ensemble of its own", () =>
-    withEnsemble(3, [], async (ensemble) => {
-      const added = ensemble.members[2]!;
-      await restart(ensemble, ensemble.members.slice(0, 2));
-      await ensemble.write();
-      await ensemble.cluster.clock.advance(BEYOND_SKEW_MS);
-      const config = Buffer.from(added.disk.get(CONFIG_FILE)!).toString();
-      added.configure(config.replace(/^server\.[12].*$/gm, "").concat("\nstandaloneEnabled=false"));
-      added.start();
-      await ensemble.create([added]);
-      await ensemble.cluster.clock.advance(500);
-      added.kill();
-      added.configure(config);
-      await startOutsider(ensemble, added);
-    }));
+    withEnsemble(
+      3,
+      [],
+      async (ensemble) => {
+        const added = ensemble.members[2]!;
+        await restart(ensemble, ensemble.members.slice(0, 2));
+        await ensemble.write();
+        await ensemble.cluster.clock.advance(BEYOND_SKEW_MS);
+        const config = Buffer.from(added.disk.get(CONFIG_FILE)!).toString();
+        added.configure(config.replace(/^server\.[12].*$/gm, "").concat("\nstandaloneEnabled=false"));
+        added.start();
+        await ensemble.create([added]);
+        await ensemble.cluster.clock.advance(500);
+        added.kill();
+        added.configure(config);
+        await startOutsider(ensemble, added);
+      },
+      true,
+    ));
 });
 
 it.each([2, 3])(
