@@ -16,6 +16,25 @@ async function awaitRecovery(op: Operator): Promise<void> {
   await op.wait(AFTERMATH_MS);
 }
 
+/** Returns the time from the leader's fault until a write succeeds. */
+async function failBesideHungDisk(
+  op: Operator,
+  fault: (leader: number) => Promise<unknown>,
+): Promise<number> {
+  const [leader, hung] = [await op.leader(), (await op.followers()).at(-1)!];
+  // A pending write would keep that follower out of the election anyway.
+  op.site.hasHealthChecks = false;
+  await op.pauseLoad();
+  await op.wait(1000);
+  op.hazards.slowDisk(hung, 60_000);
+  const failedMs = performance.now();
+  await fault(leader);
+  await op.write(1);
+  const outageMs = performance.now() - failedMs;
+  op.measure("first write ms", outageMs);
+  return outageMs;
+}
+
 export const DRILLS: readonly Drill[] = [
   {
     name: "leader-stops-during-disk-stall",
@@ -77,16 +96,41 @@ export const DRILLS: readonly Drill[] = [
     summary: "The disk of the highest follower hangs in an idle ensemble, and the leader pauses for 4 s.",
     voters: 5,
     async run(op) {
-      const [leader, hung] = [await op.leader(), (await op.followers()).at(-1)!];
-      // A pending write would keep that follower out of the election anyway.
-      op.site.hasHealthChecks = false;
-      await op.pauseLoad();
-      await op.wait(1000);
-      op.hazards.slowDisk(hung, 60_000);
-      const pausedMs = performance.now();
-      await op.freezeFor(4000, leader);
-      await op.write(1);
-      op.measure("first write ms", performance.now() - pausedMs);
+      await failBesideHungDisk(op, (leader) => op.freezeFor(4000, leader));
+    },
+  },
+  {
+    name: "leader-dies-beside-hung-disk",
+    summary: "The disk of the highest follower hangs in an idle ensemble, and the leader is killed.",
+    voters: 5,
+    async run(op) {
+      const outageMs = await failBesideHungDisk(op, (leader) => op.kill(leader));
+      op.expect(outageMs < 10_000, "writes resume within half of initLimit");
+    },
+  },
+  {
+    name: "many-clients-on-slow-disks",
+    summary:
+      "With 700 sessions of 4 s and flushes of 1 s, their member is stopped, and then their next one is killed.",
+    voters: 5,
+    config: { maxClientCnxns: 0 },
+    async run(op) {
+      const [stopped, killed, ...others] = (await op.followers()) as [number, number, ...number[]];
+      // A member drains only the connections beyond 500. A group's first client prefers the first server.
+      for (let batch = 0; batch < 14; batch++)
+        await Promise.all(
+          Array.from({ length: 50 }, () => op.openSessions(1, 4000, stopped, killed, ...others)),
+        );
+      await slowAllDisks(op, 1000);
+      await op.stop(stopped);
+      await op.awaitSessions();
+      await awaitRecovery(op);
+      op.expect(
+        op.server(stopped).log().includes("releasing clients gradually"),
+        "the member drains its clients",
+      );
+      await op.kill(killed);
+      await awaitRecovery(op);
     },
   },
   {
