@@ -8,17 +8,10 @@ import { PAGES, ROOT, sitePath } from "./paths.mjs";
 const CODE_OR_LINK =
   /^```.*?^```|`[^`]*`|\[((?:`[^`]*`|[^\][`])*)\]\((?![a-z]+:|#)([^)\s#]+)(#[^)\s]*)?\)/gms;
 
-/** The manual names the pages that the package omits by their path. The site has those pages, so it links to them. */
-function linkIfPage(page, code, published) {
-  const [, path, anchor = ""] = /^`([\w/-]+\.md)(#[\w-]+)?`$/.exec(code) ?? [];
-  if (!published.has(path)) return code;
-  return `[\`${path}\`](${sitePath(posix.relative(posix.dirname(page), path))}${anchor})`;
-}
-
 /** Points links at index pages. A link to a file that only a checkout has, such as a source file, becomes text. */
 function withSiteLinks(page, text, published) {
   return text.replace(CODE_OR_LINK, (match, label, target, anchor = "") => {
-    if (target === undefined) return linkIfPage(page, match, published);
+    if (target === undefined) return match;
     const resolve = (path) => posix.join(posix.dirname(page), path);
     const found = [target, posix.join(target, "README.md")].find((path) => published.has(resolve(path)));
     if (found !== undefined) return `[${label}](${sitePath(found)}${anchor})`;
@@ -31,7 +24,8 @@ export function copyManual() {
   const inDocs = readdirSync(join(ROOT, "docs"), { recursive: true })
     .map((name) => `docs/${name.replaceAll("\\", "/")}`)
     .filter((path) => posix.extname(path) !== "");
-  const published = new Set([...readdirSync(ROOT).filter((name) => name.endsWith(".md")), ...inDocs]);
+  const { files } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+  const published = new Set([...files.filter((path) => path.endsWith(".md")), ...inDocs]);
   for (const path of published) {
     const [source, copy] = [join(ROOT, path), join(PAGES, sitePath(path))];
     mkdirSync(dirname(copy), { recursive: true });

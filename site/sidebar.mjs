@@ -46,7 +46,7 @@ export function sidebar() {
   for (const [, hashes, heading, text, path] of lines) {
     if (hashes === undefined) {
       const page = posix.join("docs", path);
-      group.items.push(item(text.endsWith(".md`") ? titleOf(page) : text.replaceAll("`", ""), page, listed));
+      group.items.push(item(text.replaceAll("`", ""), page, listed));
     } else {
       // The theme expands the subgroup of the current page.
       group = { text: heading, items: [], ...(hashes === "###" && { collapsed: true }) };

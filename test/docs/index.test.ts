@@ -16,13 +16,10 @@ function pagesListedBy(index: string): string[] {
 }
 
 it("every page of the manual is listed in docs/README.md or in the README of a folder that it lists", () => {
-  const listed = new Set(
-    ["README.md", "internals/README.md"].flatMap((index) => [index, ...pagesListedBy(index)]),
-  );
+  const listed = new Set(["README.md", ...pagesListedBy("README.md")]);
   const pages = readdirSync(docsPath(""), { recursive: true, encoding: "utf8" })
     .map((name) => name.replaceAll("\\", "/"))
     .filter((name) => name.endsWith(".md"));
-  expect(readDocs("README.md")).toContain("| `docs/internals/README.md` |");
   expect(pages.length).toBeGreaterThan(50);
   expect(pages.filter((page) => !listed.has(page))).toEqual([]);
 });

@@ -5,6 +5,7 @@ import { expect, it } from "vitest";
 import { deadLinks, linksOf, pagesBelow, proseOf, resolves } from "../support/repository/markdown-links.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+const TEST_PAGES = ["test/README.md", "test/interop/README.md"];
 
 function pages(): string[] {
   const inDocs = pagesBelow(join(ROOT, "docs")).map((name) => `docs/${name}`);
@@ -12,23 +13,28 @@ function pages(): string[] {
 }
 
 it("every link between pages resolves", () => {
-  expect(deadLinks(ROOT, [...pages(), "test/README.md", "test/interop/README.md"])).toEqual([]);
+  expect(deadLinks(ROOT, [...pages(), ...TEST_PAGES])).toEqual([]);
 });
 
 it("every page or section of the internals that a page names by its path exists", () => {
   const targets = pages().flatMap((page) => proseOf(ROOT, page).match(/(?<=`)docs\/internals\/[^`]+/g) ?? []);
-  expect(targets.length).toBeGreaterThan(10);
+  expect(targets.length).toBeGreaterThan(0);
   expect(targets.filter((target) => !resolves(ROOT, target))).toEqual([]);
+});
+
+it("the manual links to the internals instead of naming their paths", () => {
+  // CONTRIBUTING.md names the files that a change must edit.
+  const paths = pages()
+    .filter((page) => page !== "CONTRIBUTING.md")
+    .flatMap((page) => proseOf(ROOT, page).match(/`(docs\/internals\/|ARCHITECTURE|CONTRIBUTING).*?`/g) ?? []);
+  expect(paths).toEqual([]);
 });
 
 it("the pages in the package link only to files that it contains", () => {
   const { files } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { files: string[] };
-  const covers = (entry: string, path: string) => `${path}/`.startsWith(`${entry}/`);
-  const isPacked = (path: string) =>
-    files.some((entry) => covers(entry, path)) && !files.some((entry) => covers(entry, `!${path}`));
-  const manual = pages().filter(isPacked);
+  const isPacked = (path: string) => files.some((entry) => `${path}/`.startsWith(`${entry}/`));
+  const manual = [...pages(), ...TEST_PAGES].filter(isPacked);
   expect(manual.length).toBeGreaterThan(50);
-  expect(manual.filter((page) => covers("docs/internals", page))).toEqual([]);
   const broken = manual.flatMap((page) =>
     linksOf(ROOT, page)
       .filter((target) => !isPacked(target.split("#")[0]!))

@@ -5,7 +5,7 @@ import { inFullTier } from "../support/suites/tiers.ts";
 
 const { oldest, newest } = inject("place").nodes;
 const pages = pagesWithCommands("all");
-// The internals are not in the package, and their commands are contributors' tools.
+// The commands in the internals are contributors' tools.
 const internals = pages.filter((page) => page.startsWith("docs/internals/"));
 const manual = pages.filter((page) => !internals.includes(page));
 

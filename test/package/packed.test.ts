@@ -36,9 +36,8 @@ describe("the package", () => {
     expect((await stat(tarball)).size).toBeLessThan(10_000_000);
   });
 
-  test("has the manual without its internals", async () => {
-    expect(await readdir(packed("docs"))).toEqual(expect.arrayContaining(["guides", "reference"]));
-    expect(await readdir(packed("docs"))).not.toContain("internals");
+  test("has the whole manual", async () => {
+    expect(pagesBelow(packed("docs")).toSorted()).toEqual(pagesBelow(join(ROOT, "docs")).toSorted());
   });
 
   test("has no page with a dead link", () => {
