@@ -12,7 +12,8 @@ const CHART_MS = 130_000;
 export async function run(): Promise<void> {
   await using fixture = await DashboardFixture.start("menagerie");
   const { alice, workers } = await createSampleTree(fixture);
-  await createMany(alice, 200_000);
+  // A child list near `jute.maxbuffer` would put a warning on every page.
+  await createMany(alice, 20_000);
   await alice.deleteAll("/odd");
   using _traffic = startTraffic(workers);
   await sleep(CHART_MS);
