@@ -5,7 +5,8 @@ import { expect, it } from "vitest";
 import { deadLinks, linksOf, pagesBelow, proseOf, resolves } from "../support/repository/markdown-links.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-const TEST_PAGES = ["test/README.md", "test/interop/README.md"];
+const PACKED: string[] = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")).files;
+const TEST_PAGES = PACKED.filter((path) => path.startsWith("test/"));
 
 function pages(): string[] {
   const inDocs = pagesBelow(join(ROOT, "docs")).map((name) => `docs/${name}`);
@@ -26,13 +27,14 @@ it("the manual links to the internals instead of naming their paths", () => {
   // CONTRIBUTING.md names the files that a change must edit.
   const paths = pages()
     .filter((page) => page !== "CONTRIBUTING.md")
-    .flatMap((page) => proseOf(ROOT, page).match(/`(docs\/internals\/|ARCHITECTURE|CONTRIBUTING).*?`/g) ?? []);
+    .flatMap(
+      (page) => proseOf(ROOT, page).match(/`(docs\/internals\/|ARCHITECTURE|CONTRIBUTING).*?`/g) ?? [],
+    );
   expect(paths).toEqual([]);
 });
 
 it("the pages in the package link only to files that it contains", () => {
-  const { files } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { files: string[] };
-  const isPacked = (path: string) => files.some((entry) => `${path}/`.startsWith(`${entry}/`));
+  const isPacked = (path: string) => PACKED.some((entry) => `${path}/`.startsWith(`${entry}/`));
   const manual = [...pages(), ...TEST_PAGES].filter(isPacked);
   expect(manual.length).toBeGreaterThan(50);
   const broken = manual.flatMap((page) =>
