@@ -23,7 +23,7 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     case: "`quorum.auth.enableSasl` alone, without its JAAS section",
     apache: "fails to start",
     menagerie: "a warning",
-    why: "no login is required yet, and 0.1.0 started with this setting",
+    why: "no login is required yet",
     check: quorumLoginMissing,
   },
   {

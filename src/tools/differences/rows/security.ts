@@ -79,7 +79,7 @@ export const SECURITY_ROWS: readonly Difference[] = [
     case: "`fips-mode`",
     apache: "limits protocols, logins and host name checks",
     menagerie: "no effect",
-    why: "Node's `--enable-fips` selects the algorithms; enforcing the option would lock out the DIGEST-MD5 clients that earlier releases admit",
+    why: "Node's `--enable-fips` selects the algorithms; enforcing the option would lock out existing DIGEST-MD5 clients",
     check: fipsMode,
   },
   {
