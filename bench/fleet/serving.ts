@@ -13,6 +13,7 @@ import { TLS_FLEET } from "./reconnecting.ts";
 /** With this timeout the idle side's sessions ping rarely. Under an open-loop load they ping as with one of 10 s. */
 const TIMEOUT_MS = 40_000;
 const [HIGH_RATE, LOW_RATE] = [4000, 1000];
+const LEAD_IN_MS = 4000;
 const FAN_OUT_BYTES = 100_000;
 const PRODUCTION_LOAD = { workers: 48 };
 
@@ -69,10 +70,13 @@ export const SERVING: Workload = {
     const figures = await inTurns(subjects, rounds, async (side) => {
       const fleet = fleets.get(side)!;
       const { cluster } = fleet;
-      const low = await fleet.measure({ rate: LOW_RATE }, seconds * 1000);
+      // The first requests after an idle period, or after the probe's first call, are no steady load.
+      await takeGarbage(cluster.processes);
+      await fleet.during({ rate: HIGH_RATE }, () => wait(LEAD_IN_MS));
       await takeGarbage(cluster.processes);
       const high = await fleet.measure({ rate: HIGH_RATE }, 2 * seconds * 1000);
       const { bytes, minor, full } = await takeGarbage(cluster.processes);
+      const low = await fleet.measure({ rate: LOW_RATE }, seconds * 1000);
       const fanOutMs = await fleet.fanOut(FAN_OUT_BYTES);
       const peakMib = cluster.peakMib / cluster.processes.length;
       return [
