@@ -16,7 +16,9 @@ const ROWS = [
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */
 export function headlineTable(results: readonly StoredResult[]): string {
   const rows = ROWS.flatMap(([label, workload, metricName]) => {
-    const result = results.find(({ suite, name }) => ["headline", "fleet"].includes(suite) && name === workload);
+    const result = results.find(
+      ({ suite, name }) => ["headline", "fleet"].includes(suite) && name === workload,
+    );
     const metric = result?.metrics.find(({ name }) => name === metricName);
     if (metric === undefined) return [];
     const unit = metric.unit === "/s" ? "" : ` ${metric.unit}`;
