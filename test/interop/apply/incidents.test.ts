@@ -9,8 +9,8 @@ const LONG = { timeout: 900_000 };
 const UNIT = "/etc/systemd/system/zookeeper.service";
 
 /** The commands that earlier releases printed. */
-const installFromFolder = (host: string, argument = ""): string =>
-  `scp -rp ensemble/${host} ${host}:zookeeper-setup; ssh ${host} 'sudo -S sh zookeeper-setup/install.sh ${argument} && rm -r zookeeper-setup' <<<s3cr3t`;
+const installFromFolder = (host: string): string =>
+  `scp -rp ensemble/${host} ${host}:zookeeper-setup; ssh ${host} 'sudo -S sh zookeeper-setup/install.sh && rm -r zookeeper-setup' <<<s3cr3t`;
 
 test.each(["3f77f50c", "eede5173"])(
   "the directory of %s is adopted with its hosts' edits",
@@ -107,21 +107,15 @@ test("folders that no command has rewritten create the ensemble only once", LONG
   expect(await site.operator(installFromFolder("zk1"))).toContain("waits for the data");
 });
 
-test("folders create no ensemble while a survivor is off, unless the operator insists", LONG, async () => {
+test("a majority of the folders serves before the last host is installed", LONG, async () => {
   const site = await Site.start(...HOSTS);
   await site.operator(`menagerie init ${HOSTS.join(" ")}; ${installFromFolder("zk3")}`);
-  await Promise.all(["zk1", "zk2"].map((host) => site.operator(installFromFolder(host))));
+  await site.operator(installFromFolder("zk1"));
+  await site.eventually("menagerie create --sequential /first");
+  await site.operator(installFromFolder("zk2"));
   await site.eventually("menagerie status --cluster");
   await site.operator("sed -i /shutdownTimeout/d ensemble/zoo.cfg");
   expect(await site.apply("--dry-run")).toContain("zoo.cfg: - request_throttler.shutdownTimeout=30000");
-  await site.control("off", "zk3");
-  await site.control("destroy", "zk1", "zk2");
-  await site.control("boot", "zk1", "zk2");
-  await site.operator(installFromFolder("zk1"));
-  expect(await site.operator(installFromFolder("zk2"))).toContain("waits for the other hosts");
-  expect((await site.try("menagerie create /second")).code).not.toBe(0);
-  await site.operator(installFromFolder("zk2", "create"));
-  await site.eventually("menagerie create --sequential /second");
 });
 
 test("apply repairs members, and restarts none that the quorum needs", LONG, async () => {

@@ -22,9 +22,7 @@ export function hostScript(
 ): string {
   const { configDir } = pathsOf(plan, host);
   const lists = AUTHORITIES.map((authority) => revocationSetting(configDir, authority));
-  const others = plan.hosts.filter(({ id }) => id !== host.id);
-  const voters = others.filter(({ name }) => !plan.joining.includes(name));
-  const peers = [...new Set([...voters, ...others])];
+  const peers = plan.hosts.filter(({ id }) => id !== host.id);
   const addresses = peers.map(({ name }) => hostAndPort(name, plan.ports.client));
   const adminUrls = peers.map(({ name }) => `https://${hostAndPort(name, plan.ports.admin)}`);
   return `#!/bin/sh
@@ -35,8 +33,7 @@ cd "$(dirname "$0")"
 export LC_ALL=C
 umask 077
 id=${host.id} origin=${origin ?? "leader"} seconds=${Math.ceil(timeoutSeconds)} config=${shellWords(configDir)}
-# The other voters come first.
-other_voters=${voters.length} peers=${shellWords(addresses.join())} admin_urls=${shellWords(adminUrls.join())}
+peers=${shellWords(addresses.join())} admin_urls=${shellWords(adminUrls.join())}
 list_settings() { printf '%s\\n' ${shellWords(...lists)}; }
 ${COMMON}${isLoopback(host.name) ? LOCAL_SYSTEM : SYSTEMD}${CHECK}${INSTALL}${STEPS}`;
 }
@@ -351,31 +348,17 @@ require_no_edits() {
 }
 # A folder cannot know whether it has been installed before. A peer that serves has a zxid, and one that has lost its
 # quorum has synced its log, or has halted.
-ask_peers() {
-  answer=$([ -z "$peers" ] || menagerie status --json --server "$peers" --admin "$admin_urls" \
-    --ca tls/truststore.pem --cert tls/keystore.pem 2>/dev/null) || true
-  looking=$(printf '%s\n' "$answer" | grep -oE '"role": *"[a-z-]+"' | head -n $other_voters | grep -c looking) || true
-  if printf '%s\n' "$answer" | grep -qE '"zxid": *"0x|"cnt_fsynctime": *[1-9]|"safety": *[{]'; then ensemble=exists
-  elif [ $looking = $other_voters ]; then ensemble=absent
-  else ensemble=unknown; fi
-}
-# A voter that does not answer may have the data, so only a minority may vote until all answer. In a first installation,
-# the last host completes the quorum.
-choose_origin() {
-  if [ $origin != empty ] || has_data; then return; fi
-  if [ $1 != create ] && [ -e "$data/version-2/awaiting-leader" ] && [ -s "$data/myid" ]; then origin=leader; return; fi
-  ask_peers
-  case $ensemble in
-    exists) origin=leader ;;
-    unknown) if [ $1 != create ] && [ $((2 * (looking + 1))) -gt $((other_voters + 1)) ]; then origin=leader; fi ;;
-  esac
+ensemble_exists() {
+  if [ -e "$data/version-2/awaiting-leader" ] && [ -s "$data/myid" ]; then return; fi
+  [ -n "$peers" ] && menagerie status --json --server "$peers" --admin "$admin_urls" \
+    --ca tls/truststore.pem --cert tls/keystore.pem 2>/dev/null | grep -qE '"zxid": *"0x|"cnt_fsynctime": *[1-9]|"safety": *[{]'
 }
 finish() {
   restart || { [ ! -f "$state/old/zoo.cfg" ] || revert; fail "Server $id did not start."; }
   commit
 }
 
-ensemble=unasked members=new is_down=false discarded=$(printf '%s\n' "$@" | sed -n 's/^--discard=//p')
+members=new is_down=false discarded=$(printf '%s\n' "$@" | sed -n 's/^--discard=//p')
 if has_data; then members=stored; fi
 case " $* " in *" --new-members "*) members=new ;; esac
 case " $* " in *" --down "*) is_down=true ;; esac
@@ -397,24 +380,15 @@ case $1 in
     # A server that was set up without revocation lists needs one restart.
     if differ zoo.cfg "$config/zoo.cfg"; then touch "$state/restart"; replace zoo.cfg; fi
     finish ;;
-  all | create)
+  all)
     require_no_edits
     check
-    choose_origin $1
+    if [ $origin = empty ] && ! has_data && ensemble_exists; then origin=leader; fi
     install_all
     finish
     service start
-    if [ $origin = leader ] && [ $ensemble = unknown ]; then
-      # Of hosts that are installed at the same time, the last to start sees all others.
-      ask_peers
-      if [ $ensemble = absent ]; then origin=empty; prepare_data; finish; fi
-    fi
-    if [ $origin != leader ] || has_data; then :
-    elif [ $ensemble = unknown ]; then
-      echo "Server $id waits for the other hosts, because one that does not answer may have data. A new ensemble starts when all are installed."
-      echo "To create it without them, run this script with the argument create."
-    else echo "Server $id waits for the data of the ensemble. If there is no ensemble, run menagerie apply."; fi
+    [ $origin != leader ] || has_data || echo "Server $id waits for the data of the ensemble. If there is no ensemble, run menagerie apply."
     echo "Server $id is running. Delete this copy of the folder, which contains its keys." ;;
-  *) fail "Usage: sh $0 [create]" ;;
+  *) fail "Usage: sh $0" ;;
 esac
 `;
