@@ -18,8 +18,8 @@ it("every link between pages resolves", () => {
 });
 
 it("every page or section of the internals that a page names by its path exists", () => {
-  const targets = pages().flatMap((page) => proseOf(ROOT, page).match(/(?<=`)docs\/internals\/[^`]+/g) ?? []);
-  expect(targets.length).toBeGreaterThan(0);
+  const targets = pages().flatMap((page) => proseOf(ROOT, page).match(/(?<=[`(])docs\/internals\/[^`)]+/g) ?? []);
+  expect(targets.length).toBeGreaterThan(10);
   expect(targets.filter((target) => !resolves(ROOT, target))).toEqual([]);
 });
 
