@@ -28,7 +28,7 @@ export interface MemberSearch {
   /** Whether a session may be opened to read the members of a server that reports them in no other way. */
   readonly opensSession?: boolean;
   /** Receives a line for each named server that the first search leaves out. */
-  readonly warn?: (line: string) => void;
+  readonly warn?: ((line: string) => void) | undefined;
 }
 
 /** All members of an ensemble, found from any of them. The servers that the user has named come first. */

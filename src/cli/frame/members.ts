@@ -125,8 +125,10 @@ export async function accessEnsemble(
   search: Pick<MemberSearch, "opensSession" | "warn"> & { readonly logsIn?: boolean } = {},
 ): Promise<{ readonly ensemble: EnsembleMembers; readonly client: ConnectOptions }> {
   const { named, client } = await namedServers(servers, options, variables, search.logsIn);
+  // A shell that loaded admin.env earlier still names removed members, which must disappear from every report.
+  const warn = servers === variables.MENAGERIE_SERVER ? undefined : search.warn;
   return {
-    ensemble: new EnsembleMembers(named, { ...search, client, variables, admin: options.admin }),
+    ensemble: new EnsembleMembers(named, { ...search, warn, client, variables, admin: options.admin }),
     client,
   };
 }

@@ -69,10 +69,9 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
         // The shell still has the earlier connect string.
         expect(
           await site.operator(
-            `menagerie member remove ${lost.slice(2)}; cat ensemble/admin.env; menagerie certs list app --dir ensemble; menagerie status --cluster 2>warnings`,
+            `menagerie member remove ${lost.slice(2)}; cat ensemble/admin.env; menagerie certs list app --dir ensemble; menagerie status --cluster`,
           ),
         ).not.toContain(lost);
-        expect(await site.operator("cat warnings")).toContain(`ignoring ${lost}:2281`);
         await add(1);
       },
       async "renew, and revoke a member's key"() {

@@ -153,11 +153,12 @@ test(
     await run("member remove 1 --force");
     await servers[0]!.close();
     const status = await until("both serve", () => run("status --cluster"), 60_000);
-    const warning = /^Warning: ignoring 127.0.0.1:\d+, .* not a member.*/m;
-    expect(status).toMatch(warning);
-    expect(
-      status.replace(warning, "") + read("admin.env") + (await run(`certs client app --dir ${path("")}`)),
-    ).not.toContain("127.0.0.1");
+    expect(status + read("admin.env") + (await run(`certs client app --dir ${path("")}`))).not.toContain(
+      "127.0.0.1",
+    );
+    const [, port] = /127\.0\.0\.2:(\d+)/.exec(read("admin.env"))!;
+    const named = `127.0.0.1:${port},127.0.0.2:${port}`;
+    expect(await run(`status --server ${named}`)).toMatch(/^Warning: ignoring 127.0.0.1:\d+, .* not a member/m);
     await servers[1]!.close();
     await until("the quorum is lost", () => !servers[2]!.view.isServing(), 60_000);
     const lines = (await run("status --cluster", 1)).split("\n");

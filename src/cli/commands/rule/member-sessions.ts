@@ -25,7 +25,7 @@ export interface MemberSessions {
 
 /** Runs `work` with sessions on all members that can be found from `--server`. @throws CliError, ActionError */
 export async function withMemberSessions(
-  { flags, variables, output }: Invocation<SessionFlags>,
+  { flags, variables }: Invocation<SessionFlags>,
   work: (sessions: MemberSessions) => Promise<number>,
 ): Promise<number> {
   const servers = serverOf(flags, variables);
@@ -39,7 +39,7 @@ export async function withMemberSessions(
   };
   try {
     const named = addressesOf(servers).map((server) => ({ ...server, adminUrl: undefined }));
-    const search = { client: options, variables, admin: "none", opensSession: true, warn: output.err };
+    const search = { client: options, variables, admin: "none", opensSession: true };
     const addresses = (await new EnsembleMembers(named, search).all()).map(({ address }) => address);
     const config = await (await open(addresses.join(","), TIMEOUT_MS)).get(CONFIG_PATH).catch(asMissing);
     const members = membershipIn(new TextDecoder().decode(config?.data ?? undefined));
