@@ -13,6 +13,8 @@ export const UNDRAINED_MS = 500;
 /** The share of the shutdown timeout that a drain may take. The rest is for the transfer and the last replies. */
 export const DRAIN_SHARE = 0.75;
 const PAUSE_MS = 20;
+/** The fractional parts of its multiples are spread evenly, however many there are. */
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 /** A connection whose requests take longer is served again, because its pings are not read while it waits. */
 export const REPLIES_MS_MAX = 500;
 
@@ -34,7 +36,7 @@ export async function drainClients(
   shutdownTimeoutMs: number,
 ): Promise<number> {
   const { ensemble, gateway, machine } = context;
-  const clients = drainedClients(context);
+  const clients = interleaved(drainedClients(context));
   const pacedMs = clients.reduce((sum, client) => sum + intervalOf(client), 0);
   const durationMs = Math.min(pacedMs, shutdownTimeoutMs * DRAIN_SHARE);
   if (durationMs === 0) return 0;
@@ -80,6 +82,17 @@ export function hasPendingRequests({ outstanding, queue, isLimited, held }: Conn
 function drainedClients({ gateway }: DrainContext): ClientConnection[] {
   let sumMs = 0;
   return [...gateway.connections()].filter((client) => (sumMs += intervalOf(client)) > UNDRAINED_MS);
+}
+
+/**
+ * Clients that arrived together came from the same server, so most of them have the same next server in their lists.
+ * In the order of arrival, one member would have to admit them all while the others wait.
+ */
+function interleaved(clients: readonly ClientConnection[]): ClientConnection[] {
+  return clients
+    .map((client, index) => ({ client, rank: (index * GOLDEN_RATIO) % 1 }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ client }) => client);
 }
 
 function intervalOf({ encryption }: ClientConnection): number {

@@ -57,6 +57,16 @@ it("releases clients at a steady pace, and keeps reading from the others", async
   expect(released()).toBe(929);
 });
 
+it("mixes clients that arrived at different times, because their next servers differ", async () => {
+  const { clock, clients, drain } = member(1071);
+  void drain();
+  await clock.advance(700);
+  for (const first of [71, 321, 571, 821]) {
+    const released = clients.slice(first, first + 250).filter(({ isOpen }) => !isOpen);
+    expect(Math.abs(released.length - 25)).toBeLessThanOrEqual(2);
+  }
+});
+
 it.each([
   [4000, 3000, 4929],
   [0, 0, 0],
@@ -71,9 +81,10 @@ it.each([
 
 it("releases a client after its replies, and serves it again if they take long", async () => {
   const { clock, clients, drain } = member(1000);
-  const [quick, slow] = clients.slice(-2).map((client) => Object.assign(client, { outstanding: 1 }));
+  for (const client of clients) client.outstanding = 1;
   void drain();
   await clock.advance(100);
+  const [quick, slow] = clients.filter(({ isLeaving }) => isLeaving);
   expect([quick, slow]).toMatchObject(Array(2).fill({ isOpen: true, isLeaving: true }));
   quick!.outstanding = 0;
   await clock.advance(REPLIES_MS_MAX);
