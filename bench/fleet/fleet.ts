@@ -12,6 +12,7 @@ import { leavesOf } from "../load/populate.ts";
 import type { SubjectName } from "../options.ts";
 import { CACHE } from "../paths.ts";
 import type { Cluster } from "../servers/cluster.ts";
+import type { ClusterShape } from "../servers/cluster-shape.ts";
 
 const PROGRAM = join(CACHE, "fleet");
 /** The flush of a cloud volume. */
@@ -63,10 +64,21 @@ export class Fleet implements AsyncDisposable {
   }
 
   /** Returns this side's fleet of the current fixture, and starts its servers and sessions on first use. */
-  static async of(context: BenchContext, side: SubjectName, settings: FleetSettings): Promise<Fleet> {
+  static async of(
+    context: BenchContext,
+    side: SubjectName,
+    settings: FleetSettings,
+    launcher?: ClusterShape["launcher"],
+  ): Promise<Fleet> {
     buildGoProgram("bench/fleet/generator", PROGRAM);
     const { znodes, hasTls, sessions } = settings;
-    const shape = { servers: 3, znodes, init: hasTls ? "tls" : "plain", hasGarbageProbe: true } as const;
+    const shape = {
+      servers: 3,
+      znodes,
+      init: hasTls ? "tls" : "plain",
+      hasGarbageProbe: true,
+      launcher,
+    } as const;
     const cluster = await context.keep(side, () => context.start(side, shape));
     const fleet = await context.keep(`fleet of ${side}`, async () => new Fleet(cluster, settings));
     await fleet.grow(sessions);

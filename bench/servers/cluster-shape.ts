@@ -9,6 +9,8 @@ export interface ClusterShape {
   /** If set, they have the configuration of `menagerie init` with this kind of client port, and no `settings`. */
   readonly init?: "tls" | "plain";
   readonly settings?: Settings;
+  /** Is called for each start of one of our servers, and returns the arguments to prepend to its command. */
+  readonly launcher?: (() => readonly string[]) | undefined;
   /** Whether our servers measure the stalls of their event loop. */
   readonly hasStallProbe?: boolean;
   /** Whether they measure their allocations and garbage collections. */

@@ -27,7 +27,15 @@ export function sideOf(
   const program = resolve(name === "menagerie" ? REPOSITORY : baseline!, "dist/bin/zk-server.js");
   return {
     kind: "menagerie",
-    command: (file) => [process.execPath, ...profile, ...probe, program, "start-foreground", file],
+    command: (file) => [
+      ...(shape.launcher?.() ?? []),
+      process.execPath,
+      ...profile,
+      ...probe,
+      program,
+      "start-foreground",
+      file,
+    ],
   };
 }
 

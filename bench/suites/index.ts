@@ -1,3 +1,4 @@
+import { MEMORY_LIMIT } from "../fleet/memory-limit.ts";
 import { RECONNECTING_WORKLOADS } from "../fleet/reconnecting.ts";
 import { SERVING } from "../fleet/serving.ts";
 import type { SuiteName } from "../options.ts";
@@ -15,7 +16,7 @@ import { tailWorkloads } from "./tails.ts";
 /** All workloads in table order, keyed by the first command-line argument. */
 export const SUITES = {
   headline: HEADLINE_WORKLOADS,
-  fleet: [...RECONNECTING_WORKLOADS, SERVING],
+  fleet: [...RECONNECTING_WORKLOADS, SERVING, MEMORY_LIMIT],
   standalone: [
     ...steadyLoads(1).map((load) => steadyWorkload(load, 1)),
     ...tailWorkloads(1),

@@ -309,7 +309,9 @@ export class Operator {
   async slowReader(id: number): Promise<void> {
     this.note(`slow reader on ${id}`);
     if (isServing(await this.server(id).mode()))
-      this.#slowReaders.push(await startSlowReader(this.server(id)));
+      this.#slowReaders.push(
+        await startSlowReader({ host: this.server(id).host, port: this.server(id).ports.client }),
+      );
   }
 
   /** Stops the steady writes. Until {@link resumeLoad}, no time counts as an outage. */

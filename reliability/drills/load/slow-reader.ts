@@ -1,7 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, connect as connectSocket, createServer, type Socket } from "node:net";
-import { connect } from "../../../src/client/index.ts";
-import type { DrillServer } from "../site/drill-server.ts";
+import { type ConnectOptions, connect } from "../../../src/client/index.ts";
 
 const REPLY_BYTES = 500_000;
 const REPLIES = 60;
@@ -10,16 +9,22 @@ const REPLIES = 60;
  * Connects a client that requests far more than the socket buffers hold and then stops reading, like a paused JVM.
  * Returns the function that disconnects it.
  */
-export async function startSlowReader(server: DrillServer): Promise<() => void> {
+export async function startSlowReader(
+  { host, port }: { readonly host: string; readonly port: number },
+  tls?: ConnectOptions["tls"],
+): Promise<() => void> {
   const upstreams: Socket[] = [];
   const proxy = createServer((client) => {
-    const upstream = connectSocket(server.ports.client, server.host);
+    const upstream = connectSocket(port, host);
     upstreams.push(upstream);
     for (const socket of [client, upstream]) socket.on("error", () => {});
     client.pipe(upstream).pipe(client);
   });
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
-  const client = await connect(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, {
+  // A certificate is valid only for its server's address.
+  const proxyHost = tls === undefined ? "127.0.0.1" : host;
+  await once(proxy.listen(0, proxyHost), "listening");
+  const client = await connect(`${proxyHost}:${(proxy.address() as AddressInfo).port}`, {
+    ...(tls && { tls }),
     sessionTimeoutMs: 600_000,
     failover: "reconnect",
   });
