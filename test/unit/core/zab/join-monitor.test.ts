@@ -1,8 +1,13 @@
 import { expect, test, vi } from "vitest";
 import { JoinMonitor } from "../../../../src/core/zab/failure-detection/join-monitor.ts";
-import type { StatusMessage } from "../../../../src/core/zab/failure-detection/status-message.ts";
+import {
+  EPOCH_OVERDUE,
+  type StatusMessage,
+} from "../../../../src/core/zab/failure-detection/status-message.ts";
+import { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { Learner } from "../../../../src/core/zab/learner/learner.ts";
 import type { PeerContext } from "../../../../src/core/zab/peer-context.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 
 test.each([
   [3, "acknowledged", 1],
@@ -14,4 +19,30 @@ test.each([
   const learner = Object.setPrototypeOf({ leaderSid: 3, phase }, Learner.prototype);
   for (const role of [learner, null]) monitor.received(from, { kind: "establishing" } as StatusMessage, role);
   expect(renew).toHaveBeenCalledTimes(count);
+});
+
+test("a leader with an overdue epoch withdraws once per epoch, in case the others can elect nobody else", () => {
+  const context = {
+    view: { committed: membershipOf(3), lastSeen: null },
+    hold: { renew() {} },
+    roundTrips: { typicalMs: 0 },
+    detectionTimeMs: 1200,
+    tickMs: 2000,
+    currentEpoch: 1,
+    nowMs: 0,
+  };
+  const leave = vi.fn();
+  const monitor = new JoinMonitor(context as unknown as PeerContext, leave);
+  const leader = Object.setPrototypeOf({ isServing: false, isQuorumConnected: true }, Leader.prototype);
+  const withdrawals = [1, 1, 2].map((epoch) => {
+    leave.mockClear();
+    context.currentEpoch = epoch;
+    monitor.roleBegins(false);
+    context.nowMs = monitor.nextDeadline;
+    monitor.tick(leader);
+    for (const sid of [1, 2])
+      monitor.received(sid, { kind: "lagging", token: EPOCH_OVERDUE } as StatusMessage, leader);
+    return leave.mock.calls.length;
+  });
+  expect(withdrawals).toEqual([1, 0, 1]);
 });
