@@ -1,10 +1,16 @@
 import { setFlagsFromString } from "node:v8";
 import { allowForcedCollections } from "../../server/memory/garbage-collector.ts";
 
+const NODE_MAJOR = Number.parseInt(process.versions.node, 10);
+
 /** A request passes through many small functions, and by default V8 stops inlining after 920 bytes of bytecode. */
 const MORE_INLINING = "--max-inlined-bytecode-size-cumulative=3000";
-/** Code from the mid-tier compiler is good enough for a while, and a new process needs its processors for handshakes. */
-const LATER_OPTIMISATION = "--invocation-count-for-turbofan=30000";
+/**
+ * Ten times V8's default, because a process that admits many clients needs its processors for handshakes and not for
+ * the optimising compiler. Node.js 20 counts executed bytecode instead of calls.
+ */
+const LATER_OPTIMISATION =
+  NODE_MAJOR === 20 ? "--interrupt-budget=675840" : "--invocation-count-for-turbofan=30000";
 /**
  * If two scavenges come in quick succession, all requests in flight survive the second. An older V8 would then allocate
  * requests in the old generation.
@@ -14,7 +20,8 @@ const NO_PRETENURING = "--no-allocation-site-pretenuring";
 /** The V8 flags of every server. They change only heuristics; decision 31 has their gains. */
 export const SERVER_FLAGS: readonly string[] = [
   MORE_INLINING,
-  Number.parseInt(process.versions.node, 10) >= 24 ? LATER_OPTIMISATION : NO_PRETENURING,
+  LATER_OPTIMISATION,
+  ...(NODE_MAJOR < 24 ? [NO_PRETENURING] : []),
 ];
 
 /** Sets the flags of a server and lets it collect garbage, for the rest of this process. */
