@@ -18,6 +18,8 @@ const TURN_OUTPUT_BYTES_FULL = 32 * 1024 * 1024;
  */
 const FORCED_OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
 const FORCED_TURN_BYTES_MAX = 512 * 1024 * 1024;
+/** On a small machine, the limit for one turn is this many buffers, which is a quarter of the memory. */
+const FORCED_TURN_BUFFERS = 16;
 
 /** Below this many requests in flight, one connection's batch of commits is too short to delay the others. */
 const FLOOD_REQUESTS_MIN = 500;
@@ -45,10 +47,12 @@ export class BackPressure {
   #throttled = 0;
   #foreign = 0;
   readonly #bytesMax: number;
+  readonly #forcedBytesMax: number;
 
   /** @param bufferBytesMax lowers {@link REQUEST_BYTES_MAX} on a machine with little memory */
   constructor(limits: LimitOptions, outbox: Outbox, bufferBytesMax = REQUEST_BYTES_MAX) {
     this.#bytesMax = Math.min(bufferBytesMax, REQUEST_BYTES_MAX);
+    this.#forcedBytesMax = Math.min(FORCED_TURN_BUFFERS * bufferBytesMax, FORCED_TURN_BYTES_MAX);
     this.#limits = limits;
     this.#outbox = outbox;
   }
@@ -138,8 +142,8 @@ export class BackPressure {
     const cause = `the reads before a write have ${bytes} bytes of replies`;
     if (bytes > FORCED_OUTPUT_BYTES_MAX) return `${cause} (limit ${FORCED_OUTPUT_BYTES_MAX} bytes)`;
     const sum = this.#outbox.largeBytes;
-    if (sum <= FORCED_TURN_BYTES_MAX) return undefined;
-    return `${cause}, and all clients together have ${sum} (limit ${FORCED_TURN_BYTES_MAX} bytes)`;
+    if (sum <= this.#forcedBytesMax) return undefined;
+    return `${cause}, and all clients together have ${sum} (limit ${this.#forcedBytesMax} bytes)`;
   }
 
   /** Marks the connection's output as full. Its read requests wait until the output has drained. */

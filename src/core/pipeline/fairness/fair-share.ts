@@ -6,6 +6,7 @@ import type { BackPressure } from "../connections/back-pressure.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Outbox } from "../replies/outbox.ts";
 import type { Turn } from "../turn.ts";
+import { WAIT_MAX } from "./allowance.ts";
 import { expectedCost } from "./request-cost.ts";
 import type { Share } from "./share.ts";
 
@@ -51,7 +52,7 @@ export interface FairShareDeps {
  * else has work. Between turns the host reads all sockets, so pings and quorum packets wait for at most one turn.
  *
  * Only `sliced-reads.ts` splits a request. A connection waits exactly as if its output were full: its reads stay in its
- * queue, its socket is not read, and the host reports `outputTaken` after the turn.
+ * queue, its socket is not read until they are overdue, and the host reports `outputTaken` after the turn.
  */
 export class FairShare {
   readonly #deps: FairShareDeps;
@@ -152,8 +153,19 @@ export class FairShare {
     const { pressure, stats } = this.#deps;
     stats.counters.fair_share_waits++;
     this.#waiters++;
-    this.#outbox.postpone(connection, connection.share.servedTurn === this.#turn);
     pressure.outputFull(connection);
+    const keepsReading = this.isOverdue(connection) && !connection.isBacklogFull;
+    this.#outbox.postpone(connection, connection.share.servedTurn === this.#turn, keepsReading);
+  }
+
+  /**
+   * Whether a read has waited so long that the client's pings must be read and answered before it. When thousands of
+   * watchers read a large value, the last ones would otherwise time out, and add their reconnects to the load.
+   */
+  isOverdue(connection: Connection): boolean {
+    const first = connection.isOutputFull ? connection.queue.peek() : undefined;
+    if (first === undefined || first.isPending) return false;
+    return this.#deps.turn.elapsedMs - first.receivedAtMs >= connection.sessionTimeoutMs * WAIT_MAX;
   }
 
   #update(share: Share): void {

@@ -188,8 +188,8 @@ export class Outbox {
   }
 
   /** Pauses a connection as if its output were full, until the host has sent the output of this turn. */
-  postpone(connection: Connection, wasServed = false): void {
-    this.setReading(connection, true);
+  postpone(connection: Connection, wasServed = false, keepsReading = false): void {
+    this.setReading(connection, !keepsReading);
     (wasServed ? this.#full : this.#postponed).push(connection.id);
   }
 
@@ -252,11 +252,17 @@ export class Outbox {
     // The host may also have sent an output that it created itself.
     if (!writer) return;
     borrowed.writer = null;
-    if (this.#keptBytes + writer.capacity > BYTES_KEPT_MAX || this.#writers.length >= WRITERS_KEPT_MAX)
-      return;
+    // Otherwise a pool that is full of unused writers would cause an allocation for every large reply.
+    if (writer.length >= OUTPUT_BYTES_LARGE && writer.capacity <= BYTES_KEPT_MAX)
+      while (!this.#hasRoomFor(writer)) this.#keptBytes -= this.#writers.shift()!.capacity;
+    if (!this.#hasRoomFor(writer)) return;
     this.#keptBytes += writer.capacity;
     writer.reset();
     this.#writers.push(writer);
+  }
+
+  #hasRoomFor({ capacity }: JuteWriter): boolean {
+    return this.#keptBytes + capacity <= BYTES_KEPT_MAX && this.#writers.length < WRITERS_KEPT_MAX;
   }
 
   #outputs(connections: readonly Connection[]): BorrowedOutput[] {

@@ -45,7 +45,11 @@ export class Enqueue implements Stage {
 
   #mayRunNow(request: Request, connection: Connection): boolean {
     const { fairShare, pressure } = this.#context;
-    if (connection.queue.length > 0 && !overtakesMoveRecord(request, connection)) return false;
+    if (connection.queue.length > 0) {
+      if (request.operation.type !== OpCode.ping) return false;
+      if (fairShare.isOverdue(connection)) return true;
+      if (!endsWithMoveRecord(connection)) return false;
+    }
     if (!pressure.admitsRead(connection)) return false;
     if (!fairShare.isSliced(request) || connection.phase !== "open")
       return fairShare.admitsRead(request, connection);
@@ -70,7 +74,7 @@ export class Enqueue implements Stage {
   }
 }
 
-/** On a slow disk, an idle client would time out behind the record of its reconnect, and then cause the next one. */
-function overtakesMoveRecord({ operation }: Request, { queue }: Connection): boolean {
-  return operation.type === OpCode.ping && isMoveRecord(queue.at(queue.length - 1)!);
+/** A ping overtakes the record of a reconnect. On a slow disk, an idle client would otherwise time out behind it. */
+function endsWithMoveRecord({ queue }: Connection): boolean {
+  return isMoveRecord(queue.at(queue.length - 1)!);
 }

@@ -1,6 +1,7 @@
 // Input: requests from `sources/`.
 // Output: requests go to `Throttle`, each connection's in order, except that pings overtake. Those above a limit wait
 // here first, and are marked to fail if waiting cannot help. So are those that `fairness/rule-gate.ts` rejects.
+// Requests behind an overdue read also wait here, because a write would make that read run out of turn.
 
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
@@ -61,8 +62,15 @@ export class Limit implements Stage {
   take(request: Request): void {
     const { database, stats } = this.#context;
     const isIdle = database.rulesVersion === this.#idleVersion && stats.limitRules.length === 0;
-    if (isIdle || this.#passesAtOnce(request)) this.#next.take(request);
+    if (this.#followsOverdueRead(request)) this.#hold(request.keep(), request.connection!);
+    else if (isIdle || this.#passesAtOnce(request)) this.#next.take(request);
     else this.#takeUnderRules(request);
+  }
+
+  #followsOverdueRead(request: Request): boolean {
+    const { connection } = request;
+    if (connection === null || !this.#context.fairShare.isOverdue(connection)) return false;
+    return request.operation.type !== OpCode.ping && !request.isOfServer;
   }
 
   /** Admits the usual request under rules, by what they were found to mean for its connection. */
@@ -111,17 +119,19 @@ export class Limit implements Stage {
   }
 
   #admitOrHold(request: Request, connection: Connection): void {
-    const { turn } = this.#context;
-    const earlier = this.#waiting.get(connection);
-    const isFirst = earlier === undefined || request.operation.type === OpCode.ping;
-    if (isFirst && this.#shortageOf(request, connection, false) === undefined) {
+    const isFirst = !this.#waiting.has(connection) || request.operation.type === OpCode.ping;
+    if (isFirst && this.#shortageOf(request, connection, false) === undefined)
       this.#pass(request, connection);
-      return;
-    }
-    const backlog = earlier ?? new Backlog(this.#memory, turn.elapsedMs);
+    else this.#hold(request, connection);
+  }
+
+  #hold(request: Request, connection: Connection): void {
+    const { turn } = this.#context;
+    const backlog = this.#waiting.get(connection) ?? new Backlog(this.#memory, turn.elapsedMs);
     const isRelease = this.#isRelease(request);
-    if (!isRelease) this.#limits.delayed(request, connection);
+    if (!this.#currentRules().isEmpty && !isRelease) this.#limits.delayed(request, connection);
     backlog.push(request, isRelease);
+    this.#idleVersion = -1;
     this.#waiting.set(connection, backlog);
     connection.isLimited = true;
     while (

@@ -180,3 +180,66 @@ describe("fair scheduling", () => {
     expect(harness.machine.sessions.get(client.sessionId)).toBeDefined();
   });
 });
+
+describe("a read that has waited for a sixth of its session timeout", () => {
+  /** Thirty clients read a large value, and the last one has waited this long. */
+  function fanOut(waitedMs: number) {
+    const started = start();
+    const { harness, send, endTurn } = started;
+    const clients = Array.from({ length: 30 }, () => harness.connect(6000));
+    for (const client of clients) send(client, OpCode.getData, get("/huge"));
+    endTurn();
+    harness.drift(waitedMs);
+    for (let turn = 0; turn < 2; turn++) endTurn();
+    const last = clients.at(-1)!;
+    const ping = () => send(last, OpCode.ping, new Uint8Array(0), 1, Xid.ping);
+    const xids = () => last.frames.map((frame) => frame.readInt32BE(0));
+    const finish = () => {
+      for (let turn = 0; turn < 100; turn++) endTurn();
+      harness.advance(100);
+    };
+    return { ...started, last, ping, xids, finish };
+  }
+
+  it.each([
+    [999, true, [], [1, Xid.ping]],
+    [1000, false, [Xid.ping], [Xid.ping, 1]],
+  ])("lets a ping overtake, and no sooner: %i ms", (waitedMs, isPaused, early, all) => {
+    const { harness, endTurn, last, ping, xids, finish } = fanOut(waitedMs);
+    expect(harness.paused.has(last.id)).toBe(isPaused);
+    ping();
+    endTurn();
+    expect(xids()).toEqual(early);
+    finish();
+    expect(xids()).toEqual(all);
+  });
+
+  it("is not forced out of turn by a later write, and stays ahead of all later requests", () => {
+    const { harness, send, last, ping, xids, finish } = fanOut(1000);
+    send(last, OpCode.setData, set("/huge", 1), 1, 2);
+    send(last, OpCode.getData, get("/huge"), 1, 3);
+    ping();
+    harness.settle();
+    expect(xids()).toEqual([Xid.ping]);
+    finish();
+    expect(xids()).toEqual([Xid.ping, 1, 2, 3]);
+    expect([1, 3].map((at) => last.frames[at]!.length > LARGE_BYTES)).toEqual([true, false]);
+    expect([harness.paused.size, harness.machine.stats.counters.client_limit_delays]).toEqual([0, 0]);
+  });
+
+  it("stays ahead of a request that arrives before its backlog has been resumed", () => {
+    const { send, endTurn, last, xids, finish } = fanOut(1000);
+    send(last, OpCode.getData, get("/"), 1, 2);
+    while (xids().length === 0) endTurn();
+    send(last, OpCode.getData, get("/"), 1, 3);
+    finish();
+    expect(xids()).toEqual([1, 2, 3]);
+  });
+
+  it("pauses its socket again when too much waits behind it", () => {
+    const { harness, send, endTurn, last } = fanOut(1000);
+    send(last, OpCode.setData, set("/large", 1_000_000), 9);
+    for (let turn = 0; turn < 2; turn++) endTurn();
+    expect(harness.paused.has(last.id)).toBe(true);
+  });
+});

@@ -66,3 +66,31 @@ it("rejects large reads before a write once a turn's replies exceed 512 MiB, unt
   outbox.take();
   expect(rejectionAfter(MIB)).toBeUndefined();
 });
+
+it("lowers that limit to a quarter of a small machine's memory", () => {
+  const outbox = new Outbox();
+  const pressure = new BackPressure(serverOptions().limits, outbox, (256 * MIB) / 64);
+  const rejections = [63, 1, 1].map((mib) => {
+    const connection = { output: { length: mib * MIB } } as Connection;
+    outbox.becameFull(connection);
+    return pressure.rejectionOfForcedRead(connection);
+  });
+  expect(rejections).toEqual([undefined, undefined, expect.stringContaining(`limit ${64 * MIB} bytes`)]);
+});
+
+it.each([
+  ["many small", 300, 100],
+  ["smaller", 120, 100_000],
+])("reuses the memory of a large reply, although %s ones have filled the pool", (_, count, bytes) => {
+  const outbox = new Outbox();
+  /** Sends outputs of these sizes in one turn, and returns the memory of the last. */
+  const turn = (sizes: number[]) => {
+    for (const size of sizes)
+      outbox.writer({ output: null, sharedOutput: null } as Connection).writeRaw(new Uint8Array(size));
+    const { output } = outbox.take();
+    for (const each of output) outbox.reuse(each);
+    return output.at(-1)!.bytes.buffer;
+  };
+  const first = turn([...Array(count).fill(bytes), MIB]);
+  expect(turn([MIB]) === first).toBe(true);
+});
