@@ -1,5 +1,13 @@
 // The decisions of `apply`, with servers in this process. test/interop/apply has real hosts and restarts.
-import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../src/config/load.ts";
@@ -114,6 +122,24 @@ test("unsafe settings and a second creation are rejected", LONG, async () => {
   expect(await apply("", 2)).toContain("must hold no secret");
 });
 
+test("a new directory creates no ensemble beside a data disk that has outlived its host", LONG, async () => {
+  const { apply, path, read, run, servers } = await running(HOSTS);
+  await run(`create /kept --server ${/127\.0\.0\.3:\d+/.exec(read("admin.env"))}`);
+  await Promise.all(servers.splice(0).map((server) => server.close()));
+  for (const host of HOSTS) rmSync(path(`${host}/zoo.cfg`));
+  for (const host of HOSTS.slice(0, 2)) rmSync(path(`${host}/version-2`), { recursive: true });
+  expect(JSON.parse(read("state.json")).origin).toBe("empty");
+  const plan = await apply("--dry-run");
+  expect(plan).not.toContain("create the ensemble");
+  expect(plan).toContain("menagerie recover");
+  expect(await apply("--recreate empty", 1)).toContain("There is data on 127.0.0.3");
+
+  // This is all that an interrupted first installation leaves.
+  for (const name of readdirSync(path("127.0.0.3/version-2")))
+    if (name !== "snapshot.0") rmSync(path(`127.0.0.3/version-2/${name}`), { recursive: true });
+  expect((await apply("--dry-run")).match(/create the ensemble/g)).toHaveLength(3);
+});
+
 test("--recreate backup stops before any change if the hosts have different backups", LONG, async () => {
   const root = temporaryDirectory("apply");
   onTestFinished(() => rmSync(root, { recursive: true }));
@@ -158,7 +184,9 @@ test(
     );
     const [, port] = /127\.0\.0\.2:(\d+)/.exec(read("admin.env"))!;
     const named = `127.0.0.1:${port},127.0.0.2:${port}`;
-    expect(await run(`status --server ${named}`)).toMatch(/^Warning: ignoring 127.0.0.1:\d+, .* not a member/m);
+    expect(await run(`status --server ${named}`)).toMatch(
+      /^Warning: ignoring 127.0.0.1:\d+, .* not a member/m,
+    );
     await servers[1]!.close();
     await until("the quorum is lost", () => !servers[2]!.view.isServing(), 60_000);
     const lines = (await run("status --cluster", 1)).split("\n");

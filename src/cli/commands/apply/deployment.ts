@@ -135,6 +135,8 @@ export class Deployment {
   async show(host: PlannedServer): Promise<HostState> {
     const state = parseHostState(host, await this.run(host, "show"));
     this.#surveyed.set(host.name, state);
+    // A data disk can outlive the configuration that lists the members.
+    if (state.hasTxns && this.plan.origin === "empty") this.plan = { ...this.plan, origin: null };
     return state;
   }
 

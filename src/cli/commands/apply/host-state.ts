@@ -11,6 +11,8 @@ export interface HostState extends PlannedServer {
   /** The same for an installation that was interrupted. */
   readonly attempted: HostFiles;
   readonly hasData: boolean;
+  /** Whether the data is more than the empty snapshot of a first start. */
+  readonly hasTxns: boolean;
   readonly isUnfinished: boolean;
   /** The members that the server has stored, which it does once it has had a leader. */
   readonly membership: Membership | undefined;
@@ -39,6 +41,7 @@ export function parseHostState({ id, name }: PlannedServer, lines: readonly stri
     applied: below("applied/"),
     attempted: below("new/"),
     hasData: facts.includes("data"),
+    hasTxns: facts.includes("txns"),
     isUnfinished: facts.includes("unfinished"),
     membership: members && version ? membershipIn(`${members}\nversion=${version}`) : undefined,
   };

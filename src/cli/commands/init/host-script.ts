@@ -64,7 +64,8 @@ live() {
 }
 # Links are followed only with the permissions of the server, which can create them.
 contents() { if [ -L "$1" ]; then as_server cat "$1"; else cat "$1"; fi; }
-has_data() { ls "$data/version-2" "$logs/version-2" 2>/dev/null | grep -qE '^(snapshot|log)[.]'; }
+data_files() { ls "$data/version-2" "$logs/version-2" 2>/dev/null | grep -E '^(snapshot|log)[.]'; }
+has_data() { data_files >/dev/null; }
 `;
 
 /** A server on the operator's machine belongs to the operator. */
@@ -336,6 +337,7 @@ show() {
     has_data || data=$(value_in "$config/zoo.cfg" dataDir)
   fi
   if has_data; then echo "fact: data"; fi
+  if data_files | grep -qvE '^snapshot[.]0([.]|$)'; then echo "fact: txns"; fi
   if [ -e "$state/replaced" ] || [ -e "$state/restart" ]; then echo "fact: unfinished"; fi
 }
 # Without menagerie apply, nothing compares the files with those on the host or watches the ensemble.
