@@ -106,6 +106,8 @@ export class HostShell {
           reject(new RolloutStoppedError(`${host} did not finish within ${this.#timeoutMs / 1000} s.`));
       });
       child.once("close", (code) => {
+        // ssh ends the lines of its own messages with CR LF.
+        err = err.replaceAll("\r\n", "\n");
         if (code === SSH_FAILED) reject(new HostUnreachableError(`${host} cannot be reached: ${err.trim()}`));
         else resolve({ code, out, err: err.trim() });
       });
