@@ -34,9 +34,6 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
       await site.control("destroy", host);
       return host;
     }
-    const connects = async (folder: string): Promise<boolean> =>
-      (await site.try(`menagerie status --ca ${folder}/truststore.pem --cert ${folder}/keystore.pem`))
-        .code === 0;
     async function replaceCas(loss: string): Promise<void> {
       await site.operator(`rm -rf old new; cp -r ensemble/certs/app old; ${loss}`);
       const starts = await site.starts(hosts);
@@ -45,10 +42,10 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
       await site.operator(
         "[ -d ensemble/certs/app ] || menagerie certs client app --dir ensemble; cp -r ensemble/certs/app new",
       );
-      expect([await connects("old"), await connects("new")]).toEqual([true, true]);
+      expect([await site.connects("old"), await site.connects("new")]).toEqual([true, true]);
       await apply(4 * hosts.length, "--retire-cas");
       await site.operator("cp new/truststore.pem old/");
-      expect([await connects("old"), await connects("new")]).toEqual([false, true]);
+      expect([await site.connects("old"), await site.connects("new")]).toEqual([false, true]);
       expect(await site.starts(hosts)).toEqual(starts);
     }
 
@@ -79,17 +76,14 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
         await site.operator(`cp -r ensemble/certs/${host} leaked; menagerie certs renew ${hosts.join(" ")} --dir ensemble
         menagerie certs revoke ${host} --dir ensemble; rm -r ensemble/{certs,quorum-certs}/${host}`);
         await apply(4 * hosts.length);
-        expect(await connects("leaked")).toBe(false);
+        expect(await site.connects("leaked")).toBe(false);
       },
       "replace the CAs": () => replaceCas(seed % 2 === 0 ? "true" : "rm ensemble/*certs/authority/key.pem"),
       "replace the CAs of a lost directory": () =>
         replaceCas(`rm -r ensemble; menagerie init ${hosts.join(" ")} --backup-to ${BACKUPS}`),
       async "lose everything"() {
         await site.operator("menagerie create /last");
-        const asServer = `ssh ${hosts[0]} sudo -S -u zookeeper sh -ec`;
-        await site.eventually(
-          `${asServer} "'cd /tmp; rm -rf copy; menagerie restore ${BACKUPS} --password-file /etc/zookeeper/backup.password --data-dir copy; grep -rq /last copy'" <<<s3cr3t`,
-        );
+        await site.awaitBackup(hosts[0]!, "/last");
         await site.control("destroy", ...hosts);
         await site.control("boot", ...hosts);
         expect(await site.stoppedApply()).toContain("--recreate backup");

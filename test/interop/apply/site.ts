@@ -75,6 +75,22 @@ printf "%s\\n" "$input" | /usr/bin/ssh "$@"`;
     return until(line, async () => `${await this.operator(line)}\n`, DEADLINE_MS, 500);
   }
 
+  /** Whether the servers accept the certificate in a folder of the operator. */
+  async connects(folder: string): Promise<boolean> {
+    return (
+      (await this.try(`menagerie status --ca ${folder}/truststore.pem --cert ${folder}/keystore.pem`))
+        .code === 0
+    );
+  }
+
+  /** Waits until the encrypted backups have a znode. */
+  async awaitBackup(host: string, path: string): Promise<void> {
+    const restore = `menagerie restore ${BACKUPS} --password-file /etc/zookeeper/backup.password --data-dir copy`;
+    await this.eventually(
+      `ssh ${host} sudo -S -u zookeeper sh -ec "'cd /tmp; rm -rf copy; ${restore}; grep -rq ${path} copy'" <<<s3cr3t`,
+    );
+  }
+
   /** How often each host's server has been started. */
   starts(hosts: readonly string[]): Promise<number[]> {
     return Promise.all(hosts.map(async (host) => Number(await this.root(host, "wc -l </var/log/starts"))));

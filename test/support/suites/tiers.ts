@@ -73,7 +73,8 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
   full: [
     "docs/commands/quick-pages", // package/commands
     "scenario/ensemble/faults", // interop/ensemble/faults
-    "interop/apply/incidents", // interop/apply/install, scenario/ensemble/apply
+    "interop/apply/guides", // interop/apply/install, scenario/ensemble/apply
+    "interop/apply/incidents", // the same
     "interop/apply/jobs", // the same
     "interop/backup/point-in-time", // simulation/backup, scenario/backup
     "interop/client-library/apache", // interop/client-library/apache-3.9

@@ -1,0 +1,90 @@
+// The variants of the guides' jobs that jobs.test.ts does not take.
+import { expect, test } from "vitest";
+import { BACKUPS, Site } from "./site.ts";
+
+const HOSTS = ["zk1", "zk2", "zk3"];
+const LONG = { timeout: 900_000 };
+
+test("everything is lost, including the directory and the hosts' names", LONG, async () => {
+  const site = await Site.start(...HOSTS);
+  const settings = ["backup.passwordFile=/etc/zookeeper/backup.password", "backup.interval=5s"];
+  await site.operator(`menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}
+    echo s3cr3t-of-the-backups >ensemble/files/backup.password; printf '%s\\n' ${settings.join(" ")} >>ensemble/zoo.cfg`);
+  await site.interruptApply("", 1);
+  await site.apply();
+  await site.operator("menagerie create /last");
+  await site.awaitBackup("zk1", "/last");
+
+  const successors = ["zk4", "zk5", "zk6"];
+  await site.control("destroy", ...HOSTS);
+  await site.control("boot", ...successors);
+  await site.operator(`mkdir kept; cp -r ensemble/{zoo.cfg,files} kept; rm -r ensemble
+    menagerie init ${successors.join(" ")} --backup-to ${BACKUPS}; cp -r kept/* ensemble`);
+  await site.interruptApply("--recreate backup", 1);
+  await site.apply("--recreate backup");
+  await site.operator("menagerie get /last");
+  await site.expectEnsemble(successors, ...settings);
+
+  // The operator chooses the point in time.
+  await site.control("destroy", ...successors);
+  await site.control("boot", ...successors);
+  await site.operator("echo backup.to=/mnt/shared/next >>ensemble/zoo.cfg");
+  await site.apply("--recreate empty");
+  await site.operator(`ssh zk4 'sudo -S sh -c "cp -r ${BACKUPS} backups && chown -R $USER backups"' <<<s3cr3t
+    scp -r zk4:backups .; menagerie restore ./backups --password-file ensemble/files/backup.password --yes`);
+  await site.eventually("menagerie get /last");
+});
+
+test("a changed host key, a revoked client, a cancelled addition and a disk for the log", LONG, async () => {
+  const site = await Site.start("zk1");
+  await site.operator(`menagerie init zk1 --backup-to ${BACKUPS}; menagerie certs client billing --dir ensemble
+    ssh-keygen -q -t ed25519 -N '' -f other; echo zk1 $(cat other.pub) >.ssh/known_hosts
+    printf '%s\\n' 'GlobalKnownHostsFile /dev/null' 'StrictHostKeyChecking accept-new' >.ssh/config`);
+  const complaint = await site.stoppedApply();
+  expect(complaint).toContain("Host key verification failed");
+  expect(complaint).not.toContain("\\u000d");
+  await site.operator("ssh-keygen -R zk1");
+  await site.apply();
+
+  await site.operator("menagerie create /kept; cp -r ensemble/certs/billing billing");
+  expect(await site.connects("billing")).toBe(true);
+  await site.operator(
+    "menagerie certs renew billing --dir ensemble; menagerie certs revoke billing --dir ensemble",
+  );
+  await site.apply();
+  expect(await site.connects("billing")).toBe(false);
+
+  await site.operator("menagerie init --add zk2; . ensemble/admin.env; menagerie member remove 2");
+  expect(await site.apply()).toContain("1 of 1");
+  expect(await site.starts(["zk1"])).toEqual([1]);
+
+  await site.root(
+    "zk1",
+    `systemctl stop zookeeper; install -d -o zookeeper /srv/logs /srv/logs/version-2
+    mv /var/lib/zookeeper/version-2/log.* /srv/logs/version-2; echo dataLogDir=/srv/logs >>/etc/zookeeper/zoo.cfg`,
+  );
+  await site.apply("--edits keep");
+  await site.operator("menagerie get /kept");
+});
+
+test("certificates are renewed after they have expired", LONG, async () => {
+  const site = await Site.start(...HOSTS);
+  await site.operator(`menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}`);
+  await site.apply();
+  await site.operator("menagerie create /kept");
+  const lastYear =
+    "LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME=-400d FAKETIME_DONT_FAKE_MONOTONIC=1";
+  await site.operator(`${lastYear} menagerie certs renew admin ${HOSTS.join(" ")} --dir ensemble`);
+  for (const host of HOSTS) {
+    await site.operator(
+      `scp ensemble/certs/${host}/keystore.pem ${host}:tls; scp ensemble/quorum-certs/${host}/keystore.pem ${host}:quorum-tls`,
+    );
+    await site.root(host, "for ca in tls quorum-tls; do cat ~ops/$ca >/etc/zookeeper/$ca/keystore.pem; done");
+  }
+  await site.root("zk1", "systemctl restart zookeeper || true");
+  expect((await site.try("menagerie status --cluster")).text).toContain("has expired");
+  await site.operator("menagerie certs renew --dir ensemble");
+  await site.apply();
+  await site.operator("menagerie get /kept");
+  await site.eventually("menagerie status --cluster");
+});
