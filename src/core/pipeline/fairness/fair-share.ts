@@ -154,8 +154,13 @@ export class FairShare {
     stats.counters.fair_share_waits++;
     this.#waiters++;
     pressure.outputFull(connection);
-    const keepsReading = this.isOverdue(connection) && !connection.isBacklogFull;
-    this.#outbox.postpone(connection, connection.share.servedTurn === this.#turn, keepsReading);
+    const wasServed = connection.share.servedTurn === this.#turn;
+    this.#outbox.postpone(connection, wasServed, this.keepsReading(connection));
+  }
+
+  /** Whether the socket of a waiting connection is read. */
+  keepsReading(connection: Connection): boolean {
+    return this.isOverdue(connection) && !connection.isBacklogFull;
   }
 
   /**

@@ -137,11 +137,15 @@ export class Reads implements ReadContext {
 
   /** Runs `request` and writes its reply. The connection must be open. */
   run(request: Request, connection: Connection, operation: ReadOperation): void {
-    const { database, replies } = this.#context;
+    const { database, fairShare, replies } = this.#context;
     this.#request = request;
     this.#connection = connection;
-    this.#xid = operation.type === OpCode.ping ? Xid.ping : request.xid;
-    this.#body = replies.begin(connection, this.#xid, database.lastProcessedZxid);
+    const isPing = operation.type === OpCode.ping;
+    this.#xid = isPing ? Xid.ping : request.xid;
+    // A ping may overtake a setWatches. A client that reconnected with a newer zxid would lose the events in between.
+    const overtakes = isPing && (connection.isLimited || fairShare.isOverdue(connection));
+    const zxid = overtakes ? connection.repliedZxid : database.lastProcessedZxid;
+    this.#body = replies.begin(connection, this.#xid, zxid);
     const { collected } = request;
     if (collected !== null) {
       this.notifyFirst(collected.events);

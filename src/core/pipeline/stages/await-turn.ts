@@ -114,8 +114,13 @@ export class AwaitTurn implements Stage {
   }
 
   #admitsRead(request: Request, connection: Connection): boolean {
-    const { fairShare, pressure } = this.#context;
-    if (!pressure.admitsRead(connection) || !fairShare.admitsRead(request, connection)) return false;
+    const { fairShare, outbox, pressure } = this.#context;
+    if (connection.isOutputFull) return false;
+    if (!pressure.admitsRead(connection)) {
+      if (fairShare.keepsReading(connection)) outbox.setReading(connection, false);
+      return false;
+    }
+    if (!fairShare.admitsRead(request, connection)) return false;
     if (!fairShare.isSliced(request) || (this.slicedReads?.advance(request, connection) ?? true)) return true;
     fairShare.wait(connection);
     return false;

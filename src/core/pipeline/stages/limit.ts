@@ -218,7 +218,11 @@ export class Limit implements Stage {
   /** Forgets a backlog that has ended, and reads from the connection unless its backlog is full. */
   #settle(connection: Connection, backlog: Backlog): void {
     const { outbox, pressure } = this.#context;
-    if (connection.phase === "closed") backlog.drain();
+    if (connection.phase === "closed") {
+      // A client may leave without waiting for the reply, and its locks must not last until the session expires.
+      const close = backlog.drain().find(({ operation }) => operation.type === OpCode.closeSession);
+      if (close !== undefined) this.#next.take(close);
+    }
     if (backlog.first === undefined) {
       this.#waiting.delete(connection);
       connection.isLimited = false;

@@ -242,4 +242,67 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     for (let turn = 0; turn < 2; turn++) endTurn();
     expect(harness.paused.has(last.id)).toBe(true);
   });
+
+  it("is not a write that waits for the disk, which no ping overtakes", () => {
+    const { harness, send } = start();
+    const client = harness.connect(6000);
+    send(client, OpCode.setData, set("/huge", 1));
+    harness.machine.connections.get(client.id)!.isOutputFull = true;
+    harness.drift(1000);
+    send(client, OpCode.ping, new Uint8Array(0), 1, Xid.ping);
+    harness.collect();
+    expect(counts([client])).toEqual([0]);
+  });
+
+  it.each([
+    ["queue", false],
+    ["backlog", true],
+  ])("keeps a ping from reporting new txns while its %s may hold watches to restore", (_, isServed) => {
+    const { harness, send, endTurn, last, ping, xids } = fanOut(1000);
+    if (isServed) send(last, OpCode.getData, get("/"), 1, 2);
+    while (isServed && xids().length === 0) endTurn();
+    const { repliedZxid } = harness.machine.connections.get(last.id)!;
+    harness.connect();
+    ping();
+    harness.collect();
+    expect(xids().at(-1)).toBe(Xid.ping);
+    expect(Number(last.frames.at(-1)!.readBigInt64BE(4))).toBe(repliedZxid);
+  });
+
+  it("does not lose the closeSession of a client that leaves without waiting for the reply", () => {
+    const { harness, send, last, finish } = fanOut(1000);
+    send(last, OpCode.setData, set("/huge", 1), 1, 2);
+    send(last, OpCode.closeSession, new Uint8Array(0), 1, 3);
+    const before = harness.txns().length;
+    harness.drop(last.id);
+    finish();
+    harness.settle();
+    expect(harness.txns().slice(before)).toMatchObject([{ body: { type: OpCode.closeSession } }]);
+    expect(harness.machine.sessions.get(last.sessionId)).toBeUndefined();
+    expect(harness.machine.outstandingRequests).toBe(0);
+  });
+
+  it("is read again if it waits because the turn's replies are too large", () => {
+    const { harness, send, endTurn } = start(0);
+    const clients = Array.from({ length: 120 }, () => harness.connect(6000));
+    send(clients[0]!, OpCode.setData, set("/huge", 1_000_000));
+    harness.settle();
+    for (const client of clients) send(client, OpCode.getData, get("/huge"));
+    const paused = [999, 1, 0].map((ms) => {
+      harness.drift(ms);
+      endTurn();
+      return harness.paused.has(clients.at(-1)!.id);
+    });
+    expect(paused).toEqual([true, true, false]);
+  });
+
+  it("passes its backlog to the next role, in order", () => {
+    const { harness, send, last } = fanOut(1000);
+    send(last, OpCode.setData, set("/huge", 1), 1, 2);
+    send(last, OpCode.getData, get("/huge"), 1, 3);
+    const { inputs, connections } = harness.machine.detachClients();
+    const xidOf = (bytes: Uint8Array) => Buffer.from(bytes).readInt32BE(0);
+    expect(inputs.map((input) => input.kind === "frame" && xidOf(input.bytes))).toEqual([2, 3]);
+    expect(connections.at(-1)).toMatchObject({ isLimited: false, queue: { length: 1 } });
+  });
 });
