@@ -296,6 +296,30 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     expect(paused).toEqual([true, true, false]);
   });
 
+  it("lets no read overtake that has passed the limits, such as one that a new role submits again", () => {
+    const { harness, send, last, xids, finish } = fanOut(0);
+    send(last, OpCode.getData, get("/"), 1, 2);
+    harness.drift(1000);
+    harness.machine.at(harness.now);
+    harness.machine.adopt(harness.machine.detachClients(), harness.now);
+    finish();
+    expect(xids()).toEqual([1, 2]);
+  });
+
+  it("leaves the socket paused while the client does not take its replies", () => {
+    const { harness, send } = start();
+    const client = harness.connect(6000);
+    harness.autoPersist = false;
+    send(client, OpCode.setData, set("/huge", 1_000_000));
+    send(client, OpCode.getData, get("/huge"), 3);
+    harness.collect();
+    harness.drift(1000);
+    harness.machine.connections.get(client.id)!.isOutputFull = true;
+    harness.machine.connections.get(client.id)!.isReadingPaused = true;
+    harness.persist();
+    expect(harness.machine.connections.get(client.id)!.isReadingPaused).toBe(true);
+  });
+
   it("passes its backlog to the next role, in order", () => {
     const { harness, send, last } = fanOut(1000);
     send(last, OpCode.setData, set("/huge", 1), 1, 2);

@@ -94,3 +94,16 @@ it.each([
   const first = turn([...Array(count).fill(bytes), MIB]);
   expect(turn([MIB]) === first).toBe(true);
 });
+
+it.each([
+  ["many small writers", Array(300).fill(100), 256],
+  ["a writer above its size", [100, 13 * MIB], 1],
+])("keeps the first writers in the pool when it is offered %s", (_, sizes: number[], kept) => {
+  const outbox = new Outbox();
+  const borrow = () => outbox.writer({ output: null, sharedOutput: null } as Connection);
+  const writers = sizes.map(borrow);
+  for (const [at, writer] of writers.entries()) writer.writeRaw(new Uint8Array(sizes[at]!));
+  for (const output of outbox.take().output) outbox.reuse(output);
+  const reused = sizes.map(() => writers.indexOf(borrow())).filter((at) => at >= 0);
+  expect(reused.reverse()).toEqual([...Array(kept).keys()]);
+});
