@@ -1,4 +1,4 @@
-import { startSlowReader } from "../../reliability/drills/load/slow-reader.ts";
+import { startSlowReader } from "../../test/support/clients/slow-reader.ts";
 import { processMemory } from "../../test/support/processes/proc.ts";
 import { MemoryCgroup } from "../../test/support/servers/memory-cgroup.ts";
 import { counted } from "../report.ts";

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, ZooKeeperError } from "../../src/client/index.ts";
+import { startSlowReader } from "../../test/support/clients/slow-reader.ts";
 import type { ConfiguredRole } from "../../test/support/ensemble/ensemble-files.ts";
 import { Episodes } from "./episodes.ts";
 import { WriteLedger, writesInFiles } from "./load/ledger.ts";
 import { SessionGroup } from "./load/session-group.ts";
-import { startSlowReader } from "./load/slow-reader.ts";
 import { connectTo, WriteLoad } from "./load/write-load.ts";
 import { BASELINE } from "./products.ts";
 import type { Intervention } from "./results/outcome.ts";
