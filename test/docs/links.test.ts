@@ -18,7 +18,9 @@ it("every link between pages resolves", () => {
 });
 
 it("every page or section of the internals that a page names by its path exists", () => {
-  const targets = pages().flatMap((page) => proseOf(ROOT, page).match(/(?<=[`(])docs\/internals\/[^`)]+/g) ?? []);
+  const targets = pages().flatMap(
+    (page) => proseOf(ROOT, page).match(/(?<=[`(])docs\/internals\/[^`)]+/g) ?? [],
+  );
   expect(targets.length).toBeGreaterThan(10);
   expect(targets.filter((target) => !resolves(ROOT, target))).toEqual([]);
 });
