@@ -5,6 +5,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
  * which a clean clone lacks. The list is only a hint: other files run after these.
  */
 export const LONGEST = [
+  "interop/apply/",
   "interop/clients/kazoo-suite.test.ts",
   "interop/differential/",
   "interop/recipes/",
