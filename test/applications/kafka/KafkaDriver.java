@@ -30,7 +30,9 @@ public final class KafkaDriver {
     Map<String, Object> config = Map.of("bootstrap.servers", brokers);
     admin = Admin.create(config);
     // The defaults are acks=all and idempotence, so a retry does not duplicate a record.
-    producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+    // With several requests in flight, the first batch for a new partition can be rejected for ever (KAFKA-15591).
+    Map<String, Object> ordered = Map.of("bootstrap.servers", brokers, "max.in.flight.requests.per.connection", 1);
+    producer = new KafkaProducer<>(ordered, new StringSerializer(), new StringSerializer());
     consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
   }
 
