@@ -11,6 +11,7 @@
 #   site.sh DIR root HOST LINE     runs a shell on a host
 #   site.sh DIR down               ends all processes, and deletes DIR
 set -eu
+umask 022
 self=$(realpath "$0") dir=$(realpath -m "$1") verb=$2
 shift 2
 inside=/mnt/site/site.sh
@@ -43,7 +44,6 @@ case $verb in
   operator) enter "$dir" setpriv --reuid ops --regid ops --init-groups env -C /home/ops HOME=/home/ops bash --norc ${1:+-c "$1"} ;;
 
   init-site)
-    umask 022
     cd "$dir"
     mkdir -p mnt exchange
     mount -t tmpfs -o mode=755 site mnt
