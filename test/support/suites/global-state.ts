@@ -13,3 +13,9 @@ function globalState(): object {
 
 const before = globalState();
 afterAll(() => expect(globalState(), "the global state that this file leaves behind").toEqual(before));
+
+// Commands such as `backup` set the umask of their process, also when a test runs them in its own.
+const umask = process.umask();
+afterAll(() => {
+  if (process.umask() !== umask) process.umask(umask);
+});
