@@ -12,17 +12,13 @@ const MORE_INLINING = "--max-inlined-bytecode-size-cumulative=3000";
 const LATER_OPTIMISATION =
   NODE_MAJOR === 20 ? "--interrupt-budget=675840" : "--invocation-count-for-turbofan=30000";
 /**
- * If two scavenges come in quick succession, all requests in flight survive the second. An older V8 would then allocate
+ * If two scavenges come in quick succession, all requests in flight survive the second. V8 would then allocate
  * requests in the old generation.
  */
 const NO_PRETENURING = "--no-allocation-site-pretenuring";
 
 /** The V8 flags of every server. They change only heuristics; decision 31 has their gains. */
-export const SERVER_FLAGS: readonly string[] = [
-  MORE_INLINING,
-  LATER_OPTIMISATION,
-  ...(NODE_MAJOR < 24 ? [NO_PRETENURING] : []),
-];
+export const SERVER_FLAGS: readonly string[] = [MORE_INLINING, LATER_OPTIMISATION, NO_PRETENURING];
 
 /** Sets the flags of a server and lets it collect garbage, for the rest of this process. */
 export function tuneV8(): void {

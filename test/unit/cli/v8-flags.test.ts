@@ -7,7 +7,7 @@ it("this version of V8 accepts the server's flags", () => {
   expect(result).toMatchObject({ status: 0, stderr: "" });
 });
 
-it("a server turns pretenuring off before Node.js 24, and keeps V8's default marking", () => {
-  expect(SERVER_FLAGS.includes("--no-allocation-site-pretenuring")).toBe(process.version < "v24");
+it("a server turns pretenuring off, and keeps V8's default marking", () => {
+  expect(SERVER_FLAGS).toContain("--no-allocation-site-pretenuring");
   expect(SERVER_FLAGS.join()).not.toContain("marking");
 });
