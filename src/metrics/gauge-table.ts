@@ -54,6 +54,11 @@ export const SERVER_GAUGES = {
   },
   tree_memory_bytes: { fedBy: "machine", help: "bytes of memory that the tree uses" },
   tree_memory_limit_bytes: { fedBy: "machine", help: "memory limit of the tree in bytes; 0 means no limit" },
+  processor_share: {
+    fedBy: "host",
+    help: "share of one processor that the server gets while it has work, from 0 to 1",
+    isDecimal: true,
+  },
 } as const satisfies Record<string, GaugeRow>;
 
 /** Gauges that only a quorum member has; registered when its role begins. */

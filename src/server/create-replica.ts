@@ -5,12 +5,13 @@ import type { ServerFeed } from "./feed/start-feed.ts";
 import type { HistoryService } from "./history/history-service.ts";
 import type { Lazy } from "./lazy.ts";
 import { reportEvent } from "./logging/machine-log.ts";
+import { ProcessorShare } from "./processor-share.ts";
 import { type IoHandlers, Replica, type ReplicaOptions } from "./replica.ts";
 import { ExitCode } from "./startup/exit-code.ts";
 
 /** Creates the host loop that carries out a machine's decisions with this log and these clients. */
 export function createReplica<In, Out extends Ready>(
-  { ports, metrics, failed, gateway, audit, tickets, feed, history, hold, timeline }: ClientServices,
+  { ports, machine, metrics, failed, gateway, audit, tickets, feed, history, hold, timeline }: ClientServices,
   storageManager: StorageManager,
   options: Pick<ReplicaOptions<In, Out>, "machine" | "late" | "busy"> &
     Pick<IoHandlers<Out>, "performMember">,
@@ -49,6 +50,9 @@ export function createReplica<In, Out extends Ready>(
       timeline.observe(event);
     },
   };
+  const { stats } = machine();
+  const processor =
+    ports.processorMs && new ProcessorShare(ports.processorMs, (share) => (stats.processorShare = share));
   return new Replica({
     ...options,
     clock,
@@ -56,6 +60,9 @@ export function createReplica<In, Out extends Ready>(
     isDeferring: () => ports.admission?.round !== undefined,
     handlers,
     failed: (error) => failed(ExitCode.unexpected, "the server's state machine failed", error),
-    observe: metrics.turn,
+    observe(inputCount, stepMs, performMs, nowMs) {
+      metrics.turn(inputCount, stepMs, performMs, nowMs);
+      processor?.turnEnded(stepMs + performMs, nowMs);
+    },
   });
 }

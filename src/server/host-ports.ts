@@ -21,6 +21,8 @@ export interface HostPorts {
   readonly budget?: MemoryBudget;
   /** What that memory leaves to background work. By default there is no limit. */
   readonly workingMemory?: WorkingMemory;
+  /** The processor time that the process has used. Absent unless {@link clock} is the real one. */
+  readonly processorMs?: (() => number) | undefined;
   /** The open TLS endpoints of a real server. */
   readonly tlsEndpoints?: Set<TlsEndpoint>;
   /** Absent if the data is not on a real disk. */

@@ -24,6 +24,12 @@ export const nodeClock: Clock = {
   now: () => ({ elapsedMs: Math.floor(ELAPSED_ORIGIN_MS + performance.now()), wallMs: wallMs() }),
 };
 
+/** The processor time of all threads of this process. */
+export function nodeProcessorMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
 export const nodeTimer: Timer = {
   after(delayMs, callback) {
     const timeout = setTimeout(callback, Math.min(delayMs, TIMEOUT_MS_MAX));

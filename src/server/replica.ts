@@ -34,8 +34,8 @@ export interface IoHandlers<Out extends Ready = Ready> {
 const BUSY_MS = 100;
 const INPUTS_PER_BUSY_CHECK = 32;
 
-/** Called after each turn with its number of inputs, and the times spent in the machine and on its I/O. */
-export type TurnObserver = (inputCount: number, stepMs: number, performMs: number) => void;
+/** Called after each turn with its number of inputs, the times spent in the machine and on its I/O, and its end. */
+export type TurnObserver = (inputCount: number, stepMs: number, performMs: number, nowMs: number) => void;
 
 export interface ReplicaOptions<In = Input, Out extends Ready = Ready> {
   readonly machine: Machine<In, Out>;
@@ -156,7 +156,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     // A resumed connection may have begun the next turn, but its next read comes later.
     this.#now = undefined;
     const doneMs = this.#clock.now().elapsedMs;
-    this.#options.observe(inputCount, steppedMs - beganMs, doneMs - steppedMs);
+    this.#options.observe(inputCount, steppedMs - beganMs, doneMs - steppedMs, doneMs);
     this.#armTick(doneMs);
   }
 

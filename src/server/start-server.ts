@@ -8,7 +8,7 @@ import { listenForClients } from "../transport/client-listener.ts";
 import { createNodeNetwork } from "../transport/node-network.ts";
 import { optionalDisksOf } from "./disk/optional-disks.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
-import { nodeClock, nodeRng, nodeTimer } from "./node-ports.ts";
+import { nodeClock, nodeProcessorMs, nodeRng, nodeTimer } from "./node-ports.ts";
 import type { RunningServer } from "./running-server.ts";
 import { ServerRun, type ServerSystem } from "./server-run.ts";
 import { warnOfLoopback } from "./startup/loopback-name.ts";
@@ -83,6 +83,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
       disk,
       optionalDisks: optionalDisksOf(disk, admission),
       clock,
+      processorMs: clock === nodeClock ? nodeProcessorMs : undefined,
       timer: admission.pacedTimer,
       rng,
       log,

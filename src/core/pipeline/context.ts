@@ -107,7 +107,7 @@ export class Context {
       stats,
       provided.watches,
     );
-    this.pressure = new BackPressure(server.limits, outbox, database.budget.bufferBytesMax);
+    this.pressure = new BackPressure(server.limits, outbox, stats, database.budget.bufferBytesMax);
     const { tree } = database;
     const { pressure, watchEvents } = this;
     this.fairShare = new FairShare({ slice: server.limits.sliceMicros, tree, outbox, pressure, stats, turn });

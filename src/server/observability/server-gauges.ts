@@ -53,5 +53,6 @@ export function serverGauges(
       const { limitBytes } = machine().memory.read();
       return Number.isFinite(limitBytes) ? limitBytes : 0;
     },
+    processor_share: () => Math.round(stats.processorShare * 100) / 100,
   };
 }

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { CREATOR_ACL, op } from "../../../src/client/index.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { createSampler } from "../../../src/tools/top/sampler.ts";
@@ -131,6 +131,17 @@ test("many clients that flood writes at once cannot fill a turn beyond globalOut
   await Promise.all(clients.flatMap((zk) => Array.from({ length: 100 }, () => zk.set("/", "x"))));
   expect((await clients[0]!.get("/")).stat.version).toBe(2000);
   expect((await command("monitor")).max_sync_processor_queue_size).toBeLessThanOrEqual(100 + clients.length);
+});
+
+test("a server that works without getting processor time reports a low share", async () => {
+  const cpuUsage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
+  onTestFinished(() => cpuUsage.mockRestore());
+  const { client, command } = await startWithAdmin();
+  const zk = await client();
+  const writes = Array.from({ length: 1000 }, () => op.set("/", "x"));
+  let share = 1;
+  for (; share === 1; share = (await command("monitor")).processor_share) await zk.multi(writes);
+  expect(share).toBeLessThan(0.5);
 });
 
 test("a stopping server replies to the writes that a limit has delayed", async () => {

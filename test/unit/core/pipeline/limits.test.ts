@@ -39,6 +39,27 @@ describe("globalOutstandingLimit", () => {
     expect([a.frames.length, b.frames.length]).toEqual([4, 1]);
   });
 
+  it.each([
+    { processorShare: 1, limits: {}, limit: 1000 },
+    { processorShare: 0.5, limits: {}, limit: 1000 },
+    { processorShare: 0.25, limits: {}, limit: 500 },
+    { processorShare: 0.05, limits: {}, limit: 100 },
+    { processorShare: 0.01, limits: {}, limit: 64 },
+    { processorShare: 0.05, limits: { outstandingMax: 10 }, limit: 10 },
+    { processorShare: 0.05, limits: { sliceMicros: 0 }, limit: 1000 },
+  ])("is $limit with $processorShare of a processor and $limits", ({ processorShare, limits, limit }) => {
+    const harness = new CoreHarness({ server: { limits } });
+    const clients = [harness.connect(), harness.connect(), harness.connect()];
+    harness.machine.stats.processorShare = processorShare;
+    harness.autoPersist = false;
+    for (let i = 0; i < limit; i++) clients[i % 3]!.request(OpCode.setData, set("/", "x"));
+    expect([...harness.paused]).toEqual([]);
+    clients[0]!.request(OpCode.setData, set("/", "x"));
+    expect([...harness.paused]).toEqual([clients[0]!.id]);
+    harness.persist();
+    expect([...harness.paused]).toEqual([]);
+  });
+
   it("does not count special xids", () => {
     const harness = new CoreHarness({ server: { limits: { outstandingMax: 0 } } });
     const a = harness.connect();
