@@ -54,6 +54,10 @@ export const SERVER_GAUGES = {
   },
   tree_memory_bytes: { fedBy: "machine", help: "bytes of memory that the tree uses" },
   tree_memory_limit_bytes: { fedBy: "machine", help: "memory limit of the tree in bytes; 0 means no limit" },
+  outstanding_requests_limit: {
+    fedBy: "machine",
+    help: "globalOutstandingLimit, or less while this server or its leader lacks processor time",
+  },
   processor_share: {
     fedBy: "host",
     help: "share of one processor that the server gets while it has work, from 0 to 1",

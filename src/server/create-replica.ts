@@ -50,9 +50,7 @@ export function createReplica<In, Out extends Ready>(
       timeline.observe(event);
     },
   };
-  const { stats } = machine();
-  const processor =
-    ports.processorMs && new ProcessorShare(ports.processorMs, (share) => (stats.processorShare = share));
+  const processor = ports.processorMs && new ProcessorShare(ports.processorMs, machine().stats);
   return new Replica({
     ...options,
     clock,

@@ -1,5 +1,7 @@
+import type { ServerStats } from "../core/pipeline/accounting/server-stats.ts";
+
 /** A share is measured over this much work. Some systems count processor time in steps of 16 ms. */
-const SAMPLE_BUSY_MS = 100;
+const SAMPLE_BUSY_MS = 50;
 /**
  * The share falls at once, but needs this long to double. The short turns under a lowered limit often run without
  * interruption, although the machine is still busy.
@@ -11,33 +13,36 @@ const SHARE_MIN = 1 / 32;
 /** Estimates the share of one processor that this process gets while it has work (docs/internals/fairness.md). */
 export class ProcessorShare {
   readonly #processorMs: () => number;
-  readonly #changed: (share: number) => void;
-  #share = 1;
+  readonly #stats: Pick<ServerStats, "processorShare">;
   #busyMs = 0;
   #sinceMs = Number.NEGATIVE_INFINITY;
+  #turnEndedMs = Number.NEGATIVE_INFINITY;
   #usedMs: number;
 
-  /** @param processorMs returns the processor time that the process has used */
-  constructor(processorMs: () => number, changed: (share: number) => void) {
+  /**
+   * @param processorMs returns the processor time that the process has used
+   * @param stats receives the share
+   */
+  constructor(processorMs: () => number, stats: Pick<ServerStats, "processorShare">) {
     this.#processorMs = processorMs;
-    this.#changed = changed;
+    this.#stats = stats;
     this.#usedMs = processorMs();
   }
 
   /** Records a turn of the host that has lasted `turnMs`. */
   turnEnded(turnMs: number, nowMs: number): void {
-    this.#busyMs += turnMs;
+    // A resumed connection begins the next turn before this one has ended.
+    this.#busyMs += Math.min(turnMs, nowMs - this.#turnEndedMs);
+    this.#turnEndedMs = nowMs;
     const isBusy = this.#busyMs >= SAMPLE_BUSY_MS;
     const elapsedMs = nowMs - this.#sinceMs;
     if (!isBusy && elapsedMs < DOUBLING_MS) return;
     const usedMs = this.#processorMs();
     const measured = isBusy ? (usedMs - this.#usedMs) / this.#busyMs : 1;
-    const share = Math.max(SHARE_MIN, Math.min(measured, this.#share * 2 ** (elapsedMs / DOUBLING_MS), 1));
+    const shareMax = Math.min(this.#stats.processorShare * 2 ** (elapsedMs / DOUBLING_MS), 1);
+    this.#stats.processorShare = Math.max(SHARE_MIN, Math.min(measured, shareMax));
     this.#busyMs = 0;
     this.#sinceMs = nowMs;
     this.#usedMs = usedMs;
-    if (share === this.#share) return;
-    this.#share = share;
-    this.#changed(share);
   }
 }

@@ -1,6 +1,7 @@
 // What clients notice when a leader fails, a member stops or lags, or the machines are merely slow.
 import { createHash } from "node:crypto";
-import { availableParallelism } from "node:os";
+import { readdirSync } from "node:fs";
+import { availableParallelism, setPriority } from "node:os";
 import { type Client, connect, op as operation } from "../../../src/client/index.ts";
 import { spawnChild } from "../../../test/support/processes/spawn-child.ts";
 import type { Drill } from "../drill.ts";
@@ -9,6 +10,8 @@ import type { Operator } from "../operator.ts";
 
 /** The shortest session that the sample timing allows. */
 const SHORTEST_MS = 4000;
+/** Beside a busy loop, a thread with this priority gets about a twentieth of a processor. */
+const STARVED_NICENESS = 12;
 
 /** Opens 30 sessions of 4 to 6 s on these servers, and waits until their clients are idle. */
 async function shortSessions(op: Operator, ...ids: number[]): Promise<SessionGroup[]> {
@@ -84,6 +87,19 @@ async function writeAtRate(
       client.set("/", data).then(done, done);
     }
   }
+}
+
+/** Writes through one server for 20 s, while this many busy loops run for each processor. */
+async function writeBesideBusyLoops(op: Operator, loopsPerProcessor: number, id: number): Promise<void> {
+  const loops = Array.from({ length: loopsPerProcessor * availableParallelism() }, () =>
+    spawnChild(["sh", "-c", "while :; do :; done"]),
+  );
+  const stop = new AbortController();
+  const writer = op.withClient(id, (client) => writeAtRate(op, client, 2000, 100, stop.signal));
+  await op.wait(20_000);
+  for (const loop of loops) loop.kill("SIGKILL");
+  stop.abort();
+  await writer;
 }
 
 async function busyFailovers(op: Operator, rounds: number): Promise<void> {
@@ -167,16 +183,18 @@ export const DRILLS: readonly Drill[] = [
     ...withoutElection(
       "busy-machine-causes-no-election",
       "Twenty busy loops for each processor compete with the servers.",
+      (op) => writeBesideBusyLoops(op, 20, 1),
+    ),
+    isCpuBound: true,
+  },
+  {
+    ...withoutElection(
+      "busy-leader-causes-no-election",
+      "Only the leader is starved: its threads yield to one busy loop for each processor.",
       async (op) => {
-        const loops = Array.from({ length: 20 * availableParallelism() }, () =>
-          spawnChild(["sh", "-c", "while :; do :; done"]),
-        );
-        const stop = new AbortController();
-        const writer = op.withClient(1, (client) => writeAtRate(op, client, 2000, 100, stop.signal));
-        await op.wait(20_000);
-        for (const loop of loops) loop.kill("SIGKILL");
-        stop.abort();
-        await writer;
+        const threads = readdirSync(`/proc/${op.server(await op.leader()).pid}/task`);
+        for (const thread of threads) setPriority(Number(thread), STARVED_NICENESS);
+        await writeBesideBusyLoops(op, 1, (await op.followers())[0]!);
       },
     ),
     isCpuBound: true,

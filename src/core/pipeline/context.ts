@@ -10,6 +10,7 @@ import { ServerStats } from "./accounting/server-stats.ts";
 import { BackPressure } from "./connections/back-pressure.ts";
 import type { Connection } from "./connections/connection.ts";
 import { Connections } from "./connections/connections.ts";
+import { OutstandingLimit } from "./connections/outstanding-limit.ts";
 import { type Confirm, SessionLeases } from "./connections/session-leases.ts";
 import { SessionQueues } from "./connections/session-queues.ts";
 import { ClientLimits } from "./fairness/client-limits.ts";
@@ -54,6 +55,7 @@ export class Context {
   /** Defined only on a member that serves as part of a quorum. */
   readonly leases: SessionLeases | undefined;
   /** Counts the requests in process, and pauses reading from connections when there are too many. */
+  readonly outstandingLimit: OutstandingLimit;
   readonly pressure: BackPressure;
   readonly fairShare: FairShare;
   readonly clientLimits: ClientLimits;
@@ -107,7 +109,13 @@ export class Context {
       stats,
       provided.watches,
     );
-    this.pressure = new BackPressure(server.limits, outbox, stats, database.budget.bufferBytesMax);
+    this.outstandingLimit = new OutstandingLimit(server.limits, stats, turn);
+    this.pressure = new BackPressure(
+      server.limits,
+      outbox,
+      this.outstandingLimit,
+      database.budget.bufferBytesMax,
+    );
     const { tree } = database;
     const { pressure, watchEvents } = this;
     this.fairShare = new FairShare({ slice: server.limits.sliceMicros, tree, outbox, pressure, stats, turn });

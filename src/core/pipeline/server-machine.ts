@@ -267,6 +267,10 @@ export class ServerMachine {
     return this.#context.leases;
   }
 
+  get outstandingLimit(): Context["outstandingLimit"] {
+    return this.#context.outstandingLimit;
+  }
+
   get role(): ServerRole {
     return this.#context.role;
   }

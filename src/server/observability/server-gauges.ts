@@ -53,6 +53,7 @@ export function serverGauges(
       const { limitBytes } = machine().memory.read();
       return Number.isFinite(limitBytes) ? limitBytes : 0;
     },
+    outstanding_requests_limit: () => machine().outstandingLimit.requests,
     processor_share: () => Math.round(stats.processorShare * 100) / 100,
   };
 }

@@ -130,6 +130,7 @@ describe("an ensemble of Apache 3.8, 3.9 and 3.10 under writes", () => {
       "client_limit_delays",
       "container_backlog",
       "memory_shortage",
+      "outstanding_requests_limit",
       "recent_connection_wait_ms",
       "rule_count",
       "rule_damaged_count",

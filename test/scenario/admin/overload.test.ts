@@ -133,15 +133,15 @@ test("many clients that flood writes at once cannot fill a turn beyond globalOut
   expect((await command("monitor")).max_sync_processor_queue_size).toBeLessThanOrEqual(100 + clients.length);
 });
 
-test("a server that works without getting processor time reports a low share", async () => {
+test("a server that works without getting processor time lowers its limit of requests", async () => {
   const cpuUsage = vi.spyOn(process, "cpuUsage").mockReturnValue({ user: 0, system: 0 });
   onTestFinished(() => cpuUsage.mockRestore());
   const { client, command } = await startWithAdmin();
   const zk = await client();
   const writes = Array.from({ length: 1000 }, () => op.set("/", "x"));
-  let share = 1;
-  for (; share === 1; share = (await command("monitor")).processor_share) await zk.multi(writes);
-  expect(share).toBeLessThan(0.5);
+  let metrics = await command("monitor");
+  for (; metrics.processor_share > 0.03; metrics = await command("monitor")) await zk.multi(writes);
+  expect(metrics.outstanding_requests_limit).toBe(64);
 });
 
 test("a stopping server replies to the writes that a limit has delayed", async () => {

@@ -5,7 +5,12 @@ import { remoteServers } from "../../../src/cli/frame/members.ts";
 import { examineServers } from "../../../src/monitor/health/examine-servers.ts";
 import { headlinesOf } from "../../../src/monitor/health/headlines.ts";
 import { unknownSetup } from "../../../src/monitor/health/read-server.ts";
-import { hasDigestMismatch, reportedRoleOf, withDigestRecovery } from "../../../src/monitor/health-rules.ts";
+import {
+  hasDigestMismatch,
+  hasRequestBacklog,
+  reportedRoleOf,
+  withDigestRecovery,
+} from "../../../src/monitor/health-rules.ts";
 import { inferredEvents, sampleBetween } from "../../../src/monitor/observations.ts";
 import { readByCommands } from "../../../src/monitor/read-status.ts";
 import { roleSpans } from "../../../src/monitor/role-spans.ts";
@@ -199,4 +204,15 @@ test("--admin names each server's AdminServer", () => {
   expect(() => urls("a:1,a:2", "81")).toThrow("several servers run on a");
   expect(() => urls("a", "a:8080")).toThrow("ports, URLs");
   expect(() => urls("a/kafka")).toThrow("leave /kafka out");
+});
+
+test.each([
+  [499, undefined, false],
+  [500, undefined, true],
+  [500, 10_000, true],
+  [32, 64, false],
+  [33, 64, true],
+])("%d waiting requests under a limit of %s are a backlog: %s", (requests, limit, isBacklog) => {
+  const numbers = { outstanding_requests: requests, outstanding_requests_limit: limit };
+  expect(hasRequestBacklog({ numbers } as unknown as MemberStatus)).toBe(isBacklog);
 });

@@ -213,14 +213,14 @@ groups:
           summary: "{{ $labels.instance }}: The paths and data of an Apache server are over a third of its largest heap."
           description: The tree needs much more than that in memory. Garbage collection will cause pauses, and then a crash. Raise ZK_SERVER_HEAP on all members, or delete data.
       - alert: MenagerieRequestsPilingUp
-        expr: outstanding_requests > 500
+        expr: outstanding_requests > 500 or outstanding_requests > outstanding_requests_limit / 2
         for: 2m
         labels:
           severity: warning
         annotations:
           condition: requests-queued
           summary: "{{ $value }} requests are waiting on {{ $labels.instance }}"
-          description: Requests arrive faster than the server answers them. Find the busiest clients with menagerie top, and check the disks of the voters.
+          description: Requests arrive faster than the server answers them. Find the busiest clients with menagerie top, and check the disks and the processor_share of the voters.
       - alert: MenagerieSlowDisk
         expr: increase((menagerie_fsync_seconds_count - ignoring (le) menagerie_fsync_seconds_bucket{le="0.5"})[5m:]) > 0
         labels:

@@ -1,8 +1,8 @@
 import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
-import type { ServerStats } from "../accounting/server-stats.ts";
 import { OUTPUT_BYTES_LARGE, type Outbox } from "../replies/outbox.ts";
 import type { LimitOptions } from "../server-options.ts";
 import type { Connection, Request } from "./connection.ts";
+import type { OutstandingLimit } from "./outstanding-limit.ts";
 import { RequestLoad } from "./request-load.ts";
 
 /**
@@ -25,11 +25,6 @@ const FORCED_TURN_BUFFERS = 16;
 /** Below this many requests in flight, one connection's batch of commits is too short to delay the others. */
 const FLOOD_REQUESTS_MIN = 500;
 
-/** Below this share of a processor, `globalOutstandingLimit` shrinks in proportion to the share. */
-const STARVED_SHARE = 1 / 2;
-/** It does not shrink below this many requests, which still share their flushes. */
-const STARVED_REQUESTS_MIN = 64;
-
 /**
  * Counts the requests in flight and pauses connections when there are too many.
  *
@@ -45,7 +40,7 @@ export class BackPressure {
   isContended = false;
   readonly #limits: LimitOptions;
   readonly #outbox: Outbox;
-  readonly #stats: Pick<ServerStats, "processorShare">;
+  readonly #outstandingLimit: Pick<OutstandingLimit, "requests">;
   /** All requests in flight from this server's own clients. */
   readonly #all = new RequestLoad();
   /** The requests in the pipeline whose clients are not reading their replies. */
@@ -60,14 +55,14 @@ export class BackPressure {
   constructor(
     limits: LimitOptions,
     outbox: Outbox,
-    stats: Pick<ServerStats, "processorShare">,
+    outstandingLimit: Pick<OutstandingLimit, "requests">,
     bufferBytesMax = REQUEST_BYTES_MAX,
   ) {
     this.#bytesMax = Math.min(bufferBytesMax, REQUEST_BYTES_MAX);
     this.#forcedBytesMax = Math.min(FORCED_TURN_BUFFERS * bufferBytesMax, FORCED_TURN_BYTES_MAX);
     this.#limits = limits;
     this.#outbox = outbox;
-    this.#stats = stats;
+    this.#outstandingLimit = outstandingLimit;
   }
 
   /** The number of requests from this server's clients that are accepted but not yet completed. */
@@ -203,17 +198,9 @@ export class BackPressure {
   #isTooMuch(connection: Connection): boolean {
     const isFlood = connection.outstanding > Math.max(FLOOD_REQUESTS_MIN, this.#limits.outstandingMax / 2);
     if (isFlood && this.isContended) return true;
-    const isMany = this.#all.count - this.#untaken.count > this.#outstandingMax;
+    const isMany = this.#all.count - this.#untaken.count > this.#outstandingLimit.requests;
     if (isMany && connection.outstanding > 0) return true;
     return this.#all.bytes - this.#untaken.bytes > this.#bytesMax && connection.requestBytes > 0;
-  }
-
-  /** Pings and confirmations of leases wait behind the requests in flight, so those must not take too long. */
-  get #outstandingMax(): number {
-    const { outstandingMax, sliceMicros } = this.#limits;
-    const scale = this.#stats.processorShare / STARVED_SHARE;
-    if (scale >= 1 || sliceMicros === 0) return outstandingMax;
-    return Math.min(outstandingMax, Math.max(STARVED_REQUESTS_MIN, outstandingMax * scale));
   }
 
   #largeBytesOf({ frame }: Request): number {

@@ -236,6 +236,7 @@ export class Learner implements Role {
     if (type === PacketType.LEASE) return;
     const isPing = type === PacketType.PING;
     this.#busyPings = isPing && zxid === ZXID_NONE ? this.#busyPings + 1 : 0;
+    if (this.#busyPings > 0) this.#context.server?.outstandingLimit.leaderIsBusy();
     if (this.#busyPings >= STARVED_PINGS) this.starvedAtMs = nowMs;
     const isEarlierVersion = this.#link.isLeaderOurs && !this.#link.hasStatusMessages;
     if (!isPing || !this.probes.isWaiting || this.#busyPings > 0 || isEarlierVersion)

@@ -60,6 +60,34 @@ describe("globalOutstandingLimit", () => {
     expect([...harness.paused]).toEqual([]);
   });
 
+  it("resumes a paused connection at its next reply after the share has risen", () => {
+    const harness = new CoreHarness();
+    const a = harness.connect();
+    harness.machine.stats.processorShare = 0.01;
+    harness.autoPersist = false;
+    for (let i = 0; i < 70; i++) a.request(OpCode.setData, set("/", "x"));
+    harness.persist(1);
+    expect([...harness.paused]).toEqual([a.id]);
+    harness.machine.stats.processorShare = 1;
+    harness.persist(1);
+    expect([...harness.paused]).toEqual([]);
+  });
+
+  it("is quartered by each report of a busy leader, and doubles in each second", () => {
+    const harness = new CoreHarness();
+    const { outstandingLimit } = harness.machine;
+    const limit = (reports: number, ms: number) => {
+      for (let i = 0; i < reports; i++) outstandingLimit.leaderIsBusy();
+      harness.advance(ms);
+      harness.machine.at(harness.now);
+      return outstandingLimit.requests;
+    };
+    expect([limit(1, 0), limit(0, 1000), limit(1, 0), limit(0, 9000)]).toEqual([250, 500, 125, 1000]);
+    expect([limit(100, 0), limit(0, 2000), limit(0, 3000)]).toEqual([64, 125, 1000]);
+    harness.machine.stats.processorShare = 0.1;
+    expect([limit(1, 0), limit(1, 1000)], "the lower of both limits").toEqual([200, 125]);
+  });
+
   it("does not count special xids", () => {
     const harness = new CoreHarness({ server: { limits: { outstandingMax: 0 } } });
     const a = harness.connect();

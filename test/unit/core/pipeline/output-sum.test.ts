@@ -54,7 +54,7 @@ it("builds about 32 MiB of replies per turn, and serves the deferred clients fir
 
 it("rejects large reads before a write once a turn's replies exceed 512 MiB, until the next turn", () => {
   const outbox = new Outbox();
-  const pressure = new BackPressure(serverOptions().limits, outbox, { processorShare: 1 });
+  const pressure = new BackPressure(serverOptions().limits, outbox, { requests: 1000 });
   const rejectionAfter = (length: number) => {
     const connection = { output: { length } } as Connection;
     outbox.becameFull(connection);
@@ -69,7 +69,7 @@ it("rejects large reads before a write once a turn's replies exceed 512 MiB, unt
 
 it("lowers that limit to a quarter of a small machine's memory", () => {
   const outbox = new Outbox();
-  const pressure = new BackPressure(serverOptions().limits, outbox, { processorShare: 1 }, (256 * MIB) / 64);
+  const pressure = new BackPressure(serverOptions().limits, outbox, { requests: 1000 }, (256 * MIB) / 64);
   const rejections = [63, 1, 1].map((mib) => {
     const connection = { output: { length: mib * MIB } } as Connection;
     outbox.becameFull(connection);

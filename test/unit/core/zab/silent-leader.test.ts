@@ -178,6 +178,19 @@ describe("no member looks for a leader", () => {
     expect(epochs(cluster, 1, 2)).toEqual([2, 2]);
   });
 
+  test("and the followers of a leader in a long turn forward fewer requests for a while", () => {
+    const cluster = servingCluster(3);
+    const limits = () => [1, 2, 3].map((sid) => cluster.peer(sid).server!.outstandingLimit.requests);
+    cluster.advance(2000);
+    expect(limits()).toEqual([1000, 1000, 1000]);
+    cluster.stall(3, 500, () => {
+      for (const send of busyPings(cluster.peer(3).role)) cluster.network.send(cluster.nodes.get(3)!, send);
+    });
+    expect(limits()).toEqual([250, 250, 1000]);
+    cluster.advance(7000);
+    expect(limits()).toEqual([1000, 1000, 1000]);
+  });
+
   test("if the followers lose the leader one after the other", () => {
     const cluster = servingCluster(3);
     const before = searches(cluster);

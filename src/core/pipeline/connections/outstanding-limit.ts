@@ -1,0 +1,46 @@
+import type { ServerStats } from "../accounting/server-stats.ts";
+import type { LimitOptions } from "../server-options.ts";
+import type { Turn } from "../turn.ts";
+
+/** Below this share of a processor, the limit shrinks in proportion to the share. */
+const STARVED_SHARE = 1 / 2;
+/** The limit does not shrink below this many requests, which still share their flushes. */
+const REQUESTS_MIN = 64;
+/** Each report of a busy leader halves the limit this often. The halvings are undone at one per second. */
+const HALVINGS_PER_REPORT = 2;
+const HALVINGS_MAX = 5;
+const DOUBLING_MS = 1000;
+
+/**
+ * `globalOutstandingLimit`, lowered while this server or its leader lacks processor time. Pings and confirmations of
+ * leases wait behind the requests in flight, so those must not take long (docs/internals/fairness.md).
+ */
+export class OutstandingLimit {
+  readonly #limits: LimitOptions;
+  readonly #stats: ServerStats;
+  readonly #turn: Turn;
+  /** When the last halving for a busy leader is undone. */
+  #restoredAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(limits: LimitOptions, stats: ServerStats, turn: Turn) {
+    this.#limits = limits;
+    this.#stats = stats;
+    this.#turn = turn;
+  }
+
+  get requests(): number {
+    const { outstandingMax, sliceMicros } = this.#limits;
+    const ownScale = this.#stats.processorShare / STARVED_SHARE;
+    const leftMs = this.#restoredAtMs - this.#turn.elapsedMs;
+    if ((ownScale >= 1 && leftMs <= 0) || sliceMicros === 0) return outstandingMax;
+    const scale = Math.min(ownScale, 2 ** (-leftMs / DOUBLING_MS));
+    return Math.min(outstandingMax, Math.max(REQUESTS_MIN, Math.floor(outstandingMax * scale)));
+  }
+
+  /** Records that the leader is in a long turn. */
+  leaderIsBusy(): void {
+    const nowMs = this.#turn.elapsedMs;
+    const restoredAtMs = Math.max(this.#restoredAtMs, nowMs) + HALVINGS_PER_REPORT * DOUBLING_MS;
+    this.#restoredAtMs = Math.min(restoredAtMs, nowMs + HALVINGS_MAX * DOUBLING_MS);
+  }
+}
