@@ -54,9 +54,9 @@ export const SERVER_GAUGES = {
   },
   tree_memory_bytes: { fedBy: "machine", help: "bytes of memory that the tree uses" },
   tree_memory_limit_bytes: { fedBy: "machine", help: "memory limit of the tree in bytes; 0 means no limit" },
-  outstanding_requests_limit: {
+  lowered_request_limit: {
     fedBy: "machine",
-    help: "globalOutstandingLimit, or less while this server or its leader lacks processor time",
+    help: "what replaces globalOutstandingLimit while the server is starved or its leader is busy; otherwise 0",
   },
   processor_share: {
     fedBy: "host",

@@ -1,6 +1,6 @@
 // What clients notice when a leader fails, a member stops or lags, or the machines are merely slow.
 import { createHash } from "node:crypto";
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { availableParallelism, setPriority } from "node:os";
 import { type Client, connect, op as operation } from "../../../src/client/index.ts";
 import { spawnChild } from "../../../test/support/processes/spawn-child.ts";
@@ -10,7 +10,7 @@ import type { Operator } from "../operator.ts";
 
 /** The shortest session that the sample timing allows. */
 const SHORTEST_MS = 4000;
-/** Beside a busy loop, a thread with this priority gets about a twentieth of a processor. */
+/** Beside a busy loop, a thread with this priority gets about a sixteenth of a processor. */
 const STARVED_NICENESS = 12;
 
 /** Opens 30 sessions of 4 to 6 s on these servers, and waits until their clients are idle. */
@@ -85,6 +85,18 @@ async function writeAtRate(
       inFlight++;
       const done = (): number => inFlight--;
       client.set("/", data).then(done, done);
+    }
+  }
+}
+
+/** Lowers the priority of all threads of a process. */
+function starve(pid: number): void {
+  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+    try {
+      setPriority(Number(thread), STARVED_NICENESS);
+    } catch (error) {
+      // The thread may have ended since it was listed.
+      if (existsSync(`/proc/${pid}/task/${thread}`)) throw error;
     }
   }
 }
@@ -192,8 +204,7 @@ export const DRILLS: readonly Drill[] = [
       "busy-leader-causes-no-election",
       "Only the leader is starved: its threads yield to one busy loop for each processor.",
       async (op) => {
-        const threads = readdirSync(`/proc/${op.server(await op.leader()).pid}/task`);
-        for (const thread of threads) setPriority(Number(thread), STARVED_NICENESS);
+        starve(op.server(await op.leader()).pid);
         await writeBesideBusyLoops(op, 1, (await op.followers())[0]!);
       },
     ),

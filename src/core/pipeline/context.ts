@@ -54,8 +54,8 @@ export class Context {
   readonly connections: Connections;
   /** Defined only on a member that serves as part of a quorum. */
   readonly leases: SessionLeases | undefined;
-  /** Counts the requests in process, and pauses reading from connections when there are too many. */
   readonly outstandingLimit: OutstandingLimit;
+  /** Counts the requests in process, and pauses reading from connections when there are too many. */
   readonly pressure: BackPressure;
   readonly fairShare: FairShare;
   readonly clientLimits: ClientLimits;

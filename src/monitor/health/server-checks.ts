@@ -141,13 +141,13 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
   {
     id: "requests-queued",
     level: "warning",
-    when: "At least 500 requests, or over half of the server's current limit, are waiting in both readings.",
+    when: "At least 500 requests, or over half of a lowered_request_limit, are waiting in both readings.",
     meaning: "Requests arrive faster than the server answers them.",
     fix: "Find the busiest clients with menagerie top, and check the disks and the processor_share of the voters.",
     alerts: [
       {
         name: "RequestsPilingUp",
-        expr: "outstanding_requests > 500 or outstanding_requests > outstanding_requests_limit / 2",
+        expr: "outstanding_requests > 500 or outstanding_requests > (lowered_request_limit > 0) / 2",
         for: "2m",
         summary: "{{ $value }} requests are waiting on {{ $labels.instance }}",
       },

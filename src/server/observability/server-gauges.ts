@@ -53,7 +53,7 @@ export function serverGauges(
       const { limitBytes } = machine().memory.read();
       return Number.isFinite(limitBytes) ? limitBytes : 0;
     },
-    outstanding_requests_limit: () => machine().outstandingLimit.requests,
+    lowered_request_limit: () => machine().outstandingLimit.lowered,
     processor_share: () => Math.round(stats.processorShare * 100) / 100,
   };
 }

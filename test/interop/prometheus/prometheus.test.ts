@@ -172,6 +172,8 @@ it("alerts fire for the faults of one server", async () => {
   const settings = {
     ...EXPORTER,
     "metricsProvider.httpPort": String(port),
+    // Otherwise the number of requests in progress would depend on the load of the machine.
+    "fairness.sliceMicros": "0",
     maxClientCnxns: "1",
     preAllocSize: "1024",
   };

@@ -141,7 +141,7 @@ test("a server that works without getting processor time lowers its limit of req
   const writes = Array.from({ length: 1000 }, () => op.set("/", "x"));
   let metrics = await command("monitor");
   for (; metrics.processor_share > 0.03; metrics = await command("monitor")) await zk.multi(writes);
-  expect(metrics.outstanding_requests_limit).toBe(64);
+  expect(metrics.lowered_request_limit).toBe(64);
 });
 
 test("a stopping server replies to the writes that a limit has delayed", async () => {

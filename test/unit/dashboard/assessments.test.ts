@@ -208,11 +208,12 @@ test("--admin names each server's AdminServer", () => {
 
 test.each([
   [499, undefined, false],
+  [499, 0, false],
   [500, undefined, true],
   [500, 10_000, true],
   [32, 64, false],
   [33, 64, true],
-])("%d waiting requests under a limit of %s are a backlog: %s", (requests, limit, isBacklog) => {
-  const numbers = { outstanding_requests: requests, outstanding_requests_limit: limit };
+])("%d waiting requests under a lowered limit of %s are a backlog: %s", (requests, limit, isBacklog) => {
+  const numbers = { outstanding_requests: requests, lowered_request_limit: limit };
   expect(hasRequestBacklog({ numbers } as unknown as MemberStatus)).toBe(isBacklog);
 });

@@ -40,7 +40,7 @@ describe("names", () => {
       "tree_memory_limit_bytes",
       "abandoned_handshake",
       "tree_memory_rejected_writes",
-      "outstanding_requests_limit",
+      "lowered_request_limit",
       "processor_share",
       "rule_count",
       "rule_damaged_count",

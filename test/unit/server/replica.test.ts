@@ -93,7 +93,7 @@ describe("Replica", () => {
     time.runNext();
     expect(machine.taken).toBe(1);
     expect(done).toEqual(["send 7"]);
-    expect(turns).toEqual([[3, 0, 0]]);
+    expect(turns).toEqual([[3, 0, 0, 1_000_000]]);
     expect(time.runNext()).toBe(false);
     expect(machine.taken).toBe(1);
   });

@@ -213,7 +213,7 @@ groups:
           summary: "{{ $labels.instance }}: The paths and data of an Apache server are over a third of its largest heap."
           description: The tree needs much more than that in memory. Garbage collection will cause pauses, and then a crash. Raise ZK_SERVER_HEAP on all members, or delete data.
       - alert: MenagerieRequestsPilingUp
-        expr: outstanding_requests > 500 or outstanding_requests > outstanding_requests_limit / 2
+        expr: outstanding_requests > 500 or outstanding_requests > (lowered_request_limit > 0) / 2
         for: 2m
         labels:
           severity: warning

@@ -6,14 +6,14 @@ import type { Turn } from "../turn.ts";
 const STARVED_SHARE = 1 / 2;
 /** The limit does not shrink below this many requests, which still share their flushes. */
 const REQUESTS_MIN = 64;
-/** Each report of a busy leader halves the limit this often. The halvings are undone at one per second. */
+/** Each report of a busy leader halves the limit this many times. One halving is undone in each second. */
 const HALVINGS_PER_REPORT = 2;
 const HALVINGS_MAX = 5;
 const DOUBLING_MS = 1000;
 
 /**
- * `globalOutstandingLimit`, lowered while this server or its leader lacks processor time. Pings and confirmations of
- * leases wait behind the requests in flight, so those must not take long (docs/internals/fairness.md).
+ * `globalOutstandingLimit`, lowered while this server lacks processor time or its leader is busy. Pings and confirmations
+ * of leases wait behind the requests in flight, so those must not take long (docs/internals/fairness.md).
  */
 export class OutstandingLimit {
   readonly #limits: LimitOptions;
@@ -35,6 +35,12 @@ export class OutstandingLimit {
     if ((ownScale >= 1 && leftMs <= 0) || sliceMicros === 0) return outstandingMax;
     const scale = Math.min(ownScale, 2 ** (-leftMs / DOUBLING_MS));
     return Math.min(outstandingMax, Math.max(REQUESTS_MIN, Math.floor(outstandingMax * scale)));
+  }
+
+  /** {@link requests} while that is below the configured limit, and otherwise 0. */
+  get lowered(): number {
+    const { requests } = this;
+    return requests < this.#limits.outstandingMax ? requests : 0;
   }
 
   /** Records that the leader is in a long turn. */

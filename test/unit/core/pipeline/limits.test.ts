@@ -51,6 +51,7 @@ describe("globalOutstandingLimit", () => {
     const harness = new CoreHarness({ server: { limits } });
     const clients = [harness.connect(), harness.connect(), harness.connect()];
     harness.machine.stats.processorShare = processorShare;
+    expect(harness.machine.outstandingLimit.lowered).toBe(limit === 1000 || limit === 10 ? 0 : limit);
     harness.autoPersist = false;
     for (let i = 0; i < limit; i++) clients[i % 3]!.request(OpCode.setData, set("/", "x"));
     expect([...harness.paused]).toEqual([]);
