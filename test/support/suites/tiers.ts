@@ -15,6 +15,14 @@ export function inFullTier<const T>(...cases: T[]): T[] {
   return IS_FULL_TIER ? cases : [];
 }
 
+/** `npm test` selects its tier by vitest's mode. */
+export const IS_QUICK_TIER = process.env.MODE === "quick";
+
+/** Marks slow cases that repeat a quick test with another size, seed or input. */
+export function fromCiTier<const T>(...cases: T[]): T[] {
+  return IS_QUICK_TIER ? [] : cases;
+}
+
 /** The first tier of folders and files of test/. The most specific entry applies, and the default is `ci`. */
 export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
   quick: [
@@ -56,7 +64,9 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "golden/shell-session",
     "scenario/client/connections",
     "scenario/client/testing-examples",
+    "scenario/proxy/tls-moves",
     "unit/backup",
+    "unit/cli/init-certificates",
     "unit/core/memory/memory-guard",
     "unit/core/pipeline/long-paths",
     "unit/core/zab/faults/lost-links",
@@ -65,6 +75,7 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "unit/core/zab/session-leases",
     "unit/doctor",
     "unit/history",
+    "unit/reliability/fuzz",
     "unit/testing",
     "unit/transport/tls/scrypt-key",
     "unit/transport/tls/tls-endpoint",

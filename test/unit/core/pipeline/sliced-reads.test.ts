@@ -11,6 +11,7 @@ import { GetDataRequest, SetDataRequest, SetWatches2 } from "../../../../src/pro
 import { bulkMulti, createOp } from "../../../support/core/bulk-requests.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
+import { IS_QUICK_TIER } from "../../../support/suites/tiers.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 
 const SLICES = 4;
@@ -117,7 +118,7 @@ test("a sliced read yields the replies and events of an uninterrupted read at th
         expect(Buffer.concat(sliced.reader.frames).equals(Buffer.concat(whole.reader.frames))).toBe(true);
       },
     ),
-    { numRuns: 150 },
+    { numRuns: IS_QUICK_TIER ? 50 : 150 },
   );
   expect(overtaken).toBeGreaterThan(0);
 });
