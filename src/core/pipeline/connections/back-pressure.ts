@@ -24,6 +24,8 @@ const FORCED_TURN_BUFFERS = 16;
 
 /** Below this many requests in flight, one connection's batch of commits is too short to delay the others. */
 const FLOOD_REQUESTS_MIN = 500;
+/** A lowered limit applies above this many requests of a connection. Pausing the others would only cost time. */
+const PIPELINE_DEPTH = 8;
 
 /**
  * Counts the requests in flight and pauses connections when there are too many.
@@ -198,7 +200,9 @@ export class BackPressure {
   #isTooMuch(connection: Connection): boolean {
     const isFlood = connection.outstanding > Math.max(FLOOD_REQUESTS_MIN, this.#limits.outstandingMax / 2);
     if (isFlood && this.isContended) return true;
-    const isMany = this.#all.count - this.#untaken.count > this.#outstandingLimit.requests;
+    const isPipelining = connection.outstanding > PIPELINE_DEPTH;
+    const limit = isPipelining ? this.#outstandingLimit.requests : this.#limits.outstandingMax;
+    const isMany = this.#all.count - this.#untaken.count > limit;
     if (isMany && connection.outstanding > 0) return true;
     return this.#all.bytes - this.#untaken.bytes > this.#bytesMax && connection.requestBytes > 0;
   }

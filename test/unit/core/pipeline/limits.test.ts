@@ -61,6 +61,17 @@ describe("globalOutstandingLimit", () => {
     expect([...harness.paused]).toEqual([]);
   });
 
+  it("pauses no connection with a shallow pipeline while it is lowered", () => {
+    const harness = new CoreHarness();
+    const clients = Array.from({ length: 20 }, () => harness.connect());
+    harness.machine.stats.processorShare = 0.01;
+    harness.autoPersist = false;
+    for (const client of clients) for (let i = 0; i < 8; i++) client.request(OpCode.setData, set("/", "x"));
+    expect([...harness.paused]).toEqual([]);
+    clients[0]!.request(OpCode.setData, set("/", "x"));
+    expect([...harness.paused]).toEqual([clients[0]!.id]);
+  });
+
   it("resumes a paused connection at its next reply after the share has risen", () => {
     const harness = new CoreHarness();
     const a = harness.connect();
