@@ -50,7 +50,7 @@ export function createReplica<In, Out extends Ready>(
       timeline.observe(event);
     },
   };
-  const processor = ports.processorMs && new ProcessorShare(ports.processorMs, machine().stats);
+  const processor = ports.processorMs && new ProcessorShare(ports.processorMs, machine().stats.processor);
   return new Replica({
     ...options,
     clock,

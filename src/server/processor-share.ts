@@ -13,7 +13,7 @@ const SHARE_MIN = 1 / 32;
 /** Estimates the share of one processor that this process gets while it has work (docs/internals/fairness.md). */
 export class ProcessorShare {
   readonly #processorMs: () => number;
-  readonly #stats: Pick<ServerStats, "processorShare">;
+  readonly #result: ServerStats["processor"];
   #busyMs = 0;
   #sinceMs = Number.NEGATIVE_INFINITY;
   #turnEndedMs = Number.NEGATIVE_INFINITY;
@@ -21,11 +21,11 @@ export class ProcessorShare {
 
   /**
    * @param processorMs returns the processor time that the process has used
-   * @param stats receives the share
+   * @param result receives the share
    */
-  constructor(processorMs: () => number, stats: Pick<ServerStats, "processorShare">) {
+  constructor(processorMs: () => number, result: ServerStats["processor"]) {
     this.#processorMs = processorMs;
-    this.#stats = stats;
+    this.#result = result;
     this.#usedMs = processorMs();
   }
 
@@ -39,8 +39,8 @@ export class ProcessorShare {
     if (!isBusy && elapsedMs < DOUBLING_MS) return;
     const usedMs = this.#processorMs();
     const measured = isBusy ? (usedMs - this.#usedMs) / this.#busyMs : 1;
-    const shareMax = Math.min(this.#stats.processorShare * 2 ** (elapsedMs / DOUBLING_MS), 1);
-    this.#stats.processorShare = Math.max(SHARE_MIN, Math.min(measured, shareMax));
+    const shareMax = Math.min(this.#result.share * 2 ** (elapsedMs / DOUBLING_MS), 1);
+    this.#result.share = Math.max(SHARE_MIN, Math.min(measured, shareMax));
     this.#busyMs = 0;
     this.#sinceMs = nowMs;
     this.#usedMs = usedMs;

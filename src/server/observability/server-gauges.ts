@@ -54,6 +54,6 @@ export function serverGauges(
       return Number.isFinite(limitBytes) ? limitBytes : 0;
     },
     lowered_request_limit: () => machine().outstandingLimit.lowered,
-    processor_share: () => Math.round(stats.processorShare * 100) / 100,
+    processor_share: () => Math.round(stats.processor.share * 100) / 100,
   };
 }

@@ -3,14 +3,14 @@ import { nodeProcessorMs } from "../../../src/server/node-ports.ts";
 import { ProcessorShare } from "../../../src/server/processor-share.ts";
 
 /** Returns a function that runs one turn after an idle time, and returns the share. */
-function meter(stats = { processorShare: 1 }) {
+function meter(result = { share: 1 }) {
   let [nowMs, usedMs] = [5000, 700];
-  const processor = new ProcessorShare(() => usedMs, stats);
+  const processor = new ProcessorShare(() => usedMs, result);
   const turn = ({ turnMs = 0, processorMs = 0, idleMs = 0 }) => {
     nowMs += idleMs + turnMs;
     usedMs += processorMs;
     processor.turnEnded(turnMs, nowMs);
-    return stats.processorShare;
+    return result.share;
   };
   turn({});
   return turn;
@@ -47,7 +47,7 @@ it.each([
 });
 
 it("replaces the share that was measured before a restore", () => {
-  expect(meter({ processorShare: 0.05 })({})).toBe(1);
+  expect(meter({ share: 0.05 })({})).toBe(1);
 });
 
 it("uses the process's user and system time, in milliseconds", () => {

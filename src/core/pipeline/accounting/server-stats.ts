@@ -18,8 +18,11 @@ export class ServerStats {
   observer: RequestObserver | undefined;
   /** Set by the host, like {@link observer}. */
   usage: UsageObserver | undefined;
-  /** The share of one processor that the server gets while it has work, from 0 to 1. The host measures it. */
-  processorShare = 1;
+  /**
+   * The share of one processor that the server gets while it has work, from 0 to 1. The host measures it. As a field
+   * of this class, its first fraction would make V8 discard the optimised code of the whole request path.
+   */
+  readonly processor: { share: number } = { share: 1 };
   /** The rules of `clientLimits`. The host may replace them between steps. */
   limitRules: readonly Rule[] = [];
   /** The rules that the log has last been told about. */

@@ -30,7 +30,7 @@ export class OutstandingLimit {
 
   get requests(): number {
     const { outstandingMax, sliceMicros } = this.#limits;
-    const ownScale = this.#stats.processorShare / STARVED_SHARE;
+    const ownScale = this.#stats.processor.share / STARVED_SHARE;
     const leftMs = this.#restoredAtMs - this.#turn.elapsedMs;
     if ((ownScale >= 1 && leftMs <= 0) || sliceMicros === 0) return outstandingMax;
     const scale = Math.min(ownScale, 2 ** (-leftMs / DOUBLING_MS));

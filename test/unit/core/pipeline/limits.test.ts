@@ -50,7 +50,7 @@ describe("globalOutstandingLimit", () => {
   ])("is $limit with $processorShare of a processor and $limits", ({ processorShare, limits, limit }) => {
     const harness = new CoreHarness({ server: { limits } });
     const clients = [harness.connect(), harness.connect(), harness.connect()];
-    harness.machine.stats.processorShare = processorShare;
+    harness.machine.stats.processor.share = processorShare;
     expect(harness.machine.outstandingLimit.lowered).toBe(limit === 1000 || limit === 10 ? 0 : limit);
     harness.autoPersist = false;
     for (let i = 0; i < limit; i++) clients[i % 3]!.request(OpCode.setData, set("/", "x"));
@@ -64,7 +64,7 @@ describe("globalOutstandingLimit", () => {
   it("pauses no connection with a shallow pipeline while it is lowered", () => {
     const harness = new CoreHarness();
     const clients = Array.from({ length: 20 }, () => harness.connect());
-    harness.machine.stats.processorShare = 0.01;
+    harness.machine.stats.processor.share = 0.01;
     harness.autoPersist = false;
     for (const client of clients) for (let i = 0; i < 8; i++) client.request(OpCode.setData, set("/", "x"));
     expect([...harness.paused]).toEqual([]);
@@ -75,12 +75,12 @@ describe("globalOutstandingLimit", () => {
   it("resumes a paused connection at its next reply after the share has risen", () => {
     const harness = new CoreHarness();
     const a = harness.connect();
-    harness.machine.stats.processorShare = 0.01;
+    harness.machine.stats.processor.share = 0.01;
     harness.autoPersist = false;
     for (let i = 0; i < 70; i++) a.request(OpCode.setData, set("/", "x"));
     harness.persist(1);
     expect([...harness.paused]).toEqual([a.id]);
-    harness.machine.stats.processorShare = 1;
+    harness.machine.stats.processor.share = 1;
     harness.persist(1);
     expect([...harness.paused]).toEqual([]);
   });
@@ -96,7 +96,7 @@ describe("globalOutstandingLimit", () => {
     };
     expect([limit(1, 0), limit(0, 1000), limit(1, 0), limit(0, 9000)]).toEqual([250, 500, 125, 1000]);
     expect([limit(100, 0), limit(0, 2000), limit(0, 3000)]).toEqual([64, 125, 1000]);
-    harness.machine.stats.processorShare = 0.1;
+    harness.machine.stats.processor.share = 0.1;
     expect([limit(1, 0), limit(1, 1000)], "the lower of both limits").toEqual([200, 125]);
   });
 
