@@ -225,13 +225,19 @@ export class TestEnsemble implements AsyncDisposable {
     // The steps take real time, so hold back client frames. Otherwise a client could keep its session alive with a
     // ping, or open a new session after the expiry and lose that one too.
     for (const member of members) member.hearClients(false);
+    // On a busy machine, real time would make a step longer than half a tick.
+    this.#time.followRealTime(false);
     try {
+      // Overdue timers must not be late by another step.
+      this.#time.advance(0);
+      await this.#settle();
       for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
         this.#life.check("advanceClock");
         this.#time.advance(Math.min(stepMs, leftMs));
         await this.#settle();
       }
     } finally {
+      this.#time.followRealTime(true);
       for (const member of members) member.hearClients(true);
     }
   }

@@ -31,6 +31,7 @@ export class TestTime implements Clock, Timer {
   /** The latest elapsed time that was reported. The clock never goes back before it. */
   #reportedMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
+  #followsRealTime = true;
 
   /** @param lateMs the timer delay that counts as a stall. Lower it if servers time out after a few milliseconds. */
   constructor(base: Clock, lateMs = LATE_MS) {
@@ -50,8 +51,8 @@ export class TestTime implements Clock, Timer {
   now(): Instant {
     const { elapsedMs, wallMs } = this.#base.now();
     if (!this.#isStopped) {
-      const lostMs =
-        elapsedMs + this.#offsetMs - Math.max(this.#reportedMs, this.#nextDueMs() + this.#lateMs);
+      const latestMs = this.#followsRealTime ? this.#nextDueMs() + this.#lateMs : this.#reportedMs;
+      const lostMs = elapsedMs + this.#offsetMs - Math.max(this.#reportedMs, latestMs);
       if (lostMs > 0) this.#offsetMs -= lostMs;
     }
     this.#reportedMs = elapsedMs + this.#offsetMs;
@@ -83,6 +84,12 @@ export class TestTime implements Clock, Timer {
     this.#offsetMs += ms;
     this.#reportedMs += ms;
     this.#fireDueTimers();
+  }
+
+  /** While real time is not followed, only {@link advance} moves the clock. */
+  followRealTime(isFollowed: boolean): void {
+    this.now();
+    this.#followsRealTime = isFollowed;
   }
 
   /** Advances the clock to the next timer if that is due by `elapsedMs`. Returns whether it was. */

@@ -1,6 +1,8 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { connect } from "../../../src/client/index.ts";
+import { nodeClock } from "../../../src/server/node-ports.ts";
 import { startTestEnsemble, type TestEnsembleOptions } from "../../../src/testing/index.ts";
+import { TestTime } from "../../../src/testing/test-time.ts";
 
 describe.each<TestEnsembleOptions>([{ storage: "memory" }, { storage: "disk" }])(
   "a test ensemble: $storage",
@@ -114,6 +116,31 @@ describe("a test ensemble", () => {
       expect(lost).toEqual([]);
     },
   );
+
+  it("a stall of the process while the clock is advanced causes no election and delays no expiry", async () => {
+    await using zk = await startTestEnsemble({ settings: { tickTime: "100", syncLimit: "1" } });
+    const client = await zk.connect({ sessionTimeoutMs: 2_000 });
+    await client.create("/mine", { mode: "ephemeral" });
+    const observer = await zk.connect({ sessionTimeoutMs: 60_000 });
+    const [{ now }, { advance }] = [nodeClock, TestTime.prototype];
+    let steps = 0;
+    const spies = [
+      vi.spyOn(nodeClock, "now").mockImplementation(() => {
+        const { elapsedMs, wallMs } = now();
+        return { elapsedMs: elapsedMs + (steps >= 30 ? 70 : 0), wallMs };
+      }),
+      vi.spyOn(TestTime.prototype, "advance").mockImplementation(function (this: TestTime, ms) {
+        advance.call(this, ms);
+        steps++;
+      }),
+    ];
+    onTestFinished(() => {
+      for (const spy of spies) spy.mockRestore();
+    });
+    await zk.advanceClock(2_200);
+    expect(steps).toBeGreaterThan(30);
+    expect((await observer.children("/")).children).not.toContain("mine");
+  });
 
   it("no client input is processed while the clock is advanced, however long that takes", async () => {
     await using zk = await startTestEnsemble({ size: 1 });
