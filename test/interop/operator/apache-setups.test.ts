@@ -6,12 +6,14 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { connect, parseAcl } from "../../../src/client/index.ts";
 import { freePort } from "../../support/free-port.ts";
 import { type Built, build, buildCa, EXPIRED } from "../../support/security/certificate-builder.ts";
+import { accepts } from "../../support/servers/main-class.ts";
 import {
   type ServerKind,
   type ServerProcess,
   startServerProcess,
 } from "../../support/servers/server-process.ts";
 import { inFullTier } from "../../support/suites/tiers.ts";
+import { until } from "../../support/until.ts";
 
 const PASSWORD = "pw-of-the-setups";
 const USERS = ["app", "alice/host1@OTHER.COM", "bob/host1@OTHERxCOM"];
@@ -115,6 +117,8 @@ describe.each<ServerKind>(["menagerie", ...inFullTier("apache-3.9")])(
             "zookeeper.letAnySaslUserDoX": "anyone",
           },
         });
+        // Apache opens the secure port after it has begun to serve on the other.
+        await until("the secure port is open", () => accepts(securePort), 30_000);
       });
       afterAll(() => server?.dispose());
 

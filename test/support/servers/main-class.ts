@@ -40,7 +40,7 @@ export async function startMainClass(
   return server;
 }
 
-function accepts(port: number): Promise<boolean> {
+export function accepts(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createConnection({ port, host: "127.0.0.1" });
     const done = (isAccepted: boolean): void => {
