@@ -102,11 +102,13 @@ export class TestTime implements Clock, Timer {
 
   /**
    * Advances the clock by a millisecond if a timer is due sooner than that. The clock counts whole milliseconds, but
-   * servers also wait for fractions of one, for example between two deletions of TTL znodes.
+   * servers also wait for fractions of one, for example between two deletions of TTL znodes. Timers that are due already
+   * fire now, because the system's timer needs a millisecond, in which hundreds of turns can pass.
    */
   completeMillisecond(): void {
     const leftMs = this.#nextDueMs() - this.now().elapsedMs;
     if (leftMs > 0 && leftMs < CLOCK_MS) this.advance(CLOCK_MS);
+    else if (leftMs <= 0 && this.#soonCount === 0) this.#fireDueTimers();
   }
 
   /** Holds back all callbacks until {@link go}. */

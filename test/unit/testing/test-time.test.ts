@@ -16,6 +16,17 @@ describe("the clock of a test server", () => {
     expect(time.now()).toEqual({ elapsedMs: 1250, wallMs: 5250 });
   });
 
+  it("fires a due timer without waiting for the system, unless a callback is pending", () => {
+    const time = standing();
+    const calls: string[] = [];
+    time.after(0, () => calls.push("due"));
+    time.completeMillisecond();
+    time.after(0, () => calls.push("too early"));
+    time.soon(() => {});
+    time.completeMillisecond();
+    expect(calls).toEqual(["due"]);
+  });
+
   it("runs due callbacks once each, in the order in which they were due", () => {
     const time = standing();
     const calls: string[] = [];
