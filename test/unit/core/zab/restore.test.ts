@@ -8,7 +8,6 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { EPOCH_MAX, epochOf, makeZxid } from "../../../../src/protocol/zxid.ts";
 import { SnapshotDecoder } from "../../../../src/storage/snapshot/snapshot-decoder.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 import { servingCluster, startServing, untilServing, write } from "../../../support/zab/cluster-fixtures.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
 import { int, learnerInfo } from "../../../support/zab/foreign-messages.ts";
@@ -106,7 +105,7 @@ describe("a restore on the leader", () => {
 
   test("is atomic, and final once served, whichever step crashes", () => {
     const outcomes = new Set<string>();
-    for (const crashesAll of [...fromCiTier(false), true]) {
+    for (const crashesAll of [false, true]) {
       for (let at = 1, isDone = false; !isDone; at++) {
         const cluster = withOldData();
         const down = () => [1, 2, 3].filter((sid) => cluster.nodes.get(sid)!.peer === undefined);
