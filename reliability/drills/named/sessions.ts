@@ -10,8 +10,8 @@ import type { Operator } from "../operator.ts";
 
 /** The shortest session that the sample timing allows. */
 const SHORTEST_MS = 4000;
-/** Beside a busy loop, a thread with this priority gets about a sixteenth of a processor. */
-const STARVED_NICENESS = 12;
+/** Beside a busy loop, a thread with this priority gets about 4 % of a processor. */
+const STARVED_NICENESS = 14;
 
 /** Opens 30 sessions of 4 to 6 s on these servers, and waits until their clients are idle. */
 async function shortSessions(op: Operator, ...ids: number[]): Promise<SessionGroup[]> {
