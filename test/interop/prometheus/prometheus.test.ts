@@ -319,6 +319,7 @@ it("alerts fire for edited metrics of a real server", async () => {
       CertificateExpired: { certificate_expiry_time: 1 },
       RevocationListExpired: { revocation_list_expiry_time: 1 },
       ClientsLimited: { client_limit_delays: 1 },
+      RequestsPilingUp: { outstanding_requests: 33, lowered_request_limit: 64 },
     },
   ];
   for (const stage of stages)
