@@ -117,6 +117,16 @@ it("a leader has Apache's series, and every Grafana panel has data", async () =>
   }
 });
 
+it("a new leader counts that the expiry of sessions waits", async () => {
+  const { ensemble, ports } = await startEnsemble();
+  const waits = async (sid: number) =>
+    (await scrape(ports[sid - 1]!)).values.get('menagerie_session_expiry_waits_total{reason="election"}');
+  await client(ensemble.member(1).address, { sessionTimeoutMs: 30_000 });
+  expect([await waits(1), await waits(3)]).toEqual([0, 0]);
+  await ensemble.kill(2);
+  await until("a wait is counted", async () => (await waits(1))! + (await waits(3))! > 0, 30_000);
+});
+
 it("alerts fire for the faults of an ensemble", async () => {
   const { ensemble, ports } = await startEnsemble();
   const { fires, isFiring, scrapes } = await watchAlerts(ports);

@@ -72,6 +72,24 @@ ssize_t write(int fd, const void *bytes, size_t count) {
   return real(fd, bytes, count);
 }
 
+static void hang_flush(int fd) {
+  char link[64], path[4096] = {0};
+  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+  if (readlink(link, path, sizeof path - 1) > 0) hang("flush", path);
+}
+
+int fsync(int fd) {
+  FIND_REAL(fsync);
+  hang_flush(fd);
+  return real(fd);
+}
+
+int fdatasync(int fd) {
+  FIND_REAL(fdatasync);
+  hang_flush(fd);
+  return real(fd);
+}
+
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints, struct addrinfo **found) {
   FIND_REAL(getaddrinfo);
   hang("lookup", name);

@@ -81,6 +81,12 @@ const WORK: readonly HungWork[] = [
       existsSync(join(directory, "share")) && renameSync(join(directory, "share"), join(directory, "old")),
   },
   {
+    name: "the flush of a backup",
+    calls: "flush */share/*",
+    config: backups,
+    provoke: (server) => write(server),
+  },
+  {
     name: "history",
     calls: "* */history*",
     provoke({ address }) {
