@@ -31,7 +31,10 @@ export class TestTime implements Clock, Timer {
   /** The latest elapsed time that was reported. The clock never goes back before it. */
   #reportedMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
-  #followsRealTime = true;
+  /** The real time at which the clock stands while real time is not followed. */
+  #frozenAt: Instant | undefined;
+  /** The real time that was not followed. The two clocks round differently, so each has its own amount. */
+  #skipped: Instant = { elapsedMs: 0, wallMs: 0 };
 
   /** @param lateMs the timer delay that counts as a stall. Lower it if servers time out after a few milliseconds. */
   constructor(base: Clock, lateMs = LATE_MS) {
@@ -49,10 +52,10 @@ export class TestTime implements Clock, Timer {
   }
 
   now(): Instant {
-    const { elapsedMs, wallMs } = this.#base.now();
+    const { elapsedMs, wallMs } = this.#realTime();
     if (!this.#isStopped) {
-      const latestMs = this.#followsRealTime ? this.#nextDueMs() + this.#lateMs : this.#reportedMs;
-      const lostMs = elapsedMs + this.#offsetMs - Math.max(this.#reportedMs, latestMs);
+      const lostMs =
+        elapsedMs + this.#offsetMs - Math.max(this.#reportedMs, this.#nextDueMs() + this.#lateMs);
       if (lostMs > 0) this.#offsetMs -= lostMs;
     }
     this.#reportedMs = elapsedMs + this.#offsetMs;
@@ -88,8 +91,9 @@ export class TestTime implements Clock, Timer {
 
   /** While real time is not followed, only {@link advance} moves the clock. */
   followRealTime(isFollowed: boolean): void {
-    this.now();
-    this.#followsRealTime = isFollowed;
+    const reached = this.#realTime();
+    this.#skipped = difference(this.#base.now(), reached);
+    this.#frozenAt = isFollowed ? undefined : reached;
   }
 
   /** Advances the clock to the next timer if that is due by `elapsedMs`. Returns whether it was. */
@@ -131,6 +135,10 @@ export class TestTime implements Clock, Timer {
     return new Promise((resolve) => setImmediate(resolve));
   }
 
+  #realTime(): Instant {
+    return this.#frozenAt ?? difference(this.#base.now(), this.#skipped);
+  }
+
   #arm(timer: PendingTimer, delayMs: number): void {
     timer.timeout = setTimeout(() => this.#onTimeout(timer), Math.min(Math.max(0, delayMs), TIMEOUT_MS_MAX));
   }
@@ -169,4 +177,8 @@ export class TestTime implements Clock, Timer {
     this.#timers.delete(timer);
     timer.callback();
   }
+}
+
+function difference(a: Instant, b: Instant): Instant {
+  return { elapsedMs: a.elapsedMs - b.elapsedMs, wallMs: a.wallMs - b.wallMs };
 }

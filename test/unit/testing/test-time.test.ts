@@ -101,6 +101,22 @@ describe("the clock of a test server", () => {
     cancel();
   });
 
+  it("adds exactly what is advanced to both clocks while real time is not followed", () => {
+    const real = { elapsedMs: 1000, wallMs: 5000 };
+    const time = new TestTime({ now: () => ({ ...real }) });
+    time.followRealTime(false);
+    // The two clocks of the system begin their milliseconds at different moments.
+    real.elapsedMs += 70;
+    real.wallMs += 69;
+    time.advance(50);
+    expect(time.now()).toEqual({ elapsedMs: 1050, wallMs: 5050 });
+    time.followRealTime(true);
+    expect(time.now()).toEqual({ elapsedMs: 1050, wallMs: 5050 });
+    real.elapsedMs += 10;
+    real.wallMs += 10;
+    expect(time.now()).toEqual({ elapsedMs: 1060, wallMs: 5060 });
+  });
+
   it("limits how far it advances past a due callback, if configured to", () => {
     let realMs = 1000;
     const time = new TestTime({ now: () => ({ elapsedMs: realMs, wallMs: realMs }) }, 5);
