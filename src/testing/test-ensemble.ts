@@ -228,11 +228,10 @@ export class TestEnsemble implements AsyncDisposable {
     // On a busy machine, real time would make a step longer than half a tick.
     this.#time.followRealTime(false);
     try {
-      // Overdue timers must not be late by another step.
-      this.#time.advance(0);
-      await this.#settle();
       for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
         this.#life.check("advanceClock");
+        // Overdue timers must not be late by another step.
+        if (leftMs === ms) await this.#settle();
         this.#time.advance(Math.min(stepMs, leftMs));
         await this.#settle();
       }

@@ -158,6 +158,14 @@ describe("a test ensemble", () => {
     await zk.close();
     await refused;
   });
+
+  it("completes the last step of advanceClock when it is closed", async () => {
+    await using zk = await startTestEnsemble({ size: 1 });
+    const advanced = zk.advanceClock(50);
+    // The step begins in a microtask.
+    await Promise.resolve();
+    await Promise.all([advanced, zk.close()]);
+  });
 });
 
 describe("a fault proxy", () => {

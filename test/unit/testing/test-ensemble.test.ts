@@ -142,6 +142,16 @@ describe("a test ensemble", () => {
     expect((await observer.children("/")).children).not.toContain("mine");
   });
 
+  it("timers that are overdue run before the clock is advanced", async () => {
+    const after = vi.spyOn(TestTime.prototype, "after");
+    onTestFinished(() => after.mockRestore());
+    await using zk = await startTestEnsemble({ size: 1 });
+    const time = after.mock.contexts[0] as TestTime;
+    const firedAtMs = new Promise<number>((resolve) => time.after(0, () => resolve(time.now().elapsedMs)));
+    await zk.advanceClock(50);
+    expect(time.now().elapsedMs - (await firedAtMs)).toBeGreaterThanOrEqual(50);
+  });
+
   it("no client input is processed while the clock is advanced, however long that takes", async () => {
     await using zk = await startTestEnsemble({ size: 1 });
     const client = await zk.connect({ sessionTimeoutMs: 1_000, backoff: { initialMs: 1, maxMs: 1 } });
