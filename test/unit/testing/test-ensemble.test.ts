@@ -152,6 +152,13 @@ describe("a test ensemble", () => {
     expect(time.now().elapsedMs - (await firedAtMs)).toBeGreaterThanOrEqual(50);
   });
 
+  it("follows real time again after the clock was advanced", async () => {
+    await using zk = await startTestEnsemble({ size: 1 });
+    await zk.advanceClock(50);
+    const { wallMs } = zk;
+    await expect.poll(() => zk.wallMs, { interval: 1, timeout: 10_000 }).toBeGreaterThan(wallMs);
+  });
+
   it("no client input is processed while the clock is advanced, however long that takes", async () => {
     await using zk = await startTestEnsemble({ size: 1 });
     const client = await zk.connect({ sessionTimeoutMs: 1_000, backoff: { initialMs: 1, maxMs: 1 } });
