@@ -90,9 +90,10 @@ export async function bootstrapFromSeeds(op: Operator): Promise<void> {
     writeFileSync(join(op.server(1).dataDir, "initialize"), "");
   }
   for (const server of op.members) server.launch();
+  // A joining server can be a follower before it has a vote, so its mode proves nothing.
   const allVote = async (): Promise<boolean> =>
-    (await Promise.all(op.members.map((server) => server.mode()))).every(
-      (mode) => mode === "leader" || mode === "follower",
+    (await Promise.all(op.members.map((server) => server.poll("conf")))).every(
+      (conf) => conf.match(/:participant\b/g)?.length === op.members.length,
     );
   must(await within(120_000, allVote), "the bootstrap");
   await op.startClients();
