@@ -4,7 +4,7 @@ import { countWrites, writesInFiles } from "./load/ledger.ts";
 import { Operator } from "./operator.ts";
 import { type DrillOutcome, INTERVENTIONS, type Intervention } from "./results/outcome.ts";
 import type { DrillServer } from "./site/drill-server.ts";
-import { awaitService } from "./site/service.ts";
+import { awaitService, within } from "./site/service.ts";
 import { type RunSettings, Site } from "./site/site.ts";
 
 const FIRST_START_MS = 120_000;
@@ -44,6 +44,9 @@ async function install(op: Operator, { voters = 3, observers = 0, startsStopped 
       throw new Error("the new ensemble does not serve");
   }
   await op.startClients();
+  // Otherwise the first step would meet a varying number of clients that are still connecting.
+  if (!(await within(FIRST_START_MS, () => op.load.hasReachedAll)))
+    throw new Error("a member of the new ensemble accepts no writes");
 }
 
 /** Lets the product recover by itself, and then takes the results. */

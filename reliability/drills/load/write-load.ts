@@ -40,6 +40,7 @@ export class WriteLoad {
   readonly #ledger: WriteLedger;
   readonly #intervalMs: number;
   readonly #writers = new Map<DrillServer, Promise<void>>();
+  readonly #served = new Set<DrillServer>();
   #isRunning = false;
 
   constructor(ledger: WriteLedger, intervalMs: number) {
@@ -50,6 +51,11 @@ export class WriteLoad {
 
   get isRunning(): boolean {
     return this.#isRunning;
+  }
+
+  /** Whether the client of every server has had a write acknowledged. */
+  get hasReachedAll(): boolean {
+    return [...this.#writers.keys()].every((server) => this.#served.has(server));
   }
 
   /** The longest time without any acknowledged write while the load was running, including the current one. */
@@ -98,6 +104,7 @@ export class WriteLoad {
         if (server.isMember && server.isRunning) {
           client ??= await connectTo(server);
           await this.#ledger.write(client, "load");
+          this.#served.add(server);
           this.#mark(this.#meters, (each) => each === server || !each.isMember || !isActive(each));
           this.#mark([this.withoutForeign, this.withoutHalt], ({ isForeign }) => isForeign);
         }

@@ -59,8 +59,6 @@ function withoutElection(name: string, summary: string, trouble: (op: Operator) 
     name,
     summary,
     async run(op) {
-      // The load's clients give up a connection attempt sooner than the slowest disk flushes.
-      await op.wait(1000);
       const before = await epochOf(op);
       await trouble(op);
       op.measure("elections", (await epochOf(op)) - before);
