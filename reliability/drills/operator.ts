@@ -225,8 +225,8 @@ export class Operator {
   }
 
   /** Gives a stopped server the files of another ensemble of the same product, which has held this many elections. */
-  async giveForeignFiles(id: number, elections = 1): Promise<void> {
-    this.server(id).replaceFiles(await foreignFiles(this.site, elections));
+  async giveForeignFiles(id: number, elections = 1, { isYounger = false } = {}): Promise<void> {
+    this.server(id).replaceFiles(await foreignFiles(this.site, elections, isYounger));
     this.server(id).isForeign = true;
   }
 

@@ -119,7 +119,7 @@ export const DRILLS: readonly Drill[] = [
     summary: "A voter starts with a younger ensemble's files, which lack Menagerie's extra ones.",
     async run(op) {
       await op.restart(1, async (server) => {
-        await op.giveForeignFiles(1);
+        await op.giveForeignFiles(1, 1, { isYounger: true });
         server.deleteFiles(/^safety\./);
       });
       await op.write();

@@ -10,11 +10,16 @@ const DEADLINE_MS = 120_000;
 /** The machines of other ensembles are numbered from here, above those of any drill. */
 const FIRST_MACHINE = 100;
 
-/** The `version-2` of a member of another ensemble, which wrote in each of its epochs. All runs of a product share it. */
-export async function foreignFiles(site: Site, elections: number): Promise<string> {
+/**
+ * The `version-2` of a member of another ensemble, which wrote in each of its epochs. All runs of a product share it.
+ *
+ * @param isYounger creates that ensemble for this run alone, because a shared one may be older than the run's own
+ */
+export async function foreignFiles(site: Site, elections: number, isYounger = false): Promise<string> {
   const { subject, cache } = site.settings;
   // The files of a release never change, so later commands can use them too.
-  const directory = isRelease(subject) ? dirname(cache) : cache;
+  const shared = isRelease(subject) ? dirname(cache) : cache;
+  const directory = isYounger ? site.settings.directory : shared;
   const files = join(directory, `foreign-${isRelease(subject) ? subject : "checkout"}-${elections}`);
   if (existsSync(files)) return files;
 
