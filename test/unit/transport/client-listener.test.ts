@@ -257,6 +257,8 @@ describe("limits", () => {
     const received: Buffer[] = [];
     client.socket.on("data", (chunk) => received.push(chunk));
     client.socket.pause();
+    // One byte fits into the socket buffer of every system.
+    expect(connection.send(Buffer.of(0))).toBe(true);
     const pieces = 60;
     const pieceBytes = 512 * 1024;
     const answers: boolean[] = [];
@@ -268,14 +270,13 @@ describe("limits", () => {
       if (isFree) memory.fill(0xff);
       else memory = Buffer.alloc(pieceBytes);
     }
-    // The kernel accepts some buffers fully and one partly, which must not be reused. Nor must the next few, which
-    // are queued as they are. Later ones are queued as copies, and so is a small rest of the partly accepted one.
-    expect(answers[0]).toBe(true);
+    // The kernel may accept some buffers fully, and then one partly, which must not be reused. Nor must the next few,
+    // which are queued as they are. Later ones are queued as copies, and so is a small rest of the partly accepted one.
     expect([0, 1]).toContain(answers.filter((isFree) => !isFree).length - UNCOPIED_OUTPUTS_MAX);
     expect(answers.at(-1)).toBe(true);
     client.socket.resume();
     await client.closed;
-    const all = Buffer.concat(received);
+    const all = Buffer.concat(received).subarray(1);
     expect(all.length).toBe(pieces * pieceBytes);
     for (let i = 1; i <= pieces; i++) {
       const piece = all.subarray((i - 1) * pieceBytes, i * pieceBytes);
