@@ -9,7 +9,7 @@ const REQUEST_PATH = {
     /[\\/]src[\\/](core|storage[\\/]log|server[\\/](clients|disk|ensemble|observability))[\\/].*\.ts$/,
     /[\\/]src[\\/](base[\\/](fifo|summary)|server[\\/](replica|output-pacer))\.ts$/,
     /[\\/]src[\\/]protocol[\\/](jute-reader|jute-writer|quorum-stream|frame)\.ts$/,
-    /[\\/]src[\\/]transport[\\/]node-link\.ts$/,
+    /[\\/]src[\\/]transport[\\/]server-links[\\/]node-link\.ts$/,
   ],
   exclude: /[\\/](auth|sasl|security)[\\/]/,
 };

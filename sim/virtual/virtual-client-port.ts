@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import type { NetLink, Network } from "../../src/base/ports.ts";
 import type { ClientLink, ClientLinkHandler, ClientPorts } from "../../src/client/client-ports.ts";
 import type { ServerSystem } from "../../src/server/server-run.ts";
-import { ClientConnection, OUTPUT_BYTES_MAX } from "../../src/transport/client-connection.ts";
+import { ClientConnection, OUTPUT_BYTES_MAX } from "../../src/transport/client-port/client-connection.ts";
 
 type Listen = ServerSystem["listen"];
 type AcceptedSocket = ConstructorParameters<typeof ClientConnection>[1];

@@ -1,10 +1,10 @@
 import { string } from "../base/arguments/index.ts";
 import type { Clock, Instant, Rng, Timer } from "../base/ports.ts";
 import { nextTick, TIMEOUT_MS_MAX } from "../base/real-time.ts";
-import { AddressOrder } from "../transport/address-order.ts";
-import type { TlsConnectionOptions } from "../transport/dial-options.ts";
-import { dial } from "../transport/dialer.ts";
-import { lookupSrv } from "../transport/srv-lookup.ts";
+import { AddressOrder } from "../transport/dialling/address-order.ts";
+import type { TlsConnectionOptions } from "../transport/dialling/dial-options.ts";
+import { dial } from "../transport/dialling/dialer.ts";
+import { lookupSrv } from "../transport/dialling/srv-lookup.ts";
 import { Client } from "./client.ts";
 import type { ClientPorts } from "./client-ports.ts";
 import { chrootWarning, parseConnectTarget } from "./connect-string.ts";

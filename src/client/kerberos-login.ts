@@ -1,4 +1,4 @@
-import { type AsyncSaslInitiator, TemporaryLoginError } from "../transport/async-sasl.ts";
+import { type AsyncSaslInitiator, TemporaryLoginError } from "../transport/kerberos/async-sasl.ts";
 import type { KerberosUser } from "../transport/kerberos/kerberos-user.ts";
 import type { ExternalLogin } from "./client-ports.ts";
 import type { KerberosOptions } from "./kerberos-options.ts";

@@ -8,7 +8,7 @@ import { formatAddress } from "../client/index.ts";
 import { localClient } from "../client/local-client.ts";
 import { MONITOR_LIMITS } from "../monitor/limits.ts";
 import type { Member } from "../monitor/member.ts";
-import { sendFourLetterWord } from "../transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../transport/dialling/four-letter-client.ts";
 import { CallRejectedError } from "./failure.ts";
 import { dashboard } from "./plugin.ts";
 import type { DashboardSite } from "./site.ts";

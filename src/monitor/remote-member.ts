@@ -7,7 +7,7 @@ import {
   formatAddress,
   type ServerAddress,
 } from "../client/index.ts";
-import { queryOverTls, sendFourLetterWord } from "../transport/four-letter-client.ts";
+import { queryOverTls, sendFourLetterWord } from "../transport/dialling/four-letter-client.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
 import { type Member, NoEndpointError } from "./member.ts";
 

@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import { NOT_SERVING } from "../admin/not-serving.ts";
 import type { Clock, Timer } from "../base/ports.ts";
-import type { ClientConnection } from "../transport/client-connection.ts";
-import type { FourLetterWordParser } from "../transport/client-greeting.ts";
+import type { ClientConnection } from "../transport/client-port/client-connection.ts";
+import type { FourLetterWordParser } from "../transport/client-port/client-greeting.ts";
 import { type ProxyStatus, srvrText } from "./proxy-status.ts";
 import type { ServerDialer } from "./server-dialer.ts";
 import type { ServerPool } from "./server-pool.ts";

@@ -4,8 +4,8 @@ import type { Log } from "../base/ports.ts";
 import type { ServerAddress } from "../client/connect-string.ts";
 import { processMetrics } from "../metrics/prometheus/process-metrics.ts";
 import { PROMETHEUS_CONTENT_TYPE, prometheusText } from "../metrics/prometheus/text-format.ts";
-import type { BoundPort } from "../transport/listen.ts";
-import { openSocketPort } from "../transport/socket-port.ts";
+import type { BoundPort } from "../transport/sockets/listen.ts";
+import { openSocketPort } from "../transport/sockets/socket-port.ts";
 import type { SessionProxy } from "./proxy.ts";
 import { proxyMetrics } from "./proxy-status.ts";
 

@@ -10,7 +10,7 @@ import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
 import { OpCode, Xid } from "../protocol/opcode.ts";
-import type { ClientConnection } from "../transport/client-connection.ts";
+import type { ClientConnection } from "../transport/client-port/client-connection.ts";
 import { ConfigFilter } from "./config-filter.ts";
 import type { FrameBatch, FrameSink } from "./frame-batch.ts";
 import { KERBEROS_ADVICE, type OwnLogin } from "./own-login.ts";

@@ -1,11 +1,11 @@
 import { Buffer } from "node:buffer";
 import type { Rng, Timer } from "../base/ports.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
-import { AddressOrder } from "../transport/address-order.ts";
 import { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
-import type { TlsConnectionOptions } from "../transport/dial-options.ts";
-import type { dial } from "../transport/dialer.ts";
-import type { LinkHandler, SocketLink } from "../transport/socket-link.ts";
+import { AddressOrder } from "../transport/dialling/address-order.ts";
+import type { TlsConnectionOptions } from "../transport/dialling/dial-options.ts";
+import type { dial } from "../transport/dialling/dialer.ts";
+import type { LinkHandler, SocketLink } from "../transport/dialling/socket-link.ts";
 import type { ServerHealth } from "./server-pool.ts";
 
 /** How long a server may take to respond to a health check. */

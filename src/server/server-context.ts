@@ -4,7 +4,7 @@ import type { Config } from "../config/config.ts";
 import type { ClientEndpoint } from "../core/access/admission-policy.ts";
 import type { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import type { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
-import type { ClientListener, ClientListenerOptions } from "../transport/client-listener.ts";
+import type { ClientListener, ClientListenerOptions } from "../transport/client-port/client-listener.ts";
 import type { OpenStorage } from "./disk/open-storage.ts";
 import type { HostPorts } from "./host-ports.ts";
 import type { ModulePorts } from "./lazy-modules.ts";

@@ -1,5 +1,5 @@
 import type { Config } from "../config/config.ts";
-import type { ClientConnection } from "../transport/client-connection.ts";
+import type { ClientConnection } from "../transport/client-port/client-connection.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import { hasPendingRequests } from "./clients/client-drain.ts";
 import type { TimePorts } from "./host-ports.ts";

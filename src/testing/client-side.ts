@@ -1,12 +1,12 @@
 import { JuteWriter } from "../protocol/jute-writer.ts";
 import { hasMoveMarks, MoveNotice, writeMoveNotice } from "../protocol/move-wire.ts";
 import { ZXID_ZERO } from "../protocol/zxid.ts";
-import type { ClientConnection, ClientHandler } from "../transport/client-connection.ts";
+import type { ClientConnection, ClientHandler } from "../transport/client-port/client-connection.ts";
 import {
   type ClientListener,
   type ClientListenerOptions,
   listenForClients,
-} from "../transport/client-listener.ts";
+} from "../transport/client-port/client-listener.ts";
 
 /** Sits between a test server and its client sockets, so that a test can drop connections or delay their requests. */
 export class ClientSide {

@@ -5,8 +5,8 @@ import { JuteWriter } from "../protocol/jute-writer.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import { RequestHeader } from "../protocol/records/proto.ts";
 import type { SessionId } from "../protocol/session-id.ts";
-import { dial } from "../transport/dialer.ts";
-import type { Link } from "../transport/socket-link.ts";
+import { dial } from "../transport/dialling/dialer.ts";
+import type { Link } from "../transport/dialling/socket-link.ts";
 
 /** The session timeout requested in the takeover. Its value is irrelevant, because the session is closed at once. */
 const TIMEOUT_MS = 10_000;

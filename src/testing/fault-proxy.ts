@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { isNullish, type OptionsOf, oneOf, options, type Schema, typed } from "../base/arguments/index.ts";
 import { removeMoveMarks } from "../protocol/move-wire.ts";
-import { cannotListen } from "../transport/listen.ts";
+import { cannotListen } from "../transport/sockets/listen.ts";
 import { port } from "./argument-schemas.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { breakOff, type Fault, faultless, Leg } from "./fault-leg.ts";

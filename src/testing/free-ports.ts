@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
 import type { NetLinkHandler } from "../base/ports.ts";
-import { createNodeNetwork } from "../transport/node-network.ts";
+import { createNodeNetwork } from "../transport/server-links/node-network.ts";
 
 const IGNORED: NetLinkHandler = { received() {}, closed() {} };
 const HOST = "127.0.0.1";

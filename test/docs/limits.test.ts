@@ -10,7 +10,7 @@ import { AUTHINFO_COUNT_MAX } from "../../src/protocol/quorum-stream.ts";
 import { EPOCH_MAX } from "../../src/protocol/zxid.ts";
 import { LEARNER_BYTES_MAX } from "../../src/server/ensemble/link-outbox.ts";
 import { SAME_LINES_MAX } from "../../src/server/logging/flood-limit.ts";
-import { OUTPUT_BYTES_MAX } from "../../src/transport/client-connection.ts";
+import { OUTPUT_BYTES_MAX } from "../../src/transport/client-port/client-connection.ts";
 import { readDocs, tableRows } from "../support/repository/generated-section.ts";
 
 const { headerBytesMax, bodyBytesMax, connectionsMax, headerTimeoutMs, requestTimeoutMs } =

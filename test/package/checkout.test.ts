@@ -1,7 +1,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, inject, test } from "vitest";
-import { sendFourLetterWord } from "../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../src/transport/dialling/four-letter-client.ts";
 import { RunningProgram } from "../support/processes/running-program.ts";
 import { environment, run } from "./support/run.ts";
 

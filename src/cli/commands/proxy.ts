@@ -8,9 +8,9 @@ import { type ProxyCredentials, SessionProxy } from "../../proxy/proxy.ts";
 import { ProcessLog } from "../../server/logging/process-log.ts";
 import { nodeClock, nodeRng, nodeTimer } from "../../server/node-ports.ts";
 import { fileDescriptors } from "../../storage/node-disk.ts";
-import { listenForClients } from "../../transport/client-listener.ts";
-import { dial } from "../../transport/dialer.ts";
-import { cannotListen } from "../../transport/listen.ts";
+import { listenForClients } from "../../transport/client-port/client-listener.ts";
+import { dial } from "../../transport/dialling/dialer.ts";
+import { cannotListen } from "../../transport/sockets/listen.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
@@ -169,7 +169,7 @@ async function credentialsOf(
   const read = { tls, sasl, auth };
   if (isDeepStrictEqual(read, known)) return known!;
   if (tls === undefined) return read;
-  const { clientTlsOf } = await import("../../transport/dialer-tls.ts");
+  const { clientTlsOf } = await import("../../transport/dialling/dialer-tls.ts");
   await clientTlsOf(dialOptions(tls)).catch(({ message }: Error) => {
     throw unusable(`the TLS options cannot be used: ${message}`);
   });

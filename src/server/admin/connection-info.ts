@@ -1,6 +1,6 @@
 import type { ConnectionInfo } from "../../admin/admin-view.ts";
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
-import type { ClientConnection, Encryption } from "../../transport/client-connection.ts";
+import type { ClientConnection, Encryption } from "../../transport/client-port/client-connection.ts";
 
 const READ = 1;
 const WRITE = 4;

@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
-import { LocalConnections } from "../../transport/local-connections.ts";
+import { LocalConnections } from "../../transport/client-port/local-connections.ts";
 import { gatewayOptionsOf } from "../clients/client-port.ts";
 import type { AdminContext } from "./admin-context.ts";
 import { portRules } from "./port-rules.ts";

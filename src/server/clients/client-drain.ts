@@ -1,5 +1,5 @@
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
-import type { ClientConnection } from "../../transport/client-connection.ts";
+import type { ClientConnection } from "../../transport/client-port/client-connection.ts";
 import type { AssembledServer } from "../assembled-server.ts";
 import type { ServicePorts } from "../host-ports.ts";
 import { nextTurn, sleep } from "../timers.ts";

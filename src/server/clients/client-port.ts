@@ -1,7 +1,7 @@
 import { hostAndPort } from "../../base/hosts.ts";
-import type { ClientPortTls } from "../../transport/client-handshakes.ts";
-import type { ClientListener } from "../../transport/client-listener.ts";
-import type { LocalConnectionsOptions } from "../../transport/local-connections.ts";
+import type { ClientPortTls } from "../../transport/client-port/client-handshakes.ts";
+import type { ClientListener } from "../../transport/client-port/client-listener.ts";
+import type { LocalConnectionsOptions } from "../../transport/client-port/local-connections.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import type { ClientAddress } from "../server-context.ts";
 import { ExitCode } from "../startup/exit-code.ts";

@@ -1,6 +1,6 @@
 import { parseLimitRules } from "../../core/pipeline/fairness/limit-rules.ts";
 import type { Input } from "../../core/ready.ts";
-import type { FourLetterWordParser } from "../../transport/client-greeting.ts";
+import type { FourLetterWordParser } from "../../transport/client-port/client-greeting.ts";
 import { ServerView, type ViewContext } from "../admin/server-view.ts";
 import type { ClientPorts } from "../ensemble/client-port-exchange.ts";
 import type { ServerFeed } from "../feed/start-feed.ts";

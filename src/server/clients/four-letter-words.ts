@@ -8,7 +8,7 @@ import { listedMembers } from "../../admin/listed-members.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import { parseValidatedMembership } from "../../core/quorum/membership-text.ts";
 import { ADMIN_WORD, type EnsembleListing } from "../../protocol/admin-location.ts";
-import type { FourLetterWordParser } from "../../transport/client-greeting.ts";
+import type { FourLetterWordParser } from "../../transport/client-port/client-greeting.ts";
 import type { ClientPorts } from "../ensemble/client-port-exchange.ts";
 import type { ResourceWatch } from "../observability/resource-watch.ts";
 import type { ServerContext } from "../server-context.ts";

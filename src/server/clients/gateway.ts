@@ -2,7 +2,7 @@ import type { Buffer } from "node:buffer";
 import { isLoopback } from "../../base/hosts.ts";
 import type { ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
-import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
+import type { ClientConnection, ClientHandler } from "../../transport/client-port/client-connection.ts";
 
 /** Responds to a four-letter word on the connection, in as many parts as it likes; the gateway closes it afterwards. */
 export type CommandHandler = (

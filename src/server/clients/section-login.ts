@@ -7,7 +7,7 @@ import { digestSecret } from "../../protocol/sasl/digest-md5.ts";
 import { DigestMd5Acceptor } from "../../protocol/sasl/digest-md5-acceptor.ts";
 import { createDigestMd5Initiator } from "../../protocol/sasl/digest-md5-initiator.ts";
 import type { SaslInitiator } from "../../protocol/sasl/mechanism.ts";
-import type { AsyncSaslAcceptor, AsyncSaslInitiator } from "../../transport/async-sasl.ts";
+import type { AsyncSaslAcceptor, AsyncSaslInitiator } from "../../transport/kerberos/async-sasl.ts";
 import type { KerberosService } from "../../transport/kerberos/kerberos-service.ts";
 
 /** What a login needs besides its section. */

@@ -4,7 +4,7 @@ import { connect, dialOptions } from "../../client/connect.ts";
 import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Config, JoiningConfig } from "../../config/config.ts";
-import { queryOverTls, sendFourLetterWord } from "../../transport/four-letter-client.ts";
+import { queryOverTls, sendFourLetterWord } from "../../transport/dialling/four-letter-client.ts";
 import { dialingSettings } from "../../transport/tls/tls-settings.ts";
 import type { SeedAccess } from "./join-context.ts";
 

@@ -7,7 +7,7 @@ import { metricsPorts } from "../../config/metrics-ports.ts";
 import type { SafetyStatus } from "../../core/zab/lineage/safety-status.ts";
 import { stateMetrics } from "../../metrics/prometheus/own-metrics.ts";
 import { PROMETHEUS_CONTENT_TYPE, prometheusText } from "../../metrics/prometheus/text-format.ts";
-import { openSocketPort, type SocketPortOptions } from "../../transport/socket-port.ts";
+import { openSocketPort, type SocketPortOptions } from "../../transport/sockets/socket-port.ts";
 import { openAdminTls } from "../admin/admin-tls.ts";
 import { openMetricsTls } from "../observability/metrics-tls.ts";
 import type { JoinPorts } from "./join-context.ts";

@@ -6,9 +6,9 @@ import { safetyLines, safetyMetrics } from "../../admin/safety-report.ts";
 import type { Config } from "../../config/config.ts";
 import { joiningLine } from "../../core/members/member-status.ts";
 import type { SafetyStatus } from "../../core/zab/lineage/safety-status.ts";
-import type { ClientConnection, ClientHandler } from "../../transport/client-connection.ts";
-import { HandshakeCounts } from "../../transport/client-handshakes.ts";
-import type { ClientListener } from "../../transport/client-listener.ts";
+import type { ClientConnection, ClientHandler } from "../../transport/client-port/client-connection.ts";
+import { HandshakeCounts } from "../../transport/client-port/client-handshakes.ts";
+import type { ClientListener } from "../../transport/client-port/client-listener.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import type { SystemPorts } from "../server-context.ts";
 

@@ -1,6 +1,6 @@
 import { footprintOf, type MemoryBudget, type TreeMemory } from "../../core/memory/memory-budget.ts";
-import { BacklogBudget, defaultBacklogBytes } from "../../transport/backlog-budget.ts";
-import { SocketBudget } from "../../transport/socket-budget.ts";
+import { BacklogBudget, defaultBacklogBytes } from "../../transport/client-port/backlog-budget.ts";
+import { SocketBudget } from "../../transport/client-port/socket-budget.ts";
 import { type ClientsContext, CONNECTION_BYTES, watchMemory } from "./client-memory.ts";
 import { oldGenerationBytes } from "./heap-size.ts";
 import { machineMemoryBytes } from "./machine-memory.ts";

@@ -15,7 +15,7 @@ import {
   PROMETHEUS_CONTENT_TYPE,
   prometheusText,
 } from "../../metrics/prometheus/text-format.ts";
-import { openSocketPort } from "../../transport/socket-port.ts";
+import { openSocketPort } from "../../transport/sockets/socket-port.ts";
 import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
 import type { ClientServices } from "../clients/client-services.ts";
 import { ExitCode, ServerFailure } from "../startup/exit-code.ts";

@@ -2,7 +2,7 @@ import type { RequestObserver } from "../../core/pipeline/accounting/request-obs
 import type { ServerStats } from "../../core/pipeline/accounting/server-stats.ts";
 import { bindMachineStats } from "../../metrics/machine-metrics.ts";
 import { MetricsRegistry } from "../../metrics/metrics-registry.ts";
-import { HandshakeCounts } from "../../transport/client-handshakes.ts";
+import { HandshakeCounts } from "../../transport/client-port/client-handshakes.ts";
 import type { LogObserver } from "../disk/log-worker.ts";
 import type { StorageObserver } from "../disk/storage-factory.ts";
 import type { TurnObserver } from "../replica.ts";

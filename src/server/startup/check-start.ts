@@ -3,7 +3,7 @@ import type { Disk, Log } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { inspectDataDirectory } from "../../storage/directory/data-directory.ts";
 import { createNodeDisk } from "../../storage/node-disk.ts";
-import { SERVER_ADDRESSES } from "../../transport/address-cache.ts";
+import { SERVER_ADDRESSES } from "../../transport/sockets/address-cache.ts";
 import { checkAdminTls } from "../admin/admin-tls.ts";
 import { directoryOptionsOf } from "../disk/open-storage.ts";
 import { closeCredentials, openCredentials } from "../ensemble/security/quorum-credentials.ts";

@@ -2,7 +2,7 @@ import { isLoopback } from "../../base/hosts.ts";
 import type { Log } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
-import type { ResolveHost } from "../../transport/address-cache.ts";
+import type { ResolveHost } from "../../transport/sockets/address-cache.ts";
 
 /** What to do about a {@link loopbackProblem}. */
 export const LOOPBACK_ADVICE =

@@ -2,7 +2,7 @@ import { hostAndPort } from "../../base/hosts.ts";
 import type { Config, TlsStoresConfig } from "../../config/config.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
-import { SERVER_ADDRESSES } from "../../transport/address-cache.ts";
+import { SERVER_ADDRESSES } from "../../transport/sockets/address-cache.ts";
 import { areLoopback } from "./loopback-name.ts";
 
 /** The ports that a server has bound; null for those that it does not have. */

@@ -1,6 +1,6 @@
 import { type Stats, type StatsFs, statfsSync, statSync } from "node:fs";
 import { wallMs } from "../../base/real-time.ts";
-import { resolveBySystem } from "../../transport/address-cache.ts";
+import { resolveBySystem } from "../../transport/sockets/address-cache.ts";
 
 /** What the doctor queries from the machine besides the contents of files. Tests use it to simulate a full disk. */
 export interface HostMachine {

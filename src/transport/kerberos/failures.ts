@@ -1,4 +1,4 @@
-import { TemporaryLoginError } from "../async-sasl.ts";
+import { TemporaryLoginError } from "./async-sasl.ts";
 
 /** A known reason for which Kerberos fails. */
 interface Cause {

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { ownFile } from "../../base/own-file.ts";
-import { TemporaryLoginError } from "../async-sasl.ts";
+import { TemporaryLoginError } from "./async-sasl.ts";
 import type { HelperCalls } from "./helper-process.ts";
 import { HELPER_PROGRAM } from "./helper-program.ts";
 

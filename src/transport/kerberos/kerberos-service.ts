@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { wallMs } from "../../base/real-time.ts";
 import { type SaslAcceptor, type TicketCheck, TOKEN_BYTES_MAX } from "../../protocol/sasl/mechanism.ts";
-import type { AsyncSaslAcceptor } from "../async-sasl.ts";
 import { isAesType } from "./aes-key.ts";
+import type { AsyncSaslAcceptor } from "./async-sasl.ts";
 import { describeFailure } from "./failures.ts";
 import { GssHelper } from "./gss-helper.ts";
 import { readKeys } from "./keytab.ts";

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { type AsyncSaslInitiator, MissingTicketError, TemporaryLoginError } from "../async-sasl.ts";
+import { type AsyncSaslInitiator, MissingTicketError, TemporaryLoginError } from "./async-sasl.ts";
 import { describeErrorCode, describeFailure } from "./failures.ts";
 import { GssHelper } from "./gss-helper.ts";
 import { readKeys } from "./keytab.ts";

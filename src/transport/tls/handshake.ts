@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Timer } from "../../base/ports.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
-import type { TcpHandle } from "../tcp-handle.ts";
+import type { TcpHandle } from "../sockets/tcp-handle.ts";
 import { CLOSED, handshakeRejection, type Rejection } from "./rejection.ts";
 import type { HandshakeObserver } from "./tls-acceptor.ts";
 

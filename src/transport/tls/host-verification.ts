@@ -5,7 +5,7 @@ import {
   isAddressText,
 } from "../../base/certificate-hosts.ts";
 import type { CertificateNames } from "../../base/certificate-names.ts";
-import { type ResolveHost, resolveBySystem, SERVER_ADDRESSES } from "../address-cache.ts";
+import { type ResolveHost, resolveBySystem, SERVER_ADDRESSES } from "../sockets/address-cache.ts";
 import { oneLine, type Rejection } from "./rejection.ts";
 
 /** The host that a certificate must have been issued for. One match is enough. */

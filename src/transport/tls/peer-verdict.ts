@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { DetailedPeerCertificate, PeerCertificate, TLSSocket } from "node:tls";
-import type { ResolveHost } from "../address-cache.ts";
-import type { Encryption } from "../client-connection.ts";
+import type { Encryption } from "../client-port/client-connection.ts";
+import type { ResolveHost } from "../sockets/address-cache.ts";
 import { chainRejection, type Trust, UNSUPPORTED_EXTENSION } from "./chain-validation.ts";
 import { certificateNames } from "./client-certificate.ts";
 import { type ExpectedHost, hostRejection } from "./host-verification.ts";

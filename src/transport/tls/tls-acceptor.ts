@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ConnectionAdmission } from "../admission/connection-admission.ts";
-import type { Encryption } from "../client-connection.ts";
+import type { Encryption } from "../client-port/client-connection.ts";
 import type { Rejection } from "./rejection.ts";
 
 /** Receives the outcome of one handshake: exactly one call, never synchronously. */

@@ -13,7 +13,7 @@ import {
   SetDataRequest,
 } from "../../../src/protocol/records/proto.ts";
 import { TestTime } from "../../../src/testing/test-time.ts";
-import { listenForClients } from "../../../src/transport/client-listener.ts";
+import { listenForClients } from "../../../src/transport/client-port/client-listener.ts";
 import { frame, OPEN_ACL, requestBytes, WireClient } from "../../support/clients/wire-client.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 

@@ -4,8 +4,8 @@ import { networkInterfaces } from "node:os";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { connect, connectLazily } from "../../../src/client/index.ts";
 import { startFaultProxy, startTestServer } from "../../../src/testing/index.ts";
-import { dial } from "../../../src/transport/dialer.ts";
-import { SocketLink } from "../../../src/transport/socket-link.ts";
+import { dial } from "../../../src/transport/dialling/dialer.ts";
+import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 import { lacks } from "../../support/machine.ts";
 
 describe("one write per turn", () => {

@@ -3,7 +3,7 @@ import { OVERSIZE_SERIES_MAX } from "../../../src/metrics/prometheus/oversize-me
 import { ErrorCode } from "../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { CreateRequest, ExistsRequest } from "../../../src/protocol/records/proto.ts";
-import { SKIPPED_EXCESS_BYTES_MAX } from "../../../src/transport/oversize-frame.ts";
+import { SKIPPED_EXCESS_BYTES_MAX } from "../../../src/transport/client-port/oversize-frame.ts";
 import { EXPORTER, scrape } from "../../support/clients/scrape.ts";
 import { frame, OPEN_ACL, requestBytes, WireClient } from "../../support/clients/wire-client.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../../support/free-port.ts";
 import { MAIN_CLASS } from "../../support/servers/apache.ts";

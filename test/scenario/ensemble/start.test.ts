@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Network } from "../../../src/base/ports.ts";
 import { connect } from "../../../src/client/connect.ts";
-import { createNodeNetwork } from "../../../src/transport/node-network.ts";
+import { createNodeNetwork } from "../../../src/transport/server-links/node-network.ts";
 import { newDisk } from "../../support/data/storage.ts";
 import { freePort } from "../../support/free-port.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";

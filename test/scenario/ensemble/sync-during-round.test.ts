@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import type { ConnectionAdmission } from "../../../src/transport/admission/connection-admission.ts";
-import { listenForClients } from "../../../src/transport/client-listener.ts";
+import { listenForClients } from "../../../src/transport/client-port/client-listener.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 
 it("a leader synchronizes a learner without waiting for the end of a round", async () => {

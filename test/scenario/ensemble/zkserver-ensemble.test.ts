@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/installation/pid-file.ts";
 import { connect } from "../../../src/client/connect.ts";
-import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { Checkout, type CommandResult, freePort } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { OpCode } from "../../../src/protocol/opcode.ts";
-import { SocketLink } from "../../../src/transport/socket-link.ts";
+import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 import { frame, requestBytes } from "../../support/clients/wire-client.ts";
 import { secureServer } from "../../support/security/secure-server.ts";
 import { inProcessProxy } from "../../support/servers/in-process-proxy.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
-import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";

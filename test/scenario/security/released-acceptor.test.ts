@@ -2,7 +2,7 @@ import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { describe, expect, test } from "vitest";
-import { listenForClients } from "../../../src/transport/client-listener.ts";
+import { listenForClients } from "../../../src/transport/client-port/client-listener.ts";
 import type { AcceptObserver } from "../../../src/transport/tls/tls-acceptor.ts";
 import { secureServer, testCa } from "../../support/security/secure-server.ts";
 import { TestCa } from "../../support/security/test-ca.ts";

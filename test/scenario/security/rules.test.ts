@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { addRule } from "../../../src/actions/rules.ts";
 import { CREATOR_ACL, connect, OPEN_ACL } from "../../../src/client/index.ts";
-import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";

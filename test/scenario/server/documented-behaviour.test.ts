@@ -12,7 +12,7 @@ import {
   SetPartitioner,
   TreeCache,
 } from "../../../src/recipes/index.ts";
-import { SocketLink } from "../../../src/transport/socket-link.ts";
+import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 import { FrozenTime } from "../../support/servers/frozen-time.ts";
 import { eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
 

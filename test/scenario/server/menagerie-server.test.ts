@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { RunningProgram } from "../../support/processes/running-program.ts";
 import { Checkout, freePort } from "../../support/repository/checkout.ts";
 import { until } from "../../support/until.ts";

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, watch, w
 import { createServer } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { isAlive } from "../../../src/cli/installation/pid-file.ts";
-import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { ChangeNotifier } from "../../support/data/changes.ts";
 import { GrowingText } from "../../support/growing-text.ts";
 import { Checkout, type CommandResult, freePort } from "../../support/repository/checkout.ts";

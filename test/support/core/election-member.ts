@@ -6,7 +6,7 @@ import type { Membership } from "../../../src/core/quorum/membership.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { ElectionNetwork } from "../../../src/server/ensemble/election-network.ts";
 import { nodeClock, nodeTimer } from "../../../src/server/node-ports.ts";
-import { createNodeNetwork } from "../../../src/transport/node-network.ts";
+import { createNodeNetwork } from "../../../src/transport/server-links/node-network.ts";
 import { ChangeNotifier } from "../data/changes.ts";
 
 /** A server that takes part in elections over real sockets, and does nothing else. */

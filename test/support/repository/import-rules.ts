@@ -101,13 +101,13 @@ const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: Re
   {
     modules: /^node:fs(\/promises)?$/,
     homes:
-      /^src\/(base\/severed-link\.ts|storage\/node-(disk|directory|lock-system|permissions)\.ts|config\/(load|environment\/environment-files)\.ts|monitor\/remembered-members\.ts|transport\/socket-descriptor\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|recipes\/internal\/cache-file\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)|^sim\/bugs\/update-seeds\.ts/,
+      /^src\/(base\/severed-link\.ts|storage\/node-(disk|directory|lock-system|permissions)\.ts|config\/(load|environment\/environment-files)\.ts|monitor\/remembered-members\.ts|transport\/sockets\/socket-descriptor\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|recipes\/internal\/cache-file\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)|^sim\/bugs\/update-seeds\.ts/,
   },
 ];
 
 /** The Node adapters, which the simulator must not import. It does run the socket logic of a client connection. */
 const NODE_ADAPTERS =
-  /^src\/(base\/severed-link\.ts|storage\/node-|transport\/(?!client-connection\.ts)|server\/(start-server|startup\/check-start)\.ts|client\/connect\.ts|config\/load\.ts|admin\/http\/)/;
+  /^src\/(base\/severed-link\.ts|storage\/node-|transport\/(?!client-port\/client-connection\.ts)|server\/(start-server|startup\/check-start)\.ts|client\/connect\.ts|config\/load\.ts|admin\/http\/)/;
 
 const PURE_FORBIDDEN: readonly [RegExp, string][] = [
   [/\basync\b/, "async"],

@@ -5,7 +5,7 @@ import { expect, onTestFinished } from "vitest";
 import { connectLazily, type TlsOptions } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { type ServerPorts, startServer } from "../../../src/server/start-server.ts";
-import { sendFourLetterWord } from "../../../src/transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../src/transport/dialling/four-letter-client.ts";
 import { until } from "../until.ts";
 import { TestCa } from "./test-ca.ts";
 

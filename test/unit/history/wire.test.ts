@@ -5,7 +5,7 @@ import { type Client, CREATOR_ACL } from "../../../src/client/index.ts";
 import { decodeQuery, encodeQuery } from "../../../src/protocol/history.ts";
 import { HISTORY_OPCODE, HistoryAction } from "../../../src/protocol/history-wire.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
-import { SocketLink } from "../../../src/transport/socket-link.ts";
+import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 
 /** Its changes fill several pages. */
 const DATA = "ü".repeat(70_000);

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ServerDialer } from "../../../src/proxy/server-dialer.ts";
-import { dial } from "../../../src/transport/dialer.ts";
-import { SocketLink } from "../../../src/transport/socket-link.ts";
+import { dial } from "../../../src/transport/dialling/dialer.ts";
+import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 
 test("the proxy dials four TLS connections a turn, none that was given up, and a health check at once", async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");

@@ -1,6 +1,9 @@
 import { expect, it } from "vitest";
 import { ClientSide } from "../../../src/testing/client-side.ts";
-import type { ClientConnection, ClientHandler } from "../../../src/transport/client-connection.ts";
+import type {
+  ClientConnection,
+  ClientHandler,
+} from "../../../src/transport/client-port/client-connection.ts";
 
 it("frames sent while the server is not listening are delivered afterwards in order, unless the client is gone", () => {
   const side = new ClientSide();

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { SharedReader } from "../../../src/transport/accepted-socket.ts";
-import { CloseQueue } from "../../../src/transport/close-queue.ts";
+import { SharedReader } from "../../../src/transport/sockets/accepted-socket.ts";
+import { CloseQueue } from "../../../src/transport/sockets/close-queue.ts";
 
 /** Returns both ends of a new connection. */
 async function connection(): Promise<{ accepted: Socket; client: Socket }> {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { NAME_REFRESH_MS, NameRefresh } from "../../../src/server/ensemble/name-refresh.ts";
-import { AddressCache, LOOKUP_WAIT_MS } from "../../../src/transport/address-cache.ts";
+import { AddressCache, LOOKUP_WAIT_MS } from "../../../src/transport/sockets/address-cache.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
 
 /** A name service with these answers. A name without one fails, and one with a promise waits for it. */

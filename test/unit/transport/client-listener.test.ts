@@ -2,15 +2,15 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Log } from "../../../src/base/ports.ts";
-import { SharedReader } from "../../../src/transport/accepted-socket.ts";
 import { ConnectionAdmission } from "../../../src/transport/admission/connection-admission.ts";
-import { BacklogBudget } from "../../../src/transport/backlog-budget.ts";
+import { BacklogBudget } from "../../../src/transport/client-port/backlog-budget.ts";
 import {
   type ClientConnection,
   type ClientHandler,
   UNCOPIED_OUTPUTS_MAX,
-} from "../../../src/transport/client-connection.ts";
-import { type ClientListener, listenForClients } from "../../../src/transport/client-listener.ts";
+} from "../../../src/transport/client-port/client-connection.ts";
+import { type ClientListener, listenForClients } from "../../../src/transport/client-port/client-listener.ts";
+import { SharedReader } from "../../../src/transport/sockets/accepted-socket.ts";
 import { frame, WireClient } from "../../support/clients/wire-client.ts";
 import { ChangeNotifier } from "../../support/data/changes.ts";
 

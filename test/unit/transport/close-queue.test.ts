@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { CLOSES_PER_TURN_MAX, CloseQueue } from "../../../src/transport/close-queue.ts";
+import { CLOSES_PER_TURN_MAX, CloseQueue } from "../../../src/transport/sockets/close-queue.ts";
 
 it("closes one batch per turn in order, and immediately again once the queue is empty", async () => {
   const queue = new CloseQueue();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { ConnectionCounts } from "../../../src/transport/connection-counts.ts";
+import { ConnectionCounts } from "../../../src/transport/client-port/connection-counts.ts";
 
 describe("ConnectionCounts", () => {
   it("admits connections of one address up to the limit, and another after one has closed", () => {

@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
-import { OutputCopies, SLICE_BYTES } from "../../../src/transport/output-copies.ts";
-import { RecordWriter } from "../../../src/transport/record-writer.ts";
+import { OutputCopies, SLICE_BYTES } from "../../../src/transport/client-port/output-copies.ts";
+import { RecordWriter } from "../../../src/transport/client-port/record-writer.ts";
 
 test("a large reply is not copied for a socket that has been destroyed", () => {
   const writer = new RecordWriter(new PassThrough().destroy(), new OutputCopies(SLICE_BYTES), () => {});

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { withJavaStores } from "../../../src/transport/java-key-store.ts";
+import { withJavaStores } from "../../../src/transport/dialling/java-key-store.ts";
 
 /** `keytool -genkeypair -keyalg EC -dname CN=ec -storetype JKS`, password `secret`. */
 const KEY_STORE = Buffer.from(

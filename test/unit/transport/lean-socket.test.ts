@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { LeanSocket } from "../../../src/transport/lean-socket.ts";
-import { WRITE_SLICE_BYTES } from "../../../src/transport/sliced-writes.ts";
-import { acceptHandles, type TcpHandle } from "../../../src/transport/tcp-handle.ts";
+import { LeanSocket } from "../../../src/transport/client-port/lean-socket.ts";
+import { WRITE_SLICE_BYTES } from "../../../src/transport/client-port/sliced-writes.ts";
+import { acceptHandles, type TcpHandle } from "../../../src/transport/sockets/tcp-handle.ts";
 
 const READ_BYTES = 4;
 /** More than the buffers of both ends hold. */

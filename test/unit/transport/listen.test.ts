@@ -1,6 +1,6 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, expect, it } from "vitest";
-import { type BoundPort, type ListenOptions, listenAt } from "../../../src/transport/listen.ts";
+import { type BoundPort, type ListenOptions, listenAt } from "../../../src/transport/sockets/listen.ts";
 import { freePort } from "../../support/free-port.ts";
 import { lacks } from "../../support/machine.ts";
 

@@ -1,7 +1,7 @@
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import type { NetLink, NetListener } from "../../../src/base/ports.ts";
-import { createNodeNetwork } from "../../../src/transport/node-network.ts";
+import { createNodeNetwork } from "../../../src/transport/server-links/node-network.ts";
 import { UnknownNames } from "../../support/clients/unknown-names.ts";
 import { ChangeNotifier } from "../../support/data/changes.ts";
 

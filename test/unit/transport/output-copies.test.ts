@@ -3,9 +3,12 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
-import { BacklogBudget } from "../../../src/transport/backlog-budget.ts";
-import { ClientConnection, type ListenerContext } from "../../../src/transport/client-connection.ts";
-import { SLICE_BYTES } from "../../../src/transport/output-copies.ts";
+import { BacklogBudget } from "../../../src/transport/client-port/backlog-budget.ts";
+import {
+  ClientConnection,
+  type ListenerContext,
+} from "../../../src/transport/client-port/client-connection.ts";
+import { SLICE_BYTES } from "../../../src/transport/client-port/output-copies.ts";
 
 const VALUE_BYTES = 200_000;
 const VALUE = randomBytes(VALUE_BYTES);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { SetDataRequest } from "../../../src/protocol/records/proto.ts";
-import { OversizeFrame } from "../../../src/transport/oversize-frame.ts";
+import { OversizeFrame } from "../../../src/transport/client-port/oversize-frame.ts";
 import { frame, requestBytes } from "../../support/clients/wire-client.ts";
 
 it.each([60, 400])(

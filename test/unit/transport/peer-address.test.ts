@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { peerAddressText } from "../../../src/transport/peer-address.ts";
+import { peerAddressText } from "../../../src/transport/sockets/peer-address.ts";
 
 describe("peerAddressText", () => {
   it.each([

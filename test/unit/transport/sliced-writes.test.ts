@@ -7,7 +7,7 @@ import {
   sliceLargeWrites,
   UNSLICED_BYTES_MAX,
   WRITE_SLICE_BYTES,
-} from "../../../src/transport/sliced-writes.ts";
+} from "../../../src/transport/client-port/sliced-writes.ts";
 
 const LARGE = randomBytes(UNSLICED_BYTES_MAX + 1);
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { ConnectionCounts } from "../../../src/transport/connection-counts.ts";
-import { SocketBudget } from "../../../src/transport/socket-budget.ts";
+import { ConnectionCounts } from "../../../src/transport/client-port/connection-counts.ts";
+import { SocketBudget } from "../../../src/transport/client-port/socket-budget.ts";
 
 describe("SocketBudget", () => {
   it.each([

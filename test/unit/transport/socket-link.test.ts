@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { dial } from "../../../src/transport/dialer.ts";
+import { dial } from "../../../src/transport/dialling/dialer.ts";
 
 it("links read into one buffer, and each gets its own bytes", async () => {
   const server = createServer((socket) => socket.pipe(socket)).listen(0, "127.0.0.1");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { searchNames } from "../../../src/transport/srv-lookup.ts";
+import { searchNames } from "../../../src/transport/dialling/srv-lookup.ts";
 
 test.each([
   ["_c._tcp.zk", "search a b\noptions ndots:5\n", ["_c._tcp.zk.a", "_c._tcp.zk.b", "_c._tcp.zk"]],

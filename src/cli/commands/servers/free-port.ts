@@ -1,5 +1,5 @@
 import type { NetLinkHandler } from "../../../base/ports.ts";
-import { createNodeNetwork } from "../../../transport/node-network.ts";
+import { createNodeNetwork } from "../../../transport/server-links/node-network.ts";
 
 const IGNORED: NetLinkHandler = { received() {}, closed() {} };
 

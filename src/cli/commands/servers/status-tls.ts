@@ -1,7 +1,7 @@
 import type { TlsOptions } from "../../../client/options.ts";
 import { jvmFlagsOf } from "../../../config/environment/jvm-flags.ts";
 import { loadSettings } from "../../../config/load.ts";
-import type { TlsConnectionOptions } from "../../../transport/dial-options.ts";
+import type { TlsConnectionOptions } from "../../../transport/dialling/dial-options.ts";
 import type { ScriptEnvironment } from "../../installation/script-environment.ts";
 import { tlsOptions } from "../../session/client-tls.ts";
 import { ProvidedProperties } from "../../session/provided-properties.ts";

@@ -3,7 +3,7 @@ import { fieldsInSrvr, NEXT_STEPS, safetyIn, safetyText } from "../../../admin/s
 import { ConfigError } from "../../../config/config-error.ts";
 import { condition } from "../../../monitor/health/conditions.ts";
 import { printable } from "../../../tools/printable.ts";
-import { queryOverTls, sendFourLetterWord } from "../../../transport/four-letter-client.ts";
+import { queryOverTls, sendFourLetterWord } from "../../../transport/dialling/four-letter-client.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../../installation/pid-file.ts";
 import { runningServerOf } from "../../installation/running-server.ts";
 import type { ScriptEnvironment, ServerVerb } from "../../installation/script-environment.ts";

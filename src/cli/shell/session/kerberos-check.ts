@@ -1,6 +1,6 @@
 import { KerberosLogin } from "../../../client/kerberos-login.ts";
 import type { KerberosOptions } from "../../../client/kerberos-options.ts";
-import { MissingTicketError } from "../../../transport/async-sasl.ts";
+import { MissingTicketError } from "../../../transport/kerberos/async-sasl.ts";
 import { KerberosUser } from "../../../transport/kerberos/kerberos-user.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { JuteError } from "../../../protocol/jute-reader.ts";
 import { AuthStatus, type AuthStep, decodeAuthStep, encodeAuthStep } from "../../../protocol/quorum-auth.ts";
-import type { AsyncSaslAcceptor, AsyncSaslInitiator } from "../../../transport/async-sasl.ts";
+import type { AsyncSaslAcceptor, AsyncSaslInitiator } from "../../../transport/kerberos/async-sasl.ts";
 import { type HeldLink, LinkEndedError } from "./held-link.ts";
 
 /** How many challenges one exchange may have (quorum-protocol 1.8). */

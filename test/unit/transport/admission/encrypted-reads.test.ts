@@ -2,7 +2,10 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
-import { ClientConnection, type ListenerContext } from "../../../../src/transport/client-connection.ts";
+import {
+  ClientConnection,
+  type ListenerContext,
+} from "../../../../src/transport/client-port/client-connection.ts";
 
 const READ_BYTES = 4096;
 const SETUP_READS = 6;

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { sendFourLetterWord } from "../../../../transport/four-letter-client.ts";
+import { sendFourLetterWord } from "../../../../transport/dialling/four-letter-client.ts";
 import { PARENT_VARIABLE } from "../../../process/parent-watch.ts";
 import type { LocalMember } from "./ensemble-directory.ts";
 

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
-import type { OnBytes } from "./client-socket.ts";
+import type { OnBytes } from "../client-port/client-socket.ts";
 import { IS_NODE } from "./socket-descriptor.ts";
 
 /** Enough for a usual request. Each connection has its own buffer, because TLS can deliver outside of a read. */

@@ -1,6 +1,6 @@
 import type { LookupFunction } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import type { ConnectionAdmission } from "./admission/connection-admission.ts";
+import type { ConnectionAdmission } from "../admission/connection-admission.ts";
 import type { JavaStores } from "./java-key-store.ts";
 
 /** A client's TLS options. `TlsOptions` in `client/options.ts` documents each of them. */

@@ -7,16 +7,16 @@ import {
   type OnReadOpts,
   type Socket,
 } from "node:net";
-import { hostAndPort } from "../base/hosts.ts";
-import type { NetLink, NetLinkHandler, NetListener, Network, PeerDialOptions } from "../base/ports.ts";
-import { clearTimeout, setTimeout } from "../base/real-time.ts";
-import { SharedReader } from "./accepted-socket.ts";
-import { SERVER_ADDRESSES, usableAddresses } from "./address-cache.ts";
+import { hostAndPort } from "../../base/hosts.ts";
+import type { NetLink, NetLinkHandler, NetListener, Network, PeerDialOptions } from "../../base/ports.ts";
+import { clearTimeout, setTimeout } from "../../base/real-time.ts";
+import { dialErrorCode } from "../dialling/socket-link.ts";
+import { SharedReader } from "../sockets/accepted-socket.ts";
+import { SERVER_ADDRESSES, usableAddresses } from "../sockets/address-cache.ts";
+import { cannotListen, listenAt } from "../sockets/listen.ts";
+import { peerAddressText } from "../sockets/peer-address.ts";
 import type { LinkEncryption, SocketReady } from "./link-encryption.ts";
-import { cannotListen, listenAt } from "./listen.ts";
 import { NodeLink } from "./node-link.ts";
-import { peerAddressText } from "./peer-address.ts";
-import { dialErrorCode } from "./socket-link.ts";
 
 /** The size of the read buffer. All dialed plain links share one, since reads never overlap. */
 const READ_BYTES = 64 * 1024;

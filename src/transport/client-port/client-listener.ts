@@ -1,6 +1,9 @@
 import { createServer, type Socket } from "node:net";
-import { SharedReader } from "./accepted-socket.ts";
-import { ConnectionAdmission } from "./admission/connection-admission.ts";
+import { ConnectionAdmission } from "../admission/connection-admission.ts";
+import { SharedReader } from "../sockets/accepted-socket.ts";
+import { type BoundPort, listenAt } from "../sockets/listen.ts";
+import { peerAddressText } from "../sockets/peer-address.ts";
+import { acceptHandles, type TcpHandle } from "../sockets/tcp-handle.ts";
 import {
   ClientConnection,
   type ClientHandler,
@@ -11,9 +14,6 @@ import {
 import { type ClientPortTls, runHandshake } from "./client-handshakes.ts";
 import { ConnectionCounts, type ConnectionLimits } from "./connection-counts.ts";
 import { LeanSocket } from "./lean-socket.ts";
-import { type BoundPort, listenAt } from "./listen.ts";
-import { peerAddressText } from "./peer-address.ts";
-import { acceptHandles, type TcpHandle } from "./tcp-handle.ts";
 
 export interface ClientListenerOptions
   extends ConnectionLimits,

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { Socket } from "node:net";
-import type { OnBytes } from "./client-socket.ts";
+import type { OnBytes } from "../client-port/client-socket.ts";
 import { CLOSES } from "./close-queue.ts";
 import { RECORD_BYTES, readDecrypted } from "./decrypted-reader.ts";
 import { IS_NODE, writeDirectly } from "./socket-descriptor.ts";

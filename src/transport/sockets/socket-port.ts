@@ -1,7 +1,7 @@
 import { createServer, type Socket } from "node:net";
-import type { Log } from "../base/ports.ts";
+import type { Log } from "../../base/ports.ts";
+import type { TlsAcceptor } from "../tls/tls-acceptor.ts";
 import { type BoundPort, listenAt } from "./listen.ts";
-import type { TlsAcceptor } from "./tls/tls-acceptor.ts";
 
 /** What {@link openSocketPort} needs. */
 export interface SocketPortOptions {

@@ -1,9 +1,9 @@
 import type { Socket } from "node:net";
-import type { ConnectionAdmission } from "./admission/connection-admission.ts";
+import type { ConnectionAdmission } from "../admission/connection-admission.ts";
+import { ABANDONED, type Rejection } from "../tls/rejection.ts";
+import { rejectionNote } from "../tls/rejection-note.ts";
+import type { TlsAcceptor } from "../tls/tls-acceptor.ts";
 import type { Encryption } from "./client-connection.ts";
-import { ABANDONED, type Rejection } from "./tls/rejection.ts";
-import { rejectionNote } from "./tls/rejection-note.ts";
-import type { TlsAcceptor } from "./tls/tls-acceptor.ts";
 
 /** The TLS handshakes of clients on both client ports, for the metrics. */
 export class HandshakeCounts {

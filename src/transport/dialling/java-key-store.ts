@@ -1,5 +1,5 @@
 import type { ConnectionOptions } from "node:tls";
-import { readStores } from "./tls/stores/read-store.ts";
+import { readStores } from "../tls/stores/read-store.ts";
 
 /** The contents of Java key stores and trust stores, in JKS, PKCS#12 or PEM format. */
 export interface JavaStores {

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
-import { FRAME_HEADER_BYTES } from "../protocol/frame.ts";
-import { describeOversize, OVERSIZE_HEAD_BYTES } from "../protocol/oversize-request.ts";
+import { FRAME_HEADER_BYTES } from "../../protocol/frame.ts";
+import { describeOversize, OVERSIZE_HEAD_BYTES } from "../../protocol/oversize-request.ts";
 
 /** A request is skipped only if it exceeds `jute.maxbuffer` by at most this many bytes. */
 export const SKIPPED_EXCESS_BYTES_MAX: number = 64 * 1024 * 1024;

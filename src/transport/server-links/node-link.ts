@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
-import type { CertificateNames } from "../base/certificate-names.ts";
-import type { NetLink, NetLinkHandler } from "../base/ports.ts";
-import { clearTimeout, nextTick, setImmediate, setTimeout } from "../base/real-time.ts";
+import type { CertificateNames } from "../../base/certificate-names.ts";
+import type { NetLink, NetLinkHandler } from "../../base/ports.ts";
+import { clearTimeout, nextTick, setImmediate, setTimeout } from "../../base/real-time.ts";
 
 /** A link counts as drained when at most this many bytes wait to be sent. */
 const DRAINED_BYTES = 64 * 1024;

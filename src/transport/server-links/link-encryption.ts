@@ -1,12 +1,12 @@
 import type { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
-import { certificateMatchesHost } from "../base/certificate-hosts.ts";
-import type { CertificateNames } from "../base/certificate-names.ts";
-import { SERVER_ADDRESSES } from "./address-cache.ts";
-import { hostRejection } from "./tls/host-verification.ts";
-import { handshakeRejection } from "./tls/rejection.ts";
-import { readRejectionNote, rejectionNote } from "./tls/rejection-note.ts";
-import type { TlsEndpoint } from "./tls/tls-endpoint.ts";
+import { certificateMatchesHost } from "../../base/certificate-hosts.ts";
+import type { CertificateNames } from "../../base/certificate-names.ts";
+import { SERVER_ADDRESSES } from "../sockets/address-cache.ts";
+import { hostRejection } from "../tls/host-verification.ts";
+import { handshakeRejection } from "../tls/rejection.ts";
+import { readRejectionNote, rejectionNote } from "../tls/rejection-note.ts";
+import type { TlsEndpoint } from "../tls/tls-endpoint.ts";
 
 /** How the links between servers use TLS (quorum-protocol 1.7). */
 export interface LinkEncryptionOptions {

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
-import { Fifo } from "../base/fifo.ts";
+import { Fifo } from "../../base/fifo.ts";
 import { type OutputCopies, type OutputCopy, SLICE_BYTES } from "./output-copies.ts";
 
 const LENGTH_BYTES = 4;

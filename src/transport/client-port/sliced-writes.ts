@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { setImmediate } from "../base/real-time.ts";
+import { setImmediate } from "../../base/real-time.ts";
 
 /** Larger writes are sliced. The core waits for such an output to drain, so no further output queues up behind it. */
 export const UNSLICED_BYTES_MAX: number = 1024 * 1024;

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { Server } from "node:net";
-import { hostAndPort } from "../base/hosts.ts";
+import { hostAndPort } from "../../base/hosts.ts";
 import { SERVER_ADDRESSES, usableAddresses } from "./address-cache.ts";
 
 export interface ListenOptions {

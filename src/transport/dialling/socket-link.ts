@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import { clearTimeout, setTimeout } from "../base/real-time.ts";
-import { descriptorOf, writeDirectly } from "./socket-descriptor.ts";
+import { clearTimeout, setTimeout } from "../../base/real-time.ts";
+import { descriptorOf, writeDirectly } from "../sockets/socket-descriptor.ts";
 
 /** How long a link that is closed may take to send what was written. */
 const FLUSH_MS = 1_000;

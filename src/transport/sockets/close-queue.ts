@@ -1,5 +1,5 @@
-import { Fifo } from "../base/fifo.ts";
-import { setImmediate } from "../base/real-time.ts";
+import { Fifo } from "../../base/fifo.ts";
+import { setImmediate } from "../../base/real-time.ts";
 
 /** Closing this many sockets, and forgetting their connections, takes about a millisecond. */
 export const CLOSES_PER_TURN_MAX = 64;

@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { clearTimeout, setTimeout } from "../base/real-time.ts";
+import { clearTimeout, setTimeout } from "../../base/real-time.ts";
 import type { DialOptions } from "./dial-options.ts";
 import { dial } from "./dialer.ts";
 

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import { SharedReader } from "./accepted-socket.ts";
+import { SharedReader } from "../sockets/accepted-socket.ts";
+import { peerAddressText } from "../sockets/peer-address.ts";
 import {
   ClientConnection,
   type Encryption,
@@ -8,7 +9,6 @@ import {
   OUTPUT_BYTES_MAX,
 } from "./client-connection.ts";
 import { ConnectionCounts, type ConnectionLimits } from "./connection-counts.ts";
-import { peerAddressText } from "./peer-address.ts";
 
 /** The same options as a client port has. */
 export interface LocalConnectionsOptions

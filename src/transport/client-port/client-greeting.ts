@@ -1,6 +1,6 @@
 import type { Buffer } from "node:buffer";
-import type { FrameReader } from "../protocol/frame.ts";
-import { readRejectionNote } from "./tls/rejection-note.ts";
+import type { FrameReader } from "../../protocol/frame.ts";
+import { readRejectionNote } from "../tls/rejection-note.ts";
 
 const WORD_BYTES = 4;
 /** The first two bytes of a TLS handshake. */

@@ -7,21 +7,21 @@ import {
   type SecureContext,
   type TLSSocket,
 } from "node:tls";
-import { wallMs } from "../base/real-time.ts";
-import { RECORD_BYTES, readDecrypted } from "./decrypted-reader.ts";
+import { wallMs } from "../../base/real-time.ts";
+import { RECORD_BYTES, readDecrypted } from "../sockets/decrypted-reader.ts";
+import type { Trust } from "../tls/chain-validation.ts";
+import { closeWith } from "../tls/handshake.ts";
+import { negotiationOf } from "../tls/negotiation.ts";
+import { peerVerdict } from "../tls/peer-verdict.ts";
+import { CLOSED, handshakeRejection, type Rejection, suggestsPlainPort } from "../tls/rejection.ts";
+import { readRejectionNote, rejectionNote } from "../tls/rejection-note.ts";
+import { readRevocationLists } from "../tls/revocation.ts";
+import { RevocationList } from "../tls/revocation-status.ts";
+import { pemBlocks } from "../tls/stores/pem.ts";
+import { expiryWarnings } from "../tls/stores/read-store.ts";
 import type { DialOptions, TlsConnectionOptions } from "./dial-options.ts";
 import { withJavaStores } from "./java-key-store.ts";
 import type { SocketLink } from "./socket-link.ts";
-import type { Trust } from "./tls/chain-validation.ts";
-import { closeWith } from "./tls/handshake.ts";
-import { negotiationOf } from "./tls/negotiation.ts";
-import { peerVerdict } from "./tls/peer-verdict.ts";
-import { CLOSED, handshakeRejection, type Rejection, suggestsPlainPort } from "./tls/rejection.ts";
-import { readRejectionNote, rejectionNote } from "./tls/rejection-note.ts";
-import { readRevocationLists } from "./tls/revocation.ts";
-import { RevocationList } from "./tls/revocation-status.ts";
-import { pemBlocks } from "./tls/stores/pem.ts";
-import { expiryWarnings } from "./tls/stores/read-store.ts";
 
 /** A client's TLS options with the stores opened. */
 export interface ClientTls {

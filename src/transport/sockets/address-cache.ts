@@ -1,8 +1,8 @@
 import { lookup } from "node:dns/promises";
 import { isIP, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
-import type { Timer } from "../base/ports.ts";
-import { clearTimeout, setTimeout } from "../base/real-time.ts";
+import type { Timer } from "../../base/ports.ts";
+import { clearTimeout, setTimeout } from "../../base/real-time.ts";
 
 /** Returns all addresses of a name, the likeliest first. */
 export type ResolveHost = (name: string) => Promise<readonly string[]>;

@@ -1,4 +1,4 @@
-import type { SaslStep } from "../protocol/sasl/mechanism.ts";
+import type { SaslStep } from "../../protocol/sasl/mechanism.ts";
 
 /** The server's side of one SASL exchange whose steps may wait for I/O. Await each call before the next one. */
 export interface AsyncSaslAcceptor {

@@ -1,11 +1,11 @@
 import type { Buffer } from "node:buffer";
 import { EventEmitter } from "node:events";
 import { Socket, type SocketConstructorOpts } from "node:net";
+import { CLOSES } from "../sockets/close-queue.ts";
+import { tryRead, tryWrite } from "../sockets/socket-descriptor.ts";
+import type { TcpHandle } from "../sockets/tcp-handle.ts";
 import type { ClientSocket, OnBytes } from "./client-socket.ts";
-import { CLOSES } from "./close-queue.ts";
 import { sliceLargeWrites, UNSLICED_BYTES_MAX } from "./sliced-writes.ts";
-import { tryRead, tryWrite } from "./socket-descriptor.ts";
-import type { TcpHandle } from "./tcp-handle.ts";
 
 /**
  * No `drain` may follow so small a rest, so the buffer of a large output would never be reused. Collecting those buffers
