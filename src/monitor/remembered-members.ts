@@ -1,7 +1,9 @@
 /** Remembers the members of each ensemble, so that a command still finds them when the one named server is down. */
+
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { replaceFileSync } from "../base/replace-file.ts";
 import { formatAddress, parseConnectString, type ServerAddress } from "../client/connect-string.ts";
 import { addressKey } from "./find-members.ts";
 
@@ -14,8 +16,7 @@ export function rememberMembers(members: readonly ServerAddress[], variables: No
       continue;
     try {
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-      writeFileSync(`${file}.${process.pid}`, `${text}\n`);
-      renameSync(`${file}.${process.pid}`, file);
+      replaceFileSync(file, `${text}\n`);
     } catch {
       return;
     }

@@ -9,11 +9,11 @@ import {
   type FileMode,
   type Log,
 } from "../base/ports.ts";
+import { copyPermissions, NO_DIRECTORY_SYNC } from "../base/replace-file.ts";
 import { lockDirectory } from "./directory/directory-lock.ts";
 import { explainedAsync, makeDirectoryAsync } from "./node-directory.ts";
 import { attempt, codeOf, diskError } from "./node-errors.ts";
 import { createNodeLockSystem } from "./node-lock-system.ts";
-import { copyPermissions } from "./node-permissions.ts";
 
 const { O_CREAT, O_DSYNC, O_RDWR, O_TRUNC } = fs.constants;
 /** Where O_DSYNC is missing or does not reach the medium (macOS), a durable write is a write and an fdatasync. */
@@ -28,12 +28,6 @@ const SILENT: DiskLog = { info() {}, warn() {} };
 export function createNodeDisk(log: DiskLog = SILENT): Disk {
   return new NodeDisk(log);
 }
-
-/**
- * Error codes that mean fsync on a directory is unsupported, rather than that it failed. They come from Windows (EPERM,
- * or EISDIR and EACCES on opening), CIFS, and some FUSE and 9p mounts.
- */
-const NO_DIRECTORY_SYNC = new Set(["EINVAL", "EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EBADF", "EISDIR"]);
 
 class NodeDisk implements Disk {
   readonly #log: DiskLog;

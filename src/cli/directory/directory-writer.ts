@@ -5,16 +5,11 @@ import { join } from "node:path";
 import { ActionError } from "../../actions/action-error.ts";
 import { forEachSettled } from "../../actions/follow/for-each-settled.ts";
 import { isWithin } from "../../actions/inspect.ts";
+import { flushFolder } from "../../base/replace-file.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { Entry, FileLayout } from "./file-layout.ts";
 import { fileKey } from "./file-names.ts";
-import {
-  type FileSystemTraits,
-  flushFolder,
-  lstatIfPresent,
-  type Manifest,
-  type StateFolder,
-} from "./state-folder.ts";
+import { type FileSystemTraits, lstatIfPresent, type Manifest, type StateFolder } from "./state-folder.ts";
 
 /** The content part of a folder's fingerprint. That of a file is its SHA-256. */
 const FOLDER = "folder";

@@ -1,8 +1,9 @@
 import { randomUUID } from "node:crypto";
 import type { Stats } from "node:fs";
-import { lstat, mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { lstat, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ActionError } from "../../actions/action-error.ts";
+import { replaceFile, stageFile } from "../../base/replace-file.ts";
 import { DATA_FILE, type NameRules, nameIssue, STATE_FOLDER } from "./file-names.ts";
 
 const MANIFEST_FORMAT = "menagerie-directory/1";
@@ -87,32 +88,17 @@ export class StateFolder {
 
   async writeManifest(manifest: Manifest): Promise<void> {
     const stored = { format: MANIFEST_FORMAT, root: this.#root, entries: [...manifest] };
-    await rename(await this.stage(JSON.stringify(stored), 0o600), this.#manifest);
-    await flushFolder(this.path);
+    await replaceFile(this.#manifest, JSON.stringify(stored), {
+      temporary: join(this.path, TEMPORARY_PREFIX + randomUUID()),
+    });
   }
 
   /** Writes a durable temporary file, and resolves with its path. */
   async stage(data: Uint8Array | string, mode: number): Promise<string> {
     const path = join(this.path, TEMPORARY_PREFIX + randomUUID());
-    const file = await open(path, "wx", mode);
-    try {
-      await file.writeFile(data);
-      await file.datasync();
-    } catch (error) {
-      await rm(path, { force: true });
-      throw error;
-    } finally {
-      await file.close();
-    }
+    await stageFile(path, data, { mode });
     return path;
   }
-}
-
-/** Makes the renames and deletions in a folder durable. Windows cannot open a folder for that. */
-export async function flushFolder(path: string): Promise<void> {
-  if (IS_WINDOWS) return;
-  const folder = await open(path);
-  await folder.sync().finally(() => folder.close());
 }
 
 function parseManifest(text: string, rules: NameRules): { root: string; manifest: Manifest } | undefined {

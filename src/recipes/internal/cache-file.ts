@@ -1,5 +1,6 @@
-import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { replaceFile } from "../../base/replace-file.ts";
 
 /** Resolves with undefined if the file is missing or empty. */
 export async function readCacheFile(file: string): Promise<Uint8Array | undefined> {
@@ -15,12 +16,5 @@ export async function readCacheFile(file: string): Promise<Uint8Array | undefine
 /** Replaces the file atomically, so several processes can share it. Only its owner can read it. */
 export async function writeCacheFile(file: string, data: Uint8Array): Promise<void> {
   await mkdir(dirname(file), { recursive: true });
-  const temporary = `${file}.${crypto.randomUUID()}.tmp`;
-  try {
-    await writeFile(temporary, data, { mode: 0o600, flag: "wx", flush: true });
-    await rename(temporary, file);
-  } catch (error) {
-    await rm(temporary, { force: true });
-    throw error;
-  }
+  await replaceFile(file, data);
 }

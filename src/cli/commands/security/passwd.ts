@@ -1,16 +1,6 @@
-import {
-  chownSync,
-  closeSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { readFileSync, realpathSync, statSync } from "node:fs";
 import { decodeText } from "../../../base/decode-text.ts";
+import { replaceFileSync } from "../../../base/replace-file.ts";
 import type { Secret } from "../../../base/secret.ts";
 import { FileSyntaxError } from "../../../config/config-error.ts";
 import {
@@ -22,7 +12,6 @@ import {
 import { hashed } from "../../../config/resolve/resolve-login.ts";
 import { SaslScheme } from "../../../core/auth/sasl-scheme.ts";
 import { ExitCode } from "../../../server/startup/exit-code.ts";
-import { copyPermissions } from "../../../storage/node-permissions.ts";
 import type { Output } from "../../print/output.ts";
 
 /** The options of `menagerie passwd`. */
@@ -97,21 +86,6 @@ function read(file: string): string | undefined {
 function replace(file: string, text: string): void {
   const old = statSync(file, { throwIfNoEntry: false });
   const target = old === undefined ? file : realpathSync(file);
-  const temporary = `${target}.${process.pid}.tmp`;
-  const descriptor = openSync(temporary, "wx", old === undefined ? NEW_FILE_MODE : old.mode & 0o777);
-  try {
-    try {
-      if (old !== undefined) copyPermissions(descriptor, old);
-      writeFileSync(descriptor, text);
-      fsyncSync(descriptor);
-    } finally {
-      closeSync(descriptor);
-    }
-    // Fails rather than leave a file that the server cannot read.
-    if (old !== undefined && old.uid !== statSync(temporary).uid) chownSync(temporary, old.uid, old.gid);
-    renameSync(temporary, target);
-  } catch (error) {
-    rmSync(temporary, { force: true });
-    throw error;
-  }
+  // Fails rather than leave a file that the server cannot read.
+  replaceFileSync(target, text, { mode: NEW_FILE_MODE, like: old, requiresOwner: true });
 }

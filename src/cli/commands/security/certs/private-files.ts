@@ -1,17 +1,7 @@
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  mkdtempSync,
-  openSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { replaceFileSync } from "../../../../base/replace-file.ts";
 import { makeDirectory } from "../../../../storage/node-directory.ts";
-import { copyPermissions } from "../../../../storage/node-permissions.ts";
 import { CertsError } from "./certs-error.ts";
 
 type Files = Readonly<Record<string, string | Buffer>>;
@@ -43,16 +33,9 @@ export function makeFolder(parent: string, name: string, files: Files): void {
 export function replaceFiles(folder: string, files: Files): void {
   for (const [file, content] of Object.entries(files)) {
     const path = join(folder, file);
-    rmSync(`${path}.new`, { force: true });
-    const old = statSync(path, { throwIfNoEntry: false });
-    const descriptor = openSync(`${path}.new`, OWNER_ONLY.flag, OWNER_ONLY.mode);
-    try {
-      if (old !== undefined) copyPermissions(descriptor, old);
-      writeFileSync(descriptor, content);
-      fsyncSync(descriptor);
-    } finally {
-      closeSync(descriptor);
-    }
-    renameSync(`${path}.new`, path);
+    // A fixed name, so that the next run removes a key that a crash has left behind.
+    const temporary = `${path}.new`;
+    rmSync(temporary, { force: true });
+    replaceFileSync(path, content, { temporary, like: statSync(path, { throwIfNoEntry: false }) });
   }
 }
