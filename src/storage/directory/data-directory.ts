@@ -75,11 +75,12 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   try {
     await requireDirectory(disk, snapDir, isAutocreated, "dataDir");
     if (logDir !== snapDir) await requireDirectory(disk, logDir, isAutocreated, "dataLogDir");
-    await lock(dataDir, "dataDir");
-    if (logDir !== snapDir) {
-      await lock(dataLogDir, "dataLogDir");
-      await rejectMisplacedFiles(disk, snapDir, logDir);
-    }
+    // After a power failure, each lock waits for the heartbeat of its previous holder.
+    await allFinished([
+      lock(dataDir, "dataDir"),
+      ...(logDir === snapDir ? [] : [lock(dataLogDir, "dataLogDir")]),
+    ]);
+    if (logDir !== snapDir) await rejectMisplacedFiles(disk, snapDir, logDir);
   } catch (error) {
     await release();
     throw error;

@@ -24,6 +24,21 @@ describe("openDataDirectory", () => {
     expect(await disk.list("/b/log")).toEqual(["version-2"]);
   });
 
+  it("waits for both locks at once, and releases the later one if the other fails", async () => {
+    const disk = newDisk();
+    const lock = disk.lock.bind(disk);
+    const events: string[] = [];
+    await disk.makeDirectory("/data");
+    await lock("/data");
+    disk.lock = (directory) => {
+      events.push(directory);
+      return lock(directory).finally(() => events.push("settled"));
+    };
+    const { reason } = await rejection(openDataDirectory({ disk, dataDir: "/data", dataLogDir: "/log" }));
+    expect([reason, events]).toEqual(["directory-in-use", ["/data", "/log", "settled", "settled"]]);
+    await lock("/log");
+  });
+
   it("uses one directory for data and logs when dataLogDir is not set", async () => {
     const directory = await openDataDirectory({ disk: newDisk(), dataDir: "/data" });
     expect(directory.logDir).toBe(directory.snapDir);
