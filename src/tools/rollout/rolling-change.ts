@@ -68,9 +68,7 @@ export class RollingChange {
     await this.until("all servers are healthy", async (all) => {
       leaderZxid = all.find(({ role }) => role === "leader")?.zxid;
       const problems = this.#problemsOf(all);
-      return problems.length > 0
-        ? problems
-        : (await Promise.all(all.filter(isServing).map((state) => this.#probe(state)))).flat();
+      return problems.length > 0 ? problems : this.#probeAll(all.filter(isServing));
     });
     await this.awaitLock();
     return this.until("all servers are in sync", (all) => [
@@ -111,6 +109,13 @@ export class RollingChange {
       }
       await this.#ports.sleep(POLL_MS);
     }
+  }
+
+  /** With `leaderServes=no` the leader accepts no session. Those of the other members show that it commits. */
+  async #probeAll(serving: States): Promise<string[]> {
+    const learners = serving.filter(({ role }) => role !== "leader");
+    const probed = learners.length > 0 ? learners : serving;
+    return (await Promise.all(probed.map((state) => this.#probe(state)))).flat();
   }
 
   #probe({ address }: ServerReport): Promise<string[]> {

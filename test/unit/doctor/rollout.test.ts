@@ -71,3 +71,28 @@ it("passes arguments without a shell", async () => {
   expect(await runCommand(["test", "$(echo a) ;", "=", "$(echo a) ;"], 60_000)).toBeUndefined();
   expect(await runCommand(["test", "$(echo a)", "=", "a"], 60_000)).toContain("exit code 1");
 });
+
+it.each([
+  [4, "4"],
+  [1, "41"],
+  [2, "4132"],
+])("stops when the command for server %i fails, although all members are healthy", async (id, attempted) => {
+  const model = new ModelEnsemble();
+  model.broken.set(`stop Apache ${id}`, "has failed");
+  const rollout = model.rollout();
+  await expect(rollout.run()).rejects.toThrow(`The command for server ${id} has failed`);
+  expect([stopped(model), rollout.doneIds.join("")]).toEqual([attempted, attempted.slice(0, -1)]);
+});
+
+it("needs a session on every member but the leader, which may have leaderServes=no", async () => {
+  const rollOut = async (rejects: (model: ModelEnsemble) => number): Promise<string> => {
+    const model = new ModelEnsemble();
+    model.probe = async (address) => {
+      if (address === `zk${rejects(model)}:2181`) throw new Error("closed");
+    };
+    await model.rollout().run();
+    return stopped(model);
+  };
+  expect(await rollOut(({ leader }) => leader)).toBe("4132");
+  await expect(rollOut(() => 3)).rejects.toThrow("zk3:2181 accepts no session");
+});
