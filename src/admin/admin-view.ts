@@ -52,6 +52,7 @@ export interface ConnectionInfo {
     readonly protocol: string;
     readonly cipher: string;
     readonly identity: string | undefined;
+    readonly issuer?: string | undefined;
   };
   /** Bit 1 is set while the connection is read, and bit 4 while responses are waiting for its socket. */
   readonly interestOps: number;

@@ -3,6 +3,8 @@ export interface CertificateNames {
   /** The subject in the text form of RFC 2253: `CN=alice,O=Zoo`. */
   readonly subject: string;
   readonly alternativeNames: readonly AlternativeName[];
+  /** The name of its CA, in the same form as the subject. */
+  readonly issuer?: string;
 }
 
 /** One of the subject's alternative names. */

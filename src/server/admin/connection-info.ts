@@ -46,5 +46,6 @@ function tlsInfo({ ids }: Connection, { protocol, cipher, certificate }: Encrypt
     protocol,
     cipher,
     identity: ids.find(({ scheme }) => scheme === "x509")?.id ?? certificate?.subject,
+    issuer: certificate?.issuer,
   };
 }

@@ -82,6 +82,23 @@ export function hasSigned(issuer: X509Certificate, certificate: X509Certificate)
   return isNamed && certificate.verify(issuer.publicKey);
 }
 
+/** Whether the signatures of a chain lead to one of these anchors. Nothing else is checked. */
+export function reachesAnchor(
+  chain: readonly X509Certificate[],
+  anchors: readonly X509Certificate[],
+): boolean {
+  for (const [at, certificate] of chain.entries()) {
+    if (at > 0 && !hasSigned(certificate, chain[at - 1]!)) return false;
+    if (
+      anchors.some(
+        (anchor) => anchor.publicKey.equals(certificate.publicKey) || hasSigned(anchor, certificate),
+      )
+    )
+      return true;
+  }
+  return false;
+}
+
 /** A certificate that is itself in the trust store is trusted for its key, whatever its dates and usage. */
 function trustedLeafRejection(
   chain: readonly X509Certificate[],

@@ -17,6 +17,11 @@ export function certificateNames(certificate: Pick<X509Certificate, "raw">): Cer
   };
 }
 
+/** The name of a certificate's CA, in the form of a subject. @throws MalformedCertificateError */
+export function issuerName(certificate: Pick<X509Certificate, "raw">): string {
+  return distinguishedName(present(certificateParts(certificate).issuer));
+}
+
 /** Names that are not text (otherName, X.400, EDI) are left out. */
 function alternativeName({ tag, content }: Asn1): AlternativeName[] {
   const kind = tag & 0x1f;

@@ -3,7 +3,7 @@ import type { DetailedPeerCertificate, PeerCertificate, TLSSocket } from "node:t
 import type { Encryption } from "../client-port/client-connection.ts";
 import type { ResolveHost } from "../sockets/address-cache.ts";
 import { chainRejection, type Trust, UNSUPPORTED_EXTENSION } from "./chain-validation.ts";
-import { certificateNames } from "./client-certificate.ts";
+import { certificateNames, issuerName } from "./client-certificate.ts";
 import { type ExpectedHost, hostRejection } from "./host-verification.ts";
 import { certificateRejection, type Rejection } from "./rejection.ts";
 
@@ -48,7 +48,7 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
     const certificate = certificateNames(shown);
     const hostMismatch = rules.expected && (await hostRejection(certificate, rules.expected, rules.resolve));
     if (hostMismatch === undefined) rules.verified?.(shown, certificate.subject);
-    return hostMismatch ?? { ...agreed, certificate };
+    return hostMismatch ?? { ...agreed, certificate: { ...certificate, issuer: issuerName(shown) } };
   } catch (error) {
     return { code: "UNREADABLE", reason: `its certificate cannot be read: ${(error as Error).message}` };
   }
@@ -73,8 +73,7 @@ function trustRejection(
   const original = error === null ? undefined : certificateRejection(error, new X509Certificate(leaf), nowMs);
   if (trust === undefined || original?.code === "CERT_REVOKED") return original;
   const decrypts = role === "server" && socket.getCipher().standardName.startsWith("TLS_RSA_");
-  const chain = hasIssuerCycle(trust.anchors) ? [new X509Certificate(leaf)] : chainOf(socket);
-  const rejection = chainRejection(chain, trust, { role, decrypts, nowMs });
+  const rejection = chainRejection(peerChain(socket, leaf, trust), trust, { role, decrypts, nowMs });
   if (rejection === undefined) return undefined;
   if (rejection.code === UNSUPPORTED_EXTENSION) {
     if (original === undefined)
@@ -104,7 +103,9 @@ function hasIssuerCycle(anchors: readonly X509Certificate[]): boolean {
   }
 }
 
-function chainOf(socket: TLSSocket): X509Certificate[] {
+/** The peer's certificate and its supposed issuers. @param trust what the handshake began with */
+export function peerChain(socket: TLSSocket, leaf: Buffer, trust: Trust): X509Certificate[] {
+  if (hasIssuerCycle(trust.anchors)) return [new X509Certificate(leaf)];
   const chain: X509Certificate[] = [];
   let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
   while (next?.raw !== undefined && chain.length < CHAIN_LENGTH_MAX) {

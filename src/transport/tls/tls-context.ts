@@ -19,6 +19,8 @@ export interface TlsContextOptions {
   readonly log: Log;
 }
 
+type Reloaded = (previous: TlsMaterial) => Promise<void>;
+
 /** The keys and CAs for new handshakes. It can follow changes of their files. */
 export class TlsContext {
   readonly #options: TlsContextOptions;
@@ -52,7 +54,7 @@ export class TlsContext {
   }
 
   /** Reloads changed files until {@link close}. Files that cannot be used leave the current context in place. */
-  watchFiles(reloaded?: () => void): void {
+  watchFiles(reloaded?: Reloaded): void {
     if (this.#isClosed) return;
     this.#cancelCheck ??= this.#options.timer.after(RELOAD_CHECK_MS, async () => {
       await this.#reload(reloaded).catch((error: Error) => this.#report(error.message));
@@ -66,19 +68,20 @@ export class TlsContext {
     this.#cancelCheck?.();
   }
 
-  async #reload(reloaded?: () => void): Promise<void> {
+  async #reload(reloaded?: Reloaded): Promise<void> {
     const { settings, readFile, prefix, log } = this.#options;
     const files = await readTlsFiles(settings, readFile);
     this.#lastProblem = undefined;
     if (files.fingerprint === this.#fingerprint) return;
     this.#fingerprint = files.fingerprint;
+    const previous = this.#current;
     this.#current = await contextOf(files, this.#options).catch((error) => {
       this.#isRejected = true;
       throw error;
     });
     this.#isRejected = false;
     log.info({}, `reloaded the files of ${prefix}*; new connections use them`);
-    reloaded?.();
+    await reloaded?.(previous);
   }
 
   #report(problem: string): void {

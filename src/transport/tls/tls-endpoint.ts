@@ -5,11 +5,13 @@ import { canonicalHost } from "../../base/certificate-hosts.ts";
 import { setImmediate } from "../../base/real-time.ts";
 import { ConnectionAdmission } from "../admission/connection-admission.ts";
 import type { ResolveHost } from "../sockets/address-cache.ts";
+import type { Trust } from "./chain-validation.ts";
 import type { Expiry } from "./expiries.ts";
 import { HANDSHAKE_MS, TlsHandshake } from "./handshake.ts";
 import { OpenPeers } from "./open-peers.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
 import { ABANDONED, CLOSED, type Rejection } from "./rejection.ts";
+import { retiredCas } from "./retired-cas.ts";
 import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
 import { acceptingSettings, dialingSettings } from "./tls-settings.ts";
@@ -62,7 +64,8 @@ export async function openTlsEndpoint(options: TlsEndpointOptions): Promise<TlsE
 export class TlsEndpoint implements TlsAcceptor {
   readonly #context: TlsContext;
   readonly #dialContext: TlsContext;
-  readonly #peers = new OpenPeers();
+  /** Both contexts, which may be the same, with their connections. */
+  readonly #peers: ReadonlyMap<TlsContext, OpenPeers>;
   readonly #options: TlsEndpointOptions;
   readonly #admission: ConnectionAdmission;
   readonly #unfinished = new Set<TlsHandshake>();
@@ -71,6 +74,7 @@ export class TlsEndpoint implements TlsAcceptor {
   constructor(context: TlsContext, options: TlsEndpointOptions, dialContext: TlsContext = context) {
     this.#context = context;
     this.#dialContext = dialContext;
+    this.#peers = new Map([context, dialContext].map((each) => [each, new OpenPeers()]));
     this.#options = options;
     // The handshakes of members and administrators must not wait for the rounds of the client ports.
     this.#admission = new ConnectionAdmission({
@@ -92,7 +96,7 @@ export class TlsEndpoint implements TlsAcceptor {
 
   /** The keys, such as `ssl.*`, whose changed files cannot be loaded. */
   get failedReload(): string | undefined {
-    return this.#context.isStale ? `${this.#options.prefix}*` : undefined;
+    return [...this.#peers.keys()].some(({ isStale }) => isStale) ? `${this.#options.prefix}*` : undefined;
   }
 
   accept(socket: Socket, observer: AcceptObserver): () => void {
@@ -152,20 +156,29 @@ export class TlsEndpoint implements TlsAcceptor {
   }
 
   watchFiles(): void {
-    for (const context of [this.#context, this.#dialContext])
-      context.watchFiles(() => this.#closeRevoked(context));
+    for (const context of this.#peers.keys())
+      context.watchFiles(({ trust }) => this.#closeUntrusted(context, trust));
   }
 
-  #closeRevoked({ current: { trust } }: TlsContext): void {
-    if (trust === undefined) return;
-    for (const subject of this.#peers.closeRevoked(trust))
-      this.#options.log.warn({ subject }, "closed the connections of a revoked certificate");
+  async #closeUntrusted(
+    context: TlsContext,
+    before: Trust | undefined,
+    only?: PeerCertificate,
+  ): Promise<void> {
+    const { log, isClientPort = false } = this.#options;
+    const [{ trust }, peers] = [context.current, this.#peers.get(context)!];
+    if (trust === undefined || before === undefined) return;
+    for (const subject of peers.closeRevoked(trust))
+      log.warn({ subject }, "closed the connections of a revoked certificate");
+    const retired = retiredCas(before, context.current, isClientPort);
+    if (retired.length === 0) return;
+    for (const subject of await peers.closeRetired(retired, trust, only))
+      log.warn({ subject }, "closed the connections of a certificate whose CA is no longer trusted");
   }
 
   close(): void {
     this.#options.openEndpoints?.delete(this);
-    this.#context.close();
-    this.#dialContext.close();
+    for (const context of this.#peers.keys()) context.close();
     for (const handshake of this.#unfinished) handshake.cancel();
   }
 
@@ -227,11 +240,12 @@ export class TlsEndpoint implements TlsAcceptor {
     secure.on("_tlsError", destroyWith);
     const verified = (certificate: PeerCertificate, subject: string): void => {
       rules.verified?.(certificate, subject);
-      if (secure.destroyed || !rules.trust?.revocationLists.length) return;
-      this.#peers.add(secure, certificate);
-      // The handshake has checked the lists with which it began.
+      if (secure.destroyed || rules.trust === undefined) return;
       const context = rules.role === "server" ? this.#dialContext : this.#context;
-      if (rules.trust !== context.current.trust) this.#closeRevoked(context);
+      this.#peers.get(context)!.add(secure, certificate, rules.trust);
+      // The handshake has checked the CAs and lists with which it began.
+      if (rules.trust !== context.current.trust)
+        this.#closeUntrusted(context, rules.trust, certificate).catch(() => secure.destroy());
     };
     secure.once("secure", async () => {
       const verdict = await peerVerdict(secure, { ...rules, verified, resolve, nowMs: clock.now().wallMs });

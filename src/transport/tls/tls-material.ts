@@ -13,7 +13,7 @@ import { certificateExpiries, type Expiry, listExpiries } from "./expiries.ts";
 import { type Negotiation, negotiationOf } from "./negotiation.ts";
 import { revocationLists } from "./revocation.ts";
 import { RevocationList } from "./revocation-status.ts";
-import { pemText } from "./stores/pem.ts";
+import { pemBlocks, pemText } from "./stores/pem.ts";
 import {
   anchorWarnings,
   expiryWarnings,
@@ -37,6 +37,10 @@ export interface TlsMaterial {
   readonly context: SecureContext;
   /** Undefined if OpenSSL alone decides, by the public CAs. */
   readonly trust: Trust | undefined;
+  /** This side's certificate and its issuers. */
+  readonly chain: readonly X509Certificate[];
+  /** Whether a file ends within a PEM block, as while it is being copied. */
+  readonly isCutOff: boolean;
   readonly expiries: readonly Expiry[];
   readonly warnings: readonly string[];
 }
@@ -118,6 +122,8 @@ export async function tlsMaterialOf(
         revocationLists: crl.map((pem) => new RevocationList(pem)),
         allowsWeakCertificates,
       },
+      chain: pemBlocks(contents.cert ?? "", "CERTIFICATE").map((pem) => new X509Certificate(pem)),
+      isCutOff: cutOffWarnings(files).length > 0,
       expiries: [
         ...certificateExpiries(contents.cert, contents.ca),
         ...listExpiries((files.crlFile ?? files.trustStore)?.name ?? "", crl),

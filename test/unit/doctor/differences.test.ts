@@ -138,6 +138,7 @@ const CASES: readonly (readonly [id: string, impact: Impact, files: Files])[] = 
   ["quorum-login-optional", "note", { cfg: "quorum.auth.enableSasl=true" }],
   ["read-only-mode", "note", flags("-Dreadonlymode.enabled=true")],
   ["reconfig", "note", { cfg: "reconfigEnabled=true" }],
+  ["retired-ca", "note", { cfg: "client.certReload=true" }],
   ["session-upgrade", "note", { cfg: "localSessionsUpgradingEnabled=true" }],
   ["small-buffer", "note", flags("-Djute.maxbuffer=100")],
   ["throttle-stall-time", "note", { cfg: "request_throttle_stall_time=50" }],

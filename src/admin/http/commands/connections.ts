@@ -35,6 +35,7 @@ export function shortConnection(connection: ConnectionInfo): JsonFields {
       tls_protocol: connection.tls.protocol,
       tls_cipher: connection.tls.cipher,
       x509_identity: connection.tls.identity ?? null,
+      x509_issuer: connection.tls.issuer ?? null,
     }),
   };
 }

@@ -90,6 +90,13 @@ export const SECURITY_ROWS: readonly Difference[] = [
     check: javaProvider,
   },
   {
+    case: "a reloaded trust store lacks one of its CAs",
+    apache: "keeps that CA's connections open",
+    menagerie: "closes them",
+    why: "a leaked key would keep its access, and a forgotten client would fail only at its next reconnection",
+    check: whenSet("retired-ca", /^(client\.certReload|sslQuorumReloadCertFiles)=true$/i),
+  },
+  {
     case: "TLS session resumption",
     apache: "allowed",
     menagerie: "never",

@@ -428,6 +428,57 @@ describe("settings", () => {
   });
 });
 
+describe("a reload", () => {
+  it.each(["key", "clientKey"])("of the damaged store %s is reported until it is repaired", async (name) => {
+    const { endpoint, files, fire } = await side(
+      { clientKeyStoreLocation: "clientKey" },
+      { clientKey: good },
+    );
+    for (const [store, expected] of [
+      [good.slice(0, 300), "ssl.*"],
+      [good, undefined],
+    ] as const) {
+      files[name] = store;
+      await fire(RELOAD_CHECK_MS);
+      expect(endpoint.failedReload).toBe(expected);
+    }
+  });
+
+  const [old, twin] = [buildCa("Twin"), buildCa("Twin")];
+  const peers = {
+    direct: build("direct", { issuer: old }).store,
+    indirect: build("indirect", { issuer: buildCa("Middle", { issuer: old }) }).store,
+    twin: build("twin", { issuer: twin }).store,
+    member: good,
+  };
+  const rest = testCa.pem + twin.pem;
+
+  it.each([
+    ["lacks one CA", rest, ["direct", "indirect"]],
+    ["has a renewed CA", rest + buildCa("Twin", { keyOf: old }).pem, []],
+    ["is cut off", rest + old.pem.slice(0, 200), []],
+    ["has no earlier CA", buildCa("Other").pem, []],
+    ["lacks the CA of this member", old.pem + twin.pem, []],
+  ])("of a trust store that %s closes only the connections of a retired CA", async (_, trust, closed) => {
+    const server = await side({}, { trust: rest + old.pem });
+    const sockets = new Map<string, Socket>();
+    for (const [name, key] of Object.entries(peers)) {
+      const { dialed, accepted } = await socketPair();
+      connectTls({ socket: dialed, key, cert: key, ca: testCa.pem, servername: "localhost" }).on(
+        "error",
+        () => {},
+      );
+      sockets.set(
+        name,
+        await new Promise((succeeded, failed) => server.endpoint.accept(accepted, { succeeded, failed })),
+      );
+    }
+    server.files.trust = trust;
+    await server.fire(RELOAD_CHECK_MS);
+    expect([...sockets.keys()].filter((name) => sockets.get(name)!.destroyed)).toEqual(closed);
+  });
+});
+
 describe("first bytes", () => {
   it.each([false, true])(
     "hands a plain connection over with all its bytes (silent at first: %s)",
