@@ -27,6 +27,8 @@ export interface Checkpoint extends Position {
   readonly oldest: Creation | null;
   /** The approximate size of a snapshot. */
   readonly snapshotBytes: number;
+  /** A running source's members as `host:quorumPort`, or `host:dataDir` for a standalone server. */
+  readonly servers?: readonly string[];
   /** Why the data may lack acknowledged writes, in whole sentences. A backup of such data is partial. */
   readonly damage?: string;
 }

@@ -15,6 +15,7 @@ import {
   type Part,
 } from "./backup-archive.ts";
 import { BackupRejectedError, damaged } from "./backup-rejected-error.ts";
+import { branchesOf, chooseBranch, describeBranch } from "./branches.ts";
 import { checkpointOf, mismatchOf, type Position, positionText } from "./checkpoint.ts";
 import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
@@ -28,23 +29,32 @@ export interface RestoredData {
   readonly zxidMax: Zxid;
   /** Set if the backup is partial: what was wrong with its source. */
   readonly damage: string | undefined;
+  /** Set if the location also has data that has diverged from this: what was chosen. */
+  readonly choice?: string | undefined;
+}
+
+interface RestoreOptions {
+  readonly allowsPartial?: boolean | undefined;
+  /** The id of a branch, or a host that has written it. */
+  readonly branch?: string | undefined;
 }
 
 /** Restores the data as it was at a point in time, by default that of the newest backup. @throws BackupRejectedError */
 export async function restoreBackup(
   archive: BackupArchive,
   at?: PointInTime,
-  { allowsPartial = false }: { readonly allowsPartial?: boolean | undefined } = {},
+  { allowsPartial = false, branch }: RestoreOptions = {},
 ): Promise<RestoredData> {
-  const catalog = await archive.filledCatalog();
+  const all = await archive.filledCatalog();
+  const { catalog, choice } = select(all, at, branch, archive.store.location);
   const last = at === undefined ? catalog.at(-1)! : partAt(at, catalog, archive.store.location);
-  const zxidMax = catalog.filter(isReadable).reduce((max, { to }) => Math.max(max, to.zxid), 0) as Zxid;
+  const zxidMax = all.filter(isReadable).reduce((max, { to }) => Math.max(max, to.zxid), 0) as Zxid;
   const chain = archive.chainTo(last, catalog);
   const { damage } = chain[0]!.to;
   if (damage !== undefined && !allowsPartial) throw partial(archive.store.where(last.name), damage, catalog);
   let state = await restoreChain(archive, chain, at);
   if (at !== undefined && "zxid" in at) requireTxn(at.zxid, state.position);
-  if (at === undefined || "zxid" in at) return { ...state, zxidMax, damage };
+  if (at === undefined || "zxid" in at) return { ...state, zxidMax, damage, choice };
   // A txn is stamped before it is committed, so the next part can begin with txns from before its own start.
   let end = chain.at(-1)!.to;
   for (const part of catalog.slice(catalog.indexOf(last) + 1).filter(isReadable)) {
@@ -53,7 +63,43 @@ export async function restoreBackup(
     state = await restorePart(archive, part, state, at);
     end = part.to;
   }
-  return { ...state, zxidMax, damage };
+  return { ...state, zxidMax, damage, choice };
+}
+
+/** The parts of the branch to restore. */
+function select(
+  all: Catalog,
+  at: PointInTime | undefined,
+  wanted: string | undefined,
+  location: string,
+): { catalog: Catalog; choice?: string } {
+  const branches = branchesOf(all);
+  if (branches.length === 0) return { catalog: all };
+  const holding = branches.filter(
+    ({ parts }) => wanted === undefined && at && parts.some((part) => holds(part, at)),
+  );
+  const chosen = chooseBranch(holding.length > 0 ? holding : branches, wanted, location);
+  const { catalog, parts } = chosen;
+  const others = branches.filter((branch) => branch !== chosen).map(describeBranch);
+  if (others.length > 0)
+    return {
+      catalog,
+      choice: `This is the branch ${describeBranch(chosen)}. With --branch, you can also restore ${others.join("; or ")}.`,
+    };
+  // "backup --full" stores data that is behind its branch.
+  const newest = parts.at(-1)!;
+  const ahead = parts.findLast(
+    ({ name, to }) => to.zxid > newest.to.zxid && seriesOf(name) !== seriesOf(newest.name),
+  );
+  if (ahead === undefined || at !== undefined || isPartial(newest)) return { catalog };
+  return {
+    catalog,
+    choice: `The newest series does not continue an earlier one. With --at, you can also restore ${positionText(ahead.to)}.`,
+  };
+}
+
+function holds({ from, to }: Part, at: PointInTime): boolean {
+  return compare(from, at) <= 0 && compare(to, at) >= 0;
 }
 
 function partial(where: string, damage: string, catalog: Catalog): BackupRejectedError {
@@ -163,11 +209,11 @@ function compare({ zxid, timeMs }: Position, at: PointInTime): number {
 
 function partAt(at: PointInTime, catalog: Catalog, location: string): Part {
   const parts = catalog.filter(isReadable);
-  const holds = ({ from, to }: Part) => compare(from, at) <= 0 && compare(to, at) >= 0;
-  const holding = parts.filter((part) => holds(part) && !isPartial(part));
+  const holding = parts.filter((part) => holds(part, at) && !isPartial(part));
   // A point in time between two parts needs only the earlier one. That matters when the later one is damaged.
   const found =
-    holding.findLast(({ parent }) => !holding.some(({ name }) => name === parent)) ?? parts.findLast(holds);
+    holding.findLast(({ parent }) => !holding.some(({ name }) => name === parent)) ??
+    parts.findLast((part) => holds(part, at));
   if (found !== undefined) return found;
   // Only an unreadable part after the last one that ends too early can contain the requested point in time.
   const before = catalog.findLastIndex(

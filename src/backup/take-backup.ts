@@ -1,37 +1,20 @@
+import { Buffer } from "node:buffer";
 import type { Rng } from "../base/ports.ts";
-import { type Zxid, zxidText } from "../protocol/zxid.ts";
+import type { BackupArchive, Part } from "./backup-archive.ts";
+import { isRejection } from "./backup-rejected-error.ts";
+import { type BackupPolicy, BackupRun } from "./backup-run.ts";
 import {
-  type BackupArchive,
-  type Catalog,
-  isDamage,
-  isPartial,
-  isReadable,
-  type Part,
-} from "./backup-archive.ts";
-import { BackupRejectedError, damagedSource, isRejection } from "./backup-rejected-error.ts";
-import { type Checkpoint, type Creation, mismatchOf } from "./checkpoint.ts";
-import { nextFullName, nextIncrementName } from "./format/part-name.ts";
-import { encodeTxns, type Txns } from "./format/txn-stream.ts";
-import { counted } from "./progress.ts";
-import { prune } from "./retention.ts";
+  type Branch,
+  branchesOf,
+  describeBranch,
+  endsBefore,
+  isSuperseded,
+  MAIN_BRANCH,
+} from "./branches.ts";
+import type { Checkpoint } from "./checkpoint.ts";
 import type { Source } from "./source.ts";
-import { NewTxns } from "./verify/new-txns.ts";
-import { type VerifiedSeries, verifySeries } from "./verify/verify-series.ts";
 
-const START_OVER =
-  'If this is the right data, run "menagerie backup --full" once without --keep, or use another location';
-
-/** When a full backup is taken, and how many are kept. */
-export interface BackupPolicy {
-  /** Takes a full backup. Without `keepCount`, it does so even of data that is foreign to the older backups. */
-  readonly isFull?: boolean | undefined;
-  /** Takes a full backup if the last one is at least this old. 0 means never. */
-  readonly fullIntervalMs?: number;
-  /** How many full backups are kept with their incremental ones. By default all are. */
-  readonly keepCount?: number | undefined;
-  /** Stores damaged data as a partial backup instead of rejecting it. */
-  readonly allowsPartial?: boolean | undefined;
-}
+export type { BackupPolicy };
 
 /** What one backup has done. */
 export interface BackupResult {
@@ -46,7 +29,7 @@ export interface BackupResult {
 /**
  * Adds the source's new txns to the archive, or a full backup where that is due or necessary. It succeeds only if the
  * stored backup has been read back and replayed to the source's digest. Only then are old backups removed. A partial backup,
- * which the result's `checkpoint.damage` shows, never removes or continues another.
+ * which the result's `checkpoint.damage` shows, never removes or continues another. Only the source's own branch is changed.
  *
  * @throws BackupRejectedError, DiskError, MemoryShortageError
  */
@@ -56,198 +39,68 @@ export async function takeBackup(
   rng: Rng,
   policy: BackupPolicy = {},
 ): Promise<BackupResult> {
-  const run = new BackupRun(source, archive, rng, await archive.catalog());
-  const checkpoint = await run.take(policy);
-  const removed = await run.prune(policy, checkpoint);
-  return { checkpoint, added: run.added, removed, warnings: run.warnings };
+  const catalog = await archive.catalog();
+  const now = await source.checkpoint();
+  const branches = branchesOf(catalog);
+  const runIn = (branch: Pick<Branch, "id" | "catalog">): BackupRun =>
+    new BackupRun(source, archive, rng, branch, catalog.at(-1)?.name);
+  const addTo = async (
+    branch: Pick<Branch, "id" | "catalog">,
+    fullIntervalMs = policy.fullIntervalMs ?? 0,
+  ): Promise<BackupResult> => {
+    const [run, others] = [runIn(branch), branches.filter(({ id }) => id !== branch.id)];
+    const checkpoint = await run.take(now, { ...policy, fullIntervalMs });
+    const removed = await run.prune(
+      policy,
+      checkpoint,
+      others.flatMap((other) => other.catalog),
+    );
+    const notes = others
+      .filter((other) => !isSuperseded(other, branches))
+      .map(
+        (other) =>
+          `This backup is in the branch ${branch.id}. Another ensemble has written the branch ${describeBranch(other)}. If both run, give each its own location`,
+      );
+    return { checkpoint, added: run.added, removed, warnings: [...run.warnings, ...notes] };
+  };
+  if (branches[0] === undefined) return addTo({ id: MAIN_BRANCH, catalog });
+
+  const own = await ownBranch(branches, now, (branch) => runIn(branch).isContinuedBy(now));
+  if (own !== undefined) {
+    // Without a new part, an idle original would look as if its copy had succeeded it.
+    const seemsEnded =
+      now.zxid === own.parts.at(-1)!.to.zxid &&
+      branches.some((other) => other !== own && endsBefore(own, other));
+    try {
+      return await addTo(own, seemsEnded ? 1 : undefined);
+    } catch (error) {
+      if (!policy.mayBranch || !isRejection(error, "diverged")) throw error;
+    }
+  }
+  const isForced = policy.isFull && policy.keepCount === undefined;
+  if (!isForced && now.damage === undefined) await runIn(own ?? branches[0]).requireCommonOrigin(now);
+  return addTo({ id: Buffer.from(rng.bytes(4)).toString("hex"), catalog: [] });
 }
 
-/** The newest series of a location, verified together with the source's txns after it. */
-interface Series extends VerifiedSeries {
-  readonly chain: Part[];
-  readonly txns: NewTxns;
+/** The branch that a source has written. The names of its servers decide, and where they cannot, its log. */
+async function ownBranch(
+  branches: readonly Branch[],
+  now: Checkpoint,
+  isContinued: (branch: Branch) => Promise<boolean>,
+): Promise<Branch | undefined> {
+  const named = branches.filter(
+    ({ servers }) => !servers || !now.servers || servers.some((server) => now.servers!.includes(server)),
+  );
+  if (named.length === 1) return named[0];
+  // A standalone server gets another name in each new container, and when it grows into an ensemble.
+  const renamed = branches.filter((branch) => isStandalone(branch) || isStandalone(now));
+  for (const branch of named.length > 0 ? named : renamed) if (await isContinued(branch)) return branch;
+  const endOf = ({ parts }: Branch): number => parts.at(-1)!.to.zxid;
+  return (
+    named.filter((branch) => endOf(branch) <= now.zxid).sort((a, b) => endOf(b) - endOf(a))[0] ?? named[0]
+  );
 }
 
-class BackupRun {
-  readonly added: Part[] = [];
-  readonly warnings: string[] = [];
-  readonly #source: Source;
-  readonly #archive: BackupArchive;
-  readonly #rng: Rng;
-  readonly #catalog: Catalog;
-  /** The catalog without partial backups, which say nothing about the data that a source should have. */
-  readonly #complete: Catalog;
-  #hasDiverged = false;
-
-  constructor(source: Source, archive: BackupArchive, rng: Rng, catalog: Catalog) {
-    this.#source = source;
-    this.#archive = archive;
-    this.#rng = rng;
-    this.#catalog = catalog;
-    this.#complete = catalog.filter((entry) => !isPartial(entry));
-  }
-
-  async take({ isFull, keepCount, fullIntervalMs = 0, allowsPartial }: BackupPolicy): Promise<Checkpoint> {
-    const now = await this.#source.checkpoint();
-    if (now.damage !== undefined) {
-      if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
-      return this.#addFull(true);
-    }
-    // After a partial backup, only a new series can become the newest one.
-    const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
-    const series = await this.#verifyNewest(now, isContinued);
-    // A nightly "--full --keep" must not replace the good backups with those of a server that has lost its data.
-    if (!isFull || keepCount !== undefined) this.#requireRelated(series, now);
-    if (series === undefined) return this.#addFull();
-    if (isContinued) {
-      if (!(await this.#catchUp(series, now))) return this.#addFull();
-      if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
-    }
-    const full = await this.#addFull();
-    // This closes the gap between the old series and the new one, so that every point in time can be restored.
-    await this.#closeGap(series.chain, full).catch((error) => {
-      if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
-      this.#hasDiverged = error.kind !== "log-gone";
-      this.warnings.push(
-        `This backup does not continue the one before it (${error.kind}): no point in between can be restored`,
-      );
-    });
-    return full;
-  }
-
-  async prune({ keepCount, fullIntervalMs = 0 }: BackupPolicy, now: Checkpoint): Promise<string[]> {
-    if (keepCount === undefined || this.#hasDiverged || now.damage !== undefined) return [];
-    const retention = { keepCount, fullIntervalMs, nowMs: now.timeMs };
-    const warn = (text: string) => void this.warnings.push(text);
-    return prune(this.#archive, [...this.#catalog, ...this.added], retention, warn);
-  }
-
-  async #verifyNewest(now: Checkpoint, isContinued: boolean): Promise<Series | undefined> {
-    const newest = this.#complete.at(-1);
-    if (newest === undefined) return undefined;
-    try {
-      return await this.#verify(this.#archive.chainTo(newest, this.#catalog), now, isContinued);
-    } catch (error) {
-      if (!isDamage(error)) throw error;
-      this.warnings.push(`A full backup was needed, because ${error.message}`);
-      return undefined;
-    }
-  }
-
-  /** Verifies the stored parts, and with `isContinued` replays the source's txns up to `to` after them. */
-  async #verify(chain: Part[], to: Checkpoint, isContinued: boolean): Promise<Series> {
-    const after = chain.at(-1)!.to.zxid;
-    const hasTxns = isContinued && to.zxid > after;
-    const txns = new NewTxns(hasTxns ? () => this.#source.txns(after, to.zxid) : async function* () {});
-    const next = hasTxns ? { txns, znodes: to.znodes } : undefined;
-    const verified = await verifySeries(this.#archive, chain, {
-      sought: to.oldest,
-      next,
-    });
-    return { ...verified, chain, txns };
-  }
-
-  async #closeGap(chain: Part[], full: Checkpoint): Promise<void> {
-    this.#requireReached(chain.at(-1)!.to.zxid, full);
-    await this.#extend(await this.#verify(chain, full, true), full);
-  }
-
-  /** Brings the series up to `now`. Returns false if the source no longer has the txns for that. */
-  async #catchUp(series: Series, now: Checkpoint): Promise<boolean> {
-    try {
-      if (now.zxid !== series.chain.at(-1)!.to.zxid || mismatchOf(series.totals, now) !== undefined)
-        await this.#extend(series, now);
-      return true;
-    } catch (error) {
-      if (!isRejection(error, "log-gone")) throw error;
-      this.warnings.push(
-        `A full backup was needed, because the log does not reach back to the last one: ${error.message}`,
-      );
-      return false;
-    }
-  }
-
-  async #addFull(allowsPartial = false): Promise<Checkpoint> {
-    const archive = this.#archive;
-    archive.progress("Copying the tree");
-    const { checkpoint: to, chunks, close } = await this.#source.snapshot();
-    try {
-      // A running server can find damage at any time.
-      if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
-      const name = nextFullName(this.#catalog.at(-1)?.name, this.#rng);
-      const header = { name, parent: null, from: { zxid: to.zxid, timeMs: to.timeMs }, to };
-      const content = counted(chunks, "Writing a full backup", to.snapshotBytes, archive.progress);
-      const verify = (part: Part) => verifySeries(archive, [part]);
-      this.added.push(await archive.add(header, content, verify));
-      return to;
-    } finally {
-      close?.();
-    }
-  }
-
-  async #extend(series: Series, to: Checkpoint): Promise<void> {
-    const { chain, txns } = series;
-    const {
-      name: parent,
-      to: { zxid, timeMs },
-    } = chain.at(-1)!;
-    this.#requireContinuation(series, to);
-    const header = { name: nextIncrementName(parent, this.#rng), parent, from: { zxid, timeMs }, to };
-    const part = await this.#archive.add(header, encodeTxns(this.#reported(txns)), async (stored) => {
-      // The txns have been replayed already. Reading verifies that the store holds the same bytes.
-      for await (const _piece of this.#archive.read(stored, "Reading the backup back"));
-    });
-    chain.push(part);
-    this.added.push(part);
-  }
-
-  async *#reported(txns: NewTxns): Txns {
-    let count = 0;
-    for await (const txn of txns.read()) {
-      this.#archive.progress("Writing the new txns", ++count, txns.count);
-      yield txn;
-    }
-  }
-
-  /** Rejects new txns that do not fit the series, or do not lead to `to`. */
-  #requireContinuation({ txns, digests, totals }: Series, to: Checkpoint): void {
-    if (digests.first?.index === 0 && digests.firstVerdict === "differs")
-      throw this.#diverged(`its txn ${zxidText(digests.first.zxid)} was made for other data than theirs`);
-    if (txns.failure !== undefined) throw txns.failure;
-    // The source did continue the backups, but its log lacks the end of an epoch, which zxids do not show.
-    if (digests.firstVerdict === "agrees" && !digests.laterAgree)
-      throw new BackupRejectedError(
-        "log-gone",
-        `Txns before ${zxidText(to.zxid)} are missing, or have digests in two charsets`,
-      );
-    const mismatch = mismatchOf(totals, to);
-    if (mismatch !== undefined) throw this.#diverged(`continuing them gives ${mismatch}`);
-  }
-
-  /** Rejects a source that is foreign to the backups or behind them. For a damaged series, the headers are used. */
-  #requireRelated(series: Series | undefined, now: Checkpoint): void {
-    const last = this.#complete.findLast(isReadable);
-    if (last === undefined) return;
-    if (now.oldest !== null && now.oldest.czxid <= last.to.zxid) this.#requireKnown(now.oldest, series);
-    this.#requireReached(last.to.zxid, now);
-  }
-
-  #requireReached(zxid: Zxid, now: Checkpoint): void {
-    if (now.zxid < zxid)
-      throw this.#diverged(`it is at ${zxidText(now.zxid)}, behind their ${zxidText(zxid)}`);
-  }
-
-  /** A znode that is older than the last backup must be in it, or have been brought back from an earlier one. */
-  #requireKnown(oldest: Creation, series: Series | undefined): void {
-    if (series?.hasSought) return;
-    const known = this.#complete.filter(isReadable).map(({ to }) => to.oldest);
-    if (known.some((creation) => creation?.czxid === oldest.czxid && creation.ctime === oldest.ctime)) return;
-    const problem = `The backups in ${this.#archive.store.location} are foreign to ${this.#source.name}`;
-    throw new BackupRejectedError("foreign", `${problem}: they lack its oldest znode. ${START_OVER}`);
-  }
-
-  #diverged(detail: string): BackupRejectedError {
-    const problem = `The data of ${this.#source.name} has diverged from the backups in ${this.#archive.store.location}`;
-    return new BackupRejectedError("diverged", `${problem}: ${detail}. ${START_OVER}`);
-  }
+function isStandalone({ servers = [] }: Branch | Checkpoint): boolean {
+  return servers.some((server) => !/:\d+$/.test(server));
 }

@@ -6,6 +6,8 @@ export interface PartHeader {
   readonly name: string;
   /** The name of the part that this one continues, or null for a full backup. */
   readonly parent: string | null;
+  /** Absent for the main branch. */
+  readonly branch?: string | undefined;
   /** The end of the parent. A full backup begins where it ends. */
   readonly from: Position;
   /** What the data must look like after this part. */
@@ -16,8 +18,8 @@ export interface PartHeader {
  * Encodes a header. A partial backup has `partial` in place of `to`, so that a release that does not know the mark
  * rejects this one part instead of restoring it as complete.
  */
-export function formatHeader({ name, parent, from, to }: PartHeader): string {
-  return JSON.stringify({ name, parent, from, [to.damage === undefined ? "to" : "partial"]: to });
+export function formatHeader({ name, parent, branch, from, to }: PartHeader): string {
+  return JSON.stringify({ name, parent, branch, from, [to.damage === undefined ? "to" : "partial"]: to });
 }
 
 /**
@@ -28,8 +30,14 @@ export function formatHeader({ name, parent, from, to }: PartHeader): string {
  */
 export function parseHeader(text: string, where: string): PartHeader {
   try {
-    const { name, parent, from, to, partial } = JSON.parse(text);
-    const header: PartHeader = { name, parent, from, to: partial ?? to };
+    const { name, parent, branch, from, to, partial } = JSON.parse(text);
+    const header: PartHeader = {
+      name,
+      parent,
+      from,
+      to: partial ?? to,
+      ...(branch !== undefined && { branch }),
+    };
     const isMarkValid =
       partial === undefined ? to.damage === undefined : typeof partial.damage === "string" && parent === null;
     if (isMarkValid && isValid(header)) return header;
@@ -39,11 +47,13 @@ export function parseHeader(text: string, where: string): PartHeader {
   throw damaged("broken", where, "its header is not valid");
 }
 
-function isValid({ name, parent, from, to }: PartHeader): boolean {
+function isValid({ name, parent, branch = "", from, to }: PartHeader): boolean {
+  const { servers = [] } = to;
   const numbers = [from.zxid, to.zxid, to.znodes, to.sessions, to.snapshotBytes];
   if (to.oldest !== null) numbers.push(to.oldest.czxid, to.oldest.ctime);
   return (
-    typeof name === "string" &&
+    Array.isArray(servers) &&
+    [name, branch, ...servers].every((text) => typeof text === "string") &&
     [parent, to.digest].every((text) => text === null || typeof text === "string") &&
     numbers.every(Number.isFinite) &&
     [from, to].every(({ timeMs }) => typeof timeMs === "number" && !Number.isNaN(new Date(timeMs).getTime()))

@@ -10,13 +10,19 @@ import {
   POINT_IN_TIME,
   YES_FLAG,
 } from "../frame/flags.ts";
-import { wholeNumber } from "../frame/values.ts";
+import { nonEmpty, wholeNumber } from "../frame/values.ts";
 
 const SOURCE_FLAGS = [
   { ...DATA_DIR_FLAG, conflicts: ["admin", "server"] },
   DATA_LOG_DIR_FLAG,
   ...ADMIN_FLAGS,
 ];
+
+export const BRANCH_FLAG = {
+  syntax: "--branch <name>",
+  description: "if several ensembles have written to the location: the id of a branch, or one of its hosts",
+  parse: nonEmpty,
+};
 
 function backupCommand(name: BackupVerb, own: Omit<CommandDefinition, "name">): CommandDefinition {
   return defineCommand<BackupFlags>({
@@ -62,7 +68,7 @@ const backup = backupCommand("backup", {
   partial       the selected backup is partial
   archived      the object is in an archive storage class of S3
   foreign       a file is not a backup, was renamed, or is from another ensemble
-  diverged      the source is behind the backups, or has a different history
+  diverged      the source does not continue the backups, or --branch is needed
   password      the password is missing or wrong, or the backup is unencrypted
   newer-format  a later release wrote the file
   out-of-range  no backup contains that time or zxid
@@ -108,6 +114,7 @@ const restore = backupCommand("restore", {
     "restore an earlier zxid that `menagerie backup verify` lists.",
   flags: [
     { syntax: "--at <time>", description: `${POINT_IN_TIME} (default: the newest backup)` },
+    BRANCH_FLAG,
     {
       syntax: "--allow-partial",
       description: "restore a backup even if its source was damaged, and exit with 3",

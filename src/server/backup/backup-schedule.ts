@@ -139,7 +139,9 @@ class BackupSchedule {
         signal.throwIfAborted(),
       );
       this.#store = archive.store;
-      this.#succeeded(await takeBackup(this.#source(), archive, ports.rng, config.backup));
+      // At the first attempt, this may be a deposed leader that is behind its successor's backup.
+      const policy = { ...config.backup, mayBranch: this.#failures > 0 };
+      this.#succeeded(await takeBackup(this.#source(), archive, ports.rng, policy));
       return config.backup.intervalMs;
     } catch (error) {
       this.#failures++;

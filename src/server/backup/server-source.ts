@@ -1,3 +1,5 @@
+import { hostname } from "node:os";
+import { resolve } from "node:path";
 import { BackupError, type BackupQuery, type BackupReply } from "../../admin/backups.ts";
 import { NO_QUORUM } from "../../admin/not-serving.ts";
 import { type Checkpoint, checkpointOf } from "../../backup/checkpoint.ts";
@@ -11,6 +13,10 @@ import { nextTurn } from "../timers.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { ExactSnapshot } from "./exact-snapshot.ts";
 
+/** The header of a part has a size limit. */
+const NAMES_MAX = 9;
+const NAME_LENGTH_MAX = 260;
+
 /** The committed data of this server, as the source of a backup. */
 export function serverSource(context: ServerBackupContext): Source {
   const { ports, view, machine, history } = context;
@@ -19,7 +25,11 @@ export function serverSource(context: ServerBackupContext): Source {
     const { database } = machine();
     const { mismatches } = database.tree.digests;
     const damage = `the server's tree has differed from the digests in its log (mismatches: ${mismatches}).`;
-    return { ...checkpointOf(database, ports.clock.now().wallMs), ...(mismatches > 0 && { damage }) };
+    return {
+      ...checkpointOf(database, ports.clock.now().wallMs),
+      servers: serverNames(context),
+      ...(mismatches > 0 && { damage }),
+    };
   };
   return {
     name: "this server",
@@ -36,6 +46,17 @@ export function serverSource(context: ServerBackupContext): Source {
     txns: (after, through) =>
       streamedThrough(ports.workingMemory, loggedTxns(history.reader, after, through)),
   };
+}
+
+/** The names by which a backup location tells an ensemble from its copies. They must fit into an HTTP header. */
+function serverNames({ view, config }: ServerBackupContext): string[] {
+  const members = view
+    .quorum()
+    ?.membership.flatMap((line) => /^server\.\d+=((?:\[.*?\]|[^:]+):\d+)/.exec(line)?.[1] ?? []);
+  const named = members?.filter((address) => !/^[[\]0.:]+:\d+$/.test(address)) ?? [];
+  return (named.length > 0 ? named : [`${hostname()}:${resolve(config.files.dataDir)}`])
+    .slice(0, NAMES_MAX)
+    .map((name) => name.replace(/[^ -~]|["\\]/g, "_").slice(-NAME_LENGTH_MAX));
 }
 
 async function* chunksOf(snapshot: ExactSnapshot): Chunks {

@@ -5,9 +5,10 @@ import {
   isReadable,
   type Part,
 } from "../../../backup/backup-archive.ts";
+import { branchesOf, describeBranch } from "../../../backup/branches.ts";
 import { positionText } from "../../../backup/checkpoint.ts";
 import { directorySource } from "../../../backup/directory-source.ts";
-import { isOfEarlierSeries } from "../../../backup/format/part-name.ts";
+import { isOfEarlierSeries, seriesOf } from "../../../backup/format/part-name.ts";
 import { verifyBackups } from "../../../backup/restore-backup.ts";
 import { takeBackup } from "../../../backup/take-backup.ts";
 import { formatTable } from "../../../base/table.ts";
@@ -81,6 +82,11 @@ function printCatalog(catalog: Catalog, { print }: BackupContext): void {
   print(first!);
   for (const [at, { note, json }] of entries.entries())
     print(lines[at] + (note === undefined ? "" : `\n  ${note}`), json);
+  const branches = branchesOf(catalog);
+  for (const branch of branches.length > 1 ? branches : []) {
+    const series = new Set(branch.parts.map(({ name }) => seriesOf(name)));
+    print(`Branch ${describeBranch(branch)}: the series ${[...series].join(", ")}`);
+  }
 }
 
 function catalogEntry(entry: Part | DamagedPart): { cells: string[]; note?: string; json: object } {
@@ -96,7 +102,7 @@ function catalogEntry(entry: Part | DamagedPart): { cells: string[]; note?: stri
   return { cells: ["PARTIAL", ...cells], note: `Its source was damaged: ${json.damage}`, json };
 }
 
-function partJson({ name, parent, bytes, from, to }: Part) {
+function partJson({ name, parent, branch, bytes, from, to }: Part) {
   return {
     name,
     kind: parent === null ? "full" : "incremental",
@@ -106,6 +112,7 @@ function partJson({ name, parent, bytes, from, to }: Part) {
     time: new Date(to.timeMs).toISOString(),
     znodes: to.znodes,
     bytes,
+    ...(branch !== undefined && { branch }),
     ...(to.damage !== undefined && { kind: "partial", partial: true, damage: to.damage }),
   };
 }

@@ -14,6 +14,7 @@ export interface BackupFlags extends ArchiveSettings, AdminFlags {
   readonly full?: boolean;
   readonly keep?: number;
   readonly allowPartial?: boolean;
+  readonly branch?: string;
   readonly at?: string;
   readonly dryRun?: boolean;
   readonly yes?: boolean;

@@ -80,7 +80,7 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
 
 async function load(context: BackupContext, at: PointInTime | undefined): Promise<RestoredData> {
   const { archive, flags, print, warn } = context;
-  const data = await restoreBackup(archive, at, { allowsPartial: flags.allowPartial });
+  const data = await restoreBackup(archive, at, { allowsPartial: flags.allowPartial, branch: flags.branch });
   const [{ position, damage }, znodes] = [data, data.database.tree.nodeCount];
   const json = {
     backupZxid: zxidText(position.zxid),
@@ -89,6 +89,7 @@ async function load(context: BackupContext, at: PointInTime | undefined): Promis
     ...(damage !== undefined && { partial: true, damage }),
   };
   print(`The backup holds ${znodes} znodes at ${positionText(position)}.`, json);
+  if (data.choice !== undefined) warn(data.choice);
   if (damage !== undefined) warn(`This backup is PARTIAL, because its source was damaged: ${damage}`);
   return data;
 }

@@ -82,6 +82,10 @@ export default {
   restore: {
     ...locationCases("restore", restored),
     line: async (t) => `restore ${await backedUp(t)} --dry-run`,
+    async "--branch"(t) {
+      const restore = `restore ${await backedUp(t)} ${restored(t)}`;
+      expect((await t.run(`${restore} --branch zk9`)).err).toContain("has no branch zk9");
+    },
     async "--at"(t) {
       const { fixture, backup, backups } = source(t);
       await t.ok(backup);

@@ -1,0 +1,276 @@
+import type { Rng } from "../base/ports.ts";
+import { type Zxid, zxidText } from "../protocol/zxid.ts";
+import {
+  type BackupArchive,
+  type Catalog,
+  isDamage,
+  isPartial,
+  isReadable,
+  type Part,
+} from "./backup-archive.ts";
+import { BackupRejectedError, damagedSource, isRejection } from "./backup-rejected-error.ts";
+import { type Branch, MAIN_BRANCH } from "./branches.ts";
+import { type Checkpoint, type Creation, mismatchOf } from "./checkpoint.ts";
+import { nextFullName, nextIncrementName } from "./format/part-name.ts";
+import { encodeTxns, type Txns } from "./format/txn-stream.ts";
+import { counted } from "./progress.ts";
+import { prune } from "./retention.ts";
+import type { Source } from "./source.ts";
+import { NewTxns } from "./verify/new-txns.ts";
+import { type VerifiedSeries, verifySeries } from "./verify/verify-series.ts";
+
+const START_OVER =
+  'If this is the right data, run "menagerie backup --full" once without --keep, or use another location';
+
+/** When a full backup is taken, and how many are kept. */
+export interface BackupPolicy {
+  /** Takes a full backup. Without `keepCount`, it does so even of data that is foreign to the older backups. */
+  readonly isFull?: boolean | undefined;
+  /** Takes a full backup if the last one is at least this old. 0 means never. */
+  readonly fullIntervalMs?: number;
+  /** How many full backups are kept with their incremental ones. By default all are. */
+  readonly keepCount?: number | undefined;
+  /** Stores damaged data as a partial backup instead of rejecting it. */
+  readonly allowsPartial?: boolean | undefined;
+  /** Begins a new branch for a source that has diverged from its own, instead of rejecting it. */
+  readonly mayBranch?: boolean;
+}
+
+/** The newest series of a location, verified together with the source's txns after it. */
+interface Series extends VerifiedSeries {
+  readonly chain: Part[];
+  readonly txns: NewTxns;
+}
+
+/** One backup into one branch. Its methods throw BackupRejectedError. */
+export class BackupRun {
+  readonly added: Part[] = [];
+  readonly warnings: string[] = [];
+  readonly #source: Source;
+  readonly #archive: BackupArchive;
+  readonly #rng: Rng;
+  readonly #branch: string | undefined;
+  readonly #newestName: string | undefined;
+  readonly #catalog: Catalog;
+  /** The catalog without partial backups, which say nothing about the data that a source should have. */
+  readonly #complete: Catalog;
+  #hasDiverged = false;
+
+  /** @param newestName the last part of the whole location */
+  constructor(
+    source: Source,
+    archive: BackupArchive,
+    rng: Rng,
+    { id, catalog }: Pick<Branch, "id" | "catalog">,
+    newestName: string | undefined,
+  ) {
+    this.#branch = id === MAIN_BRANCH ? undefined : id;
+    this.#newestName = newestName;
+    this.#source = source;
+    this.#archive = archive;
+    this.#rng = rng;
+    this.#catalog = catalog;
+    this.#complete = catalog.filter((entry) => !isPartial(entry));
+  }
+
+  /** Whether the source's log leads from the newest backup to its data. */
+  async isContinuedBy(now: Checkpoint): Promise<boolean> {
+    const series = await this.#verifyNewest(now, true);
+    try {
+      if (series !== undefined) this.#requireContinuation(series, now);
+      return series !== undefined;
+    } catch (error) {
+      if (isRejection(error, "log-gone", "diverged", "foreign")) return false;
+      throw error;
+    }
+  }
+
+  /** Rejects a source that cannot have a common origin with the backups, such as a server that has lost its data. */
+  async requireCommonOrigin(now: Checkpoint): Promise<void> {
+    this.#requireRelated(await this.#verifyNewest(now, false), now, now.oldest !== null);
+  }
+
+  async take(
+    now: Checkpoint,
+    { isFull, keepCount, fullIntervalMs = 0, allowsPartial }: BackupPolicy,
+  ): Promise<Checkpoint> {
+    if (now.damage !== undefined) {
+      if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
+      return this.#addFull(true);
+    }
+    // After a partial backup, only a new series can become the newest one.
+    const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
+    const series = await this.#verifyNewest(now, isContinued);
+    // A nightly "--full --keep" must not replace the good backups with those of a server that has lost its data.
+    if (!isFull || keepCount !== undefined) this.#requireRelated(series, now);
+    if (series === undefined) return this.#addFull();
+    if (isContinued) {
+      if (!(await this.#catchUp(series, now))) return this.#addFull();
+      if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
+    }
+    const full = await this.#addFull();
+    // This closes the gap between the old series and the new one, so that every point in time can be restored.
+    await this.#closeGap(series.chain, full).catch((error) => {
+      if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
+      this.#hasDiverged = error.kind !== "log-gone";
+      this.warnings.push(
+        `This backup does not continue the one before it (${error.kind}): no point in between can be restored`,
+      );
+    });
+    return full;
+  }
+
+  /** @param shared parts that may belong to another branch */
+  async prune(
+    { keepCount, fullIntervalMs = 0 }: BackupPolicy,
+    now: Checkpoint,
+    shared: Catalog,
+  ): Promise<string[]> {
+    if (keepCount === undefined || this.#hasDiverged || now.damage !== undefined) return [];
+    const retention = { keepCount, fullIntervalMs, nowMs: now.timeMs };
+    const warn = (text: string) => void this.warnings.push(text);
+    const own = this.#catalog.filter((entry) => !shared.includes(entry));
+    return prune(this.#archive, [...own, ...this.added], retention, warn);
+  }
+
+  async #verifyNewest(now: Checkpoint, isContinued: boolean): Promise<Series | undefined> {
+    const newest = this.#complete.at(-1);
+    if (newest === undefined) return undefined;
+    try {
+      return await this.#verify(this.#archive.chainTo(newest, this.#catalog), now, isContinued);
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      this.warnings.push(`A full backup was needed, because ${error.message}`);
+      return undefined;
+    }
+  }
+
+  /** Verifies the stored parts, and with `isContinued` replays the source's txns up to `to` after them. */
+  async #verify(chain: Part[], to: Checkpoint, isContinued: boolean): Promise<Series> {
+    const after = chain.at(-1)!.to.zxid;
+    const hasTxns = isContinued && to.zxid > after;
+    const txns = new NewTxns(hasTxns ? () => this.#source.txns(after, to.zxid) : async function* () {});
+    const next = hasTxns ? { txns, znodes: to.znodes } : undefined;
+    const verified = await verifySeries(this.#archive, chain, {
+      sought: to.oldest,
+      next,
+    });
+    return { ...verified, chain, txns };
+  }
+
+  async #closeGap(chain: Part[], full: Checkpoint): Promise<void> {
+    this.#requireReached(chain.at(-1)!.to.zxid, full);
+    await this.#extend(await this.#verify(chain, full, true), full);
+  }
+
+  /** Brings the series up to `now`. Returns false if the source no longer has the txns for that. */
+  async #catchUp(series: Series, now: Checkpoint): Promise<boolean> {
+    try {
+      if (now.zxid !== series.chain.at(-1)!.to.zxid || mismatchOf(series.totals, now) !== undefined)
+        await this.#extend(series, now);
+      return true;
+    } catch (error) {
+      if (!isRejection(error, "log-gone")) throw error;
+      this.warnings.push(
+        `A full backup was needed, because the log does not reach back to the last one: ${error.message}`,
+      );
+      return false;
+    }
+  }
+
+  async #addFull(allowsPartial = false): Promise<Checkpoint> {
+    const archive = this.#archive;
+    archive.progress("Copying the tree");
+    const { checkpoint: to, chunks, close } = await this.#source.snapshot();
+    try {
+      // A running server can find damage at any time.
+      if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
+      const name = nextFullName(this.#newestName, this.#rng);
+      const header = {
+        name,
+        parent: null,
+        ...(this.#branch && { branch: this.#branch }),
+        from: { zxid: to.zxid, timeMs: to.timeMs },
+        to,
+      };
+      const content = counted(chunks, "Writing a full backup", to.snapshotBytes, archive.progress);
+      const verify = (part: Part) => verifySeries(archive, [part]);
+      this.added.push(await archive.add(header, content, verify));
+      return to;
+    } finally {
+      close?.();
+    }
+  }
+
+  async #extend(series: Series, to: Checkpoint): Promise<void> {
+    const { chain, txns } = series;
+    const {
+      name: parent,
+      to: { zxid, timeMs },
+    } = chain.at(-1)!;
+    this.#requireContinuation(series, to);
+    const header = {
+      name: nextIncrementName(parent, this.#rng),
+      parent,
+      ...(this.#branch && { branch: this.#branch }),
+      from: { zxid, timeMs },
+      to,
+    };
+    const part = await this.#archive.add(header, encodeTxns(this.#reported(txns)), async (stored) => {
+      // The txns have been replayed already. Reading verifies that the store holds the same bytes.
+      for await (const _piece of this.#archive.read(stored, "Reading the backup back"));
+    });
+    chain.push(part);
+    this.added.push(part);
+  }
+
+  async *#reported(txns: NewTxns): Txns {
+    let count = 0;
+    for await (const txn of txns.read()) {
+      this.#archive.progress("Writing the new txns", ++count, txns.count);
+      yield txn;
+    }
+  }
+
+  /** Rejects new txns that do not fit the series, or do not lead to `to`. */
+  #requireContinuation({ txns, digests, totals }: Series, to: Checkpoint): void {
+    if (digests.first?.index === 0 && digests.firstVerdict === "differs")
+      throw this.#diverged(`its txn ${zxidText(digests.first.zxid)} was made for other data than theirs`);
+    if (txns.failure !== undefined) throw txns.failure;
+    // The source did continue the backups, but its log lacks the end of an epoch, which zxids do not show.
+    if (digests.firstVerdict === "agrees" && !digests.laterAgree)
+      throw new BackupRejectedError(
+        "log-gone",
+        `Txns before ${zxidText(to.zxid)} are missing, or have digests in two charsets`,
+      );
+    const mismatch = mismatchOf(totals, to);
+    if (mismatch !== undefined) throw this.#diverged(`continuing them gives ${mismatch}`);
+  }
+
+  /** Rejects a source that is foreign to the backups or behind them. For a damaged series, the headers are used. */
+  #requireRelated(series: Series | undefined, now: Checkpoint, mayBeBehind = false): void {
+    const last = this.#complete.findLast(isReadable);
+    if (last === undefined) return;
+    if (now.oldest !== null && now.oldest.czxid <= last.to.zxid) this.#requireKnown(now.oldest, series);
+    if (!mayBeBehind) this.#requireReached(last.to.zxid, now);
+  }
+
+  #requireReached(zxid: Zxid, now: Checkpoint): void {
+    if (now.zxid < zxid)
+      throw this.#diverged(`it is at ${zxidText(now.zxid)}, behind their ${zxidText(zxid)}`);
+  }
+
+  /** A znode that is older than the last backup must be in it, or have been brought back from an earlier one. */
+  #requireKnown(oldest: Creation, series: Series | undefined): void {
+    if (series?.hasSought) return;
+    const known = this.#complete.filter(isReadable).map(({ to }) => to.oldest);
+    if (known.some((creation) => creation?.czxid === oldest.czxid && creation.ctime === oldest.ctime)) return;
+    const problem = `The backups in ${this.#archive.store.location} are foreign to ${this.#source.name}`;
+    throw new BackupRejectedError("foreign", `${problem}: they lack its oldest znode. ${START_OVER}`);
+  }
+
+  #diverged(detail: string): BackupRejectedError {
+    const problem = `The data of ${this.#source.name} has diverged from the backups in ${this.#archive.store.location}`;
+    return new BackupRejectedError("diverged", `${problem}: ${detail}. ${START_OVER}`);
+  }
+}

@@ -1,0 +1,108 @@
+import { expect, test } from "vitest";
+import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
+import { BackupArchive } from "../../../src/backup/backup-archive.ts";
+import { branchesOf } from "../../../src/backup/branches.ts";
+import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
+import { restoreBackup } from "../../../src/backup/restore-backup.ts";
+import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
+import { createPrng } from "../../../src/base/prng.ts";
+import { newDisk } from "../../support/data/storage.ts";
+
+const DIVERGED = { kind: "diverged" };
+const dataOf = ({ written }: ChangingSource) => written.at(-1)!.model;
+
+/** An original with one backup, and a copy that has gone on from there. */
+async function originalAndCopy(name: string | undefined, copyName: string, isRestored = true) {
+  const [disk, rng, clock] = [newDisk(), createPrng(9), { nowMs: 0 }];
+  const archive = new BackupArchive(directoryStore(disk, "/b"));
+  const sourceOf = (...servers: string[]): ChangingSource => {
+    const source = new ChangingSource(createPrng(1)).write(5);
+    const checkpoint = source.checkpoint.bind(source);
+    source.checkpoint = async () => ({
+      ...(await checkpoint()),
+      timeMs: clock.nowMs,
+      ...(servers.length > 0 && { servers }),
+    });
+    return source;
+  };
+  const take = (source: ChangingSource, policy?: BackupPolicy) => {
+    clock.nowMs += 1000;
+    return takeBackup(source, archive, rng, policy);
+  };
+  const [original, copy] = [name ? sourceOf(name) : sourceOf(), sourceOf(copyName).write(60, createPrng(5))];
+  if (isRestored) copy.purgedZxid = copy.written[6]!.zxid;
+  await take(original);
+  const restored = async (branch?: string) =>
+    modelOf((await restoreBackup(archive, undefined, { branch })).database);
+  const ids = async () => branchesOf(await archive.catalog()).map(({ id }) => id);
+  return { archive, clock, copy, disk, ids, original, restored, sourceOf, take };
+}
+
+test.each([true, false])(
+  "a copy neither continues nor prunes the original's backups (restored: %s)",
+  async (isRestored) => {
+    const { archive, copy, disk, original, restored, take } = await originalAndCopy(
+      "zk1:2888",
+      "stg1:2888",
+      isRestored,
+    );
+    const [paths, early] = [disk.paths(), original.written.at(-1)!];
+    expect((await take(copy, { keepCount: 1 })).warnings).toEqual([expect.stringContaining("from zk1:2888")]);
+    await take(copy.write(1), { isFull: true, keepCount: 1 });
+    expect(disk.paths()).toEqual([...paths, expect.any(String)]);
+    await expect(restored()).rejects.toMatchObject(DIVERGED);
+
+    expect((await take(original.write(3))).added).toMatchObject([{ parent: expect.any(String) }]);
+    await expect(restored()).rejects.toMatchObject(DIVERGED);
+    expect([await restored("zk1"), await restored("stg1")]).toEqual([original, copy].map(dataOf));
+    expect(modelOf((await restoreBackup(archive, { zxid: early.zxid })).database)).toEqual(early.model);
+  },
+);
+
+test.each([true, false])(
+  "an original resumes beside a copy that has its names (restored: %s)",
+  async (isRestored) => {
+    const { copy, ids, original, restored, take } = await originalAndCopy("zk1:2888", "zk1:2888", isRestored);
+    await take(copy);
+    await expect(take(original.write(1))).rejects.toMatchObject(DIVERGED);
+    for (const source of [original, copy, original]) await take(source.write(70), { mayBranch: true });
+    expect(await Promise.all((await ids()).map(restored))).toEqual([original, copy].map(dataOf));
+    await expect(restored("zk1")).rejects.toMatchObject(DIVERGED);
+  },
+);
+
+test("the backups of an earlier release are not lost to a copy that is the first to name itself", async () => {
+  const { copy, restored, sourceOf, take } = await originalAndCopy(undefined, "stg1:2888");
+  const upgraded = sourceOf("zk1:2888").write(1);
+  for (const source of [copy, upgraded]) await take(source);
+  expect(await restored("zk1")).toEqual(dataOf(upgraded));
+});
+
+test("a copy succeeds an original that has been silent for a day, but not one that is only idle", async () => {
+  const { archive, clock, copy, original, restored, take } = await originalAndCopy("zk1:2888", "zk4:2888");
+  await take(copy);
+  clock.nowMs += 24 * 3_600_000;
+  await take(copy.write(1));
+  expect(await restored()).toEqual(dataOf(copy));
+  expect((await restoreBackup(archive)).choice).toContain("from zk1:2888");
+  await take(original);
+  await expect(restored()).rejects.toMatchObject(DIVERGED);
+  expect((await take(original)).added).toEqual([]);
+});
+
+test.each([
+  ["a restore on the same hosts", "zk1:2888", "zk1:2888", true],
+  ["a standalone server's new container", "a:/data", "b:/data", false],
+])("the branch continues after %s", async (_, before, after, isRestored) => {
+  const { copy, ids, restored, take } = await originalAndCopy(before, after, isRestored);
+  await take(copy);
+  expect([await ids(), await restored()]).toEqual([["main"], dataOf(copy)]);
+});
+
+test("a server that has lost its data begins no branch, and its forced backup is restored with a warning", async () => {
+  const { archive, take } = await originalAndCopy("zk1:2888", "zk1:2888");
+  const emptied = new ChangingSource(createPrng(1));
+  await expect(take(emptied, { mayBranch: true })).rejects.toMatchObject(DIVERGED);
+  await take(emptied, { isFull: true });
+  expect((await restoreBackup(archive)).choice).toContain("does not continue");
+});
