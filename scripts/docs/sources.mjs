@@ -16,7 +16,7 @@ const MODULES = [
   "cli/frame/definition.ts",
   "cli/frame/flags.ts",
   "cli/commands/history/usage.ts",
-  "cli/commands/init/systemd-units.ts",
+  "tools/apply/directory/systemd-units.ts",
   "cli/shell/command-table.ts",
   "config/schema.ts",
   "config/schema/auth-options.ts",

@@ -23,15 +23,15 @@ import type { EnsembleListing } from "../../protocol/admin-location.ts";
 import { zxidText, zxidToHex } from "../../protocol/zxid.ts";
 import { isWildcardHost } from "../../server/ensemble/wildcard-hosts.ts";
 import { MemberEditor } from "../../server/joining/member-editor.ts";
+import { withMembers } from "../../tools/apply/directory/ensemble-plan.ts";
+import { recordPlan } from "../../tools/apply/directory/host-folders.ts";
+import { savedPlan } from "../../tools/apply/directory/saved-plan.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { SessionFlags } from "../frame/flags.ts";
 import { addressesOf } from "../frame/members.ts";
 import { printResult } from "../print/output.ts";
-import { withMembers } from "./init/ensemble-plan.ts";
-import { recordPlan } from "./init/host-folders.ts";
-import { savedPlan } from "./init/saved-plan.ts";
 
 /** The flags of `menagerie member`. */
 export interface MemberFlags extends SessionFlags {

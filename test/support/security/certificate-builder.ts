@@ -1,5 +1,5 @@
 import { generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
-import { extension } from "../../../src/cli/commands/security/certs/new-certificate.ts";
+import { extension } from "../../../src/tools/certs/new-certificate.ts";
 import * as der from "../../../src/transport/tls/stores/asn1-write.ts";
 import { validDays } from "./test-ca.ts";
 

@@ -3,8 +3,8 @@ import {
   type CertificateContent,
   type Issuer,
   newCertificate,
-} from "../../../src/cli/commands/security/certs/new-certificate.ts";
-import { newRevocationList } from "../../../src/cli/commands/security/certs/revocation-list.ts";
+} from "../../../src/tools/certs/new-certificate.ts";
+import { newRevocationList } from "../../../src/tools/certs/revocation-list.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { HOST_SCRIPT } from "../../../src/cli/commands/init/ensemble-plan.ts";
-import { updateHostFolders } from "../../../src/cli/commands/init/host-folders.ts";
+import { HOST_SCRIPT } from "../../../src/tools/apply/directory/ensemble-plan.ts";
+import { updateHostFolders } from "../../../src/tools/apply/directory/host-folders.ts";
 import { fakeHosts } from "../../support/cli/fake-hosts.ts";
 
 test("new certificates come with the current scripts that install them", async () => {

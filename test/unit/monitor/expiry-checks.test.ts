@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { CertificateFolders } from "../../../src/cli/commands/security/certs/certificate-folders.ts";
 import { RESOURCE_CHECKS, type ResourceFacts } from "../../../src/monitor/health/resource-checks.ts";
+import { CertificateFolders } from "../../../src/tools/certs/certificate-folders.ts";
 import { CERTIFICATE_CHECKS } from "../../../src/tools/doctor/config/certificate-checks.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 

@@ -1,9 +1,9 @@
 import { chmodSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { replaceFiles } from "../../../src/cli/commands/security/certs/private-files.ts";
 import { writeAtomically } from "../../../src/storage/directory/atomic-file.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import { replaceFiles } from "../../../src/tools/certs/private-files.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 test.each(["600", "660", "440"])("a rewritten file keeps the mode %s", async (mode) => {

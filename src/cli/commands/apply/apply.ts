@@ -1,21 +1,28 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { isLoopback } from "../../../base/hosts.ts";
+import { Deployment } from "../../../tools/apply/deployment.ts";
+import { writeFiles } from "../../../tools/apply/directory/ensemble-files.ts";
+import { ADMIN, CERTIFICATE_DAYS, folderOf } from "../../../tools/apply/directory/ensemble-plan.ts";
+import {
+  hostFolder,
+  IGNORE_FILE,
+  issueCertificates,
+  rewriteHostFolder,
+} from "../../../tools/apply/directory/host-folders.ts";
+import { savedPlan } from "../../../tools/apply/directory/saved-plan.ts";
+import { HostShell } from "../../../tools/apply/host-shell.ts";
+import { HostUpdates } from "../../../tools/apply/host-updates.ts";
+import { reviewEdits, reviewHosts } from "../../../tools/apply/review.ts";
+import { CertsError } from "../../../tools/certs/certs-error.ts";
 import { printable } from "../../../tools/printable.ts";
 import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { confirm } from "../../frame/confirmation.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import { promptPassword } from "../../frame/password-prompt.ts";
-import { writeFiles } from "../init/ensemble-files.ts";
-import { ADMIN, CERTIFICATE_DAYS, folderOf } from "../init/ensemble-plan.ts";
-import { hostFolder, IGNORE_FILE, issueCertificates, rewriteHostFolder } from "../init/host-folders.ts";
-import { savedPlan } from "../init/saved-plan.ts";
-import { CertsError } from "../security/certs/certs-error.ts";
-import { Deployment } from "./deployment.ts";
-import { HostShell } from "./host-shell.ts";
-import { HostUpdates } from "./host-updates.ts";
-import { reviewEdits, reviewHosts } from "./review.ts";
+import { withExitCode } from "../init/directory-errors.ts";
+import { editMembers } from "../member.ts";
 
 /** The flags of `menagerie apply`. Times are in seconds. */
 export interface ApplyFlags {
@@ -37,7 +44,11 @@ type Print = (line: string) => void;
 const STEP_SECONDS = 120;
 
 /** `menagerie apply` @throws CliError */
-export async function apply(invocation: Invocation<ApplyFlags>): Promise<number> {
+export function apply(invocation: Invocation<ApplyFlags>): Promise<number> {
+  return run(invocation).catch((error) => Promise.reject(withExitCode(error)));
+}
+
+async function run(invocation: Invocation<ApplyFlags>): Promise<number> {
   const { flags, variables, output } = invocation;
   const plan = savedPlan(resolve(flags.dir));
   if (plan === undefined)
@@ -73,7 +84,7 @@ export async function apply(invocation: Invocation<ApplyFlags>): Promise<number>
     await new HostUpdates(
       deployment,
       { timeoutMs: flags.timeout * 1000, settleMs: flags.settle * 1000 },
-      print,
+      { print, editMembers },
     ).run();
     refreshDirectory(deployment);
     print(

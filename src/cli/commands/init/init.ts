@@ -2,11 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, wr
 import { dirname, join, resolve } from "node:path";
 import { isLoopback } from "../../../base/hosts.ts";
 import { makeDirectory } from "../../../storage/node-directory.ts";
-import { CliError, CliExit } from "../../frame/cli-error.ts";
-import type { Invocation } from "../../frame/definition.ts";
-import { CertificateFolders } from "../security/certs/certificate-folders.ts";
-import { CertsError } from "../security/certs/certs-error.ts";
-import { EnsembleFiles } from "./ensemble-files.ts";
+import { EnsembleFiles } from "../../../tools/apply/directory/ensemble-files.ts";
 import {
   ADMIN,
   AUTHORITIES,
@@ -24,11 +20,22 @@ import {
   type SharedSettings,
   settingsOf,
   UPDATE_SCRIPT,
-} from "./ensemble-plan.ts";
-import { hostFolder, IGNORE_FILE, issueCertificates, recordPlan, updateScript } from "./host-folders.ts";
-import { adminEnvironment, nextSteps } from "./instructions.ts";
-import { issuedIds, SETTINGS_FILE, savedPlan, savePlan } from "./saved-plan.ts";
-import { initialSettings, NEW_ENSEMBLE_SETTINGS } from "./server-files.ts";
+} from "../../../tools/apply/directory/ensemble-plan.ts";
+import {
+  hostFolder,
+  IGNORE_FILE,
+  issueCertificates,
+  recordPlan,
+  updateScript,
+} from "../../../tools/apply/directory/host-folders.ts";
+import { adminEnvironment, nextSteps } from "../../../tools/apply/directory/instructions.ts";
+import { issuedIds, SETTINGS_FILE, savedPlan, savePlan } from "../../../tools/apply/directory/saved-plan.ts";
+import { initialSettings, NEW_ENSEMBLE_SETTINGS } from "../../../tools/apply/directory/server-files.ts";
+import { CertificateFolders } from "../../../tools/certs/certificate-folders.ts";
+import { CertsError } from "../../../tools/certs/certs-error.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import { withExitCode } from "./directory-errors.ts";
 
 /** The flags of `menagerie init`. */
 export interface InitFlags {
@@ -49,7 +56,8 @@ export function init({ args, flags, output }: Invocation<InitFlags>): number {
     output.out(flags.add ? addHosts(directory, args) : create(directory, args, settingsOf(flags)));
     return CliExit.ok;
   } catch (error) {
-    if (!(error instanceof CertsError || (error instanceof Error && "syscall" in error))) throw error;
+    if (!(error instanceof CertsError || (error instanceof Error && "syscall" in error)))
+      throw withExitCode(error);
     throw new CliError(
       `Cannot write the ensemble in ${directory}: ${error.message}`,
       CliExit.badConfiguration,

@@ -1,12 +1,12 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { HostCertificates } from "../../../../src/cli/commands/apply/host-certificates.ts";
-import { type HostState, parseHostState } from "../../../../src/cli/commands/apply/host-state.ts";
-import type { EnsembleFiles } from "../../../../src/cli/commands/init/ensemble-files.ts";
-import { AUTHORITIES } from "../../../../src/cli/commands/init/ensemble-plan.ts";
-import { certificatesIn } from "../../../../src/cli/commands/security/certs/certificate-folders.ts";
-import { revokedSerialNumbers } from "../../../../src/cli/commands/security/certs/revocation-list.ts";
+import type { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
+import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
+import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
+import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
+import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
+import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { describeChanges, unitLines } from "../../../../src/cli/commands/apply/host-changes.ts";
+import { describeChanges, unitLines } from "../../../../src/tools/apply/host-changes.ts";
 import { installedHosts } from "../../../support/cli/fake-hosts.ts";
 
 test("a kept edit applies to all hosts, unless they disagree or only some units have it", async () => {

@@ -5,12 +5,22 @@ import { shellWords } from "../../../../base/shell-words.ts";
 import { formatTable } from "../../../../base/table.ts";
 import { parseIpAddress } from "../../../../core/auth/ip-address.ts";
 import { ExitCode } from "../../../../server/startup/exit-code.ts";
+import {
+  ADMIN,
+  AUTHORITIES,
+  type EnsemblePlan,
+  folderOf,
+} from "../../../../tools/apply/directory/ensemble-plan.ts";
+import { updateHostFolders } from "../../../../tools/apply/directory/host-folders.ts";
+import { savedPlan } from "../../../../tools/apply/directory/saved-plan.ts";
+import {
+  CA_FOLDER,
+  CertificateFolders,
+  type Certified,
+} from "../../../../tools/certs/certificate-folders.ts";
+import { CertsError } from "../../../../tools/certs/certs-error.ts";
 import type { Output } from "../../../print/output.ts";
-import { ADMIN, AUTHORITIES, type EnsemblePlan, folderOf } from "../../init/ensemble-plan.ts";
-import { updateHostFolders } from "../../init/host-folders.ts";
-import { savedPlan } from "../../init/saved-plan.ts";
-import { CA_FOLDER, CertificateFolders, type Certified } from "./certificate-folders.ts";
-import { CertsError } from "./certs-error.ts";
+import { withExitCode } from "../../init/directory-errors.ts";
 import { clientSettings, serverSettings } from "./settings-text.ts";
 
 /** The options of `menagerie certs …`, as given on the command line. */
@@ -51,7 +61,7 @@ export function certs(
     return 0;
   } catch (error) {
     const isOfSystem = error instanceof Error && "syscall" in error;
-    if (!isOfSystem && !(error instanceof CertsError)) throw error;
+    if (!isOfSystem && !(error instanceof CertsError)) throw withExitCode(error);
     output.err(`${isOfSystem ? `the files in ${options.dir} cannot be kept: ` : ""}${error.message}\n`);
     return ExitCode.invalidInvocation;
   }

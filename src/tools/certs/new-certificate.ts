@@ -1,6 +1,6 @@
 import { createHash, type KeyObject, randomBytes, sign, type X509Certificate } from "node:crypto";
-import { parseIpAddress } from "../../../../core/auth/ip-address.ts";
-import { bytesOf, partsOf, readAsn1 } from "../../../../transport/tls/stores/asn1.ts";
+import { parseIpAddress } from "../../core/auth/ip-address.ts";
+import { bytesOf, partsOf, readAsn1 } from "../../transport/tls/stores/asn1.ts";
 import {
   bitString,
   integer,
@@ -13,7 +13,7 @@ import {
   taggedBytes,
   time,
   utf8String,
-} from "../../../../transport/tls/stores/asn1-write.ts";
+} from "../../transport/tls/stores/asn1-write.ts";
 
 /** The fields of an X.509 certificate that we issue (RFC 5280). */
 export interface CertificateContent {

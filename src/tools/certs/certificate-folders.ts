@@ -8,9 +8,9 @@ import {
 } from "node:crypto";
 import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { decodeText } from "../../../../base/decode-text.ts";
-import { RevocationList } from "../../../../transport/tls/revocation-status.ts";
-import { pemBlocks } from "../../../../transport/tls/stores/pem.ts";
+import { decodeText } from "../../base/decode-text.ts";
+import { RevocationList } from "../../transport/tls/revocation-status.ts";
+import { pemBlocks } from "../../transport/tls/stores/pem.ts";
 import { CertsError } from "./certs-error.ts";
 import { type CertificateContent, newCertificate } from "./new-certificate.ts";
 import { makeFolder, replaceFiles } from "./private-files.ts";

@@ -1,7 +1,7 @@
 import type { KeyObject, X509Certificate } from "node:crypto";
-import { writeJks } from "../../../../transport/tls/stores/jks.ts";
-import { writePkcs12 } from "../../../../transport/tls/stores/pkcs12-write.ts";
-import type { NewEntry } from "../../../../transport/tls/stores/store-entries.ts";
+import { writeJks } from "../../transport/tls/stores/jks.ts";
+import { writePkcs12 } from "../../transport/tls/stores/pkcs12-write.ts";
+import type { NewEntry } from "../../transport/tls/stores/store-entries.ts";
 
 /** The server or client that a folder belongs to. */
 export interface Holder {

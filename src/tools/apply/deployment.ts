@@ -1,15 +1,15 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { sleep } from "../../../base/real-time.ts";
-import type { ConnectOptions } from "../../../client/index.ts";
-import { type Membership, memberOf } from "../../../core/quorum/membership.ts";
-import { memberLines } from "../../../core/quorum/membership-text.ts";
-import { isServing } from "../../../monitor/health-rules.ts";
-import { memberAt } from "../../../monitor/remote-member.ts";
-import type { States } from "../../../tools/rollout/readiness.ts";
-import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
-import { type ServerPool, serverPoolOf } from "../../../tools/rollout/server-pool.ts";
-import { EnsembleFiles, type HostFiles } from "../init/ensemble-files.ts";
+import { sleep } from "../../base/real-time.ts";
+import type { ConnectOptions } from "../../client/index.ts";
+import { type Membership, memberOf } from "../../core/quorum/membership.ts";
+import { memberLines } from "../../core/quorum/membership-text.ts";
+import { isServing } from "../../monitor/health-rules.ts";
+import { memberAt } from "../../monitor/remote-member.ts";
+import type { States } from "../rollout/readiness.ts";
+import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+import { type ServerPool, serverPoolOf } from "../rollout/server-pool.ts";
+import { EnsembleFiles, type HostFiles } from "./directory/ensemble-files.ts";
 import {
   ADMIN,
   AUTHORITIES,
@@ -20,14 +20,14 @@ import {
   QUORUM_CERTS,
   serverLine,
   withMembers,
-} from "../init/ensemble-plan.ts";
-import { recordPlan } from "../init/host-folders.ts";
-import { hostScript } from "../init/host-script.ts";
-import { firstMembers } from "../init/server-files.ts";
+} from "./directory/ensemble-plan.ts";
+import { recordPlan } from "./directory/host-folders.ts";
+import { firstMembers } from "./directory/server-files.ts";
 import { HostCertificates } from "./host-certificates.ts";
 import { describeChanges } from "./host-changes.ts";
 import { type HostShell, HostUnreachableError } from "./host-shell.ts";
 import { type HostState, parseHostState, tagged } from "./host-state.ts";
+import { hostScript } from "./script/host-script.ts";
 
 export interface DeploymentOptions {
   readonly skippedIds: readonly number[];

@@ -1,11 +1,11 @@
 /** Finds what was edited on the hosts, and copies it into the operator's files. */
 
-import { isHostSpecific } from "../../../monitor/health/shared-settings.ts";
-import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
-import { type EnsembleFiles, extraPath, settingsIn } from "../init/ensemble-files.ts";
-import { CONFIG_FILE, type EnsemblePlan, pathsOf, UNIT_FILE } from "../init/ensemble-plan.ts";
-import { initialSettings, layoutSettings, NEW_ENSEMBLE_SETTINGS } from "../init/server-files.ts";
-import { formerUnitLines, serverUnit } from "../init/systemd-units.ts";
+import { isHostSpecific } from "../../monitor/health/shared-settings.ts";
+import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+import { type EnsembleFiles, extraPath, settingsIn } from "./directory/ensemble-files.ts";
+import { CONFIG_FILE, type EnsemblePlan, pathsOf, UNIT_FILE } from "./directory/ensemble-plan.ts";
+import { initialSettings, layoutSettings, NEW_ENSEMBLE_SETTINGS } from "./directory/server-files.ts";
+import { formerUnitLines, serverUnit } from "./directory/systemd-units.ts";
 import { unitLines, withoutSecret } from "./host-changes.ts";
 import { type HostState, isInstalled, settingsAmong } from "./host-state.ts";
 

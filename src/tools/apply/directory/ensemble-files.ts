@@ -8,8 +8,8 @@ import { escapeValue } from "../../../config/properties.ts";
 import { readSettings } from "../../../config/settings.ts";
 import { replaceSettings } from "../../../server/ensemble/static-config-edit.ts";
 import { makeDirectory } from "../../../storage/node-directory.ts";
-import { CliError, CliExit } from "../../frame/cli-error.ts";
-import { replaceFiles } from "../security/certs/private-files.ts";
+import { replaceFiles } from "../../certs/private-files.ts";
+import { DirectoryError } from "./directory-error.ts";
 import {
   CONFIG_FILE,
   type EnsemblePlan,
@@ -39,14 +39,14 @@ export function isSecretKey(key: string): boolean {
   return hideSecrets(`${key}=x`) !== `${key}=x`;
 }
 
-/** The settings of a zoo.cfg. @throws CliError */
+/** The settings of a zoo.cfg. @throws DirectoryError */
 export function settingsIn(text = "", file: string = CONFIG_FILE): Map<string, string> {
   try {
     return new Map(
       [...readSettings(file, Buffer.from(text, "latin1"))].map(([key, { value }]) => [key, value]),
     );
   } catch (error) {
-    throw error instanceof ConfigError ? new CliError(error.message, CliExit.badConfiguration) : error;
+    throw error instanceof ConfigError ? new DirectoryError(error.message) : error;
   }
 }
 
@@ -61,7 +61,7 @@ export function writeFiles(directory: string, files: HostFiles): void {
 
 /**
  * What the operator has written for the hosts: the shared zoo.cfg, `files/` for all hosts, and `files/HOST/` for one.
- * Changes stay in memory until {@link save}. Its methods throw CliError.
+ * Changes stay in memory until {@link save}. Its methods throw DirectoryError.
  */
 export class EnsembleFiles {
   readonly #plan: EnsemblePlan;
@@ -197,8 +197,8 @@ export class EnsembleFiles {
     return settings;
   }
 
-  #invalid(path: string, problem: string): CliError {
-    return new CliError(`${join(this.#plan.directory, path)} ${problem}.`, CliExit.badConfiguration);
+  #invalid(path: string, problem: string): DirectoryError {
+    return new DirectoryError(`${join(this.#plan.directory, path)} ${problem}.`);
   }
 }
 

@@ -1,6 +1,6 @@
 import { sign } from "node:crypto";
-import { revocationListPem } from "../../../../transport/tls/revocation.ts";
-import { type Asn1, bytesOf, isSequence, partsOf, readAsn1 } from "../../../../transport/tls/stores/asn1.ts";
+import { revocationListPem } from "../../transport/tls/revocation.ts";
+import { type Asn1, bytesOf, isSequence, partsOf, readAsn1 } from "../../transport/tls/stores/asn1.ts";
 import {
   bitString,
   integer,
@@ -8,7 +8,7 @@ import {
   tagged,
   taggedBytes,
   time,
-} from "../../../../transport/tls/stores/asn1-write.ts";
+} from "../../transport/tls/stores/asn1-write.ts";
 import { ECDSA_SHA256, extension, type Issuer, keyId } from "./new-certificate.ts";
 
 /** The fields of a revocation list that we issue (RFC 5280). */

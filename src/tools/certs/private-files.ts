@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { replaceFileSync } from "../../../../base/replace-file.ts";
-import { makeDirectory } from "../../../../storage/node-directory.ts";
+import { replaceFileSync } from "../../base/replace-file.ts";
+import { makeDirectory } from "../../storage/node-directory.ts";
 import { CertsError } from "./certs-error.ts";
 
 type Files = Readonly<Record<string, string | Buffer>>;

@@ -1,8 +1,8 @@
 import { hostAndPort, isLoopback } from "../../../base/hosts.ts";
 import { shellWords } from "../../../base/shell-words.ts";
-import { FILE_BYTES_MAX } from "./ensemble-files.ts";
-import { AUTHORITIES, type EnsemblePlan, type PlannedServer, pathsOf } from "./ensemble-plan.ts";
-import { revocationSetting } from "./server-files.ts";
+import { FILE_BYTES_MAX } from "../directory/ensemble-files.ts";
+import { AUTHORITIES, type EnsemblePlan, type PlannedServer, pathsOf } from "../directory/ensemble-plan.ts";
+import { revocationSetting } from "../directory/server-files.ts";
 
 /** The id of a new user `zookeeper`. Shared storage sees only numbers, so all hosts should have the same. */
 const USER_ID = 2181;

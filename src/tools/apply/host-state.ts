@@ -1,7 +1,7 @@
-import type { Membership } from "../../../core/quorum/membership.ts";
-import { membershipIn } from "../../../monitor/server-state.ts";
-import { type HostFiles, isMembershipKey, settingsIn } from "../init/ensemble-files.ts";
-import { CONFIG_FILE, type PlannedServer } from "../init/ensemble-plan.ts";
+import type { Membership } from "../../core/quorum/membership.ts";
+import { membershipIn } from "../../monitor/server-state.ts";
+import { type HostFiles, isMembershipKey, settingsIn } from "./directory/ensemble-files.ts";
+import { CONFIG_FILE, type PlannedServer } from "./directory/ensemble-plan.ts";
 
 /** What the host script reports about a host. */
 export interface HostState extends PlannedServer {

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { makeDirectory } from "../../../storage/node-directory.ts";
-import { CliError, CliExit } from "../../frame/cli-error.ts";
-import { replaceFiles } from "../security/certs/private-files.ts";
+import { replaceFiles } from "../../certs/private-files.ts";
+import { DirectoryError } from "./directory-error.ts";
 import {
   type EnsemblePlan,
   type PlannedServer,
@@ -19,7 +19,7 @@ const STATE_FILE = "state.json";
 
 type State = Pick<EnsemblePlan, "hosts" | "joining" | "origin" | "isAdopted">;
 
-/** The ensemble that `init` wrote in a directory, or undefined if there is none. @throws CliError */
+/** The ensemble that `init` wrote in a directory, or undefined if there is none. @throws DirectoryError */
 export function savedPlan(directory: string): EnsemblePlan | undefined {
   const [settings, state] = [join(directory, SETTINGS_FILE), join(directory, STATE_FILE)];
   if (!existsSync(settings) || ![state, join(directory, QUORUM_CERTS, IDS)].some(existsSync))
@@ -56,7 +56,7 @@ function readFile<T>(file: string, parse: (text: string) => T): T {
   try {
     return parse(readFileSync(file, "utf8"));
   } catch (error) {
-    throw new CliError(`${file} cannot be used: ${(error as Error).message}`, CliExit.badConfiguration);
+    throw new DirectoryError(`${file} cannot be used: ${(error as Error).message}`);
   }
 }
 

@@ -1,30 +1,44 @@
-import { hostAndPort } from "../../../base/hosts.ts";
-import { performance, sleep } from "../../../base/real-time.ts";
-import { type MemberRequest, voterIds } from "../../../core/members/member-change.ts";
-import { parseServerLine } from "../../../core/quorum/server-line.ts";
-import { votingText } from "../../../monitor/health/membership-checks.ts";
-import { isServing } from "../../../monitor/health-rules.ts";
-import type { ServerReport } from "../../../monitor/server-state.ts";
-import { healthProblems, notServing, quorumProblems, type States } from "../../../tools/rollout/readiness.ts";
-import { type Pace, RollingChange, RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
-import { RolloutLock } from "../../../tools/rollout/rollout-lock.ts";
-import { RELOAD_CHECK_MS } from "../../../transport/tls/tls-context.ts";
-import type { HostFiles } from "../init/ensemble-files.ts";
-import { type PlannedServer, serverLine, withMembers } from "../init/ensemble-plan.ts";
-import { editMembers } from "../member.ts";
+import { hostAndPort } from "../../base/hosts.ts";
+import { performance, sleep } from "../../base/real-time.ts";
+import type { ConnectOptions } from "../../client/index.ts";
+import { type MemberRequest, voterIds } from "../../core/members/member-change.ts";
+import { parseServerLine } from "../../core/quorum/server-line.ts";
+import { votingText } from "../../monitor/health/membership-checks.ts";
+import { isServing } from "../../monitor/health-rules.ts";
+import type { ServerReport } from "../../monitor/server-state.ts";
+import type { MemberEditor } from "../../server/joining/member-editor.ts";
+import { RELOAD_CHECK_MS } from "../../transport/tls/tls-context.ts";
+import { healthProblems, notServing, quorumProblems, type States } from "../rollout/readiness.ts";
+import { type Pace, RollingChange, RolloutStoppedError } from "../rollout/rolling-change.ts";
+import { RolloutLock } from "../rollout/rollout-lock.ts";
 import type { Deployment, FileStep } from "./deployment.ts";
+import type { HostFiles } from "./directory/ensemble-files.ts";
+import { type PlannedServer, serverLine, withMembers } from "./directory/ensemble-plan.ts";
 import { describeChanges } from "./host-changes.ts";
 import { type HostState, isInstalled, tagged } from "./host-state.ts";
 import { isOutdated } from "./review.ts";
+
+/** What an update needs from its command. */
+export interface UpdatePorts {
+  print(line: string): void;
+  /** Runs `work` with a session on these servers. */
+  editMembers(
+    servers: string,
+    options: ConnectOptions,
+    work: (editor: MemberEditor) => Promise<void>,
+  ): Promise<unknown>;
+}
 
 /** Brings the hosts of a reviewed deployment up to date. A serving member is only changed in the loop of `rollout`. */
 export class HostUpdates {
   readonly #deployment: Deployment;
   readonly #pace: Pace;
   readonly #print: (line: string) => void;
+  readonly #editMembers: UpdatePorts["editMembers"];
   readonly #lock: RolloutLock;
 
-  constructor(deployment: Deployment, pace: Pace, print: (line: string) => void) {
+  constructor(deployment: Deployment, pace: Pace, { print, editMembers }: UpdatePorts) {
+    this.#editMembers = editMembers;
     this.#deployment = deployment;
     this.#pace = pace;
     this.#print = print;
@@ -147,7 +161,7 @@ export class HostUpdates {
       { kind: "add", server },
       { kind: "promote", id: host.id },
     ];
-    await editMembers(addresses.join(), deployment.client, async (editor) => {
+    await this.#editMembers(addresses.join(), deployment.client, async (editor) => {
       await rolling.until(`${host.name} is a voter`, async () => {
         for (const request of requests) {
           const { rejection } = await editor.change(() => request);

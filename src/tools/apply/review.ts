@@ -1,9 +1,9 @@
-import { isServing } from "../../../monitor/health-rules.ts";
-import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
-import { settingsIn } from "../init/ensemble-files.ts";
-import { CONFIG_FILE } from "../init/ensemble-plan.ts";
-import { layoutSettings } from "../init/server-files.ts";
+import { isServing } from "../../monitor/health-rules.ts";
+import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { Deployment } from "./deployment.ts";
+import { settingsIn } from "./directory/ensemble-files.ts";
+import { CONFIG_FILE } from "./directory/ensemble-plan.ts";
+import { layoutSettings } from "./directory/server-files.ts";
 import { describeChanges } from "./host-changes.ts";
 import { editsOf, keepEdits } from "./host-edits.ts";
 import { type HostState, isInstalled, settingsAmong, tagged } from "./host-state.ts";

@@ -1,12 +1,12 @@
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
-import { RevocationList } from "../../../transport/tls/revocation-status.ts";
-import { pemBlocks } from "../../../transport/tls/stores/pem.ts";
-import type { EnsembleFiles, HostFiles } from "../init/ensemble-files.ts";
-import { type Authority, CA_DAYS, folderOf } from "../init/ensemble-plan.ts";
-import { CertificateFolders, certificatesIn } from "../security/certs/certificate-folders.ts";
-import { revokedSerialNumbers } from "../security/certs/revocation-list.ts";
+import { RevocationList } from "../../transport/tls/revocation-status.ts";
+import { pemBlocks } from "../../transport/tls/stores/pem.ts";
+import { CertificateFolders, certificatesIn } from "../certs/certificate-folders.ts";
+import { revokedSerialNumbers } from "../certs/revocation-list.ts";
+import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+import type { EnsembleFiles, HostFiles } from "./directory/ensemble-files.ts";
+import { type Authority, CA_DAYS, folderOf } from "./directory/ensemble-plan.ts";
 import type { HostEdit } from "./host-edits.ts";
 import { type HostState, isInstalled } from "./host-state.ts";
 

@@ -2,7 +2,7 @@ import { join, resolve } from "node:path";
 import { isLoopback } from "../../../base/hosts.ts";
 import { parseIpAddress } from "../../../core/auth/ip-address.ts";
 import type { Members } from "../../../core/quorum/membership.ts";
-import { CliError } from "../../frame/cli-error.ts";
+import { BadInputError } from "../../../monitor/health/check.ts";
 
 /** The name of the administrator's certificate and folder. */
 export const ADMIN = "admin";
@@ -87,7 +87,7 @@ const RESERVED = [
 /** Anything else would need a different escape in zoo.cfg, the unit and the shell. */
 const PLAIN_PATH = /^\/[\w./+@=,-]*$/;
 
-/** Validates the flags. @throws CliError */
+/** Validates the flags. @throws BadInputError */
 export function settingsOf(flags: { dataDir?: string; backupTo?: string; ports?: string }): SharedSettings {
   const { dataDir = null, backupTo = null, ports = "2281,2888,3888,8443,7443" } = flags;
   const numbers = ports.split(",").map((text) => (/^\d{1,5}$/.test(text) ? Number(text) : 0));
@@ -96,13 +96,15 @@ export function settingsOf(flags: { dataDir?: string; backupTo?: string; ports?:
     new Set(numbers).size !== 5 ||
     numbers.some((port) => port < 1024 || port > 65_535)
   )
-    throw new CliError(`--ports needs five different ports from 1024 to 65535: ${PORT_NAMES.join(", ")}.`);
+    throw new BadInputError(
+      `--ports needs five different ports from 1024 to 65535: ${PORT_NAMES.join(", ")}.`,
+    );
   for (const [flag, path] of [
     ["--data-dir", dataDir],
     ["--backup-to", backupTo?.replace(/^s3:\/(?=\/\w)/, "") ?? null],
   ] as const) {
     if (path !== null && (!PLAIN_PATH.test(path) || resolve(path) === resolve("/")))
-      throw new CliError(
+      throw new BadInputError(
         `${flag} must be an absolute path below /, of letters, digits and the characters ._+@=,-`,
       );
   }
@@ -110,7 +112,7 @@ export function settingsOf(flags: { dataDir?: string; backupTo?: string; ports?:
   return { dataDir, backupTo, ports: Object.fromEntries(entries) };
 }
 
-/** Validates the names of new hosts, and gives them the ids after `lastId`. @throws CliError */
+/** Validates the names of new hosts, and gives them the ids after `lastId`. @throws BadInputError */
 export function newHosts(
   texts: readonly string[],
   existing: readonly PlannedServer[],
@@ -124,28 +126,28 @@ export function newHosts(
       ? parseIpAddress(name) !== undefined && /^(\d+(\.\d+){3}|[\da-f]*:[\da-f:]+)$/.test(name)
       : HOST_NAME.test(name);
     if (!isValid || name.length > 253 || /^[0.:]+$/.test(name))
-      throw new CliError(
+      throw new BadInputError(
         `${JSON.stringify(texts[at])} is not the name or address of a host. Ports belong in --ports.`,
       );
     if (RESERVED.includes(name))
-      throw new CliError(
+      throw new BadInputError(
         `A host cannot be called ${name}, which is the name of another file. Use its full name.`,
       );
     if (keys.indexOf(keys[existing.length + at]!) < existing.length + at)
-      throw new CliError(`${name} is in the ensemble already. Each server needs a host of its own.`);
+      throw new BadInputError(`${name} is in the ensemble already. Each server needs a host of its own.`);
   }
   if (all.some(isLoopback) && !all.every(isLoopback))
-    throw new CliError(
+    throw new BadInputError(
       `The other hosts could not reach ${all.find(isLoopback)}. Use its name on the network.`,
     );
-  if (lastId + names.length > 254) throw new CliError("Server ids end at 254.");
+  if (lastId + names.length > 254) throw new BadInputError("Server ids end at 254.");
   return names.map((name, at) => ({ id: lastId + at + 1, name }));
 }
 
 /**
  * The plan of an ensemble that has been seen with these members.
  * @param cancelledIds hosts that are no longer to join
- * @throws CliError for a name that is unfit for a folder or for ssh
+ * @throws BadInputError for a name that is unfit for a folder or for ssh
  */
 export function withMembers(
   plan: EnsemblePlan,

@@ -1,11 +1,11 @@
 import { spawn } from "node:child_process";
-import { isLoopback } from "../../../base/hosts.ts";
-import type { Secret } from "../../../base/secret.ts";
-import { shellWords } from "../../../base/shell-words.ts";
-import { RolloutStoppedError } from "../../../tools/rollout/rolling-change.ts";
-import type { Variables } from "../../installation/script-environment.ts";
-import type { HostFiles } from "../init/ensemble-files.ts";
-import { HOST_SCRIPT } from "../init/ensemble-plan.ts";
+import { isLoopback } from "../../base/hosts.ts";
+import type { Secret } from "../../base/secret.ts";
+import { shellWords } from "../../base/shell-words.ts";
+import type { Variables } from "../../config/environment/assignments.ts";
+import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+import type { HostFiles } from "./directory/ensemble-files.ts";
+import { HOST_SCRIPT } from "./directory/ensemble-plan.ts";
 
 /** ssh has not reached a host, or has lost it. */
 export class HostUnreachableError extends RolloutStoppedError {}

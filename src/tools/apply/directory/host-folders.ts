@@ -5,8 +5,9 @@ import { isLoopback } from "../../../base/hosts.ts";
 import { replaceSettings } from "../../../server/ensemble/static-config-edit.ts";
 import { makeDirectory } from "../../../storage/node-directory.ts";
 import { pemBlocks } from "../../../transport/tls/stores/pem.ts";
-import { CA_FOLDER, CertificateFolders } from "../security/certs/certificate-folders.ts";
-import { replaceFiles } from "../security/certs/private-files.ts";
+import { CA_FOLDER, CertificateFolders } from "../../certs/certificate-folders.ts";
+import { replaceFiles } from "../../certs/private-files.ts";
+import { hostScript } from "../script/host-script.ts";
 import { type EnsembleFiles, type HostFiles, isMembershipKey, writeFiles } from "./ensemble-files.ts";
 import {
   AUTHORITIES,
@@ -20,7 +21,6 @@ import {
   pathsOf,
   UPDATE_SCRIPT,
 } from "./ensemble-plan.ts";
-import { hostScript } from "./host-script.ts";
 import { applyCommand, serverVariable } from "./instructions.ts";
 import { issuedIds, savePlan } from "./saved-plan.ts";
 import { firstMembers, revocationSetting } from "./server-files.ts";

@@ -1,5 +1,5 @@
-import { type HostFiles, isSecretKey } from "../init/ensemble-files.ts";
-import { CONFIG_FILE, UNIT_FILE } from "../init/ensemble-plan.ts";
+import { type HostFiles, isSecretKey } from "./directory/ensemble-files.ts";
+import { CONFIG_FILE, UNIT_FILE } from "./directory/ensemble-plan.ts";
 import { settingsAmong } from "./host-state.ts";
 
 /** A setting of a systemd unit. */
