@@ -28,8 +28,8 @@ export interface FeatureContext {
   readonly partitionActions: PartitionActions;
   /** Creates a client that connects only to this server. */
   createClient(name: string, sid: number): WorkloadClient;
-  /** Adds a line to the trace. */
-  logEvent(who: "FAULT" | "OPERATOR", text: string): void;
+  /** Adds a line to the trace, from `FAULT`, `OPERATOR` or a client. */
+  logEvent(who: string, text: string): void;
   /** Counts an event for the summary. */
   count(what: string): void;
   restartLater(member: VirtualMember): void;
@@ -47,6 +47,8 @@ export interface Feature {
   stop?(): void;
   /** Reverts what the servers cannot recover from by themselves. It runs after the last fault. */
   finish(): Promise<void>;
+  /** Whether a fault keeps the server of this client from closing its connection. */
+  hidesClose?(client: string): boolean;
   /** Returns a hook for the state machine of a server that has just started. */
   mutate?(sid: number): PeerMutation;
 }

@@ -1,4 +1,5 @@
 import { DiskDamage } from "../damage/disk-damage.ts";
+import { CongestedClients } from "../libraries/congested-clients.ts";
 import type { ModeName } from "../modes/mode.ts";
 import { DeposedLeaders } from "./deposed-leaders.ts";
 import type { Feature, FeatureContext } from "./feature.ts";
@@ -22,6 +23,8 @@ function featuresOfMode(mode: ModeName, context: FeatureContext): Feature[] {
       return [new Restores(context)];
     case "oracle":
       return [new OracleOperator(context)];
+    case "congested":
+      return [new CongestedClients(context)];
     default:
       return [];
   }

@@ -1,4 +1,6 @@
 import { ClientOrder } from "../checkers/clients/client-order.ts";
+import { FencedConnection } from "../checkers/clients/fenced-connection.ts";
+import { LateExpiry } from "../checkers/clients/late-expiry.ts";
 import { LocalSessions } from "../checkers/clients/local-sessions.ts";
 import { Logins } from "../checkers/clients/logins.ts";
 import { Phantoms } from "../checkers/clients/phantoms.ts";
@@ -16,5 +18,6 @@ export function modeCheckers({ name, sessions }: Mode): Checker[] {
     new Steady(),
     new Phantoms(),
     ...(name === "sasl" ? [new Logins()] : []),
+    ...(name === "congested" ? [new LateExpiry(), new FencedConnection()] : []),
   ];
 }

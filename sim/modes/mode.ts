@@ -15,6 +15,7 @@ export const MODE_NAMES = [
   "restore",
   "oracle",
   "overload",
+  "congested",
 ] as const;
 export type ModeName = (typeof MODE_NAMES)[number];
 

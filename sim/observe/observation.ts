@@ -106,6 +106,16 @@ export type Observation =
   | { readonly kind: "answered"; readonly client: string; readonly session: string; readonly zxid: Zxid }
   /** A client reports a state change. */
   | { readonly kind: "state"; readonly client: string; readonly state: ClientState }
+  /** A client has died or is frozen for good. `activeAtMs` tells when its kernel last sent or accepted bytes. */
+  | {
+      readonly kind: "died";
+      readonly client: string;
+      readonly session: string;
+      readonly timeoutMs: number;
+      readonly activeAtMs: () => number;
+    }
+  /** A client has abandoned a handshake with these requests behind it, and reconnects before that close has arrived. */
+  | { readonly kind: "closeDelayed"; readonly session: string; readonly xids: readonly number[] }
   /** A client has a new session. */
   | { readonly kind: "session"; readonly client: string; readonly session: string }
   /** A read has returned this mzxid and set a watch on the znode. */

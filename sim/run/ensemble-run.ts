@@ -169,8 +169,8 @@ class Run {
     const membership = membershipTextOf(shape);
     const servers = [...shape.voters, ...shape.observers, ...shape.spares];
     this.#trace = write === undefined ? new Trace(nowMs) : new Trace(nowMs, write);
-    // A planted bug is meant for another checker, and Apache's servers make no promises.
-    const hasLeases = bug === undefined && options.isForeign !== true;
+    // Most planted bugs are meant for another checker, and Apache's servers make no promises.
+    const hasLeases = (bug === undefined || mode.name === "congested") && options.isForeign !== true;
     const testsLeases = options.testsLeases ?? (hasLeases && mode.name === "plain" && seed % 2 === 0);
     const checkers = [
       ...allCheckers(),
@@ -275,6 +275,7 @@ class Run {
   /** Whether the client would see this server close its connection. */
   #reaches(client: string, sid: number): boolean {
     const { host, isOn, isPaused } = this.#members.find((each) => each.sid === sid)!;
+    if (this.#features.some((feature) => feature.hidesClose?.(client))) return false;
     return isOn && !isPaused && !this.#network.path(host, client).isCut;
   }
 

@@ -19,6 +19,8 @@ const OUTCOMES: ReadonlySet<string> = new Set([
   "digest",
   "sessions",
   "expiry",
+  "late-expiry",
+  "fenced-connection",
   "session-order",
   "own-writes",
   "exactly-once",

@@ -25,12 +25,20 @@ export function planOf(options: PlanOptions): { readonly mode: Mode; readonly sh
   const isOracleUnfit = modeOf(seed).name === "oracle" && (options.shape !== undefined || servers !== 3);
   const isPlain = bug !== undefined || options.isForeign === true || isOracleUnfit;
   const mode = modeOf(seed, options.mode ?? bug?.mode ?? (isPlain ? "plain" : undefined));
-  const shape: Shape =
-    mode.name === "oracle"
-      ? { ...shapeOf(seed, 2, "plain"), operator: "none" }
-      : shapeOf(seed, servers, options.shape);
+  const shape = shapeFor(mode.name, options);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));
   if (options.hasSnapshotInterval) settings.push(`snapshot.minInterval=${SNAPSHOT_MIN_INTERVAL_MS}`);
   if (options.hasMemoryLimit) settings.push(`treeMemoryLimit=${TREE_BYTES_MAX}`);
   return { mode, shape: { ...shape, settings, hasLogDirectory } };
+}
+
+function shapeFor(mode: ModeName, { seed, servers = 3, shape }: PlanOptions): Shape {
+  if (mode === "oracle") return { ...shapeOf(seed, 2, "plain"), operator: "none" };
+  if (mode !== "congested") return shapeOf(seed, servers, shape);
+  // Its clients are checked in a period without any change of leader, which a reconfig could cause.
+  return {
+    ...shapeOf(seed, servers, shape ?? (seed % 2 === 0 ? "masters" : "plain")),
+    spares: [],
+    operator: "none",
+  };
 }

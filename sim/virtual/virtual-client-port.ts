@@ -3,6 +3,8 @@ import type { NetLink, Network } from "../../src/base/ports.ts";
 import type { ClientLink, ClientLinkHandler, ClientPorts } from "../../src/client/client-ports.ts";
 import type { ServerSystem } from "../../src/server/server-run.ts";
 import { ClientConnection, OUTPUT_BYTES_MAX } from "../../src/transport/client-port/client-connection.ts";
+import type { ConnectionEnd } from "./connection-end.ts";
+import { TcpSocket } from "./tcp/tcp-socket.ts";
 
 type Listen = ServerSystem["listen"];
 type AcceptedSocket = ConstructorParameters<typeof ClientConnection>[1];
@@ -14,14 +16,18 @@ const CONNECT_MS = 10_000;
 export function listenOn(network: Network): Listen {
   return async (options) => {
     let count = 0;
+    const links = new WeakMap<ClientConnection, NetLink>();
     const context = {
       ...options,
       handler: options.handler,
       reader: { adopt: adoptSocket },
       outputBytesMax: options.outputBytesMax ?? OUTPUT_BYTES_MAX,
+      unacknowledged(connection: ClientConnection, report: (bytes: number) => void) {
+        options.timer.after(1, () => report((links.get(connection) as ConnectionEnd).unacknowledgedBytes));
+      },
     };
     const listener = await network.listen({ host: options.host, port: options.port }, (link) => {
-      const socket = new VirtualSocket(link);
+      const socket: EventEmitter = link instanceof TcpSocket ? link : new VirtualSocket(link);
       count++;
       socket.once("close", () => count--);
       const id = options.nextConnectionId();
@@ -32,10 +38,11 @@ export function listenOn(network: Network): Listen {
         "127.0.0.1",
         context as unknown as ConstructorParameters<typeof ClientConnection>[3],
       );
+      links.set(connection, link);
       options.handler.opened(connection);
       return {
         received: (bytes) => void socket.emit("data", bytes),
-        closed: () => socket.closed(),
+        closed: () => void socket.emit("close"),
       };
     });
     return {
@@ -92,16 +99,16 @@ class VirtualSocket extends EventEmitter {
     this.#link.destroy();
   }
 
+  resetAndDestroy(): void {
+    this.#link.destroy();
+  }
+
   end(): void {
     this.#link.close();
   }
 
   destroySoon(): void {
     this.#link.close();
-  }
-
-  closed(): void {
-    this.emit("close");
   }
 }
 

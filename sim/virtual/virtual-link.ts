@@ -1,83 +1,12 @@
-import type { NetLink, NetLinkHandler, Rng } from "../../src/base/ports.ts";
-import type { VirtualClock } from "./virtual-clock.ts";
-import type { VirtualPath } from "./virtual-path.ts";
+import type { NetLinkHandler } from "../../src/base/ports.ts";
+import { type ConnectionEnd, type ConnectionOptions, remoteOf } from "./connection-end.ts";
 import type { VirtualProcess } from "./virtual-process.ts";
 import { type StreamEnd, VirtualStream } from "./virtual-stream.ts";
 
-/** The endpoints of a connection. */
-export interface LinkEndpoints {
-  /** Connections are numbered from 1 in the order in which they were opened. */
-  readonly id: number;
-  /** Machine that dialed. */
-  readonly from: string;
-  /** Machine and port that were dialed. */
-  readonly to: string;
-  readonly port: number;
-}
-
-/** Observes network traffic without changing it. */
-export interface NetworkTap {
-  opened?(connection: LinkEndpoints): void;
-  /** Called for each write by either side. */
-  wrote?(connection: LinkEndpoints, byDialer: boolean, bytes: Uint8Array): void;
-  /** Called when bytes reach the other process. `bytes` is valid only during the call. */
-  delivered?(connection: LinkEndpoints, byDialer: boolean, bytes: Uint8Array): void;
-  /** Called when one side has closed or lost the connection. */
-  closed?(connection: LinkEndpoints, atDialer: boolean): void;
-}
-
-export interface ConnectionOptions {
-  readonly info: LinkEndpoints;
-  readonly clock: VirtualClock;
-  readonly rng: Rng;
-  readonly tap: NetworkTap;
-  readonly giveUpMs: number;
-  /** The path from the dialer to the acceptor, and the return path. */
-  readonly paths: readonly [VirtualPath, VirtualPath];
-  readonly processes: readonly [VirtualProcess, VirtualProcess];
-  readonly over: (connection: VirtualConnection) => void;
-}
-
-/** A connection between two machines. Each end may learn late, or never, that the other end has closed. */
-export class VirtualConnection {
-  readonly info: LinkEndpoints;
-  readonly dialer: VirtualLink;
-  readonly acceptor: VirtualLink;
-  readonly #options: ConnectionOptions;
-
-  constructor(options: ConnectionOptions) {
-    this.info = options.info;
-    this.#options = options;
-    this.dialer = new VirtualLink(this, options, true);
-    this.acceptor = new VirtualLink(this, options, false);
-    this.dialer.attach(this.acceptor);
-    this.acceptor.attach(this.dialer);
-  }
-
-  /** Breaks the connection. Data in flight is lost, and both sides notice soon. */
-  reset(): void {
-    this.dialer.break("the connection was reset");
-    this.acceptor.break("the connection was reset");
-  }
-
-  /** Called when one end has closed or its process has died. The connection is removed once both ends are gone. */
-  sideGone(): void {
-    if (this.dialer.isGone && this.acceptor.isGone) this.#options.over(this);
-  }
-
-  /** Retransmits pending data after a cut path has been restored. */
-  sendAgain(): void {
-    this.dialer.out.sendAgain();
-    this.acceptor.out.sendAgain();
-  }
-}
-
 /** One end of a connection, as the process that holds it sees it. */
-export class VirtualLink implements NetLink, StreamEnd {
+export class VirtualLink implements ConnectionEnd, StreamEnd {
   readonly remote: string;
-  readonly remoteHost: string;
-  readonly remotePort: number;
-  readonly #connection: VirtualConnection;
+  readonly #gone: () => void;
   readonly #options: ConnectionOptions;
   readonly #isDialer: boolean;
   readonly #process: VirtualProcess;
@@ -87,15 +16,13 @@ export class VirtualLink implements NetLink, StreamEnd {
   #state: "open" | "closing" | "gone" = "open";
   #isPaused = false;
 
-  constructor(connection: VirtualConnection, options: ConnectionOptions, isDialer: boolean) {
-    const { info } = options;
-    this.#connection = connection;
+  constructor(options: ConnectionOptions, isDialer: boolean, gone: () => void) {
+    const { host, port } = remoteOf(options.info, isDialer);
+    this.#gone = gone;
     this.#options = options;
     this.#isDialer = isDialer;
     this.#process = options.processes[isDialer ? 0 : 1];
-    this.remoteHost = isDialer ? info.to : info.from;
-    this.remotePort = isDialer ? info.port : 32768 + (info.id % 28000);
-    this.remote = `${this.remoteHost}:${this.remotePort}`;
+    this.remote = `${host}:${port}`;
   }
 
   attach(peer: VirtualLink): void {
@@ -112,7 +39,6 @@ export class VirtualLink implements NetLink, StreamEnd {
     });
   }
 
-  /** Attaches the process's handler. Called once, before any data arrives. */
   adopt(handler: NetLinkHandler): void {
     this.#handler = handler;
     // The connection may have been reset before the process received it.
@@ -126,6 +52,10 @@ export class VirtualLink implements NetLink, StreamEnd {
 
   get isGone(): boolean {
     return this.#state === "gone";
+  }
+
+  get unacknowledgedBytes(): number {
+    return this.#out.unacknowledgedBytes;
   }
 
   get bufferedBytes(): number {
@@ -169,24 +99,25 @@ export class VirtualLink implements NetLink, StreamEnd {
     this.#leave(isOpen);
   }
 
-  /** Closes the link as the operating system does when its process exits. */
   processEnded(): void {
     if (this.#state !== "gone") this.#leave(this.#state === "open");
   }
 
-  /** Drops the link after a power failure, without notifying the peer. */
   powerFailed(): void {
     if (this.#state === "gone") return;
     this.#out.kill();
     this.#leave(false);
   }
 
-  /** Called when the operating system detects that the connection is broken. */
   break(reason: string): void {
     if (this.#state === "gone") return;
     this.#out.kill();
     this.#reportClosed(reason);
     this.#leave(false);
+  }
+
+  sendAgain(): void {
+    this.#out.sendAgain();
   }
 
   // Implements StreamEnd for the stream that comes from the peer.
@@ -227,7 +158,7 @@ export class VirtualLink implements NetLink, StreamEnd {
     this.#options.tap.closed?.(this.#options.info, this.#isDialer);
     // Wake a writer that is blocked on this side, so that it notices the close.
     this.#options.clock.soon(() => this.#peer.out.pump());
-    this.#connection.sideGone();
+    this.#gone();
   }
 
   #rejectedByPeer(): void {

@@ -6,12 +6,14 @@ import type {
   PeerDialOptions,
   Rng,
 } from "../../src/base/ports.ts";
+import type { NetworkTap } from "./connection-end.ts";
+import type { TcpLimits } from "./tcp/tcp-endpoint.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
-import { type NetworkTap, VirtualConnection } from "./virtual-link.ts";
+import { VirtualConnection } from "./virtual-connection.ts";
 import { VirtualPath } from "./virtual-path.ts";
 import type { VirtualProcess } from "./virtual-process.ts";
 
-export type { LinkEndpoints, NetworkTap } from "./virtual-link.ts";
+export type { LinkEndpoints, NetworkTap } from "./connection-end.ts";
 
 export interface VirtualNetworkOptions {
   readonly clock: VirtualClock;
@@ -31,6 +33,8 @@ interface Listener {
 
 interface Machine {
   isUp: boolean;
+  /** The bandwidth and the kernel buffers of each connection that it dials. */
+  tcpLimits?: TcpLimits;
   readonly listeners: Map<number, Listener>;
   readonly connections: Set<VirtualConnection>;
 }
@@ -205,6 +209,7 @@ export class VirtualNetwork {
       giveUpMs: giveUpMs + rng.below(giveUpMs),
       paths: [this.path(from, to), this.path(to, from)],
       processes: [process, listener.process],
+      limits: this.machine(from).tcpLimits,
       over: (ended) => {
         for (const machine of ends) machine.connections.delete(ended);
       },

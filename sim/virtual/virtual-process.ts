@@ -57,6 +57,8 @@ export class VirtualClocks {
  * while the process is paused, as by SIGSTOP or a long garbage collection, and dropped once it is dead.
  */
 export class VirtualProcess implements Clock, Timer {
+  /** The simulator time at which its last pause ended. */
+  resumedAtMs = Number.NEGATIVE_INFINITY;
   readonly #world: VirtualClock;
   readonly #clocks: VirtualClocks;
   #state: "running" | "paused" | "dead" = "running";
@@ -123,6 +125,7 @@ export class VirtualProcess implements Clock, Timer {
   resume(): void {
     if (this.#state !== "paused") return;
     this.#state = "running";
+    this.resumedAtMs = this.#world.now().elapsedMs;
     const held = this.#held;
     this.#held = [];
     // Schedule each callback separately, so that its promises settle before the next one runs, as they normally would.

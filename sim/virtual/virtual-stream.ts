@@ -47,6 +47,10 @@ export class VirtualStream {
     this.#options = options;
   }
 
+  get unacknowledgedBytes(): number {
+    return Math.min(this.#bytes, WINDOW_BYTES);
+  }
+
   get bufferedBytes(): number {
     return Math.max(0, this.#bytes - WINDOW_BYTES);
   }

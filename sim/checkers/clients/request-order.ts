@@ -17,13 +17,16 @@ interface Mark {
  */
 export class RequestOrder implements Checker {
   readonly name = "request-order";
-  readonly kinds = ["committed", "replied"] as const;
+  readonly kinds = ["committed", "replied", "closeDelayed"] as const;
   /** By session: the last write that took effect, the last successful request, and the last reply of each connection. */
   readonly #written = new Map<string, Mark>();
   readonly #completed = new Map<string, Mark>();
   readonly #answered = new Map<number, number>();
+  /** Requests that the protocol cannot keep in order, because no server can tell that their handshake is the older. */
+  readonly #exempt = new Set<string>();
 
   see(seen: Observation): string | undefined {
+    if (seen.kind === "closeDelayed") for (const xid of seen.xids) this.#exempt.add(`${seen.session} ${xid}`);
     if (seen.kind === "replied") {
       const { connection, session, xid, op, err, zxid } = seen.reply;
       if (xid <= 0 || op === OpCode.sasl) return undefined;
@@ -38,6 +41,7 @@ export class RequestOrder implements Checker {
       const { header, body } = decodeTxn(bytes);
       if (header.cxid <= 0 || !isOrdered(body)) continue;
       const session = header.clientId.key;
+      if (this.#exempt.has(`${session} ${header.cxid}`)) continue;
       for (const mark of [this.#written.get(session), this.#completed.get(session)]) {
         if (mark === undefined || mark.xid < header.cxid || mark.zxid >= zxid) continue;
         return `request ${header.cxid} of session ${session} takes effect in ${show(zxid)}, after request ${mark.xid} in ${show(mark.zxid)}`;

@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { ExactlyOnce } from "../../../../sim/checkers/clients/exactly-once.ts";
+import { FencedConnection } from "../../../../sim/checkers/clients/fenced-connection.ts";
+import { LateExpiry } from "../../../../sim/checkers/clients/late-expiry.ts";
 import { RequestOrder } from "../../../../sim/checkers/clients/request-order.ts";
 import { SessionSafety } from "../../../../sim/checkers/clients/session-safety.ts";
 import type { SeenReply } from "../../../../sim/observe/client-exchange.ts";
@@ -61,6 +63,39 @@ describe("request-order", () => {
     expect(checker.see(replied(8, 4))).toMatch(/answers request 8 of c1 after 8/);
     expect(checker.see(replied(10, 4, { op: OpCode.exists }))).toBeUndefined();
     expect(checker.see(committed(5, 9))).toMatch(/after request 10/);
+  });
+
+  it("exempts only the requests whose close was delayed", () => {
+    const checker = new RequestOrder();
+    checker.see({ kind: "closeDelayed", session: SESSION.key, xids: [4] });
+    checker.see(committed(1, 5));
+    expect(checker.see(committed(2, 4))).toBeUndefined();
+    expect(checker.see(committed(3, 3))).toMatch(/after request 5/);
+  });
+});
+
+describe("fenced-connection", () => {
+  it("fails when a connection rejects another valid write later", () => {
+    const [checker, facts] = [new FencedConnection(), new FakeFacts()];
+    const rejection = { op: OpCode.setData, err: ErrorCode.BADARGUMENTS };
+    expect(checker.see(replied(1, 1, rejection), facts)).toBeUndefined();
+    facts.nowMs++;
+    expect(checker.see(replied(2, 2, { ...rejection, connection: 2 }), facts)).toBeUndefined();
+    expect(checker.see(replied(3, 3, rejection), facts)).toMatch(/keeps rejecting/);
+  });
+});
+
+describe("late-expiry", () => {
+  it("counts from the dead client's last sign of life, once the faults are over", () => {
+    const [checker, facts] = [new LateExpiry(), new FakeFacts()];
+    const at = (nowMs: number, seen = fromLeader(PacketType.PING, z(0, 0))) =>
+      checker.see(seen, Object.assign(facts, { nowMs }));
+    facts.expected.replay(bytesOf(1, 0, { type: OpCode.createSession, timeOut: 4000 }));
+    at(0, { kind: "died", client: "c1", session: SESSION.key, timeoutMs: 4000, activeAtMs: () => 1000 });
+    expect(at(99_000)).toBeUndefined();
+    at(500, { kind: "steady", clients: [] });
+    expect(at(5800)).toBeUndefined();
+    expect(at(5801)).toMatch(/silent for 4801 ms/);
   });
 });
 

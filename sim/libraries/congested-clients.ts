@@ -1,0 +1,133 @@
+import type { Rng } from "../../src/base/ports.ts";
+import { type Feature, type FeatureContext, pick } from "../features/feature.ts";
+import { RECOVERY_MS } from "../run/recovery-phase.ts";
+import { TICK_MS } from "../shapes/zoo-cfg.ts";
+import type { TcpLimits } from "../virtual/tcp/tcp-endpoint.ts";
+import { Application } from "./application.ts";
+import { C, JAVA, KAZOO, type Library } from "./library.ts";
+import { LibraryClient, RECONNECT_DELAY_MS_MAX } from "./library-client.ts";
+
+const LIBRARIES = [JAVA, JAVA, C, KAZOO];
+const TIMEOUTS_MS = [1500, 2400, 4000];
+const TIMEOUT_MS_MAX = Math.max(...TIMEOUTS_MS);
+/** How long a close may take from a server's decision to the client. */
+const CLOSE_MS = 100;
+
+/** Clients of other projects' libraries on links of limited speed, and the faults that concern them. */
+export class CongestedClients implements Feature {
+  readonly weight = 30;
+  readonly #context: FeatureContext;
+  readonly #applications: Application[];
+  #count = 0;
+
+  constructor(context: FeatureContext) {
+    this.#context = context;
+    this.#applications = LIBRARIES.map((library) => this.#start(library));
+  }
+
+  inject(): void {
+    const { rng } = this.#context;
+    const at = rng.below(LIBRARIES.length);
+    const application = this.#applications[at]!;
+    if (!application.client.isConnected) return;
+    if (rng.below(6) > 0) this.#delayHandshake(application);
+    else {
+      this.#end(application.client);
+      this.#applications[at] = this.#start(LIBRARIES[at]!);
+    }
+  }
+
+  /** A kernel goes on delivering the output of a process that is dead or was paused until now. */
+  hidesClose(name: string): boolean {
+    const { client } = this.#applications.find(({ client }) => client.options.name === name) ?? {};
+    const server = client?.socket?.peer.process;
+    return (
+      server !== undefined && (server.isDead || server.resumedAtMs > this.#context.world.nowMs - CLOSE_MS)
+    );
+  }
+
+  /** Without faults, the clients must stay connected while they load their caches, and expire on time when they die. */
+  async finish(): Promise<void> {
+    const { world, members, advanceUntil, rng } = this.#context;
+    const advance = (ms: number): Promise<boolean> => advanceUntil(ms, () => false);
+    const clients = this.#applications.map(({ client }) => client);
+    const isServing = (): boolean => members.every(({ database }) => database !== undefined);
+    do await advanceUntil(RECOVERY_MS, isServing);
+    while (isServing() && (await advanceUntil(TIMEOUT_MS_MAX, () => !isServing())));
+    const visible = clients.filter((client) => client.isConnected && showsLife(client));
+    world.see({ kind: "steady", clients: visible.map(({ options }) => options.name) });
+    for (const application of this.#applications) application.loadCache();
+    await advance(TIMEOUT_MS_MAX * 1.5);
+    for (const application of this.#applications) application.loadCache();
+    await advance(1 + rng.below(TICK_MS));
+    world.see({ kind: "steady", clients: [] });
+    for (const client of clients) this.#end(client);
+  }
+
+  #start(library: Library): Application {
+    const { rng, members, logEvent } = this.#context;
+    const rest = members.map(({ host }) => host);
+    const hosts = members.map(() => rest.splice(rng.below(rest.length), 1)[0]!);
+    const [name, timeoutMs, limits] = [
+      `${library.name}-${++this.#count}`,
+      pick(TIMEOUTS_MS, rng)!,
+      randomLimits(rng),
+    ];
+    logEvent(name, `starts with a timeout of ${timeoutMs} ms and ${JSON.stringify(limits)}`);
+    const client = new LibraryClient(this.#context, { name, library, hosts, timeoutMs, limits });
+    return new Application(this.#context, client);
+  }
+
+  /** Makes the client reconnect, with a write queued, to a server that responds at about the time when it gives up. */
+  #delayHandshake(application: Application): void {
+    const { rng, clock, network, members, logEvent } = this.#context;
+    const { client } = application;
+    const { library, timeoutMs, hosts, name } = client.options;
+    const member = members.find(({ host }) => host === client.nextHost)!;
+    const ms =
+      Math.floor(library.handshakeMs(timeoutMs, hosts.length)) + rng.below(5 * RECONNECT_DELAY_MS_MAX);
+    const isPaused = rng.below(3) === 0;
+    logEvent(
+      "FAULT",
+      `${name} reconnects to ${member.host}, which is ${isPaused ? "paused" : "unheard"} for ${ms} ms`,
+    );
+    if (isPaused) member.pause();
+    else for (const host of hosts) network.cut(member.host, host);
+    clock.after(ms, () => {
+      if (isPaused) member.resume();
+      else for (const host of hosts) network.heal(member.host, host);
+    });
+    client.reconnect("the fault");
+    application.write();
+  }
+
+  #end(client: LibraryClient): void {
+    const { rng, network, world, logEvent, count } = this.#context;
+    const { session, socket, options } = client;
+    const { name, timeoutMs } = options;
+    const how = pick(["frozen", "killed", "without power"], rng)!;
+    logEvent("FAULT", `${name} is ${how}`);
+    count(`clients ${how}`);
+    // The kernel of a frozen process keeps the connection, and accepts bytes until its buffer is full.
+    client.process.kill();
+    if (how === "killed") network.processEnded(name);
+    if (how === "without power") network.powerFailed(name);
+    world.see({ kind: "state", client: name, state: "closed" });
+    const activeAtMs = (): number => socket?.kernel.activeAtMs ?? 0;
+    if (session !== undefined) world.see({ kind: "died", client: name, session, timeoutMs, activeAtMs });
+  }
+}
+
+/** From 256 kbit/s to 1 Gbit/s, with the buffer sizes that Linux chooses by default. */
+function randomLimits(rng: Rng): TcpLimits {
+  return {
+    bytesPerMs: (32 + rng.below(32)) << Math.min(rng.below(12), rng.below(12)),
+    sendBufferBytes: (64 * 1024) << rng.below(7),
+    receiveBufferBytes: (64 * 1024) << rng.below(4),
+  };
+}
+
+/** A server sees nothing of a client that does not ping, while its kernel has all the output that it can take. */
+function showsLife({ options: { library, limits, timeoutMs } }: LibraryClient): boolean {
+  return library.pingsWhileWaiting || limits.sendBufferBytes / limits.bytesPerMs < timeoutMs / 3;
+}
