@@ -21,6 +21,8 @@ process.on("exit", () => {
   server?.kill("SIGKILL");
   rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
 });
+// By default, a signal would end the process without the handler above, and leave the server running.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 setTimeout(() => assert.fail(`the smoke test took more than ${TIMEOUT_MS} ms`), TIMEOUT_MS).unref();
 
 /** Starts the server, runs `check` against it, stops it with `signal`, and returns its exit code. */

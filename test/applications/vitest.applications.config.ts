@@ -1,12 +1,13 @@
 import { defineConfig } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { filesOf } from "../support/suites/suites.ts";
 
 /** Real applications on an ensemble. One at a time, so that two cores are enough. */
 export default defineConfig({
   resolve: { alias: PACKAGE_NAMES },
   test: {
-    root: new URL("../..", import.meta.url).pathname,
+    root: REPOSITORY,
     ...filesOf("applications"),
     globalSetup: ["test/applications/support/install.mjs"],
     setupFiles: ["test/support/secret-watch.ts"],

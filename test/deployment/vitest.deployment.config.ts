@@ -1,12 +1,13 @@
 import { defineConfig } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { FRESH_BUILD, filesOf } from "../support/suites/suites.ts";
 
 /** The units under real systemd, and the image. */
 export default defineConfig({
   resolve: { alias: PACKAGE_NAMES },
   test: {
-    root: new URL("../..", import.meta.url).pathname,
+    root: REPOSITORY,
     ...filesOf("deployment"),
     globalSetup: [FRESH_BUILD, "test/deployment/support/prepare.mjs"],
     setupFiles: ["test/support/secret-watch.ts"],

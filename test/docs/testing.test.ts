@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
 import { TEST_ENSEMBLE } from "../../src/testing/test-ensemble-options.ts";
 import { TEST_SERVER } from "../../src/testing/test-server-options.ts";
@@ -7,7 +8,7 @@ import { runNodeTest } from "../support/repository/node-test.ts";
 import { callTable } from "./call-table.ts";
 import { optionTable } from "./option-table.ts";
 
-const guidePath = (file: string): string => new URL(`testing-guide/${file}`, import.meta.url).pathname;
+const guidePath = (file: string): string => join(import.meta.dirname, `testing-guide/${file}`);
 const code = (language: string, file: string): string =>
   `\`\`\`${language}\n${readFileSync(guidePath(file), "utf8").replace(/\n\n$/, "\n")}\`\`\`\n`;
 

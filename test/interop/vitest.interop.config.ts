@@ -1,10 +1,11 @@
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { LongestFirst } from "../support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "../support/suites/native-sources.ts";
 import { FRESH_BUILD, filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "../support/suites/suites.ts";
 
-const root = new URL("../..", import.meta.url).pathname;
+const root = REPOSITORY;
 
 /** These load the Kerberos library, which keeps state for the life of its process. Each has a realm of its own. */
 const KERBEROS = ["test/interop/sasl/*.test.ts", "test/interop/ensemble/quorum-security.test.ts"];

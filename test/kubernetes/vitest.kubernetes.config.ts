@@ -1,12 +1,13 @@
 import { defineConfig } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { filesOf } from "../support/suites/suites.ts";
 
 /** The chart on a real control plane. One file at a time, because each uses the same addresses. */
 export default defineConfig({
   resolve: { alias: PACKAGE_NAMES },
   test: {
-    root: new URL("../..", import.meta.url).pathname,
+    root: REPOSITORY,
     ...filesOf("kubernetes"),
     setupFiles: ["test/support/secret-watch.ts"],
     fileParallelism: false,

@@ -1,11 +1,12 @@
 import { defineConfig } from "vitest/config";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { LongestFirst } from "../support/suites/longest-first.ts";
 import { CPU_METER, FRESH_BUILD, filesOf, WORKERS } from "../support/suites/suites.ts";
 
 /** The package as a user gets it: packed, installed elsewhere, and run by the oldest and the newest Node. */
 export default defineConfig({
   test: {
-    root: new URL("../..", import.meta.url).pathname,
+    root: REPOSITORY,
     ...filesOf("package"),
     globalSetup: [FRESH_BUILD, "test/package/support/prepare.ts"],
     setupFiles: [CPU_METER],

@@ -1,10 +1,11 @@
 import { defineConfig } from "vitest/config";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { CPU_METER, filesOf, MODULE_CACHE } from "../support/suites/suites.ts";
 
 /** The first build of the site installs its dependencies. */
 export default defineConfig({
   test: {
-    root: new URL("../..", import.meta.url).pathname,
+    root: REPOSITORY,
     ...filesOf("site"),
     setupFiles: [CPU_METER],
     experimental: MODULE_CACHE,

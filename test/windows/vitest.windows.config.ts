@@ -1,10 +1,11 @@
 import { defineConfig } from "vitest/config";
+import { REPOSITORY } from "../support/repository/root.ts";
 import { filesOf } from "../support/suites/suites.ts";
 
 /** Programs on Windows or Wine start slowly, so they run one at a time. */
 export default defineConfig({
   test: {
-    root: new URL("../..", import.meta.url).pathname,
+    root: REPOSITORY,
     ...filesOf("windows"),
     fileParallelism: false,
     testTimeout: 300_000,

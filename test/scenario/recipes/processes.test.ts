@@ -24,7 +24,7 @@ const KINDS = [
 const directory = mkdtempSync(join(tmpdir(), "menagerie-processes-"));
 const running = new Set<ChildProcess>();
 
-beforeAll(() => bundle([new URL("../../support/processes/holder.ts", import.meta.url).pathname], directory));
+beforeAll(() => bundle([join(import.meta.dirname, "../../support/processes/holder.ts")], directory));
 afterAll(() => {
   for (const child of running) child.kill("SIGKILL");
   rmSync(directory, { recursive: true, force: true });

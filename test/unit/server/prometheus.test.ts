@@ -37,10 +37,11 @@ it("mntr, /commands/monitor and /metrics show the same numbers", async () => {
   const { values } = await scrape(server.metricsPort);
   const changedByScraping =
     /uptime|packets_|open_file|conn(ection_drop)?_count|alive|prep_process|proposal_process/;
+  const changedByLoad = /processor_share|lowered_request_limit/;
   const notExported = /^(avg|min|max|p\d+)_/;
   let compared = 0;
   for (const [, name = "", text] of lines) {
-    if (changedByScraping.test(name)) continue;
+    if (changedByScraping.test(name) || changedByLoad.test(name)) continue;
     expect(monitor[name], name).toBe(Number(text));
     if (notExported.test(name) && !values.has(name)) continue;
     const series = name
