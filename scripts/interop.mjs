@@ -3,9 +3,9 @@
 //   node scripts/interop.mjs [--install-only] [--json FILE] [vitest filters and options...]
 //
 // Peers are installed into .cache/interop (Debian packages into the system, which needs root) and kept for the next
-// run. If a peer cannot be installed, the run names it and exits with code 1: nothing is skipped.
+// run. If a peer cannot be installed, the run names it and exits with code 1: nothing is skipped. The tests and
+// our servers run on the recommended version of Node.js.
 
-import { spawnSync } from "node:child_process";
 import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,6 +13,7 @@ import { Command } from "commander";
 import { totalsOf } from "../.ci/totals.mjs";
 import { installPeers } from "../test/interop/peers/install.mjs";
 import { PeerInstallError } from "../test/interop/peers/step.mjs";
+import { RECOMMENDED_NODE, runOnNode } from "./install-cached.mjs";
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const CACHE = join(ROOT, ".cache/interop");
@@ -46,10 +47,7 @@ function runTests() {
   const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
   const config = ["run", "--config", join(ROOT, "test/interop/vitest.interop.config.ts")];
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${options.json}`];
-  const args = [vitest, ...config, ...reporters, ...command.args];
-  return (
-    spawnSync(process.execPath, args, { cwd: ROOT, stdio: ["ignore", "inherit", "inherit"] }).status ?? 1
-  );
+  return runOnNode(RECOMMENDED_NODE, [vitest, ...config, ...reporters, ...command.args]);
 }
 
 install();

@@ -3,10 +3,8 @@
 //
 //   node scripts/test-on-node.mjs [--node MAJOR] [vitest arguments]
 
-import { spawnSync } from "node:child_process";
-import { delimiter, dirname, join } from "node:path";
 import { Command } from "commander";
-import { installNode, NODE_VERSIONS } from "./install-cached.mjs";
+import { NODE_VERSIONS, runOnNode } from "./install-cached.mjs";
 
 /** The unit tests of the code that depends on Node's sockets, files and V8. The `ci` tier repeats only these. */
 const CLOSE_TO_NODE = [
@@ -27,15 +25,8 @@ if (version === undefined) {
   console.error(`--node takes the major version of one of ${NODE_VERSIONS.join(", ")}`);
   process.exit(2);
 }
-const node = installNode(version);
 
-function succeeds(...nodeArgs) {
-  // Programs that the tests start as `node` must get this version too.
-  const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env.PATH}` };
-  return (
-    spawnSync(node, nodeArgs, { cwd: join(import.meta.dirname, ".."), env, stdio: "inherit" }).status === 0
-  );
-}
+const succeeds = (...args) => runOnNode(version, args) === 0;
 
 const results = [
   succeeds("scripts/smoke-test.mjs"),

@@ -15,7 +15,7 @@ function java(classPath: string, program: string): (address: string) => readonly
 }
 
 function node(script: string): (address: string) => readonly string[] {
-  return (address) => [process.execPath, join(PROGRAMS, "npm", script), address];
+  return (address) => [peers().npmNode, join(PROGRAMS, "npm", script), address];
 }
 
 /** The programs assert nothing. Each prints what it sees, which must be the same on our server and on Apache. */

@@ -228,6 +228,7 @@ export function installPeers(cache) {
     zkCliClassPath: unpackBareCli(cache),
     pythonPath: python,
     npmDirectory: npm,
+    npmNode: process.execPath,
     javaPrograms38: `${compileJava(cache, "java-3.8", ["java"], APACHE_38_JARS)}:${APACHE_38_JARS}`,
     javaPrograms39: `${compileJava(cache, "java-3.9", ["java", "curator"], apache39)}:${apache39}`,
     recipePrograms: `${compileJava(cache, "java-recipes", ["../recipes/peers"], withDiscovery)}:${withDiscovery}`,

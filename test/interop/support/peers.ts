@@ -9,6 +9,8 @@ export interface Peers {
   readonly zkCliClassPath: string;
   readonly pythonPath: string;
   readonly npmDirectory: string;
+  /** The Node.js for which the native npm client was built. */
+  readonly npmNode: string;
   readonly javaPrograms38: string;
   readonly javaPrograms39: string;
   /** The class path of the Java programs in recipes/peers/, with Curator's service discovery. */
