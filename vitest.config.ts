@@ -22,14 +22,22 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
   };
 }
 
-/** The suites that need neither a network nor Java. `--mode quick` selects the first tier (test/README.md). */
+/**
+ * The suites that need neither a network nor Java. `--mode quick` selects the first tier (test/README.md), and
+ * `--mode beyond-quick` the other files.
+ */
 export default defineConfig(({ mode }) => {
   const tier = mode === "quick" ? mode : undefined;
+  const without = mode === "beyond-quick" ? "quick" : undefined;
   return {
     test: {
       projects: [
-        project({ name: "unit", ...filesOf("unit", tier) }),
-        project({ name: "integration", ...filesOf("integration", tier), globalSetup: [FRESH_BUILD] }),
+        project({ name: "unit", ...filesOf("unit", tier, without) }),
+        project({
+          name: "integration",
+          ...filesOf("integration", tier, without),
+          globalSetup: [FRESH_BUILD],
+        }),
         // These only compute, so inlining pays.
         project({ name: "simulation", ...filesOf("simulation", tier), testTimeout: 300_000, execArgv: [] }),
       ],

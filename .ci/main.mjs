@@ -6,6 +6,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { cpuSecondsIn, testFilesIn, timed } from "./cpu-time.mjs";
+import { confined } from "./privileges.mjs";
 import { schedule } from "./schedule.mjs";
 import { STEPS } from "./steps.mjs";
 import { totalsOfStep } from "./totals.mjs";
@@ -15,7 +16,7 @@ const TAIL_LINES = 150;
 const PROGRESS_MS = 60_000;
 const SLOWEST_FILES = 30;
 /** The steps that `--shard` divides. Vitest rejects more shards than files, so the others run whole in the first. */
-const SHARDED = ["unit", "integration", "releases", "newest", "interop", "simulation"];
+const SHARDED = ["quick", "unit", "integration", "releases", "newest", "interop", "simulation"];
 const PREPARATIONS = Object.values(STEPS).flatMap(({ needs = [] }) => needs);
 
 function readArguments() {
@@ -72,7 +73,7 @@ async function runStep(name, failedNeeds) {
   const env = { ...process.env, TEST_TIER: tier, TEST_CPU_LOG: cpuFile };
   console.log(`== ${name} starts at ${secondsSince(startMs)} s: ${command.join(" ")}`);
   const beginMs = performance.now();
-  const exit = await execute(name, timed([...command, ...args], timesFile), logFile, env);
+  const exit = await execute(name, timed([...confined(STEPS[name]), ...args], timesFile), logFile, env);
   const seconds = secondsSince(beginMs);
   const cpu = Math.round(cpuSecondsIn(timesFile));
   const output = readFileSync(logFile, "utf8").trimEnd();

@@ -1,24 +1,36 @@
-// The steps of .ci/run. A step starts when the steps in its `needs` and `after` have ended.
+// The steps of .ci/run and of GitHub's workflow. A step starts when the steps in its `needs` and `after` have ended.
 //
-//   needs     steps that must have passed; otherwise this one fails without running
-//   after     steps that must have ended, to limit the load or because both use a well-known port
-//   isFull    whether the step runs only with --full, or when it is named
-//   report    the arguments that make the command write vitest's JSON report to a file
+//   needs         steps that must have passed; otherwise this one fails without running
+//   after         steps that must have ended, to limit the load or because both use a well-known port
+//   job           the job on GitHub that runs it, together with its `needs`
+//   isPrivileged  whether it creates namespaces or mounts; both CIs deny that to the other steps
+//   isFull        whether the step runs only with --full, or when it is named
+//   report        the arguments that make the command write vitest's JSON report to a file
 
 import { availableParallelism } from "node:os";
 
-const vitestReport = (file) => ["--reporter=default", "--reporter=json", `--outputFile.json=${file}`];
+export const vitestReport = (file) => ["--reporter=default", "--reporter=json", `--outputFile.json=${file}`];
+const scriptReport = (file) => ["--json", file];
 
-const check = (script, after) => ({ command: ["npm", "run", script], needs: ["build"], after });
+const check = (script, after) => ({
+  command: ["npm", "run", script],
+  needs: ["build"],
+  after,
+  job: "sources",
+});
 const suite = (name, after, ...args) => ({
   command: ["npm", "run", `test:${name}`, "--", ...args],
   report: vitestReport,
   needs: ["build"],
   after,
+  job: name,
 });
 
 /** For suites that run alongside another, using the CPU while that one waits. */
 const HALF_THE_CORES = `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`;
+/** Leaves out the files that the step `quick` runs. */
+const BEYOND_QUICK = "--mode=beyond-quick";
+const PROVE = ["node", "scripts/with-recommended-node.mjs", "scripts/prove.mjs"];
 
 export const STEPS = {
   install: { command: ["npm", "ci", "--ignore-scripts"] },
@@ -28,19 +40,33 @@ export const STEPS = {
   lint: check("lint", []),
   api: check("api:check", ["lint"]),
   workflows: check("lint:workflows", ["api"]),
-  unit: suite("unit", ["typecheck", "workflows"]),
-  integration: suite("integration", ["unit"]),
+  quick: {
+    command: ["node", ".ci/first-run.mjs"],
+    report: scriptReport,
+    needs: ["install"],
+    after: ["typecheck", "workflows"],
+    job: "sources",
+  },
+  unit: { ...suite("unit", ["quick"], BEYOND_QUICK), job: "sources" },
+  integration: suite("integration", ["unit"], BEYOND_QUICK),
   releases: suite("releases", ["integration"]),
-  newest: suite("newest", ["releases"]),
-  interop: { ...suite("interop", ["newest"]), report: (file) => ["--json", file], needs: ["build", "peers"] },
+  newest: { ...suite("newest", ["releases"]), job: "releases" },
+  interop: {
+    ...suite("interop", ["newest"]),
+    report: scriptReport,
+    needs: ["build", "peers"],
+    isPrivileged: true,
+  },
   simulation: suite("simulation", ["unit"], HALF_THE_CORES),
-  package: suite("package", ["simulation", "newest"], HALF_THE_CORES),
-  site: suite("site", ["package"], HALF_THE_CORES),
+  package: { ...suite("package", ["simulation", "newest"], HALF_THE_CORES), needs: ["build", "peers"] },
+  site: { ...suite("site", ["package"], HALF_THE_CORES), needs: ["build", "peers"], job: "package" },
   // The drills compare downtimes, so they run alone and one at a time.
   drills: {
-    command: ["npm", "run", "prove", "--", "drills", "--quick"],
+    command: [...PROVE, "drills", "--quick"],
     needs: ["build", "peers"],
     after: ["site", "interop"],
+    job: "drills",
+    isPrivileged: true,
   },
-  deployment: { ...suite("deployment", ["drills"]), isFull: true },
+  deployment: { ...suite("deployment", ["drills"]), isPrivileged: true, isFull: true },
 };

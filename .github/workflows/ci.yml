@@ -21,13 +21,17 @@ env:
 
 jobs:
   test:
-    name: Tests on Node.js ${{ matrix.node }}
-    runs-on: ubuntu-latest
+    name: Tests on Node.js ${{ matrix.node }}, ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
         node: [20, 22, 24, 26]
+        os: [ubuntu-latest]
+        include:
+          - node: 26
+            os: macos-latest
     steps:
       - uses: actions/checkout@v6
         with:
@@ -38,42 +42,39 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm test
-      - if: env.FULL
-        run: .ci/run --full unit integration
+      - if: env.FULL && runner.os == 'Linux'
+        run: .ci/run --full quick unit integration
 
-  deployment:
-    if: github.event_name == 'schedule' || github.ref_type == 'tag'
+  # .ci/steps.mjs declares the steps of each job, and the rights that they need.
+  plan:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
-    # The suite creates mounts and namespaces.
-    container:
-      image: node:20-bookworm
-      options: --init --privileged
+    timeout-minutes: 5
+    outputs:
+      jobs: ${{ steps.plan.outputs.jobs }}
     steps:
       - uses: actions/checkout@v6
         with:
-          fetch-depth: 0
           persist-credentials: false
-      - run: git config --global --add safe.directory '*'
-      - run: .ci/run --full install build deployment
+      - id: plan
+        run: |
+          node --input-type=module >> "$GITHUB_OUTPUT" <<'END'
+          import { jobsOf } from "./.ci/jobs.mjs";
+          console.log("jobs=" + JSON.stringify(jobsOf(Boolean(process.env.FULL))));
+          END
 
   checks:
-    name: ${{ matrix.steps }}
+    name: ${{ matrix.name }}
+    needs: plan
     runs-on: ubuntu-latest
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - steps: typecheck lint api workflows unit integration
-          - steps: simulation releases newest
-          - steps: peers package site drills
-          - steps: peers interop --shard 1/2
-          - steps: peers interop --shard 2/2
-    # The interop tests install their peers from Debian, as root.
+        include: ${{ fromJSON(needs.plan.outputs.jobs) }}
+    # Every job gets what .ci/run requires: Debian, root, micromamba and the git history.
     container:
       image: node:20-bookworm
-      options: --init
+      options: ${{ matrix.options }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -86,4 +87,4 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run ${FULL:+--full} install build ${{ matrix.steps }}
+      - run: .ci/run ${{ matrix.args }}

@@ -18,6 +18,7 @@ const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string, string> };
 const { STEPS } = await import(join(ROOT, ".ci/steps.mjs"));
 const { cpuSecondsIn, timed } = await import(join(ROOT, ".ci/cpu-time.mjs"));
+const { jobsOf } = await import(join(ROOT, ".ci/jobs.mjs"));
 const { schedule } = await import(join(ROOT, ".ci/schedule.mjs"));
 const { totalsOfStep } = await import(join(ROOT, ".ci/totals.mjs"));
 
@@ -85,10 +86,22 @@ describe("the tiers", () => {
     expect(NAMES.flatMap((name) => filesOf(name, "full").exclude)).toEqual([]);
   });
 
-  test("GitHub's workflow runs every step", () => {
-    const lines = read(".github/workflows/ci.yml").match(/(steps: |\.ci\/run ).*/g)!;
-    expect(lines.join(" ").split(" ")).toEqual(expect.arrayContaining(Object.keys(STEPS)));
+  test.each(["unit", "integration"] as const)("CI runs each file of %s once", (name) => {
+    const [quick, rest, ci] = [filesOf(name, "quick"), filesOf(name, "ci", "quick"), filesOf(name, "ci")];
+    const all = filesOf(name, "full", "full").exclude;
+    const running = ({ exclude }: typeof ci): string[] => all.filter((file) => !exclude.includes(file));
+    expect(running(rest)).not.toEqual([]);
+    expect([...running(quick), ...running(rest)].sort()).toEqual(running(ci).sort());
   });
+});
+
+test.each([false, true])("GitHub runs every step with the rights that it declares (full: %s)", (isFull) => {
+  const jobs: { args: string; options: string }[] = jobsOf(isFull);
+  for (const [name, step] of Object.entries<{ isFull?: true; isPrivileged?: true }>(STEPS)) {
+    const own = jobs.filter(({ args }) => args.split(" ").includes(name));
+    expect(own.length > 0, name).toBe(isFull || !step.isFull);
+    if (step.isPrivileged) for (const { options } of own) expect(options, name).toContain("--privileged");
+  }
 });
 
 describe(".ci/run", () => {

@@ -19,10 +19,14 @@ export const SUITES = {
   windows: ["windows"],
 } as const;
 
-/** The `include` and `exclude` of a suite's vitest configuration. */
+/**
+ * The `include` and `exclude` of a suite's vitest configuration.
+ * @param without an earlier tier whose files are left out
+ */
 export function filesOf(
   name: keyof typeof SUITES,
   tier: Tier = TIER ?? "full",
+  without?: Tier,
 ): { include: string[]; exclude: string[] } {
   const folders = SUITES[name].map((folder) => `test/${folder}`);
   const files = folders.flatMap((folder) =>
@@ -30,9 +34,10 @@ export function filesOf(
       (file) => `${folder}/${file.replaceAll("\\", "/")}`,
     ),
   );
+  const runs = (file: string): boolean => isInTier(file, tier) && !(without && isInTier(file, without));
   return {
     include: folders.map((folder) => `${folder}/**/*.test.ts`),
-    exclude: files.filter((file) => file.endsWith(".test.ts") && !isInTier(file, tier)),
+    exclude: files.filter((file) => file.endsWith(".test.ts") && !runs(file)),
   };
 }
 
