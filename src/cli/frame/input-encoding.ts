@@ -1,7 +1,4 @@
-import { isUtf8 } from "node:buffer";
-import { readFileSync } from "node:fs";
 import type { Variables } from "../installation/script-environment.ts";
-import { CliError } from "./cli-error.ts";
 
 /** Node.js puts it in place of bytes that are not UTF-8, in arguments and in lines from a terminal. */
 const REPLACEMENT = "\ufffd";
@@ -9,13 +6,6 @@ const ADVICE = "Use a UTF-8 terminal and locale, or convert the text with iconv.
 
 /** For piped text whose encoding had to be guessed. */
 export const GUESS_WARNING = `Warning: the input is not UTF-8, and is read as Windows-1252. ${ADVICE}`;
-
-/** The error for typed text that has lost bytes, or undefined. */
-export function garbledInputError(text: string): CliError | undefined {
-  return text.includes(REPLACEMENT)
-    ? new CliError(`The input is not UTF-8, so nothing was done. ${ADVICE}`)
-    : undefined;
-}
 
 /** A warning for text that may be misread. Short words in charsets such as GBK can happen to be valid UTF-8. */
 export function encodingWarning(text: string, variables: Variables): string | undefined {
@@ -44,24 +34,12 @@ function localeCharset({ LC_ALL, LC_CTYPE, LANG }: Variables): string | undefine
   return /\.([\w-]+)/.exec(LC_ALL || LC_CTYPE || LANG || "")?.[1];
 }
 
-/** Warns of arguments that may be misread. @throws CliError if they have certainly lost bytes */
+/** Warns of arguments that may be misread. They still apply, because a misread password is the same at every login. */
 export function checkArguments(
   args: readonly string[],
   variables: Variables,
   write: (text: string) => void,
 ): void {
-  const text = args.join(" ");
-  const error = garbledInputError(text);
-  if (error !== undefined && hasInvalidCommandLine()) throw error;
-  const warning = encodingWarning(text, variables);
+  const warning = encodingWarning(args.join(" "), variables);
   if (warning !== undefined) write(`${warning}\n`);
-}
-
-/** Only Linux shows the original bytes, which tell lost bytes from a U+FFFD that the caller means. */
-function hasInvalidCommandLine(): boolean {
-  try {
-    return !isUtf8(readFileSync("/proc/self/cmdline"));
-  } catch {
-    return false;
-  }
 }

@@ -2,7 +2,7 @@ import { createInterface } from "node:readline";
 import { PassThrough, type Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { Secret } from "../../base/secret.ts";
-import { garbledInputError } from "./input-encoding.ts";
+import { checkArguments } from "./input-encoding.ts";
 
 type Input = Readable & { readonly isTTY?: boolean };
 
@@ -11,7 +11,6 @@ type Input = Readable & { readonly isTTY?: boolean };
  * used.
  * @param prompt the text that is printed with `write`
  * @returns the password, or undefined after Ctrl-C, at the end of the input, or if it is empty or the entries differ
- * @throws CliError if it is not UTF-8
  */
 export function promptNewPassword(
   input: Input,
@@ -30,7 +29,7 @@ export async function promptPassword(
 ): Promise<Secret | undefined> {
   if (input.isTTY !== true) {
     const [line = ""] = (await text(input)).split(/\r\n|\r|\n/, 1);
-    return line === "" ? undefined : secretOf(line);
+    return line === "" ? undefined : secretOf(line, write);
   }
   // readline echoes what is typed to its output, so give it a stream that discards everything.
   const reader = createInterface({
@@ -56,13 +55,12 @@ export async function promptPassword(
   }
   const [first, second] = lines;
   if (first === undefined || first === "") return undefined;
-  if (entries === 1 || first === second) return secretOf(first);
+  if (entries === 1 || first === second) return secretOf(first, write);
   if (second !== undefined) write("The passwords do not match.\n");
   return undefined;
 }
 
-function secretOf(password: string): Secret {
-  const error = garbledInputError(password);
-  if (error !== undefined) throw error;
+function secretOf(password: string, write: (text: string) => void): Secret {
+  checkArguments([password], {}, write);
   return new Secret(password);
 }

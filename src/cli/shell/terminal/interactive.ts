@@ -1,6 +1,6 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface } from "node:readline";
 import type { ClientState } from "../../../client/types.ts";
-import { encodingWarning, garbledInputError } from "../../frame/input-encoding.ts";
+import { encodingWarning } from "../../frame/input-encoding.ts";
 import type { Variables } from "../../installation/script-environment.ts";
 import { type Console, plainConsole, processOutput } from "../../print/output.ts";
 import type { ShellOptions } from "../command.ts";
@@ -62,13 +62,8 @@ export class Terminal {
       while (!this.#shell.hasQuit) {
         const line = await this.#nextLine();
         if (line === undefined) break;
-        const error = garbledInputError(line);
-        const message = error?.message ?? encodingWarning(line, process.env);
-        if (message !== undefined) this.#shell.options.console.err(message);
-        if (error !== undefined) {
-          this.#shell.exitCode = error.exitCode;
-          continue;
-        }
+        const warning = encodingWarning(line, process.env);
+        if (warning !== undefined) this.#shell.options.console.err(warning);
         this.#history.add(line);
         this.#running = new AbortController();
         await this.#shell.line(line, this.#running.signal);
