@@ -26,7 +26,7 @@ export interface LockingQueuePutOptions extends OptionsOf<typeof LOCKING_QUEUE_P
  * Layout (kazoo's LockingQueue): items are persistent sequential znodes `<path>/entries/entry-<ppp>-<seq>`. Locks are
  * ephemeral znodes `<path>/taken/<entry>`, with the consumer's id (32 hex digits) as data.
  */
-export class LockingQueue<T = Uint8Array, Input = T> {
+export class LockingQueue<T = Uint8Array, Input = NoInfer<T>> {
   /** The parent path of the queue's znodes. */
   readonly path: string;
   readonly #client: Client;

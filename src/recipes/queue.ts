@@ -26,7 +26,7 @@ export const QUEUE = options({
   ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link Queue}. */
-export interface QueueOptions<T = Uint8Array, Input = T>
+export interface QueueOptions<T = Uint8Array, Input = NoInfer<T>>
   extends Pick<OptionsOf<typeof QUEUE>, "layout">,
     ValueOptions<T, Input> {}
 
@@ -42,7 +42,7 @@ export interface QueueOptions<T = Uint8Array, Input = T>
  * console.log(await jobs.take());
  * ```
  */
-export class Queue<T = Uint8Array, Input = T> {
+export class Queue<T = Uint8Array, Input = NoInfer<T>> {
   /** The parent path of the items' znodes. */
   readonly path: string;
   readonly #items: ItemStore<T>;
@@ -84,7 +84,7 @@ export const PRIORITY_QUEUE = options({
   ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link PriorityQueue}. */
-export interface PriorityQueueOptions<T = Uint8Array, Input = T>
+export interface PriorityQueueOptions<T = Uint8Array, Input = NoInfer<T>>
   extends Pick<OptionsOf<typeof PRIORITY_QUEUE>, "layout">,
     ValueOptions<T, Input> {}
 
@@ -98,7 +98,7 @@ const PRIORITIES = {
  *
  * Layout: persistent sequential znodes `<path>/entry-<ppp>-<seq>` (kazoo) or `<path>/queue-<s><8 hex><seq>` (Curator).
  */
-export class PriorityQueue<T = Uint8Array, Input = T> {
+export class PriorityQueue<T = Uint8Array, Input = NoInfer<T>> {
   /** The parent path of the items' znodes. */
   readonly path: string;
   readonly #priorities: Schema<number>;

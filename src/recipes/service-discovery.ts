@@ -46,7 +46,7 @@ type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<stri
  * console.log(services.pick("web")?.address);
  * ```
  */
-export class ServiceDiscovery<T = unknown, Input = T> implements AsyncDisposable {
+export class ServiceDiscovery<T = unknown, Input = NoInfer<T>> implements AsyncDisposable {
   /** The base path of the registry. */
   readonly path: string;
   readonly #client: Client;

@@ -33,7 +33,7 @@ export interface Versioned<T> {
 const encoded: Schema<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
 
 /** Computes a new value from the current one. After a conflicting write it is called again with the newer value. */
-export type Change<T, Input = T> = (value: T) => Storable<T, Input>;
+export type Change<T, Input = NoInfer<T>> = (value: T) => Storable<T, Input>;
 
 /**
  * A value that several processes share through a znode. Updates use the znode's version for optimistic locking, so none
@@ -44,7 +44,7 @@ export type Change<T, Input = T> = (value: T) => Storable<T, Input>;
  *
  * Layout (Curator's SharedValue): the persistent znode `<path>` stores the value. It is created with the initial value.
  */
-export class SharedValue<T = Uint8Array, Input = T> implements AsyncDisposable {
+export class SharedValue<T = Uint8Array, Input = NoInfer<T>> implements AsyncDisposable {
   /** The path of the znode that stores the value. */
   readonly path: string;
   readonly #client: Client;
@@ -55,6 +55,13 @@ export class SharedValue<T = Uint8Array, Input = T> implements AsyncDisposable {
   readonly #initial: T;
   readonly #watches = new Set<Watch>();
 
+  // This overload is first, because the compiler infers the type of an argument such as `jsonCodec()` only once.
+  constructor(
+    client: Client,
+    path: string,
+    initial: T,
+    codec?: ValueCodec<T> | (ValueOptions<T, Input> & { readonly schema?: undefined }),
+  );
   constructor(
     client: Client,
     path: string,

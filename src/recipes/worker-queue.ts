@@ -53,7 +53,7 @@ export interface WorkerQueuePutOptions extends OptionsOf<typeof WORKER_QUEUE_PUT
  * await mails.drained();
  * ```
  */
-export class WorkerQueue<T = unknown, Input = T> {
+export class WorkerQueue<T = unknown, Input = NoInfer<T>> {
   /** The parent path of the queue's znodes. */
   readonly path: string;
   readonly #client: Client;

@@ -44,24 +44,15 @@ interface WithInput<Input> {
   };
 }
 
-type AsJson<T> = T extends { toJSON(): infer Json }
-  ? Json
-  : T extends object
-    ? { [K in keyof T]: AsJson<T[K]> }
-    : T;
-
 /**
- * What a recipe can store: the schema's input, and its output if the JSON of that is valid input, as with a Date.
- * `Required` makes the compiler compare recipes by structure, so a `Queue<Date, string>` is also a `Queue<Date>`.
+ * What a recipe can store: the schema's input, or its output, which a codec or `toJSON` may turn into valid input.
+ * The last member adds no value. It makes the compiler compare recipes by structure, so that a `Queue<Date, string>` is
+ * also a `Queue<Date>`.
  */
-export type Storable<T, Input> =
-  | Input
-  | (Required<T | Input> extends unknown ? ValidOutput<T, Input> : never);
-
-type ValidOutput<T, Input> = T extends unknown ? (AsJson<T> extends Input ? T : never) : never;
+export type Storable<T, Input> = T | Input | (Required<T | Input> extends unknown ? never : never);
 
 /** Options that give a recipe typed values. It reads values of type `T`, and writes those of the schema's `Input`. */
-export interface ValueOptions<T, Input = T> extends ErrorOptions {
+export interface ValueOptions<T, Input = NoInfer<T>> extends ErrorOptions {
   /** Validates values and gives them their type, as in `getJson`. They are stored as JSON unless there is a `codec`. */
   readonly schema?: (StandardSchema<T> & WithInput<Input>) | undefined;
   /** Converts between values and bytes: `jsonCodec()`, `textCodec` or your own. */

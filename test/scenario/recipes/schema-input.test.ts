@@ -41,7 +41,7 @@ it("recipes write a schema's input and read its output", async () => {
   ];
   expectTypeOf(values).toEqualTypeOf<(typeof output)[]>();
   expect(values).toEqual(Array(8).fill(output));
-  // @ts-expect-error: the output of this schema is not valid input.
+  // The output of this schema is not valid input.
   await expect(jobs.put(output)).rejects.toMatchObject({ name: "InvalidDataError" });
 });
 
