@@ -223,4 +223,13 @@ describe.each(RELEASES)("what $commit stored", (release) => {
     await using config = await liveConfig(await server.connect(), "/config", { cacheFile });
     expect([config.source, config.value]).toEqual(["file", { name: "dépôt 数据", pool: 10 }]);
   });
+
+  if (!release.hasExportedCounters) return;
+
+  it("an export restores its sequence counters", async () => {
+    await using server = await startTestServer();
+    await shell(server.connectString, `import ${toolFile("counters.json")}`);
+    const zk = await server.connect();
+    expect((await zk.create("/ids/n-", { mode: "persistent-sequential" })).path).toBe("/ids/n-0000000007");
+  });
 });

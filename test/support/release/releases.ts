@@ -17,6 +17,8 @@ export interface Release {
   readonly hasRecipeFiles?: boolean;
   /** Whether its `init` configured revocation lists. */
   readonly hasRevocationLists?: boolean;
+  /** Whether its exports had sequence counters. */
+  readonly hasExportedCounters?: boolean;
 }
 
 const recording = (name: string): string => join(import.meta.dirname, "../../golden/vectors/releases", name);
@@ -42,6 +44,17 @@ export const RELEASES: readonly Release[] = [
     hasStagedFiles: true,
     hasRecipeFiles: true,
     hasRevocationLists: true,
+  },
+  {
+    commit: "4142a6e0",
+    recording: recording("4142a6e0"),
+    hasOperatorFiles: true,
+    hasRecoveryFiles: true,
+    hasFeatureFiles: true,
+    hasStagedFiles: true,
+    hasRecipeFiles: true,
+    hasRevocationLists: true,
+    hasExportedCounters: true,
   },
 ];
 
