@@ -1,9 +1,9 @@
-import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build, transform } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { startTestServer, type TestServer } from "../../src/testing/index.ts";
 import { EXAMPLES } from "../support/repository/examples.ts";
+import { manualPrograms } from "./support/manual-programs.ts";
 import { Project } from "./support/project.ts";
 import { run } from "./support/run.ts";
 
@@ -18,22 +18,6 @@ beforeAll(async () => {
   await project.install(tarball);
 });
 afterAll(() => Promise.all([project.remove(), server.close()]));
-
-/** The non-generated programs of the README and the manual in one language, by page and number. */
-async function programs(language: "js" | "ts"): Promise<Map<string, string>> {
-  const manual = (await readdir(join(ROOT, "docs"), { recursive: true })).map((name) => join("docs", name));
-  const found = new Map<string, string>();
-  for (const page of ["README.md", ...manual.filter((name) => name.endsWith(".md"))].sort()) {
-    const text = await readFile(join(ROOT, page), "utf8");
-    // Generated sections show files that other tests run.
-    const source = language === "ts" ? text.replaceAll(/<!-- begin (.+?) -->.*?<!-- end \1 -->/gs, "") : text;
-    const blocks = source.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, "gms"));
-    for (const [i, [, program]] of [...blocks].entries()) {
-      found.set(`${page.replaceAll(/[\\/]/g, "-")}-${language}-${i + 1}.m${language}`, program!);
-    }
-  }
-  return found;
-}
 
 /**
  * Runs programs sequentially in one process, each twice, because one run's leftovers must not disturb the next. It
@@ -54,7 +38,7 @@ console.log("all have run");
 `;
 
 test("the TypeScript programs of the README and the manual compile with the defaults of tsc --init", async () => {
-  const pages = await programs("ts");
+  const pages = await manualPrograms(ROOT, "ts");
   expect(pages.size).toBeGreaterThan(2);
   for (const [name, program] of pages) await project.write(`typed/${name}`, program);
   const tsc = (...args: string[]) =>
@@ -67,8 +51,8 @@ test("the TypeScript programs of the README and the manual compile with the defa
 
 describe.each(Object.entries(nodes))("on the %s Node, twice on one server", (_, node) => {
   test("every program of the README and the manual runs", async () => {
-    const pages = await programs("js");
-    for (const [name, program] of await programs("ts")) {
+    const pages = await manualPrograms(ROOT, "js");
+    for (const [name, program] of await manualPrograms(ROOT, "ts")) {
       const { code } = await transform(program, { loader: "ts", target: "node20.19" });
       pages.set(name.replace(/ts$/, "js"), code);
     }

@@ -8,6 +8,7 @@ after(() => zk.close());
 test("an ephemeral znode is deleted when its session ends", async () => {
   const [program, observer] = await Promise.all([zk.connect(), zk.connect()]);
   await program.create("/printer", { mode: "ephemeral" });
+  assert.ok(program.session);
   await zk.expireSession(program.session.id);
   assert.equal(await observer.exists("/printer"), null);
 });
