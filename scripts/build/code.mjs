@@ -3,6 +3,7 @@ import { isBuiltin } from "node:module";
 import { dirname, join, relative, sep } from "node:path";
 import { rolldown } from "rolldown";
 import { rejectUnresolved } from "../bundle-options.mjs";
+import { chunkName } from "./chunk-names.mjs";
 import { compiler, LINKER, TARGET } from "./compile.mjs";
 import { inlineKerberosHelper } from "./kerberos-helper.mjs";
 import { PAGES_MODULE } from "./pages.mjs";
@@ -80,7 +81,7 @@ async function bundle(root, define) {
       // Test frameworks that run CommonJS reject `import()`.
       dynamicImportInCjs: false,
       entryFileNames: ({ name }) => (name in PROGRAMS ? `bin/${name}` : `lib/${name}.cjs`),
-      chunkFileNames: "lib/[name].cjs",
+      chunkFileNames: (chunk) => `lib/${chunkName(root, chunk)}.cjs`,
     });
     return output.filter(({ type }) => type === "chunk");
   } finally {

@@ -43,10 +43,10 @@ test("the built server logs an uncaught error with readable lines", async () => 
   expect(sourceLines(stdout)[0], stdout).toMatch(/^\s*process\.on\("SIGQUIT".{0,120}$/);
 });
 
-test("a frame in a rewritten class names its method and a readable line", async () => {
+test("a frame in a rewritten class names its method, its layer and a readable line", async () => {
   const program = `try { new (require("./dist/protocol.cjs").JuteReader)(Buffer.alloc(0)).readInt() }
     catch (error) { console.log(error.stack) }`;
   const stack = (await node(REPOSITORY, "-e", program)).stdout;
-  expect(stack).toContain("JuteReader.readInt");
+  expect(stack).toMatch(/JuteReader\.readInt \(.*lib[\\/]protocol/);
   expect(sourceLines(stack)[0]).toMatch(/new \w+Error\(/);
 });
