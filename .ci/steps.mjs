@@ -68,5 +68,13 @@ export const STEPS = {
     job: "drills",
     isPrivileged: true,
   },
-  deployment: { ...suite("deployment", ["drills"]), isPrivileged: true, isFull: true },
+  power: {
+    command: [...PROVE, "power", "--rounds", "3"],
+    needs: ["build", "peers"],
+    after: ["drills"],
+    job: "power",
+    isPrivileged: true,
+    isFull: true,
+  },
+  deployment: { ...suite("deployment", ["power"]), isPrivileged: true, isFull: true },
 };

@@ -4,7 +4,7 @@ import { parseDuration } from "../../src/base/duration.ts";
 /** Creates the command line of a proof that writes a report. Invalid args exit with code 2. */
 export function proofCommand(name: string): Command {
   return new Command(`npm run prove -- ${name}`)
-    .option("--quick", "a small run of less than a minute")
+    .option("--quick", "a short run")
     .option("--out <folder>", "where the report and the raw data go", `.cache/reliability/${name}`)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2));
 }

@@ -24,6 +24,7 @@ const PACKAGES = [
   { name: "libsasl2-dev", proof: "/usr/include/sasl/sasl.h" },
   { name: "libsasl2-modules", proof: `${LIBRARIES}/sasl2/libdigestmd5.so` },
   { name: "libsasl2-modules-gssapi-mit", proof: `${LIBRARIES}/sasl2/libgssapiv2.so` },
+  { name: "python3-fusepy", proof: "/usr/lib/python3/dist-packages/fusepy.py" },
   { name: "libfaketime", proof: `${LIBRARIES}/faketime/libfaketimeMT.so.1` },
 ];
 
