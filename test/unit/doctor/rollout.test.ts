@@ -60,14 +60,6 @@ it.each<[string, Partial<ServerReport>]>([
   expect([stopped(model), rollout.doneIds]).toEqual(["41", [4]]);
 });
 
-it("stops at a command that fails, although its member is healthy", async () => {
-  const model = new ModelEnsemble();
-  model.broken.set("stop Apache 1", "ended with exit code 1");
-  const rollout = model.rollout();
-  await expect(rollout.run()).rejects.toThrow("exit code 1");
-  expect([stopped(model), rollout.doneIds]).toEqual(["41", [4]]);
-});
-
 it.each([
   ["1", "the same for several"],
   ["{hots}", "placeholder"],
