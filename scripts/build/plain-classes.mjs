@@ -7,7 +7,7 @@ import { parseSync, Visitor } from "rolldown/utils";
 const REQUEST_PATH = {
   include: [
     /[\\/]src[\\/](core|storage[\\/]log|server[\\/](clients|disk|ensemble|observability))[\\/].*\.ts$/,
-    /[\\/]src[\\/](base[\\/](fifo|summary)|server[\\/](replica|output-pacer))\.ts$/,
+    /[\\/]src[\\/](base[\\/](fifo|summary)|server[\\/]replica)\.ts$/,
     /[\\/]src[\\/]protocol[\\/](jute-reader|jute-writer|quorum-stream|frame)\.ts$/,
     /[\\/]src[\\/]transport[\\/]server-links[\\/]node-link\.ts$/,
   ],

@@ -1,8 +1,9 @@
 import { EventEmitter } from "node:events";
 import type { NetLink, Network } from "../../src/base/ports.ts";
 import type { ClientLink, ClientLinkHandler, ClientPorts } from "../../src/client/client-ports.ts";
+import { OUTPUT_BYTES_MAX } from "../../src/protocol/flow-control.ts";
 import type { ServerSystem } from "../../src/server/server-run.ts";
-import { ClientConnection, OUTPUT_BYTES_MAX } from "../../src/transport/client-port/client-connection.ts";
+import { ClientConnection } from "../../src/transport/client-port/client-connection.ts";
 import type { ConnectionEnd } from "./connection-end.ts";
 import { TcpSocket } from "./tcp/tcp-socket.ts";
 

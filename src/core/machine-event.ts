@@ -11,6 +11,8 @@ import type { TransferResult } from "./zab/transfer/transfer-result.ts";
  * line or an audit line. A `reason` field holds a human-readable sentence.
  */
 export type MachineEvent =
+  /** The host answers with the input `outputChecked`. */
+  | { readonly kind: "outputQueried"; readonly connection: ConnectionId }
   | SessionEvent
   | ConnectionEvent
   | AuthEvent

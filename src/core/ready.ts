@@ -1,4 +1,5 @@
 import type { CertificateNames } from "../base/certificate-names.ts";
+import type { OutputStatus } from "../protocol/flow-control.ts";
 import type { SessionId } from "../protocol/session-id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ConnectionId } from "./connection-id.ts";
@@ -55,6 +56,30 @@ export interface OutputTaken {
   readonly connection: ConnectionId;
 }
 
+/** More than `OUTPUT_BYTES_FULL` waits for the client. */
+export interface OutputBlocked {
+  readonly kind: "outputBlocked";
+  readonly connection: ConnectionId;
+}
+
+/** The answer to the event `outputQueried`. */
+export interface OutputChecked extends OutputStatus {
+  readonly kind: "outputChecked";
+  readonly connection: ConnectionId;
+}
+
+/** The server is about to release the connection, or no longer is. Meanwhile it executes only its pings. */
+export interface Leaving {
+  readonly kind: "leaving";
+  readonly connection: ConnectionId;
+  readonly isLeaving: boolean;
+}
+
+/** The answer to {@link Ready.wantsTurn}. */
+export interface NextTurn {
+  readonly kind: "nextTurn";
+}
+
 /** An operator closes this connection (shed_connections). Its session stays open. */
 export interface CloseConnection {
   readonly kind: "closeConnection";
@@ -79,14 +104,22 @@ export interface Tick {
   readonly kind: "tick";
 }
 
+/** What can happen to an open connection, besides a frame. */
+export type ConnectionInput =
+  | ConnectionClosed
+  | CloseConnection
+  | Leaving
+  | OutputBlocked
+  | OutputChecked
+  | OutputTaken;
+
 /** Everything that can happen to a server machine. */
 export type Input =
   | ConnectionOpened
   | FrameReceived
-  | ConnectionClosed
-  | CloseConnection
+  | ConnectionInput
   | EndSession
-  | OutputTaken
+  | NextTurn
   | Persisted
   | StopAnnounced
   | TicketChecked
@@ -108,6 +141,8 @@ export interface ConnectionOutput {
   readonly bytes: Uint8Array;
   /** Close the connection after these bytes. The machine has already forgotten it. */
   readonly isClosing: boolean;
+  /** When closing: output that has not arrived after this time must be discarded, because the session may expire. */
+  readonly graceMs?: number | undefined;
 }
 
 /** The work for the host, to be performed in any order. `zab/peer-io.ts` extends it for ensemble members. */
@@ -118,17 +153,16 @@ export interface Ready {
   readonly mustSync: boolean;
   /** Replies and watch events. They may be sent immediately, because the state that they report is already durable. */
   readonly output: readonly ConnectionOutput[];
-  /**
-   * Stop reading from these connections (back pressure, client-protocol 7.7). Frames already read may still be passed
-   * in.
-   */
+  /** Stop reading from these connections, whose backlogs are full. Frames already read may still be passed in. */
   readonly pauseReading: readonly ConnectionId[];
   readonly resumeReading: readonly ConnectionId[];
   /**
-   * Connections with so much output that their further reads wait. The host sends an {@link OutputTaken} for each once
-   * the client has received its output so far, unless the connection closes first.
+   * Connections whose requests wait. The host sends an {@link OutputTaken} for each once it has sent the output so far,
+   * or a {@link ConnectionClosed} if the connection has closed by then, even if it has reported that before.
    */
   readonly reportTaken: readonly ConnectionId[];
+  /** Whether backlogs can run. The host then sends a {@link NextTurn} after it has performed all this. */
+  readonly wantsTurn: boolean;
   /** For the log, the audit log and counters. */
   readonly events: readonly MachineEvent[];
 }

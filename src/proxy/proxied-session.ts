@@ -6,6 +6,7 @@ import type { LinkFailure } from "../client/machine/ready.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 import { MovingLink } from "../client/move/moving-link.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
+import { EARLY_OVERFLOW_MS, OUTPUT_BYTES_FULL } from "../protocol/flow-control.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
@@ -17,22 +18,23 @@ import { KERBEROS_ADVICE, type OwnLogin } from "./own-login.ts";
 import type { ProxyCounters } from "./proxy-status.ts";
 import type { ServerDialer, ServerLink } from "./server-dialer.ts";
 import type { PooledServer, ServerPool } from "./server-pool.ts";
+import { SlowClient } from "./slow-client.ts";
 
 /** The proxy stops reading from a client whose pending requests take more memory than this. */
 export const REQUEST_BYTES_TO_PAUSE = 4 * 1024 * 1024;
 /** The memory that a pending request takes besides its bytes. */
 const REQUEST_OVERHEAD_BYTES = 200;
-/** The proxy stops reading from the server while more than this waits for the client. */
-export const REPLY_BYTES_TO_PAUSE = 1024 * 1024;
 /** A session whose watched paths take more than this can no longer move. */
 const WATCH_BYTES_MAX = 64 * 1024 * 1024;
 
 const REQUEST_HEADER_BYTES = 8;
 const LAST_ZXID_AT = 4;
 const SESSION_ID_AT = 16;
+const GRANTED_TIMEOUT_AT = 4;
 const GRANTED_SESSION_ID_AT = 8;
 const REPLY_HEADER_BYTES = 16;
 const REPLY_ERROR_AT = 12;
+const PING = Buffer.from([0, 0, 0, REQUEST_HEADER_BYTES, 0xff, 0xff, 0xff, Xid.ping, 0, 0, 0, OpCode.ping]);
 
 /** The session id in a ConnectRequest, which may be malformed. It is 0 for a new session. */
 export function requestedSessionOf(handshake: Buffer): bigint {
@@ -84,6 +86,12 @@ export class ProxiedSession {
   #awaitsPing = false;
   /** The replies to the proxy's own auth packets that are still to come. The client must not see them. */
   #ownReplies = 0;
+  #ownPings = 0;
+  /** The requests that wait for the proxy's own credentials, and the memory that they take. */
+  #early: Buffer[] = [];
+  #earlyBytes = 0;
+  #earlyFullSinceMs: number | undefined;
+  readonly #slowClient: SlowClient;
   #lastZxidSeen = 0;
   #sessionId: bigint;
   #isDraining = false;
@@ -96,6 +104,20 @@ export class ProxiedSession {
     this.#sasl = context.login.newSasl?.();
     this.#replies = new FrameReader(context.frameBytesMax);
     this.#sessionId = sessionId;
+    this.#slowClient = new SlowClient({
+      client,
+      server: () => this.#socket,
+      hasPendingRequests: () => this.#pending > 0,
+      ping: () => {
+        if (this.#phase !== "connected") return;
+        this.#ownPings++;
+        this.#link.write(PING);
+      },
+      expire: (reason) => {
+        if (this.#phase !== "ended") this.#warn(`a client loses its connection: ${reason}`);
+        this.#end(0);
+      },
+    });
     this.#link = this.#openLink(first, context.lendsSasl, sessionId === 0n);
   }
 
@@ -145,17 +167,31 @@ export class ProxiedSession {
     this.#regulate();
   }
 
+  tick(nowMs: number): void {
+    if (this.#phase === "connected") this.#slowClient.tick(nowMs);
+    else if (this.#phase === "connecting" && nowMs - (this.#earlyFullSinceMs ?? nowMs) > EARLY_OVERFLOW_MS)
+      this.#serverLost({ message: "has not answered, and the client's requests fill the proxy's buffer" });
+  }
+
   // Requests
 
   fromClient(frame: Buffer): void {
     const { requests, counters, nextTick, hidesClientAddresses } = this.#context;
+    const isPing = frame.length >= REQUEST_HEADER_BYTES && frame.readInt32BE(4) === OpCode.ping;
+    if (this.#isDraining && !isPing) return;
+    // The proxy's credentials must precede the first request.
+    if (this.#phase === "connecting" && this.#login.authPackets.length > 0) {
+      this.#early.push(Buffer.from(frame));
+      this.#earlyBytes += frame.length + REQUEST_OVERHEAD_BYTES;
+      this.#regulate();
+      return;
+    }
+    this.#slowClient.heard(isPing);
     counters.requests++;
     if (requests.isEmpty) nextTick(requests.flush);
     if (this.#phase === "new") {
       this.#phase = "connecting";
       if (frame.length >= LAST_ZXID_AT + 8) this.#lastZxidSeen = Number(frame.readBigInt64BE(LAST_ZXID_AT));
-      // The proxy's credentials must precede the first request.
-      if (this.#login.authPackets.length > 0) this.#client.pauseReading();
     } else if (frame.length >= REQUEST_HEADER_BYTES) {
       const type = frame.readInt32BE(4);
       if (this.#granted !== undefined && type !== OpCode.ping) this.#chooseLogin(this.#granted, type);
@@ -201,9 +237,11 @@ export class ProxiedSession {
     }
     const unsentBytes = this.#socket?.outputBytes ?? 0;
     const bytes = this.#link.bufferedBytes + unsentBytes + this.#pending * REQUEST_OVERHEAD_BYTES;
-    const awaitsLogin = this.#phase === "connecting" && this.#login.authPackets.length > 0;
-    if (bytes > REQUEST_BYTES_TO_PAUSE || awaitsLogin || this.#isDraining) this.#client.pauseReading();
+    const isFull = bytes + this.#earlyBytes > REQUEST_BYTES_TO_PAUSE;
+    if (isFull) this.#client.pauseReading();
     else this.#client.resumeReading();
+    if (isFull && this.#phase === "connecting")
+      this.#earlyFullSinceMs ??= this.#context.clock.now().elapsedMs;
     if (unsentBytes <= REQUEST_BYTES_TO_PAUSE / 4 || this.#awaitsDrain) return;
     this.#awaitsDrain = true;
     this.#socket!.whenDrained(() => {
@@ -238,13 +276,17 @@ export class ProxiedSession {
       const isFirst = this.#phase === "connecting";
       if (isFirst && this.#sasl !== undefined && this.#context.lendsSasl) this.#granted = Buffer.from(frame);
       this.#sessionId = frame.readBigInt64BE(GRANTED_SESSION_ID_AT);
+      this.#slowClient.timeoutMs = frame.readInt32BE(GRANTED_TIMEOUT_AT);
       this.#phase = "connected";
       return isFirst;
     }
     if (frame.length >= REPLY_HEADER_BYTES) {
       const xid = frame.readInt32BE(0);
       if (xid >= 0) this.#pending--;
-      else if (xid === Xid.ping) this.#awaitsPing = false;
+      else if (xid === Xid.ping && this.#ownPings > 0 && !this.#awaitsPing) {
+        this.#ownPings--;
+        return false;
+      } else if (xid === Xid.ping) this.#awaitsPing = false;
       else if (xid === Xid.auth && this.#ownReplies > 0) {
         this.#ownReplies--;
         if (frame.readInt32BE(REPLY_ERROR_AT) === ErrorCode.OK) return false;
@@ -256,8 +298,9 @@ export class ProxiedSession {
 
   readonly #toClient: FrameSink = (frames) => {
     const isReusable = this.#client.send(frames);
+    this.#slowClient.uncheckedBytes += frames.length;
     const socket = this.#socket;
-    if (this.#client.outputBytes > REPLY_BYTES_TO_PAUSE && socket?.isPaused === false) {
+    if (this.#client.outputBytes > OUTPUT_BYTES_FULL && socket?.isPaused === false) {
       socket.pause();
       this.#client.whenTaken(() => socket.resume());
     }
@@ -269,6 +312,8 @@ export class ProxiedSession {
     this.#context.pool.accepted(this.#server);
     this.#ownReplies = this.#login.authPackets.length;
     for (const packet of this.#login.authPackets) this.#link.write(packet);
+    this.#earlyBytes = 0;
+    for (const frame of this.#early.splice(0)) if (this.#client.isOpen) this.fromClient(frame);
   }
 
   // Servers
@@ -308,7 +353,8 @@ export class ProxiedSession {
       if (this.#server === this.#home) this.#serverFailed(message);
       this.#warn(`a client loses its connection: ${server} ${message}`);
     }
-    this.#end();
+    // Without a server, the session may have expired already.
+    this.#end(this.#phase === "connected" ? 0 : Number.POSITIVE_INFINITY);
   }
 
   /** The client's connection has closed. Its session stays open on the servers. */
@@ -321,7 +367,7 @@ export class ProxiedSession {
     this.#end();
   }
 
-  #end(): void {
+  #end(graceMs: number = this.#slowClient.graceMs(this.#context.clock.now().elapsedMs)): void {
     if (this.#phase === "ended") return;
     if (this.#phase === "connected" && !this.#hasRequested && !this.#isDraining) this.#adviseOnKerberos();
     this.#phase = "ended";
@@ -329,7 +375,7 @@ export class ProxiedSession {
     this.#sasl?.close();
     this.#leaveServer();
     this.#context.replies.flush();
-    this.#client.release();
+    this.#client.release(graceMs);
   }
 
   /** A client that gets no ticket from the KDC just disconnects, so this is all that the proxy can see. */

@@ -15,7 +15,7 @@ import { ProxyCounters, type ProxyStatus } from "./proxy-status.ts";
 import { type DialerPorts, ServerDialer } from "./server-dialer.ts";
 import { ServerPool } from "./server-pool.ts";
 
-/** How often due health checks are started. */
+/** How often due health checks are started, and slow clients are checked. */
 const TICK_MS = 250;
 /** A connection that has sent neither a handshake nor a four-letter word by then is closed. */
 const GREETING_MS = 10_000;
@@ -217,6 +217,8 @@ export class SessionProxy {
 
   #tick(): void {
     this.#cancelTick = this.#ports.timer.after(TICK_MS, () => this.#tick());
+    const nowMs = this.#ports.clock.now().elapsedMs;
+    for (const session of this.#sessions.values()) session.tick(nowMs);
     this.#checkServers();
   }
 

@@ -25,7 +25,8 @@ export interface CheckResult {
 export type ServerLink = Pick<
   SocketLink,
   "write" | "close" | "outputBytes" | "whenDrained" | "isPaused" | "pause" | "resume"
->;
+> &
+  Partial<Pick<SocketLink, "endpoints">>;
 
 export interface DialerPorts {
   readonly timer: Timer;

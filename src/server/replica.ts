@@ -1,10 +1,10 @@
 import type { Clock, Instant, Timer } from "../base/ports.ts";
-import type { ConnectionOutput, Input, LogEntry, Ready, Tick } from "../core/ready.ts";
-import { OutputPacer } from "./output-pacer.ts";
+import { OUTPUT_BYTES_LARGE } from "../core/pipeline/replies/outbox.ts";
+import type { ConnectionOutput, Input, LogEntry, NextTurn, Ready, Tick } from "../core/ready.ts";
 
 /** The state machine that the host drives: a standalone `ServerMachine`, or the `Peer` of an ensemble member. */
 export interface Machine<In = Input, Out extends Ready = Ready> {
-  step(input: In | Tick, now: Instant): void;
+  step(input: In | NextTurn | Tick, now: Instant): void;
   takeReady(): Out;
   /** Returns the buffer of a sent output to the machine, for reuse. */
   reuse(output: ConnectionOutput): void;
@@ -64,7 +64,6 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   readonly #handlers: IoHandlers<Out>;
   readonly #options: ReplicaOptions<In, Out>;
   readonly #busy: (() => void) | undefined;
-  readonly #outputs: OutputPacer;
   readonly #turn = (): void => this.#endTurn();
   #now: Instant | undefined;
   /** The client connection or quorum link of the latest input, if it had one. */
@@ -85,10 +84,6 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     this.#handlers = options.handlers;
     this.#options = options;
     this.#busy = options.busy;
-    this.#outputs = new OutputPacer(options.timer, (output) => {
-      if (this.#handlers.send(output)) this.#machine.reuse(output);
-      else this.#handlers.whenReleased?.(output.connection, () => this.#machine.reuse(output));
-    });
   }
 
   /** Sends the first tick, which starts the machine's timers. Call it once, before the first input. */
@@ -97,7 +92,7 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   }
 
   /** Passes an input to the machine. Its output is performed at the end of the turn. */
-  step(input: In | Tick): void {
+  step(input: In | NextTurn | Tick): void {
     if (this.#isStopped) return;
     // A reading costs as much as decoding a small request, so consecutive inputs of one socket share it. Another
     // socket's request may have been sent after that reading, and its txn must not get an earlier time.
@@ -129,7 +124,6 @@ export class Replica<In = Input, Out extends Ready = Ready> {
   /** Stops passing inputs to the machine, and discards any output that has not been performed yet. */
   stop(): void {
     this.#isStopped = true;
-    this.#outputs.stop();
     this.#cancelTick?.();
   }
 
@@ -165,12 +159,20 @@ export class Replica<In = Input, Out extends Ready = Ready> {
     // Packets for other servers go first, because their replies take longest.
     handlers.performMember?.(ready);
     if (ready.append.length > 0) handlers.append(ready.append);
-    this.#outputs.send(ready.output);
+    // A small reply should not wait for the write of a large one.
+    for (const output of ready.output) if (output.bytes.length < OUTPUT_BYTES_LARGE) this.#send(output);
+    for (const output of ready.output) if (output.bytes.length >= OUTPUT_BYTES_LARGE) this.#send(output);
     for (const connection of ready.pauseReading) handlers.pauseReading(connection);
     for (const event of ready.events) handlers.report(event);
     // These come last because they can step the machine at once, which begins the next turn.
     for (const connection of ready.reportTaken) handlers.reportTaken(connection);
+    if (ready.wantsTurn) this.step({ kind: "nextTurn" });
     for (const connection of ready.resumeReading) handlers.resumeReading(connection);
+  }
+
+  #send(output: ConnectionOutput): void {
+    if (this.#handlers.send(output)) this.#machine.reuse(output);
+    else this.#handlers.whenReleased?.(output.connection, () => this.#machine.reuse(output));
   }
 
   /**

@@ -212,7 +212,7 @@ export class ServerRun implements RunningServer {
       : 0;
     const stopped = Promise.all([this.#clientPort.stop(), this.#securePort.stop()]);
     if (hasMovableSessions(this.#server)) await letSessionsLeave(this.#server, ports);
-    gateway.pauseAll();
+    for (const { id } of gateway.connections()) gateway.setLeaving(id, true);
     await stopped;
     await finishClients(this.#server, ports, shutdownTimeoutMs - drainedMs);
     replica.stop();

@@ -5,12 +5,12 @@ import { CONNECTION_IDS_MAX } from "../../src/core/auth/auth-scheme.ts";
 import { MULTI_READ_BYTES_MAX } from "../../src/core/operations/multi-read.ts";
 import { ADDRESS_BYTES_MAX, NOTIFICATION_BYTES_MAX } from "../../src/protocol/election-wire.ts";
 import { TTL_MS_MAX } from "../../src/protocol/ephemeral-owner.ts";
+import { OUTPUT_BYTES_MAX } from "../../src/protocol/flow-control.ts";
 import { FRAME_BYTES_MAX } from "../../src/protocol/frame.ts";
 import { AUTHINFO_COUNT_MAX } from "../../src/protocol/quorum-stream.ts";
 import { EPOCH_MAX } from "../../src/protocol/zxid.ts";
 import { LEARNER_BYTES_MAX } from "../../src/server/ensemble/link-outbox.ts";
 import { SAME_LINES_MAX } from "../../src/server/logging/flood-limit.ts";
-import { OUTPUT_BYTES_MAX } from "../../src/transport/client-port/client-connection.ts";
 import { readDocs, tableRows } from "../support/repository/generated-section.ts";
 
 const { headerBytesMax, bodyBytesMax, connectionsMax, headerTimeoutMs, requestTimeoutMs } =

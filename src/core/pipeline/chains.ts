@@ -23,9 +23,9 @@ import { UpgradeSession } from "./stages/upgrade-session.ts";
 
 /** Followers and observers process their clients' requests in the same way. */
 const LEARNER: readonly StageClass[] = [
-  Limit, //          waits while its client is above a limit that the operator has set
+  Limit, //          stays in the backlog while its client is above an operator's limit
   Throttle, //       waits while too much is in process
-  CheckSession, //   keeps the session alive; drops the request if the session has ended
+  CheckSession, //   drops the request if the session has ended
   CheckLeader, //    a bulk write is rejected unless the leader knows it
   UpgradeSession, // a local session that wants an ephemeral becomes a global one
   Enqueue, //        takes its place in its session's queue

@@ -7,14 +7,15 @@ import { SessionTracker, type TrackedSession } from "../session/session-tracker.
 import type { Database } from "../tree/database.ts";
 import { ReplyCounts } from "./accounting/reply-counts.ts";
 import { ServerStats } from "./accounting/server-stats.ts";
-import { BackPressure } from "./connections/back-pressure.ts";
 import type { Connection } from "./connections/connection.ts";
 import { Connections } from "./connections/connections.ts";
-import { OutstandingLimit } from "./connections/outstanding-limit.ts";
-import { type Confirm, SessionLeases } from "./connections/session-leases.ts";
+import { type Confirm, leaseEndOf, SessionLeases } from "./connections/session-leases.ts";
 import { SessionQueues } from "./connections/session-queues.ts";
 import { ClientLimits } from "./fairness/client-limits.ts";
 import { FairShare } from "./fairness/fair-share.ts";
+import { BackPressure } from "./flow/back-pressure.ts";
+import { Backlogs } from "./flow/backlogs.ts";
+import { OutstandingLimit } from "./flow/outstanding-limit.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
 import { ConnectResponder } from "./replies/connect-responder.ts";
 import { Outbox } from "./replies/outbox.ts";
@@ -55,8 +56,9 @@ export class Context {
   /** Defined only on a member that serves as part of a quorum. */
   readonly leases: SessionLeases | undefined;
   readonly outstandingLimit: OutstandingLimit;
-  /** Counts the requests in process, and pauses reading from connections when there are too many. */
+  /** Counts the requests in process, and delays connections when there are too many. */
   readonly pressure: BackPressure;
+  readonly backlogs: Backlogs;
   readonly fairShare: FairShare;
   readonly clientLimits: ClientLimits;
 
@@ -118,6 +120,9 @@ export class Context {
     );
     const { tree } = database;
     const { pressure, watchEvents } = this;
+    const backlogs = new Backlogs(outbox, pressure, turn, database.budget.bufferBytesMax);
+    this.backlogs = backlogs;
+    pressure.changed = (connection) => backlogs.update(connection);
     this.fairShare = new FairShare({ slice: server.limits.sliceMicros, tree, outbox, pressure, stats, turn });
     this.clientLimits = new ClientLimits({
       tree,
@@ -127,24 +132,29 @@ export class Context {
       stats,
       turn,
     });
+    const hasLeases = provided.hasLeases === true && role !== "read-only";
     this.connections = new Connections({
       byId,
       sessionlessTimeoutMs: server.sessionlessCnxnTimeoutMs,
       accessControl: this.accessControl,
       watches: this.watchEvents.watches,
       queues: this.queues,
-      pressure: this.pressure,
+      pressure,
+      backlogs,
+      leaseEndOf: (session) =>
+        hasLeases ? leaseEndOf(session, provided.extension) : Number.POSITIVE_INFINITY,
       outbox,
       stats,
       turn,
     });
     const confirm = confirmOf(provided);
-    this.leases = confirm && new SessionLeases(confirm, this.connections, outbox, turn, provided.extension);
+    this.leases = confirm && new SessionLeases(confirm, this.connections, turn, provided.extension);
     this.replyCounts = new ReplyCounts(database, stats, turn);
     this.connectResponder = new ConnectResponder({
       replies: this.replies,
-      connections: this.connections,
+      backlogs,
       outbox,
+      turn,
       isReadOnly: role === "read-only",
       frameBytesMax: server.frameBytesMax,
     });

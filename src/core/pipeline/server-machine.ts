@@ -8,7 +8,7 @@ import type { RulePolicy } from "../access/rules/rule-policy.ts";
 import type { AccessControl } from "../auth/acl.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import type { MemoryGuard } from "../memory/memory-guard.ts";
-import type { ConnectionOutput, Input, LogEntry, Ready } from "../ready.ts";
+import type { ConnectionInput, ConnectionOutput, Input, LogEntry, Ready } from "../ready.ts";
 import type { SessionTracker } from "../session/session-tracker.ts";
 import type { Database } from "../tree/database.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";
@@ -18,6 +18,8 @@ import type { Connection } from "./connections/connection.ts";
 import { ConnectionThrottle } from "./connections/connection-throttle.ts";
 import type { Connections } from "./connections/connections.ts";
 import { Context } from "./context.ts";
+import { Intake } from "./flow/intake.ts";
+import { Liveness } from "./flow/liveness.ts";
 import { exportClients, type KeptClients } from "./hold/client-state.ts";
 import { resubmit } from "./hold/resubmit.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
@@ -34,7 +36,7 @@ import { CheckSession } from "./stages/check-session.ts";
 import { Limit } from "./stages/limit.ts";
 import { Throttle } from "./stages/throttle.ts";
 
-/** With fewer requests in process, a pause can wait for the end of the turn, which saves a lookup for each frame. */
+/** With fewer requests in process, no connection has filled its turn, which saves a lookup for each frame. */
 const BUSY_REQUESTS = 64;
 
 /**
@@ -56,6 +58,8 @@ export class ServerMachine {
   readonly #checked: Stage;
   readonly #epochs: AwaitEpoch | undefined;
   readonly #admission: Admission;
+  readonly #intake: Intake;
+  readonly #liveness: Liveness;
   readonly #handshakes: Handshakes;
   readonly #housekeeping: Housekeeping;
   readonly #leaderCommits: LeaderCommits;
@@ -87,6 +91,8 @@ export class ServerMachine {
     this.moves = new SessionMoves(context);
     this.#handshakes = new Handshakes(context, this.connectionThrottle, this.moves, first);
     this.#admission = new Admission(context, this.#handshakes, this.moves, first);
+    this.#liveness = new Liveness(context);
+    this.#intake = new Intake(context, this.#admission, first, this.#liveness);
     this.#housekeeping = new Housekeeping(context, first);
     this.learnerClients = new LearnerClients(context, first);
     this.#leaderCommits = new LeaderCommits(context, turns);
@@ -114,7 +120,7 @@ export class ServerMachine {
     switch (input.kind) {
       case "frame": {
         const connection = connections.byId.get(input.connection);
-        if (connection !== undefined) this.#admission.frame(connection, input.bytes);
+        if (connection !== undefined) this.#intake.frame(connection, input.bytes);
         break;
       }
       case "persisted":
@@ -125,21 +131,9 @@ export class ServerMachine {
       case "connectionOpened":
         connections.open(input);
         break;
-      case "connectionClosed": {
-        const connection = connections.byId.get(input.connection);
-        if (connection !== undefined) connections.forget(connection);
+      case "nextTurn":
+        this.#intake.beginTurn();
         break;
-      }
-      case "outputTaken": {
-        const connection = connections.byId.get(input.connection);
-        if (connection !== undefined) this.#turns.outputTaken(connection);
-        break;
-      }
-      case "closeConnection": {
-        const connection = connections.byId.get(input.connection);
-        if (connection !== undefined) connections.disconnect(connection);
-        break;
-      }
       case "stopAnnounced":
         this.moves.announceStop(input.connection);
         break;
@@ -151,20 +145,53 @@ export class ServerMachine {
         break;
       case "tick":
         this.#limit.tick();
+        this.#intake.tick();
+        this.#liveness.tick();
         this.#housekeeping.tick();
         this.moves.tick();
         break;
-      default:
-        unreachable(input, "input");
+      default: {
+        const connection = connections.byId.get(input.connection);
+        if (connection !== undefined) this.#stepConnection(input, connection);
+      }
     }
     this.#resume();
     this.#assertInvariants();
   }
 
-  /** Retries the requests that admission or the throttle has held back. */
+  #stepConnection(input: ConnectionInput, connection: Connection): void {
+    const { backlogs, connections, pressure } = this.#context;
+    switch (input.kind) {
+      case "connectionClosed":
+        this.#intake.closed(connection);
+        if (connection.phase !== "closed") this.#turns.outputTaken(connection);
+        break;
+      case "outputBlocked":
+        pressure.awaitOutput(connection, true);
+        connection.isOutputBlocked = true;
+        break;
+      case "outputTaken":
+        this.#intake.releaseEarly(connection);
+        this.#turns.outputTaken(connection);
+        break;
+      case "outputChecked":
+        this.#liveness.outputChecked(connection, input);
+        break;
+      case "leaving":
+        connection.isLeaving = input.isLeaving;
+        backlogs.update(connection);
+        break;
+      case "closeConnection":
+        connections.disconnect(connection);
+        break;
+      default:
+        unreachable(input, "input");
+    }
+  }
+
+  /** Retries the requests that a move or the throttle has held back. */
   #resume(): void {
     this.moves.resume();
-    this.#admission.resume();
     this.#throttle.drain();
   }
 
@@ -221,11 +248,8 @@ export class ServerMachine {
   detachClients(): KeptClients {
     this.#turns.slicedReads?.completeAll();
     const { broadcast, connections, makesTxns } = this.#context;
-    const throttled = [...this.#throttle.takeWaiting(), ...this.#limit.takeWaiting()].map(
-      ({ connection, frame }) => {
-        return { kind: "frame", connection: connection!.id, bytes: frame } as const;
-      },
-    );
+    this.#throttle.withdraw();
+    this.#handshakes.withdraw();
     for (const { queue } of makesTxns ? connections.byId.values() : []) {
       // From here on, a leader's writes are matched with the history like those that a learner has forwarded.
       for (const request of queue) {
@@ -235,7 +259,7 @@ export class ServerMachine {
         request.changeCount = 0;
       }
     }
-    return exportClients(this.#context, [...throttled, ...this.#handshakes.withdraw()]);
+    return exportClients(this.#context, []);
   }
 
   /** Takes over the clients of an earlier role, and continues their requests. Returns how many writes it resubmits. */
@@ -243,7 +267,9 @@ export class ServerMachine {
     this.moves.adopt(state.connections);
     const writes = resubmit(this.#context, state, this.#checked);
     this.#resume();
+    for (const connection of state.connections) this.#liveness.adopt(connection);
     for (const input of state.inputs) this.step(input, now);
+    this.step({ kind: "nextTurn" }, now);
     return writes;
   }
 
@@ -259,7 +285,12 @@ export class ServerMachine {
 
   /** `Instant.elapsedMs` at which a tick is due; Infinity = none. */
   get nextDeadline(): number {
-    return Math.min(this.#housekeeping.nextDeadline, this.#limit.nextDeadline, this.moves.nextDeadline);
+    return Math.min(
+      this.#housekeeping.nextDeadline,
+      this.#intake.nextDeadline,
+      this.#liveness.nextDeadline,
+      this.moves.nextDeadline,
+    );
   }
 
   /** Undefined unless this server serves as a member of an ensemble. */
@@ -317,14 +348,23 @@ export class ServerMachine {
     return this.#context.stats;
   }
 
-  /**
-   * Whether many requests are in process, and the connection's next frames should wait for the end of the turn. Either
-   * the next `Ready` will stop reading from it, or it has had its share of this turn.
-   */
+  /** Whether the connection's next frames should wait for the end of the turn: its backlog or its turn is full. */
   isPausing(id: ConnectionId): boolean {
-    const { connections, fairShare, pressure } = this.#context;
-    const connection = pressure.inProcess > BUSY_REQUESTS ? connections.byId.get(id) : undefined;
+    const { connections, fairShare, outbox, pressure } = this.#context;
+    const isBusy = pressure.inProcess > BUSY_REQUESTS || outbox.changesReading;
+    const connection = isBusy ? connections.byId.get(id) : undefined;
     return connection !== undefined && (connection.isReadingPaused || fairShare.hasFilledTurn(connection));
+  }
+
+  /** Whether the connection's next request would have to wait. */
+  delays(connection: Connection): boolean {
+    return this.#context.backlogs.delays(connection);
+  }
+
+  /** See `ConnectionOutput.graceMs`. */
+  graceOf(id: ConnectionId): number {
+    const connection = this.connections.get(id);
+    return connection === undefined ? 0 : this.#context.connections.graceOf(connection);
   }
 
   /** Requests accepted and not completed. */

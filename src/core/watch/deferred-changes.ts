@@ -5,8 +5,8 @@ import type { DeferredEvent } from "./watch-types.ts";
 // Work is counted in matches of one change with the watches of one connection.
 /** The further work for a connection that was behind, because it gets an output of its own. */
 const CONNECTION_WORK = 7;
-/** The connections that one slice notifies of a single change. */
-export const SLICE_CONNECTIONS = 512;
+/** The connections that one slice notifies of a single change. Each needs a write to its socket. */
+export const SLICE_CONNECTIONS = 256;
 const SLICE_WORK = SLICE_CONNECTIONS * (CONNECTION_WORK + 1);
 /**
  * Beyond this many pending changes, each new one first does more work than it adds. A connection catches up with all

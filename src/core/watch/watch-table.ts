@@ -19,7 +19,7 @@ const ONE_SHOT_MODES = WatchMode.dataOnce | WatchMode.childOnce;
 const MODE_COUNT = 5;
 
 /** A path with this many watchers is crowded. Notifying fewer takes at most a few milliseconds. */
-export const CROWD_MIN = 1024;
+export const CROWD_MIN = 512;
 
 /** A single watcher is packed into a number as `connection * MODES_BASE + modes`. */
 const MODES_BASE = 32;

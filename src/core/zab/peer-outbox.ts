@@ -140,6 +140,7 @@ export class PeerOutbox {
       pauseReading: ready.pauseReading,
       resumeReading: ready.resumeReading,
       reportTaken: ready.reportTaken,
+      wantsTurn: ready.wantsTurn,
       events: ready.events,
       sendNow,
       sendAfterPersist,

@@ -177,6 +177,10 @@ export class Peer {
         break;
       case "endSession":
       case "stopAnnounced":
+      case "leaving":
+      case "nextTurn":
+      case "outputBlocked":
+      case "outputChecked":
       case "outputTaken":
       case "ticketChecked":
         this.#toClients(input, now);

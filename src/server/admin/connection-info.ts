@@ -13,9 +13,11 @@ export function connectionInfo(
   connection: Connection,
   transport: ClientConnection | undefined,
   sessionlessTimeoutMs: number,
+  isDelayed = false,
 ): ConnectionInfo {
   const { stats } = connection;
-  const isReading = transport?.isReading === true;
+  // Apache shows a throttled connection as one that it does not read.
+  const isReading = transport?.isReading === true && !isDelayed;
   const isWriting = transport !== undefined && transport.outputBytes > 0;
   return {
     remoteHost: connection.peerAddress,

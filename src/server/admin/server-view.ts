@@ -201,7 +201,12 @@ export class ServerView implements AdminView {
     const { sessionlessCnxnTimeoutMs } = config.clients;
     const machine = this.#machine;
     for (const connection of machine.connections.values()) {
-      yield connectionInfo(connection, gateway.get(connection.id), sessionlessCnxnTimeoutMs);
+      yield connectionInfo(
+        connection,
+        gateway.get(connection.id),
+        sessionlessCnxnTimeoutMs,
+        machine.delays(connection),
+      );
     }
   }
 

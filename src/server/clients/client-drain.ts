@@ -1,8 +1,7 @@
-import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import type { ClientConnection } from "../../transport/client-port/client-connection.ts";
 import type { AssembledServer } from "../assembled-server.ts";
 import type { ServicePorts } from "../host-ports.ts";
-import { nextTurn, sleep } from "../timers.ts";
+import { hasPendingRequests, releaseClients } from "./client-release.ts";
 
 type DrainContext = Pick<AssembledServer, "config" | "gateway" | "machine" | "ensemble">;
 
@@ -12,10 +11,9 @@ export const RELEASE_INTERVAL_MS = { plain: 1, tls: 7 } as const;
 export const UNDRAINED_MS = 500;
 /** The share of the shutdown timeout that a drain may take. The rest is for the transfer and the last replies. */
 export const DRAIN_SHARE = 0.75;
-const PAUSE_MS = 20;
 /** The fractional parts of its multiples are spread evenly, however many there are. */
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
-/** A connection whose requests take longer is served again, because its pings are not read while it waits. */
+/** A connection whose requests take longer is served again, because its further requests wait meanwhile. */
 export const REPLIES_MS_MAX = 500;
 
 /** Whether a member has more clients than the other members can admit at once. */
@@ -41,42 +39,24 @@ export async function drainClients(
   const durationMs = Math.min(pacedMs, shutdownTimeoutMs * DRAIN_SHARE);
   if (durationMs === 0) return 0;
   log.info({ connections: clients.length, durationMs }, "releasing clients gradually before the stop");
-  /** The connections that are no longer read, each with the deadline for its replies. */
-  const leaving = new Map<ClientConnection, number>();
   const beganMs = clock.now().elapsedMs;
-  let dueMs = beganMs;
-  while (clients.length > 0 && gateway.size > 0) {
-    await sleep(timer, PAUSE_MS);
+  await releaseClients(context, { clock, timer }, clients, {
+    intervalMs: (client) => (intervalOf(client) * durationMs) / pacedMs,
+    begin({ id }) {
+      const isMovable = machine().connections.get(id)?.move?.isMovable === true;
+      if (isMovable) gateway.announceStop(id);
+      else gateway.setLeaving(id, true);
+      return !isMovable;
+    },
+    verdict({ id }, waitedMs) {
+      if (!hasPendingRequests(machine().connections.get(id))) return "release";
+      return waitedMs < REPLIES_MS_MAX ? "wait" : "keep";
+    },
     // Without a quorum the others admit nobody, and this server's restart may be what they are waiting for.
-    if (ensemble?.lacksQuorum() || ensemble?.holdsClients()) break;
-    const nowMs = clock.now().elapsedMs;
-    const { connections } = machine();
-    while (clients.length > 0 && dueMs <= nowMs) {
-      const client = clients.pop()!;
-      if (!client.isOpen) continue;
-      dueMs += (intervalOf(client) * durationMs) / pacedMs;
-      if (connections.get(client.id)?.move?.isMovable === true) gateway.announceStop(client.id);
-      else leaving.set(client, nowMs + REPLIES_MS_MAX);
-    }
-    const finished: ClientConnection[] = [];
-    for (const [client, deadlineMs] of leaving) {
-      const connection = connections.get(client.id);
-      const isFinished = connection === undefined || !hasPendingRequests(connection);
-      if (isFinished) finished.push(client);
-      if (isFinished || nowMs >= deadlineMs) leaving.delete(client);
-      // The connections of an embedder's own `listen` port may lack both methods. The last step closes them.
-      client.setLeaving?.(isFinished || nowMs < deadlineMs);
-    }
-    // The last replies are sent at the end of their turn.
-    await nextTurn(timer);
-    for (const client of finished) client.release?.();
-  }
+    isOver: (left) =>
+      left === 0 || gateway.size === 0 || ensemble?.lacksQuorum() || ensemble?.holdsClients() || false,
+  });
   return Math.min(clock.now().elapsedMs - beganMs, durationMs);
-}
-
-/** Requests that wait for a client limit or for their session are not counted yet, but can still take effect. */
-export function hasPendingRequests({ outstanding, queue, isLimited, held }: Connection): boolean {
-  return outstanding > 0 || queue.length > 0 || isLimited || held.length > 0;
 }
 
 function drainedClients({ gateway }: DrainContext): ClientConnection[] {

@@ -1,6 +1,7 @@
 import type { Buffer } from "node:buffer";
 import { isLoopback } from "../../base/hosts.ts";
 import type { ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts";
+import { OUTPUT_BYTES_FULL } from "../../protocol/flow-control.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-port/client-connection.ts";
 
@@ -31,7 +32,6 @@ export class Gateway implements ClientHandler {
   /** The machine reads a frame only during the step, so this one object is reused for all frames. */
   readonly #frame: Mutable<FrameReceived> = { kind: "frame", connection: 0, bytes: new Uint8Array(0) };
   #lastId = 0;
-  #isPaused = false;
   #whenEmpty: (() => void) | undefined;
 
   constructor(options: GatewayOptions) {
@@ -79,7 +79,6 @@ export class Gateway implements ClientHandler {
     frame.connection = connection.id;
     frame.bytes = bytes;
     this.#options.step(frame);
-    // The pause itself comes at the end of the turn. Until then, thousands of connections could add 64 writes each.
     // The connections of an embedder's own `listen` port may lack the methods that are newer than 0.1.0.
     if (this.#options.isPausing(connection.id)) connection.waitForTurn?.();
   }
@@ -97,8 +96,13 @@ export class Gateway implements ClientHandler {
   }
 
   /** Sends the output. Returns whether its memory may be reused. */
-  send(output: ConnectionOutput): boolean {
-    return this.#connections.get(output.connection)?.send(output.bytes, output.isClosing) ?? true;
+  send({ connection: id, bytes, isClosing, graceMs }: ConnectionOutput): boolean {
+    const connection = this.#connections.get(id);
+    if (connection === undefined) return true;
+    const isReusable = connection.send(bytes, isClosing, graceMs);
+    if (connection.outputBytes > OUTPUT_BYTES_FULL)
+      this.#options.step({ kind: "outputBlocked", connection: id });
+    return isReusable;
   }
 
   pauseReading(connection: number): void {
@@ -106,13 +110,23 @@ export class Gateway implements ClientHandler {
   }
 
   resumeReading(connection: number): void {
-    if (!this.#isPaused) this.#connections.get(connection)?.resumeReading();
+    this.#connections.get(connection)?.resumeReading();
   }
 
-  /** Notifies the machine when the client has received what was sent. */
+  /** Notifies the machine when the output has been sent, or that the connection is closing. */
   reportTaken(id: number): void {
     const connection = this.#connections.get(id);
-    connection?.whenTaken(() => this.#options.step({ kind: "outputTaken", connection: id }));
+    const report = (): void =>
+      this.#options.step({ kind: connection?.isOpen ? "outputTaken" : "connectionClosed", connection: id });
+    if (connection?.isOpen) connection.whenTaken(report);
+    else report();
+  }
+
+  /** Tells the machine whether the client is taking its output. */
+  checkOutput(id: number): void {
+    this.#connections
+      .get(id)
+      ?.checkOutput?.((status) => this.#options.step({ kind: "outputChecked", connection: id, ...status }));
   }
 
   /** Closes a connection at an operator's request. Its session stays alive. */
@@ -130,10 +144,9 @@ export class Gateway implements ClientHandler {
     this.#options.step({ kind: "stopAnnounced", connection });
   }
 
-  /** Permanently stops reading from all connections, even if the machine has room for more requests. */
-  pauseAll(): void {
-    this.#isPaused = true;
-    for (const connection of this.#connections.values()) connection.pauseReading();
+  /** While a connection is leaving, the machine executes only its pings. */
+  setLeaving(connection: number, isLeaving: boolean): void {
+    this.#options.step({ kind: "leaving", connection, isLeaving });
   }
 
   /** Closes every connection after its pending output. Resolves when all are closed. */

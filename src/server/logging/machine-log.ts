@@ -81,6 +81,7 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
         "connection authenticated",
       );
       return;
+    case "outputQueried":
     case "feedRequested":
     case "historyRequested":
       return;

@@ -1,3 +1,4 @@
+import { invariant } from "../../base/invariant.ts";
 import { OutputCopies } from "./output-copies.ts";
 
 /**
@@ -52,6 +53,7 @@ export class BacklogBudget {
     this.#bytes += growth;
     if (bytes === 0) this.#backlogs.delete(holder);
     else this.#backlogs.set(holder, bytes);
+    invariant(this.#backlogs.size > 0 === this.#bytes > 0, "the sum contradicts the backlogs");
     while (this.bytes > this.#bytesMax) this.#shedOldest(`limit maxClientBacklogBytes = ${this.#bytesMax}`);
     if (growth > 0) this.#grew(growth);
   }

@@ -1,17 +1,18 @@
 import type { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import type { CertificateNames } from "../../base/certificate-names.ts";
+import { invariant } from "../../base/invariant.ts";
 import type { Log, Timer } from "../../base/ports.ts";
+import type { OutputStatus } from "../../protocol/flow-control.ts";
 import { FrameLengthError, FrameReader } from "../../protocol/frame.ts";
 import type { ConnectionAdmission } from "../admission/connection-admission.ts";
 import type { SharedReader } from "../sockets/accepted-socket.ts";
-import { readDecrypted } from "../sockets/decrypted-reader.ts";
 import { BacklogBudget, type BacklogHolder, UNCOUNTED_BYTES_MAX } from "./backlog-budget.ts";
 import { type FourLetterWordParser, readGreeting } from "./client-greeting.ts";
-import type { ClientSocket } from "./client-socket.ts";
-import type { LeanSocket } from "./lean-socket.ts";
+import { type ClientSocket, type DeliveringSocket, isShuttingDown } from "./client-socket.ts";
+import { ConnectionOutput } from "./connection-output.ts";
+import { EncryptedSocket } from "./encrypted-socket.ts";
 import { OversizeFrame, type OversizePolicy } from "./oversize-frame.ts";
-import { RecordWriter } from "./record-writer.ts";
 
 /** How many frames one connection may deliver before the others get their turn. */
 const FRAMES_PER_TURN_MAX = 64;
@@ -24,20 +25,10 @@ const FULL_READ_FRAMES = 16;
 /** The first reads bring the handshake, the login and the watches. They belong to the admission, and wait for no round. */
 const SETUP_READS = 6;
 
-/** Reading from a client pauses while more than this many bytes wait to be sent to it. */
-const OUTPUT_BYTES_TO_PAUSE = 1024 * 1024;
-
-/** A connection is closed when more than this many bytes wait to be sent on it. */
-export const OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
-
-/**
- * How many large outputs may wait behind earlier output without being copied. Copies of megabytes would cause a full
- * garbage collection several times a second. The limit is needed because their memory is released only by a `drain`.
- */
-export const UNCOPIED_OUTPUTS_MAX = 4;
-
 /** How long a closing connection may take to accept its last bytes. */
 const CLOSE_GRACE_MS = 5_000;
+/** On an idle link, the last bytes and the FIN leave within this time. */
+const CLOSE_GRACE_MS_MIN = 20;
 
 /** Handles the connections of a listener. Calls arrive in the order of the events. */
 export interface ClientHandler {
@@ -60,10 +51,14 @@ export interface ListenerContext {
   /** `jute.maxbuffer`: the longest frame, in bytes. */
   readonly frameBytesMax: number;
   readonly words: FourLetterWordParser;
-  /** See {@link OUTPUT_BYTES_MAX}. */
+  /** A connection is closed when more than this waits for its client. */
   readonly outputBytesMax: number;
   /** Shared with the server's other listeners. */
   readonly backlogs?: BacklogBudget | undefined;
+  /** Reports later how much of a connection's output the kernel still holds. */
+  readonly unacknowledged?:
+    | ((connection: ClientConnection, report: (bytes: number) => void) => void)
+    | undefined;
   readonly oversize?: OversizePolicy | undefined;
   /** Shared with the server's other listeners. */
   readonly admission?: ConnectionAdmission | undefined;
@@ -78,8 +73,8 @@ export interface Encryption {
   readonly certificate: CertificateNames | undefined;
 }
 
-/** The reasons for a pause in reading. They are bits, because several can apply at once. */
-const Pause = { turn: 1, output: 2, machine: 4, burst: 8, leaving: 16 } as const;
+/** Why frames are not delivered, as bits. Only a full backlog stops reading for longer than a round of admission. */
+const Pause = { turn: 1, backlog: 2, burst: 4 } as const;
 
 /**
  * How incoming bytes are treated. In `greeting` it is not yet known whether `frames` or a four-letter `command` follow.
@@ -99,8 +94,7 @@ export class ClientConnection implements BacklogHolder {
   readonly #context: ListenerContext;
   readonly #frames: FrameReader;
   readonly #socket: ClientSocket;
-  /** Undefined for a plain connection. */
-  readonly #records: RecordWriter | undefined;
+  readonly #output: ConnectionOutput;
   /** Set while the handshake waits for its admission. */
   #leaveQueue: (() => void) | undefined;
   #setupReadsLeft = SETUP_READS;
@@ -111,8 +105,6 @@ export class ClientConnection implements BacklogHolder {
   #oversize: OversizeFrame | undefined;
   #pauses = 0;
   #framesLeft = FRAMES_PER_TURN_MAX;
-  /** The large outputs that were queued behind earlier output since the last `drain`. */
-  #largeQueued = 0;
   #wasClosedHere = false;
   /** Whether the client has closed its side after frames that a pause has kept from being delivered. */
   #isEndPending = false;
@@ -122,7 +114,7 @@ export class ClientConnection implements BacklogHolder {
 
   constructor(
     id: number,
-    accepted: Socket | LeanSocket,
+    accepted: Socket | DeliveringSocket,
     peerAddress: string,
     context: ListenerContext,
     encryption?: Encryption,
@@ -134,13 +126,15 @@ export class ClientConnection implements BacklogHolder {
     this.#context = context;
     this.#frames = new FrameReader(context.frameBytesMax);
     const receive = (bytes: Buffer): void => this.#receive(bytes);
-    if ("deliverTo" in accepted) this.#socket = accepted.deliverTo(receive);
-    else if (encryption === undefined) this.#socket = context.reader.adopt(accepted, receive);
-    else {
-      this.#socket = readDecrypted(accepted, receive);
-      const { copies } = context.backlogs ?? new BacklogBudget(0);
-      this.#records = new RecordWriter(accepted, copies, () => this.#countBacklog());
-    }
+    const socket =
+      "deliverTo" in accepted || encryption === undefined
+        ? accepted
+        : new EncryptedSocket(accepted, (context.backlogs ?? new BacklogBudget(0)).copies);
+    this.#socket =
+      "deliverTo" in socket
+        ? socket.deliverTo(receive, () => this.#countBacklog())
+        : context.reader.adopt(socket, receive);
+    this.#output = new ConnectionOutput(this.#socket);
     this.#socket.on("end", () => this.#ended());
     this.#socket.on("drain", () => this.#drained());
     this.#socket.on("error", (error) => this.#log("debug", {}, `connection broke: ${error.message}`));
@@ -170,38 +164,35 @@ export class ClientConnection implements BacklogHolder {
   /**
    * Sends `bytes`, and closes the connection after them if `isLast`. Does nothing unless the connection is open.
    *
+   * @param graceMs see {@link release}
    * @returns whether the caller may reuse the memory of `bytes` at once. That is nearly always so, because the bytes
    * have been written, encrypted into other memory, or copied to wait after earlier output.
    */
-  send(bytes: Uint8Array, isLast = false): boolean {
+  send(bytes: Uint8Array, isLast = false, graceMs: number = Number.POSITIVE_INFINITY): boolean {
     if (!this.isOpen) return true;
-    const records = this.#records;
-    const isCopied = records === undefined && this.#socket.writableLength > 0 && !this.#takesUncopied(bytes);
-    if (bytes.length > 0) (records ?? this.#socket).write(isCopied ? new Uint8Array(bytes) : bytes);
+    const isReusable = this.#output.write(bytes);
     const waiting = this.#socket.writableLength;
-    if (isLast) this.close();
-    else this.#boundOutput(waiting);
+    if (isLast && this.#output.mayLag && Number.isFinite(graceMs)) this.release(graceMs);
+    else if (isLast) this.close();
+    else if (waiting > this.#context.outputBytesMax) this.#giveUp(waiting);
     if (waiting > UNCOUNTED_BYTES_MAX) this.#countBacklog();
-    return isCopied || records !== undefined || waiting === 0 || this.#socket.hasCopiedRest === true;
-  }
-
-  #takesUncopied({ length }: Uint8Array): boolean {
-    if (length <= UNCOUNTED_BYTES_MAX) return false;
-    return this.#largeQueued++ < UNCOPIED_OUTPUTS_MAX;
+    return isReusable;
   }
 
   /**
    * Sends one part of a long response; a promise says when the next one should come (or that the connection is gone).
    */
   sendPart(bytes: Uint8Array): Promise<void> | undefined {
-    if (!this.isOpen || this.#socket.write(bytes)) return undefined;
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.#socket.off("drain", done).off("close", done);
-        resolve();
-      };
-      this.#socket.on("drain", done).on("close", done);
-    });
+    return this.isOpen ? this.#output.writePart(bytes) : undefined;
+  }
+
+  /** Reports whether the client has taken output since the previous call, unless the connection ends first. */
+  checkOutput(report: (status: OutputStatus) => void): void {
+    const checked = (kernelBytes: number): void => {
+      if (this.isOpen) report(this.#output.check(kernelBytes));
+    };
+    if (this.#context.unacknowledged === undefined) checked(0);
+    else this.#context.unacknowledged(this, checked);
   }
 
   /** Calls back once the pending output is small, which may be now. It never does if the connection ends first. */
@@ -225,33 +216,30 @@ export class ClientConnection implements BacklogHolder {
   /**
    * Like {@link close}, for a client that may still be sending. The socket stays open until the client closes it too,
    * because a reset could make it lose replies that it has not read yet.
+   *
+   * @param graceMs when the output that has not arrived is discarded, because the session may expire
    */
-  release(): void {
+  release(graceMs: number = CLOSE_GRACE_MS): void {
     if (!this.isOpen) return;
     this.#wasClosedHere = true;
     this.#state = "closing";
     this.#pauses = 0;
     this.#socket.on("end", () => this.#socket.destroySoon());
     this.#socket.resume();
-    this.#socket.end();
-    this.#cancelGrace = this.#context.timer.after(CLOSE_GRACE_MS, () => this.destroy());
-  }
-
-  #boundOutput(waiting: number): void {
-    if (waiting > this.#context.outputBytesMax) this.#giveUp(waiting);
-    else if (waiting > OUTPUT_BYTES_TO_PAUSE) this.#pause(Pause.output);
+    if (this.#isEndPending) this.#socket.destroySoon();
+    else this.#socket.end();
+    const delayMs = Math.min(Math.max(graceMs, CLOSE_GRACE_MS_MIN), CLOSE_GRACE_MS);
+    this.#cancelGrace = this.#context.timer.after(delayMs, () => this.destroy());
   }
 
   #drained(): void {
-    this.#largeQueued = 0;
+    this.#output.drained();
     if (this.#hasBacklog) this.#countBacklog();
-    this.#resume(Pause.output);
   }
 
   #countBacklog(): void {
     const isGone = this.#socket.destroyed;
-    if (isGone) this.#records?.discard();
-    const outputBytes = Math.max(this.#socket.writableLength, this.#records?.heldBytes ?? 0);
+    const outputBytes = Math.max(this.#socket.writableLength, this.#socket.heldBytes ?? 0);
     const bytes = isGone ? 0 : counted(outputBytes) + counted(this.#frames.pendingBytes);
     this.#hasBacklog = bytes > 0;
     this.#context.backlogs?.set(this, bytes);
@@ -261,22 +249,21 @@ export class ClientConnection implements BacklogHolder {
   shed(reason: string): void {
     if (!this.#socket.destroyed) this.#log("warn", {}, `closing the connection: ${reason}`);
     this.destroy();
-    this.#records?.discard();
   }
 
   /** Delivers no more frames until {@link resumeReading}. Frames that were already read are kept. */
   pauseReading(): void {
-    this.#pause(Pause.machine);
+    if (this.isOpen) this.#pause(Pause.backlog);
   }
 
   resumeReading(): void {
-    this.#resume(Pause.machine);
+    this.#resume(Pause.backlog);
   }
 
-  /** Delivers no frames while the connection waits for its last replies before a {@link release}. */
+  /** @deprecated Use {@link pauseReading} and {@link resumeReading}. */
   setLeaving(isLeaving: boolean): void {
-    if (!isLeaving) this.#resume(Pause.leaving);
-    else if (this.isOpen) this.#pause(Pause.leaving);
+    if (isLeaving) this.pauseReading();
+    else this.resumeReading();
   }
 
   /** Delivers no more frames until the other connections have had their turn. */
@@ -286,7 +273,8 @@ export class ClientConnection implements BacklogHolder {
     this.#pause(Pause.turn);
     const resume = (): void => this.#resume(Pause.turn);
     const round = this.#context.admission?.round;
-    if (round === undefined) this.#context.timer.soon(resume);
+    // A round would hide the close of a client that gives its handshake up.
+    if (round === undefined || !this.#output.hasBegun) this.#context.timer.soon(resume);
     else round.atEnd(resume);
   }
 
@@ -300,18 +288,21 @@ export class ClientConnection implements BacklogHolder {
     this.#resume(Pause.burst);
   }
 
-  /** Ends the connection at once; what was not sent yet is lost. */
+  /** Ends the connection at once; what has not arrived yet is lost. */
   destroy(): void {
     if (this.isOpen) {
       this.#wasClosedHere = true;
       this.#state = "closing";
     }
-    this.#socket.destroy();
+    const socket = this.#socket;
+    // After an ordinary close, the kernel would go on sending what it holds.
+    if (this.#output.mayLag && !socket.destroyed && !isShuttingDown(socket)) socket.resetAndDestroy();
+    else socket.destroy();
   }
 
   #receive(bytes: Buffer): void {
     if (!this.isOpen || this.#state === "command") return;
-    if (this.#frames.pendingBytes === 0 && this.#oversize === undefined) this.#records?.received(bytes);
+    this.#output.forgetCheck();
     this.#frames.push(bytes);
     if (this.#state === "greeting" && !this.#greet(bytes)) return;
     const framesLeft = this.#framesLeft;
@@ -450,6 +441,7 @@ export class ClientConnection implements BacklogHolder {
   }
 
   #closed(): void {
+    invariant(this.#state !== "closed", "a socket has closed twice");
     this.#state = "closed";
     this.#leaveQueue?.();
     this.#oversize?.abandon();

@@ -1,18 +1,22 @@
 import { createServer, type Socket } from "node:net";
+import { OUTPUT_BYTES_MAX } from "../../protocol/flow-control.ts";
 import { ConnectionAdmission } from "../admission/connection-admission.ts";
 import { SharedReader } from "../sockets/accepted-socket.ts";
 import { type BoundPort, listenAt } from "../sockets/listen.ts";
 import { peerAddressText } from "../sockets/peer-address.ts";
+import { unacknowledgedBytes } from "../sockets/send-queues.ts";
 import { acceptHandles, type TcpHandle } from "../sockets/tcp-handle.ts";
+import { BacklogBudget } from "./backlog-budget.ts";
 import {
   ClientConnection,
   type ClientHandler,
   type Encryption,
   type ListenerContext,
-  OUTPUT_BYTES_MAX,
 } from "./client-connection.ts";
 import { type ClientPortTls, runHandshake } from "./client-handshakes.ts";
+import type { DeliveringSocket } from "./client-socket.ts";
 import { ConnectionCounts, type ConnectionLimits } from "./connection-counts.ts";
+import { EncryptedSocket } from "./encrypted-socket.ts";
 import { LeanSocket } from "./lean-socket.ts";
 
 export interface ClientListenerOptions
@@ -63,8 +67,17 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   const counts = new ConnectionCounts(options);
   const { host, port, backlog, hasTcpKeepAlive, failed, outputBytesMax = OUTPUT_BYTES_MAX } = options;
   const handler = releasingOnClose(options.handler, counts);
-  const { admission = new ConnectionAdmission(options.timer) } = options;
-  const context = { ...options, admission, handler, reader: new SharedReader(), outputBytesMax };
+  const { admission = new ConnectionAdmission(options.timer), backlogs = new BacklogBudget(0) } = options;
+  const context: ListenerContext = {
+    unacknowledged: ({ peerAddress, peerPort }, report) =>
+      void unacknowledgedBytes(bound.port, peerAddress, peerPort).then(report),
+    ...options,
+    admission,
+    backlogs,
+    handler,
+    reader: new SharedReader(),
+    outputBytesMax,
+  };
   const socketOptions = {
     pauseOnConnect: true,
     allowHalfOpen: true,
@@ -128,7 +141,7 @@ function accept(
     options.rejected();
     return;
   }
-  const open = (ready: Socket | LeanSocket, encryption?: Encryption): void => {
+  const open = (ready: Socket | DeliveringSocket, encryption?: Encryption): void => {
     const id = options.nextConnectionId();
     options.handler.opened(new ClientConnection(id, ready, peerAddress, context, encryption));
   };
@@ -138,7 +151,8 @@ function accept(
   }
   const peer = `${peerAddress}:${socket.remotePort}`;
   runHandshake(socket, options.tls, context.admission, {
-    opened: open,
+    opened: (ready, encryption) =>
+      open(encryption ? new EncryptedSocket(ready, context.backlogs!.copies, socket) : ready, encryption),
     rejected(reason, isRoutine) {
       counts.release(peerAddress);
       options.log[isRoutine ? "debug" : "warn"]({ peer }, `refused a TLS connection: ${reason}`);

@@ -11,7 +11,15 @@ export interface ClientSocket {
   readonly destroyed: boolean;
   /** Whether the memory of the latest write is free, although some of its bytes are pending. `net.Socket` lacks it. */
   readonly hasCopiedRest?: boolean;
+  /** Whether that is so after every write. */
+  readonly copiesWrites?: boolean;
+  /** The memory that pending output takes, if it is more than `writableLength`. */
+  readonly heldBytes?: number;
+  readonly writableEnded?: boolean;
+  readonly writableFinished?: boolean;
   write(bytes: Uint8Array): boolean;
+  /** Present if {@link write} takes only whole frames. */
+  writeUnframed?(bytes: Uint8Array): boolean;
   pause(): void;
   resume(): void;
   destroy(): void;
@@ -22,4 +30,15 @@ export interface ClientSocket {
   on(event: "error", listener: (error: Error) => void): void;
   once(event: "drain", listener: () => void): void;
   off(event: "drain" | "close", listener: () => void): ClientSocket;
+}
+
+/** A socket that passes what it reads to a callback. This is the seam between a connection and its bytes. */
+export interface DeliveringSocket extends ClientSocket {
+  /** Starts reading. `released` is called when `heldBytes` has fallen. */
+  deliverTo(onBytes: OnBytes, released: () => void): ClientSocket;
+}
+
+/** Whether the socket is sending its FIN. A reset would then fail, and leave its descriptor open. */
+export function isShuttingDown({ writableEnded, writableFinished, writableLength }: ClientSocket): boolean {
+  return writableEnded === true && writableFinished !== true && writableLength === 0;
 }

@@ -1,3 +1,4 @@
+import { invariant } from "../../base/invariant.ts";
 import type { SocketBudget } from "./socket-budget.ts";
 
 /** How many connections a listener may hold; 0 means no limit. */
@@ -43,7 +44,8 @@ export class ConnectionCounts {
 
   /** One admitted connection of `address` is gone. */
   release(address: string): void {
-    const ofAddress = this.#byAddress.get(address)! - 1;
+    const ofAddress = (this.#byAddress.get(address) ?? 0) - 1;
+    invariant(ofAddress >= 0, "a connection is released twice");
     if (ofAddress === 0) this.#byAddress.delete(address);
     else this.#byAddress.set(address, ofAddress);
     this.#total--;

@@ -22,6 +22,8 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
   hasCopiedRest = false;
+  writableEnded = false;
+  writableFinished = false;
   readonly #handle: TcpHandle;
   readonly #fd: number;
   readonly #buffer: Buffer;
@@ -93,13 +95,15 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
   destroySoon(): void {
     if (this.#stream === undefined) this.destroy();
     else this.#stream.destroySoon();
+    this.writableEnded = true;
   }
 
   /** Closes the sending side after the queued output. The stream's own `end` would close the reading side too. */
   end(): void {
     if (this.destroyed) return;
     const stream = (this.#stream ??= this.#openStream());
-    stream.write("", (error) => error || stream._final(() => {}));
+    this.writableEnded = true;
+    stream.write("", (error) => error || stream._final(() => void (this.writableFinished = true)));
   }
 
   resetAndDestroy(): void {

@@ -1,13 +1,9 @@
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
+import { OUTPUT_BYTES_MAX } from "../../protocol/flow-control.ts";
 import { SharedReader } from "../sockets/accepted-socket.ts";
 import { peerAddressText } from "../sockets/peer-address.ts";
-import {
-  ClientConnection,
-  type Encryption,
-  type ListenerContext,
-  OUTPUT_BYTES_MAX,
-} from "./client-connection.ts";
+import { ClientConnection, type Encryption, type ListenerContext } from "./client-connection.ts";
 import { ConnectionCounts, type ConnectionLimits } from "./connection-counts.ts";
 
 /** The same options as a client port has. */
@@ -79,6 +75,10 @@ class PipeEnd extends Duplex {
 
   destroySoon(): void {
     this.end(() => this.destroy());
+  }
+
+  resetAndDestroy(): void {
+    this.destroy();
   }
 
   /** Needed beside `_writev`, which `RecordWriter` turns off for a caller who uses HTTPS. */

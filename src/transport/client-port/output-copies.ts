@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { invariant } from "../../base/invariant.ts";
 
 /**
  * The most that is written to an encrypted socket at once. A socket keeps a buffer as large as its largest write until
@@ -42,6 +43,7 @@ export class OutputCopies {
     const { length } = bytes;
     const known = this.#byLength.get(length);
     if (known?.slices.every((slice, index) => slice.equals(sliceOf(bytes, index)))) {
+      invariant(known.users > 0, "a released output copy is shared again");
       known.users++;
       this.#savedBytes += length;
       return known;
@@ -58,8 +60,11 @@ export class OutputCopies {
   }
 
   release(copy: OutputCopy): void {
+    // Its slices would be pooled twice, and could then carry the bytes of one client to another.
+    invariant(copy.users > 0, "an output copy is released twice");
     if (--copy.users > 0) {
       this.#savedBytes -= copy.length;
+      invariant(this.#savedBytes >= 0, "more copies are released than were shared");
       return;
     }
     if (this.#byLength.get(copy.length) === copy) this.#byLength.delete(copy.length);

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import { Fifo } from "../../base/fifo.ts";
+import { invariant } from "../../base/invariant.ts";
 import { type OutputCopies, type OutputCopy, SLICE_BYTES } from "./output-copies.ts";
 
 const LENGTH_BYTES = 4;
@@ -25,6 +26,8 @@ export class RecordWriter {
   readonly #held = new Fifo<OutputCopy>();
   #heldBytes = 0;
   #packs = false;
+  /** The bytes that are missing from the frame that the client is sending. */
+  #frameBytesLeft = 0;
 
   /** @param released is called when {@link heldBytes} has fallen */
   constructor(socket: RecordSocket, copies: OutputCopies, released: () => void) {
@@ -40,9 +43,13 @@ export class RecordWriter {
     return this.#heldBytes;
   }
 
-  /** Notes a record of the client that begins with a frame. */
+  /** Notes a record of the client, or a part of one. */
   received(record: Buffer): void {
-    this.#packs ||= frameEnd(record, 0) < record.length;
+    if (this.#packs) return;
+    // After a split length, the ends of frames are unknown. A record for each frame suits every client.
+    const length = record.length < LENGTH_BYTES ? Number.POSITIVE_INFINITY : frameEnd(record, 0);
+    this.#frameBytesLeft = (this.#frameBytesLeft || length) - record.length;
+    this.#packs = this.#frameBytesLeft < 0;
   }
 
   /** Writes whole frames. Their memory may be reused at once. */
@@ -82,6 +89,7 @@ export class RecordWriter {
     const copy = this.#held.shift();
     if (copy === undefined) return;
     this.#heldBytes -= copy.length;
+    invariant(this.#held.length > 0 === this.#heldBytes > 0, "the held bytes contradict the held copies");
     this.#copies.release(copy);
   }
 }

@@ -1,3 +1,5 @@
+import { invariant } from "../../base/invariant.ts";
+
 /** The open files that clients cannot have. A server at work uses about 30 for its log, snapshots, peers and threads. */
 const FILES_RESERVED = 128;
 
@@ -35,6 +37,7 @@ export class SocketBudget {
 
   /** One counted socket is closed. */
   release(): void {
+    invariant(this.#sockets > 0, "more sockets are released than were taken");
     this.#sockets--;
   }
 }

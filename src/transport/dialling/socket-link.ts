@@ -108,6 +108,12 @@ export class SocketLink implements Link {
     this.#socket?.once("drain", callback);
   }
 
+  /** The local port and the peer's address and port, while the socket is connected. */
+  get endpoints(): readonly [number, string, number] | undefined {
+    const { localPort, remoteAddress, remotePort } = this.#socket ?? {};
+    return localPort && remoteAddress && remotePort ? [localPort, remoteAddress, remotePort] : undefined;
+  }
+
   get isPaused(): boolean {
     return this.#socket?.isPaused() === true;
   }

@@ -1,7 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { REPLY_BYTES_TO_PAUSE, REQUEST_BYTES_TO_PAUSE } from "../../../src/proxy/proxied-session.ts";
+import { OUTPUT_BYTES_FULL } from "../../../src/protocol/flow-control.ts";
+import { REQUEST_BYTES_TO_PAUSE } from "../../../src/proxy/proxied-session.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { frame, requestBytes } from "../../support/clients/wire-client.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -97,12 +98,12 @@ describe("back pressure", () => {
     const replies = Array.from({ length: total }, () => client.request(UNKNOWN_OPCODE));
     client.socket.pause();
     await requested(total);
-    for (let xid = 1; xid <= total; xid++) server.reply(xid, Buffer.alloc(REPLY_BYTES_TO_PAUSE / 2, xid));
+    for (let xid = 1; xid <= total; xid++) server.reply(xid, Buffer.alloc(OUTPUT_BYTES_FULL / 2, xid));
     for (let i = 0; i < 50; i++) await proxy.word("ruok");
     expect(proxy.proxy.status().counters.replies).toBeLessThan(total / 2);
     client.socket.resume();
     for (const { xid, body } of await Promise.all(replies))
-      expect(body.equals(Buffer.alloc(REPLY_BYTES_TO_PAUSE / 2, xid))).toBe(true);
+      expect(body.equals(Buffer.alloc(OUTPUT_BYTES_FULL / 2, xid))).toBe(true);
   }, 60_000);
 });
 

@@ -5,10 +5,11 @@ import type { MachineEvent } from "../../../src/core/machine-event.ts";
 import type { MachineOptions } from "../../../src/core/pipeline/machine-options.ts";
 import { ServerMachine } from "../../../src/core/pipeline/server-machine.ts";
 import type { ServerOptions } from "../../../src/core/pipeline/server-options.ts";
-import type { ConnectionOpened, LogEntry } from "../../../src/core/ready.ts";
+import type { ConnectionOpened, Input, LogEntry } from "../../../src/core/ready.ts";
 import type { SaslLogin } from "../../../src/core/sasl/sasl-login.ts";
 import { Database } from "../../../src/core/tree/database.ts";
 import type { DigestMismatch } from "../../../src/core/tree/tree-types.ts";
+import type { OutputStatus } from "../../../src/protocol/flow-control.ts";
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../../../src/protocol/handshake.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
@@ -64,6 +65,10 @@ export class CoreHarness {
   readonly full = new Set<number>();
   /** False: clients consume nothing before {@link CoreHarness.take}. */
   autoTake = true;
+  /** False: the test begins each turn itself. */
+  autoTurn = true;
+  /** What the host reports about the output of a silent client. */
+  outputStatus: OutputStatus = { pendingBytes: 0, isMoving: false };
   autoPersist: boolean;
   #now: Instant;
   #persistedCount = 0;
@@ -95,6 +100,22 @@ export class CoreHarness {
 
   get now(): Instant {
     return this.#now;
+  }
+
+  /** The connections whose next request would wait. */
+  get delayed(): Set<number> {
+    const { machine } = this;
+    return new Set(
+      [...machine.connections.values()].filter((each) => machine.delays(each)).map(({ id }) => id),
+    );
+  }
+
+  /** Ends the turn and starts the next, like a host whose sockets accept all output immediately. */
+  endTurn(): void {
+    this.collect();
+    for (const connection of this.full) this.machine.step({ kind: "outputTaken", connection }, this.#now);
+    this.full.clear();
+    this.machine.step({ kind: "nextTurn" }, this.#now);
   }
 
   get lastZxid(): number {
@@ -225,6 +246,16 @@ export class CoreHarness {
       if (this.autoTake) this.take(id);
       else this.full.add(id);
     }
+    for (const event of ready.events) {
+      if (event.kind !== "outputQueried") continue;
+      this.step({ kind: "outputChecked", connection: event.connection, ...this.outputStatus });
+    }
+    if (ready.wantsTurn && this.autoTurn) this.step({ kind: "nextTurn" });
+  }
+
+  step(input: Input): void {
+    this.machine.step(input, this.#now);
+    this.collect();
   }
 
   /** The decoded log. */

@@ -420,6 +420,8 @@ export class PeerCluster {
       if (isClosing) this.#inputLater(node, { kind: "connectionClosed", connection });
       node.peer?.reuse(output);
     }
+    for (const connection of ready.reportTaken) this.#inputLater(node, { kind: "outputTaken", connection });
+    if (ready.wantsTurn) this.#inputLater(node, { kind: "nextTurn" });
     this.disks.perform(node, ready, (step) => {
       if (this.crashes(sid, step)) this.#end(node);
       return node.peer !== peer;

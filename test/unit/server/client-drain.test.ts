@@ -12,11 +12,7 @@ function member(count: number, hasTls = true) {
     isLeaving: false,
     outstanding: 0,
     queue: [],
-    held: [],
     move: { isMovable: false },
-    setLeaving(isLeaving: boolean) {
-      this.isLeaving = isLeaving;
-    },
     release() {
       this.isOpen = false;
     },
@@ -24,11 +20,19 @@ function member(count: number, hasTls = true) {
   const told: number[] = [];
   const connections = new Map(clients.entries());
   const ensemble = { lacksQuorum: () => false, holdsClients: () => false };
-  const gateway = { size: count, connections: () => clients, announceStop: (id: number) => told.push(id) };
+  const gateway = {
+    size: count,
+    connections: () => clients,
+    announceStop: (id: number) => told.push(id),
+    setLeaving: (id: number, isLeaving: boolean) => Object.assign(clients[id]!, { isLeaving }),
+  };
   const config = { ensemble: { hasApacheTiming: false } };
-  const context = { config, ensemble, gateway, machine: () => ({ connections }) } as unknown as Parameters<
-    typeof needsDrain
-  >[0];
+  const context = {
+    config,
+    ensemble,
+    gateway,
+    machine: () => ({ connections, graceOf: () => 0 }),
+  } as unknown as Parameters<typeof needsDrain>[0];
   const drain = (timeoutMs = 10_000) =>
     drainClients(context, { clock, timer: clock, log: SILENT_LOG }, timeoutMs);
   const released = () => clients.filter(({ isOpen }) => !isOpen).length;
@@ -98,25 +102,22 @@ it("asks a movable session to leave, instead of closing its connection", async (
   expect([told, clients[90]]).toMatchObject([[90], { isOpen: true, isLeaving: false }]);
 });
 
-it.each([{ queue: [1] }, { held: [1] }, { isLimited: true }])(
-  "keeps a client whose request waits: %j",
-  async (waiting) => {
-    const { clock, clients, drain } = member(100);
-    Object.assign(clients[99]!, waiting);
-    await clock.runUntil(drain());
-    expect(clients.slice(-2).map(({ isOpen }) => isOpen)).toEqual([false, true]);
-  },
-);
+it.each([{ queue: [1] }, { outstanding: 1 }])("keeps a client whose request waits: %j", async (waiting) => {
+  const { clock, clients, drain } = member(100);
+  Object.assign(clients[99]!, waiting);
+  await clock.runUntil(drain());
+  expect(clients.slice(-2).map(({ isOpen }) => isOpen)).toEqual([false, true]);
+});
 
 it("spends no time on clients that have left", async () => {
   const { clock, clients, drain } = member(1000);
   const drained = drain();
   for (const client of clients) client.isOpen = false;
-  expect(await clock.runUntil(drained)).toBe(20);
+  expect(await clock.runUntil(drained)).toBe(10);
 });
 
 it.each(["lacksQuorum", "holdsClients"] as const)("ends when the member %s", async (condition) => {
   const { clock, ensemble, drain } = member(1000);
-  clock.after(990, () => (ensemble[condition] = () => true));
+  clock.after(999, () => (ensemble[condition] = () => true));
   expect(await clock.runUntil(drain())).toBe(1000);
 });

@@ -12,6 +12,7 @@ const NOTHING: Ready = {
   pauseReading: [],
   resumeReading: [],
   reportTaken: [],
+  wantsTurn: false,
   events: [],
 };
 

@@ -25,10 +25,11 @@ function stop(role: string, clients: Client[], resignMs = 0, links = {}) {
   onTestFinished(() => void vi.useRealTimers());
   const steps = new Map<string, number>();
   const step = (name: string) => () => void (steps.has(name) || steps.set(name, Date.now()));
-  const idle = { outstanding: 0, isLimited: false, held: [], silenceLimitMs: 6000 };
+  const idle = { outstanding: 0, silenceLimitMs: 6000 };
   const connections = new Map(clients.map((client, id) => [id, { ...idle, ...client }]));
   const sockets = clients.map(({ isOutputFull }, id) => ({
     id,
+    isOpen: true,
     outputBytes: isOutputFull ? 1e6 : 0,
     release: step(`release ${id}`),
     destroy: step(`destroy ${id}`),
@@ -38,7 +39,7 @@ function stop(role: string, clients: Client[], resignMs = 0, links = {}) {
     await new Promise<void>((resolve) => timer.after(resignMs, resolve));
   };
   const context = {
-    machine: () => ({ role, connections }),
+    machine: () => ({ role, connections, graceOf: () => 0 }),
     ensemble: { beginStop() {}, holdsClients: () => false, lacksQuorum: () => false, resign, ...links },
     gateway: { connections: () => sockets, closeAll: async () => step("close")() },
   } as unknown as Parameters<typeof finishClients>[0];

@@ -4,12 +4,12 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Log } from "../../../src/base/ports.ts";
 import { ConnectionAdmission } from "../../../src/transport/admission/connection-admission.ts";
 import { BacklogBudget } from "../../../src/transport/client-port/backlog-budget.ts";
-import {
-  type ClientConnection,
-  type ClientHandler,
-  UNCOPIED_OUTPUTS_MAX,
+import type {
+  ClientConnection,
+  ClientHandler,
 } from "../../../src/transport/client-port/client-connection.ts";
 import { type ClientListener, listenForClients } from "../../../src/transport/client-port/client-listener.ts";
+import { UNCOPIED_OUTPUTS_MAX } from "../../../src/transport/client-port/connection-output.ts";
 import { SharedReader } from "../../../src/transport/sockets/accepted-socket.ts";
 import { frame, WireClient } from "../../support/clients/wire-client.ts";
 import { ChangeNotifier } from "../../support/data/changes.ts";
@@ -371,15 +371,14 @@ describe("limits", () => {
     stalled.destroy();
   });
 
-  it("resumes reading once the client has caught up", async () => {
+  it("keeps reading from a client that has fallen behind", async () => {
     const { recorder, port } = await listen();
     const client = await WireClient.open(port);
     client.socket.pause();
     await recorder.until(() => recorder.connections.length === 1);
     const connection = recorder.connections[0]!;
-    while (connection.isReading) connection.send(Buffer.alloc(1024 * 1024));
+    while (connection.outputBytes < 4 * 1024 * 1024) connection.send(Buffer.alloc(1024 * 1024));
     client.send(frame(Buffer.from("later")));
-    client.socket.resume();
     await recorder.until(() => recorder.frames.length === 1);
     expect(connection.isReading).toBe(true);
   });
@@ -574,6 +573,7 @@ describe("while connections wait for their admission", () => {
     for (let count = 1; count <= 7; count++) {
       client.send(frame(Buffer.from("step")));
       await recorder.until(() => recorder.frames.length === count);
+      recorder.connections[0]!.send(frame(Buffer.from("reply")));
     }
     expect([accepted.mock.calls.length, paused.length, recorder.connections[0]!.isReading]).toEqual([
       1,

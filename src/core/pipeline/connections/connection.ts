@@ -22,12 +22,13 @@ import { OWNER_THIS_SERVER, type SessionOwner, type TrackedSession } from "../..
 import type { TxnResult } from "../../tree/tree-types.ts";
 import { ConnectionStats } from "../accounting/connection-stats.ts";
 import { Share } from "../fairness/share.ts";
+import type { Backlog } from "../flow/backlog.ts";
+import { RequestLoad } from "../flow/request-load.ts";
 import type { MoveState } from "../move/move-state.ts";
-import { RequestLoad } from "./request-load.ts";
 
 /**
  * - `handshake`: the ConnectRequest has not arrived yet
- * - `connecting`: the session is being created or revalidated by the leader; frames are held back meanwhile
+ * - `connecting`: the session is being created or revalidated by the leader; frames wait in the backlog
  * - `open`: the connection has a session
  * - `closed`: requests that still refer to the connection get no reply
  */
@@ -59,15 +60,29 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   exchange: SaslSlot["exchange"] = null;
   /** The xid of the SASL request whose Kerberos ticket the host is verifying. */
   ticketXid = 0;
-  /** Frames that came while `connecting`. */
-  held: Uint8Array[] = [];
+  /** The frames that wait for their execution. It is never empty. */
+  backlog: Backlog | undefined = undefined;
+  /** The turn and the time of the reply to its handshake. */
+  openedTurn = -1;
+  openedMs = 0;
+  /** Whether the socket has closed, and only the writes in the backlog remain. */
+  hasEnded = false;
+  /** Whether it executes no further requests, because the server is about to release it. */
+  isLeaving = false;
+  /** When its last request arrived, and whether that was a ping. */
+  heardMs = 0;
+  isPinging = false;
+  /** The time of its client's last sign of life. */
+  aliveMs = 0;
+  /** The output that its client may not have received yet. */
+  uncheckedBytes = 0;
   /** The number of accepted requests without a reply, not counting those with special xids. */
   outstanding = 0;
   /** Bytes of all requests accepted and not completed. */
   requestBytes = 0;
   /** The part of those requests that is in the pipeline. */
   load = new RequestLoad();
-  /** Whether reading should be paused. `isPausedByHost` is the value last sent to the host. */
+  /** Whether its backlog is full. `isPausedByHost` is the value last sent to the host. */
   isReadingPaused = false;
   isPausedByHost = false;
   /** The output of this turn, or null if there is none yet. */
@@ -75,12 +90,14 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   /** Takes the place of `output` while that is only watch events, whose bytes many connections share. */
   sharedOutput: Uint8Array | null = null;
   isClosing = false;
-  /** Whether further reads wait for `outputTaken`: much output is unsent, or others have their turn first. */
+  /** See `ConnectionOutput.graceMs`. */
+  graceMs: number | undefined = undefined;
+  /** Whether its requests wait for `outputTaken`: much output is unsent, or others have their turn first. */
   isOutputFull = false;
-  /** Whether requests are waiting in the `Limit` stage. */
+  /** Whether the reason is that its client takes the output too slowly. */
+  isOutputBlocked = false;
+  /** Whether its backlog waits for a client limit. */
   isLimited = false;
-  /** Whether so many are waiting there that the socket is not read. */
-  isBacklogFull = false;
   /** What the rules mean for it. This and the next two fields are caches of their modules. */
   access: ClientAccess | undefined = undefined;
   membership: object | undefined = undefined;

@@ -1,18 +1,22 @@
 import type { Fifo } from "../../../base/fifo.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { LEASE } from "../../../protocol/flow-control.ts";
 import type { AccessControl } from "../../auth/acl.ts";
 import { mergeIds } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import type { ConnectionOpened } from "../../ready.ts";
 import { ExpiryBuckets } from "../../session/expiry-buckets.ts";
+import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { WatchManager } from "../../watch/watch-manager.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
+import type { BackPressure } from "../flow/back-pressure.ts";
+import type { Backlogs } from "../flow/backlogs.ts";
+import { RequestLoad } from "../flow/request-load.ts";
 import { forbidMove } from "../move/forbid-move.ts";
 import type { Outbox } from "../replies/outbox.ts";
+import { LENGTH_BYTES } from "../replies/replies.ts";
 import type { Turn } from "../turn.ts";
-import type { BackPressure } from "./back-pressure.ts";
 import { Connection, type Request } from "./connection.ts";
-import { RequestLoad } from "./request-load.ts";
 import type { SessionQueues } from "./session-queues.ts";
 
 /** The dependencies of {@link Connections}. */
@@ -23,6 +27,9 @@ export interface ConnectionsDeps {
   readonly watches: WatchManager;
   readonly queues: SessionQueues;
   readonly pressure: BackPressure;
+  readonly backlogs: Backlogs;
+  /** The time until which this server may serve the session without a further confirmation. */
+  readonly leaseEndOf: (session: TrackedSession) => number;
   readonly outbox: Outbox;
   readonly stats: ServerStats;
   readonly turn: Turn;
@@ -34,8 +41,6 @@ export class Connections {
   readonly byId: ReadonlyMap<ConnectionId, Connection>;
   /** The connections, grouped by when their idle timeout expires (client-protocol 2.5). */
   readonly silent: ExpiryBuckets<Connection>;
-  /** Connections whose handshake has just completed and that have buffered frames to process. */
-  toResume: Connection[] = [];
   readonly #parts: ConnectionsDeps;
 
   constructor(parts: ConnectionsDeps) {
@@ -60,7 +65,17 @@ export class Connections {
     connection.outstanding = 0;
     connection.requestBytes = 0;
     connection.load = new RequestLoad();
+    this.#parts.backlogs.adopt(connection);
     this.#parts.byId.set(connection.id, connection);
+    this.touch(connection);
+  }
+
+  /** Counts a frame that has arrived. */
+  received(connection: Connection, frame: Uint8Array): void {
+    const { stats } = this.#parts;
+    stats.packetsReceived++;
+    stats.counters.bytes_received_count += LENGTH_BYTES + frame.length;
+    connection.stats.packetsReceived++;
     this.touch(connection);
   }
 
@@ -72,8 +87,25 @@ export class Connections {
   /** Closes a connection after its pending output has been sent. */
   close(connection: Connection): void {
     if (connection.phase === "closed") return;
+    connection.graceMs ??= this.graceOf(connection);
     this.#parts.outbox.close(connection);
     this.forget(connection);
+  }
+
+  /** For how long the client may still receive output, each byte of which tells it that its session is alive. */
+  graceOf({ session, aliveMs }: Connection): number {
+    const { leaseEndOf, turn } = this.#parts;
+    if (session === null) return Number.POSITIVE_INFINITY;
+    const endMs = Math.min(aliveMs + session.timeoutMs * LEASE, leaseEndOf(session));
+    return session.isClosing ? 0 : Math.max(0, Math.floor(endMs - turn.elapsedMs));
+  }
+
+  /** Reports and closes a connection that has reached a limit. */
+  expire(connection: Connection, reason: string): void {
+    if (connection.phase === "closed") return;
+    const { id, peerAddress, sessionId: session } = connection;
+    this.#parts.outbox.event({ kind: "connectionExpired", connection: id, peerAddress, session, reason });
+    this.close(connection);
   }
 
   /** Like {@link close}, for a reason that the application must notice. Its session does not move invisibly. */
@@ -100,7 +132,7 @@ export class Connections {
     if (connection.phase === "closed") return;
     const { byId, watches, queues } = this.#parts;
     connection.phase = "closed";
-    connection.held = [];
+    this.#parts.backlogs.drop(connection);
     byId.delete(connection.id);
     this.silent.remove(connection);
     watches.removeConnection(connection.id);
@@ -126,17 +158,10 @@ export class Connections {
 
   /** Closes the connections whose idle timeout has expired. */
   closeSilent(): void {
-    const { outbox, stats, turn } = this.#parts;
+    const { stats, turn } = this.#parts;
     for (const connection of this.silent.takeExpired(turn.elapsedMs)) {
       stats.counters.sessionless_connections_expired++;
-      outbox.event({
-        kind: "connectionExpired",
-        connection: connection.id,
-        peerAddress: connection.peerAddress,
-        session: connection.sessionId,
-        reason: `nothing was received for more than ${connection.silenceLimitMs} ms`,
-      });
-      this.close(connection);
+      this.expire(connection, `nothing was received for more than ${connection.silenceLimitMs} ms`);
     }
   }
 }

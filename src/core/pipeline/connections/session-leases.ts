@@ -1,5 +1,5 @@
+import { LEASE } from "../../../protocol/flow-control.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
-import type { Outbox } from "../replies/outbox.ts";
 import type { Turn } from "../turn.ts";
 import type { Connections } from "./connections.ts";
 import type { LeaseExtension } from "./lease-extension.ts";
@@ -7,8 +7,6 @@ import type { LeaseExtension } from "./lease-extension.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 
 // All of these are fractions of the session's timeout. docs/internals/session-leases.md has the timing argument.
-/** How long a connection may stay open after its last confirmed request. The rest is for the client to notice. */
-const LEASE: number = 5 / 6;
 /** The least time that a confirmation may take, for a client whose own silence has used up the lease. */
 const GRACE = 1 / 6;
 /** How long requests are collected before one confirmation is requested for all of them. */
@@ -52,7 +50,6 @@ interface Activity {
 export class SessionLeases {
   readonly #confirm: Confirm;
   readonly #connections: Connections;
-  readonly #outbox: Outbox;
   readonly #turn: Turn;
   readonly #extension: LeaseExtension | undefined;
   /** Activity for which no confirmation has been requested yet. */
@@ -64,17 +61,10 @@ export class SessionLeases {
   /** When a connection was last closed because its lease had ended. */
   endedAtMs: number = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    confirm: Confirm,
-    connections: Connections,
-    outbox: Outbox,
-    turn: Turn,
-    extension?: LeaseExtension,
-  ) {
+  constructor(confirm: Confirm, connections: Connections, turn: Turn, extension?: LeaseExtension) {
     this.#extension = extension;
     this.#confirm = confirm;
     this.#connections = connections;
-    this.#outbox = outbox;
     this.#turn = turn;
   }
 
@@ -166,14 +156,10 @@ export class SessionLeases {
     if (connection === undefined) return;
     this.endedAtMs = this.#turn.elapsedMs;
     const silentMs = Math.round(this.#turn.elapsedMs - session.confirmedMs);
-    this.#outbox.event({
-      kind: "connectionExpired",
-      connection: connection.id,
-      peerAddress: connection.peerAddress,
-      session: session.id,
-      reason: `no leader with a quorum has confirmed its session for ${silentMs} ms, and its timeout is ${session.timeoutMs} ms`,
-    });
-    this.#connections.close(connection);
+    this.#connections.expire(
+      connection,
+      `no leader with a quorum has confirmed its session for ${silentMs} ms, and its timeout is ${session.timeoutMs} ms`,
+    );
   }
 }
 

@@ -2,8 +2,8 @@ import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
-import type { BackPressure } from "../connections/back-pressure.ts";
 import type { Connection, Request } from "../connections/connection.ts";
+import type { BackPressure } from "../flow/back-pressure.ts";
 import type { Outbox } from "../replies/outbox.ts";
 import type { Turn } from "../turn.ts";
 import { WAIT_MAX } from "./allowance.ts";
@@ -52,7 +52,7 @@ export interface FairShareDeps {
  * else has work. Between turns the host reads all sockets, so pings and quorum packets wait for at most one turn.
  *
  * Only `sliced-reads.ts` splits a request. A connection waits exactly as if its output were full: its reads stay in its
- * queue, its socket is not read until they are overdue, and the host reports `outputTaken` after the turn.
+ * queue, its further frames join its backlog, and the host reports `outputTaken` after the turn.
  */
 export class FairShare {
   readonly #deps: FairShareDeps;
@@ -132,7 +132,7 @@ export class FairShare {
       this.#lastServed = connection.id;
       this.#contendedUntilMs = share.servedAtMs + CONTENTION_MS;
     }
-    // A write cannot wait once it has been read, so further ones are left in the socket.
+    // A write cannot wait once it has been accepted, so further ones stay in the backlog.
     if (txn !== null) this.pauseIfInDebt(connection);
     else if (cost >= this.#longRead) this.#longReadsCost += cost;
   }
@@ -153,18 +153,11 @@ export class FairShare {
     const { pressure, stats } = this.#deps;
     stats.counters.fair_share_waits++;
     this.#waiters++;
-    pressure.outputFull(connection);
-    const wasServed = connection.share.servedTurn === this.#turn;
-    this.#outbox.postpone(connection, wasServed, this.keepsReading(connection));
-  }
-
-  /** Whether the socket of a waiting connection is read. */
-  keepsReading(connection: Connection): boolean {
-    return this.isOverdue(connection) && !connection.isBacklogFull;
+    pressure.awaitOutput(connection, connection.share.servedTurn === this.#turn);
   }
 
   /**
-   * Whether a read has waited so long that the client's pings must be read and answered before it. When thousands of
+   * Whether a read has waited so long that the client's pings must be answered before it. When thousands of
    * watchers read a large value, the last ones would otherwise time out, and add their reconnects to the load.
    */
   isOverdue(connection: Connection): boolean {

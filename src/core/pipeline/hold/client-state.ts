@@ -6,13 +6,13 @@ import type { Context } from "../context.ts";
 
 /** The clients of a member, as they pass from one role to the next (decision 45). */
 export interface KeptClients {
-  /** Each has its identities and its queue of pending requests. */
+  /** Each has its identities, its queue of pending requests and its backlog. */
   readonly connections: readonly Connection[];
   /** The sessions of those connections, and all local ones. */
   readonly sessions: readonly TrackedSession[];
   readonly watches: WatchManager;
   readonly offersBulkWrites: boolean;
-  /** What has arrived and has not entered a session's queue, oldest first. */
+  /** The host's reports that wait for the next role, oldest first. */
   readonly inputs: readonly Input[];
 }
 

@@ -1,7 +1,6 @@
 // Input: the clients of a member that has lost its leader, what they send, and the txns that the member applies.
 // Output: nothing reaches a client. Replies and watch events collect in the outbox until the member serves again.
 
-import { Buffer } from "node:buffer";
 import { invariant } from "../../../base/invariant.ts";
 import { decodeConnectRequest } from "../../../protocol/handshake.ts";
 import { JuteError } from "../../../protocol/jute-reader.ts";
@@ -34,12 +33,6 @@ const WAITED_MAX = 1 / 4;
 /** How long a handshake waits. A client whose lease has ended elsewhere has only a sixth left to find a server. */
 const HANDSHAKE_WAIT = 1 / 8;
 
-/** Above this many bytes of waiting frames, a connection that sends another one is paused. */
-const INPUT_BYTES_PAUSE = 16 * 1024 * 1024;
-/** Above this, it is closed. */
-export const INPUT_BYTES_MAX: number = 64 * 1024 * 1024;
-/** The memory that a waiting frame needs besides its payload. */
-const FRAME_OVERHEAD_BYTES = 200;
 /** Above this many bytes of withheld output, the connections that have any are closed. */
 export const OUTPUT_BYTES_MAX: number = 64 * 1024 * 1024;
 /** The output is measured after this many txns, because that takes a pass over the connections. */
@@ -66,7 +59,6 @@ export class HeldClients {
   readonly #handshakeWaitMaxMs: number;
   #pipeline: Pipeline;
   #nextDeadline = NEVER;
-  #inputBytes = 0;
   #txns = 0;
 
   /** @param handshakeWaitMaxMs applies even if the hold is renewed, because a client waits at each member in turn */
@@ -74,7 +66,6 @@ export class HeldClients {
     this.#handshakeWaitMaxMs = handshakeWaitMaxMs;
     this.#pipeline = pipelineOf(options, state);
     for (const connection of state.connections) this.#keep(connection);
-    for (const input of state.inputs) this.step(input);
     this.#closeOverdue();
   }
 
@@ -91,11 +82,13 @@ export class HeldClients {
   }
 
   #keep(connection: Connection): void {
-    const { session, queue } = connection;
+    const { backlog, phase, session, queue } = connection;
+    if (phase === "handshake" && backlog !== undefined) this.#limitHandshake(connection, backlog.first);
     if (session === null) return;
     const waitedMs = this.#pipeline.context.turn.elapsedMs - (queue.peek()?.receivedAtMs ?? NEVER);
     if (waitedMs > session.timeoutMs * WAITED_MAX) this.#unrenewed.add(connection.id);
-    if (session.hasWrittenElsewhere) this.#close(connection, MOVED);
+    if (connection.hasEnded) this.#pipeline.context.connections.forget(connection);
+    else if (session.hasWrittenElsewhere) this.#close(connection, MOVED);
     else if ([...queue].some(isExpiry)) this.#close(connection, "its session has expired");
     else this.#limitSession(connection, session);
   }
@@ -126,12 +119,13 @@ export class HeldClients {
     if (input.kind === "connectionOpened") connections.open(input);
     else if (input.kind === "tick") {
       if (turn.elapsedMs >= this.#nextDeadline) this.#closeOverdue();
-    } else if (input.kind !== "persisted" && input.kind !== "endSession" && input.kind !== "stopAnnounced") {
+    } else if ("connection" in input && input.kind !== "stopAnnounced" && input.kind !== "outputChecked") {
       const connection = connections.byId.get(input.connection);
       if (connection === undefined) return;
       if (input.kind === "frame") this.#frame(connection, input.bytes);
       else if (input.kind === "connectionClosed") connections.forget(connection);
       else if (input.kind === "closeConnection") connections.close(connection);
+      else if (input.kind === "leaving") connection.isLeaving = input.isLeaving;
       else this.#inputs.push(input);
     }
   }
@@ -142,18 +136,11 @@ export class HeldClients {
   }
 
   #frame(connection: Connection, bytes: Uint8Array): void {
-    const size = bytes.length + FRAME_OVERHEAD_BYTES;
-    if (this.#inputBytes + size > INPUT_BYTES_MAX) {
-      this.#close(connection, `the requests that wait for a leader exceed ${INPUT_BYTES_MAX} bytes`);
-      return;
-    }
-    if (connection.phase === "handshake" && !this.#deadlines.has(connection.id)) {
+    const { backlogs, connections } = this.#pipeline.context;
+    connections.received(connection, bytes);
+    if (connection.phase === "handshake" && connection.backlog === undefined)
       this.#limitHandshake(connection, bytes);
-      if (connection.phase !== "handshake") return;
-    }
-    this.#inputBytes += size;
-    this.#inputs.push({ kind: "frame", connection: connection.id, bytes: Buffer.from(bytes) });
-    if (this.#inputBytes > INPUT_BYTES_PAUSE) this.#pipeline.context.outbox.setReading(connection, true);
+    if (connection.phase !== "closed") backlogs.add(connection, bytes);
   }
 
   #limitHandshake(connection: Connection, bytes: Uint8Array): void {
@@ -222,15 +209,10 @@ export class HeldClients {
   }
 
   #close(connection: Connection, reason: string): void {
-    const { connections, outbox } = this.#pipeline.context;
-    if (connection.phase === "closed") return;
-    const { id, peerAddress, sessionId } = connection;
-    outbox.event({ kind: "connectionExpired", connection: id, peerAddress, session: sessionId, reason });
-    connections.close(connection);
+    this.#pipeline.context.connections.expire(connection, reason);
   }
 
   checkInvariants(): void {
-    invariant(this.#inputBytes <= INPUT_BYTES_MAX, "the waiting frames exceed their limit");
     for (const { id, session } of this.#pipeline.context.connections.byId.values()) {
       if (session === null) continue;
       const deadlineMs = this.#deadlines.get(id) ?? NEVER;

@@ -11,19 +11,17 @@ import { importClients, type KeptClients } from "./client-state.ts";
  * @returns the number of writes among them
  */
 export function resubmit(context: Context, state: KeptClients, next: Stage): number {
-  const { connections, leases, outbox } = context;
+  const { backlogs, connections, leases } = context;
   importClients(context, state);
   let writes = 0;
   for (const connection of state.connections) {
-    const { session, held, isOutputFull } = connection;
+    const { session } = connection;
     const requests = connection.queue.drain();
     if (state.offersBulkWrites && reliesOnMissingFeature(context, connection)) {
       connections.close(connection);
       continue;
     }
     if (session !== null) leases?.kept(session);
-    if (connection.phase === "open" && held.length > 0) connections.toResume.push(connection);
-    if (held.length === 0 && !isOutputFull) outbox.setReading(connection, false);
     for (const request of requests) {
       if (connection.phase === "closed") break;
       if (request.isPending && request.operation.kind === "write") writes++;
@@ -31,6 +29,7 @@ export function resubmit(context: Context, state: KeptClients, next: Stage): num
       request.queue = null;
       next.take(request);
     }
+    backlogs.update(connection);
   }
   return writes;
 }

@@ -46,6 +46,6 @@ export class Heartbeats {
   }
 }
 
-function isWaiting({ requestBytes, isLimited, isReadingPaused }: Connection): boolean {
-  return requestBytes > 0 || isLimited || isReadingPaused;
+function isWaiting({ requestBytes, backlog }: Connection): boolean {
+  return requestBytes > 0 || backlog !== undefined;
 }

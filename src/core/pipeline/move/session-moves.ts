@@ -108,12 +108,12 @@ export class SessionMoves {
 
   /**
    * Closes the session's connection before a handshake makes this server its owner again. Otherwise the leader would
-   * accept writes that were still unread there, although the client has had them executed elsewhere.
+   * accept writes that were still waiting there, although the client has had them executed elsewhere.
    */
   reclaim(id: SessionId, by?: Connection): void {
     const { connections, sessions } = this.#context;
     const previous = connections.byId.get(sessions.get(id)?.connection ?? 0);
-    if (previous === undefined || previous.move === null) return;
+    if (previous === undefined || (previous.move === null && previous.backlog === undefined)) return;
     // An ordinary handshake may be another program's, from which this one must not take the session back unnoticed.
     if (by === undefined || by.move?.intent === MoveIntent.move) connections.close(previous);
     else connections.disconnect(previous);

@@ -3,14 +3,16 @@ import { writeMoveTrailer } from "../../../protocol/move-wire.ts";
 import { sessionPassword } from "../../session/session-password.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Connection } from "../connections/connection.ts";
-import type { Connections } from "../connections/connections.ts";
+import type { Backlogs } from "../flow/backlogs.ts";
+import type { Turn } from "../turn.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Replies } from "./replies.ts";
 
 /** The dependencies of {@link ConnectResponder}. */
 export interface ConnectResponderDeps {
   readonly replies: Replies;
-  readonly connections: Connections;
+  readonly backlogs: Backlogs;
+  readonly turn: Turn;
   readonly outbox: Outbox;
   readonly isReadOnly: boolean;
   readonly frameBytesMax: number;
@@ -26,9 +28,11 @@ export class ConnectResponder {
 
   /** Marks the connection as open and notifies the client that its session is established. */
   opened(connection: Connection, session: TrackedSession, kind: "sessionCreated" | "sessionRenewed"): void {
-    const { connections, outbox, isReadOnly } = this.#parts;
+    const { backlogs, outbox, isReadOnly, turn } = this.#parts;
     connection.phase = "open";
-    if (connection.held.length > 0) connections.toResume.push(connection);
+    connection.openedTurn = outbox.turn;
+    connection.openedMs = turn.elapsedMs;
+    backlogs.update(connection);
     this.#respond(connection, {
       protocolVersion: 0,
       timeOut: session.timeoutMs,

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { OUTPUT_BYTES_FULL } from "../../../protocol/flow-control.ts";
 import { JuteWriter } from "../../../protocol/jute-writer.ts";
 import type { MachineEvent } from "../../machine-event.ts";
 import type { ConnectionId, ConnectionOutput, LogEntry, Ready } from "../../ready.ts";
@@ -13,11 +14,6 @@ const BYTES_KEPT_MAX = 12 * 1024 * 1024;
 /** Each further event copies a shared output, so a longer one gets a writer. */
 const SHARED_BYTES_MAX = 4096;
 
-/**
- * Small requests can have large replies, so a few of them could fill gigabytes of memory at once. When a connection has
- * this much output in one turn, its further read requests wait until the output has drained.
- */
-export const OUTPUT_BYTES_FULL: number = 1024 * 1024;
 /** Smaller outputs are not added up, so that ordinary reads need no accounting. */
 export const OUTPUT_BYTES_LARGE: number = 64 * 1024;
 
@@ -34,6 +30,8 @@ const READING_UNCHANGED = Object.freeze({ pauseReading: NONE, resumeReading: NON
 export class Outbox {
   /** The number of the current turn. A turn ends with {@link take}. */
   turn = 0;
+  /** See {@link Ready.wantsTurn}. */
+  wantsTurn = false;
   /** The watch events that have not been written yet. They precede any other output of their connections. */
   deferred: DeferredChanges | undefined = undefined;
   #append: LogEntry[] = [];
@@ -119,8 +117,8 @@ export class Outbox {
   #drop(connection: Connection): void {
     connection.output = null;
     const completed = this.#completed.get(connection.id);
-    if (completed === undefined) this.reject(connection.id);
-    else completed.isClosing = true;
+    if (completed === undefined) this.reject(connection.id, connection.graceMs);
+    else Object.assign(completed, { isClosing: true, graceMs: connection.graceMs });
   }
 
   /** Keeps all further output from the clients, until {@link release} or {@link discard}. */
@@ -152,8 +150,8 @@ export class Outbox {
   }
 
   /** Asks the host to close a connection that no server machine is handling. */
-  reject(connection: ConnectionId): void {
-    this.#rejected.push({ connection, bytes: EMPTY, isClosing: true, writer: null });
+  reject(connection: ConnectionId, graceMs?: number): void {
+    this.#rejected.push({ connection, bytes: EMPTY, isClosing: true, graceMs, writer: null });
   }
 
   append(entry: LogEntry): void {
@@ -165,31 +163,28 @@ export class Outbox {
     return this.#append.length > 0;
   }
 
+  /** Whether this turn pauses or resumes a socket. */
+  get changesReading(): boolean {
+    return this.#readingChanged.length > 0;
+  }
+
   /** Asks the host to pause or resume reading from the connection's socket. */
   setReading(connection: Connection, isPaused: boolean): void {
-    if (connection.isReadingPaused === isPaused) return;
     connection.isReadingPaused = isPaused;
     this.#readingChanged.push(connection);
   }
 
-  /**
-   * Checks whether the connection's output has just reached {@link OUTPUT_BYTES_FULL}, and pauses reading if so. Call
-   * it after each reply to a read. Returns false if the output is already marked as full.
-   */
-  becameFull(connection: Connection): boolean {
+  /** Whether the connection's output of this turn has reached {@link OUTPUT_BYTES_FULL}. Call it after each read. */
+  isFull(connection: Connection): boolean {
     const { output } = connection;
     if (output === null || output.length < OUTPUT_BYTES_LARGE) return false;
     this.#largeBytes += output.length - (this.#large.get(connection) ?? 0);
     this.#large.set(connection, output.length);
-    if (output.length < OUTPUT_BYTES_FULL || connection.isOutputFull) return false;
-    this.setReading(connection, true);
-    this.#full.push(connection.id);
-    return true;
+    return output.length >= OUTPUT_BYTES_FULL;
   }
 
-  /** Pauses a connection as if its output were full, until the host has sent the output of this turn. */
-  postpone(connection: Connection, wasServed = false, keepsReading = false): void {
-    this.setReading(connection, !keepsReading);
+  /** Asks the host to report when it has sent the connection's output. */
+  postpone(connection: Connection, wasServed: boolean): void {
     (wasServed ? this.#full : this.#postponed).push(connection.id);
   }
 
@@ -202,6 +197,9 @@ export class Outbox {
   take(): Ready {
     this.turn++;
     const isAnyWaiting = this.#largeBytes + this.#postponed.length + this.#full.length > 0;
+    // A connection whose output is taken at once continues with its backlog.
+    const wantsTurn = this.wantsTurn || this.#postponed.length + this.#full.length > 0;
+    this.wantsTurn = false;
     const append = this.#append;
     const connections = this.#withheldEvents === undefined ? this.#connections : NONE;
     const events = this.#events;
@@ -217,6 +215,7 @@ export class Outbox {
       pauseReading,
       resumeReading,
       reportTaken: isAnyWaiting ? this.#takeWaiting() : NONE,
+      wantsTurn,
       events: events.length > 0 ? events : NONE,
     };
   }
@@ -272,7 +271,9 @@ export class Outbox {
       const writer = connection.output;
       const bytes = writer === null ? (connection.sharedOutput ?? EMPTY) : writer.bytes();
       connection.output = connection.sharedOutput = null;
-      outputs.push({ connection: connection.id, bytes, isClosing: connection.isClosing, writer });
+      connection.uncheckedBytes += bytes.length;
+      const { id, isClosing, graceMs } = connection;
+      outputs.push({ connection: id, bytes, isClosing, graceMs, writer });
     }
     return outputs;
   }
@@ -281,5 +282,4 @@ export class Outbox {
 /** An output together with the pooled writer that backs its bytes. `writer` is null once it has been returned. */
 interface BorrowedOutput extends ConnectionOutput {
   writer: JuteWriter | null;
-  isClosing: boolean;
 }

@@ -1,4 +1,4 @@
-// Input: frames from client connections, passed in by the host. Requests go to the stages. Frames that concern only the
+// Input: frames of client connections, from `flow/intake.ts`. Requests go to the stages. Frames that concern only the
 // connection are served or rejected here.
 
 import { Buffer } from "node:buffer";
@@ -11,7 +11,7 @@ import { ZXID_NONE } from "../../../protocol/zxid.ts";
 import { hasRequiredLogin } from "../../access/admission-policy.ts";
 import { mergeIds } from "../../auth/auth-scheme.ts";
 import { operationOf } from "../../operations/index.ts";
-import type { ConnectionOperation, ConnectionOutcome } from "../../operations/operation.ts";
+import type { ConnectionOperation, ConnectionOutcome, QueuedOperation } from "../../operations/operation.ts";
 import { ping } from "../../operations/ping.ts";
 import { saslOutcome } from "../../operations/sasl.ts";
 import { isTrial, trial } from "../../operations/trial.ts";
@@ -20,26 +20,23 @@ import { SaslManager } from "../../sasl/sasl-manager.ts";
 import { type Connection, REQUEST_HEADER_BYTES, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { SessionMoves } from "../move/session-moves.ts";
-import { LENGTH_BYTES, NO_ZXID } from "../replies/replies.ts";
-import type { Stage } from "../stage.ts";
+import { NO_ZXID } from "../replies/replies.ts";
+import type { Limit } from "../stages/limit.ts";
 import type { Handshakes } from "./handshakes.ts";
-
-/** The most frames held back for one connection while its session is created. No real client sends more. */
-const HELD_FRAMES_MAX = 10_000;
 
 /** Classifies the frames of clients, and rejects invalid ones before they enter the pipeline. */
 export class Admission {
   readonly #context: Context;
   readonly #handshakes: Handshakes;
   readonly #moves: SessionMoves;
-  readonly #next: Stage;
+  readonly #next: Limit;
   readonly #reader: JuteReader;
   readonly #sasl: SaslManager;
   readonly #requiredSchemes: readonly string[];
   /** This instance is reused for every frame. */
   readonly #request = new Request(ping, null, null, 0, new Uint8Array(0), [], 0, false);
 
-  constructor(context: Context, handshakes: Handshakes, moves: SessionMoves, next: Stage) {
+  constructor(context: Context, handshakes: Handshakes, moves: SessionMoves, next: Limit) {
     this.#context = context;
     this.#handshakes = handshakes;
     this.#moves = moves;
@@ -49,49 +46,30 @@ export class Admission {
     this.#requiredSchemes = context.options.auth.requiredSchemes;
   }
 
-  /** One payload from a connection that is not closed. */
-  frame(connection: Connection, bytes: Uint8Array): void {
-    const { stats, connections } = this.#context;
-    stats.packetsReceived++;
-    stats.counters.bytes_received_count += LENGTH_BYTES + bytes.length;
-    connection.stats.packetsReceived++;
-    connections.touch(connection);
-    if (connection.phase === "open") this.#openFrame(connection, bytes);
-    else if (connection.phase === "handshake") this.#handshakes.connect(connection, bytes);
-    else if (connection.phase === "connecting") this.#hold(connection, bytes);
-  }
-
-  /** Holds back a frame that arrived before the session exists, and pauses reading. */
-  #hold(connection: Connection, bytes: Uint8Array): void {
-    const { connections, outbox } = this.#context;
-    if (connection.held.length >= HELD_FRAMES_MAX) {
-      connections.closeMalformed(
-        connection,
-        `more than ${HELD_FRAMES_MAX} frames before its session was created`,
-      );
-      return;
+  /** Executes a frame, and returns false if a client limit makes it wait instead. */
+  execute(connection: Connection, bytes: Uint8Array, receivedAtMs: number): boolean {
+    if (connection.phase === "handshake") {
+      this.#handshakes.connect(connection, bytes);
+      return true;
     }
-    connection.held.push(Buffer.from(bytes));
-    outbox.setReading(connection, true);
+    const request = this.#classify(connection, bytes);
+    if (request === undefined) return true;
+    request.receivedAtMs = receivedAtMs;
+    return this.#next.offer(request, connection);
   }
 
-  /** Processes the held frames of connections whose sessions now exist. */
-  resume(): void {
-    const { connections, outbox } = this.#context;
-    const { toResume } = connections;
-    if (toResume.length === 0) return;
-    connections.toResume = [];
-    for (const connection of toResume) {
-      const { held } = connection;
-      connection.held = [];
-      outbox.setReading(connection, false);
-      for (const bytes of held) this.#openFrame(connection, bytes);
-    }
+  /** Decodes a frame without any effect. The result is valid until the next call of any method. */
+  peek(connection: Connection, bytes: Uint8Array): Request | undefined {
+    if (bytes.length < REQUEST_HEADER_BYTES) return undefined;
+    this.#reader.reset(bytes);
+    const xid = this.#reader.readInt();
+    const operation = operationOf(this.#reader.readInt());
+    if (operation === undefined || operation.kind === "connection") return undefined;
+    return this.#requestOf(connection, xid, operation, bytes);
   }
 
-  /** A frame of a connection that has a session. */
-  #openFrame(connection: Connection, bytes: Uint8Array): void {
-    if (connection.phase !== "open") return;
+  /** Returns the request for the stages, or undefined if the frame has been served or rejected here. */
+  #classify(connection: Connection, bytes: Uint8Array): Request | undefined {
     const rejection = this.#context.pressure.rejectionOf(bytes.length);
     if (rejection !== undefined) {
       this.#rejectLarge(connection, rejection);
@@ -124,16 +102,20 @@ export class Admission {
       else this.#rejectUnknown(connection, xid, type);
       return;
     }
+    return this.#requestOf(connection, xid, operation, bytes);
+  }
+
+  #requestOf(connection: Connection, xid: number, operation: QueuedOperation, bytes: Uint8Array): Request {
     const request = this.#request;
-    request.operation = type === trial.type && isTrial(reader, bytes.length) ? trial : operation;
+    request.operation =
+      operation.type === trial.type && isTrial(this.#reader, bytes.length) ? trial : operation;
     request.connection = connection;
     request.session = connection.session;
     request.xid = xid;
     request.frame = bytes;
     request.ids = connection.ids;
-    request.receivedAtMs = this.#context.turn.elapsedMs;
     request.rejection = ErrorCode.OK;
-    this.#next.take(request);
+    return request;
   }
 
   /** Handles auth and SASL packets immediately, bypassing all queues (client-protocol 6.5). */

@@ -10,7 +10,6 @@ import type { SessionId } from "../../../protocol/session-id.ts";
 import { makeZxid } from "../../../protocol/zxid.ts";
 import { MOVABLE_SESSION_CXID } from "../../move/cxids.ts";
 import { createSession } from "../../operations/create-session.ts";
-import type { FrameReceived } from "../../ready.ts";
 import { isSessionPassword } from "../../session/session-password.ts";
 import { negotiateTimeout, type TimeoutBounds, timeoutBounds } from "../../session/session-timeout.ts";
 import { OWNER_THIS_SERVER, type TrackedSession } from "../../session/session-tracker.ts";
@@ -130,6 +129,7 @@ export class Handshakes {
     request.ids = connection.ids;
     if (!this.#makesLocalSessions) {
       connection.phase = "connecting";
+      this.#context.leases?.active(session);
       this.#moves.awaitFence(connection, request);
       this.#next.take(request);
       return;
@@ -200,16 +200,14 @@ export class Handshakes {
     else waiting.push(revalidation);
   }
 
-  /** Takes back the handshakes that wait for a leader, when the role has ended. Returns their frames in order. */
-  withdraw(): FrameReceived[] {
-    const waiting = [...this.#revalidations.values()].flat();
-    this.#revalidations.clear();
-    return waiting.flatMap(({ connection, frame }) => {
-      if (connection.phase !== "connecting") return [];
+  /** Returns the handshakes that wait for a leader to their backlogs, when the role has ended. */
+  withdraw(): void {
+    for (const { connection, frame } of [...this.#revalidations.values()].flat()) {
+      if (connection.phase !== "connecting") continue;
       connection.phase = "handshake";
-      const frames = [frame, ...connection.held.splice(0)];
-      return frames.map((bytes) => ({ kind: "frame", connection: connection.id, bytes }) as const);
-    });
+      this.#context.backlogs.putBack(connection, [frame]);
+    }
+    this.#revalidations.clear();
   }
 
   /** Handles the leader's reply by finishing the handshake of the oldest connection waiting for that session. */

@@ -88,19 +88,13 @@ export class AwaitTurn implements Stage {
     this.#context.queues.left(request, request.queue);
   }
 
-  /**
-   * Resumes a connection's waiting reads after its output has drained. This also counts as session activity, because
-   * the socket was paused and the client's pings could not be read.
-   */
+  /** Resumes a connection's waiting reads after its output has drained. */
   outputTaken(connection: Connection): void {
-    const { sessions, connections, leases, pressure, turn } = this.#context;
+    const { backlogs, fairShare, pressure } = this.#context;
     pressure.outputTaken(connection);
-    connections.touch(connection);
-    const { session } = connection;
-    if (session !== null && sessions.touch(session, turn.elapsedMs)) leases?.active(session);
     this.#runReady(connection.queue);
-    this.#context.fairShare.pauseIfInDebt(connection);
-    pressure.recheck(connection);
+    fairShare.pauseIfInDebt(connection);
+    backlogs.update(connection);
   }
 
   /** Runs requests from the head of `queue`, stopping at one that is pending or whose connection's output is full. */
@@ -114,13 +108,8 @@ export class AwaitTurn implements Stage {
   }
 
   #admitsRead(request: Request, connection: Connection): boolean {
-    const { fairShare, outbox, pressure } = this.#context;
-    if (connection.isOutputFull) return false;
-    if (!pressure.admitsRead(connection)) {
-      if (fairShare.keepsReading(connection)) outbox.setReading(connection, false);
-      return false;
-    }
-    if (!fairShare.admitsRead(request, connection)) return false;
+    const { fairShare, pressure } = this.#context;
+    if (!pressure.admitsRead(connection) || !fairShare.admitsRead(request, connection)) return false;
     if (!fairShare.isSliced(request) || (this.slicedReads?.advance(request, connection) ?? true)) return true;
     fairShare.wait(connection);
     return false;
@@ -143,15 +132,7 @@ export class AwaitTurn implements Stage {
 
   #boundOutput(connection: Connection): void {
     const reason = this.#context.pressure.rejectionOfForcedRead(connection);
-    if (reason === undefined || connection.phase === "closed") return;
-    this.#context.outbox.event({
-      kind: "connectionExpired",
-      connection: connection.id,
-      peerAddress: connection.peerAddress,
-      session: connection.sessionId,
-      reason,
-    });
-    this.#context.connections.close(connection);
+    if (reason !== undefined) this.#context.connections.expire(connection, reason);
   }
 
   #run(request: Request): void {

@@ -30,6 +30,8 @@ export class Respond implements Stage {
     const { visits } = database.tree;
     const isRejected = rejection !== ErrorCode.OK || txn?.body.type === OpCode.error;
     if (!isRejected) stats.countOperation(operation);
+    // A client that closes its session relies on it no longer, and gets all its replies.
+    if (operation.type === OpCode.closeSession) connection.graceMs ??= Number.POSITIVE_INFINITY;
     const isClosed = connection.phase === "closed";
     if (isClosed) stats.counters.stale_replies++;
     else if (txn !== null) this.#replyToWrite(request, connection, txn, isRejected);
@@ -37,7 +39,7 @@ export class Respond implements Stage {
     else if (operation.kind === "read") {
       this.#reads.run(request, connection, operation);
       this.#context.replyCounts.completed(request, connection, false);
-      if (this.#context.outbox.becameFull(connection)) this.#context.pressure.outputFull(connection);
+      if (this.#context.outbox.isFull(connection)) this.#context.pressure.awaitOutput(connection, true);
     } else this.#closeLocal(request, connection);
     const replyBytes = isClosed ? 0 : Math.max(0, stats.lastResponseBytes);
     const cost =
@@ -70,7 +72,7 @@ export class Respond implements Stage {
     if (body.type === OpCode.createSession) {
       const session = sessions.get(header.clientId);
       if (session !== undefined) connectResponder.opened(connection, session, "sessionCreated");
-    } else if (result.err === ErrorCode.SESSIONMOVED) {
+    } else if (result.err === ErrorCode.SESSIONMOVED || this.#isFenced(request, result.err)) {
       // The session has moved to another server, so a reply on this connection could only mislead the client
       // (client-protocol 2.5).
       reportDisplaced(this.#context.outbox, connection);
@@ -85,6 +87,16 @@ export class Respond implements Stage {
       this.#context.stats.observedWriters.add(connection, body);
     }
     replyCounts.completed(request, connection, isRejected);
+  }
+
+  /**
+   * Whether an observer master may have replaced the write (`session-fence.ts`). Clients do not reconnect after that
+   * error, so all their later writes would fail too.
+   */
+  #isFenced({ session }: Request, err: number): boolean {
+    return (
+      err === ErrorCode.BADARGUMENTS && !this.#context.makesTxns && session?.hasWrittenElsewhere === true
+    );
   }
 
   /** Replies to a request that an earlier stage rejected, with the error code in `request.rejection`. */

@@ -3,7 +3,7 @@
 import { Fifo } from "../../../base/fifo.ts";
 import { ErrorCode } from "../../../protocol/error-code.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
-import type { Request } from "../connections/connection.ts";
+import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 import type { LimitOptions } from "../server-options.ts";
 import type { Stage } from "../stage.ts";
@@ -66,9 +66,15 @@ export class Throttle implements Stage {
     }
   }
 
-  /** Removes and returns the waiting requests, when the role has ended. */
-  takeWaiting(): Request[] {
-    return this.#queue.drain();
+  /** Returns the waiting requests to their backlogs, when the role has ended. */
+  withdraw(): void {
+    const frames = new Map<Connection, Uint8Array[]>();
+    for (const { connection, frame } of this.#queue.drain()) {
+      if (connection?.phase !== "open") continue;
+      if (!frames.has(connection)) frames.set(connection, []);
+      frames.get(connection)!.push(frame);
+    }
+    for (const [connection, waiting] of frames) this.#context.backlogs.putBack(connection, waiting);
   }
 
   #takeFirst(request: Request): void {

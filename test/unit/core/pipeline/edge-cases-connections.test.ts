@@ -106,9 +106,8 @@ describe("edge cases (client-protocol 12): connections", () => {
     client.request(OpCode.setWatches, encode(long, 0, none, [], none, [], none, []), -8);
     client.request(OpCode.getData, encode(ustring, "/"), 1);
     expect(client.frames, "nothing before the session is there").toEqual([]);
-    expect(harness.paused.has(client.id), "and nothing more is read").toBe(true);
+    expect(harness.paused.has(client.id), "but a close would be seen").toBe(false);
     harness.persist();
-    expect(harness.paused.has(client.id)).toBe(false);
     expect(decodeConnectResponse(client.frames.shift()!).record.timeOut).toBe(30_000);
     expect([client.reply().xid, client.reply().xid, client.reply().xid]).toEqual([-4, -8, 1]);
   });

@@ -1,8 +1,7 @@
 // The accounts behind `clientLimits`, at their exact thresholds. client-limits.test.ts has them in a server.
 import { describe, expect, it } from "vitest";
-import type { Connection, Request } from "../../../../src/core/pipeline/connections/connection.ts";
+import type { Connection } from "../../../../src/core/pipeline/connections/connection.ts";
 import { Allowance } from "../../../../src/core/pipeline/fairness/allowance.ts";
-import { Backlog, BacklogMemory } from "../../../../src/core/pipeline/fairness/backlog.ts";
 import { LIMIT_RULES_MAX, parseLimitRules } from "../../../../src/core/pipeline/fairness/limit-rules.ts";
 
 describe("an allowance", () => {
@@ -48,61 +47,6 @@ describe("an allowance", () => {
       spend(1_000_000);
       expect([waitsAt(9999), waitsAt(10_000)]).toEqual([rate, undefined]);
     });
-  });
-});
-
-describe("a backlog", () => {
-  const KIB = 1024;
-  /** A request that takes this much memory. */
-  const requestOf = (bytes: number) => ({ frame: { length: bytes - 256 } }) as Request;
-
-  function backlogOf(memory: BacklogMemory, ...sizes: number[]): Backlog {
-    const backlog = new Backlog(memory, 5);
-    for (const bytes of sizes) backlog.push(requestOf(bytes), false);
-    return backlog;
-  }
-
-  it("is full at a quarter of the shared memory, which is at most 32 MiB", () => {
-    const isFull = (bytes: number, max: number) => backlogOf(new BacklogMemory(max), bytes).isFull;
-    expect([isFull(100 * KIB - 1, 400 * KIB), isFull(100 * KIB, 400 * KIB)]).toEqual([false, true]);
-    expect([isFull(8192 * KIB - 1, Infinity), isFull(8192 * KIB, Infinity)]).toEqual([false, true]);
-  });
-
-  it("may hold 16 KiB when others have used up the memory, and more once they have returned some", () => {
-    const memory = new BacklogMemory(400 * KIB);
-    const [small, larger] = [backlogOf(memory, 16 * KIB), backlogOf(memory, 17 * KIB)];
-    const greedy = backlogOf(memory, KIB, 366 * KIB);
-    expect([small.isFull, larger.isFull]).toEqual([false, true]);
-    greedy.shift(0);
-    expect(larger.isFull).toBe(false);
-    expect([greedy.drain().length, memory.bytes]).toEqual([1, 33 * KIB]);
-  });
-
-  it("is urgent up to its last urgent request, and knows since when its first has been first", () => {
-    const backlog = backlogOf(new BacklogMemory(KIB), KIB, KIB);
-    expect(backlog.firstSinceMs).toBe(5);
-    backlog.shift(9);
-    for (const isUrgent of [true, false]) backlog.push(requestOf(KIB), isUrgent);
-    const states = [10, 11].map((nowMs) => {
-      backlog.shift(nowMs);
-      return [backlog.isUrgent, backlog.firstSinceMs];
-    });
-    expect(states).toEqual([
-      [true, 10],
-      [false, 11],
-    ]);
-  });
-
-  it.each([
-    [500, 2000],
-    [501, 0],
-  ])("that fills up again after %i ms has overflowed for %i ms", (roomMs, overflowMs) => {
-    const backlog = backlogOf(new BacklogMemory(400 * KIB), 100 * KIB);
-    expect([backlog.overflowMs(1000), backlog.overflowMs(2000)]).toEqual([0, 1000]);
-    backlog.shift(2500);
-    expect(backlog.overflowMs(2500)).toBe(0);
-    backlog.push(requestOf(100 * KIB), false);
-    expect(backlog.overflowMs(2500 + roomMs)).toBe(overflowMs);
   });
 });
 

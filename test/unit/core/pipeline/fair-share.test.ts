@@ -19,7 +19,7 @@ function start(sliceMicros = SLICE) {
   const setup = harness.connect(4000);
   zk.create(setup, "/large", { data: new Uint8Array(LARGE_BYTES) });
   zk.create(setup, "/huge", { data: new Uint8Array(5 * LARGE_BYTES) });
-  harness.autoTake = false;
+  harness.autoTake = harness.autoTurn = false;
   /** Delivers requests without ending the turn. */
   const send = (client: HarnessClient, type: number, body: Uint8Array, count = 1, xid = 1) => {
     const frame = new JuteWriter();
@@ -29,13 +29,7 @@ function start(sliceMicros = SLICE) {
     for (let i = 0; i < count; i++)
       harness.machine.step({ kind: "frame", connection: client.id, bytes: frame.bytes() }, harness.now);
   };
-  /** Ends the turn and starts the next, like a host whose sockets accept all output immediately. */
-  const endTurn = () => {
-    harness.collect();
-    const waiting = [...harness.full];
-    harness.full.clear();
-    for (const connection of waiting) harness.machine.step({ kind: "outputTaken", connection }, harness.now);
-  };
+  const endTurn = () => harness.endTurn();
   return { harness, send, endTurn };
 }
 
@@ -49,10 +43,10 @@ describe("fair scheduling", () => {
     send(other, OpCode.getData, get("/"));
     endTurn();
     expect(counts([greedy, other])).toEqual([1, 1]);
-    expect([...harness.paused]).toEqual([greedy.id]);
+    expect([...harness.delayed]).toEqual([greedy.id]);
     for (let turn = 0; turn < 60; turn++) endTurn();
     expect(counts([greedy])).toEqual([30]);
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
   });
 
   it("is off with a slice of 0", () => {
@@ -110,15 +104,15 @@ describe("fair scheduling", () => {
     expect([client.reply().xid, client.reply().xid, client.frames.length]).toEqual([1, Xid.ping, 0]);
   });
 
-  it("stops reading from a client whose writes have used up many slices", () => {
+  it("delays a client whose writes have used up many slices", () => {
     const { harness, send, endTurn } = start();
     const writer = harness.connect();
     send(writer, OpCode.setData, set("/", 1), 40);
     harness.persist();
     expect(counts([writer])).toEqual([40]);
-    expect([...harness.paused]).toEqual([writer.id]);
+    expect([...harness.delayed]).toEqual([writer.id]);
     for (let turn = 0; turn < 3; turn++) endTurn();
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
   });
 
   it.each([
@@ -133,7 +127,7 @@ describe("fair scheduling", () => {
     send(writer, OpCode.getData, get("/"));
     send(writer, OpCode.setData, set("/", 1), 600);
     endTurn();
-    expect(harness.paused.has(writer.id)).toBe(isShared);
+    expect(harness.delayed.has(writer.id)).toBe(isShared);
   });
 
   it.each([
@@ -161,9 +155,11 @@ describe("fair scheduling", () => {
   it("does not let waiting reads see a later write of their session", () => {
     const { harness, send } = start();
     const client = harness.connect();
+    send(client, OpCode.setData, set("/", 1));
     send(client, OpCode.getData, get("/large"), 5);
     send(client, OpCode.setData, set("/large", 1));
     harness.persist();
+    client.reply();
     for (let i = 0; i < 5; i++) expect(GetDataResponse.read(client.reply().body).stat.version).toBe(0);
     expect(client.reply().err).toBe(0);
   });
@@ -202,11 +198,10 @@ describe("a read that has waited for a sixth of its session timeout", () => {
   }
 
   it.each([
-    [999, true, [], [1, Xid.ping]],
-    [1000, false, [Xid.ping], [Xid.ping, 1]],
-  ])("lets a ping overtake, and no sooner: %i ms", (waitedMs, isPaused, early, all) => {
-    const { harness, endTurn, last, ping, xids, finish } = fanOut(waitedMs);
-    expect(harness.paused.has(last.id)).toBe(isPaused);
+    [999, [], [1, Xid.ping]],
+    [1000, [Xid.ping], [Xid.ping, 1]],
+  ])("lets a ping overtake, and no sooner: %i ms", (waitedMs, early, all) => {
+    const { endTurn, ping, xids, finish } = fanOut(waitedMs);
     ping();
     endTurn();
     expect(xids()).toEqual(early);
@@ -224,7 +219,7 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     finish();
     expect(xids()).toEqual([Xid.ping, 1, 2, 3]);
     expect([1, 3].map((at) => last.frames[at]!.length > LARGE_BYTES)).toEqual([true, false]);
-    expect([harness.paused.size, harness.machine.stats.counters.client_limit_delays]).toEqual([0, 0]);
+    expect([harness.delayed.size, harness.machine.stats.counters.client_limit_delays]).toEqual([0, 0]);
   });
 
   it("stays ahead of a request that arrives before its backlog has been resumed", () => {
@@ -236,7 +231,7 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     expect(xids()).toEqual([1, 2, 3]);
   });
 
-  it("pauses its socket again when too much waits behind it", () => {
+  it("pauses its socket when too much waits behind it", () => {
     const { harness, send, endTurn, last } = fanOut(1000);
     send(last, OpCode.setData, set("/large", 1_000_000), 9);
     for (let turn = 0; turn < 2; turn++) endTurn();
@@ -259,6 +254,7 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     ["backlog", true],
   ])("keeps a ping from reporting new txns while its %s may hold watches to restore", (_, isServed) => {
     const { harness, send, endTurn, last, ping, xids } = fanOut(1000);
+    if (isServed) harness.step({ kind: "leaving", connection: last.id, isLeaving: true });
     if (isServed) send(last, OpCode.getData, get("/"), 1, 2);
     while (isServed && xids().length === 0) endTurn();
     const { repliedZxid } = harness.machine.connections.get(last.id)!;
@@ -269,7 +265,7 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     expect(Number(last.frames.at(-1)!.readBigInt64BE(4))).toBe(repliedZxid);
   });
 
-  it("does not lose the closeSession of a client that leaves without waiting for the reply", () => {
+  it("does not lose the writes of a client that leaves without waiting for the reply", () => {
     const { harness, send, last, finish } = fanOut(1000);
     send(last, OpCode.setData, set("/huge", 1), 1, 2);
     send(last, OpCode.closeSession, new Uint8Array(0), 1, 3);
@@ -277,23 +273,12 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     harness.drop(last.id);
     finish();
     harness.settle();
-    expect(harness.txns().slice(before)).toMatchObject([{ body: { type: OpCode.closeSession } }]);
+    expect(harness.txns().slice(before)).toMatchObject([
+      { body: { type: OpCode.setData } },
+      { body: { type: OpCode.closeSession } },
+    ]);
     expect(harness.machine.sessions.get(last.sessionId)).toBeUndefined();
     expect(harness.machine.outstandingRequests).toBe(0);
-  });
-
-  it("is read again if it waits because the turn's replies are too large", () => {
-    const { harness, send, endTurn } = start(0);
-    const clients = Array.from({ length: 120 }, () => harness.connect(6000));
-    send(clients[0]!, OpCode.setData, set("/huge", 1_000_000));
-    harness.settle();
-    for (const client of clients) send(client, OpCode.getData, get("/huge"));
-    const paused = [999, 1, 0].map((ms) => {
-      harness.drift(ms);
-      endTurn();
-      return harness.paused.has(clients.at(-1)!.id);
-    });
-    expect(paused).toEqual([true, true, false]);
   });
 
   it("lets no read overtake that has passed the limits, such as one that a new role submits again", () => {
@@ -306,27 +291,21 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     expect(xids()).toEqual([1, 2]);
   });
 
-  it("leaves the socket paused while the client does not take its replies", () => {
-    const { harness, send } = start();
-    const client = harness.connect(6000);
-    harness.autoPersist = false;
-    send(client, OpCode.setData, set("/huge", 1_000_000));
-    send(client, OpCode.getData, get("/huge"), 3);
+  it("lets no ping overtake while the client does not take its replies, which would pile up", () => {
+    const { harness, last, ping, xids } = fanOut(1000);
+    harness.step({ kind: "outputBlocked", connection: last.id });
+    ping();
     harness.collect();
-    harness.drift(1000);
-    harness.machine.connections.get(client.id)!.isOutputFull = true;
-    harness.machine.connections.get(client.id)!.isReadingPaused = true;
-    harness.persist();
-    expect(harness.machine.connections.get(client.id)!.isReadingPaused).toBe(true);
+    expect(xids()).toEqual([]);
   });
 
   it("passes its backlog to the next role, in order", () => {
     const { harness, send, last } = fanOut(1000);
     send(last, OpCode.setData, set("/huge", 1), 1, 2);
     send(last, OpCode.getData, get("/huge"), 1, 3);
-    const { inputs, connections } = harness.machine.detachClients();
+    const { connections } = harness.machine.detachClients();
     const xidOf = (bytes: Uint8Array) => Buffer.from(bytes).readInt32BE(0);
-    expect(inputs.map((input) => input.kind === "frame" && xidOf(input.bytes))).toEqual([2, 3]);
+    expect([...connections.at(-1)!.backlog!].map(xidOf)).toEqual([2, 3]);
     expect(connections.at(-1)).toMatchObject({ isLimited: false, queue: { length: 1 } });
   });
 });

@@ -48,8 +48,11 @@ function start(slice = SLICE) {
   const deps = {
     slice,
     tree,
-    outbox: { turn: 1, postpone: ({ id }: Connection, wasServed: boolean) => waits.push([id, wasServed]) },
-    pressure: { isContended: false, outputFull() {} },
+    outbox: { turn: 1 },
+    pressure: {
+      isContended: false,
+      awaitOutput: ({ id }: Connection, wasServed: boolean) => waits.push([id, wasServed]),
+    },
     stats: { counters: { fair_share_waits: 0 } },
     turn: { elapsedMs: 1000 },
   };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Request } from "../../../../src/core/pipeline/connections/connection.ts";
-import { OUTPUT_BYTES_FULL } from "../../../../src/core/pipeline/replies/outbox.ts";
+import { OUTPUT_BYTES_FULL } from "../../../../src/protocol/flow-control.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, ustring } from "../../../../src/protocol/record.ts";
 import { zk } from "../../../support/core/core-client.ts";
@@ -39,12 +39,12 @@ describe("reads of a connection whose output is full", () => {
     harness.persist();
     expect(taken(client)).toEqual([-1, ...Array(TO_FULL).fill(2)]);
     expect([...harness.full]).toEqual([client.id]);
-    expect([...harness.paused]).toEqual([client.id]);
+    expect([...harness.delayed]).toEqual([client.id]);
     harness.take(client.id);
     expect(taken(client)).toHaveLength(TO_FULL);
     for (let i = 0; i < 4 && harness.full.size > 0; i++) harness.take(client.id);
     expect(taken(client)).toHaveLength(10 - 2 * TO_FULL);
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
     expect(harness.machine.outstandingRequests).toBe(0);
   });
 
@@ -76,11 +76,12 @@ describe("reads of a connection whose output is full", () => {
     expect(taken(next)).toEqual([2]);
   });
 
-  it("renew the session when their replies are read, because the socket is paused meanwhile", () => {
+  it("renew the session while the client takes their replies", () => {
     const { harness, client } = start({ sessionlessCnxnTimeoutMs: 10_000 });
     client.request(OpCode.setData, set(2));
     for (let i = 0; i < 20; i++) client.request(OpCode.getData, get);
     harness.persist();
+    harness.outputStatus = { pendingBytes: OUTPUT_BYTES_FULL, isMoving: true };
     for (let i = 0; i < 4; i++) {
       harness.advance(8_000);
       harness.take(client.id);
@@ -142,9 +143,9 @@ describe("a client that does not read its replies blocks no other client", () =>
   it("at globalOutstandingLimit", () => {
     const { harness, other } = withSilentReader({ outstandingMax: 4 });
     for (let i = 0; i < 4; i++) other.request(OpCode.setData, small);
-    expect(harness.paused.has(other.id)).toBe(false);
+    expect(harness.delayed.has(other.id)).toBe(false);
     other.request(OpCode.setData, small);
-    expect(harness.paused.has(other.id)).toBe(true);
+    expect(harness.delayed.has(other.id)).toBe(true);
   });
 
   it("at largeRequestMaxBytes", () => {

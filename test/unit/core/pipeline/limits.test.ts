@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
-import { REQUEST_BYTES_MAX } from "../../../../src/core/pipeline/connections/back-pressure.ts";
 import { ConnectionThrottle } from "../../../../src/core/pipeline/connections/connection-throttle.ts";
+import { REQUEST_BYTES_MAX } from "../../../../src/core/pipeline/flow/back-pressure.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { buffer, int, ustring } from "../../../../src/protocol/record.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
@@ -19,23 +19,22 @@ const errors = (client: HarnessClient) =>
   client.frames.splice(0).map((frame) => [frame.readInt32BE(0), frame.readInt32BE(12)]);
 
 describe("globalOutstandingLimit", () => {
-  it("pauses a connection with outstanding requests above the limit, until the total is below it or the connection has none", () => {
+  it("delays a connection with outstanding requests above the limit, until the total is below it or the connection has none", () => {
     const harness = new CoreHarness({ server: { limits: { outstandingMax: 3 } } });
     const a = harness.connect();
     const b = harness.connect();
     harness.autoPersist = false;
     for (let i = 0; i < 3; i++) a.request(OpCode.setData, set("/", String(i)));
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
     b.request(OpCode.setData, set("/", "b"));
-    expect([...harness.paused]).toEqual([b.id]);
+    expect([...harness.delayed]).toEqual([a.id, b.id]);
     a.request(OpCode.setData, set("/", "4"));
-    expect([...harness.paused].sort()).toEqual([a.id, b.id].sort());
+    expect([harness.unpersisted, harness.paused.size]).toEqual([4, 0]);
     harness.persist(1);
-    expect([...harness.paused].sort(), "4 are in process").toEqual([a.id, b.id].sort());
+    expect([harness.unpersisted, harness.delayed.size]).toEqual([4, 2]);
     harness.persist(1);
-    expect([...harness.paused]).toEqual([b.id]);
+    expect([...harness.delayed]).toEqual([]);
     harness.persist();
-    expect([...harness.paused]).toEqual([]);
     expect([a.frames.length, b.frames.length]).toEqual([4, 1]);
   });
 
@@ -54,35 +53,36 @@ describe("globalOutstandingLimit", () => {
     expect(harness.machine.outstandingLimit.lowered).toBe(limit === 1000 || limit === 10 ? 0 : limit);
     harness.autoPersist = false;
     for (let i = 0; i < limit; i++) clients[i % 3]!.request(OpCode.setData, set("/", "x"));
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
     clients[0]!.request(OpCode.setData, set("/", "x"));
-    expect([...harness.paused]).toEqual([clients[0]!.id]);
+    clients[0]!.request(OpCode.setData, set("/", "x"));
+    expect(harness.unpersisted).toBe(limit + 1);
     harness.persist();
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
   });
 
-  it("pauses no connection with a shallow pipeline while it is lowered", () => {
+  it("delays no connection with a shallow pipeline while it is lowered", () => {
     const harness = new CoreHarness();
     const clients = Array.from({ length: 20 }, () => harness.connect());
     harness.machine.stats.processor.share = 0.01;
     harness.autoPersist = false;
     for (const client of clients) for (let i = 0; i < 8; i++) client.request(OpCode.setData, set("/", "x"));
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
     clients[0]!.request(OpCode.setData, set("/", "x"));
-    expect([...harness.paused]).toEqual([clients[0]!.id]);
+    expect([...harness.delayed]).toEqual([clients[0]!.id]);
   });
 
-  it("resumes a paused connection at its next reply after the share has risen", () => {
+  it("resumes a delayed connection once the share has risen", () => {
     const harness = new CoreHarness();
     const a = harness.connect();
     harness.machine.stats.processor.share = 0.01;
     harness.autoPersist = false;
     for (let i = 0; i < 70; i++) a.request(OpCode.setData, set("/", "x"));
     harness.persist(1);
-    expect([...harness.paused]).toEqual([a.id]);
+    expect([...harness.delayed]).toEqual([a.id]);
     harness.machine.stats.processor.share = 1;
     harness.persist(1);
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
   });
 
   it("is quartered by each report of a busy leader, and doubles in each second", () => {
@@ -106,9 +106,9 @@ describe("globalOutstandingLimit", () => {
     harness.autoPersist = false;
     a.request(OpCode.setData, set("/", "x"), -8);
     a.request(OpCode.ping, undefined, -2);
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
     a.request(OpCode.setData, set("/", "x"), 1);
-    expect([...harness.paused]).toEqual([a.id]);
+    expect([...harness.delayed]).toEqual([a.id]);
   });
 });
 
@@ -116,18 +116,18 @@ describe("bytes of outstanding requests", () => {
   const large = encode(ustring, "/", buffer, new Uint8Array(1_000_000), int, -1);
   const count = Math.floor(REQUEST_BYTES_MAX / large.length) + 1;
 
-  it.each([1, -8])("pause their connections (xid %j), and no others", (xid) => {
+  it.each([1, -8])("delay their connections (xid %j), and no others", (xid) => {
     const harness = new CoreHarness();
     const [a, b] = [harness.connect(), harness.connect()];
     harness.autoPersist = false;
     for (let i = 1; i < count; i++) a.request(OpCode.setData, large, xid);
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
     a.request(OpCode.setData, large, xid);
-    expect([...harness.paused]).toEqual([a.id]);
+    expect([...harness.delayed]).toEqual([a.id]);
     b.request(OpCode.getData, get("/"), 1);
     expect([...harness.paused]).toEqual([a.id]);
     harness.persist(2);
-    expect([...harness.paused]).toEqual([]);
+    expect([...harness.delayed]).toEqual([]);
     harness.persist();
     expect(a.frames).toHaveLength(count);
   });
@@ -138,13 +138,13 @@ describe("bytes of outstanding requests", () => {
     harness.autoPersist = false;
     for (let i = 0; i < count; i++) a.request(OpCode.setData, large, 1);
     b.request(OpCode.setData, set("/", "x"), 1);
-    expect([...harness.paused].sort()).toEqual([a.id, b.id].sort());
+    expect([...harness.delayed].sort()).toEqual([a.id, b.id].sort());
     harness.drop(a.id);
     harness.persist();
-    expect(harness.paused.has(b.id)).toBe(false);
+    expect(harness.delayed.has(b.id)).toBe(false);
     harness.autoPersist = true;
     b.request(OpCode.setData, large, 2);
-    expect(harness.paused.has(b.id)).toBe(false);
+    expect(harness.delayed.has(b.id)).toBe(false);
   });
 });
 

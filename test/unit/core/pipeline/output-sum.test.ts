@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { BackPressure } from "../../../../src/core/pipeline/connections/back-pressure.ts";
 import type { Connection } from "../../../../src/core/pipeline/connections/connection.ts";
+import { BackPressure } from "../../../../src/core/pipeline/flow/back-pressure.ts";
 import { Outbox } from "../../../../src/core/pipeline/replies/outbox.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, SetDataRequest } from "../../../../src/protocol/records/proto.ts";
@@ -16,7 +16,7 @@ function withLargeRoot(): CoreHarness {
   const harness = new CoreHarness({ server: { limits: { sliceMicros: 0 } } });
   const data = new Uint8Array(1_000_000);
   harness.connect().callRecord(OpCode.setData, SetDataRequest, { path: "/", data, version: -1 });
-  harness.autoTake = false;
+  harness.autoTake = harness.autoTurn = false;
   return harness;
 }
 
@@ -25,6 +25,7 @@ it("does not run the waiting reads of a client that does not read when its sessi
   const client = harness.connect(4_000);
   for (let xid = 1; xid <= 10; xid++)
     harness.machine.step({ kind: "frame", connection: client.id, bytes: read(xid) }, harness.now);
+  harness.outputStatus = { pendingBytes: MIB, isMoving: false };
   harness.advance(8_000);
   expect(harness.txns().at(-1)?.body.type).toBe(OpCode.closeSession);
   expect([client.frames.length, client.isClosed]).toEqual([2, true]);
@@ -38,17 +39,14 @@ it("builds about 32 MiB of replies per turn, and serves the deferred clients fir
       harness.machine.step({ kind: "frame", connection: id, bytes: read(xid) }, harness.now);
   }
   const endTurn = (): string => {
-    harness.collect();
-    for (const connection of harness.full)
-      harness.machine.step({ kind: "outputTaken", connection }, harness.now);
-    harness.full.clear();
+    harness.endTurn();
     return clients.map(({ frames }) => frames.length).join("");
   };
   expect(endTurn()).toBe("2".repeat(17).padEnd(36, "0"));
-  expect(endTurn()).toBe("2".repeat(34).padEnd(36, "0"));
+  expect(endTurn()).toBe("2".repeat(32).padEnd(36, "1"));
   expect(endTurn()).toBe("3".padEnd(36, "2"));
   endTurn();
-  expect(harness.paused.size).toBe(0);
+  expect(harness.delayed.size).toBe(0);
   for (const client of clients) expect([client.reply().xid, client.reply().xid]).toEqual([1, 2]);
 });
 
@@ -57,7 +55,7 @@ it("rejects large reads before a write once a turn's replies exceed 512 MiB, unt
   const pressure = new BackPressure(serverOptions().limits, outbox, { requests: 1000 });
   const rejectionAfter = (length: number) => {
     const connection = { output: { length } } as Connection;
-    outbox.becameFull(connection);
+    outbox.isFull(connection);
     return pressure.rejectionOfForcedRead(connection);
   };
   for (let i = 0; i < 4; i++) expect(rejectionAfter(128 * MIB)).toBeUndefined();
@@ -72,7 +70,7 @@ it("lowers that limit to a quarter of a small machine's memory", () => {
   const pressure = new BackPressure(serverOptions().limits, outbox, { requests: 1000 }, (256 * MIB) / 64);
   const rejections = [63, 1, 1].map((mib) => {
     const connection = { output: { length: mib * MIB } } as Connection;
-    outbox.becameFull(connection);
+    outbox.isFull(connection);
     return pressure.rejectionOfForcedRead(connection);
   });
   expect(rejections).toEqual([undefined, undefined, expect.stringContaining(`limit ${64 * MIB} bytes`)]);

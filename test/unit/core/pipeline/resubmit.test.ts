@@ -14,16 +14,15 @@ function stepsFor(
   const connection = {
     phase: "open",
     session: {},
-    held: [],
     dialect: { kind: "apache" },
     queue: { drain: () => requests },
     ...fields,
   };
   const context = {
     offersBulkWrites,
-    connections: { adopt() {}, close: note("close"), toResume: { push: note("resume") } },
+    connections: { adopt() {}, close: note("close") },
     leases: { kept: note("lease") },
-    outbox: { setReading: (_: unknown, isPaused: boolean) => steps.push(`paused=${isPaused}`) },
+    backlogs: { update: note("backlog") },
   };
   const take = (request: object): void => {
     steps.push("take");
@@ -34,10 +33,8 @@ function stepsFor(
 }
 
 test.each<[string, object, string[]]>([
-  ["that is idle", {}, ["lease", "paused=false"]],
-  ["without a session", { session: null }, ["paused=false"]],
-  ["with a backlog", { held: [{}] }, ["lease", "resume"]],
-  ["whose output is full", { isOutputFull: true }, ["lease"]],
+  ["that is idle", {}, ["lease", "backlog"]],
+  ["without a session", { session: null }, ["backlog"]],
 ])("a connection %s continues where it was", (_, fields, steps) => {
   expect(stepsFor(fields).steps).toEqual(steps);
 });

@@ -141,6 +141,7 @@ test("does not see a later write of its own session", () => {
     OpCode.setData,
     SetDataRequest.encode({ path: USED[3]!, data: null, version: -1 }),
   );
+  turns(SLICES + 1);
   expect([reader.reply(), reader.reply()]).toMatchObject([
     { xid: first, zxid: before },
     { xid: second, zxid: before + 1 },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { INPUT_BYTES_MAX, OUTPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
+import { OUTPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
 import { isLaterTerm } from "../../../../src/core/zab/client-hold.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
@@ -243,15 +243,6 @@ describe("during the hold", () => {
     untilServing(cluster, 1, 2);
     expect(decodeConnectResponse(longTimeout.frames[0]!).record.timeOut).toBe(30_000);
     expect(decodeConnectResponse(resuming.frames[0]!).record.sessionId).toEqual(client.sessionId);
-  });
-
-  test("a connection that exceeds the memory limit is closed, and the others stay open", () => {
-    const cluster = servingCluster(3);
-    const [client, flooding] = [writerAt(cluster, 1), cluster.connect(1)];
-    cluster.kill(2, 3);
-    const megabyte = new Uint8Array(1_000_000);
-    for (let sent = 0; sent <= INPUT_BYTES_MAX; sent += megabyte.length) flooding.send(megabyte);
-    expect([client.isClosed, flooding.isClosed]).toEqual([false, true]);
   });
 
   test("a connection whose withheld replies exceed the limit of memory is closed, and the others stay", () => {

@@ -1,7 +1,6 @@
 // What happens to held clients besides their writes. Server 3 leads, and server 2 is next.
 import { describe, expect, test } from "vitest";
 import { parseLimitRules } from "../../../../src/core/pipeline/fairness/limit-rules.ts";
-import { INPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
 import { isLaterTerm } from "../../../../src/core/zab/client-hold.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
@@ -162,28 +161,14 @@ describe("during the hold", () => {
     expect(greedy.isClosed).toBe(true);
   });
 
-  test("a sender is paused above 16 MiB of waiting frames, and closed above the limit", () => {
-    const { client, paused, loseQuorum, expiries } = start();
+  test("a sender is paused when its backlog is full, and is read again by the next role", () => {
+    const { client, paused, loseQuorum, regainQuorum } = start();
     loseQuorum();
-    const send = (bytes: number) => client.send(new Uint8Array(bytes - 200));
-    send(16 * MIB);
-    expect(paused.size).toBe(0);
-    send(INPUT_BYTES_MAX - 16 * MIB);
+    for (let at = 0; at < 9; at++) {
+      expect(paused.size).toBe(0);
+      client.request(OpCode.create, zk.createBody(`/${at}`, { data: new Uint8Array(MIB - 1000) }));
+    }
     expect([paused.has(client.id), client.isClosed]).toEqual([true, false]);
-    send(200);
-    expect(expiries()).toMatchObject([
-      { reason: expect.stringContaining("requests that wait for a leader exceed") },
-    ]);
-  });
-
-  test("a paused sender is read again by the next role", () => {
-    const { cluster, client, paused, loseQuorum, regainQuorum } = start();
-    const flooding = cluster.connect(1);
-    loseQuorum();
-    flooding.send(new Uint8Array(16 * MIB));
-    cluster.drop(flooding);
-    create(client, "/small");
-    expect(paused.has(client.id)).toBe(true);
     regainQuorum();
     expect([paused.has(client.id), client.reply().err]).toEqual([false, 0]);
   });

@@ -33,7 +33,7 @@ test.each([
   const current = resume(cluster, sid, old);
   if (writes) expect(zk.create(current, "/later")).toBe(0);
   cluster.release();
-  expect([old.reply().err, hasNode(cluster, LEADER, "/delayed")]).toEqual([ErrorCode.BADARGUMENTS, false]);
+  expect([old.isClosed, old.frames, hasNode(cluster, LEADER, "/delayed")]).toEqual([true, [], false]);
   expect(zk.create(current, "/next")).toBe(0);
   expect(zk.create(resume(cluster, OBSERVER, old), "/returned")).toBe(0);
   expectAgreement(cluster);
@@ -48,11 +48,10 @@ test.each([
   const current = resume(cluster, to, old);
   expect(zk.create(current, "/later")).toBe(0);
   cluster.drop(current);
-  expect([zk.create(old, "/delayed"), zk.multi(old, [])]).toEqual([
-    ErrorCode.BADARGUMENTS,
-    ErrorCode.BADARGUMENTS,
-  ]);
-  expect(old.call(OpCode.closeSession).err).toBe(0);
+  old.request(OpCode.create, zk.createBody("/delayed"));
+  expect([old.isClosed, old.frames, hasNode(cluster, LEADER, "/delayed")]).toEqual([true, [], false]);
+  const returned = resume(cluster, from, old);
+  expect([zk.create(returned, "bad"), zk.create(returned, "/a")]).toEqual([ErrorCode.BADARGUMENTS, 0]);
 });
 
 test("an abandoned handshake that arrives late does not fence the current connection", () => {

@@ -42,6 +42,8 @@ function connectionInRound() {
     context as unknown as ListenerContext,
     { protocol: "TLSv1.3", cipher: "", certificate: undefined },
   );
+  connection.send(frameOf(0));
+  records.length = 0;
   const receive = (bytes: Buffer): void => {
     for (let at = 0; at < bytes.length; at += READ_BYTES)
       socket.emit("data", bytes.subarray(at, at + READ_BYTES));

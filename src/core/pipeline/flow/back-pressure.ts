@@ -1,45 +1,40 @@
+import { OUTPUT_BYTES_MAX } from "../../../protocol/flow-control.ts";
 import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
+import type { Connection, Request } from "../connections/connection.ts";
 import { OUTPUT_BYTES_LARGE, type Outbox } from "../replies/outbox.ts";
 import type { LimitOptions } from "../server-options.ts";
-import type { Connection, Request } from "./connection.ts";
 import type { OutstandingLimit } from "./outstanding-limit.ts";
 import { RequestLoad } from "./request-load.ts";
 
 /**
- * When requests in flight exceed this many bytes, the server stops reading from the connections that sent them.
+ * When requests in flight exceed this many bytes, the connections that sent them have to wait.
  * `globalOutstandingLimit` alone would let a thousand 1 MB writes wait for the disk, each held in memory three times.
  */
 export const REQUEST_BYTES_MAX: number = 64 * 1024 * 1024;
 
 /** When the large outputs of one turn reach this many bytes, further reads wait until the host has sent them. */
 const TURN_OUTPUT_BYTES_FULL = 32 * 1024 * 1024;
-/**
- * Reads that are queued before a write cannot wait. These are their limits for one connection and for one turn. The
- * transport closes a connection at the first of them anyway, so further replies would only use up memory.
- */
-const FORCED_OUTPUT_BYTES_MAX = 128 * 1024 * 1024;
+/** Reads that are queued before a write cannot wait. This is the limit for their replies in one turn. */
 const FORCED_TURN_BYTES_MAX = 512 * 1024 * 1024;
 /** On a small machine, the limit for one turn is this many buffers, which is a quarter of the memory. */
 const FORCED_TURN_BUFFERS = 16;
 
 /** Below this many requests in flight, one connection's batch of commits is too short to delay the others. */
 const FLOOD_REQUESTS_MIN = 500;
-/** A lowered limit applies above this many requests of a connection. Pausing the others would only cost time. */
+/** A lowered limit applies above this many requests of a connection. Delaying the others would only cost time. */
 const PIPELINE_DEPTH = 8;
 
 /**
- * Counts the requests in flight and pauses connections when there are too many.
+ * Counts the requests in flight, and gives each connection a window of them (client-protocol 7.7).
  *
- * Above `globalOutstandingLimit`, a connection with pending requests is paused until it has none left or the server
- * is below the limit again (client-protocol 7.7). The same applies above {@link REQUEST_BYTES_MAX}, where requests with
- * reserved xids count too. The total size of large requests is also tracked here.
- *
- * A client that does not read its replies is paused until it does. Its queued requests are waiting only for that
- * client, so they count towards no limit. Otherwise one slow client could stall all others indefinitely.
+ * The queued requests of a client that does not read its replies are waiting only for that client, so they count
+ * towards no limit. Otherwise one slow client could stall all others indefinitely.
  */
 export class BackPressure {
   /** Whether several clients are busy. Then none may have more than half of `globalOutstandingLimit`. */
   isContended = false;
+  /** Called when a connection has gained or lost a request. */
+  changed: (connection: Connection) => void = () => {};
   readonly #limits: LimitOptions;
   readonly #outbox: Outbox;
   readonly #outstandingLimit: Pick<OutstandingLimit, "requests">;
@@ -140,8 +135,7 @@ export class BackPressure {
   admitsRead(connection: Connection): boolean {
     if (connection.isOutputFull) return false;
     if (this.#outbox.largeBytes < TURN_OUTPUT_BYTES_FULL || connection.phase !== "open") return true;
-    this.#outbox.postpone(connection);
-    this.outputFull(connection);
+    this.awaitOutput(connection);
     return false;
   }
 
@@ -150,14 +144,19 @@ export class BackPressure {
     const bytes = connection.output?.length ?? 0;
     if (bytes < OUTPUT_BYTES_LARGE) return undefined;
     const cause = `the reads before a write have ${bytes} bytes of replies`;
-    if (bytes > FORCED_OUTPUT_BYTES_MAX) return `${cause} (limit ${FORCED_OUTPUT_BYTES_MAX} bytes)`;
+    if (bytes > OUTPUT_BYTES_MAX) return `${cause} (limit ${OUTPUT_BYTES_MAX} bytes)`;
     const sum = this.#outbox.largeBytes;
     if (sum <= this.#forcedBytesMax) return undefined;
     return `${cause}, and all clients together have ${sum} (limit ${this.#forcedBytesMax} bytes)`;
   }
 
-  /** Marks the connection's output as full. Its read requests wait until the output has drained. */
-  outputFull(connection: Connection): void {
+  /**
+   * Delays the connection's requests until the host reports `outputTaken`, at the earliest after this turn.
+   * @param wasServed whether the connection has had replies in this turn, so that the others go first
+   */
+  awaitOutput(connection: Connection, wasServed = false): void {
+    if (connection.isOutputFull) return;
+    this.#outbox.postpone(connection, wasServed);
     connection.isOutputFull = true;
     this.#untaken.include(connection.load);
   }
@@ -165,14 +164,8 @@ export class BackPressure {
   /** Records that the connection's output has drained. */
   outputTaken(connection: Connection): void {
     if (!connection.isOutputFull) return;
-    connection.isOutputFull = false;
+    connection.isOutputFull = connection.isOutputBlocked = false;
     this.#untaken.exclude(connection.load);
-  }
-
-  /** Resumes reading from the connection unless a limit still applies to it. */
-  recheck(connection: Connection): void {
-    if (connection.phase !== "open" || connection.isOutputFull || connection.isBacklogFull) return;
-    if (!this.#isTooMuch(connection)) this.#outbox.setReading(connection, false);
   }
 
   #add(request: Request): void {
@@ -181,7 +174,7 @@ export class BackPressure {
     if (connection === null) return;
     connection.requestBytes += request.frame.length;
     if (request.xid > 0) connection.outstanding++;
-    if (this.#isTooMuch(connection)) this.#outbox.setReading(connection, true);
+    this.changed(connection);
   }
 
   #remove(request: Request): void {
@@ -190,21 +183,26 @@ export class BackPressure {
     if (connection === null) return;
     connection.requestBytes -= request.frame.length;
     if (request.xid > 0) connection.outstanding--;
-    this.recheck(connection);
+    this.changed(connection);
   }
 
-  /**
-   * Whether the connection should be paused. Reading resumes when one of its requests finishes, so a connection with no
-   * requests in flight must never be paused.
-   */
-  #isTooMuch(connection: Connection): boolean {
-    const isFlood = connection.outstanding > Math.max(FLOOD_REQUESTS_MIN, this.#limits.outstandingMax / 2);
-    if (isFlood && this.isContended) return true;
-    const isPipelining = connection.outstanding > PIPELINE_DEPTH;
-    const limit = isPipelining ? this.#outstandingLimit.requests : this.#limits.outstandingMax;
-    const isMany = this.#all.count - this.#untaken.count > limit;
-    if (isMany && connection.outstanding > 0) return true;
-    return this.#all.bytes - this.#untaken.bytes > this.#bytesMax && connection.requestBytes > 0;
+  /** Whether the requests in flight exceed {@link REQUEST_BYTES_MAX}. */
+  get isOutOfMemory(): boolean {
+    return this.#all.bytes - this.#untaken.bytes > this.#bytesMax;
+  }
+
+  /** Whether the connection may add a request. It always may if it has none, because only its own would resume it. */
+  hasRoom({ outstanding, requestBytes }: Connection): boolean {
+    return requestBytes === 0 || (outstanding <= this.#window() && !this.isOutOfMemory);
+  }
+
+  /** The number of requests in flight above which a connection has to wait. */
+  #window(): number {
+    const { outstandingMax } = this.#limits;
+    const requests = this.#all.count - this.#untaken.count;
+    if (requests > outstandingMax) return 0;
+    if (requests > this.#outstandingLimit.requests) return PIPELINE_DEPTH;
+    return this.isContended ? Math.max(FLOOD_REQUESTS_MIN, outstandingMax / 2) : Number.POSITIVE_INFINITY;
   }
 
   #largeBytesOf({ frame }: Request): number {

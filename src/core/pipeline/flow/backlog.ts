@@ -1,0 +1,92 @@
+import { Buffer } from "node:buffer";
+import { Fifo } from "../../../base/fifo.ts";
+import { bufferView } from "../../../protocol/buffer-view.ts";
+import type { Request } from "../connections/connection.ts";
+
+/** A frame follows its length and its time of arrival. */
+const TIME_AT = 4;
+const HEADER_BYTES = 12;
+const CHUNK_BYTES_MIN = 256;
+const CHUNK_BYTES_MAX = 32 * 1024;
+
+interface Chunk {
+  readonly memory: ArrayBufferLike;
+  readonly bytes: Buffer;
+  start: number;
+  end: number;
+}
+
+/** The frames of one connection that have been read and wait for their execution, in order. */
+export class Backlog {
+  length = 0;
+  /** The memory that it takes. */
+  bytes = 0;
+  /** Whether the client has sent these frames before it could have the reply to its handshake. */
+  isEarly: boolean;
+  /** The last turn in which a frame has arrived. */
+  arrivalTurn = 0;
+  /** Since when the first frame has been the first. */
+  firstSinceMs: number;
+  /** The first frame as a client limit has seen it, so that a large multi is decoded only once. */
+  firstRequest: Request | undefined = undefined;
+  /** The number of frames up to and including the last one that a client limit must not delay. */
+  urgent = 0;
+  /** Since when more has been arriving than it can hold, and when it has last had room again. */
+  fullSinceMs: number;
+  roomSinceMs: number = Number.NEGATIVE_INFINITY;
+  /** Frames are packed, because an object for each would take several times their size. */
+  readonly #chunks = new Fifo<Chunk>();
+
+  constructor(isEarly: boolean, nowMs: number) {
+    this.isEarly = isEarly;
+    this.firstSinceMs = this.fullSinceMs = nowMs;
+  }
+
+  get first(): Buffer {
+    const chunk = this.#chunks.peek()!;
+    return frameAt(chunk, chunk.start);
+  }
+
+  get firstArrivedMs(): number {
+    const { bytes, start } = this.#chunks.peek()!;
+    return bytes.readDoubleLE(start + TIME_AT);
+  }
+
+  /** Appends a copy of the frame. */
+  push(frame: Uint8Array, nowMs: number): void {
+    const size = HEADER_BYTES + frame.length;
+    let chunk = this.#chunks.at(this.#chunks.length - 1);
+    if (chunk === undefined || chunk.end + size > chunk.bytes.length) {
+      const capacity = Math.max(size, CHUNK_BYTES_MIN, Math.min(this.bytes, CHUNK_BYTES_MAX));
+      const bytes = Buffer.allocUnsafeSlow(capacity);
+      chunk = { memory: bytes.buffer, bytes, start: 0, end: 0 };
+      this.#chunks.push(chunk);
+      this.bytes += capacity;
+    }
+    chunk.bytes.writeInt32LE(frame.length, chunk.end);
+    chunk.bytes.writeDoubleLE(nowMs, chunk.end + TIME_AT);
+    chunk.bytes.set(frame, chunk.end + HEADER_BYTES);
+    chunk.end += size;
+    this.length++;
+  }
+
+  shift(nowMs: number): void {
+    const chunk = this.#chunks.peek()!;
+    chunk.start += HEADER_BYTES + chunk.bytes.readInt32LE(chunk.start);
+    if (chunk.start === chunk.end) this.bytes -= this.#chunks.shift()!.bytes.length;
+    this.length--;
+    this.firstRequest = undefined;
+    if (this.urgent > 0) this.urgent--;
+    this.firstSinceMs = nowMs;
+  }
+
+  *[Symbol.iterator](): Iterator<Buffer> {
+    for (const chunk of this.#chunks)
+      for (let at = chunk.start; at < chunk.end; at += HEADER_BYTES + chunk.bytes.readInt32LE(at))
+        yield frameAt(chunk, at);
+  }
+}
+
+function frameAt({ memory, bytes }: Chunk, at: number): Buffer {
+  return bufferView(memory, at + HEADER_BYTES, bytes.readInt32LE(at));
+}

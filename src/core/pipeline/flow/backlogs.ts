@@ -1,0 +1,123 @@
+import type { Connection } from "../connections/connection.ts";
+import type { Outbox } from "../replies/outbox.ts";
+import type { Turn } from "../turn.ts";
+import type { BackPressure } from "./back-pressure.ts";
+import { Backlog } from "./backlog.ts";
+
+/** The most that all backlogs hold together. One connection may use a quarter of it. */
+export const BACKLOGS_BYTES_MAX: number = 32 * 1024 * 1024;
+/** A connection may always hold this much, so that others cannot crowd out its pings. */
+const BYTES_MIN = 16 * 1024;
+/** A backlog that fills up again within this time has not caught up with its socket. */
+const REFILL_MS = 500;
+
+/**
+ * Owns the backlogs of a server (docs/internals/flow-control.md). Whatever delays a connection, its socket is read
+ * until its backlog is full, so that its pings and its close are seen.
+ */
+export class Backlogs {
+  /** The connections whose backlog may run in the next turn. */
+  readonly ready = new Set<Connection>();
+  readonly #outbox: Outbox;
+  readonly #pressure: BackPressure;
+  readonly #turn: Turn;
+  readonly #bytesMax: number;
+  #bytes = 0;
+
+  /** @param bufferBytesMax lowers the limit on a machine with little memory */
+  constructor(outbox: Outbox, pressure: BackPressure, turn: Turn, bufferBytesMax: number) {
+    this.#outbox = outbox;
+    this.#pressure = pressure;
+    this.#turn = turn;
+    this.#bytesMax = Math.min(bufferBytesMax, BACKLOGS_BYTES_MAX);
+  }
+
+  /** Whether the connection's next frame has to wait, whatever it is. */
+  delays(connection: Connection): boolean {
+    if (connection.isLeaving) return true;
+    if (connection.phase !== "open") return connection.phase !== "handshake";
+    return connection.isOutputFull || this.isEarly(connection) || !this.#pressure.hasRoom(connection);
+  }
+
+  /** Whether the connection's next frame was sent before the client had the reply to its handshake. */
+  isEarly({ backlog, phase, openedTurn }: Connection): boolean {
+    return backlog?.isEarly ?? (phase !== "open" || openedTurn === this.#outbox.turn);
+  }
+
+  /** Appends a frame to the connection's backlog. */
+  add(connection: Connection, frame: Uint8Array): Backlog {
+    const nowMs = this.#turn.elapsedMs;
+    const backlog = (connection.backlog ??= new Backlog(this.isEarly(connection), nowMs));
+    const before = backlog.bytes;
+    backlog.push(frame, nowMs);
+    backlog.arrivalTurn = this.#outbox.turn;
+    this.#bytes += backlog.bytes - before;
+    this.update(connection);
+    return backlog;
+  }
+
+  /** Returns frames to the front of the backlog, when the role that has taken them ends. */
+  putBack(connection: Connection, frames: readonly Uint8Array[]): void {
+    const later = connection.backlog;
+    this.drop(connection);
+    for (const frame of [...frames, ...(later ?? [])]) this.add(connection, frame);
+  }
+
+  /** Removes the first frame. Call {@link update} after the last one. */
+  shift(connection: Connection): void {
+    const { backlog } = connection;
+    // The frame may have closed the connection.
+    if (backlog === undefined) return;
+    const before = backlog.bytes;
+    backlog.shift(this.#turn.elapsedMs);
+    this.#bytes += backlog.bytes - before;
+    if (backlog.length === 0) this.drop(connection);
+  }
+
+  drop(connection: Connection): void {
+    this.#bytes -= connection.backlog?.bytes ?? 0;
+    connection.backlog = undefined;
+    connection.isLimited = false;
+  }
+
+  /** Takes over the backlog of a connection from the member's previous role. */
+  adopt(connection: Connection): void {
+    this.#bytes += connection.backlog?.bytes ?? 0;
+    connection.isLimited = false;
+  }
+
+  /** For how long more has been arriving than the connection's backlog can hold, or 0. */
+  overflowMs({ backlog, isReadingPaused }: Connection): number {
+    return isReadingPaused && backlog !== undefined ? this.#turn.elapsedMs - backlog.fullSinceMs : 0;
+  }
+
+  /** Pauses or resumes the socket, and schedules the backlog. Call it whenever a reason to wait may have changed. */
+  update(connection: Connection): void {
+    const { backlog } = connection;
+    if (this.#isFull(connection) !== connection.isReadingPaused) this.#toggleReading(connection);
+    if (backlog === undefined || connection.isOutputFull) return;
+    if (backlog.isEarly && connection.phase === "open") this.#pressure.awaitOutput(connection);
+    else if (!connection.isLimited && !this.delays(connection)) {
+      this.ready.add(connection);
+      this.#outbox.wantsTurn = true;
+    }
+  }
+
+  /** Requests in flight count when memory is short, or each of thousands of writers could add a megabyte to its own. */
+  #isFull(connection: Connection): boolean {
+    const bytes = connection.backlog?.bytes ?? 0;
+    if (bytes + connection.requestBytes <= BYTES_MIN) return false;
+    if (bytes >= this.#bytesMax / 4) return true;
+    const isShort = this.#bytes >= this.#bytesMax || this.#pressure.isOutOfMemory;
+    return isShort && (bytes > 0 || this.delays(connection));
+  }
+
+  #toggleReading(connection: Connection): void {
+    const { backlog, isReadingPaused } = connection;
+    const nowMs = this.#turn.elapsedMs;
+    this.#outbox.setReading(connection, !isReadingPaused);
+    if (backlog === undefined) return;
+    if (isReadingPaused) backlog.roomSinceMs = nowMs;
+    else if (nowMs - backlog.roomSinceMs > REFILL_MS) backlog.fullSinceMs = nowMs;
+  }
+}

@@ -1,0 +1,156 @@
+// Input: the frames and the closes of client connections, passed in by the host.
+// Output: frames go to `sources/admission.ts`, at once or from their connection's backlog. Only pings overtake.
+
+import { EARLY_OVERFLOW_MS } from "../../../protocol/flow-control.ts";
+import { OpCode } from "../../../protocol/opcode.ts";
+import { operationOf } from "../../operations/index.ts";
+import { type Connection, REQUEST_HEADER_BYTES } from "../connections/connection.ts";
+import type { Context } from "../context.ts";
+import type { Admission } from "../sources/admission.ts";
+import type { Limit } from "../stages/limit.ts";
+import type { Backlog } from "./backlog.ts";
+import type { Liveness } from "./liveness.ts";
+
+/** A backlog runs at the pace at which the transport reads a socket. */
+const FRAMES_PER_TURN = 64;
+/** The time between two attempts for a limited client, and the pause after a pass that made progress. */
+const RETRY_MS = 10;
+const CONTINUE_MS = 1;
+/** Early frames wait at most this long for the client to stop sending, which would reveal a close behind them. */
+const EARLY_WAIT_MS = 100;
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** Decides when the frames of a connection are executed (docs/internals/flow-control.md). */
+export class Intake {
+  nextDeadline: number = NEVER;
+  readonly #context: Context;
+  readonly #admission: Admission;
+  readonly #limit: Limit;
+  readonly #liveness: Liveness;
+  /** The connections that wait for a client limit. The one served last comes last, so that they take turns. */
+  readonly #limited = new Set<Connection>();
+
+  constructor(context: Context, admission: Admission, limit: Limit, liveness: Liveness) {
+    this.#context = context;
+    this.#admission = admission;
+    this.#limit = limit;
+    this.#liveness = liveness;
+  }
+
+  frame(connection: Connection, bytes: Uint8Array): void {
+    const { backlogs, connections, turn } = this.#context;
+    const type = typeOf(bytes);
+    const isPing = type === OpCode.ping;
+    connections.received(connection, bytes);
+    // As in Apache, a login keeps only the connection alive.
+    if (type !== OpCode.auth && type !== OpCode.sasl) this.#liveness.heard(connection, isPing);
+    const isNext = connection.backlog === undefined && !backlogs.delays(connection);
+    const mayRun = isNext || (isPing && this.#pingOvertakes(connection));
+    if (mayRun && this.#admission.execute(connection, bytes, turn.elapsedMs)) return;
+    const backlog = backlogs.add(connection, bytes);
+    if (connection.isLimited) this.#noteLimited(connection, backlog, bytes, backlog.length);
+    else if (mayRun) this.#beginLimit(connection, backlog);
+    else return;
+    while ((backlog.urgent > 0 || this.#limit.isShedding(connection)) && this.#runFirst(connection));
+  }
+
+  /** A ping overtakes where no other reply would tell the client in time that its server is alive. */
+  #pingOvertakes(connection: Connection): boolean {
+    const { backlogs, fairShare, pressure } = this.#context;
+    if (connection.isOutputBlocked || backlogs.isEarly(connection)) return false;
+    if (connection.isOutputFull) return fairShare.isOverdue(connection);
+    return (connection.isLimited || connection.isLeaving) && pressure.hasRoom(connection);
+  }
+
+  /** The connection is gone. The writes in its backlog still run if the client sent them on an established session. */
+  closed(connection: Connection): void {
+    const { backlogs, connections } = this.#context;
+    if (connection.backlog === undefined || backlogs.isEarly(connection) || connection.isLeaving)
+      connections.forget(connection);
+    else connection.hasEnded = true;
+  }
+
+  /** The host has sent the reply to the handshake, and has found the connection open. */
+  releaseEarly(connection: Connection): void {
+    const { backlogs, connections, outbox, turn } = this.#context;
+    const { backlog } = connection;
+    if (backlog?.isEarly !== true || connection.phase !== "open") return;
+    if (backlogs.overflowMs(connection) > EARLY_OVERFLOW_MS)
+      connections.expire(connection, "it has filled its backlog while its handshake was delayed");
+    else if (backlog.arrivalTurn < outbox.turn - 1 || turn.elapsedMs >= connection.openedMs + EARLY_WAIT_MS)
+      backlog.isEarly = false;
+  }
+
+  /** Runs a part of each backlog that no longer has to wait. */
+  beginTurn(): void {
+    const { backlogs, fairShare, outbox } = this.#context;
+    outbox.wantsTurn = false;
+    for (const connection of [...backlogs.ready]) {
+      for (let left = FRAMES_PER_TURN; left > 0 && this.#runFirst(connection); left--)
+        if (fairShare.hasFilledTurn(connection)) break;
+      backlogs.ready.delete(connection);
+      backlogs.update(connection);
+    }
+  }
+
+  /** Retries the connections that wait for a client limit. */
+  tick(): void {
+    const nowMs = this.#context.turn.elapsedMs;
+    if (nowMs < this.nextDeadline) return;
+    let pauseMs = RETRY_MS;
+    // The iteration reaches a connection again after it has been put back at the end.
+    for (const connection of this.#limited) {
+      if (!connection.isLimited) this.#limited.delete(connection);
+      else if (this.#runFirst(connection)) {
+        pauseMs = CONTINUE_MS;
+        this.#limited.delete(connection);
+        this.#limited.add(connection);
+      } else this.#context.backlogs.update(connection);
+    }
+    this.nextDeadline = this.#limited.size === 0 ? NEVER : nowMs + pauseMs;
+  }
+
+  /** Returns whether a frame has left the backlog. */
+  #runFirst(connection: Connection): boolean {
+    const { backlogs, connections, turn } = this.#context;
+    const { backlog, hasEnded, isLimited } = connection;
+    if (backlog === undefined || backlogs.delays(connection)) return false;
+    const frame = backlog.first;
+    // Latencies count from the execution, as Apache's count from the read, unless the operator has asked for the delay.
+    const receivedAtMs = isLimited ? backlog.firstArrivedMs : turn.elapsedMs;
+    const isDropped = hasEnded && !outlivesConnection(typeOf(frame), isLimited);
+    if (!isDropped && !this.#admission.execute(connection, frame, receivedAtMs)) {
+      if (!isLimited) this.#beginLimit(connection, backlog);
+      return false;
+    }
+    backlogs.shift(connection);
+    if (hasEnded && connection.backlog === undefined) connections.forget(connection);
+    else if (connection.isReadingPaused) backlogs.update(connection);
+    return true;
+  }
+
+  #beginLimit(connection: Connection, backlog: Backlog): void {
+    connection.isLimited = true;
+    this.#limited.add(connection);
+    this.nextDeadline = Math.min(this.nextDeadline, this.#context.turn.elapsedMs + RETRY_MS);
+    let position = 0;
+    for (const frame of backlog) this.#noteLimited(connection, backlog, frame, ++position);
+  }
+
+  #noteLimited(connection: Connection, backlog: Backlog, frame: Uint8Array, position: number): void {
+    const request = this.#admission.peek(connection, frame);
+    if (request === undefined) return;
+    if (this.#limit.isRelease(request)) backlog.urgent = position;
+    else this.#limit.delayed(request, connection);
+  }
+}
+
+function typeOf(frame: Uint8Array): number {
+  if (frame.length < REQUEST_HEADER_BYTES) return OpCode.error;
+  return (frame[4]! << 24) | (frame[5]! << 16) | (frame[6]! << 8) | frame[7]!;
+}
+
+/** A limited client could evade its limit by leaving, but its locks must not last until the session expires. */
+function outlivesConnection(type: number, isLimited: boolean): boolean {
+  return isLimited ? type === OpCode.closeSession : operationOf(type)?.kind !== "read";
+}

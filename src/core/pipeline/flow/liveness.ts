@@ -1,0 +1,89 @@
+import {
+  CHECKED_SILENCE,
+  isTakingReplies,
+  LEASE,
+  OUTPUT_BYTES_SMALL,
+  type OutputStatus,
+} from "../../../protocol/flow-control.ts";
+import type { Connection } from "../connections/connection.ts";
+import type { Context } from "../context.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+/** The time between two checks of a silent client's output, as a fraction of its session timeout. */
+const CHECK_INTERVAL = 1 / 16;
+
+/**
+ * Decides what keeps a session alive: the arrival of a request, and for a client whose pings cannot be expected, the
+ * progress of its output. The execution of a request proves nothing, because its client may have died since.
+ */
+export class Liveness {
+  nextDeadline: number = NEVER;
+  readonly #context: Context;
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Records the arrival of a request. */
+  heard(connection: Connection, isPing: boolean): void {
+    const nowMs = this.#context.turn.elapsedMs;
+    connection.heardMs = nowMs;
+    connection.isPinging = isPing;
+    this.#keepAlive(connection);
+    const checkMs = nowMs + connection.silenceLimitMs * CHECKED_SILENCE;
+    if (checkMs < this.nextDeadline) this.nextDeadline = Math.ceil(checkMs);
+  }
+
+  /** Takes over a connection that was held during an election, which has restarted the timeout of its session. */
+  adopt(connection: Connection): void {
+    this.nextDeadline = connection.aliveMs = this.#context.turn.elapsedMs;
+    if (connection.backlog !== undefined) this.heard(connection, false);
+  }
+
+  #keepAlive(connection: Connection): void {
+    const { leases, sessions, turn } = this.#context;
+    const { session } = connection;
+    connection.aliveMs = turn.elapsedMs;
+    if (session !== null && sessions.touch(session, turn.elapsedMs)) leases?.active(session);
+  }
+
+  /** Asks the host about the output of the silent clients. */
+  tick(): void {
+    const { connections, outbox, turn } = this.#context;
+    const nowMs = turn.elapsedMs;
+    if (nowMs < this.nextDeadline) return;
+    let nextMs = NEVER;
+    for (const connection of connections.byId.values()) {
+      if (connection.phase !== "open" || connection.hasEnded) continue;
+      const { heardMs, silenceLimitMs, uncheckedBytes } = connection;
+      const checkMs = heardMs + silenceLimitMs * CHECKED_SILENCE;
+      if (checkMs <= nowMs && (uncheckedBytes > OUTPUT_BYTES_SMALL || isDelayed(connection)))
+        outbox.event({ kind: "outputQueried", connection: connection.id });
+      nextMs = Math.min(nextMs, Math.max(checkMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
+    }
+    this.nextDeadline = Math.ceil(nextMs);
+  }
+
+  outputChecked(connection: Connection, status: OutputStatus): void {
+    const { connections, turn } = this.#context;
+    connection.uncheckedBytes = status.pendingBytes;
+    // The machine of a frozen client goes on acknowledging, so a client that pings is judged by its pings alone.
+    const expectsPings = connection.isPinging && !connection.isReadingPaused;
+    const silentMs = Math.round(turn.elapsedMs - connection.aliveMs);
+    if (!expectsPings && isTakingReplies(status, isDelayed(connection))) {
+      connections.touch(connection);
+      this.#keepAlive(connection);
+    } else if (
+      silentMs >= connection.silenceLimitMs * LEASE &&
+      (status.pendingBytes > OUTPUT_BYTES_SMALL || isDelayed(connection))
+    ) {
+      const reason = `its client has not taken all its replies, and has shown no sign of life for ${silentMs} ms`;
+      connections.expire(connection, reason);
+    }
+  }
+}
+
+/** Whether flow control delays a request. Those that count in `requestBytes` but not in `load` are in the throttle. */
+function isDelayed({ backlog, isOutputFull, isReadingPaused, load, requestBytes }: Connection): boolean {
+  return backlog !== undefined || isOutputFull || isReadingPaused || requestBytes > load.bytes;
+}

@@ -1,0 +1,100 @@
+import {
+  CHECKED_SILENCE,
+  isTakingReplies,
+  LEASE,
+  OUTPUT_BYTES_SMALL,
+  type OutputStatus,
+} from "../protocol/flow-control.ts";
+import type { ClientConnection } from "../transport/client-port/client-connection.ts";
+import { unacknowledgedBytes } from "../transport/sockets/send-queues.ts";
+import type { ServerLink } from "./server-dialer.ts";
+
+/** On a healthy link, a ping may be unacknowledged at every check. This is its size with TLS. */
+const PING_BYTES_MAX = 48;
+
+/** What {@link SlowClient} needs from its session. */
+export interface SlowClientHost {
+  readonly client: ClientConnection;
+  server(): ServerLink | undefined;
+  hasPendingRequests(): boolean;
+  /** Sends a ping whose reply the client does not see. */
+  ping(): void;
+  /** Ends the connection, because the session may expire. */
+  expire(reason: string): void;
+}
+
+/**
+ * Applies a server's rules for a slow client (docs/internals/flow-control.md) in the proxy, whose buffers hide that
+ * client from the server. While the client takes its replies, the proxy pings for it.
+ */
+export class SlowClient {
+  /** The negotiated session timeout, or 0 before the handshake. */
+  timeoutMs = 0;
+  /** The output that the client may not have received yet. */
+  uncheckedBytes = 0;
+  readonly #host: SlowClientHost;
+  #hasHeard = true;
+  #isPinging = false;
+  /** Whether the proxy has sent the last ping. The server then expects further ones. */
+  #hasPinged = false;
+  #heardMs = 0;
+  #aliveMs = 0;
+  /** While the server is not read: what its machine has not acknowledged, and since when that has not shrunk. */
+  #unacknowledged = { bytes: 0, sinceMs: 0 };
+
+  constructor(host: SlowClientHost) {
+    this.#host = host;
+  }
+
+  heard(isPing: boolean): void {
+    this.#hasHeard = true;
+    this.#isPinging = isPing;
+    this.#hasPinged = false;
+  }
+
+  /** For how long the client may still receive output. */
+  graceMs(nowMs: number): number {
+    return Math.max(0, (this.#hasHeard ? nowMs : this.#aliveMs) + this.timeoutMs * LEASE - nowMs);
+  }
+
+  tick(nowMs: number): void {
+    if (this.#hasHeard) this.#heardMs = this.#aliveMs = nowMs;
+    this.#hasHeard = false;
+    if (this.timeoutMs === 0) return;
+    const server = this.#host.server();
+    const endpoints = server?.isPaused ? server.endpoints : undefined;
+    if (endpoints !== undefined)
+      void unacknowledgedBytes(...endpoints).then((bytes) => this.#serverChecked(bytes, nowMs));
+    else this.#unacknowledged.bytes = 0;
+    const isSilent = nowMs - this.#heardMs >= this.timeoutMs * CHECKED_SILENCE;
+    if (server?.isPaused || (isSilent && (this.uncheckedBytes > OUTPUT_BYTES_SMALL || this.#isDelayed)))
+      this.#host.client.checkOutput((status) => this.#clientChecked(status, nowMs));
+  }
+
+  get #isDelayed(): boolean {
+    return this.#host.hasPendingRequests() && (this.#hasPinged || !this.#host.client.isReading);
+  }
+
+  #clientChecked(status: OutputStatus, nowMs: number): void {
+    const host = this.#host;
+    this.uncheckedBytes = status.pendingBytes;
+    // Only a write reveals that a server which is not read has closed the connection.
+    const expectsPings = this.#isPinging && host.client.isReading && !host.server()?.isPaused;
+    if (!expectsPings && isTakingReplies(status, this.#isDelayed)) {
+      this.#aliveMs = nowMs;
+      this.#hasPinged = true;
+      host.ping();
+    } else if (this.graceMs(nowMs) === 0 && status.pendingBytes > OUTPUT_BYTES_SMALL)
+      host.expire("it has not taken all its replies, and shows no sign of life");
+  }
+
+  /** The silence of a server that is not read means nothing, but its machine must still acknowledge the pings. */
+  #serverChecked(bytes: number, nowMs: number): void {
+    const before = this.#unacknowledged;
+    const sinceMs =
+      bytes <= PING_BYTES_MAX || before.bytes === 0 || bytes < before.bytes ? nowMs : before.sinceMs;
+    this.#unacknowledged = { bytes, sinceMs };
+    if (nowMs - sinceMs >= this.timeoutMs * CHECKED_SILENCE)
+      this.#host.expire("its server has become unreachable");
+  }
+}

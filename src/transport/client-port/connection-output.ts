@@ -1,0 +1,82 @@
+import { OUTPUT_BYTES_SMALL, type OutputStatus } from "../../protocol/flow-control.ts";
+import { UNCOUNTED_BYTES_MAX } from "./backlog-budget.ts";
+import type { ClientSocket } from "./client-socket.ts";
+
+/**
+ * How many large outputs may wait behind earlier output without being copied. Copies of megabytes would cause a full
+ * garbage collection several times a second. The limit is needed because their memory is released only by a `drain`.
+ */
+export const UNCOPIED_OUTPUTS_MAX = 4;
+
+/** Writes to a client's socket, and follows how far the output has got. */
+export class ConnectionOutput {
+  readonly #socket: ClientSocket;
+  #sentBytes = 0;
+  /** The large outputs that were queued behind earlier output since the last `drain`. */
+  #largeQueued = 0;
+  #sample: Readonly<Record<"kernelBytes" | "queuedBytes" | "writtenBytes", number>> | undefined;
+
+  constructor(socket: ClientSocket) {
+    this.#socket = socket;
+  }
+
+  get hasBegun(): boolean {
+    return this.#sentBytes > 0;
+  }
+
+  /** Whether enough has been sent that some of it may wait in the kernel. */
+  get mayLag(): boolean {
+    return this.#sentBytes > OUTPUT_BYTES_SMALL;
+  }
+
+  /** Writes whole frames, and returns whether their memory may be reused at once. */
+  write(bytes: Uint8Array): boolean {
+    if (bytes.length === 0) return true;
+    const socket = this.#socket;
+    const copiesWrites = socket.copiesWrites === true;
+    const isCopied = !copiesWrites && socket.writableLength > 0 && !this.#takesUncopied(bytes);
+    this.#sentBytes += bytes.length;
+    socket.write(isCopied ? new Uint8Array(bytes) : bytes);
+    return isCopied || copiesWrites || socket.writableLength === 0 || socket.hasCopiedRest === true;
+  }
+
+  #takesUncopied({ length }: Uint8Array): boolean {
+    return length > UNCOUNTED_BYTES_MAX && this.#largeQueued++ < UNCOPIED_OUTPUTS_MAX;
+  }
+
+  /** Writes any bytes. A promise says when the next ones should come, or that the connection is gone. */
+  writePart(bytes: Uint8Array): Promise<void> | undefined {
+    const socket = this.#socket;
+    this.#sentBytes += bytes.length;
+    if (socket.writeUnframed?.(bytes) ?? socket.write(bytes)) return undefined;
+    return new Promise((resolve) => {
+      const done = (): void => {
+        socket.off("drain", done).off("close", done);
+        resolve();
+      };
+      socket.on("drain", done).on("close", done);
+    });
+  }
+
+  drained(): void {
+    this.#largeQueued = 0;
+  }
+
+  /** Compares the output with the previous call. Only acknowledgements empty the kernel's buffer, or make room there. */
+  check(kernelBytes: number): OutputStatus {
+    const queuedBytes = this.#socket.writableLength;
+    const writtenBytes = this.#sentBytes - queuedBytes;
+    const before = this.#sample;
+    this.#sample = { kernelBytes, queuedBytes, writtenBytes };
+    const isMoving =
+      before !== undefined &&
+      (kernelBytes < before.kernelBytes ||
+        (before.queuedBytes > OUTPUT_BYTES_SMALL && writtenBytes > before.writtenBytes));
+    return { pendingBytes: kernelBytes + queuedBytes, isMoving };
+  }
+
+  /** Call it when the client sends something. Progress from before that is no later sign of life. */
+  forgetCheck(): void {
+    this.#sample = undefined;
+  }
+}

@@ -1,0 +1,47 @@
+import { Buffer } from "node:buffer";
+import { readFile } from "node:fs/promises";
+import { endianness } from "node:os";
+import { peerAddressText } from "./peer-address.ts";
+
+const TABLES = process.platform === "linux" ? ["/proc/net/tcp", "/proc/net/tcp6"] : [];
+/** An established connection with a send queue: its local port, the peer's address and port, and the queue's size. */
+const ROW = /:(\w{4}) (\w+):(\w{4}) 01 (?!0{8})(\w{8}):/g;
+
+/** The read in progress, which the checks of one turn share. */
+let reading: Promise<Map<string, number>> | undefined;
+
+/**
+ * Returns how many bytes the kernel holds for a connection because its peer has not acknowledged them. That can be
+ * megabytes, which Node.js counts as written. Only Linux tells; elsewhere the result is 0.
+ */
+export async function unacknowledgedBytes(
+  localPort: number,
+  peerAddress: string,
+  peerPort: number,
+): Promise<number> {
+  reading ??= Promise.all(TABLES.map((path) => readFile(path, "latin1").catch(() => ""))).then((tables) => {
+    reading = undefined;
+    return parseSendQueues(tables.join("\n"));
+  });
+  return (await reading).get(keyOf(localPort, peerAddress, peerPort)) ?? 0;
+}
+
+export function parseSendQueues(table: string): Map<string, number> {
+  const number = (hex: string | undefined): number => Number.parseInt(hex!, 16);
+  const queues = new Map<string, number>();
+  for (const [, localPort, address, peerPort, bytes] of table.matchAll(ROW))
+    queues.set(keyOf(number(localPort), addressOf(address!), number(peerPort)), number(bytes));
+  return queues;
+}
+
+function keyOf(localPort: number, peerAddress: string, peerPort: number): string {
+  return `${localPort} ${peerAddressText(peerAddress).split("%")[0]} ${peerPort}`;
+}
+
+/** The kernel prints an address as 32-bit words in the byte order of the machine. */
+function addressOf(words: string): string {
+  const bytes = Buffer.from(words, "hex");
+  if (endianness() === "LE") bytes.swap32();
+  const hex = bytes.toString("hex");
+  return /^(0{20}ffff)?\w{8}$/.test(hex) ? bytes.subarray(-4).join(".") : hex.match(/.{4}/g)!.join(":");
+}
