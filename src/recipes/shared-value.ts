@@ -33,7 +33,7 @@ export interface Versioned<T> {
 const encoded: Schema<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
 
 /** Computes a new value from the current one. After a conflicting write it is called again with the newer value. */
-export type Change<T, Input = NoInfer<T>> = (value: T) => Storable<T, Input>;
+export type Change<T, Input = NoInfer<T>> = (value: T) => T | Input;
 
 /**
  * A value that several processes share through a znode. Updates use the znode's version for optimistic locking, so none

@@ -47,9 +47,9 @@ interface WithInput<Input> {
 /**
  * What a recipe can store: the schema's input, or its output, which a codec or `toJSON` may turn into valid input.
  * The last member adds no value. It makes the compiler compare recipes by structure, so that a `Queue<Date, string>` is
- * also a `Queue<Date>`.
+ * also a `Queue<Date>`. `NoInfer`, here and in the defaults of `Input`, keeps the input out of an inferred `T`.
  */
-export type Storable<T, Input> = T | Input | (Required<T | Input> extends unknown ? never : never);
+export type Storable<T, Input> = NoInfer<T> | Input | (Required<T | Input> extends unknown ? never : never);
 
 /** Options that give a recipe typed values. It reads values of type `T`, and writes those of the schema's `Input`. */
 export interface ValueOptions<T, Input = NoInfer<T>> extends ErrorOptions {
