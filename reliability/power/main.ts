@@ -13,7 +13,7 @@ import { inWrite, SCENARIOS } from "./scenarios.ts";
 
 const { quick, rounds, seed, only, out } = proofCommand("power")
   .option("--rounds <n>", "how often each scenario runs (default: 20, or 1 with --quick)", wholeNumber(1))
-  .option("--seed <n>", "chooses the machines, the steps and the surviving edits", wholeNumber(0), 1)
+  .option("--seed <n>", "chooses the machines, the steps, and the surviving edits", wholeNumber(0), 1)
   .addOption(new Option("--only <scenario>", "run one scenario").choices(Object.keys(SCENARIOS)))
   .parse()
   .opts();
@@ -38,7 +38,7 @@ async function playScenarios(run: PowerRun): Promise<string[]> {
 }
 
 async function checkDurability(): Promise<CheckVerdict> {
-  await using run = await PowerRun.create({ rng, out, forceSync: "yes", survivals: [0, 0.3, 0.9] });
+  await using run = await PowerRun.create({ rng, out, forceSync: "yes", survivals: [0, 0.3, 0, 0.9, 0] });
   await run.start();
   const findings = await playScenarios(run).catch((error) => [String(error)]);
   const aimed = run.cuts.filter(({ step }) => step !== null).length;

@@ -21,7 +21,7 @@ export interface PowerOptions {
   readonly rng: Rng;
   readonly out: string;
   readonly forceSync: "yes" | "no";
-  /** Each cut picks one of these as the share of unflushed edits that survive. */
+  /** The shares of unflushed edits that survive, which the cuts use in turn. */
   readonly survivals: readonly number[];
 }
 
@@ -99,7 +99,8 @@ export class PowerRun implements AsyncDisposable {
 
   /** Cuts the power of these machines, which must include that of the trigger. */
   async cut(machines: readonly Machine[], { machine, paths, stepsMax }: Trigger): Promise<void> {
-    const survival = this.pick(this.#options.survivals);
+    const { survivals } = this.#options;
+    const survival = survivals[this.cuts.length % survivals.length]!;
     const steps = 1 + (this.#options.rng.uint32() % stepsMax);
     const first = machine.cut({ steps, paths: paths.source, survival });
     await Promise.race([first, delay(STEP_DEADLINE_MS)]);
