@@ -27,6 +27,9 @@ export interface DeadLetter<T> {
 const FAILURE = "failure";
 const MESSAGE_LENGTH_MAX = 1000;
 const CAUSES_MAX = 10;
+/** Errors of drivers quote URLs and connection strings, and everyone may read a dead letter. */
+const PASSWORD =
+  /(:\/\/[^\s/:@]*:)[^\s/]+(?=@)|((?:password|passwd|pwd)(?:=|":\s?))(?:"(?:\\.|[^"\\])*"|'[^']*'|[^\s&;]+)/gi;
 /** Captures the part of an entry's name before the sequence number, which holds the priority. */
 const ID = /^(entry-\d{3}-)(?:\d{13}-)?\d{10}-[0-9a-f]+$/;
 const JOB_ID = /^entry-\d{3}-(?:\d{13}-)?\d{10}$/;
@@ -55,7 +58,7 @@ export class DeadLetters<T> {
     await ensurePersistent(this.#client, this.#path, deadline);
     // An entry's name is used again if `entries` is deleted, but its czxid is not.
     const path = childOf(this.#path, `${nameOf(item.path)}-${zxidToHex(item.stat.czxid)}`);
-    const message = messageWithCauses(error).slice(0, MESSAGE_LENGTH_MAX);
+    const message = messageWithCauses(error).replace(PASSWORD, "$1$2***").slice(0, MESSAGE_LENGTH_MAX);
     const failure = op.create(childOf(path, FAILURE), { data: JSON.stringify({ attempts, error: message }) });
     return item.consumeWith([op.create(path, { data: item.data }), failure], deadline);
   }

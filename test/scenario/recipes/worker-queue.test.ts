@@ -165,6 +165,18 @@ it("a dead letter keeps the causes of its error, even if they form a cycle", asy
   expect(await queue.deadLetters()).toMatchObject([{ error: 'fetch failed: ECONNREFUSED: {"status":503}' }]);
 });
 
+it("a dead letter masks the passwords of URLs and connection strings", async () => {
+  const queue = new WorkerQueue(zk, "/q");
+  await queue.put(1);
+  const text = (secret: string) => `postgres://app:${secret}@db:5432/x Pwd=${secret};a=1 http://db:80/a@b`;
+  await using worker = queue.work(
+    () => Promise.reject(new Error("failed", { cause: new Error(text("p@ss")) })),
+    { attemptsMax: 1 },
+  );
+  await new Promise((resolve) => worker.on(resolve));
+  expect(await queue.deadLetters()).toMatchObject([{ error: `failed: ${text("***")}` }]);
+});
+
 it("each job can have its own time limit", async () => {
   const queue = new WorkerQueue<{ limitMs?: number }>(zk, "/q");
   for (const job of [{ limitMs: 1 }, {}, { limitMs: -1 }]) await queue.put(job);
