@@ -1,6 +1,10 @@
 import { PROGRAM } from "./definitions/index.ts";
 import { runCommandLine } from "./frame/run-command-line.ts";
 import { processOutput } from "./print/output.ts";
+import { stopSignals } from "./process/end-on-signal.ts";
+
+// Any command can run for long, so all of them respect nohup.
+stopSignals(process.env);
 
 // A release may be installed while these run. A server pins its code itself.
 if (["dashboard", "migrate", "rollout"].includes(process.argv[2] ?? ""))

@@ -23,6 +23,7 @@ import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { namedServers, reportBadInput, serversOf } from "../frame/members.ts";
 import { printResult } from "../print/output.ts";
+import { inheritingHangup } from "../process/hangup.ts";
 
 /** The flags of `menagerie migrate plan`. */
 export interface PlanFlags extends AdminFlags, Partial<Commands> {
@@ -98,7 +99,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       ...serverPoolOf(members, client),
       print: (line) => print(line),
       // The output of the operator's commands is not JSON.
-      execute: (command) => runCommand(command, options.timeoutMs, flags.json ? 2 : 1),
+      execute: (command) => runCommand(inheritingHangup(command), options.timeoutMs, flags.json ? 2 : 1),
       rejectedClients: (address) => rejectedClients(address, client),
       readSettings: (address) =>
         readEffectiveSettings(members[plan.servers.findIndex((each) => each.address === address)]!),

@@ -13,7 +13,8 @@ import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { accessEnsemble, reportBadInput } from "../frame/members.ts";
 import { printResult } from "../print/output.ts";
-import { endBySignal } from "../process/end-on-signal.ts";
+import { endBySignal, stopSignals } from "../process/end-on-signal.ts";
+import { inheritingHangup } from "../process/hangup.ts";
 
 /** The flags of `menagerie rollout`. Times are in seconds. */
 export interface RolloutFlags extends AdminFlags {
@@ -22,8 +23,6 @@ export interface RolloutFlags extends AdminFlags {
   readonly timeout: number;
   readonly settle: number;
 }
-
-const SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 /** `menagerie rollout`: resolves with 0, or fails with 1 if a check or the command has stopped it. */
 export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
@@ -49,7 +48,7 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
       {
         ...serverPoolOf(await ensemble.all(), client),
         // The output of the operator's command is not JSON.
-        execute: (command) => runCommand(command, timeoutMs, flags.json ? 2 : 1),
+        execute: (command) => runCommand(inheritingHangup(command), timeoutMs, flags.json ? 2 : 1),
         lock: (addresses) => lock.acquire(addresses),
         elapsedMs: performance.now,
         sleep,
@@ -62,7 +61,8 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
       output.err(`${report("Interrupted.")}\n`);
       endBySignal(signal);
     };
-    for (const signal of SIGNALS) process.once(signal, interrupted);
+    const signals = stopSignals(variables);
+    for (const signal of signals) process.once(signal, interrupted);
     try {
       if (flags.dryRun) {
         for (const step of (await change.plan()).steps)
@@ -82,7 +82,7 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
       if (!(error instanceof RolloutStoppedError)) throw error;
       throw new CliError(report(`Stopped. ${error.message}`), CliExit.failed, "STOPPED");
     } finally {
-      for (const signal of SIGNALS) process.off(signal, interrupted);
+      for (const signal of signals) process.off(signal, interrupted);
       await lock.release();
     }
   });

@@ -12,7 +12,8 @@ const DETAILS =
   "Your command receives MENAGERIE_FENCING_TOKEN, and its exit code is returned. " +
   "If the connection is lost or the znode is deleted, your command is stopped, and the exit code is 76. " +
   "SIGINT, SIGTERM, SIGHUP, SIGQUIT and SIGUSR2 are forwarded to its process group, and Ctrl-Z is ignored. " +
-  "It inherits the standard streams but has no controlling terminal, so sudo and ssh cannot prompt for a password.";
+  "If no output goes to a terminal, as under nohup, SIGHUP is ignored, unless MENAGERIE_SIGHUP=stop is set or this is the main process of a container or a systemd unit. " +
+  "Your command inherits the standard streams but has no controlling terminal, so sudo and ssh cannot prompt for a password.";
 
 const HOLD_FLAGS: readonly FlagDefinition[] = [
   {

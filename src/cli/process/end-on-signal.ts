@@ -2,9 +2,12 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import type { RunningServer } from "../../server/running-server.ts";
 import type { Variables } from "../installation/script-environment.ts";
+import { ignoreHangup } from "./hangup.ts";
 
 /** Through this variable, `zkServer.sh` says whether SIGHUP was ignored when it started: `ignore` or `stop`. */
 export const HANGUP_VARIABLE = "MENAGERIE_SIGHUP";
+
+const STOP_SIGNALS: readonly NodeJS.Signals[] = ["SIGTERM", "SIGINT", "SIGHUP"];
 
 /**
  * Whether SIGHUP must be ignored, as under `nohup`. Node.js resets inherited signal dispositions before any program
@@ -16,11 +19,11 @@ export function ignoresHangup(variables: Variables, hasTerminal = isatty(1) || i
 }
 
 /** Returns the signals that stop this process. If SIGHUP is not among them, `ignored` is called for it from now on. */
-export function stopSignals(variables: Variables, ignored: () => void = () => {}): NodeJS.Signals[] {
+export function stopSignals(variables: Variables, ignored: () => void = ignoreHangup): NodeJS.Signals[] {
   // On Windows, SIGHUP announces that the system is about to end the process.
-  if (process.platform === "win32" || !ignoresHangup(variables)) return ["SIGTERM", "SIGINT", "SIGHUP"];
-  process.on("SIGHUP", ignored);
-  return ["SIGTERM", "SIGINT"];
+  if (process.platform === "win32" || !ignoresHangup(variables)) return [...STOP_SIGNALS];
+  process.off("SIGHUP", ignored).on("SIGHUP", ignored);
+  return STOP_SIGNALS.filter((signal) => signal !== "SIGHUP");
 }
 
 /** The part of Node's `process` that this module uses. */
@@ -34,7 +37,7 @@ export function endOnSignal(
   started: () => Pick<RunningServer, "close"> | undefined,
   requested: (signal: string) => void,
   self: SignalledProcess = process,
-  signals: readonly NodeJS.Signals[] = ["SIGTERM", "SIGINT", "SIGHUP"],
+  signals: readonly NodeJS.Signals[] = STOP_SIGNALS,
 ): void {
   for (const signal of signals) {
     self.once(signal, () => {

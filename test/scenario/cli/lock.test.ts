@@ -25,7 +25,13 @@ function run(...args: string[]) {
 
 /** Starts the built program and waits for its first output. `closed` waits for every process that shares its output. */
 async function start(...args: string[]) {
-  const child = spawn(process.execPath, ["dist/bin/menagerie.js", ...args], { env: variables() });
+  return startWith({ MENAGERIE_SIGHUP: "stop" }, args);
+}
+
+async function startWith(env: NodeJS.ProcessEnv, args: string[]) {
+  const child = spawn(process.execPath, ["dist/bin/menagerie.js", ...args], {
+    env: { ...variables(), ...env },
+  });
   onTestFinished(() => void child.kill("SIGKILL"));
   const closed = once(child, "close").then(([code]) => code);
   await once(child.stdout, "data");
@@ -75,6 +81,20 @@ test("a signal reaches the command", async () => {
   );
   child.kill("SIGHUP");
   expect(await closed).toBe(9);
+});
+
+test.each(["lock", "elect"])("%s without a terminal, as under nohup, ignores SIGHUP", async (name) => {
+  const { child, closed } = await startWith({}, [
+    name,
+    "/nohup",
+    "--",
+    "sh",
+    "-c",
+    "echo held; exec sleep 600",
+  ]);
+  child.kill("SIGHUP");
+  child.kill("SIGTERM");
+  expect(await closed).toBe(128 + 15);
 });
 
 test("the command does not outlive a killed menagerie", async () => {

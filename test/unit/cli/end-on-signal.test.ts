@@ -1,6 +1,13 @@
 import { EventEmitter } from "node:events";
 import { expect, it } from "vitest";
-import { endOnSignal, ignoresHangup, type SignalledProcess } from "../../../src/cli/process/end-on-signal.ts";
+import {
+  endOnSignal,
+  ignoresHangup,
+  type SignalledProcess,
+  stopSignals,
+} from "../../../src/cli/process/end-on-signal.ts";
+import { ignoreHangup, inheritingHangup } from "../../../src/cli/process/hangup.ts";
+import { runCommand } from "../../../src/tools/rollout/run-command.ts";
 
 /** A fake process that records how it was terminated. */
 function processWith(pid: number): { self: SignalledProcess & EventEmitter; ends: string[] } {
@@ -52,5 +59,16 @@ it.each([
   "SIGHUP: with %s from the script and a terminal (%s), it is ignored: %s",
   (seen, hasTerminal, expected) => {
     expect(ignoresHangup({ MENAGERIE_SIGHUP: seen }, hasTerminal)).toBe(expected);
+  },
+);
+
+test.each([["kill -HUP $$"], [["sh", "-c", "kill -HUP $$"]]])(
+  "the command %j ignores SIGHUP only if its parent does",
+  async (command) => {
+    stopSignals({ MENAGERIE_SIGHUP: "ignore" });
+    const underNohup = inheritingHangup(command);
+    process.off("SIGHUP", ignoreHangup);
+    expect(await runCommand(underNohup, 60_000)).toBeUndefined();
+    expect(await runCommand(inheritingHangup(command), 60_000)).toBe("ended with SIGHUP");
   },
 );

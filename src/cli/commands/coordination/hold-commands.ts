@@ -10,7 +10,7 @@ import type { SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { printResult } from "../../print/output.ts";
 import { withConnection } from "../../session/with-session.ts";
-import { exitCodeOfSignal, FORWARDED_SIGNALS, SupervisedCommand } from "./supervised-command.ts";
+import { exitCodeOfSignal, forwardedSignals, SupervisedCommand } from "./supervised-command.ts";
 
 /** The flags of `lock` and `elect`. Times are in seconds. */
 export interface HoldFlags extends SessionFlags {
@@ -68,7 +68,8 @@ function contend(invocation: Invocation<HoldFlags>, what: string): Promise<numbe
     let command: SupervisedCommand | undefined;
     const onSignal = (signal: NodeJS.Signals): void =>
       void (command ? command.signal(signal) : interrupt.abort(signal));
-    for (const signal of FORWARDED_SIGNALS) process.on(signal, onSignal);
+    const signals = forwardedSignals(variables);
+    for (const signal of signals) process.on(signal, onSignal);
     // Ctrl-Z would suspend only this process, and the command would outlive the session.
     const ignore = (): void => {};
     process.on("SIGTSTP", ignore);
@@ -102,7 +103,7 @@ function contend(invocation: Invocation<HoldFlags>, what: string): Promise<numbe
         "LOST",
       );
     } finally {
-      for (const signal of FORWARDED_SIGNALS) process.removeListener(signal, onSignal);
+      for (const signal of signals) process.removeListener(signal, onSignal);
       process.removeListener("SIGTSTP", ignore);
     }
   });

@@ -4,14 +4,22 @@ import type { Writable } from "node:stream";
 import { performance, sleep } from "../../../base/real-time.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import type { Variables } from "../../installation/script-environment.ts";
+import { HANGUP_VARIABLE, stopSignals } from "../../process/end-on-signal.ts";
 
 const IS_WINDOWS = process.platform === "win32";
 const POLL_MS = 20;
 
 /** The signals that are passed on to the command. Node.js keeps SIGUSR1 for its debugger. */
-export const FORWARDED_SIGNALS: readonly NodeJS.Signals[] = IS_WINDOWS
-  ? ["SIGINT", "SIGTERM"]
-  : ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"];
+export function forwardedSignals(variables: Variables): NodeJS.Signals[] {
+  if (IS_WINDOWS) return stopSignals(variables);
+  // To the main process of a container or a systemd unit, SIGHUP is a request to reload.
+  const isService = process.pid === 1 || variables.SYSTEMD_EXEC_PID === String(process.pid);
+  return [
+    ...stopSignals(isService ? { [HANGUP_VARIABLE]: "stop", ...variables } : variables),
+    "SIGQUIT",
+    "SIGUSR2",
+  ];
+}
 
 /** The exit code that a shell reports for a process that a signal has ended. */
 export function exitCodeOfSignal(signal: NodeJS.Signals): number {

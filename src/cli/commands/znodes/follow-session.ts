@@ -1,4 +1,5 @@
 // What `export --watch` and `watch -- COMMAND` share: a session that outlasts outages, and the user's command.
+
 import type { ChangeWatch } from "../../../actions/follow/change-watch.ts";
 import { followChanges } from "../../../actions/follow/follow-changes.ts";
 import { printableData } from "../../../tools/printable.ts";
@@ -6,13 +7,15 @@ import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { menagerieError } from "../../frame/wording.ts";
+import { stopSignals } from "../../process/end-on-signal.ts";
 import { CallFailure } from "../../session/failure.ts";
 import { guardedClient } from "../../session/guarded-client.ts";
 import { withConnection } from "../../session/with-session.ts";
 import { jsonLine, type ViewContext } from "../../views/view-context.ts";
 import { SupervisedCommand } from "../coordination/supervised-command.ts";
 
-const STOP_SIGNALS = ["SIGINT", "SIGTERM"] as const;
+/** How often a running command is checked for changes that wait for it. */
+const SLOW_COMMAND_MS = 5000;
 /** How long a call waits for a connection before the outage is reported. */
 const CONNECT_MS = 10_000;
 /** The time between SIGTERM and SIGKILL for a command that is running when the process is stopped. */
@@ -23,7 +26,7 @@ export interface FollowSession extends Pick<ViewContext, "client" | "signal"> {
   follow(watch: ChangeWatch, refresh: () => Promise<boolean>): Promise<void>;
 }
 
-/** Runs `work` with a client that opens a new session after an expiry. SIGINT and SIGTERM abort its signal. */
+/** Runs `work` with a client that opens a new session after an expiry. A stop signal aborts its signal. */
 export function withFollowSession(
   invocation: Invocation<SessionFlags>,
   work: (session: FollowSession) => Promise<void>,
@@ -42,17 +45,22 @@ export function withFollowSession(
       if (known === undefined || known.code === "UNIMPLEMENTED") throw error;
       warn(invocation, `${known.message}\nTrying again in ${retryMs / 1000} s.`);
     };
-    const react = (): Promise<void> => runCommand(invocation, signal);
-    for (const name of STOP_SIGNALS) process.on(name, stop);
+    const signals = stopSignals(invocation.variables);
+    for (const name of signals) process.on(name, stop);
     try {
       await work({
         client: guardedClient(connection, CONNECT_MS, signal),
         signal,
-        follow: (watch, refresh) => followChanges(watch, { refresh, react, onFailure }, signal),
+        follow: (watch, refresh) =>
+          followChanges(
+            watch,
+            { refresh, react: () => runCommand(invocation, watch, signal), onFailure },
+            signal,
+          ),
       });
       return CliExit.ok;
     } finally {
-      for (const name of STOP_SIGNALS) process.off(name, stop);
+      for (const name of signals) process.off(name, stop);
     }
   });
 }
@@ -71,9 +79,11 @@ export function knownError(error: unknown): CliError | undefined {
 }
 
 async function runCommand(
-  { trailing, variables }: Invocation<SessionFlags>,
+  invocation: Invocation<SessionFlags>,
+  watch: ChangeWatch,
   signal: AbortSignal,
 ): Promise<void> {
+  const { trailing, variables } = invocation;
   if (trailing.length === 0) return;
   if (trailing[0] === "") throw new CliError("Cannot run a command with an empty name.");
   const command = new SupervisedCommand(trailing, variables);
@@ -82,10 +92,15 @@ async function runCommand(
     stopping = command.stop(GRACE_MS).catch(() => {});
   };
   signal.addEventListener("abort", stop);
+  const timer = setInterval(() => {
+    if (watch.hasChanges)
+      warn(invocation, `Further changes are waiting, because ${trailing[0]} is still running.`);
+  }, SLOW_COMMAND_MS);
   try {
     const exitCode = await command.exitCode;
     if (exitCode !== 0) throw new CliError(`${trailing[0]} failed with exit code ${exitCode}.`);
   } finally {
+    clearInterval(timer);
     signal.removeEventListener("abort", stop);
     await stopping;
   }
