@@ -2,6 +2,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { bufferOf } from "../base/decode-text.ts";
+import type { Stat } from "../client/index.ts";
 import { type ACL, formatAcl, MisuseError, parsePerms } from "../client/index.ts";
 import { splitAclEntry } from "./acl-entry.ts";
 import { dataIssue, type ExportedZnode } from "./export/export-format.ts";
@@ -50,4 +51,9 @@ export function aclFromEntries(entries: readonly string[]): ACL[] {
       throw new MisuseError(`"${entry}" is not an ACL entry: write scheme:id:perms, with perms from cdrwa`);
     return { perms: parsePerms(parts.perms), id: { scheme: parts.scheme, id: parts.id } };
   });
+}
+
+/** Whether a znode has children, or has had some since its data was last written. */
+export function isParent({ numChildren, mzxid, pzxid }: Stat): boolean {
+  return numChildren > 0 || pzxid > mzxid;
 }

@@ -213,3 +213,6 @@ export function readMultiResponse(reader: JuteReader): readonly MultiResult[] {
   }
   throw new JuteError(`a multi response of ${results.length} results without its end`);
 }
+
+/** The most operations that Apache 3.10 accepts in one multiRead by default. */
+export const MULTI_READ_OPS_MAX = 1000;

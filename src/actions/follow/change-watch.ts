@@ -1,10 +1,12 @@
 import { performance, sleep } from "../../base/real-time.ts";
-import type { Client, Watch, WatchMode } from "../../client/index.ts";
+import type { Client, Watch, WatchEvent, WatchMode } from "../../client/index.ts";
 
 /** A burst ends after this long without an event, or at the latest after the second time. */
 const BURST_MS = { quiet: 100, max: 2000 };
 /** Bounds the memory while nothing consumes the changes. */
 const PATHS_MAX = 100_000;
+
+export type ChangeEvent = WatchEvent | { readonly type: "gap" };
 
 /** Collects the events of a persistent watch. Its consumer resets `paths` and `hasGap`. */
 export class ChangeWatch {
@@ -12,6 +14,9 @@ export class ChangeWatch {
   readonly paths: Set<string> = new Set();
   /** Whether there may be changes that `paths` lacks. */
   hasGap = true;
+  /** When the consumer has work without an event, on the monotonic clock. */
+  dueAtMs: number = Infinity;
+  onEvent: ((event: ChangeEvent) => void) | undefined;
   readonly #client: Client;
   readonly #root: string;
   readonly #mode: WatchMode;
@@ -29,11 +34,18 @@ export class ChangeWatch {
     return this.hasGap || this.paths.size > 0;
   }
 
+  /** The number of events so far. */
+  get events(): number {
+    return this.#events;
+  }
+
   /** Adds the watch unless it exists. It lasts as long as the client. */
   async start(): Promise<void> {
     if (this.#watch !== undefined) return;
     this.#watch = await this.#client.watch(this.#root, { mode: this.#mode });
-    this.#watch.on(({ type, path }) => {
+    this.#watch.on((event) => {
+      const { type, path } = event;
+      this.onEvent?.(event);
       if (type === "gap" || this.paths.size >= PATHS_MAX) this.hasGap = true;
       else this.paths.add(path);
       this.#events++;
@@ -41,6 +53,7 @@ export class ChangeWatch {
     });
     // The gap event may follow the first replies on the new connection.
     this.#client.on("state", () => {
+      this.onEvent?.({ type: "gap" });
       this.hasGap = true;
     });
   }
@@ -50,14 +63,14 @@ export class ChangeWatch {
     this.paths.clear();
   }
 
-  /** Resolves at the next event, after `ms`, or when `signal` is aborted. */
+  /** Resolves at the next event, after `ms`, at `dueAtMs`, or when `signal` is aborted. */
   async nextEvent(ms: number, signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     const waiting = new AbortController();
     const stop = (): void => waiting.abort();
     this.#waiting = waiting;
     signal.addEventListener("abort", stop);
-    await sleep(ms, waiting.signal);
+    await sleep(Math.max(0, Math.min(ms, this.dueAtMs - performance.now())), waiting.signal);
     signal.removeEventListener("abort", stop);
   }
 

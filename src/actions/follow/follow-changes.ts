@@ -24,6 +24,7 @@ export async function followChanges(
   while (!signal.aborted) {
     let isRefreshed = false;
     let pauseMs = POLL_MS;
+    const { events } = watch;
     try {
       await watch.start();
       if (await follower.refresh()) isDue = true;
@@ -35,8 +36,8 @@ export async function followChanges(
       follower.onFailure(error, retryMs);
       [pauseMs, retryMs] = [retryMs, Math.min(2 * retryMs, RETRY_MS.max)];
     }
-    // A failed refresh may leave its changes unconsumed, and must not be repeated without a pause.
-    if (!isRefreshed || !watch.hasChanges) await watch.nextEvent(pauseMs, signal);
+    // A failed refresh may leave its changes unconsumed, and is repeated at once only for a new event.
+    if (isRefreshed ? !watch.hasChanges : watch.events === events) await watch.nextEvent(pauseMs, signal);
     await watch.endOfBurst(signal);
   }
 }

@@ -3,6 +3,7 @@
 
 import { performance } from "../../base/real-time.ts";
 import { type Client, type GetResult, op, Perms, type Stat } from "../../client/index.ts";
+import { MULTI_READ_OPS_MAX } from "../../protocol/multi.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { ActionError } from "../action-error.ts";
 import { hasSameAcl, isExported } from "../export/export.ts";
@@ -11,9 +12,12 @@ import { absence } from "../walk/paced-walk.ts";
 import { Traversal } from "../walk/walk.ts";
 import type { ChangeWatch } from "./change-watch.ts";
 import { forEachSettled } from "./for-each-settled.ts";
+import { RecentTxns } from "./recent-txns.ts";
 
 /** The limits for reading the znodes that keep changing in one request. */
-const BUSY_MAX = { count: 2000, bytes: 8 * 1024 * 1024 };
+const BUSY_MAX = { count: MULTI_READ_OPS_MAX, bytes: 8 * 1024 * 1024 };
+/** After this long, a read needs only to show whole txns, and no longer one point in time. */
+const SNAPSHOT_MS = 500;
 const SETTLE_MS = 10_000;
 
 export interface MirroredZnode extends GetResult {
@@ -29,6 +33,10 @@ export class SubtreeMirror {
   readonly unreadable: Set<string> = new Set();
   /** Grows with each change of the two collections. */
   revision = 0;
+  readonly txns: RecentTxns = new RecentTxns();
+  /** How many of the events in `txns` had arrived before the last read. */
+  readEvents = 0;
+  #rootDeletedAtEvent = 0;
   readonly #client: Client;
   readonly #root: string;
   readonly #watch: ChangeWatch;
@@ -38,6 +46,10 @@ export class SubtreeMirror {
     this.#client = client;
     this.#root = root;
     this.#watch = watch;
+    watch.onEvent = (event) => {
+      this.txns.record(event);
+      if (event.type === "deleted" && event.path === root) this.#rootDeletedAtEvent = this.txns.events;
+    };
   }
 
   /** Reads what has changed. The mirror is consistent only after this has succeeded. */
@@ -56,21 +68,44 @@ export class SubtreeMirror {
     watch.paths.add(this.#root);
     await this.#readChanges();
     const busy = new Set<string>();
-    const deadlineMs = performance.now() + SETTLE_MS;
+    const startMs = performance.now();
     while (watch.hasChanges) {
-      if (performance.now() > deadlineMs)
+      const elapsedMs = performance.now() - startMs;
+      if (elapsedMs > SETTLE_MS)
         throw new ActionError(`${this.#root} changes too quickly to be read consistently.`, "CONFLICT");
       for (const path of watch.paths) busy.add(path);
+      const isLate = elapsedMs > SNAPSHOT_MS;
       if (watch.hasGap || !this.#fitsOneRead(busy)) {
+        const [{ hasGap }, paths] = [watch, new Set(watch.paths)];
         busy.clear();
         await this.#readChanges();
-      } else if (await this.#readTogether(busy)) return;
+        if (isLate && !hasGap && this.#showsWholeTxns(paths, paths)) return;
+      } else if (await this.#readTogether(busy, isLate)) return;
     }
+  }
+
+  #beginRead(): void {
+    this.#watch.reset();
+    this.readEvents = this.txns.events;
+  }
+
+  /**
+   * Whether each txn that has overtaken the last read is shown completely or not at all.
+   * @param separate those of the `read` paths that were not read in one request
+   */
+  #showsWholeTxns(read: ReadonlySet<string>, separate: ReadonlySet<string>): boolean {
+    const multis = this.txns.since(this.readEvents);
+    if (multis === undefined || this.#watch.hasGap || this.#rootDeletedAtEvent > this.readEvents)
+      return false;
+    return multis.every(
+      ({ paths }) =>
+        !paths.some((path) => read.has(path)) || paths.every((path) => read.has(path) && !separate.has(path)),
+    );
   }
 
   async #readChanges(): Promise<void> {
     const [{ hasGap }, paths] = [this.#watch, [...this.#watch.paths]];
-    this.#watch.reset();
+    this.#beginRead();
     await (hasGap ? this.#scan() : forEachSettled(paths, (path) => this.#read(path)));
   }
 
@@ -82,16 +117,20 @@ export class SubtreeMirror {
   }
 
   /** A multiRead is atomic, so further events for its own paths do no harm. Resolves with whether the mirror is consistent. */
-  async #readTogether(busy: ReadonlySet<string>): Promise<boolean> {
+  async #readTogether(busy: ReadonlySet<string>, isLate: boolean): Promise<boolean> {
     const [watch, paths] = [this.#watch, [...busy]];
-    watch.reset();
+    this.#beginRead();
     const results = await this.#client.multiRead(paths.map((path) => op.get(path)));
     const isCovered = [...watch.paths].every((path) => busy.has(path));
-    let isStored = true;
+    const separate = new Set<string>();
     await forEachSettled([...results.entries()], async ([at, result]) => {
-      if (!(await this.#store(paths[at]!, result.isOk ? result : absence(result.error)))) isStored = false;
+      if (await this.#store(paths[at]!, result.isOk ? result : absence(result.error))) return;
+      separate.add(paths[at]!);
+      if (isLate) await this.#read(paths[at]!);
     });
-    return isCovered && isStored && !watch.hasGap;
+    return (
+      (isCovered && separate.size === 0 && !watch.hasGap) || (isLate && this.#showsWholeTxns(busy, separate))
+    );
   }
 
   /** Compares every Stat, and reads the data only where it differs. */
@@ -107,7 +146,7 @@ export class SubtreeMirror {
         const now = known && (await this.#client.exists(path).catch(absence));
         if (known && now && typeof now === "object" && isUnchanged(known.stat, now))
           this.znodes.set(path, { ...known, stat: now });
-        else while (!(await this.#read(path, true)));
+        else await this.#read(path, true);
         if (!this.znodes.get(path)?.stat.numChildren) return;
         const list = await listChildren(this.#client, path).catch(absence);
         if (typeof list === "string") await this.#store(path, list);
@@ -116,8 +155,8 @@ export class SubtreeMirror {
     for (const path of unseen) await this.#store(path, "NONODE");
   }
 
-  async #read(path: string, isScanning = false): Promise<boolean> {
-    return this.#store(path, await this.#client.get(path).catch(absence), isScanning);
+  async #read(path: string, isScanning = false): Promise<void> {
+    while (!(await this.#store(path, await this.#client.get(path).catch(absence), isScanning)));
   }
 
   /** Resolves with false if the znode has to be read again, because its data and its ACL are of different times. */
@@ -147,6 +186,10 @@ export class SubtreeMirror {
     const parent = parentOf(path)!;
     if (path !== this.#root && !this.znodes.has(parent) && !this.unreadable.has(parent))
       this.#watch.paths.add(parent);
+    // A recursive watch has no event for the parent, whose Stat tells that it has had children.
+    const above = this.znodes.get(parent);
+    if (above !== undefined && above.stat.pzxid < stat.czxid)
+      this.znodes.set(parent, { ...above, stat: { ...above.stat, pzxid: stat.czxid } });
     // A copy, so that a small value does not keep a whole network buffer in memory.
     this.znodes.set(path, { data: data && new Uint8Array(data), stat, isPublic });
     this.revision++;

@@ -1,6 +1,7 @@
 import { inParallel } from "../../base/concurrency.ts";
-import { type Client, op } from "../../client/index.ts";
+import { type Client, KeeperError, op, type WriteOp } from "../../client/index.ts";
 import type { GuardedZnode } from "../../protocol/children-scan.ts";
+import { PostconditionError } from "../action-error.ts";
 import { deleteWithWrites, operationsOfSameSize } from "../guarded-delete.ts";
 import { trial } from "../permissions.ts";
 import { operationsOf, rejectEphemeral } from "./client-target.ts";
@@ -15,8 +16,10 @@ export async function fitsOneMulti(
   client: Client,
   writes: readonly ImportWrite[],
   deletions: readonly GuardedZnode[],
+  checks: readonly WriteOp[] = [],
 ): Promise<boolean> {
   const operations = [
+    ...checks,
     ...operationsOf(writes),
     ...operationsOfSameSize(client, deletions),
     ...writes.flatMap(({ path, acl = [] }) => (isCreatorAcl(acl) ? op.set(path, IDENTITIES) : [])),
@@ -37,8 +40,14 @@ export async function writeAtomically(
   client: Client,
   writes: readonly ImportWrite[],
   deletions: readonly GuardedZnode[],
+  checks: readonly WriteOp[],
 ): Promise<number> {
   const overwrites = writes.filter(({ version }) => version !== undefined);
   await inParallel(overwrites, ({ path }) => rejectEphemeral(client, path));
-  return (await deleteWithWrites(client, deletions, operationsOf(writes))).length;
+  try {
+    return (await deleteWithWrites(client, deletions, [...checks, ...operationsOf(writes)])).length;
+  } catch (error) {
+    const isChecked = error instanceof KeeperError && checks.some(({ path }) => path === error.path);
+    throw isChecked ? new PostconditionError([error.path!], "changed") : error;
+  }
 }

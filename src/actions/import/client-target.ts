@@ -7,7 +7,7 @@ import type { ExportedZnode } from "../export/export-format.ts";
 import { trial } from "../permissions.ts";
 import { raiseCounter } from "../sequence-counter.ts";
 import { absence } from "../walk/paced-walk.ts";
-import { aclFromEntries, aclToEntries, dataOf, isSameData } from "../znode-values.ts";
+import { aclFromEntries, aclToEntries, dataOf, isParent, isSameData } from "../znode-values.ts";
 import type { Existing, ImportTarget, ImportWrite } from "./import-target.ts";
 
 /** What the two checks of a trial, the end marker and the header of the tried operation add to a multi. */
@@ -79,6 +79,7 @@ async function inspect(client: Client, znode: ExportedZnode): Promise<Existing> 
       acl: aclToEntries(acl),
       dataLength,
       quotaText,
+      ...(data?.length === 0 && isParent(stat) && { isEmptyParent: true }),
       ...(!stat.ephemeralOwner.isZero() && { isEphemeral: true }),
     };
   } catch (error) {

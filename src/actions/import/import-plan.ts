@@ -11,6 +11,7 @@ import {
   type SubtreeExport,
   sortedByPath,
 } from "../export/export-format.ts";
+import { accessWarnings } from "./import-access.ts";
 import { countersFor } from "./import-counters.ts";
 import { type Growth, quotaExcess } from "./import-quotas.ts";
 import { type Existing, IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-target.ts";
@@ -26,15 +27,19 @@ export interface ImportOptions {
   readonly existing: "keep" | "overwrite";
   /** For new znodes that have no ACL in the source. "inherited" is the ACL of the parent, if that is imported too. */
   readonly defaultAcl?: readonly string[] | "inherited" | undefined;
+  /** What an `auth` entry of `defaultAcl` stands for, as `scheme:id`. */
+  readonly identities?: readonly string[] | undefined;
+  /** Whether the import fails if a znode is missing in the end. Otherwise, it may be a job that was consumed. */
+  readonly requiresAll?: boolean | undefined;
   /** Raises counters only along with other writes. Trying one that cannot be raised would fire watches in every run. */
   readonly raisesOnlyWithWrites?: boolean | undefined;
   /** Whether the data of an existing znode counts as equal although its bytes differ. */
-  readonly acceptsData?: ((path: string, dataLength: number) => boolean) | undefined;
+  readonly acceptsData?: ((path: string, found: Exclude<Existing, string>) => boolean) | undefined;
   readonly signal: AbortSignal;
 }
 
 /** An import that the server has checked. */
-export interface ImportPlan {
+export interface ImportPlan extends Pick<ImportOptions, "acceptsData" | "requiresAll"> {
   readonly counts: ImportCounts;
   /** Where the result will differ from what the file says. {@link applyImport} adds what only writing reveals. */
   readonly warnings: string[];
@@ -45,6 +50,12 @@ export interface ImportPlan {
   readonly raises: readonly ImportWrite[];
   /** The znodes that are checked in the end. */
   readonly expected?: readonly string[];
+  /** Those of them whose data is checked too, by path. */
+  readonly compared?: ReadonlyMap<string, ExportedZnode>;
+  /** The compared znodes that need no write. */
+  readonly unchanged?: readonly { readonly path: string; readonly version: number }[];
+  /** The length of the data that each overwrite replaces. */
+  readonly oldLengths?: ReadonlyMap<string, number>;
 }
 
 const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: charsOf };
@@ -56,7 +67,16 @@ const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: char
 export async function planImport(
   target: ImportTarget,
   file: SubtreeExport,
-  { root, existing, defaultAcl, acceptsData, raisesOnlyWithWrites, signal }: ImportOptions,
+  {
+    root,
+    existing,
+    defaultAcl,
+    identities,
+    requiresAll,
+    acceptsData,
+    raisesOnlyWithWrites,
+    signal,
+  }: ImportOptions,
 ): Promise<ImportPlan> {
   const fault = validatePath(root);
   if (fault !== undefined) throw new ImportError(`"${root}" is not a valid target: ${fault}`);
@@ -80,18 +100,27 @@ export async function planImport(
   }));
   const kept: string[] = [];
   const acls = new Map<string | undefined, ExportedZnode["acl"]>();
+  const withDefaultAcl = znodes.filter(({ acl }) => acl === undefined);
+  const [compared, storedAcls] = [new Map<string, ExportedZnode>(), new Map<string, readonly string[]>()];
+  const unchanged: { path: string; version: number }[] = [];
   for await (const [znode, found] of inspect(target, znodes, signal)) {
+    if (typeof found === "object") storedAcls.set(znode.path, found.acl);
     if (found === "missing")
       znode.acl ??=
         defaultAcl === "inherited" ? inherited(znode.path, acls.get(parentOf(znode.path))) : defaultAcl;
     if (defaultAcl === "inherited") acls.set(znode.path, typeof found === "object" ? found.acl : znode.acl);
-    const isAccepted = typeof found === "object" && acceptsData?.(znode.path, found.dataLength);
+    const isAccepted = typeof found === "object" && acceptsData?.(znode.path, found);
     const { outcome, write } = decide(znode, isAccepted ? { ...found, hasSameData: true } : found, existing);
     if (outcome === "updated" && typeof found === "object" && typeof defaultAcl === "object")
       rejectPublicValue(znode, found.acl, defaultAcl);
     counts[outcome]++;
     if (outcome === "kept") kept.push(znode.path);
     (typeof found === "object" && found.isEphemeral ? ephemerals : expected).push(znode.path);
+    if (outcome !== "kept" && (requiresAll || existing === "overwrite")) {
+      compared.set(znode.path, znode);
+      if (outcome === "unchanged" && typeof found === "object" && !found.isEphemeral)
+        unchanged.push({ path: znode.path, version: found.version });
+    }
     if (write !== undefined) writes.push(write);
     if (outcome === "updated" && typeof found === "object") oldLengths.set(znode.path, found.dataLength);
     if (typeof found === "object" && differs(found.acl, znode.acl)) otherAcls.push(znode.path);
@@ -107,6 +136,11 @@ export async function planImport(
   if (excess !== undefined)
     throw new ImportError(`${excess}. Raise or delete the quota, or make room`, "QUOTAEXCEEDED");
   const warnings = otherAcls.length === 0 ? [] : [otherAclWarning(otherAcls)];
+  if (defaultAcl !== undefined) {
+    for await (const [{ path }, found] of inspect(target, otherParents(writes, storedAcls), signal))
+      if (found !== "missing") storedAcls.set(path, found === "unreadable" ? [] : found.acl);
+    warnings.push(...accessWarnings(withDefaultAcl, storedAcls, defaultAcl, identities));
+  }
   if (ephemerals.length > 0)
     warnings.push(
       `Ephemeral znodes are left alone, and will vanish with their sessions: ${listed(ephemerals)}. Import again after that`,
@@ -115,8 +149,9 @@ export async function planImport(
     warnings.push(
       `The ACL of ${listed([...exposing])} lets more users list or delete the imported children than the ACL in the file. Restrict it with setAcl, or import to a new path`,
     );
-  if (raisesOnlyWithWrites && writes.length === 0)
-    return { counts, warnings, writes, kept, raises: [], expected };
+  const checks = { expected, compared, unchanged, acceptsData, requiresAll };
+  const plan = { counts, warnings, writes, kept, oldLengths, ...checks };
+  if (raisesOnlyWithWrites && writes.length === 0) return { ...plan, raises: [] };
   const recorded = new Map<string, number>();
   for (const { path, counter } of file.znodes) if (counter) recorded.set(absolutePath(root, path), counter);
   for (const path of ephemerals) recorded.delete(path);
@@ -128,7 +163,15 @@ export async function planImport(
     warnings.push(
       `Names that end in 1000000000 or more are not taken for sequence numbers, so new sequential children of ${listed(tooHigh)} may sort before them`,
     );
-  return { counts, warnings, writes, kept, raises, expected };
+  return { ...plan, raises };
+}
+
+/** The existing parents of new znodes that are not `known`. The ACL of `/` names administrators, so it does not count. */
+function otherParents(writes: readonly ImportWrite[], known: ReadonlyMap<string, unknown>): ExportedZnode[] {
+  const created = new Set(writes.flatMap(({ path, version }) => (version === undefined ? path : [])));
+  return [...new Set([...created].map((path) => parentOf(path) ?? "/"))]
+    .filter((path) => path !== "/" && !created.has(path) && !known.has(path))
+    .map((path) => ({ path, data: null }));
 }
 
 /** An existing znode keeps its ACL, so a default ACL would not protect its new value. */
@@ -184,13 +227,14 @@ export function decide(
 
 /**
  * Applies a plan level by level, parents first, and then its counters. Yields the number of writes done so far.
- * @throws {@link PostconditionError} if another client has deleted the whole import, or made a znode of it ephemeral
+ * @throws {@link PostconditionError} as {@link verifyImport} does
  */
 export async function* applyImport(
   target: ImportTarget,
-  { writes, raises, warnings, expected = [] }: ImportPlan,
+  plan: ImportPlan,
   signal: AbortSignal,
 ): AsyncIterable<number> {
+  const { writes, raises, warnings } = plan;
   let done = 0;
   for (const batch of levelsOf(writes).flatMap((level) => [...batches(level, BATCH_LIMITS)])) {
     signal.throwIfAborted();
@@ -206,17 +250,32 @@ export async function* applyImport(
     warnings.push(
       `The sequence counter of ${listed(tooLow)} could not be raised, so new sequential children may repeat numbers, sort before the imported ones or collide with them. Import again with the permissions READ, CREATE and DELETE there and room in its quota. A large counter also needs ADMIN and a Menagerie leader`,
     );
-  const [missing, replaced]: [string[], string[]] = [[], []];
+  await verifyImport(target, plan, signal);
+}
+
+/**
+ * Reads the expected znodes again. Of two concurrent imports, the one that writes last therefore sees any mixture.
+ * @throws {@link PostconditionError} if another client has changed or deleted them, or made one ephemeral
+ */
+export async function verifyImport(
+  target: ImportTarget,
+  { warnings, expected = [], compared, acceptsData, requiresAll }: ImportPlan,
+  signal: AbortSignal,
+): Promise<void> {
+  const [missing, replaced, changed]: [string[], string[], string[]] = [[], [], []];
   for await (const [{ path }, found] of inspect(
     target,
-    expected.map((path) => ({ path, data: null })),
+    expected.map((path) => compared?.get(path) ?? { path, data: null }),
     signal,
   ))
     if (found === "missing") missing.push(path);
-    else if (typeof found === "object" && found.isEphemeral) replaced.push(path);
+    else if (found === "unreadable") continue;
+    else if (found.isEphemeral) replaced.push(path);
+    else if (compared?.has(path) && !found.hasSameData && !acceptsData?.(path, found)) changed.push(path);
   if (replaced.length > 0) throw new PostconditionError(replaced, "created the ephemeral znode");
+  if (changed.length > 0) throw new PostconditionError(changed, "changed");
   if (missing.length === 0) return;
-  if (missing.length === expected.length) throw new PostconditionError(missing, "deleted");
+  if (requiresAll || missing.length === expected.length) throw new PostconditionError(missing, "deleted");
   // Not a failure: a script that retried the import would run the consumed jobs twice.
   warnings.push(
     `Another client has already deleted ${listed(missing)}. Unless that is intended, stop it and import again`,

@@ -1,6 +1,9 @@
+import { inParallel } from "../../base/concurrency.ts";
 import { counted } from "../../base/text.ts";
-import type { Client } from "../../client/index.ts";
-import type { UndoTarget } from "../action-error.ts";
+import { type Client, op, type WriteOp } from "../../client/index.ts";
+import { counterOf } from "../../protocol/counter-marker.ts";
+import { parentOf } from "../../protocol/path.ts";
+import { listed, type UndoTarget } from "../action-error.ts";
 import {
   DEFAULT_ZNODES_PER_SECOND,
   type DeletionPlan,
@@ -10,6 +13,7 @@ import {
 import type { SubtreeExport } from "../export/export-format.ts";
 import { inspect } from "../inspect.ts";
 import { type ActionOptions, asOneOperation, trackWrites } from "../operation.ts";
+import { absence } from "../walk/paced-walk.ts";
 import { fitsOneMulti, writeAtomically } from "./atomic-import.ts";
 import { clientTarget } from "./client-target.ts";
 import {
@@ -17,15 +21,19 @@ import {
   type ImportCounts,
   type ImportOptions,
   type ImportPlan,
+  isCreatorAcl,
   planImport,
+  verifyImport,
 } from "./import-plan.ts";
-import { planPruning } from "./prune-plan.ts";
+import { markAsFiles, planPruning, verifyPruned } from "./prune-plan.ts";
 
 export interface ImportSubtreeOptions extends ActionOptions, Omit<ImportOptions, "signal"> {
   /** Only checks and counts. */
   readonly dryRun: boolean;
   /** Also deletes the znodes below the root that the source lacks. */
   readonly prunes?: boolean | undefined;
+  /** The znodes that are files in a source directory. */
+  readonly files?: ReadonlySet<string> | undefined;
   /** Makes the change in one txn if it fits. */
   readonly prefersAtomic?: boolean | undefined;
   /** Called between the checks and the first write, also in a dry run. It may throw to stop the import. */
@@ -41,6 +49,10 @@ export interface ImportChange {
   readonly plan: ImportPlan;
   readonly pruning?: DeletionPlan | undefined;
   readonly isAtomic?: boolean | undefined;
+  /** Fail an atomic change if a znode that needs no write has changed. */
+  readonly checks?: readonly WriteOp[] | undefined;
+  /** The existing znodes whose only change is a higher sequence counter. */
+  readonly raised?: readonly string[] | undefined;
 }
 
 /** `deleted` is present if the import prunes. */
@@ -60,7 +72,15 @@ export async function importSubtree(
   // A lagging server would hide differences.
   await client.sync("/");
   const pruning = prunes ? await planPruning(client, exported, root, signal) : undefined;
-  const plan = await planImport(clientTarget(client), exported, options);
+  const target = clientTarget(client);
+  const plan = await planImport(target, exported, {
+    ...options,
+    requiresAll: options.requiresAll || prunes,
+    identities: await identitiesFor(client, options.defaultAcl),
+  });
+  const raised = await raisedCounters(client, plan);
+  if (raised.length > 0)
+    onWarning(`This raises the sequence counter of ${listed(raised)}, which cannot be lowered again`);
   for (const warning of plan.warnings.splice(0)) onWarning(warning);
   for (const top of plan.writes.length > 0 ? await uncheckedQuotas(client, root) : [])
     onWarning(
@@ -71,12 +91,29 @@ export async function importSubtree(
   const deletions = pruning?.levels.flat() ?? [];
   const changes = plan.writes.length + deletions.length;
   const isAtomic = prefersAtomic && (changes <= 1 || (await fitsOneMulti(client, plan.writes, deletions)));
-  const change = { plan, pruning, isAtomic };
+  const { unchanged = [] } = plan;
+  const checks =
+    isAtomic && changes > 0 ? unchanged.map(({ path, version }) => op.check(path, { version })) : [];
+  const hasChecks = checks.length > 0 && (await fitsOneMulti(client, plan.writes, deletions, checks));
+  const change = { plan, pruning, isAtomic, raised, checks: hasChecks ? checks : [] };
   await options.onPlanned?.(change);
   const result = (deleted: number): ImportResult => ({ ...plan.counts, ...(prunes && { deleted }) });
   if (options.dryRun) return result(deletions.length);
   if (pruning !== undefined) await untilQuiet(pruning, signal);
-  const write = () => writeImport(client, root, change, options);
+  if (deletions.length > 0) {
+    // The prompt and the pause leave time for a whole other import.
+    await client.sync(root);
+    if (!hasChecks)
+      await verifyImport(target, { ...plan, expected: unchanged.map(({ path }) => path) }, signal);
+    await verifyPruned(client, exported, root, signal, deletions);
+  }
+  const afterWrites = async (): Promise<void> => {
+    if (options.files !== undefined && options.existing === "overwrite")
+      await markAsFiles(client, deletions, options.files);
+    if (!isAtomic && deletions.length > 0) await verifyImport(target, plan, signal);
+    if (prunes) await verifyPruned(client, exported, root, signal);
+  };
+  const write = () => writeImport(client, root, change, { ...options, afterWrites });
   const needsMarkers = changes > 0 && changes + plan.raises.length > 1;
   const { done, undo } = await (needsMarkers ? asOneOperation(client, root, write) : write());
   for (const warning of plan.warnings) onWarning(warning);
@@ -84,6 +121,29 @@ export async function importSubtree(
     onWarning(`Pruning skipped ${counted(changes - done, "znode")} that changed after the comparison`);
   if (done > 0) options.onApplied?.(undo);
   return result(done - plan.writes.length);
+}
+
+/** What the `auth` entries of an ACL stand for, with masked hashes. Undefined on servers before 3.7, which do not tell. */
+async function identitiesFor(
+  client: Client,
+  acl: ImportOptions["defaultAcl"],
+): Promise<string[] | undefined> {
+  if (typeof acl !== "object" || !isCreatorAcl(acl)) return [];
+  return (await client.whoAmI().catch(() => undefined))
+    ?.filter(({ scheme }) => scheme !== "ip")
+    .map(({ scheme, user }) => (scheme === "digest" ? `digest:${user}:x` : `${scheme}:${user}`));
+}
+
+/** The raises that no other line of a preview implies. */
+async function raisedCounters(client: Client, { writes, raises }: ImportPlan): Promise<string[]> {
+  const growing = new Set(
+    writes.flatMap(({ path, version }) => (version === undefined ? [path, parentOf(path)] : [])),
+  );
+  const raised = await inParallel(raises, async ({ path, counter = 0 }) => {
+    const stat = growing.has(path) ? null : await client.exists(path).catch(absence);
+    return stat !== null && typeof stat === "object" && counterOf(stat) < counter ? path : [];
+  });
+  return raised.flat();
 }
 
 /** A chroot hides the quota tree, and an inspection reports limits but no usage. */
@@ -96,28 +156,34 @@ async function uncheckedQuotas(client: Client, root: string): Promise<string[]> 
 export function writeImport(
   client: Client,
   root: string,
-  { plan, pruning, isAtomic }: ImportChange,
-  { signal, onProgress, finish }: ActionOptions & { readonly finish?: string },
+  { plan, pruning, isAtomic, checks = [] }: ImportChange,
+  {
+    signal,
+    onProgress,
+    finish,
+    afterWrites,
+  }: ActionOptions & { readonly finish?: string; readonly afterWrites?: () => Promise<void> },
 ): Promise<{ readonly done: number; readonly undo: UndoTarget }> {
   const deletions = pruning?.levels.flat() ?? [];
   const total = plan.writes.length + deletions.length;
   const verb = deletions.length > 0 ? "written or deleted" : "written";
   // A single write needs no multi, whose overhead would lower the limit for its data.
-  const usesMulti = isAtomic && (total > 1 || deletions.length > 0);
+  const usesMulti = isAtomic && (total + checks.length > 1 || deletions.length > 0);
   const scope = topOf(root, plan);
   return trackWrites(client, { path: root, verb, finish, scope, onProgress }, async (report) => {
     let written = 0;
     report(0, total);
     if (usesMulti) {
       signal.throwIfAborted();
-      report(plan.writes.length + (await writeAtomically(client, plan.writes, deletions)), total);
+      report(plan.writes.length + (await writeAtomically(client, plan.writes, deletions, checks)), total);
     }
     const target = clientTarget(client, () => report(++written, total));
     for await (const _ of applyImport(target, usesMulti ? { ...plan, writes: [] } : plan, signal));
-    if (usesMulti || pruning === undefined) return;
     // Deletions come last, because the old values may refer to the deleted znodes.
     const pace = { signal, znodesPerSecond: DEFAULT_ZNODES_PER_SECOND };
-    await deleteInBatches(client, pruning, pace, (deleted) => report(written + deleted, total));
+    if (!usesMulti && pruning !== undefined)
+      await deleteInBatches(client, pruning, pace, (deleted) => report(written + deleted, total));
+    await afterWrites?.();
   });
 }
 

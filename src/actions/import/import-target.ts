@@ -23,6 +23,8 @@ export type Existing =
       readonly acl: readonly string[];
       readonly dataLength: number;
       readonly isEphemeral?: true | undefined;
+      /** Whether it has no data, and has or has had children. */
+      readonly isEmptyParent?: true | undefined;
       /** The data, for a znode of the quota tree. */
       readonly quotaText?: string | undefined;
     };

@@ -1,20 +1,25 @@
-import { ActionError } from "../../actions/action-error.ts";
+import { isDeepStrictEqual } from "node:util";
+import { ActionError, listed } from "../../actions/action-error.ts";
+import { absolutePath } from "../../actions/export/export-format.ts";
 import { ChangeWatch } from "../../actions/follow/change-watch.ts";
 import { SubtreeMirror } from "../../actions/follow/subtree-mirror.ts";
 import { inspect, isWithin, serverPathOf } from "../../actions/inspect.ts";
 import { hasRules } from "../../actions/permissions.ts";
 import { performance, sleep } from "../../base/real-time.ts";
+import { counted } from "../../base/text.ts";
 import type { Client } from "../../client/index.ts";
-import { counterOf } from "../../protocol/counter-marker.ts";
+import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
+import { nameOf, parentOf } from "../../protocol/path.ts";
+import { DELETION_PAUSE_MS, DeletionGuard, type PendingChanges } from "./deletion-guard.ts";
 import { type DirectoryUpdate, DirectoryWriter } from "./directory-writer.ts";
 import { type FileLayout, fileLayout } from "./file-layout.ts";
-import type { NameRules } from "./file-names.ts";
+import { DATA_FILE, type NameRules } from "./file-names.ts";
+import { isNewTree, treeIdentity, withLostFiles } from "./lost-tree.ts";
+import type { Manifest } from "./manifest.ts";
 import type { StateFolder } from "./state-folder.ts";
 
 /** How often all znodes and files are compared. Neither a new ACL nor a local edit fires a watch. */
 const FULL_CHECK_MS = 300_000;
-/** A recursive delete reaches the root last, so files are deleted only once deletions have paused for this long. */
-const DELETION_PAUSE_MS = 2000;
 
 export interface DirectoryExportOptions {
   readonly signal: AbortSignal;
@@ -26,6 +31,10 @@ export class DirectoryExport {
   readonly watch: ChangeWatch;
   /** Why znodes are missing from the directory. Each sentence is also a warning when it first applies. */
   omissions: ReadonlySet<string> = new Set();
+  /** The files and folders that stay from an earlier root. */
+  lost: readonly string[] = [];
+  readonly #guard = new DeletionGuard();
+  readonly #manifest: Manifest;
   readonly #client: Client;
   readonly #root: string;
   readonly #state: StateFolder;
@@ -44,7 +53,7 @@ export class DirectoryExport {
     root: string,
     state: StateFolder,
     rules: NameRules,
-    writer: DirectoryWriter,
+    manifest: Manifest,
     options: DirectoryExportOptions,
   ) {
     this.watch = new ChangeWatch(client, root, "persistent-recursive");
@@ -52,7 +61,8 @@ export class DirectoryExport {
     this.#root = root;
     this.#state = state;
     this.#rules = rules;
-    this.#writer = writer;
+    this.#manifest = manifest;
+    this.#writer = new DirectoryWriter(state, rules, manifest, options.onWarning);
     this.#mirror = new SubtreeMirror(client, root, this.watch);
     this.#options = options;
   }
@@ -64,36 +74,75 @@ export class DirectoryExport {
     state: StateFolder,
     options: DirectoryExportOptions,
   ): Promise<DirectoryExport> {
-    const traits = await state.prepare();
-    const writer = new DirectoryWriter(state, traits, await state.readManifest(traits), options.onWarning);
-    return new DirectoryExport(client, root, state, traits, writer, options);
+    const rules = await state.prepare();
+    return new DirectoryExport(client, root, state, rules, await state.readManifest(rules), options);
   }
 
-  /** The znodes whose sequence counters are higher than an import of the directory would make them by its creates. */
+  /** The znodes whose sequence counters an import would not restore. A folder of ordinary names does not use its own. */
   get lostCounters(): string[] {
-    return [...this.#mirror.znodes].flatMap(([path, { stat }]) =>
-      counterOf(stat) > stat.numChildren ? path : [],
+    const { znodes } = this.#mirror;
+    const numbering = new Set(
+      [...znodes.keys()].filter((path) => trailingSequence(path) !== undefined).map(parentOf),
+    );
+    return [...znodes].flatMap(([path, { stat }]) =>
+      counterOf(stat) > stat.numChildren &&
+      (numbering.has(path) || (stat.numChildren === 0 && stat.pzxid > stat.mzxid))
+        ? path
+        : [],
     );
   }
 
+  /** Like {@link update}, but it also waits for the deletions that are held back. */
+  async updateCompletely(): Promise<DirectoryUpdate | undefined> {
+    let total = await this.update();
+    // The loop ends, because each round holds more of the recorded files, and a new one releases all.
+    while (this.#guard.held.size > 0) {
+      await this.#pause();
+      this.#guard.releaseAtMs = 0;
+      const more = await this.update();
+      if (more !== undefined)
+        total = {
+          written: more.written + (total?.written ?? 0),
+          deleted: more.deleted + (total?.deleted ?? 0),
+        };
+    }
+    if (!this.#hasRoot) throw this.#missingRoot();
+    return total;
+  }
+
   /**
-   * Brings the directory up to date. Resolves with undefined if it is as the last successful update left it.
+   * Brings the directory up to date, except for deletions that are held back until `watch.dueAtMs`. Resolves with
+   * undefined if it is as the last successful update left it.
    * @throws ActionError if the root is missing or unreadable. The files stay then.
    */
   async update(): Promise<DirectoryUpdate | undefined> {
+    const [guard, mirror, { onWarning }] = [this.#guard, this.#mirror, this.#options];
     const isFullCheck = performance.now() >= this.#fullCheckAtMs;
     if (isFullCheck) this.watch.hasGap = true;
+    this.watch.dueAtMs = Infinity;
     await this.watch.start();
     await this.#read();
     const isUncertain = (await this.#state.create()) || this.#published === undefined;
-    if (!isFullCheck && !isUncertain && this.#version === this.#published) return undefined;
-    const layout = await this.#layoutAfterDeletions();
-    for (const text of layout.omissions) if (!this.omissions.has(text)) this.#options.onWarning(text);
+    const isSettled = guard.held.size === 0 && (await this.#state.readLost())?.length === this.lost.length;
+    if (!isFullCheck && !isUncertain && isSettled && this.#version === this.#published) {
+      mirror.txns.forget(mirror.readEvents);
+      return undefined;
+    }
+    const wasLost = this.lost.length > 0;
+    const layout = await this.#guardedLayout();
+    for (const text of layout.omissions) if (!this.omissions.has(text)) onWarning(text);
     this.omissions = new Set(layout.omissions);
+    if (this.lost.length > 0 && (!wasLost || isFullCheck))
+      onWarning(
+        `${this.#root} is a new tree, so these paths in ${this.#state.directory} stay until their znodes return: ${listed(this.lost.map((path) => path.slice(1)))}. To accept the new tree and remove them, delete ${this.#state.lostList}.`,
+      );
     this.#published = undefined;
     if (isFullCheck) this.#fullCheckAtMs = performance.now() + FULL_CHECK_MS;
     const update = await this.#writer.update(layout, isFullCheck || isUncertain);
     this.#published = this.#version;
+    mirror.txns.forget(mirror.readEvents);
+    // The next update reports a missing root.
+    this.watch.dueAtMs = this.#hasRoot ? guard.releaseAtMs : 0;
     return isUncertain || update.written + update.deleted > 0 ? update : undefined;
   }
 
@@ -101,13 +150,31 @@ export class DirectoryExport {
     return JSON.stringify([this.#mirror.revision, this.#restricted]);
   }
 
+  get #hasRoot(): boolean {
+    return this.#mirror.znodes.has(this.#root);
+  }
+
+  get #persistentPaths(): string[] {
+    const { entries, ephemerals } = this.#manifest;
+    return [...entries.keys()].filter((path) => !ephemerals.has(path));
+  }
+
+  #missingRoot(): ActionError {
+    return new ActionError(
+      `${this.#root} does not exist, so the files of its persistent znodes stay as they are.`,
+      "NONODE",
+    );
+  }
+
   async #read(): Promise<void> {
-    const [client, root] = [this.#client, this.#root];
+    const [client, root, { entries, ephemerals }] = [this.#client, this.#root, this.#manifest];
     await this.#mirror.refresh();
     if (this.#mirror.unreadable.has(root))
       throw new ActionError(`You may not read ${root}, so the files stay as they are.`, "NOAUTH");
-    if (!this.#mirror.znodes.has(root))
-      throw new ActionError(`${root} does not exist, so the files stay as they are.`, "NONODE");
+    if (!this.#hasRoot) {
+      if ([...ephemerals].some((path) => entries.has(path))) return;
+      throw this.#missingRoot();
+    }
     const policies = await inspect(client, "policies", root);
     // A server without inspections does not tell what its rules restrict.
     this.#restricted =
@@ -115,32 +182,66 @@ export class DirectoryExport {
       ((await hasRules(client)) ? ["/"] : []);
   }
 
-  async #layoutAfterDeletions(): Promise<FileLayout> {
-    const [root, { signal }] = [this.#root, this.#options];
+  async #pause(): Promise<void> {
+    await sleep(DELETION_PAUSE_MS, this.#options.signal);
+    this.#options.signal.throwIfAborted();
+  }
+
+  async #guardedLayout(): Promise<FileLayout> {
+    const [layout, guard] = [await this.#layout(), this.#guard];
+    const [obsolete, heldBefore] = [this.#writer.obsoletePaths(layout), guard.held.size];
+    const changes = this.#pendingChanges(layout, obsolete);
+    const isSeparable = guard.review(changes);
+    if (!isSeparable || guard.held.size > heldBefore)
+      this.#options.onWarning(
+        `Delaying the deletion of the files of ${counted(changes.deleted.size, "znode")}, in case ${this.#root} is being deleted recursively.`,
+      );
+    if (!isSeparable) {
+      await this.#pause();
+      await this.#read();
+      return this.#layout();
+    }
+    const held = obsolete.filter((path) => guard.held.has(this.#znodeOf(path)));
+    return { ...layout, kept: new Set([...layout.kept, ...held]) };
+  }
+
+  #pendingChanges({ entries }: FileLayout, obsolete: readonly string[]): PendingChanges {
+    const [deleted, vanished, written] = [new Set<string>(), new Set<string>(), new Set<string>()];
+    // A file cannot take the place of a folder whose content is held back.
+    let hasCreation = obsolete.some((path) => entries.has(path));
+    for (const path of obsolete) {
+      const znode = this.#znodeOf(path);
+      if (this.#mirror.znodes.has(znode)) written.add(znode);
+      else (this.#manifest.ephemerals.has(path) ? vanished : deleted).add(znode);
+    }
+    for (const [path, entry] of deleted.size > 0 ? entries : []) {
+      if (!this.#writer.hasContent(path, entry)) written.add(this.#znodeOf(path));
+      hasCreation ||= !entry.isEphemeral && entry.data !== null && this.#writer.kindOf(path) === undefined;
+    }
+    return { deleted, vanished, written, hasCreation, multis: this.#mirror.txns.since() };
+  }
+
+  #znodeOf(path: string): string {
+    return absolutePath(this.#root, nameOf(path) === DATA_FILE ? path.slice(0, path.lastIndexOf("/")) : path);
+  }
+
+  /** The layout of the mirror, with the files of a lost tree. It records those before it records the new tree. */
+  async #layout(): Promise<FileLayout> {
+    if (!this.#hasRoot)
+      return { entries: new Map(), retained: [], kept: new Set(this.#persistentPaths), omissions: [] };
+    const [root, state, manifest, writer] = [this.#root, this.#state, this.#manifest, this.#writer];
     const isRestricted = (path: string): boolean =>
       this.#restricted.some((top) => isWithin(serverPathOf(this.#client, path), top));
-    // The loop ends, because each round adds a path of the manifest.
-    for (const seen = new Set<string>(); ; ) {
-      const layout = fileLayout(root, this.#mirror, this.#rules, isRestricted);
-      const obsolete = this.#writer.obsoletePaths(layout);
-      const { cversion, version, dataLength } = this.#mirror.znodes.get(root)!.stat;
-      // Applications create their missing parents, so this is how a vanished root often looks.
-      if (
-        obsolete.length > 0 &&
-        layout.entries.size === 0 &&
-        cversion === 0 &&
-        version === 0 &&
-        dataLength === 0
-      )
-        throw new ActionError(
-          `${root} was created again and is still empty, so the files stay as they are.`,
-          "NONODE",
-        );
-      if (obsolete.every((path) => seen.has(path))) return layout;
-      for (const path of obsolete) seen.add(path);
-      await sleep(DELETION_PAUSE_MS, signal);
-      signal.throwIfAborted();
-      await this.#read();
-    }
+    const [tree, recorded] = [treeIdentity(root, this.#mirror.znodes), await state.readLost()];
+    const layout = withLostFiles(
+      fileLayout(root, this.#mirror, this.#rules, isRestricted, (path) => writer.kindOf(path)),
+      recorded === undefined || isNewTree(manifest, tree) ? this.#persistentPaths : recorded,
+      writer,
+    );
+    const lost = [...layout.kept].sort();
+    if (!isDeepStrictEqual(lost, recorded)) await state.writeLost(lost);
+    if (!isDeepStrictEqual(tree, manifest.tree)) await state.writeManifest({ ...manifest, tree });
+    [manifest.tree, this.lost] = [tree, lost];
+    return layout;
   }
 }

@@ -1,15 +1,16 @@
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import type { Stats } from "node:fs";
 import { chmod, lstat, mkdir, readdir, readFile, rename, rm, rmdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { ActionError } from "../../actions/action-error.ts";
 import { forEachSettled } from "../../actions/follow/for-each-settled.ts";
 import { isWithin } from "../../actions/inspect.ts";
-import { flushFolder } from "../../base/replace-file.ts";
-import { parentOf } from "../../protocol/path.ts";
-import type { Entry, FileLayout } from "./file-layout.ts";
-import { fileKey } from "./file-names.ts";
-import { type FileSystemTraits, lstatIfPresent, type Manifest, type StateFolder } from "./state-folder.ts";
+import { flushFolder, stageFile } from "../../base/replace-file.ts";
+import { nameOf, parentOf, pathAndAncestors } from "../../protocol/path.ts";
+import type { Entry, EntryKind, FileLayout } from "./file-layout.ts";
+import { DATA_FILE, fileKey, isStaged, type NameRules, STAGED_PREFIX } from "./file-names.ts";
+import type { Manifest } from "./manifest.ts";
+import { lstatIfPresent, type StateFolder } from "./state-folder.ts";
 
 /** The content part of a folder's fingerprint. That of a file is its SHA-256. */
 const FOLDER = "folder";
@@ -26,30 +27,42 @@ export interface DirectoryUpdate {
 /** Makes a directory match a layout. It deletes only what its manifest lists, and follows no symbolic link. */
 export class DirectoryWriter {
   readonly #state: StateFolder;
-  readonly #traits: FileSystemTraits;
+  readonly #rules: NameRules;
   readonly #manifest: Manifest;
   readonly #onWarning: (text: string) => void;
   readonly #hashes = new WeakMap<Uint8Array, string>();
   /** What was at each path before the current update. */
   readonly #stats = new Map<string, Promise<Stats | undefined>>();
 
-  constructor(
-    state: StateFolder,
-    traits: FileSystemTraits,
-    manifest: Manifest,
-    onWarning: (text: string) => void,
-  ) {
+  constructor(state: StateFolder, rules: NameRules, manifest: Manifest, onWarning: (text: string) => void) {
     this.#state = state;
-    this.#traits = traits;
+    this.#rules = rules;
     this.#manifest = manifest;
     this.#onWarning = onWarning;
   }
 
+  /** What the export has written at a path. */
+  kindOf(path: string): EntryKind | undefined {
+    const fingerprint = this.#manifest.entries.get(path)?.at(-1);
+    if (fingerprint === undefined) return undefined;
+    return fingerprint.startsWith(FOLDER) ? "folder" : "file";
+  }
+
+  /** Whether the export has written the entry's content at a path. */
+  hasContent(path: string, { data }: Entry): boolean {
+    return (
+      this.#manifest.entries
+        .get(path)
+        ?.at(-1)
+        ?.startsWith(data === null ? FOLDER : this.#hashOf(data)) === true
+    );
+  }
+
   /** The written paths that the layout lacks, or at which it changes between file and folder. Children come first. */
-  obsoletePaths({ entries, retained }: FileLayout): string[] {
-    const obsolete = [...this.#manifest].filter(([path, fingerprints]) => {
+  obsoletePaths({ entries, retained, kept }: FileLayout): string[] {
+    const obsolete = [...this.#manifest.entries].filter(([path, fingerprints]) => {
       const entry = entries.get(path);
-      if (entry === undefined) return !retained.some((top) => isWithin(path, top));
+      if (entry === undefined) return !kept.has(path) && !retained.some((top) => isWithin(path, top));
       return fingerprints.some(
         (each) => each !== UNWRITTEN && each.startsWith(FOLDER) !== (entry.data === null),
       );
@@ -66,19 +79,25 @@ export class DirectoryWriter {
    */
   async update(layout: FileLayout, verifies: boolean): Promise<DirectoryUpdate> {
     this.#stats.clear();
+    if (verifies) await this.#removeStaged(layout);
     const obsolete = this.obsoletePaths(layout);
     const deletions = await this.#deletable(obsolete);
     const writes = await this.#outdated(layout, deletions, verifies);
-    if (obsolete.length + writes.length === 0) return { written: 0, deleted: 0 };
+    const { ephemerals } = this.#manifest;
+    const retyped = [...layout.entries].filter(
+      ([path, { isEphemeral }]) => ephemerals.has(path) !== isEphemeral,
+    );
+    if (obsolete.length + writes.length + retyped.length === 0) return { written: 0, deleted: 0 };
     const staged = new Map<string, string>();
     try {
       // A full disk stops the update here, before its first visible change.
-      await forEachSettled(writes, async ([path, { data, isPublic }]) => {
-        if (data !== null) staged.set(path, await this.#state.stage(data, isPublic ? 0o644 : 0o600));
+      await forEachSettled(writes, async ([path, entry]) => {
+        if (entry.data !== null) staged.set(path, await this.#stage(path, entry, deletions));
       });
+      for (const [path, { isEphemeral }] of retyped) ephemerals[isEphemeral ? "add" : "delete"](path);
       for (const [path, entry] of writes)
-        this.#manifest.set(path, [
-          ...new Set([UNWRITTEN, ...(this.#manifest.get(path) ?? []), this.#fingerprint(entry)]),
+        this.#manifest.entries.set(path, [
+          ...new Set([UNWRITTEN, ...(this.#manifest.entries.get(path) ?? []), this.#fingerprint(entry)]),
         ]);
       await this.#state.writeManifest(this.#manifest);
       await this.#publish([...deletions.values()], writes, staged);
@@ -86,10 +105,60 @@ export class DirectoryWriter {
       await Promise.allSettled([...staged.values()].map((file) => rm(file, { force: true })));
       throw error;
     }
-    for (const path of obsolete) this.#manifest.delete(path);
-    for (const [path, entry] of writes) this.#manifest.set(path, [this.#fingerprint(entry)]);
+    for (const path of obsolete) this.#manifest.entries.delete(path);
+    for (const path of obsolete) if (!layout.entries.has(path)) ephemerals.delete(path);
+    for (const [path, entry] of writes) this.#manifest.entries.set(path, [this.#fingerprint(entry)]);
     await this.#state.writeManifest(this.#manifest);
     return { written: writes.length, deleted: deletions.size };
+  }
+
+  /** Writes the temporary file for an entry, and resolves with its path. */
+  async #stage(
+    path: string,
+    { data, isPublic }: Entry,
+    deletions: ReadonlyMap<string, string>,
+  ): Promise<string> {
+    // A new folder passes on the group and the default ACL that it inherits.
+    let folder = parentOf(path)!;
+    while (
+      folder !== "/" &&
+      (deletions.has(this.#keyOf(folder)) || !(await this.#statsOf(folder))?.isDirectory())
+    )
+      folder = parentOf(folder)!;
+    const temporary = join(this.#fileOf(folder), STAGED_PREFIX + randomUUID());
+    const old = await this.#replacedFile(path);
+    const like = old && { uid: old.uid, gid: old.gid, mode: keptMode(old, isPublic) };
+    await stageFile(temporary, data!, { mode: isPublic ? 0o644 : 0o600, like });
+    const now = old && (await lstat(temporary));
+    if (now?.uid !== old?.uid || now?.gid !== old?.gid)
+      this.#onWarning(
+        `${this.#fileOf(path)} cannot keep its owner and group, because this user may not assign them.`,
+      );
+    return temporary;
+  }
+
+  /** The file that has held the same znode's data, which moves when the znode changes between file and folder. */
+  async #replacedFile(path: string): Promise<Stats | undefined> {
+    for (const each of [path, nameOf(path) === DATA_FILE ? parentOf(path)! : `${path}/${DATA_FILE}`]) {
+      const stats = each === "/" ? undefined : await this.#statsOf(each);
+      if (stats?.isFile()) return stats;
+    }
+    return undefined;
+  }
+
+  /** Deletes the temporary files of a killed process. */
+  async #removeStaged({ entries }: FileLayout): Promise<void> {
+    const paths = [...this.#manifest.entries.keys(), ...entries.keys()];
+    const folders = paths.flatMap((path) =>
+      pathAndAncestors(
+        this.kindOf(path) === "folder" || entries.get(path)?.data === null ? path : parentOf(path)!,
+      ),
+    );
+    await forEachSettled(new Set(["/", ...folders]), async (folder) => {
+      if (folder !== "/" && !(await this.#statsOf(folder))?.isDirectory()) return;
+      for (const name of (await readdir(this.#fileOf(folder))).filter(isStaged))
+        await unlink(join(this.#fileOf(folder), name));
+    });
   }
 
   /** The obsolete paths that are still as they were written, by their file keys. */
@@ -158,20 +227,20 @@ export class DirectoryWriter {
       changedFolders.add(parentOf(path)!);
       if (data !== null) await rename(staged.get(path)!, file);
       else {
-        const mode = (isPublic ? 0o755 : 0o700) & this.#traits.modeMask;
-        const existed = (await mkdir(file, { recursive: true, mode })) === undefined;
-        if (existed) await chmod(file, ((await lstat(file)).mode & 0o7000) | mode);
+        await mkdir(file, { recursive: true, mode: isPublic ? 0o755 : 0o700 });
+        const stats = await lstat(file);
+        if (keptMode(stats, isPublic) !== stats.mode) await chmod(file, keptMode(stats, isPublic));
       }
     }
     await forEachSettled(changedFolders, (path) => flushFolder(this.#fileOf(path)));
   }
 
   #isRecorded(path: string, entry: Entry): boolean {
-    return this.#manifest.get(path)?.join() === this.#fingerprint(entry);
+    return this.#manifest.entries.get(path)?.join() === this.#fingerprint(entry);
   }
 
   async #isOwn(path: string, stats: Stats): Promise<boolean> {
-    const fingerprints = this.#manifest.get(path);
+    const fingerprints = this.#manifest.entries.get(path);
     if (fingerprints === undefined || !(stats.isFile() || stats.isDirectory())) return false;
     const content = stats.isFile() ? this.#hashOf(await readFile(this.#fileOf(path))) : FOLDER;
     return fingerprints.some((each) => each.startsWith(content));
@@ -197,10 +266,15 @@ export class DirectoryWriter {
   }
 
   #keyOf(path: string): string {
-    return fileKey(path, this.#traits);
+    return fileKey(path, this.#rules);
   }
 
   #fileOf(path: string): string {
     return join(this.#state.directory, path);
   }
+}
+
+/** A mode changes only if it lets everyone read what is restricted. The owner alone then keeps access. */
+function keptMode({ mode }: Stats, isPublic: boolean): number {
+  return isPublic || (mode & WORLD_READABLE) === 0 ? mode : mode & 0o7700;
 }

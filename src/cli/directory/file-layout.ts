@@ -1,5 +1,6 @@
 import { relativePath } from "../../actions/export/export-format.ts";
-import type { SubtreeMirror } from "../../actions/follow/subtree-mirror.ts";
+import type { MirroredZnode, SubtreeMirror } from "../../actions/follow/subtree-mirror.ts";
+import { isParent } from "../../actions/znode-values.ts";
 import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import { DATA_FILE, fileKey, type NameRules, nameIssue } from "./file-names.ts";
 
@@ -7,7 +8,12 @@ import { DATA_FILE, fileKey, type NameRules, nameIssue } from "./file-names.ts";
 export interface Entry {
   readonly data: Uint8Array | null;
   readonly isPublic: boolean;
+  readonly isEphemeral: boolean;
+  /** Whether its znode was created without data, and never written. */
+  readonly isPlaceholder: boolean;
 }
+
+export type EntryKind = "file" | "folder";
 
 /** What a directory should contain. Its paths are relative to the directory, and begin with a slash. */
 export interface FileLayout {
@@ -15,6 +21,8 @@ export interface FileLayout {
   readonly entries: ReadonlyMap<string, Entry>;
   /** The subtrees whose last files stay, because their znodes may not be read. */
   readonly retained: readonly string[];
+  /** The files and folders that stay although their znodes are gone. */
+  readonly kept: ReadonlySet<string>;
   /** A sentence for each znode that is left out with its descendants. */
   readonly omissions: readonly string[];
 }
@@ -22,12 +30,14 @@ export interface FileLayout {
 /**
  * Maps a subtree to files and folders.
  * @param isRestricted whether a rule keeps some clients from reading a znode, whatever its ACL says
+ * @param writtenKind what the export has written at a path of the directory
  */
 export function fileLayout(
   root: string,
   { znodes, unreadable }: Pick<SubtreeMirror, "znodes" | "unreadable">,
   rules: NameRules,
   isRestricted: (path: string) => boolean,
+  writtenKind: (file: string) => EntryKind | undefined,
 ): FileLayout {
   const entries = new Map<string, Entry>();
   const [retained, omissions]: [string[], string[]] = [[], []];
@@ -40,7 +50,8 @@ export function fileLayout(
     if (path !== root && !folders.has(parentOf(path))) continue;
     const [znode, file] = [znodes.get(path), relativePath(root, path)];
     const isPublic = znode?.isPublic === true && !isRestricted(path);
-    const dataFile = parents.has(path) && znode?.data?.length ? childOf(file || "/", DATA_FILE) : undefined;
+    const isFolder = parents.has(path) || (znode !== undefined && staysFolder(znode, writtenKind(file)));
+    const dataFile = isFolder && znode?.data?.length ? childOf(file || "/", DATA_FILE) : undefined;
     const key = fileKey(file, rules);
     let issue = path === root ? undefined : nameIssue(nameOf(path), rules);
     if (znode === undefined) {
@@ -56,9 +67,20 @@ export function fileLayout(
       omissions.push(`${path} is not exported, because ${issue}.`);
       continue;
     }
-    if (parents.has(path)) folders.add(path);
-    if (path !== root) entries.set(file, { data: parents.has(path) ? null : znode!.data, isPublic });
-    if (dataFile !== undefined) entries.set(dataFile, { data: znode!.data, isPublic });
+    const { data, stat } = znode!;
+    const traits = {
+      isPublic,
+      isEphemeral: !stat.ephemeralOwner.isZero(),
+      isPlaceholder: !data?.length && stat.version === 0,
+    };
+    if (isFolder) folders.add(path);
+    if (path !== root) entries.set(file, { data: isFolder ? null : data, ...traits });
+    if (dataFile !== undefined) entries.set(dataFile, { data, ...traits });
   }
-  return { entries, retained, omissions };
+  return { entries, retained, kept: new Set(), omissions };
+}
+
+/** A folder outlasts its last child. It becomes a file only if its data is written with or after that deletion. */
+function staysFolder({ data, stat }: MirroredZnode, written: EntryKind | undefined): boolean {
+  return isParent(stat) && (written === undefined ? !data?.length : written === "folder");
 }

@@ -1,9 +1,9 @@
 /** The file that holds the data of its folder's znode. Solr's tools use the same name. */
 export const DATA_FILE = "zknode.data";
-/** The folder in an exported directory that holds the manifest, the lock and temporary files. */
+/** The folder in an exported directory that holds the manifest and the lock. */
 export const STATE_FOLDER = ".menagerie-export";
-/** The names that an import leaves out, and that an export therefore never writes. */
-export const EXCLUDED_NAMES: readonly string[] = [".git", STATE_FOLDER];
+/** A file is written in its own folder under this prefix and a UUID, so that it inherits from that folder. */
+export const STAGED_PREFIX: string = `${STATE_FOLDER}-`;
 
 const NAME_BYTES_MAX = 255;
 /** Separators, streams, endings that Windows strips, short names, and devices. */
@@ -28,9 +28,18 @@ export function fileKey(path: string, { ignoresCase, ignoresNormalization }: Nam
 
 /** Why a znode with this name cannot become a file or a folder, or undefined if it can. */
 export function nameIssue(name: string, rules: NameRules): string | undefined {
-  if (["", ".", "..", DATA_FILE, ...EXCLUDED_NAMES].includes(fileKey(name, rules)))
+  if (["", ".", "..", DATA_FILE].includes(fileKey(name, rules)) || isExcluded(fileKey(name, rules)))
     return "its name is reserved";
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) return `its name is longer than ${NAME_BYTES_MAX} bytes`;
   if (rules.isWindows && INVALID_ON_WINDOWS.test(name)) return "Windows does not allow its name";
   return undefined;
+}
+
+export function isStaged(name: string): boolean {
+  return name.startsWith(STAGED_PREFIX) && /^[\da-f-]{36}$/.test(name.slice(STAGED_PREFIX.length));
+}
+
+/** Whether an import leaves out this name, which an export therefore never writes. */
+export function isExcluded(name: string): boolean {
+  return name === ".git" || name === STATE_FOLDER || isStaged(name);
 }

@@ -3,25 +3,13 @@ import type { Stats } from "node:fs";
 import { lstat, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ActionError } from "../../actions/action-error.ts";
-import { replaceFile, stageFile } from "../../base/replace-file.ts";
-import { DATA_FILE, type NameRules, nameIssue, STATE_FOLDER } from "./file-names.ts";
+import { replaceFile } from "../../base/replace-file.ts";
+import { type NameRules, STATE_FOLDER } from "./file-names.ts";
+import { type Manifest, manifestText, parseManifest } from "./manifest.ts";
 
-const MANIFEST_FORMAT = "menagerie-directory/1";
 const TEMPORARY_PREFIX = "tmp-";
 const IS_WINDOWS = process.platform === "win32";
 const PATH_BYTES_MAX = process.platform === "linux" || IS_WINDOWS ? 4095 : 1023;
-
-/**
- * The fingerprints of what the export has written at each path. There are several while the entry is being replaced,
- * so that a later process recognizes either version.
- */
-export type Manifest = Map<string, readonly string[]>;
-
-/** What the export has to know about the file system. */
-export interface FileSystemTraits extends NameRules {
-  /** The permission bits that the umask leaves. */
-  readonly modeMask: number;
-}
 
 /** Resolves with undefined if nothing is at the path. */
 export function lstatIfPresent(path: string): Promise<Stats | undefined> {
@@ -34,6 +22,8 @@ export function lstatIfPresent(path: string): Promise<Stats | undefined> {
 export class StateFolder {
   readonly directory: string;
   readonly path: string;
+  /** Lists the files of a lost tree. The operator deletes it to accept the new tree. */
+  readonly lostList: string;
   readonly #manifest: string;
   readonly #root: string;
 
@@ -42,6 +32,7 @@ export class StateFolder {
     this.directory = directory;
     this.path = join(directory, STATE_FOLDER);
     this.#manifest = join(this.path, "manifest.json");
+    this.lostList = join(this.path, "lost-tree.json");
     this.#root = root;
   }
 
@@ -56,7 +47,7 @@ export class StateFolder {
   }
 
   /** Deletes the temporary files of a killed process, and probes the file system. */
-  async prepare(): Promise<FileSystemTraits> {
+  async prepare(): Promise<NameRules> {
     for (const name of await readdir(this.path))
       if (name.startsWith(TEMPORARY_PREFIX)) await rm(join(this.path, name), { recursive: true });
     const probe = (name: string): string => join(this.path, TEMPORARY_PREFIX + name);
@@ -66,7 +57,6 @@ export class StateFolder {
       ignoresCase: (await lstatIfPresent(probe("A\u00e9"))) !== undefined,
       ignoresNormalization: (await lstatIfPresent(probe("ae\u0301"))) !== undefined,
       pathBytesMax: PATH_BYTES_MAX - Buffer.byteLength(this.directory),
-      modeMask: (await lstat(probe("a\u00e9"))).mode & 0o777,
     };
     await rm(probe("a\u00e9"), { recursive: true });
     return traits;
@@ -74,9 +64,11 @@ export class StateFolder {
 
   /** @throws ActionError if the manifest is damaged, or belongs to another znode */
   async readManifest(rules: NameRules): Promise<Manifest> {
-    if ((await lstatIfPresent(this.#manifest)) === undefined) return new Map();
-    const stored = parseManifest(await readFile(this.#manifest, "utf8"), rules);
-    if (stored?.root === this.#root) return stored.manifest;
+    const stats = await lstatIfPresent(this.#manifest);
+    if (stats === undefined)
+      return { root: this.#root, entries: new Map(), ephemerals: new Set(), writtenAtMs: 0 };
+    const stored = parseManifest(await readFile(this.#manifest, "utf8"), rules, stats.mtimeMs);
+    if (stored?.root === this.#root) return stored;
     const reason =
       stored === undefined
         ? `${this.#manifest} is damaged`
@@ -86,33 +78,28 @@ export class StateFolder {
     );
   }
 
-  async writeManifest(manifest: Manifest): Promise<void> {
-    const stored = { format: MANIFEST_FORMAT, root: this.#root, entries: [...manifest] };
-    await replaceFile(this.#manifest, JSON.stringify(stored), {
-      temporary: join(this.path, TEMPORARY_PREFIX + randomUUID()),
-    });
+  writeManifest(manifest: Manifest): Promise<void> {
+    return this.#write(this.#manifest, manifestText(manifest));
   }
 
-  /** Writes a durable temporary file, and resolves with its path. */
-  async stage(data: Uint8Array | string, mode: number): Promise<string> {
-    const path = join(this.path, TEMPORARY_PREFIX + randomUUID());
-    await stageFile(path, data, { mode });
-    return path;
+  /** Resolves with undefined if the list is damaged. */
+  async readLost(): Promise<string[] | undefined> {
+    try {
+      const paths: unknown = JSON.parse(await readFile(this.lostList, "utf8"));
+      return Array.isArray(paths) && paths.every((path) => typeof path === "string") ? paths : undefined;
+    } catch (error) {
+      if (error instanceof SyntaxError) return undefined;
+      if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+      throw error;
+    }
   }
-}
 
-function parseManifest(text: string, rules: NameRules): { root: string; manifest: Manifest } | undefined {
-  const isName = (name: string): boolean => name === DATA_FILE || nameIssue(name, rules) === undefined;
-  try {
-    const { format, root, entries } = JSON.parse(text);
-    const isValid = (entries as [string, unknown[]][]).every(
-      ([path, fingerprints]) =>
-        path.startsWith("/") &&
-        path.split("/").slice(1).every(isName) &&
-        fingerprints.every((each) => typeof each === "string"),
-    );
-    return format === MANIFEST_FORMAT && isValid ? { root, manifest: new Map(entries) } : undefined;
-  } catch {
-    return undefined;
+  async writeLost(paths: readonly string[]): Promise<void> {
+    if (paths.length === 0) await rm(this.lostList, { force: true });
+    else await this.#write(this.lostList, `${JSON.stringify(paths, undefined, 2)}\n`);
+  }
+
+  #write(file: string, text: string): Promise<void> {
+    return replaceFile(file, text, { temporary: join(this.path, TEMPORARY_PREFIX + randomUUID()) });
   }
 }

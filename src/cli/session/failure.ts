@@ -110,7 +110,7 @@ export function nextSteps(
   const command = undoArguments(undo);
   return command === undefined
     ? `${finish} No write was confirmed. To see whether one was made, and its zxid for an undo, run: ${program}history ${shellWord(undo.path)} -R --from ${since}`
-    : `${finish} To revert these writes, run: ${program}${command}`;
+    : `${finish} To revert these writes on a Menagerie server, run: ${program}${command}`;
 }
 
 function reasonOf({ messageWithoutCall: message, settingProblem: problem }: ZooKeeperError): Reason {

@@ -21,6 +21,8 @@ const TERMINATION_MS = 5000;
 /** The session of one command of `menagerie`. */
 export interface SessionContext extends ViewContext {
   readonly connection: CommandConnection;
+  /** The `jute.maxbuffer` of the client, if it is configured. */
+  readonly requestBytesMax: number | undefined;
   /**
    * From now on SIGTERM interrupts the command as Ctrl-C does, and ends the process only after the command has reported.
    * It is for work that can stop midway. Other commands keep the default, which also ends a blocked process.
@@ -32,7 +34,7 @@ export interface SessionContext extends ViewContext {
 export async function withConnection<T>(
   { flags, variables }: Pick<Invocation<ConnectionFlags>, "flags" | "variables">,
   options: ConnectOptions,
-  work: (connection: CommandConnection) => Promise<T>,
+  work: (connection: CommandConnection, options: ConnectOptions) => Promise<T>,
 ): Promise<T> {
   const all: ConnectOptions = {
     sessionTimeoutMs: TIMEOUT_MS,
@@ -44,7 +46,7 @@ export async function withConnection<T>(
   const open: OpenClient = (servers, log) => connectLazily(servers, { ...all, log });
   const connection = new CommandConnection(serverOf(flags, variables), open);
   try {
-    return await work(connection);
+    return await work(connection, all);
   } finally {
     await connection.close();
   }
@@ -57,7 +59,7 @@ export function withSession(
   options: ConnectOptions = {},
 ): Promise<number> {
   const { flags, variables, output } = invocation;
-  return withConnection(invocation, options, async (connection) => {
+  return withConnection(invocation, options, async (connection, { requestBytesMax }) => {
     const interrupt = new AbortController();
     const { signal } = interrupt;
     // Ctrl-C closes the session properly. A second one exits the process.
@@ -81,6 +83,7 @@ export function withSession(
     const context = {
       ...viewOutput(plainConsole(output), flags.json === true, output.out),
       connection,
+      requestBytesMax,
       client: guardedClient(connection, TIMEOUT_MS, signal),
       paint: painter(process.stdout.isTTY === true, variables),
       signal,

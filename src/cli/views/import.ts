@@ -19,10 +19,14 @@ export interface ImportRequest
     | "defaultAcl"
     | "acceptsData"
     | "raisesOnlyWithWrites"
+    | "requiresAll"
+    | "files"
     | "onPlanned"
     | "onApplied"
   > {
   readonly root: string;
+  /** What the caller has found in the source. */
+  readonly sourceWarnings?: readonly string[];
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
 }
@@ -34,7 +38,7 @@ export interface ImportRequest
 export async function runImport(
   verb: "import" | "copy",
   exported: SubtreeExport,
-  { root, overwrite, dryRun = false, ...settings }: ImportRequest,
+  { root, overwrite, dryRun = false, sourceWarnings = [], ...settings }: ImportRequest,
   { client, signal, isJson, out, err }: ViewContext,
   overwriteFlag = "--overwrite",
 ): Promise<ImportResult & { readonly path: string; readonly dryRun: boolean }> {
@@ -44,6 +48,7 @@ export async function runImport(
     warnings.push(text);
     err(text);
   };
+  for (const text of sourceWarnings) onWarning(text);
   const options = { root, existing: overwrite ? "overwrite" : "keep", dryRun, signal, onWarning } as const;
   const counts = await withProgressBar(verb, isJson, (onProgress) =>
     importSubtree(client, exported, { ...settings, ...options, onProgress }),

@@ -8,6 +8,7 @@ import {
   type Stat,
 } from "../../client/index.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
+import { MULTI_READ_OPS_MAX } from "../../protocol/multi.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Deadline } from "./deadline.ts";
 import { retryAcrossSessions } from "./retry.ts";
@@ -28,7 +29,7 @@ export interface QueueSample {
   readonly locked: Set<string>;
 }
 
-const BATCH = { count: 1000, bytes: 128 * 1024, bytesOf: ({ path }: ReadOp) => path.length };
+const BATCH = { count: MULTI_READ_OPS_MAX, bytes: 128 * 1024, bytesOf: ({ path }: ReadOp) => path.length };
 
 /** The requests with which a consumer learns the state of a queue. */
 export class QueueReads {

@@ -38,9 +38,17 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/guides/config-files.md",
-    command: "menagerie export /nginx --dir /etc/nginx/conf.d --watch -- nginx -s reload",
+    command:
+      "menagerie export /nginx --dir /etc/nginx/conf.d --watch -- menagerie lock /locks/reload -- sh -c 'nginx -s reload && sleep 1'",
     why: NGINX,
     instead: "menagerie export /nginx --dir /etc/nginx/conf.d",
+  },
+  {
+    page: "docs/guides/config-files.md",
+    command:
+      'nginx -t -p "$PWD" -c check.conf && menagerie lock /locks/import -- menagerie import site /nginx --overwrite --prune --yes',
+    why: NGINX,
+    instead: "menagerie lock /locks/import -- menagerie import site /nginx --overwrite --prune --yes",
   },
   { page: "docs/guides/config-files.md", command: "curl -s http://127.0.0.1:8080", why: NGINX },
   {

@@ -49,6 +49,11 @@ async function runGuide(address: string): Promise<void> {
     else if (shown.length === 0) await run(command);
     else await expect.poll(() => run(command), { timeout: 60_000 }).toBe(shown.join("\n"));
   }
+  const deploy = commands.find(({ command }) => command.includes("menagerie import"))!.command;
+  await expect(run(`echo "nonsense;" > site/bad.conf; ${deploy}`)).rejects.toMatchObject({
+    stdout: "",
+    stderr: expect.stringContaining("unknown directive"),
+  });
 }
 
 test("the guide leads from a Git repository to a reloaded nginx", async () => {

@@ -1,4 +1,14 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import fs, {
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -35,7 +45,14 @@ async function exported(root: string, { dir = directoryWith(), client = world.zk
     signal: NEVER_ABORTED,
     onWarning: (text) => warnings.push(text),
   });
-  return { dir, state, warnings, first: await exporter.update(), update: () => exporter.update() };
+  return {
+    dir,
+    state,
+    warnings,
+    exporter,
+    first: await exporter.updateCompletely(),
+    update: () => exporter.updateCompletely(),
+  };
 }
 
 test("a directory comes back byte for byte", async () => {
@@ -59,11 +76,14 @@ test("a directory comes back byte for byte", async () => {
 });
 
 test("an export names what it leaves out, and fails", async () => {
-  const [root, dir] = [await world.plant("/a", "/.git", "/secret", "/gone"), directoryWith()];
+  const [root, dir] = [
+    await world.plant("/a", "/.git", "/secret", "/gone", "/n-0000000000"),
+    directoryWith(),
+  ];
   await world.protect(`${root}/secret`, "c");
   await world.zk.delete(`${root}/gone`);
   const { code, err } = await menagerie("export", root, "--dir", dir);
-  expect([code, filesIn(dir)]).toEqual([1, { a: "/a" }]);
+  expect([code, filesIn(dir)]).toEqual([1, { a: "/a", "n-0000000000": "/n-0000000000" }]);
   expect(err).toMatch(/\.git is not exported.*secret is not exported.*sequence counter/s);
 });
 
@@ -86,7 +106,9 @@ test("only what the export has written is deleted, also after a restart", async 
   for (const name of ["own", "edited", "d", "old"]) await world.zk.deleteAll(`${root}/${name}`);
   const { warnings } = await exported(root, { dir });
   expect(filesIn(dir)).toEqual({ foreign: "f", edited: "f", "d/foreign": "f", old: null });
-  expect(warnings).toEqual(["edited", "d"].map((name) => expect.stringContaining(`${name} is not deleted`)));
+  expect(warnings).toEqual(
+    ["Delaying", "edited is not deleted", "d is not deleted"].map((text) => expect.stringContaining(text)),
+  );
 });
 
 test.each([1, 2, 3, 4])(
@@ -97,6 +119,7 @@ test.each([1, 2, 3, 4])(
     await world.zk.multi([
       op.create(`${root}/a/x`, { data: "" }),
       op.delete(`${root}/b/x`),
+      op.set(`${root}/b`, "file"),
       op.create(`${root}/c`, { data: "" }),
     ]);
     const write = state.writeManifest.bind(state);
@@ -108,7 +131,10 @@ test.each([1, 2, 3, 4])(
     };
     await expect(update()).rejects.toBe(LOST);
     await world.zk.multi(["a/x", "b", "c"].map((name) => op.delete(`${root}/${name}`)));
-    expect((await exported(root, { dir })).warnings).toEqual([]);
+    await world.zk.set(`${root}/a`, "/a");
+    writeFileSync(join(dir, `.menagerie-export-${crypto.randomUUID()}`), "of a killed process");
+    const { warnings } = await exported(root, { dir });
+    expect(warnings.filter((text) => !text.startsWith("Delaying"))).toEqual([]);
     expect([filesIn(dir), readdirSync(state.path)]).toEqual([{ a: "/a" }, ["manifest.json"]]);
   },
 );
@@ -132,19 +158,58 @@ test.each(["d", "d/x"])(
 describe("the last files stay", () => {
   const FILES = { a: "/a", b: "/b", c: "/c" };
 
-  test("if the root is deleted step by step, and while it is empty afterwards", async () => {
+  test("if the root is deleted step by step, and until the operator accepts a new one", async () => {
     const root = await world.plant("/a", "/b", "/c");
-    const { dir, update } = await exported(root);
+    const { dir, state, update } = await exported(root);
     const rest = ["/b", "/c", ""];
     await world.zk.delete(`${root}/a`);
     replacePauses(() => rest.length > 0 && world.zk.delete(root + rest.shift()));
     await expect(update()).rejects.toThrow("does not exist");
     await world.zk.create(root);
-    await expect(update()).rejects.toThrow("still empty");
+    await world.zk.put(`${root}/a/lock`, "", { parents: true });
+    await world.zk.create(`${root}/b`, { data: "" });
+    await update();
+    await world.zk.multi(["a/lock", "a", "b"].map((name) => op.delete(`${root}/${name}`)));
     expect(filesIn(dir)).toEqual(FILES);
     await world.zk.create(`${root}/new`, { data: "new" });
     await update();
+    expect(await menagerie("export", root, "--dir", dir)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining(state.lostList),
+    });
+    writeFileSync(state.lostList, "damaged");
+    await update();
+    expect(filesIn(dir)).toEqual({ ...FILES, new: "new" });
+    rmSync(state.lostList);
+    await update();
     expect(filesIn(dir)).toEqual({ new: "new" });
+  });
+
+  test("during a recursive delete, while other changes and those of ephemerals arrive", async () => {
+    const root = await world.plant("/a", "/b", "/c");
+    for (const name of "xy") await world.zk.create(`${root}/${name}`, { data: "", mode: "ephemeral" });
+    const { dir, exporter, update } = await exported(root);
+    replacePauses(() => expect.unreachable());
+    for (const name of "ax") await world.zk.delete(`${root}/${name}`);
+    await world.zk.set(`${root}/b`, "new");
+    await exporter.update();
+    expect(filesIn(dir)).toEqual({ ...FILES, b: "new", y: "" });
+    await world.zk.deleteAll(root);
+    await expect(update()).rejects.toThrow("does not exist");
+    expect(filesIn(dir)).toEqual({ ...FILES, b: "new" });
+  });
+
+  test("if the export of / meets a rebuilt ensemble", async () => {
+    const dir = directoryWith();
+    for (const name of ["old", "new"]) {
+      await using server = await startTestServer();
+      const client = await server.connect();
+      // The two znodes differ in their zxids, even if the clock has not advanced.
+      if (name === "new") await client.set("/", "");
+      await client.put(`/app/${name}`, name, { parents: true });
+      await exported("/", { dir, client });
+    }
+    expect(filesIn(dir)).toEqual({ "app/old": "old", "app/new": "new" });
   });
 
   test("while the root may not be read", async () => {
@@ -184,8 +249,9 @@ test("files are private if their ACLs are, and the full check finds new ACLs and
 
 test("a value that follows a restriction of its ACL is never world-readable", async () => {
   const root = await world.plant("/a", "/d", "/d/x", "/replaced");
-  const { dir, state, update } = await exported(root, { client: world.ann });
-  const stage = vi.spyOn(state, "stage");
+  const { dir, update } = await exported(root, { client: world.ann });
+  const [opens, chmods] = [vi.spyOn(fs, "open"), vi.spyOn(fs, "fchmodSync")];
+  onTestFinished(() => void vi.restoreAllMocks());
   for (const path of [`${root}/a`, `${root}/d`]) {
     await world.protect(path, "c");
     await world.ann.set(path, "secret");
@@ -195,7 +261,10 @@ test("a value that follows a restriction of its ACL is never world-readable", as
   await update();
   for (const path of ["a", "d/zknode.data", "replaced"])
     expect([filesIn(dir)[path], modeOf(dir, path)]).toEqual(["secret", "600"]);
-  expect(new Set(stage.mock.calls.map(([, mode]) => mode))).toEqual(new Set([0o600]));
+  const created = (opens.mock.calls as unknown[][]).flatMap(([, flags, mode]) =>
+    flags === "wx" ? mode : [],
+  );
+  expect(new Set([...created, ...chmods.mock.calls.map(([, mode]) => mode)])).toEqual(new Set([0o600]));
 });
 
 test("a file is private if a rule restricts its readers", async () => {
@@ -269,11 +338,41 @@ test("export --watch outlasts an outage and a failing command, and excludes a se
   expect([await exporter.end("SIGTERM"), filesIn(dir)]).toEqual([0, { a: "first", local: "x", ready: null }]);
 });
 
-test("watch runs its command at the start and after a change, without a shell", async () => {
+test("watch runs its command at the start and after a change, without a shell, and outlasts a hangup", async () => {
   const root = await world.plant();
   const watcher = start(["watch", root, "--", "echo", "$PATH;"]);
   await watcher.prints(/PATH/);
+  watcher.child.kill("SIGHUP");
   await world.zk.create(`${root}/web1`, { mode: "ephemeral" });
   await watcher.prints(/PATH;\n.*\n/);
   expect([await watcher.end("SIGINT"), watcher.output]).toEqual([0, "$PATH;\n$PATH;\n"]);
 });
+
+test("a folder outlasts its last child, without drift and without a warning about its parent's counter", async () => {
+  const root = await world.plant("/data", "/empty", "/pruned");
+  await world.zk.multi([op.set(`${root}/empty`, ""), op.delete(`${root}/pruned`)]);
+  const { dir, exporter, update } = await exported(root);
+  for (const write of [op.create, op.delete]) {
+    await world.zk.multi(["data", "empty"].map((name) => write(`${root}/${name}/x`)));
+    await update();
+  }
+  expect(filesIn(dir)).toEqual({ "data/zknode.data": "/data", empty: null });
+  expect(exporter.lostCounters).not.toContain(root);
+  expect((await menagerie("import", dir, root, "--prune", "--dry-run", "--exit-code")).code).toBe(0);
+});
+
+test.runIf(process.getuid?.() === 0)(
+  "a replaced file keeps its owner, and a new one gets its folder's group",
+  async () => {
+    const root = await world.plant("/a", "/d", "/d/x");
+    const { dir, update } = await exported(root);
+    for (const name of "ad") chownSync(join(dir, name), 4241, 4242);
+    chmodSync(join(dir, "d"), 0o2750);
+    const names = ["a", "d/new", "d/deep/new"];
+    for (const name of names) await world.zk.put(`${root}/${name}`, "new", { parents: true });
+    await update();
+    expect(names.map((name) => statSync(join(dir, name)))).toMatchObject(
+      [4241, 0, 0].map((uid) => ({ uid, gid: 4242 })),
+    );
+  },
+);

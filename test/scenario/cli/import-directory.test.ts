@@ -1,11 +1,13 @@
+import { execFileSync } from "node:child_process";
 import { symlinkSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { importSubtree } from "../../../src/actions/import/import-subtree.ts";
 import { formatAcl } from "../../../src/client/index.ts";
 import { directoryWith, type Files, filesIn, replacePauses } from "../../support/cli/directories.ts";
 import { testImportGuarantees } from "../../support/cli/import-guarantees.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
-import { actionWorld } from "../../support/clients/action-world.ts";
+import { actionWorld, intercept, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 import { startWithDashboard } from "../../support/dashboard/in-process.ts";
 
 const world = actionWorld();
@@ -20,7 +22,7 @@ async function filesAt(root: string): Promise<Files> {
   return filesIn(dir);
 }
 
-testImportGuarantees(() => ({ address: world.server.connectString, zk: world.zk }));
+testImportGuarantees(() => ({ address: world.server.connectString, zk: world.zk, hasUndo: true }));
 
 test.each([1, 600_000])(
   "one undo reverts an import of files with %i bytes, and nothing else",
@@ -114,7 +116,7 @@ test.each([
 test.each([
   ["a\nb", 0, "no znode can have"],
   ["\u{1f600}", 0, "no znode can have"],
-  ["large", 2 ** 21, "jute.maxbuffer"],
+  ["large", 2 ** 21, "bytes, but jute.maxbuffer"],
   ["huge", 2 ** 30, "more than 256 MiB"],
 ])("the file %j of %i bytes stops the import", async (name, bytes, message) => {
   const [root, dir] = [await world.plant(), directoryWith({ a: "1", [name]: "" })];
@@ -139,4 +141,78 @@ test.each([
     code,
     err: expect.stringContaining(message),
   });
+});
+
+test.each(["/a", "/theirs"])(
+  "an import fails if another client writes %s during its writes",
+  async (name) => {
+    const root = await world.plant("/a");
+    const client = intercept(world.zk, "create", () => world.ann.put(root + name, "theirs"));
+    const znodes = ["/a", "/b"].map((path) => ({ path, data: path }));
+    const options = { root, prunes: true, dryRun: false, signal: NEVER_ABORTED, onWarning() {} };
+    await expect(
+      importSubtree(client, { root, znodes }, { ...options, existing: "overwrite" }),
+    ).rejects.toMatchObject({
+      cause: { paths: [root + name] },
+    });
+  },
+);
+
+test.each<Files>([{ sub: null }, { "sub/.git": "" }, { "sub/deep": null }, { "sub/x": null }])(
+  "the empty folder %j prunes only after a confirmation at the terminal",
+  async (files) => {
+    const [root, dir] = [await world.plant("/sub", "/sub/x"), directoryWith({ a: "1", ...files })];
+    await world.zk.set(`${root}/sub`, null);
+    replacePauses();
+    expect(await menagerie("import", dir, root, ...SYNC)).toMatchObject(failure("there is no file in"));
+    expect(await filesAt(root)).toEqual({ "sub/x": "/sub/x" });
+    const args = ["import", dir, root, "--overwrite", "--prune", "--server", world.server.connectString];
+    for (const answer of "ny")
+      await runMenagerie(args, { prompt: async () => async () => answer }).then(({ code }) =>
+        expect(code).toBe(answer === "y" ? 0 : 1),
+      );
+    expect((await filesAt(root))["sub/x"]).toBeFalsy();
+  },
+);
+
+test.each([0, 600_000])("a file of %i bytes replaces an exported folder", async (bytes) => {
+  const [root, dir, data] = [await world.plant("/a", "/a/x"), directoryWith(), "x".repeat(bytes)];
+  await world.zk.set(`${root}/a`, "");
+  replacePauses();
+  await menagerie("export", root, "--dir", dir);
+  await menagerie("import", directoryWith({ a: data, b: data }), root, ...SYNC);
+  await menagerie("export", root, "--dir", dir);
+  expect(filesIn(dir)).toEqual({ a: data, b: data });
+});
+
+test("a mounted ConfigMap is imported once, and other names may begin with two dots", async () => {
+  const [root, dir] = [await world.plant(), directoryWith({ "map/..2026_01/key": "1", "..plain": "2" })];
+  symlinkSync("..2026_01", join(dir, "map/..data"));
+  symlinkSync("..data/key", join(dir, "map/key"));
+  await menagerie("import", dir, root);
+  expect(await filesAt(root)).toEqual({ "map/key": "1", "..plain": "2" });
+});
+
+test("the preview warns of files that Git ignores, unless they are tracked", async () => {
+  const dir = directoryWith({
+    ".gitignore": "*.env\n",
+    "conf/.env": "",
+    "conf/tracked.env": "",
+    "conf/a": "",
+  });
+  for (const args of [["init"], ["add", "-f", "conf/tracked.env"]])
+    execFileSync("git", args, { cwd: dir, stdio: "ignore" });
+  expect(await menagerie("import", join(dir, "conf"), "/ignored", "--dry-run")).toMatchObject({
+    code: 0,
+    err: `The import includes files that Git ignores: ${dir}/conf/.env\n`,
+  });
+});
+
+test("a counter that is going to be raised is a difference", async () => {
+  const [root, dir] = [await world.plant(), directoryWith({ file: exportOf({ data: "", counter: 500 }) })];
+  const run = (...flags: string[]) => menagerie("import", join(dir, "file"), root, ...flags);
+  const err = expect.stringContaining("raises the sequence counter");
+  expect(await run("--dry-run", "--exit-code")).toMatchObject({ code: 3, err });
+  expect(await run()).toMatchObject({ code: 0, err });
+  expect(await run("--dry-run", "--exit-code")).toMatchObject({ code: 0, err: "" });
 });

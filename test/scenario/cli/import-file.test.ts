@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { createQuota } from "../../../src/actions/quota.ts";
 import type { ProgramContext } from "../../../src/cli/frame/definition.ts";
+import { parseAcl } from "../../../src/client/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
 
@@ -59,4 +60,17 @@ test.each([
   await createQuota(world.zk, root, { count: 3, bytes: -1, countHardLimit, byteHardLimit: -1 });
   const { code, err } = await importPaths(["/a"], ["/t", "--server", world.server.connectString + root]);
   expect([code, err.includes(`hard quota of ${root} `)]).toEqual([0, warns]);
+});
+
+test.each([
+  ["world:anyone:cdrwa", ["", "/a"], /allows more than the specified ACL/],
+  ["auth::cdrwa,world:anyone:r,digest:bob:hash:w", [""], /allows more than the specified ACL/],
+  ["auth::cdrwa", ["", "/a"], /lets more users read than the ACL of the parent/],
+  ["auth::cdrwa", ["/a"], /lets more users read than the ACL of the parent/],
+  ["auth::cdrwa,world:anyone:r", ["", "/a"], /^$/],
+])("with --acl, a root with %s and the paths %j, the warning is %s", async (acl, paths, warning) => {
+  const root = await world.plant();
+  await world.ann.setAcl(root, parseAcl(acl));
+  const args = [root, "--acl", "auth::cdrwa,world:anyone:r", "--auth", "ann:s3cr3t"];
+  expect(await importPaths(paths, args)).toMatchObject({ code: 0, err: expect.stringMatching(warning) });
 });

@@ -122,7 +122,7 @@ const MANY = Array.from({ length: 250 }, (_, index) => ({ path: `/a${index}` }))
 const chain = (depth: number) =>
   Array.from({ length: depth }, (_, index) => ({ path: "/z".repeat(index + 1) }));
 
-describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
+describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
   async function expectRejected(fixture: Fixture, text: string, message: RegExp, root = "/new/place") {
     const before = await dump(fixture.zk, "");
     await expect(tool.import(fixture, text, root, "overwrite")).rejects.toThrow(message);
@@ -158,7 +158,9 @@ describe.each(Object.entries(TOOLS))("the %s", (_, tool) => {
     await plant(fixture.zk, { "/resumed": [OPEN], "/resumed/q": [acl] });
     for (const { path } of items) await fixture.zk.create(`/resumed${path}`);
     for (const root of ["/new", "/resumed"]) {
-      expect(await tool.import(fixture, text, root)).toBe("");
+      const output =
+        name === "shell" && root === "/resumed" ? /^This raises the sequence counter.*\n$/ : /^$/;
+      expect(await tool.import(fixture, text, root)).toMatch(output);
       const { path } = await fixture.zk.create(`${root}/q/n-`, { mode: "persistent-sequential" });
       expect(path).toBe(`${root}/q${item(last + 1)}`);
       expect(await fixture.zk.countDescendants(`${root}/q`)).toBe(3);

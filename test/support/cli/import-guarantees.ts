@@ -1,10 +1,12 @@
-import { expect, test } from "vitest";
-import { type Client, op } from "../../../src/client/index.ts";
+import { describe, expect, test } from "vitest";
+import { type Client, op, type WriteOp } from "../../../src/client/index.ts";
 import { directoryWith, type Files, replacePauses } from "./directories.ts";
 import { runMenagerie } from "./run-menagerie.ts";
 
 /** Declares the tests of an import that depend on the kind of server. */
-export function testImportGuarantees(server: () => { readonly address: string; readonly zk: Client }): void {
+export function testImportGuarantees(
+  server: () => { readonly address: string; readonly zk: Client; readonly hasUndo?: boolean },
+): void {
   let roots = 0;
 
   /** Imports a first version. The returned `sync` calls `meanwhile` at its prompt. */
@@ -54,13 +56,13 @@ export function testImportGuarantees(server: () => { readonly address: string; r
   });
 
   test.each([0, 600_000])(
-    "pruning spares ephemerals and what has changed (files of %i bytes)",
+    "pruning spares ephemerals and a lock in use (files of %i bytes)",
     async (bytes) => {
       const { zk, root, sync } = await imported();
       const [path, data] = [`${root}/old/deep/x`, "x".repeat(bytes)];
       await zk.create(`${root}/live`, { mode: "ephemeral" });
       const { code, out, err } = await sync({ a: data, same: data }, () =>
-        zk.multi([op.delete(path), op.create(path)]),
+        zk.create(`${path}/holder`, { mode: "ephemeral" }),
       );
       expect([code, out.includes("not atomic")]).toEqual([0, bytes > 0]);
       expect(err).toMatch(/keeps 1 ephemeral.*skipped 3 znodes/s);
@@ -68,9 +70,28 @@ export function testImportGuarantees(server: () => { readonly address: string; r
         await zk.countDescendants(root),
         await zk.exists(`${root}/old/y`),
         (await zk.exists(`${root}/a`))!.dataLength,
-      ]).toEqual([6, null, bytes]);
+      ]).toEqual([7, null, bytes]);
     },
   );
+
+  describe.each([0, 600_000])("an import of files with %i bytes writes nothing if meanwhile", (bytes) => {
+    test.each<[string, (root: string) => WriteOp[]]>([
+      ["an equal file is changed", (root) => [op.set(`${root}/same`, "theirs")]],
+      ["an equal file is deleted", (root) => [op.delete(`${root}/same`)]],
+      ["a file is added", (root) => [op.create(`${root}/theirs`, { data: "" })]],
+      ["a pruned file is replaced", (root) => [op.delete(`${root}/old/y`), op.create(`${root}/old/y`)]],
+    ])("%s", async (_, theirs) => {
+      const [{ zk, root, sync }, data] = [await imported(), "x".repeat(bytes)];
+      const { code, err } = await sync({ a: data, b: data, same: "1" }, () => zk.multi(theirs(root)));
+      expect([code, err]).toEqual([1, expect.stringContaining("Another client has")]);
+      expect([await zk.exists(`${root}/b`), await zk.countDescendants(`${root}/old`)]).toEqual([null, 3]);
+    });
+  });
+
+  test("an undo is advised only where it works", async () => {
+    const { sync } = await imported();
+    expect((await sync({ a: "2" })).out.includes("undo")).toBe(server().hasUndo === true);
+  });
 
   test.each(["copy", "import"])("%s keeps the counter of a parent without children", async (command) => {
     const [{ address, zk }, root] = [server(), `/imported-${roots++}`];

@@ -37,6 +37,7 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "scenario/recipes/schema-input",
     "scenario/recipes/worker-queue",
     // The cheap files of folders that otherwise begin in `ci`.
+    "property/export-rules",
     "scenario/admin/dashboard-editing",
     "scenario/admin/http-api",
     "scenario/cli/find",

@@ -2,9 +2,10 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { ChangeWatch } from "../../../src/actions/follow/change-watch.ts";
 import { followChanges } from "../../../src/actions/follow/follow-changes.ts";
 import { SubtreeMirror } from "../../../src/actions/follow/subtree-mirror.ts";
+import { performance } from "../../../src/base/real-time.ts";
 import { type Client, op } from "../../../src/client/index.ts";
 import { replacePauses } from "../../support/cli/directories.ts";
-import { actionWorld, intercept, LOST, lose } from "../../support/clients/action-world.ts";
+import { actionWorld, intercept, LOST, lose, once } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
 
@@ -48,6 +49,56 @@ test("a mirror also reads the other znodes of a txn that overtakes its read", as
     ),
   );
   expect(await read()).toEqual(["2", "2"]);
+});
+
+/** Stops the clock. The result advances it by a second. */
+function delay(): () => void {
+  const nowMs = performance.now();
+  const clock = vi.spyOn(performance, "now").mockReturnValue(nowMs);
+  onTestFinished(() => void vi.restoreAllMocks());
+  return () => void clock.mockReturnValue(nowMs + 1000);
+}
+
+test.each([
+  ["a new znode", (root: string) => [op.create(`${root}/b`, { data: "2" })], true],
+  ["a known znode", (root: string) => [op.set(`${root}/b`, "2")], false],
+])(
+  "among endless creations, a mirror settles with the whole of a txn that has %s",
+  async (_, rest, isNew) => {
+    const [root, slowDown] = [await world.plant("/a", ...(isNew ? [] : ["/b"])), delay()];
+    let reads = 0;
+    const overtake = async (): Promise<void> => {
+      slowDown();
+      expect(++reads).toBeLessThan(5);
+      await world.ann.create(`${root}/lock-${reads}`, { data: "" });
+      if (reads === 2) await world.ann.multi([op.set(`${root}/a`, "2"), ...rest(root)]);
+    };
+    const client = intercept(world.zk, "get", (path) => path === `${root}/a` && world.ann.set(path, "1"));
+    const read = await mirrorOf(root, intercept(client, "multiRead", overtake));
+    expect((await read()).filter(Boolean)).toEqual(["2", "2"]);
+  },
+);
+
+test("a mirror reads a znode again that is replaced between the reads of its data and its ACL", async () => {
+  const root = await world.plant("/a");
+  const [a, b] = [`${root}/a`, `${root}/b`];
+  const write = (data: string) => world.ann.multi([op.set(a, data), op.create(b, { data })]);
+  const replace = once(() => world.ann.delete(b).then(() => write("2")));
+  const first = once(() => write("1"));
+  const client = intercept(
+    world.zk,
+    "getAcl",
+    (path) => (path === a && first()) || (path === b && replace()),
+  );
+  expect(await (await mirrorOf(root, client))()).toEqual(["2", "2"]);
+});
+
+test("a mirror's multiRead stays within Apache's limit", async () => {
+  const root = await world.plant("/a");
+  const paths = Array.from({ length: 1001 }, (_, at) => `${root}/${at}`);
+  const touch = once(() => world.ann.multi(paths.flatMap((path) => [op.create(path), op.delete(path)])));
+  const client = intercept(world.zk, "multiRead", ({ length }) => expect(length).toBeLessThanOrEqual(1000));
+  expect(await (await mirrorOf(root, intercept(client, "getAcl", touch)))()).toEqual(["/a"]);
 });
 
 test("a mirror does not forget a change whose read has failed", async () => {

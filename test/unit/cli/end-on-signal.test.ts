@@ -62,7 +62,7 @@ it.each([
   },
 );
 
-test.each([["kill -HUP $$"], [["sh", "-c", "kill -HUP $$"]]])(
+it.each([["kill -HUP $$"], [["sh", "-c", "kill -HUP $$"]]])(
   "the command %j ignores SIGHUP only if its parent does",
   async (command) => {
     stopSignals({ MENAGERIE_SIGHUP: "ignore" });

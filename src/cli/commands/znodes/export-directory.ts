@@ -5,6 +5,7 @@ import { counted } from "../../../base/text.ts";
 import { lockDirectory } from "../../../storage/directory/directory-lock.ts";
 import { createNodeLockSystem } from "../../../storage/node-lock-system.ts";
 import { DirectoryExport } from "../../directory/directory-export.ts";
+import type { DirectoryUpdate } from "../../directory/directory-writer.ts";
 import { StateFolder } from "../../directory/state-folder.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
@@ -46,8 +47,7 @@ function exportLocked(
 ): Promise<number> {
   const { dir, watch } = invocation.flags;
   const onWarning = (text: string): void => warn(invocation, text);
-  const update = async (exporter: DirectoryExport): Promise<boolean> => {
-    const counts = await exporter.update();
+  const report = (exporter: DirectoryExport, counts: DirectoryUpdate | undefined): boolean => {
     if (counts === undefined) return false;
     printResult(invocation, { path, dir, ...counts, omitted: exporter.omissions.size }, [
       `Exported ${path} to ${dir}: ${counts.written} written, ${counts.deleted} deleted`,
@@ -57,17 +57,18 @@ function exportLocked(
   if (watch)
     return withFollowSession(invocation, async ({ client, signal, follow }) => {
       const exporter = await DirectoryExport.open(client, path, state, { signal, onWarning });
-      await follow(exporter.watch, () => update(exporter));
+      await follow(exporter.watch, async () => report(exporter, await exporter.update()));
     });
   return withSession(invocation, async ({ client, signal }) => {
     const exporter = await DirectoryExport.open(client, path, state, { signal, onWarning });
-    await update(exporter);
-    const { lostCounters, omissions } = exporter;
+    report(exporter, await exporter.updateCompletely());
+    const { lost, lostCounters, omissions } = exporter;
     if (lostCounters.length > 0)
       onWarning(
         `A directory does not keep the sequence counter of ${listed(lostCounters)}. An export as JSON does.`,
       );
     if (omissions.size > 0)
       throw new CliError(`Left out, with all descendants: ${counted(omissions.size, "znode")}.`);
+    if (lost.length > 0) throw new CliError(`Kept from the earlier tree: ${counted(lost.length, "path")}.`);
   });
 }

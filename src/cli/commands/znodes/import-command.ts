@@ -1,16 +1,28 @@
 import { stat } from "node:fs/promises";
-import { undoArguments } from "../../../actions/action-error.ts";
+import { join } from "node:path";
+import { listed, undoArguments } from "../../../actions/action-error.ts";
+import { absolutePath, ImportError, relativePath } from "../../../actions/export/export-format.ts";
+import type { ImportChange } from "../../../actions/import/import-subtree.ts";
+import { inspect } from "../../../actions/inspect.ts";
 import { checkedAcl } from "../../../actions/set-acl.ts";
 import { aclToEntries } from "../../../actions/znode-values.ts";
 import { counted } from "../../../base/text.ts";
 import { parseAcl } from "../../../client/acl.ts";
-import { type ImportSource, readDirectory } from "../../directory/read-directory.ts";
+import { FRAME_BYTES_MAX } from "../../../protocol/frame.ts";
+import { pathAndAncestors } from "../../../protocol/path.ts";
+import { ignoredFileWarnings } from "../../directory/git-ignored.ts";
+import {
+  type DirectoryListing,
+  type ImportSource,
+  listDirectory,
+  readDirectory,
+} from "../../directory/read-directory.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import { confirm } from "../../frame/confirmation.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { plainConsole } from "../../print/output.ts";
-import { withSession } from "../../session/with-session.ts";
+import { type SessionContext, withSession } from "../../session/with-session.ts";
 import { decodeExport } from "../../views/export-input.ts";
 import { type ImportRequest, previewImport, rejection, runImport } from "../../views/import.ts";
 import { viewOutput } from "../../views/view-context.ts";
@@ -33,13 +45,17 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
   const { dryRun = false, overwrite = false, acl } = flags;
   if (flags.exitCode && !dryRun) throw new CliError("--exit-code applies only with --dry-run.");
   // Parsing a large file blocks the thread, which would use up the time for connecting.
-  const source = await readSource(invocation);
-  const root = checkPath(args[1] ?? source.root);
+  const input = await readInput(invocation);
+  const listing = "files" in input ? input : undefined;
+  const root = checkPath("files" in input ? args[1]! : (args[1] ?? input.root));
+  const sourceWarnings =
+    listing === undefined ? [] : await ignoredFileWarnings(listing, invocation.variables);
   let hasDrift = false;
   // Released scripts expect the import of a file to print only its summary.
-  const isSummaryOnly = source.settings === undefined && !flags.prune && !flags.exitCode;
+  const isSummaryOnly = listing === undefined && !flags.prune && !flags.exitCode;
   const prompt = await invocation.prompt();
   await withSession(invocation, async (context) => {
+    const source = "files" in input ? await readFiles(input, root, flags, context).catch(reject) : input;
     const explain = (line: string): void => {
       if (!isSummaryOnly) context.out(line);
       else if (prompt !== undefined) context.err(line);
@@ -52,13 +68,25 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       dryRun,
       prunes: flags.prune,
       prefersAtomic: true,
+      sourceWarnings,
       ...source.settings,
       ...(acl !== undefined && { defaultAcl: aclToEntries(checkedAcl(parseAcl(acl), root)) }),
       async onPlanned(change) {
         preview = previewImport(change, dryRun, explain);
+        hasDrift = Boolean(change.raised?.length);
+        const emptied = listing === undefined ? [] : emptiedFolders(listing, root, change);
+        if (emptied.length > 0) {
+          const text = `there is no file in ${listed(emptied)}, as in an uninitialised submodule or an unmounted volume`;
+          if (!dryRun && (flags.yes || prompt === undefined))
+            throw new ImportError(
+              `${text}. To prune there, remove the folder, add a file such as .gitkeep, or confirm at a terminal without --yes`,
+              "BADARGUMENTS",
+            );
+          context.err(`Pruning needs a confirmation at a terminal, because ${text}`);
+        }
         if (dryRun) return;
         const count = change.pruning?.count ?? 0;
-        if (count > 0 && !flags.yes)
+        if (count + emptied.length > 0 && !flags.yes)
           await confirm(prompt, `Import, and delete ${counted(count, "znode")}?`, "Nothing was imported");
         context.deferTermination();
       },
@@ -67,14 +95,18 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       },
     };
     const result = await runImport("import", source, request, context);
-    if (undo !== undefined) explain(`To revert this, run: ${undo}`);
-    hasDrift = result.created + result.updated + result.kept + (result.deleted ?? 0) > 0;
+    // Only Menagerie has inspections, and the history that an undo needs. The import has succeeded in any case.
+    const hasHistory = () => inspect(context.client, "policies", root).then(Boolean, () => true);
+    if (undo !== undefined && (await hasHistory())) explain(`To revert this, run: ${undo}`);
+    hasDrift ||= result.created + result.updated + result.kept + (result.deleted ?? 0) > 0;
     return { file: args[0], ...result, ...preview, undo };
   });
   return flags.exitCode && hasDrift ? DRIFT_EXIT_CODE : CliExit.ok;
 }
 
-async function readSource(invocation: Invocation<ImportCommandFlags>): Promise<ImportSource> {
+async function readInput(
+  invocation: Invocation<ImportCommandFlags>,
+): Promise<ImportSource | DirectoryListing> {
   const { args, flags, output } = invocation;
   const [file = "", path] = args;
   if (file === "-" || !(await stat(file).catch(() => undefined))?.isDirectory()) {
@@ -82,7 +114,42 @@ async function readSource(invocation: Invocation<ImportCommandFlags>): Promise<I
     return decodeExport(await readFileOrInput(file, invocation), file === "-" ? "The input" : file, err);
   }
   if (path === undefined) throw new CliError(`${file} is a directory. Name the znode to import it to.`);
-  return readDirectory(file, checkPath(path), flags.prune === true).catch((error: unknown) =>
-    Promise.reject(rejection(error)),
+  return listDirectory(file).catch(reject);
+}
+
+function reject(error: unknown): never {
+  throw rejection(error);
+}
+
+/** Checks the size of every file before it reads the first. */
+async function readFiles(
+  listing: DirectoryListing,
+  root: string,
+  { prune = false, overwrite }: ImportCommandFlags,
+  { client, requestBytesMax = FRAME_BYTES_MAX }: SessionContext,
+): Promise<ImportSource> {
+  for (const { path, znode, bytes } of listing.files) {
+    if (bytes <= requestBytesMax) continue;
+    // The file may need no write, if a client with a higher limit has stored it.
+    const stored = await client.exists(absolutePath(root, znode));
+    if (stored === null || (overwrite && stored.dataLength !== bytes))
+      throw new ImportError(
+        `${join(listing.directory, path)} has ${bytes} bytes, but jute.maxbuffer allows only ${requestBytesMax}`,
+      );
+  }
+  return readDirectory(listing, root, prune);
+}
+
+/** The empty folders of the source for which the change deletes znodes or data. */
+function emptiedFolders(
+  { directory, emptyFolders }: DirectoryListing,
+  root: string,
+  { plan, pruning }: ImportChange,
+): string[] {
+  const deleted = pruning?.levels.flat().map(({ path }) => path) ?? [];
+  const overwritten = [...(plan.oldLengths ?? [])].flatMap(([path, length]) => (length > 0 ? path : []));
+  const affected = new Set(
+    [...deleted, ...overwritten].flatMap((path) => pathAndAncestors(relativePath(root, path) || "/")),
   );
+  return [...emptyFolders].flatMap((path) => (affected.has(path) ? join(directory, path) : []));
 }

@@ -1,0 +1,52 @@
+// The dashboard's pages use this file too, so it must not depend on Node.js.
+
+import { pathAndAncestors } from "../../protocol/path.ts";
+import { grantsMore, splitAclEntry } from "../acl-entry.ts";
+import { listed } from "../action-error.ts";
+import type { ExportedZnode } from "../export/export-format.ts";
+
+type Acl = readonly string[];
+
+const OPEN: Acl = ["world:anyone:cdrwa"];
+
+/**
+ * Warns where the default ACL of an import leaves znodes more open than the user can expect.
+ * @param znodes those without an ACL in the source. A new one has the ACL that it is going to get.
+ * @param stored the ACLs of the existing znodes, including the nearest existing ancestor of each new one
+ * @param identities what an `auth` entry stands for, as `scheme:id`. Without them, only public access is compared.
+ */
+export function accessWarnings(
+  znodes: readonly ExportedZnode[],
+  stored: ReadonlyMap<string, Acl>,
+  defaultAcl: Acl | "inherited",
+  identities: readonly string[] | undefined,
+): string[] {
+  const resolved = (acl: Acl): Acl =>
+    acl.flatMap((entry) =>
+      entry.startsWith("auth:")
+        ? (identities ?? []).map((id) => `${id}:${splitAclEntry(entry)!.perms}`)
+        : entry,
+    );
+  const [tooOpen, exposed]: [string[], string[]] = [[], []];
+  for (const { path, acl = OPEN } of znodes) {
+    const nearest = pathAndAncestors(path).find((each) => stored.has(each));
+    if (nearest === undefined) continue;
+    const present = stored.get(nearest)!;
+    if (nearest !== path) {
+      if (grantsMore(resolved(acl), present, "r")) exposed.push(path);
+    } else if (defaultAcl !== "inherited") {
+      const comparable = present.filter((entry) => identities !== undefined || /^(world|ip):/.test(entry));
+      if (grantsMore(comparable, resolved(defaultAcl))) tooOpen.push(path);
+    }
+  }
+  const warnings: string[] = [];
+  if (tooOpen.length > 0)
+    warnings.push(
+      `Existing znodes keep their ACL, which allows more than the specified ACL for ${listed(tooOpen)}. Restrict them with: menagerie acl set`,
+    );
+  if (exposed.length > 0)
+    warnings.push(
+      `The ACL for the new ${listed(exposed)} lets more users read than the ACL of the parent. Unless that is intended, restrict it with: menagerie acl set`,
+    );
+  return warnings;
+}
