@@ -6,6 +6,7 @@ import { memberAt } from "../../monitor/remote-member.ts";
 import { isApache } from "../../monitor/server-state.ts";
 import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
+import { inheritingHangup } from "../../tools/hangup.ts";
 import { rejectedClients } from "../../tools/migrate/admission.ts";
 import { isComparedKey, readEffectiveSettings } from "../../tools/migrate/effective-settings.ts";
 import { makePlan } from "../../tools/migrate/make-plan.ts";
@@ -23,7 +24,6 @@ import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { namedServers, reportBadInput, serversOf } from "../frame/members.ts";
 import { printResult } from "../print/output.ts";
-import { inheritingHangup } from "../process/hangup.ts";
 
 /** The flags of `menagerie migrate plan`. */
 export interface PlanFlags extends AdminFlags, Partial<Commands> {

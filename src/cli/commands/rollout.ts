@@ -1,5 +1,6 @@
 import { performance, sleep } from "../../base/real-time.ts";
 import { shellWords } from "../../base/shell-words.ts";
+import { inheritingHangup } from "../../tools/hangup.ts";
 import { printable } from "../../tools/printable.ts";
 import { RolloutStoppedError } from "../../tools/rollout/rolling-change.ts";
 import { Rollout } from "../../tools/rollout/rollout.ts";
@@ -14,7 +15,6 @@ import type { AdminFlags } from "../frame/flags.ts";
 import { accessEnsemble, reportBadInput } from "../frame/members.ts";
 import { printResult } from "../print/output.ts";
 import { endBySignal, stopSignals } from "../process/end-on-signal.ts";
-import { inheritingHangup } from "../process/hangup.ts";
 
 /** The flags of `menagerie rollout`. Times are in seconds. */
 export interface RolloutFlags extends AdminFlags {

@@ -1,8 +1,8 @@
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import type { RunningServer } from "../../server/running-server.ts";
+import { ignoreHangup } from "../../tools/hangup.ts";
 import type { Variables } from "../installation/script-environment.ts";
-import { ignoreHangup } from "./hangup.ts";
 
 /** Through this variable, `zkServer.sh` says whether SIGHUP was ignored when it started: `ignore` or `stop`. */
 export const HANGUP_VARIABLE = "MENAGERIE_SIGHUP";

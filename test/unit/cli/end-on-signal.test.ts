@@ -6,7 +6,7 @@ import {
   type SignalledProcess,
   stopSignals,
 } from "../../../src/cli/process/end-on-signal.ts";
-import { ignoreHangup, inheritingHangup } from "../../../src/cli/process/hangup.ts";
+import { ignoreHangup, inheritingHangup } from "../../../src/tools/hangup.ts";
 import { runCommand } from "../../../src/tools/rollout/run-command.ts";
 
 /** A fake process that records how it was terminated. */
