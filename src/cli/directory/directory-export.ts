@@ -128,11 +128,11 @@ export class DirectoryExport {
       mirror.txns.forget(mirror.readEvents);
       return undefined;
     }
-    const wasLost = this.lost.length > 0;
+    const lostBefore = this.lost.length;
     const layout = await this.#guardedLayout();
     for (const text of layout.omissions) if (!this.omissions.has(text)) onWarning(text);
     this.omissions = new Set(layout.omissions);
-    if (this.lost.length > 0 && (!wasLost || isFullCheck))
+    if (this.lost.length > (isFullCheck ? 0 : lostBefore))
       onWarning(
         `${this.#root} is a new tree, so these paths in ${this.#state.directory} stay until their znodes return: ${listed(this.lost.map((path) => path.slice(1)))}. To accept the new tree and remove them, delete ${this.#state.lostList}.`,
       );

@@ -376,3 +376,12 @@ test.runIf(process.getuid?.() === 0)(
     );
   },
 );
+
+test("a command that keeps changes from the directory is reported", async () => {
+  const root = await world.plant("/a");
+  const exporter = start(["export", root, "--dir", directoryWith(), "--watch", "--", "sleep", "600"]);
+  await exporter.prints(/Exported/);
+  await world.zk.set(`${root}/a`, "new");
+  await exporter.prints(/changes are waiting, because sleep is still running/);
+  expect(await exporter.end("SIGTERM")).toBe(0);
+});
