@@ -76,6 +76,7 @@ export const EXCEPTIONS: readonly ReleaseException[] = [
     first("scenario/client-network.test.ts", 12),
     second("scenario/client-network.test.ts", 13),
     { commit: "3f77f50c", file: "scenario/client/network.test.ts", lines: [13] },
+    { commit: "4142a6e0", file: "scenario/client/network.test.ts", lines: [14] },
     first("unit/client/texts.test.ts", 74),
     second("unit/client/texts.test.ts", 75, 111),
     first("unit/testing/test-server.test.ts", 98),
