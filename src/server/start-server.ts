@@ -24,7 +24,10 @@ export interface ServerPorts {
   readonly rng?: Rng;
   /** The server's log. By default nothing is logged. */
   readonly log?: Log;
-  /** Binds the client port. */
+  /**
+   * Binds the client port.
+   * @deprecated It exposes the transport's internals. It keeps working, but new features may not reach it.
+   */
   readonly listen?: typeof listenForClients;
   /** Links to the other servers of an ensemble. */
   readonly network?: Network;

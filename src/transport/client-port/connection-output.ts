@@ -1,3 +1,4 @@
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import { OUTPUT_BYTES_SMALL, type OutputStatus } from "../../protocol/flow-control.ts";
 import { UNCOUNTED_BYTES_MAX } from "./backlog-budget.ts";
 import type { ClientSocket } from "./client-socket.ts";
@@ -34,7 +35,8 @@ export class ConnectionOutput {
     if (bytes.length === 0) return true;
     const socket = this.#socket;
     const copiesWrites = socket.copiesWrites === true;
-    const isCopied = !copiesWrites && socket.writableLength > 0 && !this.#takesUncopied(bytes);
+    const isCopied =
+      !copiesWrites && (!USES_NODE_INTERNALS || (socket.writableLength > 0 && !this.#takesUncopied(bytes)));
     this.#sentBytes += bytes.length;
     socket.write(isCopied ? new Uint8Array(bytes) : bytes);
     return isCopied || copiesWrites || socket.writableLength === 0 || socket.hasCopiedRest === true;

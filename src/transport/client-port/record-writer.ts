@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import { Fifo } from "../../base/fifo.ts";
 import { invariant } from "../../base/invariant.ts";
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import { type OutputCopies, type OutputCopy, SLICE_BYTES } from "./output-copies.ts";
 
 const LENGTH_BYTES = 4;
@@ -72,7 +73,7 @@ export class RecordWriter {
     const first = bytes.length > SLICE_BYTES ? bytes.subarray(0, SLICE_BYTES) : bytes;
     // Nagle's algorithm joins the slices into full segments, which makes a fan-out about 15 % faster.
     if (first !== bytes) socket.setNoDelay?.(false);
-    socket.write(socket.writableLength > 0 ? Buffer.from(first) : first);
+    socket.write(USES_NODE_INTERNALS && socket.writableLength === 0 ? first : Buffer.from(first));
     if (first === bytes) return;
     const copy = this.#copies.acquire(bytes.subarray(SLICE_BYTES));
     this.#held.push(copy);

@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import type { CertificateNames } from "../../base/certificate-names.ts";
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import type { NetLink, NetLinkHandler } from "../../base/ports.ts";
 import { clearTimeout, nextTick, setImmediate, setTimeout } from "../../base/real-time.ts";
 
@@ -74,7 +75,7 @@ export class NodeLink implements NetLink {
     const socket = this.#socket;
     if (parts.length === 1) {
       socket.write(parts[0]!, this.#written);
-    } else if (bytes <= JOIN_BYTES_MAX && socket.writableLength > 0) {
+    } else if (bytes <= JOIN_BYTES_MAX && (socket.writableLength > 0 || !USES_NODE_INTERNALS)) {
       socket.write(Buffer.concat(parts, bytes), this.#written);
     } else if (bytes <= JOIN_BYTES_MAX) {
       let end = 0;

@@ -1,9 +1,10 @@
 import { Buffer } from "node:buffer";
 import { Socket } from "node:net";
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import type { OnBytes } from "../client-port/client-socket.ts";
 import { CLOSES } from "./close-queue.ts";
 import { RECORD_BYTES, readDecrypted } from "./decrypted-reader.ts";
-import { IS_NODE, writeDirectly } from "./socket-descriptor.ts";
+import { writeDirectly } from "./socket-descriptor.ts";
 
 /** The size of the read buffer. All connections of a listener share it, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
@@ -26,8 +27,8 @@ export class SharedReader {
     if ("encrypted" in accepted) return readDecrypted(accepted, onBytes, RECORD_BYTES);
     const owner = accepted as Socket & { _handle?: object | null };
     const handle = owner._handle;
-    // The handles of runtimes that imitate Node cannot be moved.
-    if (!IS_NODE || handle === null || handle === undefined) return accepted.on("data", onBytes).resume();
+    if (!USES_NODE_INTERNALS || handle === null || handle === undefined)
+      return accepted.on("data", onBytes).resume();
     // A unified port has read the first bytes already. The next tick comes before the next read.
     if (accepted.readableLength > 0) process.nextTick(onBytes, accepted.read());
     owner._handle = null;

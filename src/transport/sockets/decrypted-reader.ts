@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import type { OnBytes } from "../client-port/client-socket.ts";
-import { IS_NODE } from "./socket-descriptor.ts";
 
 /** Enough for a usual request. Each connection has its own buffer, because TLS can deliver outside of a read. */
 const REQUEST_BYTES = 4 * 1024;
@@ -27,7 +27,7 @@ export function readDecrypted(socket: Socket, onBytes: OnBytes, bufferBytes: num
     symbols.find(({ description }) => description === name),
   );
   if (
-    !IS_NODE ||
+    !USES_NODE_INTERNALS ||
     !bufferKey ||
     !callbackKey ||
     !internals._handle?.useUserBuffer ||

@@ -1,12 +1,10 @@
 import { readSync, writeSync } from "node:fs";
 import type { Socket } from "node:net";
-
-/** Runtimes that imitate Node.js may number their descriptors differently, or buffer below the stream. */
-export const IS_NODE: boolean = process.versions.bun === undefined && process.versions.deno === undefined;
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 
 /** Returns the file descriptor of a connected socket, or -1 if it cannot be written to, as with TLS or on Windows. */
 export function descriptorOf(socket: Socket): number {
-  if (!IS_NODE || "encrypted" in socket) return -1;
+  if (!USES_NODE_INTERNALS || "encrypted" in socket) return -1;
   return (socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1;
 }
 

@@ -1,6 +1,6 @@
 import type { Buffer } from "node:buffer";
 import type { Server } from "node:net";
-import { IS_NODE } from "./socket-descriptor.ts";
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 
 /** What lies below a `net.Socket` in Node.js. It is not a public interface, so it is checked before it is used. */
 export interface TcpHandle {
@@ -46,6 +46,6 @@ export function acceptHandles(server: Server, accepted: (handle: TcpHandle) => v
 }
 
 function isUsable(handle: ListeningHandle): boolean {
-  const hasFields = IS_NODE && handle.fd >= 0 && handle.bytesRead === 0 && "onread" in handle;
+  const hasFields = USES_NODE_INTERNALS && handle.fd >= 0 && handle.bytesRead === 0 && "onread" in handle;
   return hasFields && METHODS.every((name) => typeof handle[name] === "function");
 }

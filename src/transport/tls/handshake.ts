@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import type { Timer } from "../../base/ports.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
 import type { TcpHandle } from "../sockets/tcp-handle.ts";
@@ -48,7 +49,7 @@ export class TlsHandshake {
   /** Stops or resumes reading. `pause()` would not do, because Node reads on until the handshake is over. */
   setReading(isReading: boolean): void {
     const { _handle: handle } = this.#socket as { _handle?: Partial<TcpHandle> | null };
-    if (!this.#socket.destroyed) handle?.[isReading ? "readStart" : "readStop"]?.();
+    if (USES_NODE_INTERNALS && !this.#socket.destroyed) handle?.[isReading ? "readStart" : "readStop"]?.();
   }
 
   /** Replaces the deadline. */

@@ -148,9 +148,9 @@ export function breaches(files: readonly SourceFile[]): string[] {
           out.push(`${file.path}: ${name} in ${layer}/, which must be pure and synchronous`);
       }
     }
-    // The clock reads its time zone there.
+    // The clock reads its time zone there, and sockets their one switch, which also applies to the client.
     if (
-      !/^src\/(config\/|cli\/|transport\/kerberos\/|base\/real-time\.ts$)/.test(file.path) &&
+      !/^src\/(config\/|cli\/|transport\/kerberos\/|base\/(real-time|node-internals)\.ts$)/.test(file.path) &&
       /\bprocess\.env\b/.test(file.code)
     ) {
       out.push(`${file.path}: process.env outside config/ and cli/`);
