@@ -51,8 +51,10 @@ export const STEPS = {
   integration: suite("integration", ["unit"], BEYOND_QUICK),
   releases: suite("releases", ["integration"]),
   newest: { ...suite("newest", ["releases"]), job: "releases" },
+  threads: { ...suite("newest", ["newest"], "--variant=io-threads"), job: "releases" },
+  streams: { ...suite("newest", ["threads"], "--variant=plain-streams"), job: "releases" },
   interop: {
-    ...suite("interop", ["newest"]),
+    ...suite("interop", ["streams"]),
     report: scriptReport,
     needs: ["build", "peers"],
     isPrivileged: true,

@@ -15,6 +15,7 @@ import { buildVendored, VENDORED } from "./vendor.mjs";
  * `new URL("../bin/NAME.js", import.meta.url)`.
  */
 const PROGRAMS = {
+  "io-thread.js": "src/transport/io-threads/thread-main.ts",
   "menagerie.js": "src/cli/main.ts",
   "plain-text.js": "src/cli/plain-text.ts",
   "zk-cli.cjs": "src/cli/shell/zk-cli.ts",

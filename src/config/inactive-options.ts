@@ -113,6 +113,11 @@ function securityFeatures({ admin, auth, clients, ensemble }: Config): Dependenc
     { options: [schema.clients.address], isOn: clients.port !== null, needs: "clientPort" },
     { options: [schema.clients.secureAddress], isOn: clients.securePort !== null, needs: "secureClientPort" },
     {
+      options: [schema.clients.ioThreads],
+      isOn: hasClientTls,
+      needs: "secureClientPort or client.portUnification=true",
+    },
+    {
       options: [
         ...Object.values(schema.clientTls),
         schema.clients.reloadsCertificates,

@@ -68,6 +68,13 @@ export interface OutputChecked extends OutputStatus {
   readonly connection: ConnectionId;
 }
 
+/** The host has been unable to read the connection for this long. It repeats this input until it can. */
+export interface InputUnread {
+  readonly kind: "inputUnread";
+  readonly connection: ConnectionId;
+  readonly unreadMs: number;
+}
+
 /** The server is about to release the connection, or no longer is. Meanwhile it executes only its pings. */
 export interface Leaving {
   readonly kind: "leaving";
@@ -108,6 +115,7 @@ export interface Tick {
 export type ConnectionInput =
   | ConnectionClosed
   | CloseConnection
+  | InputUnread
   | Leaving
   | OutputBlocked
   | OutputChecked

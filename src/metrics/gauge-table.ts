@@ -95,11 +95,20 @@ export const QUORUM_GAUGES = {
 } as const satisfies Record<string, GaugeRow>;
 
 /** Gauges with one number per key; the key is the first component of the path that has the quota. */
-export const GAUGE_SETS = {
+export const QUOTA_GAUGE_SETS = {
   quota_count_limit_per_namespace: { fedBy: "machine", help: "number of znodes that the quota allows" },
   quota_bytes_limit_per_namespace: { fedBy: "machine", help: "number of bytes that the quota allows" },
   quota_count_usage_per_namespace: { fedBy: "machine", help: "znodes that count towards the quota" },
   quota_bytes_usage_per_namespace: { fedBy: "machine", help: "bytes that count towards the quota" },
+} as const satisfies Record<string, GaugeRow>;
+
+export const GAUGE_SETS = {
+  ...QUOTA_GAUGE_SETS,
+  io_thread_load: {
+    fedBy: "transport",
+    help: "share of the last 5 s in which the I/O thread with this number was busy, from 0 to 1",
+    isDecimal: true,
+  },
 } as const satisfies Record<string, GaugeRow>;
 
 /** Gauges of what runs out or expires. An expiry time is absent while there is no such certificate or list. */
@@ -176,6 +185,21 @@ export const BACKUP_GAUGES = {
   },
 } as const satisfies Record<string, GaugeRow>;
 
+/** Gauges that only a server with a TLS client port has. */
+export const THREAD_GAUGES = {
+  io_threads: { fedBy: "transport", help: "I/O threads that are running (requires client TLS)" },
+  main_thread_load: {
+    fedBy: "host",
+    help: "share of the last 5 s in which the main thread was busy, from 0 to 1 (requires client TLS)",
+    isDecimal: true,
+  },
+  idle_processors: {
+    fedBy: "host",
+    help: "processors that the server may use and that were idle in the last 5 s (requires client TLS)",
+    isDecimal: true,
+  },
+} as const satisfies Record<string, GaugeRow>;
+
 /** Gauges of the files that a member has set aside. */
 export const SET_ASIDE_GAUGES = {
   set_aside_doubtful: {
@@ -189,6 +213,7 @@ export const GAUGES = {
   ...QUORUM_GAUGES,
   ...RESOURCE_GAUGES,
   ...BACKUP_GAUGES,
+  ...THREAD_GAUGES,
   ...SET_ASIDE_GAUGES,
 } as const;
 

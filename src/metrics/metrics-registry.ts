@@ -1,7 +1,7 @@
 import { Summary } from "../base/summary.ts";
 import { MetricCounter, ResettableCounters } from "./counter.ts";
 import { COUNTER_SETS, COUNTERS, type CounterName } from "./counter-table.ts";
-import { GAUGE_SETS, GAUGES, type GaugeName, type GaugeSetName, SERVER_GAUGES } from "./gauge-table.ts";
+import { GAUGE_SETS, GAUGES, type GaugeName, type GaugeSetName, QUOTA_GAUGE_SETS, SERVER_GAUGES } from "./gauge-table.ts";
 import type { MetricFamily, Series } from "./metric-family.ts";
 import type { GaugeRow, MetricRow } from "./metric-row.ts";
 import { type MetricValue, monitorValues } from "./monitor-values.ts";
@@ -44,7 +44,7 @@ export class MetricsRegistry {
     };
   }
 
-  registerGaugeSets(sources: Readonly<Record<GaugeSetName, GaugeSetSource>>): void {
+  registerGaugeSets(sources: Readonly<Partial<Record<GaugeSetName, GaugeSetSource>>>): void {
     for (const [name, source] of Object.entries(sources)) this.#gaugeSets.set(name as GaugeSetName, source);
   }
 
@@ -93,8 +93,10 @@ export class MetricsRegistry {
           series: [[null, isDecimal ? value : Math.floor(value)]],
         };
     }
-    for (const [name, read] of this.#gaugeSets)
-      yield { name, help: GAUGE_SETS[name].help, type: "gauge", isDecimal: false, series: read() };
+    for (const [name, read] of this.#gaugeSets) {
+      const { help, isDecimal = false }: GaugeRow = GAUGE_SETS[name];
+      yield { name, help, type: "gauge", isDecimal, series: read() };
+    }
     for (const [name, { help }] of Object.entries<MetricRow>(COUNTER_ROWS)) {
       const series: Series<number> =
         this.#counters.get(name)?.series() ?? (name in COUNTERS ? [[null, 0]] : []);
@@ -140,7 +142,7 @@ export class MetricsRegistry {
   unconnected(): string[] {
     return [
       ...Object.keys(SERVER_GAUGES).filter((name) => !this.#gauges.has(name)),
-      ...Object.keys(GAUGE_SETS).filter((name) => !this.#gaugeSets.has(name as GaugeSetName)),
+      ...Object.keys(QUOTA_GAUGE_SETS).filter((name) => !this.#gaugeSets.has(name as GaugeSetName)),
       ...Object.entries<MetricRow>({ ...COUNTER_ROWS, ...SUMMARY_ROWS })
         .filter(([name, { fedBy }]) => !["ensemble", "admin"].includes(fedBy) && !this.#isBound(name))
         .map(([name]) => name),

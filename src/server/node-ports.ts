@@ -30,6 +30,12 @@ export function nodeProcessorMs(): number {
   return (user + system) / 1000;
 }
 
+/** The processor time of the main thread. Every runtime with I/O threads can tell it. */
+export function mainThreadProcessorMs(): number {
+  const { user, system } = (process as unknown as { threadCpuUsage(): NodeJS.CpuUsage }).threadCpuUsage();
+  return (user + system) / 1000;
+}
+
 export const nodeTimer: Timer = {
   after(delayMs, callback) {
     const timeout = setTimeout(callback, Math.min(delayMs, TIMEOUT_MS_MAX));

@@ -4,13 +4,17 @@ import { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
 import { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
 import { listenForClients } from "../transport/client-port/client-listener.ts";
+import type { IoThreads } from "../transport/io-threads/io-threads.ts";
 import { createNodeNetwork } from "../transport/server-links/node-network.ts";
 import { SERVER_ADDRESSES } from "../transport/sockets/address-cache.ts";
+import type { AssembledServer } from "./assembled-server.ts";
 import { optionalDisksOf } from "./disk/optional-disks.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
-import { nodeClock, nodeProcessorMs, nodeRng, nodeTimer } from "./node-ports.ts";
+import { mainThreadProcessorMs, nodeClock, nodeProcessorMs, nodeRng, nodeTimer } from "./node-ports.ts";
+import { watchThreadLoads } from "./observability/thread-loads.ts";
 import type { RunningServer } from "./running-server.ts";
 import { ServerRun, type ServerSystem } from "./server-run.ts";
+import { ExitCode } from "./startup/exit-code.ts";
 import { warnOfLoopback } from "./startup/loopback-name.ts";
 import { withRoom } from "./startup/make-room.ts";
 import { prepareStart } from "./startup/prepare-start.ts";
@@ -65,6 +69,14 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
   let server: ServerRun | undefined;
   const memory = processMemory();
   const budget = new ProcessBudget(config.tree.memoryBytesMax, memory);
+  let threads: IoThreads | undefined;
+  let assembled: AssembledServer | undefined;
+  let stopWatchingLoads: (() => void) | undefined;
+  const release = (): void => {
+    budget.release();
+    threads?.stop();
+    stopWatchingLoads?.();
+  };
   try {
     const sockets = budget.sockets(fileDescriptors()?.max ?? -1);
     const backlogs = budget.backlogs(config.clients.backlogBytesMax);
@@ -104,21 +116,38 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const { signal, waiting } = ports;
     const admit = async () => join?.awaitMembership(config, { ...joinPorts!, clientTls, signal, waiting });
     const admitted = (await withRoom(config, system, admit)) ?? config;
+    if (clientTls !== undefined && config.clients.ioThreads > 0)
+      threads = await (await import("./clients/start-io-threads.ts")).startIoThreads(config, {
+        endpoint: clientTls,
+        budget: backlogs,
+        log,
+        waited: (...wait) => admission.observe(...wait),
+      });
+    budget.ioThreads = threads?.threads.length ?? 0;
     const serverSystem: ServerSystem = {
       ...system,
+      // Busy I/O threads would hide that the main thread is starved.
+      processorMs: system.processorMs && (threads ? mainThreadProcessorMs : system.processorMs),
       budget,
       workingMemory: memory.arbiter,
-      assembled: ({ machine, gateway }) => budget.servesClients({ machine, gateway, log }),
+      assembled(parts) {
+        assembled = parts;
+        budget.servesClients({ machine: parts.machine, gateway: parts.gateway, log });
+      },
       oversizeMetrics,
       prepareMember: member?.prepareMember,
     };
     server = await withRoom(config, system, () => ServerRun.recover(admitted, serverSystem));
-    void server.ended.then(() => budget.release());
+    void server.ended.then(release);
+    const { failed, metrics } = assembled!;
+    if (clientTls !== undefined)
+      stopWatchingLoads = watchThreadLoads(metrics.registry, threads?.threads ?? []);
     await server.listen(clientTls);
+    void threads?.failure.then((error) => failed(ExitCode.unexpected, "an I/O thread has failed", error));
     void join?.completeJoin(admitted, joinPorts!, server);
     return server;
   } catch (error) {
-    budget.release();
+    release();
     await server?.abandon();
     throw startFailure(error, config);
   }

@@ -87,6 +87,7 @@ export class ClientSide {
         if (this.#isStopped) this.#heldCallbacks.push(deliver);
         else deliver();
       },
+      unread: (connection, unreadMs) => handler.unread?.(connection, unreadMs),
       closed: (connection) => {
         for (const resolve of this.#connections.get(connection) ?? []) resolve();
         this.#connections.delete(connection);

@@ -72,6 +72,13 @@ export const clientsOptions = {
     defaultText: "a quarter of the memory",
     since: "Menagerie 0.2",
   }),
+  /** Threads for the handshakes, encryption and sockets of TLS clients. Requires Node.js 26; 0 uses the main thread. */
+  ioThreads: passThrough({
+    key: "ioThreads",
+    type: integer("threads", { min: 0, max: 64 }),
+    default: 0,
+    since: "Menagerie 0.5",
+  }),
   /** Reject a request larger than `jute.maxbuffer` with BADARGUMENTS instead of closing the connection. */
   answersOversizeRequests: passThrough({
     key: "answerOversizeRequests",

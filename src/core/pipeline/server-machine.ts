@@ -177,6 +177,9 @@ export class ServerMachine {
       case "outputChecked":
         this.#liveness.outputChecked(connection, input);
         break;
+      case "inputUnread":
+        this.#liveness.inputUnread(connection, input.unreadMs);
+        break;
       case "leaving":
         connection.isLeaving = input.isLeaving;
         backlogs.update(connection);

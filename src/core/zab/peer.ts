@@ -177,6 +177,7 @@ export class Peer {
         break;
       case "endSession":
       case "stopAnnounced":
+      case "inputUnread":
       case "leaving":
       case "nextTurn":
       case "outputBlocked":

@@ -13,7 +13,7 @@ const FREE_DESCRIPTORS_MIN = 128;
 const CHILD_LIST_PERCENT = 80;
 const COUNTER_HIGH = 2_000_000_000;
 /** With the usual timeouts, clients give an attempt up after 1.5 to 10 s. */
-const CONNECTION_WAIT_MS = 2_000;
+export const CONNECTION_WAIT_MS = 2_000;
 /** The usage above which a quota is reported. */
 export const QUOTA_PERCENT = 90;
 const QUOTA_SHARE = QUOTA_PERCENT / 100;

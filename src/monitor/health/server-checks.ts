@@ -6,6 +6,7 @@ import type { MemberFacts } from "../types.ts";
 import type { Alert, Check } from "./check.ts";
 import { LIMIT_CHECKS } from "./limit-checks.ts";
 import type { ServerDetails } from "./read-server.ts";
+import { IO_THREADS_CHECK } from "./thread-checks.ts";
 import { MIB, mebibytes } from "./units.ts";
 
 /** How to replace the data of one member with that of the leader. */
@@ -156,6 +157,7 @@ export const SERVER_CHECKS: readonly Check<ServerFacts>[] = [
       [server, server.before].every(hasRequestBacklog) &&
       `${server.numbers.outstanding_requests} requests are waiting.`,
   },
+  IO_THREADS_CHECK,
   {
     id: "fsync-slow",
     level: "warning",

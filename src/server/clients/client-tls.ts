@@ -1,5 +1,5 @@
 import type { Config } from "../../config/config.ts";
-import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
+import type { TlsEndpoint } from "../../transport/tls/tls-endpoint.ts";
 import type { HostPorts } from "../host-ports.ts";
 import { nodeTimer } from "../node-ports.ts";
 import { openTls } from "../open-tls.ts";
@@ -12,7 +12,7 @@ import { ExitCode, ServerFailure } from "../startup/exit-code.ts";
 export async function prepareClientTls(
   { clients, tls }: Config,
   ports: HostPorts,
-): Promise<TlsAcceptor | undefined> {
+): Promise<TlsEndpoint | undefined> {
   if (clients.securePort === null && !clients.isPortUnified) return undefined;
   if (clients.securePort === null && tls.client.keyStoreLocation === null) {
     ports.log.warn(

@@ -87,6 +87,10 @@ export class Gateway implements ClientHandler {
     void this.#options.respondToCommand(word, argument, connection).finally(() => connection.close());
   }
 
+  unread({ id }: ClientConnection, unreadMs: number): void {
+    this.#options.step({ kind: "inputUnread", connection: id, unreadMs });
+  }
+
   closed(connection: ClientConnection): void {
     this.#connections.delete(connection.id);
     this.#options.closed?.(connection.id);

@@ -47,7 +47,7 @@ export function hardLimitBytes(read: ReadText, constrainedBytes = 0): number {
   return isSoft ? lowest : Math.min(lowest, constrainedBytes || UNLIMITED);
 }
 
-function readText(path: string): string | undefined {
+export function readText(path: string): string | undefined {
   try {
     return new TextDecoder().decode(readFileOnDisk(path));
   } catch {

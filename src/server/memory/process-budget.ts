@@ -12,6 +12,8 @@ const CODE_HEAP_BYTES = 16 * MIB;
 
 /** What Node.js and its garbage take, whatever the size of the tree. */
 export const RUNTIME_BYTES: number = 160 * MIB;
+/** What each I/O thread adds to that, with its pools and its batches. */
+export const IO_THREAD_BYTES: number = 32 * MIB;
 /** The share of the memory for the runtime and the tree. The rest is for clients, replication and background work. */
 export const TREE_SHARE = 0.75;
 const CHECK_MS = 50;
@@ -40,13 +42,16 @@ export function processMemory(): ProcessMemory {
 }
 
 /** The default of `treeMemoryLimit`. */
-export function defaultTreeBytes(memoryBytes: number): number {
-  return Math.floor(Math.max(memoryBytes * TREE_SHARE - RUNTIME_BYTES, memoryBytes / 8));
+export function defaultTreeBytes(memoryBytes: number, ioThreads = 0): number {
+  return Math.floor(
+    Math.max(memoryBytes * TREE_SHARE - RUNTIME_BYTES - ioThreads * IO_THREAD_BYTES, memoryBytes / 8),
+  );
 }
 
 /** One server's share of the memory of its process. */
 export class ProcessBudget implements MemoryBudget {
   readonly bufferBytesMax: number;
+  ioThreads = 0;
   readonly #memory: ProcessMemory;
   readonly #limitBytes: number | null;
   readonly #clientMemories: ClientMemory[] = [];
@@ -95,7 +100,7 @@ export class ProcessBudget implements MemoryBudget {
   treeBytesMax(): number {
     if (this.#limitBytes !== null) return this.#limitBytes || Number.POSITIVE_INFINITY;
     // Clients are not deducted: the lowest limit binds the ensemble, so one server's clients could stop all writes.
-    return Math.max(1, defaultTreeBytes(this.#memory.bytes) - this.#sumOfOthers(footprintOf));
+    return Math.max(1, defaultTreeBytes(this.#memory.bytes, this.ioThreads) - this.#sumOfOthers(footprintOf));
   }
 
   get heapBytesMax(): number {

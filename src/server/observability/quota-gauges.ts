@@ -6,7 +6,9 @@ import type { GaugeSetSource } from "../../metrics/metrics-registry.ts";
 import { parseQuota, type QuotaNumbers } from "../../protocol/quota-text.ts";
 
 /** Returns gauges of quota limits and usage, summed per namespace (the first component of the path). */
-export function quotaGauges(tree: () => DataTree): Readonly<Record<GaugeSetName, GaugeSetSource>> {
+export function quotaGauges(
+  tree: () => DataTree,
+): Readonly<Record<GaugeSetName & `quota_${string}`, GaugeSetSource>> {
   return {
     quota_count_limit_per_namespace: () => perNamespace(tree(), "zookeeper_limits", countLimit),
     quota_bytes_limit_per_namespace: () => perNamespace(tree(), "zookeeper_limits", bytesLimit),

@@ -1,6 +1,6 @@
 import type { Config } from "../../config/config.ts";
 import { memberOf } from "../../core/quorum/membership.ts";
-import type { TlsAcceptor } from "../../transport/tls/tls-acceptor.ts";
+import type { TlsEndpoint } from "../../transport/tls/tls-endpoint.ts";
 import { prepareClientTls } from "../clients/client-tls.ts";
 import { checkKerberosSetup } from "../clients/ticket-checker.ts";
 import type { HostPorts } from "../host-ports.ts";
@@ -13,7 +13,7 @@ import { portConflict } from "./own-ports.ts";
  * @returns the TLS acceptor for clients, or undefined if no client port uses TLS
  * @throws {@link ServerFailure} or ConfigError if the server cannot start
  */
-export async function prepareStart(config: Config, ports: HostPorts): Promise<TlsAcceptor | undefined> {
+export async function prepareStart(config: Config, ports: HostPorts): Promise<TlsEndpoint | undefined> {
   rejectNonMember(config);
   await checkKerberosSetup(config.auth);
   const conflict = portConflict(config);

@@ -3,6 +3,9 @@ export const ADMISSION_SHARE = 3;
 const ADMISSION_MS_MIN = 10;
 export const ADMISSION_MS_MAX = 250;
 
+/** The first reads bring the handshake, the login and the watches. They belong to the admission, and wait for no round. */
+export const SETUP_READS = 6;
+
 /** The requests that were ready are read in the first turn, and their replies have been sent after the second. */
 const SERVING_TURNS = 2;
 

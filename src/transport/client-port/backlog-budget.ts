@@ -27,6 +27,8 @@ export function defaultBacklogBytes(memoryBytes: number): number {
 export class BacklogBudget {
   /** The output of encrypted connections. Each reports all that it holds, but shared bytes count once. */
   readonly copies: OutputCopies = new OutputCopies(UNCOUNTED_BYTES_MAX + 1);
+  /** The same saving for the connections of I/O threads. */
+  sharedBytes = 0;
   readonly #bytesMax: number;
   /** The backlogs in the order in which they began. A Map keeps the place of a key whose value changes. */
   readonly #backlogs = new Map<BacklogHolder, number>();
@@ -44,7 +46,7 @@ export class BacklogBudget {
 
   /** The sum of all backlogs. */
   get bytes(): number {
-    return this.#bytes - this.copies.savedBytes;
+    return this.#bytes - this.copies.savedBytes - this.sharedBytes;
   }
 
   /** Records the size of a connection's backlog, where 0 ends it. That may close this or other connections. */

@@ -6,6 +6,7 @@ import type { Log, Timer } from "../../base/ports.ts";
 import type { OutputStatus } from "../../protocol/flow-control.ts";
 import { FrameLengthError, FrameReader } from "../../protocol/frame.ts";
 import type { ConnectionAdmission } from "../admission/connection-admission.ts";
+import { SETUP_READS } from "../admission/read-round.ts";
 import type { SharedReader } from "../sockets/accepted-socket.ts";
 import { BacklogBudget, type BacklogHolder, UNCOUNTED_BYTES_MAX } from "./backlog-budget.ts";
 import { type FourLetterWordParser, readGreeting } from "./client-greeting.ts";
@@ -22,8 +23,6 @@ const FRAMES_PER_TURN_MAX = 64;
  */
 const FULL_READ_BYTES = 64 * 1024;
 const FULL_READ_FRAMES = 16;
-/** The first reads bring the handshake, the login and the watches. They belong to the admission, and wait for no round. */
-const SETUP_READS = 6;
 
 /** How long a closing connection may take to accept its last bytes. */
 const CLOSE_GRACE_MS = 5_000;
@@ -38,6 +37,8 @@ export interface ClientHandler {
   frame(connection: ClientConnection, bytes: Buffer): void;
   /** The client sent a four-letter word; nothing more is read from it. Respond, then `close()`. */
   command(connection: ClientConnection, word: string, argument: Buffer): void;
+  /** Its socket has not been read for this long, so pings may wait there. */
+  unread?(connection: ClientConnection, unreadMs: number): void;
   /** The connection is gone; called once for each that was opened. */
   closed(connection: ClientConnection): void;
 }
@@ -135,6 +136,8 @@ export class ClientConnection implements BacklogHolder {
         ? socket.deliverTo(receive, () => this.#countBacklog())
         : context.reader.adopt(socket, receive);
     this.#output = new ConnectionOutput(this.#socket);
+    if (this.#socket.afterReads !== undefined)
+      this.#socket.onUnread = (ms) => context.handler.unread?.(this, ms);
     this.#socket.on("end", () => this.#ended());
     this.#socket.on("drain", () => this.#drained());
     this.#socket.on("error", (error) => this.#log("debug", {}, `connection broke: ${error.message}`));
@@ -198,6 +201,9 @@ export class ClientConnection implements BacklogHolder {
   /** Calls back once the pending output is small, which may be now. It never does if the connection ends first. */
   whenTaken(callback: () => void): void {
     if (this.#socket.writableLength > UNCOUNTED_BYTES_MAX) this.#socket.once("drain", callback);
+    // Requests that have waited for the handshake run next, so a close must not be on its way from a thread.
+    else if (this.#output.isAtStart && this.#socket.afterReads !== undefined)
+      this.#socket.afterReads(callback);
     else callback();
   }
 

@@ -2,8 +2,9 @@ import type { Socket } from "node:net";
 import type { ConnectionAdmission } from "../admission/connection-admission.ts";
 import { ABANDONED, type Rejection } from "../tls/rejection.ts";
 import { rejectionNote } from "../tls/rejection-note.ts";
-import type { TlsAcceptor } from "../tls/tls-acceptor.ts";
+import type { AcceptObserver, ThreadObserver, TlsAcceptor } from "../tls/tls-acceptor.ts";
 import type { Encryption } from "./client-connection.ts";
+import type { DeliveringSocket } from "./client-socket.ts";
 
 /** The TLS handshakes of clients on both client ports, for the metrics. */
 export class HandshakeCounts {
@@ -33,7 +34,7 @@ export interface ClientPortTls {
 /** Receives the outcome of {@link runHandshake}: exactly one call. */
 export interface ClientOutcome {
   /** `encryption` is undefined for a plain connection to a unified port. */
-  readonly opened: (socket: Socket, encryption?: Encryption) => void;
+  readonly opened: (socket: Socket | DeliveringSocket, encryption?: Encryption) => void;
   /** `isRoutine` marks what is not worth a warning, such as a health check that only opens the port. */
   readonly rejected: (reason: string, isRoutine: boolean) => void;
 }
@@ -50,7 +51,7 @@ export function runHandshake(
 ): void {
   const { counts } = tls;
   let isOutstanding = false;
-  tls.acceptor.accept(socket, {
+  const observer: AcceptObserver & ThreadObserver = {
     admission,
     plain: tls.isUnified ? opened : undefined,
     // An embedder's `listen` port sees this observer, and may call or override the member by its released name.
@@ -61,7 +62,7 @@ export function runHandshake(
       if (isOutstanding) counts.outstanding++;
       return rejection;
     },
-    succeeded(secure, encryption) {
+    succeeded(secure: Socket | DeliveringSocket, encryption: Encryption) {
       counts.outstanding--;
       opened(secure, encryption);
     },
@@ -72,9 +73,10 @@ export function runHandshake(
       else if (code === NOT_SERVING.code) counts.droppedEarly++;
       else if (code !== "NO_BYTES") counts.failed++;
       if (code === "CLOSED") counts.abandoned++;
-      rejected(reason, code === "NO_BYTES" || code === NOT_SERVING.code || rejection === ABANDONED);
+      rejected(reason, code === "NO_BYTES" || code === NOT_SERVING.code || reason === ABANDONED.reason);
     },
-  });
+  };
+  (tls.acceptor.threads ?? tls.acceptor).accept(socket, observer);
 }
 
 function limitRejection({ counts, outstandingMax, dropsEarly }: ClientPortTls): Rejection | undefined {

@@ -115,6 +115,7 @@ function releasingOnClose(handler: ClientHandler, counts: ConnectionCounts): Cli
     opened: (connection) => handler.opened(connection),
     frame: (connection, bytes) => handler.frame(connection, bytes),
     command: (connection, word, argument) => handler.command(connection, word, argument),
+    unread: (connection, unreadMs) => handler.unread?.(connection, unreadMs),
     closed(connection) {
       counts.release(connection.peerAddress);
       handler.closed(connection);
@@ -152,7 +153,12 @@ function accept(
   const peer = `${peerAddress}:${socket.remotePort}`;
   runHandshake(socket, options.tls, context.admission, {
     opened: (ready, encryption) =>
-      open(encryption ? new EncryptedSocket(ready, context.backlogs!.copies, socket) : ready, encryption),
+      open(
+        encryption && !("deliverTo" in ready)
+          ? new EncryptedSocket(ready, context.backlogs!.copies, socket)
+          : ready,
+        encryption,
+      ),
     rejected(reason, isRoutine) {
       counts.release(peerAddress);
       options.log[isRoutine ? "debug" : "warn"]({ peer }, `refused a TLS connection: ${reason}`);

@@ -20,6 +20,10 @@ export interface ClientSocket {
   write(bytes: Uint8Array): boolean;
   /** Present if {@link write} takes only whole frames. */
   writeUnframed?(bytes: Uint8Array): boolean;
+  /** Present if another thread reads. Calls back when that has delivered all that has arrived by now. */
+  afterReads?(callback: () => void): void;
+  /** Called repeatedly while that thread lags, with the time for which it has not read. */
+  onUnread?: (unreadMs: number) => void;
   pause(): void;
   resume(): void;
   destroy(): void;
@@ -34,8 +38,8 @@ export interface ClientSocket {
 
 /** A socket that passes what it reads to a callback. This is the seam between a connection and its bytes. */
 export interface DeliveringSocket extends ClientSocket {
-  /** Starts reading. `released` is called when `heldBytes` has fallen. */
-  deliverTo(onBytes: OnBytes, released: () => void): ClientSocket;
+  /** Starts reading. `heldChanged` is called when `heldBytes` has changed without a write. */
+  deliverTo(onBytes: OnBytes, heldChanged: () => void): ClientSocket;
 }
 
 /** Whether the socket is sending its FIN. A reset would then fail, and leave its descriptor open. */

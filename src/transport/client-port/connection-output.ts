@@ -9,6 +9,9 @@ import type { ClientSocket } from "./client-socket.ts";
  */
 export const UNCOPIED_OUTPUTS_MAX = 4;
 
+/** A ConnectResponse with the first notices for a session that can move. */
+const HANDSHAKE_BYTES_MAX = 256;
+
 /** Writes to a client's socket, and follows how far the output has got. */
 export class ConnectionOutput {
   readonly #socket: ClientSocket;
@@ -23,6 +26,11 @@ export class ConnectionOutput {
 
   get hasBegun(): boolean {
     return this.#sentBytes > 0;
+  }
+
+  /** Whether the client has had little more than the reply to its handshake. */
+  get isAtStart(): boolean {
+    return this.#sentBytes <= HANDSHAKE_BYTES_MAX;
   }
 
   /** Whether enough has been sent that some of it may wait in the kernel. */

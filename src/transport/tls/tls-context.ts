@@ -19,7 +19,7 @@ export interface TlsContextOptions {
   readonly log: Log;
 }
 
-type Reloaded = (previous: TlsMaterial) => Promise<void>;
+export type Reloaded = (previous: TlsMaterial) => Promise<void>;
 
 /** The keys and CAs for new handshakes. It can follow changes of their files. */
 export class TlsContext {
@@ -80,8 +80,8 @@ export class TlsContext {
       throw error;
     });
     this.#isRejected = false;
-    log.info({}, `reloaded the files of ${prefix}*; new connections use them`);
     await reloaded?.(previous);
+    log.info({}, `reloaded the files of ${prefix}*; new connections use them`);
   }
 
   #report(problem: string): void {

@@ -1,7 +1,9 @@
+import type { EventEmitter } from "node:events";
 import { isIP, type Socket } from "node:net";
 import { connect, type PeerCertificate, TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { canonicalHost } from "../../base/certificate-hosts.ts";
+import type { Log } from "../../base/ports.ts";
 import { setImmediate } from "../../base/real-time.ts";
 import { ConnectionAdmission } from "../admission/connection-admission.ts";
 import type { ResolveHost } from "../sockets/address-cache.ts";
@@ -12,9 +14,10 @@ import { OpenPeers } from "./open-peers.ts";
 import { type PeerRules, peerVerdict } from "./peer-verdict.ts";
 import { ABANDONED, CLOSED, type Rejection } from "./rejection.ts";
 import { retiredCas } from "./retired-cas.ts";
-import type { AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
+import type { AcceptingThreads, AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
-import { acceptingSettings, dialingSettings } from "./tls-settings.ts";
+import type { DecodedStores } from "./tls-material.ts";
+import { acceptingSettings, dialingSettings, type TlsSettings } from "./tls-settings.ts";
 
 /** The first byte of a TLS handshake. No plain greeting of ZooKeeper or HTTP begins with it. */
 const HANDSHAKE_RECORD = 0x16;
@@ -33,6 +36,23 @@ export interface TlsEndpointOptions extends TlsContextOptions {
   /** Replaces the system's name resolution in host name verification. */
   readonly resolve?: ResolveHost;
 }
+
+const HANDSHAKE_KEYS = [
+  "clientAuth",
+  "verifiesServerName",
+  "verifiesClientName",
+  "allowsReverseDns",
+  "handshakeDetectionTimeoutMs",
+] as const;
+/** The settings that apply beyond the stores. */
+export type HandshakeSettings = Pick<TlsSettings, (typeof HANDSHAKE_KEYS)[number]>;
+
+/** An endpoint reads no file itself, so that it can run on an I/O thread. */
+type EndpointOptions = Omit<TlsEndpointOptions, "settings" | "log" | "readFile" | "reloads"> & {
+  readonly settings: HandshakeSettings;
+  readonly log: Pick<Log, "warn">;
+};
+type MaterialSource = Pick<TlsContext, "current" | "isStale" | "watchFiles" | "close">;
 
 const NO_BYTES: Rejection = { code: "NO_BYTES", reason: "it sent nothing" };
 const NOT_TLS: Rejection = {
@@ -62,16 +82,18 @@ export async function openTlsEndpoint(options: TlsEndpointOptions): Promise<TlsE
 
 /** A server's side of TLS, for the connections that it accepts and those that it dials. */
 export class TlsEndpoint implements TlsAcceptor {
-  readonly #context: TlsContext;
-  readonly #dialContext: TlsContext;
+  threads: AcceptingThreads | undefined;
+  #distribute: ((stores: DecodedStores) => Promise<void>) | undefined;
+  readonly #context: MaterialSource;
+  readonly #dialContext: MaterialSource;
   /** Both contexts, which may be the same, with their connections. */
-  readonly #peers: ReadonlyMap<TlsContext, OpenPeers>;
-  readonly #options: TlsEndpointOptions;
+  readonly #peers: ReadonlyMap<MaterialSource, OpenPeers>;
+  readonly #options: EndpointOptions;
   readonly #admission: ConnectionAdmission;
   readonly #unfinished = new Set<TlsHandshake>();
   readonly #clientCertificates = new Set<Expiry>();
 
-  constructor(context: TlsContext, options: TlsEndpointOptions, dialContext: TlsContext = context) {
+  constructor(context: MaterialSource, options: EndpointOptions, dialContext: MaterialSource = context) {
     this.#context = context;
     this.#dialContext = dialContext;
     this.#peers = new Map([context, dialContext].map((each) => [each, new OpenPeers()]));
@@ -99,6 +121,18 @@ export class TlsEndpoint implements TlsAcceptor {
     return [...this.#peers.keys()].some(({ isStale }) => isStale) ? `${this.#options.prefix}*` : undefined;
   }
 
+  /** What a thread needs to perform the same handshakes. */
+  forThreads(): { readonly settings: HandshakeSettings; readonly stores: DecodedStores } {
+    const entries = HANDSHAKE_KEYS.map((key) => [key, this.#options.settings[key]]);
+    return { settings: Object.fromEntries(entries), stores: this.#context.current.stores };
+  }
+
+  /** Call it before {@link watchFiles}. A reload has succeeded only when `distribute` has resolved. */
+  useThreads(threads: AcceptingThreads, distribute: (stores: DecodedStores) => Promise<void>): void {
+    this.threads = threads;
+    this.#distribute = distribute;
+  }
+
   accept(socket: Socket, observer: AcceptObserver): () => void {
     const handshake = this.#begin(socket, observer);
     const withoutTls = (rejection: Rejection, closingBytes?: AcceptObserver["closingBytes"]): void => {
@@ -111,17 +145,21 @@ export class TlsEndpoint implements TlsAcceptor {
       putBack();
       if (!socket.destroyed) this.#acceptTls(socket, handshake, observer);
     };
+    const decide = (rejection: Rejection | undefined): void => {
+      const { admission = this.#admission } = observer;
+      if (rejection !== undefined) handshake.fail(rejection);
+      else if (!socket.destroyed)
+        handshake.atEnd(
+          admission.enqueue({ kind: "tls", start, setReading: (isOn) => handshake.setReading(isOn) }),
+        );
+    };
     const putBack = holdFirstBytes(socket, (isTls) => {
       if (!isTls) return withoutTls(NOT_TLS, observer.closingBytes ?? observer.farewell);
       handshake.whenClosed = ABANDONED;
       // The time in the queue is not the peer's fault.
       handshake.clearDeadline();
-      const rejection = observer.admit?.();
-      if (rejection !== undefined) return handshake.fail(rejection);
-      const { admission = this.#admission } = observer;
-      handshake.atEnd(
-        admission.enqueue({ kind: "tls", start, setReading: (isOn) => handshake.setReading(isOn) }),
-      );
+      if (observer.admitLater === undefined) decide(observer.admit?.());
+      else observer.admitLater(decide);
     });
     handshake.whenClosed = NO_BYTES;
     const silenceMs = observer.plain ? this.#options.settings.handshakeDetectionTimeoutMs : HANDSHAKE_MS;
@@ -157,11 +195,13 @@ export class TlsEndpoint implements TlsAcceptor {
 
   watchFiles(): void {
     for (const context of this.#peers.keys())
-      context.watchFiles(({ trust }) => this.#closeUntrusted(context, trust));
+      context.watchFiles(async ({ trust }) => {
+        await Promise.all([this.#distribute?.(context.current.stores), this.#closeUntrusted(context, trust)]);
+      });
   }
 
   async #closeUntrusted(
-    context: TlsContext,
+    context: MaterialSource,
     before: Trust | undefined,
     only?: PeerCertificate,
   ): Promise<void> {
@@ -180,6 +220,7 @@ export class TlsEndpoint implements TlsAcceptor {
     this.#options.openEndpoints?.delete(this);
     for (const context of this.#peers.keys()) context.close();
     for (const handshake of this.#unfinished) handshake.cancel();
+    this.threads?.stopAccepting();
   }
 
   #begin(socket: Socket, observer: HandshakeObserver): TlsHandshake {
@@ -210,11 +251,16 @@ export class TlsEndpoint implements TlsAcceptor {
       expected,
       role: "client",
       trust,
-      verified: (certificate, subject) => this.#track(secure, certificate, subject),
+      verified: (certificate, subject) => this.#track(secure, certificate, subject, observer),
     });
   }
 
-  #track(socket: TLSSocket, { valid_from, valid_to, ext_key_usage }: PeerCertificate, name: string): void {
+  #track(
+    socket: TLSSocket,
+    { valid_from, valid_to, ext_key_usage }: PeerCertificate,
+    name: string,
+    observer: AcceptObserver,
+  ): void {
     const isMember = !this.#options.isClientPort && (ext_key_usage?.includes(SERVER_AUTH) ?? true);
     if (isMember || socket.destroyed) return;
     const expiry: Expiry = {
@@ -224,6 +270,12 @@ export class TlsEndpoint implements TlsAcceptor {
       endMs: Date.parse(valid_to),
       address: socket.remoteAddress,
     };
+    if (observer.certified === undefined) this.trackClient(socket, expiry);
+    else observer.certified(expiry);
+  }
+
+  /** Lists a client's certificate among the {@link expiries} until its socket closes. */
+  trackClient(socket: EventEmitter, expiry: Expiry): void {
     this.#clientCertificates.add(expiry);
     socket.once("close", () => this.#clientCertificates.delete(expiry));
   }

@@ -32,8 +32,17 @@ export interface TlsFiles extends Stores {
   readonly fingerprint: string;
 }
 
+/** The contents of the stores as plain data, which can be sent to a thread. */
+export interface DecodedStores {
+  readonly options: SecureContextOptions & { readonly cert?: string | undefined; readonly crl: string[] };
+  readonly anchors: readonly string[] | undefined;
+  readonly allowsWeakCertificates: boolean;
+  readonly isCutOff: boolean;
+}
+
 /** A context for handshakes in both directions, and what an operator should know about it. */
 export interface TlsMaterial {
+  readonly stores: DecodedStores;
   readonly context: SecureContext;
   /** Undefined if OpenSSL alone decides, by the public CAs. */
   readonly trust: Trust | undefined;
@@ -45,7 +54,7 @@ export interface TlsMaterial {
   readonly warnings: readonly string[];
 }
 
-const CONTEXT_OPTIONS: SecureContextOptions = {
+const CONTEXT_OPTIONS: Omit<SecureContextOptions, "cert"> = {
   // Java trusts every certificate of a trust store, including those that are not self-signed.
   allowPartialTrustChain: true,
   honorCipherOrder: true,
@@ -116,14 +125,12 @@ export async function tlsMaterialOf(
   const anchors = contents.ca ?? (allowsWeakCertificates ? rootCertificates : undefined);
   try {
     return {
-      context: createSecureContext({ ...CONTEXT_OPTIONS, ...contents, ...negotiation, ...level, crl }),
-      trust: anchors && {
-        anchors: anchors.map((pem) => new X509Certificate(pem)),
-        revocationLists: crl.map((pem) => new RevocationList(pem)),
+      ...materialOf({
+        options: { ...CONTEXT_OPTIONS, ...contents, ...negotiation, ...level, crl },
+        anchors,
         allowsWeakCertificates,
-      },
-      chain: pemBlocks(contents.cert ?? "", "CERTIFICATE").map((pem) => new X509Certificate(pem)),
-      isCutOff: cutOffWarnings(files).length > 0,
+        isCutOff: cutOffWarnings(files).length > 0,
+      }),
       expiries: [
         ...certificateExpiries(contents.cert, contents.ca),
         ...listExpiries((files.crlFile ?? files.trustStore)?.name ?? "", crl),
@@ -140,6 +147,24 @@ export async function tlsMaterialOf(
       cause,
     });
   }
+}
+
+/** Creates what handshakes need. Expiries and warnings are left to the reader of the files. */
+export function materialOf(stores: DecodedStores): TlsMaterial {
+  const { options, anchors, allowsWeakCertificates, isCutOff } = stores;
+  return {
+    stores,
+    context: createSecureContext(options),
+    trust: anchors && {
+      anchors: anchors.map((pem) => new X509Certificate(pem)),
+      revocationLists: options.crl.map((pem) => new RevocationList(pem)),
+      allowsWeakCertificates,
+    },
+    chain: pemBlocks(options.cert ?? "", "CERTIFICATE").map((pem) => new X509Certificate(pem)),
+    isCutOff,
+    expiries: [],
+    warnings: [],
+  };
 }
 
 /** OpenSSL takes its security level as part of the TLS 1.2 cipher list, which must not be empty even if unused. */

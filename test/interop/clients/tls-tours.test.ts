@@ -50,15 +50,16 @@ function java(path: string, program: string, keyStore = alice): string[] {
 }
 
 /** Runs a program against the secure port of both servers, and expects the same lines. */
-async function tour(command: readonly string[]): Promise<readonly string[]> {
+async function tourWith(ioThreads: number, command: readonly string[]): Promise<readonly string[]> {
   const secureClientPort = await freePort();
-  const config = { ...SERVER, secureClientPort };
+  const config = { ...SERVER, secureClientPort, ioThreads };
   return expectSameRun(() => [...command, `127.0.0.1:${secureClientPort}`], {}, { config });
 }
 
 /** Builds the C tutorial unchanged, with its call of `zookeeper_init` replaced by the one for TLS. */
 async function buildSecureTutorial(): Promise<string> {
   const { secureC } = peers();
+  rmSync(join(directory, "zookeeper"), { force: true });
   symlinkSync(`${secureC}/include`, join(directory, "zookeeper"));
   const source = `#include <zookeeper/zookeeper.h>
 #define zookeeper_init(host, ...) zookeeper_init_ssl(host, "${trust},${alice},${alice}", __VA_ARGS__)
@@ -81,30 +82,35 @@ async function buildSecureTutorial(): Promise<string> {
   return `trap "" PIPE; exec ${program} "$0"`;
 }
 
-describe("over TLS, real clients get the same results on our server and on Apache 3.8", () => {
-  test("Apache's Java client 3.9: every synchronous call, restart", async () => {
-    const lines = await tour(java(peers().javaPrograms39, "ClientTour"));
-    expect(lines).toContain("after restart: 'kept'");
-    expect(lines.at(-1)).toBe("done");
-  });
+describe.each([0, 4])(
+  "over TLS, real clients get the same results with %i I/O threads as on Apache 3.8",
+  (ioThreads) => {
+    const tour = (command: readonly string[]) => tourWith(ioThreads, command);
 
-  test("Apache's Java client 3.8: the asynchronous calls", async () => {
-    const lines = await tour(java(`${peers().javaPrograms38}:${classPath("apache-3.8")}`, "AsyncTour"));
-    expect(lines).toContain("version 501");
-  });
-
-  if (IS_FULL_TIER)
-    test("Curator: framework, locks, leader, barriers, counters, caches, restart", async () => {
-      const lines = await tour(java(peers().javaPrograms39, "CuratorTour"));
-      expect(lines).toContain("after restart 'yes' true");
+    test("Apache's Java client 3.9: every synchronous call, restart", async () => {
+      const lines = await tour(java(peers().javaPrograms39, "ClientTour"));
+      expect(lines).toContain("after restart: 'kept'");
       expect(lines.at(-1)).toBe("done");
     });
 
-  test("the C client: tutorial, multi, watches, restart", async () => {
-    const lines = await tour(["sh", "-c", await buildSecureTutorial()]);
-    expect(lines.at(-1)).toBe("done");
-  });
-});
+    test("Apache's Java client 3.8: the asynchronous calls", async () => {
+      const lines = await tour(java(`${peers().javaPrograms38}:${classPath("apache-3.8")}`, "AsyncTour"));
+      expect(lines).toContain("version 501");
+    });
+
+    if (IS_FULL_TIER)
+      test("Curator: framework, locks, leader, barriers, counters, caches, restart", async () => {
+        const lines = await tour(java(peers().javaPrograms39, "CuratorTour"));
+        expect(lines).toContain("after restart 'yes' true");
+        expect(lines.at(-1)).toBe("done");
+      });
+
+    test("the C client: tutorial, multi, watches, restart", async () => {
+      const lines = await tour(["sh", "-c", await buildSecureTutorial()]);
+      expect(lines.at(-1)).toBe("done");
+    });
+  },
+);
 
 describe("an expired certificate of an Apache peer is reported", () => {
   const { pem } = badKeyStores(issuer).expired;

@@ -311,6 +311,7 @@ it("alerts fire for edited metrics of a real server", async () => {
       TlsReloadFailing: { tls_reload_failing: 1 },
       FullestQuotaAlmostUsed: { fullest_quota_percent: 91 },
       ProcessMemoryLow: { memory_shortage: 1 },
+      ThreadSaturated: { io_threads: 0, main_thread_load: 0.9, idle_processors: 3 },
       ConnectionsWaiting: { recent_connection_wait_ms: 2001 },
       ChildListNearLimit: { child_list_limit_percent: 81 },
       ContainerBacklog: { container_backlog: 1 },

@@ -404,6 +404,7 @@ const EDITED: Faults = {
   }),
   "process-memory-low": edited("follower", { zk_memory_shortage: 1 }),
   "connections-waiting": edited("follower", { zk_recent_connection_wait_ms: 2001 }),
+  "io-threads-recommended": withGauges({ io_threads: 0, main_thread_load: 0.9, idle_processors: 3 }),
   "children-near-limit": edited("follower", { zk_child_list_limit_percent: 81 }),
   "sequence-near-overflow": edited("follower", { zk_high_sequence_counter: 2.1e9 }),
   "container-backlog": edited("leader", { zk_container_backlog: 5000 }),

@@ -5,6 +5,7 @@ import { describe, expect, it, vi } from "vitest";
 import { status } from "../../../src/cli/commands/servers/status.ts";
 import { parseCall, scriptEnvironment } from "../../../src/cli/installation/script-environment.ts";
 import { connect, Perms } from "../../../src/client/index.ts";
+import { obstacleToThreads } from "../../../src/transport/io-threads/io-threads.ts";
 import { writeJks } from "../../../src/transport/tls/stores/jks.ts";
 import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { badKeyStores, TestCa } from "../../support/security/test-ca.ts";
@@ -136,6 +137,15 @@ describe("the secure port", () => {
     const CLIENT_JVMFLAGS = `-Dzookeeper.ssl.trustStore.location=${paths["ssl.trustStore.location"]}`;
     expect(await run({ CLIENT_JVMFLAGS })).toMatch(/^1 .*it requires a certificate/s);
   });
+});
+
+it("a server with ioThreads serves on every Node.js, and says whether it uses them", async () => {
+  const { secure, expectLine, expectMetric } = await secureServer({ ioThreads: "2" });
+  const isSupported = obstacleToThreads() === undefined;
+  await expectLine(isSupported ? /served on I\/O threads/ : /uses no I\/O threads: Node.js \S+ cannot/);
+  await expectMetric("io_threads", isSupported ? 2 : 0);
+  await using zk = await connect(secure, { tls: alice });
+  await zk.get("/");
 });
 
 it("a unified port serves both kinds, and cons, stat and the audit log distinguish them", async () => {

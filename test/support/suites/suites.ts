@@ -59,5 +59,10 @@ export const MODULE_CACHE = { fsModuleCache: true, fsModuleCachePath: ".cache/vi
 export const SHARED_PROCESS = {
   isolate: false,
   execArgv: WORKER_FLAGS,
-  setupFiles: [CPU_METER, "test/support/suites/global-state.ts", "test/support/secret-watch.ts"],
+  setupFiles: [
+    CPU_METER,
+    "test/support/suites/global-state.ts",
+    "test/support/suites/io-threads.ts",
+    "test/support/secret-watch.ts",
+  ],
 };

@@ -11,6 +11,8 @@ import type { Context } from "../context.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 /** The time between two checks of a silent client's output, as a fraction of its session timeout. */
 const CHECK_INTERVAL = 1 / 16;
+/** The protocol requires a client that has been silent for this fraction to consider itself disconnected. */
+const CLIENT_SILENCE_MAX = 2 / 3;
 
 /**
  * Decides what keeps a session alive: the arrival of a request, and for a client whose pings cannot be expected, the
@@ -62,6 +64,16 @@ export class Liveness {
       nextMs = Math.min(nextMs, Math.max(checkMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
     }
     this.nextDeadline = Math.ceil(nextMs);
+  }
+
+  /** A ping may be unread, unless the client had been silent for too long before. That keeps expiry bounded. */
+  inputUnread(connection: Connection, unreadMs: number): void {
+    const { connections, turn } = this.#context;
+    const { aliveMs, heardMs, silenceLimitMs } = connection;
+    if (turn.elapsedMs - aliveMs < silenceLimitMs * CHECKED_SILENCE) return;
+    if (turn.elapsedMs - unreadMs - heardMs > silenceLimitMs * CLIENT_SILENCE_MAX) return;
+    connections.touch(connection);
+    this.#keepAlive(connection);
   }
 
   outputChecked(connection: Connection, status: OutputStatus): void {

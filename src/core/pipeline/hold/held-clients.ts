@@ -119,14 +119,14 @@ export class HeldClients {
     if (input.kind === "connectionOpened") connections.open(input);
     else if (input.kind === "tick") {
       if (turn.elapsedMs >= this.#nextDeadline) this.#closeOverdue();
-    } else if ("connection" in input && input.kind !== "stopAnnounced" && input.kind !== "outputChecked") {
+    } else if ("connection" in input && input.kind !== "stopAnnounced") {
       const connection = connections.byId.get(input.connection);
       if (connection === undefined) return;
       if (input.kind === "frame") this.#frame(connection, input.bytes);
       else if (input.kind === "connectionClosed") connections.forget(connection);
       else if (input.kind === "closeConnection") connections.close(connection);
       else if (input.kind === "leaving") connection.isLeaving = input.isLeaving;
-      else this.#inputs.push(input);
+      else if (input.kind !== "outputChecked" && input.kind !== "inputUnread") this.#inputs.push(input);
     }
   }
 

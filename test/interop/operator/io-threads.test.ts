@@ -1,0 +1,83 @@
+// Real threads need the Node.js of this suite. CI also repeats the TLS scenarios with them (scripts/test-on-node.mjs).
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { connect as connectTcp } from "node:net";
+import type { Worker } from "node:worker_threads";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { connect } from "../../../src/client/index.ts";
+import { secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
+import { until } from "../../support/until.ts";
+
+async function start(entries = {}, files = {}) {
+  const workers: Worker[] = [];
+  const note = (worker: Worker) => workers.push(worker);
+  process.on("worker", note);
+  const started = await secureServer({ ioThreads: "2", ...entries }, files);
+  process.off("worker", note);
+  await started.expectMetric("io_threads", 2);
+  const client = async (pem: string) => {
+    const zk = await connect(started.secure, { tls: tlsAs(pem) });
+    onTestFinished(() => zk.close());
+    return zk;
+  };
+  return { ...started, workers, client };
+}
+
+const pemOf = (name: string) => testCa.issue(name, { use: "client" });
+
+test("clients that connect and read at the same time have their own identities and values", async () => {
+  const { client, sendCommand } = await start();
+  const work = async (name: string) => {
+    const zk = await client(pemOf(name));
+    expect(JSON.stringify(await zk.whoAmI())).toContain(`CN=${name}"`);
+    for (const size of [10, 3000, 70_000, 900_000]) {
+      const value = randomBytes(size);
+      await zk.create(`/${name}-${size}`, { data: value });
+      const read = await Promise.all([1, 2, 3].map(() => zk.get(`/${name}-${size}`)));
+      expect(read.map(({ data }) => value.equals(data!))).toEqual([true, true, true]);
+    }
+  };
+  await Promise.all(Array.from({ length: 12 }, (_, at) => work(`client${at}`)));
+  expect(
+    (await sendCommand("mntr")).match(/^zk_(\d_io_thread_load|client_certificate_expiry_time)\t/gm),
+  ).toHaveLength(3);
+});
+
+test("connections that are reset on their way to a thread leave no trace", async () => {
+  const { server, client, expectMetric } = await start({ maxClientCnxns: "20" });
+  for (let at = 0; at < 200; at++) {
+    const socket = connectTcp(server.secureClientPort!, "127.0.0.1").on("error", () => {});
+    socket.once("connect", () => socket.write(Buffer.alloc(at % 3, 0x16), () => socket.resetAndDestroy()));
+    await new Promise((closed) => socket.once("close", closed));
+  }
+  await expectMetric("outstanding_tls_handshake", 0);
+  await client(pemOf("alice"));
+});
+
+test("a reload has succeeded only when every thread has it", async () => {
+  const files = { "ssl.crl.location": testCa.revocationList([]) };
+  const { workers, write, lines, expectLine } = await start({ "client.certReload": "true" }, files);
+  const held = vi.spyOn(workers[1]!, "postMessage").mockImplementation(() => {});
+  const messages: unknown[] = [];
+  workers[0]!.on("message", (message) => messages.push(message));
+  write("ssl.crl.location", testCa.revocationList([pemOf("alice")]));
+  await until("the first thread has the list", () => messages.includes("loaded"), 30_000);
+  await once(workers[0]!, "message");
+  expect(lines.join("\n")).not.toContain("reloaded");
+  const calls = [...held.mock.calls];
+  held.mockRestore();
+  for (const call of calls) workers[1]!.postMessage(...call);
+  await expectLine(/reloaded the files of ssl/);
+});
+
+test("the server ends with a clear line when a thread dies", async () => {
+  const { server, workers } = await start();
+  await workers[1]!.terminate();
+  expect((await server.ended)?.message).toMatch(/an I\/O thread has failed: io-2 has ended/);
+});
+
+test("the threads end with their server", async () => {
+  const { server, workers } = await start();
+  await Promise.all([...workers.map((worker) => once(worker, "exit")), server.close()]);
+  expect([workers.length, await server.ended]).toEqual([2, undefined]);
+});
