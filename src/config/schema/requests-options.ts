@@ -40,7 +40,7 @@ export const requestsOptions = {
     defaultText: "0 (off)",
     since: "3.9.7",
   }),
-  /** The server stops reading from clients above this many requests in progress, or fewer if it or its leader is starved. */
+  /** The server delays further requests above this many in progress, or fewer if it or its leader is starved. */
   outstandingMax: passThrough({
     key: "globalOutstandingLimit",
     type: integer("requests", { min: 1 }),

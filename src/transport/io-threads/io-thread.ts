@@ -38,7 +38,11 @@ export class IoThread {
   readonly #options: IoThreadOptions;
   readonly #handshakes = new Map<
     number,
-    { readonly observer: ThreadObserver; readonly port: number | undefined }
+    {
+      readonly observer: ThreadObserver;
+      readonly port: number | undefined;
+      rejection?: Rejection | undefined;
+    }
   >();
   readonly #loads = new Fifo<{ resolve(): void; reject(error: Error): void }>();
   #lastId = 0;
@@ -124,12 +128,14 @@ export class IoThread {
     invariant(handshake !== undefined, "a thread reports on a handshake that has ended");
     const { observer, port } = handshake;
     if (kind === Report.began) {
-      this.link.channel.sendValue(Command.admit, id, observer.admit?.() ?? null);
+      handshake.rejection = observer.admit?.();
+      this.link.channel.sendValue(Command.admit, id, handshake.rejection ?? null);
       return;
     }
     this.#handshakes.delete(id);
     if (kind === Report.failed) {
-      const rejection = decode<Rejection>(payload);
+      // The client may have left before its rejection reached the thread.
+      const rejection = handshake.rejection ?? decode<Rejection>(payload);
       observer.failed(rejection.reason, rejection);
       return;
     }
@@ -150,5 +156,8 @@ export class IoThread {
 /** The build makes a program of `thread-main.ts`. Sources that are compiled file by file keep it in its place. */
 function programUrl(): URL {
   const own = ownFile();
-  return new URL(own.endsWith("/base/own-file.js") ? "../transport/io-threads/thread-main.js" : "../bin/io-thread.js", own);
+  return new URL(
+    own.endsWith("/base/own-file.js") ? "../transport/io-threads/thread-main.js" : "../bin/io-thread.js",
+    own,
+  );
 }

@@ -221,6 +221,15 @@ groups:
           condition: requests-queued
           summary: "{{ $value }} requests are waiting on {{ $labels.instance }}"
           description: Requests arrive faster than the server answers them. Find the busiest clients with menagerie top, and check the disks and the processor_share of the voters.
+      - alert: MenagerieThreadSaturated
+        expr: ((main_thread_load >= 0.85 and io_threads == 0) or io_thread_load >= 0.85) and on (instance) idle_processors >= 0.8
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          condition: io-threads-recommended
+          summary: "{{ $labels.instance }}: A thread that serves TLS clients is 85 % busy, or connections have waited over 2 s, while a processor is idle."
+          description: Handshakes and encryption limit the server, although its machine could do more. If most clients use TLS, set ioThreads and restart the server. That needs Node.js 26.
       - alert: MenagerieSlowDisk
         expr: increase((menagerie_fsync_seconds_count - ignoring (le) menagerie_fsync_seconds_bucket{le="0.5"})[5m:]) > 0
         labels:
