@@ -233,6 +233,8 @@ export class DirectoryExport {
     const isRestricted = (path: string): boolean =>
       this.#restricted.some((top) => isWithin(serverPathOf(this.#client, path), top));
     const [tree, recorded] = [treeIdentity(root, this.#mirror.znodes), await state.readLost()];
+    if (recorded === undefined)
+      this.#options.onWarning(`${state.lostList} is damaged, so all files without a znode stay.`);
     const layout = withLostFiles(
       fileLayout(root, this.#mirror, this.#rules, isRestricted, (path) => writer.kindOf(path)),
       recorded === undefined || isNewTree(manifest, tree) ? this.#persistentPaths : recorded,

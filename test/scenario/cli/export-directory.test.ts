@@ -177,8 +177,8 @@ describe("the last files stay", () => {
       code: 1,
       err: expect.stringContaining(state.lostList),
     });
-    writeFileSync(state.lostList, "damaged");
-    await update();
+    writeFileSync(state.lostList, "{");
+    expect((await exported(root, { dir })).warnings[0]).toContain("is damaged");
     expect(filesIn(dir)).toEqual({ ...FILES, new: "new" });
     rmSync(state.lostList);
     await update();
