@@ -98,6 +98,8 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   isOutputBlocked = false;
   /** Whether its backlog waits for a client limit. */
   isLimited = false;
+  /** The first frame of that backlog, so that a large multi is decoded only once. */
+  limitedRequest: Request | undefined = undefined;
   /** What the rules mean for it. This and the next two fields are caches of their modules. */
   access: ClientAccess | undefined = undefined;
   membership: object | undefined = undefined;

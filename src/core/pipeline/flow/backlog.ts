@@ -1,7 +1,6 @@
 import { Buffer } from "node:buffer";
 import { Fifo } from "../../../base/fifo.ts";
 import { bufferView } from "../../../protocol/buffer-view.ts";
-import type { Request } from "../connections/connection.ts";
 
 /** A frame follows its length and its time of arrival. */
 const TIME_AT = 4;
@@ -27,8 +26,6 @@ export class Backlog {
   arrivalTurn = 0;
   /** Since when the first frame has been the first. */
   firstSinceMs: number;
-  /** The first frame as a client limit has seen it, so that a large multi is decoded only once. */
-  firstRequest: Request | undefined = undefined;
   /** The number of frames up to and including the last one that a client limit must not delay. */
   urgent = 0;
   /** Since when more has been arriving than it can hold, and when it has last had room again. */
@@ -75,7 +72,6 @@ export class Backlog {
     chunk.start += HEADER_BYTES + chunk.bytes.readInt32LE(chunk.start);
     if (chunk.start === chunk.end) this.bytes -= this.#chunks.shift()!.bytes.length;
     this.length--;
-    this.firstRequest = undefined;
     if (this.urgent > 0) this.urgent--;
     this.firstSinceMs = nowMs;
   }

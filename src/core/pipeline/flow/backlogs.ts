@@ -69,6 +69,7 @@ export class Backlogs {
     // The frame may have closed the connection.
     if (backlog === undefined) return;
     const before = backlog.bytes;
+    connection.limitedRequest = undefined;
     backlog.shift(this.#turn.elapsedMs);
     this.#bytes += backlog.bytes - before;
     if (backlog.length === 0) this.drop(connection);
@@ -76,7 +77,7 @@ export class Backlogs {
 
   drop(connection: Connection): void {
     this.#bytes -= connection.backlog?.bytes ?? 0;
-    connection.backlog = undefined;
+    connection.backlog = connection.limitedRequest = undefined;
     connection.isLimited = false;
   }
 

@@ -74,7 +74,7 @@ export class Limit implements Stage {
       if (connection.isLimited || !this.#limits.admitsAtOnce(request, membership)) {
         const isExempt = isSentByLibrary(request);
         const isRetry = connection.isLimited && !isExempt;
-        request = isRetry ? (connection.backlog!.firstRequest ??= request.keep()) : request.keep();
+        request = isRetry ? (connection.limitedRequest ??= request.keep()) : request.keep();
         if (!isExempt && this.#hasToWait(request, connection)) return false;
       }
     }
