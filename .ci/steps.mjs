@@ -40,11 +40,12 @@ export const STEPS = {
   lint: check("lint", []),
   api: check("api:check", ["lint"]),
   workflows: check("lint:workflows", ["api"]),
+  shell: check("lint:shell", ["workflows"]),
   quick: {
     command: ["node", ".ci/first-run.mjs"],
     report: scriptReport,
     needs: ["install"],
-    after: ["typecheck", "workflows"],
+    after: ["typecheck", "shell"],
     job: "sources",
   },
   unit: { ...suite("unit", ["quick"], BEYOND_QUICK), job: "sources" },

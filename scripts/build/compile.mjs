@@ -1,7 +1,9 @@
 // The only translation of src/ and sim/ to JavaScript. The build, the tests, the simulator and the benchmarks all use
 // it, so they run the same classes. They differ only in how the modules are linked.
 
+import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { build, transform } from "esbuild";
 import { isOnRequestPath, withPlainClasses } from "./plain-classes.mjs";
 
@@ -9,8 +11,17 @@ export const TARGET = "node20.19";
 
 const SOURCE = /[\\/](src|sim)[\\/].*\.ts$/;
 
+/** Replaces each import of a `.sh` file with its text, so that no form of the program has to find that file. */
+export function withShellFiles(source, path) {
+  return source.replace(/^import (\w+) from "(\.[^"]+\.sh)";/gm, (_, name, file) => {
+    const text = readFileSync(join(dirname(path), file), "utf8").replaceAll("\r\n", "\n");
+    return `const ${name} = ${JSON.stringify(text)};`;
+  });
+}
+
 /** Compiles the TypeScript module at `path`, and resolves with its `code` and `map`. */
-export async function compileModule(source, path, sourcemap = "external") {
+export async function compileModule(text, path, sourcemap = "external") {
+  const source = withShellFiles(text, path);
   const isPlain = isOnRequestPath(path) && /\bclass\b/.test(source);
   const { code, map } = await transform(isPlain ? withPlainClasses(source) : source, {
     loader: "ts",

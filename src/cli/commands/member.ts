@@ -23,7 +23,7 @@ import type { EnsembleListing } from "../../protocol/admin-location.ts";
 import { zxidText, zxidToHex } from "../../protocol/zxid.ts";
 import { isWildcardHost } from "../../server/ensemble/wildcard-hosts.ts";
 import { MemberEditor } from "../../server/joining/member-editor.ts";
-import { withMembers } from "../../tools/apply/directory/ensemble-plan.ts";
+import { type PlannedServer, withMembers } from "../../tools/apply/directory/ensemble-plan.ts";
 import { recordPlan } from "../../tools/apply/directory/host-folders.ts";
 import { savedPlan } from "../../tools/apply/directory/saved-plan.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
@@ -132,30 +132,40 @@ function change(
     if (outcome.rejection !== undefined)
       throw new CliError(`Rejected: ${outcome.rejection}.`, CliExit.failed, "REJECTED");
     const { summary, isChange, members } = outcome;
-    if (!isDryRun) {
-      const request = requestFor(members);
-      recordMembers(invocation, members, request.kind === "remove" ? request.ids : []);
-    }
+    const request = requestFor(members);
+    const cancelled = recordMembers(invocation, members, request.kind === "remove" ? request.ids : []);
     const verdict = isChange ? (isDryRun ? "Would" : "Done:") : "Nothing to do:";
     const json = { changed: isChange && !isDryRun, dryRun: isDryRun, summary };
     printResult(invocation, { ...json, members: members.servers.map(describe) }, [
-      `${verdict} ${summary}. Voters${isChange ? " afterwards" : ""}: ${voterIds(members).join(", ")}.`,
+      ...(isChange || cancelled.length === 0
+        ? [`${verdict} ${summary}. Voters${isChange ? " afterwards" : ""}: ${voterIds(members).join(", ")}.`]
+        : []),
+      ...cancelled.map(
+        ({ id, name }) =>
+          `${isDryRun ? "Would cancel" : "Cancelled"} the addition of ${name}. The id ${id} is not used again.`,
+      ),
     ]);
   });
 }
 
-/** Keeps the directory of `init` up to date, if the command uses the certificate of its administrator. */
+/**
+ * Keeps the directory of `init` up to date, if the command uses the certificate of its administrator. Returns the hosts
+ * that are no longer to join.
+ */
 function recordMembers(
   { flags, variables, output }: MemberInvocation,
   members: Members,
   removedIds: readonly number[],
-): void {
+): PlannedServer[] {
   const certificate = flags.cert ?? variables.MENAGERIE_CERT;
   try {
     const plan = certificate ? savedPlan(resolve(certificate, "../../..")) : undefined;
-    if (plan !== undefined) recordPlan(withMembers(plan, members, removedIds));
+    if (plan === undefined) return [];
+    if (!flags.dryRun) recordPlan(withMembers(plan, members, removedIds));
+    return plan.hosts.filter(({ id, name }) => removedIds.includes(id) && plan.joining.includes(name));
   } catch (error) {
     output.err(`Warning: admin.env was not updated: ${(error as Error).message}\n`);
+    return [];
   }
 }
 

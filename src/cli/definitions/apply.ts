@@ -2,6 +2,7 @@ import type { ApplyFlags } from "../commands/apply/apply.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { DRY_RUN_FLAG, YES_FLAG } from "../frame/flags.ts";
 import { nonEmpty } from "../frame/values.ts";
+import { BRANCH_FLAG } from "./backup.ts";
 import { PACE_FLAGS, SKIP_FLAG } from "./rollout.ts";
 
 /** `menagerie apply` */
@@ -27,13 +28,13 @@ export const apply = defineCommand<ApplyFlags>({
     {
       syntax: "--edits <action>",
       description:
-        "keep the edits that were made on hosts by copying them into the directory, or discard them",
+        "keep what was changed on hosts or from other copies of the directory by copying it here, or discard it",
       choices: ["keep", "discard"],
     },
     {
       syntax: "--replace-cas",
       description: "replace both CAs and all keys; the clients' old CA stays valid until --retire-cas",
-      conflicts: ["skip", "recreate"],
+      conflicts: ["skip"],
     },
     { syntax: "--retire-cas", description: "stop using and trusting the replaced CAs", conflicts: ["skip"] },
     {
@@ -42,12 +43,26 @@ export const apply = defineCommand<ApplyFlags>({
       choices: ["backup", "empty"],
       conflicts: ["skip"],
     },
+    {
+      syntax: "--from <location>",
+      description: "the backups that --recreate backup reads, and never writes to (default: backup.to)",
+      parse: nonEmpty,
+    },
+    BRANCH_FLAG,
+    {
+      syntax: "--print-origin",
+      description:
+        "for install.sh: read the status of the other hosts, and print what a new server starts from",
+      isHidden: true,
+    },
     SKIP_FLAG,
     ...PACE_FLAGS,
   ],
   examples: [
     "menagerie apply --dry-run",
     "menagerie apply",
+    "menagerie apply --edits keep  # after a colleague's change",
+    "menagerie apply --dir staging --recreate backup --from /mnt/shared/zookeeper",
     "menagerie apply --skip 3  # while that host is down",
   ],
   run: async (invocation) => (await import("../commands/apply/apply.ts")).apply(invocation),

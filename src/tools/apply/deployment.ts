@@ -1,5 +1,7 @@
+import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { hostAndPort } from "../../base/hosts.ts";
 import { sleep } from "../../base/real-time.ts";
 import type { ConnectOptions } from "../../client/index.ts";
 import { type Membership, memberOf } from "../../core/quorum/membership.ts";
@@ -9,14 +11,17 @@ import { memberAt } from "../../monitor/remote-member.ts";
 import type { States } from "../rollout/readiness.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import { type ServerPool, serverPoolOf } from "../rollout/server-pool.ts";
-import { EnsembleFiles, type HostFiles } from "./directory/ensemble-files.ts";
+import { type ChangeRecord, describeChange, formatChange, savedChange } from "./change-record.ts";
+import { EnsembleFiles, type HostFiles, settingsIn } from "./directory/ensemble-files.ts";
 import {
   ADMIN,
   AUTHORITIES,
   CLIENT_CERTS,
+  CONFIG_FILE,
   type EnsemblePlan,
   HOST_SCRIPT,
   type PlannedServer,
+  pathsOf,
   QUORUM_CERTS,
   serverLine,
   withMembers,
@@ -25,14 +30,18 @@ import { recordPlan } from "./directory/host-folders.ts";
 import { firstMembers } from "./directory/server-files.ts";
 import { HostCertificates } from "./host-certificates.ts";
 import { describeChanges } from "./host-changes.ts";
-import { type HostShell, HostUnreachableError } from "./host-shell.ts";
-import { type HostState, parseHostState, tagged } from "./host-state.ts";
+import type { HostShell } from "./host-shell.ts";
+import { type HostState, parseHostState, settingsAmong, tagged } from "./host-state.ts";
 import { hostScript } from "./script/host-script.ts";
+import { serviceVariables } from "./service-variables.ts";
+import { HostUnreachableError } from "./shell-session.ts";
 
 export interface DeploymentOptions {
   readonly skippedIds: readonly number[];
   readonly retiresCas: boolean;
   readonly timeoutSeconds: number;
+  /** Who runs the command, and where. */
+  readonly author: string;
 }
 
 /** A step of the host script that takes the new files. */
@@ -50,6 +59,11 @@ export class Deployment {
   readonly options: DeploymentOptions;
   /** From the running ensemble, or else the latest that a host has stored. */
   membership: Membership | undefined;
+  /** The last change that the directory had seen before this run. */
+  readonly seen: ChangeRecord | undefined;
+  /** By host: the release that is installed there, if its server still runs another. */
+  readonly upgrades = new Map<string, string>();
+  readonly #runId = randomUUID().slice(0, 8);
   readonly #shell: HostShell;
   readonly #surveyed = new Map<string, HostState>();
   /** By host: the files that were added there, and are to be removed. */
@@ -58,7 +72,10 @@ export class Deployment {
   constructor(plan: EnsemblePlan, shell: HostShell, options: DeploymentOptions) {
     this.plan = plan;
     this.files = new EnsembleFiles(plan);
-    this.certificates = AUTHORITIES.map((authority) => new HostCertificates(plan.directory, authority));
+    this.seen = savedChange(plan.directory);
+    this.certificates = AUTHORITIES.map(
+      (authority) => new HostCertificates(plan.directory, authority, this.seen?.cas[authority.source]),
+    );
     this.options = options;
     this.#shell = shell;
   }
@@ -92,6 +109,14 @@ export class Deployment {
       read: async () =>
         (await pool.read()).map((state, at) => ({ ...state, serverId: state.serverId ?? hosts[at]!.id })),
     };
+  }
+
+  /** Resolves with the JSON text of the reply. */
+  adminCommand({ name, live }: HostState, command: string): Promise<string> {
+    const [{ ports }, settings] = [this.plan, settingsAmong(live)];
+    const address = hostAndPort(name, Number(settings.get("admin.serverPort") ?? ports.admin));
+    const adminUrl = `https://${address}${settings.get("admin.commandURL") ?? "/commands"}`;
+    return memberAt({ host: name, port: ports.client, adminUrl }, this.client).command(command);
   }
 
   /** Reads all servers. It waits briefly while one of them looks for a leader. */
@@ -132,8 +157,32 @@ export class Deployment {
       );
   }
 
+  /** Keeps other runs out until this one ends. All lock in the same order, so one of two always succeeds. */
+  async lock(): Promise<void> {
+    for (const host of this.hosts)
+      this.#requireSameChange(parseHostState(host, await this.run(host, "lock")));
+  }
+
+  async sendChange(host: HostState, change: ChangeRecord): Promise<void> {
+    const record = {
+      ".change.json": Buffer.from(formatChange(change)).toString("latin1"),
+      ".change-time": `${change.timeMs}\n`,
+    };
+    await this.#runScript(host, { ...this.files.of(host, []), ...record }, ["record"]);
+    this.#surveyed.set(host.name, { ...host, change });
+  }
+
+  #requireSameChange({ name, change }: HostState): void {
+    const before = this.#surveyed.get(name);
+    if (before !== undefined && change !== undefined && change.timeMs !== before.change?.timeMs)
+      throw new RolloutStoppedError(
+        `${name} has been changed in the meantime, by ${describeChange(change)}.`,
+      );
+  }
+
   async show(host: PlannedServer): Promise<HostState> {
     const state = parseHostState(host, await this.run(host, "show"));
+    this.#requireSameChange(state);
     this.#surveyed.set(host.name, state);
     // A data disk can outlive the configuration that lists the members.
     if (state.hasTxns && this.plan.origin === "empty") this.plan = { ...this.plan, origin: null };
@@ -151,9 +200,12 @@ export class Deployment {
   }
 
   /** Applications need time to change over, but the members' own CA is replaced at once. */
-  mayRetire({ authority }: HostCertificates): boolean {
+  mayRetire(certificates: HostCertificates): boolean {
     const { skippedIds, retiresCas } = this.options;
-    return skippedIds.length === 0 && (retiresCas || authority.source === QUORUM_CERTS);
+    return (
+      skippedIds.length === 0 &&
+      (retiresCas || certificates.authority.source === QUORUM_CERTS || certificates.isRetiring(this.hosts))
+    );
   }
 
   /** The files that a host is to get next. */
@@ -180,11 +232,14 @@ export class Deployment {
     ]);
   }
 
-  run(host: PlannedServer, step: "show" | "serves" | "commit" | "revert"): Promise<string[]> {
+  run(
+    host: PlannedServer,
+    step: "show" | "lock" | "version" | "serves" | "commit" | "revert",
+  ): Promise<string[]> {
     return this.#runScript(host, this.files.of(host, []), [step]);
   }
 
-  send(
+  async send(
     host: HostState,
     step: FileStep,
     files: HostFiles = this.wanted(host),
@@ -195,12 +250,25 @@ export class Deployment {
       this.membership !== undefined &&
       memberOf(host.membership ?? { servers: [], hierarchy: null }, host.id) === undefined;
     const discarded = (this.#discarded.get(host.name) ?? []).map((name) => `--discard=${name}`);
-    return this.#runScript(host, files, [
+    const restarts = isDown || this.upgrades.has(host.name);
+    const args = [
       step,
       ...discarded,
       ...(isUnlisted ? ["--new-members"] : []),
-      ...(isDown ? ["--down"] : []),
-    ]);
+      ...(restarts ? ["--restart"] : []),
+    ];
+    // The host has checked the generated file, which the operator never sees.
+    const located = (text: string): string =>
+      text.replace(/\bzoo\.cfg line (\d+)/g, (_, line: string) => {
+        const [key = ""] = settingsIn(files[CONFIG_FILE]!.split("\n")[Number(line) - 1]).keys();
+        return this.files.placeOf(key, host) ?? "the generated zoo.cfg";
+      });
+    try {
+      return (await this.#runScript(host, files, args)).map(located);
+    } catch (error) {
+      if (error instanceof RolloutStoppedError) error.message = located(error.message);
+      throw error;
+    }
   }
 
   #runScript(host: PlannedServer, files: HostFiles, args: readonly string[]): Promise<string[]> {
@@ -212,8 +280,12 @@ export class Deployment {
     );
     return this.#shell.run(
       host.name,
-      { ...files, [HOST_SCRIPT]: Buffer.from(script).toString("latin1") },
-      args,
+      {
+        ...files,
+        ...serviceVariables(files, pathsOf(this.plan, host).configDir),
+        [HOST_SCRIPT]: Buffer.from(script).toString("latin1"),
+      },
+      [...args, `--run=${this.options.author} (run ${this.#runId})`],
     );
   }
 

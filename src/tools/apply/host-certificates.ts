@@ -1,14 +1,15 @@
-import type { X509Certificate } from "node:crypto";
+import { createPrivateKey, hash, type X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { RevocationList } from "../../transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../transport/tls/stores/pem.ts";
-import { CertificateFolders, certificatesIn } from "../certs/certificate-folders.ts";
+import { CA_FOLDER, CertificateFolders, certificatesIn } from "../certs/certificate-folders.ts";
 import { revokedSerialNumbers } from "../certs/revocation-list.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+import type { CaRecord } from "./change-record.ts";
 import type { EnsembleFiles, HostFiles } from "./directory/ensemble-files.ts";
 import { type Authority, CA_DAYS, folderOf } from "./directory/ensemble-plan.ts";
 import type { HostEdit } from "./host-edits.ts";
-import { type HostState, isInstalled } from "./host-state.ts";
+import { type HostState, isInstalled, latestChange } from "./host-state.ts";
 
 /**
  * The files of one CA on the hosts. Each step of a change follows from what the hosts have, so that any two members
@@ -20,8 +21,11 @@ export class HostCertificates {
   readonly #keys: string;
   readonly #trust: string;
   readonly #lists: string;
+  readonly #seen: CaRecord | undefined;
 
-  constructor(directory: string, authority: Authority) {
+  /** @param seen from the last change that the directory has seen */
+  constructor(directory: string, authority: Authority, seen?: CaRecord) {
+    this.#seen = seen;
     this.authority = authority;
     this.folders = new CertificateFolders(join(directory, authority.source), Date.now());
     this.#keys = `${authority.folder}/keystore.pem`;
@@ -42,13 +46,22 @@ export class HostCertificates {
       this.#trusts(each, newCa) && this.#listsOf(each, newCa).length > 0;
     const switchesKeys = mayRetire && installed.every(trustsNew);
     const trusted =
-      previous === undefined || (switchesKeys && !installed.some(hasOldKey))
+      previous === undefined ||
+      (this.isRetiring(hosts) && !this.#trusts(host, oldCas)) ||
+      (switchesKeys && !installed.some(hasOldKey))
         ? [current]
         : [current, previous];
     const keepsKey =
       !switchesKeys && hasOldKey(host) && !(this.#hasRevokedKey(host) && installed.every(trustsNew));
     const added = (name: string): string[] =>
       files.versionsOf(name, host).map((text) => `${text.trimEnd()}\n`);
+    const retired = certificatesIn(added(this.#trust).join("")).find(
+      (ca) => this.#isReplaced(ca, hosts) && !includesKey(oldCas, ca),
+    );
+    if (retired !== undefined)
+      throw new RolloutStoppedError(
+        `The CA ${retired.subject} is retired. Remove it from ${this.#trust} in the folder files.`,
+      );
     const lists = [...trusted.map((each) => each.lists), ...added(this.#lists)].join("");
     // A list that revokes a member's key would cut that member off before it has its new key.
     const delaysLists = previous === undefined && installed.some((each) => this.#hasRevokedKey(each));
@@ -72,10 +85,41 @@ export class HostCertificates {
     return equipped.length > 0 && !equipped.some((host) => this.#trusts(host, this.#ownCas()));
   }
 
-  /** What a host has from other CAs. */
-  editsOf(host: HostState, files: EnsembleFiles): HostEdit[] {
+  /** Whether a host has CAs, but has never had one in common with this directory. */
+  isForeign({ live, change }: HostState): boolean {
+    const theirs = [
+      ...certificatesIn(live[this.#trust]).map(idOf),
+      ...idsIn(change?.cas[this.authority.source]),
+    ];
+    const ours = [...this.#ownCas().map(idOf), ...idsIn(this.#seen)];
+    return theirs.length > 0 && !theirs.some((id) => ours.includes(id));
+  }
+
+  /** Whether another copy of the directory has replaced this CA. Its new key exists only there. */
+  isOutdated(hosts: readonly HostState[]): boolean {
+    const latest = latestChange(hosts)?.cas[this.authority.source].current;
+    return (
+      latest !== undefined && ![...this.#ownCas().map(idOf), ...(this.#seen?.replaced ?? [])].includes(latest)
+    );
+  }
+
+  /** Whether some run has begun to retire the previous CA, which cannot be taken back. */
+  isRetiring(hosts: readonly HostState[]): boolean {
+    return hosts.some((host) => this.#hasRetired(host));
+  }
+
+  record(hosts: readonly HostState[]): CaRecord {
+    const current = idOf(this.folders.currentCa()!);
+    const all = new Set([...this.#records(hosts).flatMap(idsIn), ...this.#ownCas().map(idOf)]);
+    return { current, replaced: [...all].filter((id) => id !== current), issued: this.folders.issued() };
+  }
+
+  /** What a host has from other CAs. A replaced CA is no edit, because it must not be kept. */
+  editsOf(host: HostState, files: EnsembleFiles, hosts: readonly HostState[] = []): HostEdit[] {
     const known = [...this.#ownCas(), ...certificatesIn(files.versionsOf(this.#trust, host).join("\n"))];
-    const foreign = certificatesIn(host.live[this.#trust]).filter((ca) => !includesKey(known, ca));
+    const trusted = certificatesIn(host.live[this.#trust]);
+    const replaced = trusted.filter((ca) => this.#isReplaced(ca, hosts));
+    const foreign = trusted.filter((ca) => !includesKey([...known, ...replaced], ca));
     const edit = (kind: HostEdit["kind"], name: string, value: string, what: string): HostEdit => ({
       host,
       kind,
@@ -86,7 +130,7 @@ export class HostCertificates {
     const own = this.#certificateOf(host);
     const hasForeignKey =
       own !== undefined &&
-      !isIssuedBy(own, this.#ownCas()) &&
+      !isIssuedBy(own, [...this.#ownCas(), ...replaced]) &&
       files.versionsOf(this.#keys, host).length === 0;
     return [
       ...foreign.map((ca) => edit("addition", this.#trust, `${ca}`, `the CA ${ca.subject}`)),
@@ -97,23 +141,67 @@ export class HostCertificates {
     ];
   }
 
-  /** Takes over revocations that only the hosts know, as after the directory was restored from an old copy. */
-  keepRevocations(hosts: readonly HostState[]): void {
-    const known = revokedSerialNumbers(this.folders.trustFiles().lists);
-    const missing = hosts
+  /** Takes over what other copies of the directory have issued and revoked. Neither can be undone, so it needs no choice. */
+  catchUp(hosts: readonly HostState[]): void {
+    const { folders } = this;
+    const [known, revoked] = [new Set(folders.issued()), revokedSerialNumbers(folders.trustFiles().lists)];
+    const onHosts = hosts
       .flatMap((host) => this.#listsOf(host, this.#ownCas()))
-      .flatMap(revokedSerialNumbers)
-      .filter((serialNumber) => !known.includes(serialNumber));
-    if (missing.length > 0) this.folders.revoke([], missing);
+      .flatMap(revokedSerialNumbers);
+    const unknown = [...new Set(this.#records(hosts).flatMap(({ issued }) => issued))].filter(
+      (line) => !known.has(line),
+    );
+    // A revocation that the hosts have yet to get means all certificates of its name.
+    const isPending = (serialNumber: string): boolean =>
+      revoked.includes(serialNumber) && !onHosts.includes(serialNumber);
+    const alsoMeant = unknown
+      .map((line) => line.split(" "))
+      .flatMap(
+        ([name, serialNumber]) => (folders.serialNumbersOf(name!).some(isPending) && serialNumber) || [],
+      );
+    const missing = [...onHosts, ...alsoMeant].filter((serialNumber) => !revoked.includes(serialNumber));
+    if (missing.length > 0) folders.revoke([], missing);
+    for (const host of hosts) this.#adoptRenewals(host, known);
+    folders.addIssued(unknown);
+  }
+
+  #adoptRenewals(host: HostState, known: ReadonlySet<string>): void {
+    const { folders } = this;
+    const [name, theirs, ca] = [folderOf(host), this.#certificateOf(host), folders.currentCa()];
+    if (ca === undefined) return;
+    const renewedCa = certificatesIn(host.live[this.#trust]).find(
+      (each) => includesKey([ca], each) && isIssuedBy(each, [ca]) && ageGap(each, ca) > 0,
+    );
+    if (renewedCa !== undefined) folders.adopt(CA_FOLDER, `${renewedCa}`);
+    if (theirs === undefined || !isIssuedBy(theirs, [ca]) || folders.isRevoked(theirs)) return;
+    const ours = folders.has(name) ? folders.find(name).certificate : undefined;
+    const line = `${name} ${theirs.serialNumber}`;
+    const isRecorded = host.change?.cas[this.authority.source].issued.includes(line);
+    if (!isRecorded || ours?.raw.equals(theirs.raw) || !hasKeyOf(theirs, host.live[this.#keys]!)) return;
+    // A folder that the operator has deleted is to get a new key.
+    const gap = ours === undefined ? 0 : ageGap(theirs, ours);
+    if (gap > 0 || (gap === 0 && !known.has(line)) || (ours !== undefined && folders.isRevoked(ours)))
+      folders.adopt(name, host.live[this.#keys]!);
   }
 
   /** Records the CA of the hosts' keys as the previous one. The hosts have all that is needed, if its own key is lost. */
   beginReplacement(hosts: readonly HostState[]): void {
-    if (this.folders.previous() !== undefined) return;
+    if (this.folders.previous() !== undefined) {
+      if (!this.isOutdated(hosts) && !this.isUnknownTo(hosts)) return;
+      this.folders.forgetPrevious();
+    }
+    const latest = latestChange(hosts)?.cas[this.authority.source].current;
+    // A host from an old image still has the key of a retired CA.
+    const isRetired = (ca: X509Certificate): boolean =>
+      this.#isReplaced(ca, hosts) && !hosts.filter(isInstalled).every((host) => this.#trusts(host, [ca]));
     const issuers = hosts
       .flatMap((host) =>
-        certificatesIn(host.live[this.#trust]).filter((ca) => isIssuedBy(this.#certificateOf(host), [ca])),
+        certificatesIn(host.live[this.#trust]).filter(
+          (ca) =>
+            idOf(ca) === latest || this.#isReplaced(ca, hosts) || isIssuedBy(this.#certificateOf(host), [ca]),
+        ),
       )
+      .filter((ca) => !isRetired(ca))
       .filter((ca, at, all) => !includesKey(all.slice(0, at), ca));
     if (issuers.length === 0)
       throw new RolloutStoppedError("No host is installed, so there is no CA to replace.");
@@ -129,8 +217,27 @@ export class HostCertificates {
   }
 
   #ownCas(): X509Certificate[] {
-    return certificatesIn(
-      this.folders.trustFiles().certificates + (this.folders.previous()?.certificates ?? ""),
+    return [this.folders.currentCa() ?? [], certificatesIn(this.folders.previous()?.certificates)].flat();
+  }
+
+  #records(hosts: readonly HostState[]): CaRecord[] {
+    return [this.#seen, ...hosts.map(({ change }) => change?.cas[this.authority.source])].filter(
+      (each) => each !== undefined,
+    );
+  }
+
+  #isReplaced(ca: X509Certificate, hosts: readonly HostState[]): boolean {
+    return this.#records(hosts).some(({ replaced }) => replaced.includes(idOf(ca)));
+  }
+
+  #hasRetired(host: HostState): boolean {
+    if (this.folders.previous() === undefined) return false;
+    const [current, ...previous] = this.#ownCas();
+    // Without that last condition, a trust store that is cut off would look the same.
+    return (
+      this.#trusts(host, [current!]) &&
+      !this.#trusts(host, previous) &&
+      this.#listsOf(host, previous).length === 0
     );
   }
 
@@ -156,6 +263,27 @@ export class HostCertificates {
         return [];
       }
     });
+  }
+}
+
+function idOf({ publicKey }: X509Certificate): string {
+  return hash("sha256", publicKey.export({ type: "spki", format: "der" }));
+}
+
+function idsIn(record: CaRecord | undefined): string[] {
+  return record === undefined ? [] : [record.current, ...record.replaced];
+}
+
+/** Positive if the first was issued later. */
+function ageGap(first: X509Certificate, second: X509Certificate): number {
+  return Date.parse(first.validFrom) - Date.parse(second.validFrom);
+}
+
+function hasKeyOf(certificate: X509Certificate, keyStore: string): boolean {
+  try {
+    return certificate.checkPrivateKey(createPrivateKey(keyStore));
+  } catch {
+    return false;
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { isHostSpecific } from "../../monitor/health/shared-settings.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
-import { type EnsembleFiles, extraPath, settingsIn } from "./directory/ensemble-files.ts";
+import { type EnsembleFiles, extraPath, type HostFiles, settingsIn } from "./directory/ensemble-files.ts";
 import { CONFIG_FILE, type EnsemblePlan, pathsOf, UNIT_FILE } from "./directory/ensemble-plan.ts";
 import { initialSettings, layoutSettings, NEW_ENSEMBLE_SETTINGS } from "./directory/server-files.ts";
 import { formerUnitLines, serverUnit } from "./directory/systemd-units.ts";
@@ -30,7 +30,10 @@ const DROP_IN = /^zookeeper\.service\..+\.conf$/;
 /** The edits of a host, except those of its certificates. Before the adoption, that is all which `init` did not write. */
 export function editsOf(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
   if (!isInstalled(host)) return [];
-  const known = plan.isAdopted ? host : { ...host, applied: {}, attempted: {} };
+  const known =
+    plan.isAdopted || (host.change && CONFIG_FILE in host.applied)
+      ? host
+      : { ...host, applied: {}, attempted: {} };
   const sources = [settingsIn(NEW_ENSEMBLE_SETTINGS), settingsAmong(host.applied)];
   const isFromInit = ({ name, value }: HostEdit): boolean =>
     value !== undefined && sources.every((settings) => settings.get(name) === value);
@@ -87,27 +90,48 @@ function unitEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): H
     }));
 }
 
+/** The files that the wanted settings name, and that only the host has. */
+export function missingFiles(plan: EnsemblePlan, host: HostState, wanted: HostFiles): string[] {
+  return namedFiles(wanted, pathsOf(plan, host).configDir).filter(
+    (name) => !name.includes("/") && name in host.live && !(name in wanted),
+  );
+}
+
+function namedFiles(files: HostFiles, configDir: string): string[] {
+  const texts = [
+    ...Object.values(files).map((text) => text.replace(/^\s*#.*/gm, "")),
+    ...settingsAmong(files).values(),
+  ];
+  return texts
+    .flatMap((text) => text.split(`${configDir}/`).slice(1))
+    .flatMap((rest) => /^(?:\.?\/)*([\w./-]+)/.exec(rest)?.[1] ?? []);
+}
+
 /** A file that the server does not use is left alone. */
 function fileEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): HostEdit[] {
   const { live, applied, attempted } = host;
   const wanted = files.of(host, []);
-  const words = Object.values(live).flatMap((text) => text.replace(/^\s*#.*/gm, "").split(/[\s="';]+-?/));
+  const { configDir } = pathsOf(plan, host);
+  const [named, missing] = [namedFiles(live, configDir), missingFiles(plan, host, wanted)];
   const isUsed = (name: string): boolean =>
     ENVIRONMENT_FILES.includes(name) ||
     DROP_IN.test(name) ||
     name in wanted ||
     name in applied ||
-    words.includes(`${pathsOf(plan, host).configDir}/${name}`);
+    named.includes(name);
   return Object.entries(live)
     .filter(([name]) => !name.includes("/") && name !== CONFIG_FILE && name !== UNIT_FILE && isUsed(name))
-    .filter(([name, text]) => [applied, attempted, wanted].every((version) => version[name] !== text))
+    .filter(
+      ([name, text]) =>
+        missing.includes(name) || [applied, attempted, wanted].every((version) => version[name] !== text),
+    )
     .map(([name, value]) => ({
       host,
       kind: "file",
       name,
       value,
-      description: `the file ${name}`,
-      isConflict: wanted[name] !== applied[name],
+      description: `the file ${name}${missing.includes(name) ? ", which the settings name and the directory lacks" : ""}`,
+      isConflict: !missing.includes(name) && wanted[name] !== applied[name],
     }));
 }
 

@@ -1,4 +1,3 @@
-import { spawn } from "node:child_process";
 import { isLoopback } from "../../base/hosts.ts";
 import type { Secret } from "../../base/secret.ts";
 import { shellWords } from "../../base/shell-words.ts";
@@ -6,21 +5,11 @@ import type { Variables } from "../../config/environment/assignments.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { HostFiles } from "./directory/ensemble-files.ts";
 import { HOST_SCRIPT } from "./directory/ensemble-plan.ts";
+import { type CommandResult, ShellSession } from "./shell-session.ts";
 
-/** ssh has not reached a host, or has lost it. */
-export class HostUnreachableError extends RolloutStoppedError {}
-
-interface Result {
-  readonly code: number | null;
-  readonly out: string;
-  readonly err: string;
-}
-
-const SSH_OPTIONS = ["-T", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=10"];
-const SSH_FAILED = 255;
 const SUDO_WITH_PASSWORD = "sudo -S -k -p ''";
 /** Skips to the first empty line, so that a password which sudo has not read is never taken for a command. */
-const READER = `sh -c 'while IFS= read -r line && [ -n "$line" ]; do :; done; exec sh -s'`;
+const READER = `sh -c 'while IFS= read -r line && [ -n "$line" ]; do :; done; exec sh -s "$1"' - $$`;
 
 /** Runs the host script as root over ssh, or directly for a host on this machine. It throws RolloutStoppedError. */
 export class HostShell {
@@ -28,6 +17,7 @@ export class HostShell {
   readonly #timeoutMs: number;
   readonly #askPassword: (host: string) => Promise<Secret | undefined>;
   readonly #access = new Map<string, { readonly sudo: string; readonly password?: Secret }>();
+  readonly #sessions = new Map<string, ShellSession>();
   #lastPassword: Secret | undefined;
 
   constructor(
@@ -51,7 +41,7 @@ export class HostShell {
       `{ set -e; umask 077; trap '' HUP PIPE; folder=$(mktemp -d); trap 'rm -rf "$folder"' EXIT`,
       'cd "$folder"; mkdir tls quorum-tls',
       ...Object.entries(files).map(([name, text]) => `echo '${btoa(text)}' | base64 -d >${shellWords(name)}`),
-      `sh ${shellWords(HOST_SCRIPT, ...args)} </dev/null; }\n`,
+      `sh ${shellWords(HOST_SCRIPT, ...args)} --session="$1" </dev/null; }\n`,
     ];
     const { code, out, err } = await this.#execute(host, `${sudo} ${READER}`, input.join("\n"));
     if (code !== 0)
@@ -59,6 +49,10 @@ export class HostShell {
         `${host}: ${err || `the step "${args[0]}" has failed with exit code ${code}.`}`,
       );
     return out.split("\n");
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#sessions.values()].map((session) => session.close()));
   }
 
   async #findAccess(host: string): Promise<{ sudo: string; password?: Secret }> {
@@ -79,38 +73,11 @@ export class HostShell {
     throw new RolloutStoppedError(`sudo has failed on ${host}: ${result.err.split("\n").at(-1)}`);
   }
 
-  #execute(host: string, command: string, input: string): Promise<Result> {
-    const [program, ...args] = isLoopback(host)
-      ? ["sh", "-c", command]
-      : ["ssh", ...SSH_OPTIONS, host, command];
-    return new Promise((resolve, reject) => {
-      const child = spawn(program!, args, {
-        env: this.#variables,
-        timeout: this.#timeoutMs,
-        killSignal: "SIGKILL",
-      });
-      let [out, err] = ["", ""];
-      child.stdout.setEncoding("utf8").on("data", (text) => {
-        out += text;
-      });
-      child.stderr.setEncoding("utf8").on("data", (text) => {
-        err += text;
-      });
-      // The exit code reports a program that has ended before it read its input.
-      child.stdin.on("error", () => {}).end(input);
-      child.once("error", (error) =>
-        reject(new RolloutStoppedError(`${program} cannot be run: ${error.message}`)),
-      );
-      child.once("exit", () => {
-        if (child.killed)
-          reject(new RolloutStoppedError(`${host} did not finish within ${this.#timeoutMs / 1000} s.`));
-      });
-      child.once("close", (code) => {
-        // ssh ends the lines of its own messages with CR LF.
-        err = err.replaceAll("\r\n", "\n");
-        if (code === SSH_FAILED) reject(new HostUnreachableError(`${host} cannot be reached: ${err.trim()}`));
-        else resolve({ code, out, err: err.trim() });
-      });
-    });
+  /** `printf` is built into the shell, so no list of processes shows the input. A lost connection is opened again. */
+  #execute(host: string, command: string, input: string): Promise<CommandResult> {
+    if (!this.#sessions.get(host)?.isOpen) this.#sessions.set(host, new ShellSession(host, this.#variables));
+    return this.#sessions
+      .get(host)!
+      .run(`printf %s ${shellWords(input)} 2>/dev/null | ${command}`, this.#timeoutMs);
   }
 }

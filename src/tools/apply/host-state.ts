@@ -1,5 +1,7 @@
 import type { Membership } from "../../core/quorum/membership.ts";
 import { membershipIn } from "../../monitor/server-state.ts";
+import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+import { type ChangeRecord, parseChange } from "./change-record.ts";
 import { type HostFiles, isMembershipKey, settingsIn } from "./directory/ensemble-files.ts";
 import { CONFIG_FILE, type PlannedServer } from "./directory/ensemble-plan.ts";
 
@@ -14,11 +16,15 @@ export interface HostState extends PlannedServer {
   /** Whether the data is more than the empty snapshot of a first start. */
   readonly hasTxns: boolean;
   readonly isUnfinished: boolean;
+  /** Undefined on a new host, and on one that only earlier releases have changed. */
+  readonly change: ChangeRecord | undefined;
+  /** The other run that is changing this host. */
+  readonly lockHolder: string | undefined;
   /** The members that the server has stored, which it does once it has had a leader. */
   readonly membership: Membership | undefined;
 }
 
-/** The values of the host script's lines of one kind. A login script may print other lines. */
+/** The values of the host script's lines of one kind. */
 export function tagged(lines: readonly string[], tag: string): string[] {
   return lines.filter((line) => line.startsWith(`${tag}: `)).map((line) => line.slice(tag.length + 2));
 }
@@ -43,8 +49,26 @@ export function parseHostState({ id, name }: PlannedServer, lines: readonly stri
     hasData: facts.includes("data"),
     hasTxns: facts.includes("txns"),
     isUnfinished: facts.includes("unfinished"),
+    change: changeIn(lines, name),
+    lockHolder: tagged(lines, "locked")[0],
     membership: members && version ? membershipIn(`${members}\nversion=${version}`) : undefined,
   };
+}
+
+function changeIn(lines: readonly string[], host: string): ChangeRecord | undefined {
+  const [encoded] = tagged(lines, "change");
+  try {
+    return encoded === undefined ? undefined : parseChange(Buffer.from(encoded, "base64"));
+  } catch (error) {
+    throw new RolloutStoppedError(
+      `${host}: /etc/zookeeper.apply/change.json cannot be used: ${(error as Error).message}. Use the latest release, or delete that file.`,
+    );
+  }
+}
+
+/** The latest change that any of these hosts has. */
+export function latestChange(hosts: readonly HostState[]): ChangeRecord | undefined {
+  return hosts.flatMap(({ change }) => change ?? []).sort((a, b) => b.timeMs - a.timeMs)[0];
 }
 
 export function isInstalled({ live }: HostState): boolean {

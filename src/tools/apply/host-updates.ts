@@ -185,7 +185,11 @@ export class HostUpdates {
     );
     const restarting: number[] = [];
     for (const host of pending.values())
-      if (tagged(await deployment.send(host, "check"), "fact").includes("restart")) restarting.push(host.id);
+      if (
+        deployment.upgrades.has(host.name) ||
+        tagged(await deployment.send(host, "check"), "fact").includes("restart")
+      )
+        restarting.push(host.id);
     const members = plan.hosts.filter((host) => !deployment.isJoining(host));
     const problemsOf = (all: States): string[] => {
       const servers = all.map(({ address }, at) => ({ id: members[at]!.id, address }));
@@ -259,6 +263,7 @@ export class HostUpdates {
   }
 
   async #commit(host: HostState): Promise<void> {
+    this.#deployment.upgrades.delete(host.name);
     await this.#deployment.run(host, "commit");
     await this.#deployment.show(host);
   }

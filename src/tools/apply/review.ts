@@ -1,12 +1,17 @@
 import { isServing } from "../../monitor/health-rules.ts";
+import { releaseOf, type ServerReport } from "../../monitor/server-state.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+import { describeChange } from "./change-record.ts";
 import type { Deployment } from "./deployment.ts";
 import { settingsIn } from "./directory/ensemble-files.ts";
-import { CONFIG_FILE } from "./directory/ensemble-plan.ts";
+import { CONFIG_FILE, pathsOf } from "./directory/ensemble-plan.ts";
+import { applyCommand } from "./directory/instructions.ts";
 import { layoutSettings } from "./directory/server-files.ts";
 import { describeChanges } from "./host-changes.ts";
-import { editsOf, keepEdits } from "./host-edits.ts";
-import { type HostState, isInstalled, settingsAmong, tagged } from "./host-state.ts";
+import { editsOf, keepEdits, missingFiles } from "./host-edits.ts";
+import { type HostState, isInstalled, latestChange, settingsAmong, tagged } from "./host-state.ts";
+import { accessWarnings, passwordWarnings } from "./plan-warnings.ts";
+import { keepUnseen, unseenChanges } from "./unseen-changes.ts";
 
 type Print = (line: string) => void;
 
@@ -22,6 +27,37 @@ const FIXED_KEYS = [
 const ABOUT_MEMBERS = /^(No server failure|Non-optim|Peer type from)/;
 
 /**
+ * Prints what other copies of the directory have changed, and keeps or discards it in memory. Returns whether there is any.
+ * @param isTakeover whether this is a new directory for existing hosts, which keeps what does not conflict
+ */
+export function reviewUnseen(
+  deployment: Deployment,
+  choice: "keep" | "discard" | undefined,
+  isTakeover: boolean,
+  print: Print,
+): boolean {
+  const changes = unseenChanges(deployment);
+  if (changes.length === 0) return false;
+  const isUndecided = choice === undefined && (!isTakeover || changes.some(({ isConflict }) => isConflict));
+  print(
+    `This directory lacks changes that the hosts have. The latest is from ${describeChange(latestChange(deployment.hosts)!)}:`,
+  );
+  for (const change of changes) {
+    const isKept = choice !== "discard" && !change.isConflict;
+    const fate = isUndecided ? "" : `; to be ${isKept ? "kept" : "undone"}`;
+    print(
+      `  ${change.description}${change.isConflict ? ", which a change in this directory overrides" : ""}${fate}`,
+    );
+    if (isKept) keepUnseen(change, deployment.files);
+  }
+  if (isUndecided)
+    throw new RolloutStoppedError(
+      `Applying this directory would undo them. Catch up with: ${applyCommand(deployment.plan)} --edits keep`,
+    );
+  return true;
+}
+
+/**
  * Prints the edits on the hosts, and keeps or discards them in memory. Returns whether there are any.
  * @param choice if undefined, the adoption keeps them, and a later run stops
  */
@@ -33,7 +69,7 @@ export function reviewEdits(
   const { plan, files, hosts, certificates } = deployment;
   const edits = hosts.flatMap((host) => [
     ...editsOf(plan, files, host),
-    ...certificates.flatMap((each) => each.editsOf(host, files)),
+    ...certificates.flatMap((each) => each.editsOf(host, files, hosts)),
   ]);
   const isUndecided = choice === undefined && (plan.isAdopted || edits.some(({ isConflict }) => isConflict));
   const kept = isUndecided || choice === "discard" ? [] : edits.filter(({ isConflict }) => !isConflict);
@@ -62,6 +98,7 @@ export function isOutdated(deployment: Deployment, host: HostState): boolean {
   const names = Object.keys({ ...host.applied, ...wanted }).filter((name) => !name.includes("/"));
   return (
     host.isUnfinished ||
+    deployment.upgrades.has(host.name) ||
     deployment.changesOf(host).length > 0 ||
     describeChanges(host.applied, wanted, names).length > 0
   );
@@ -70,28 +107,35 @@ export function isOutdated(deployment: Deployment, host: HostState): boolean {
 /** Checks the new files on every host, and prints what would change. Resolves with whether there is anything to do. */
 export async function reviewHosts(deployment: Deployment, print: Print): Promise<boolean> {
   const { plan, hosts } = deployment;
-  const serving = (await deployment.read()).filter(isServing).map(({ serverId }) => serverId);
+  const serving = (await deployment.read()).filter(isServing);
   const backups = new Set<string>();
   let hasWork = false;
   for (const host of hosts) {
     requireSafeSettings(deployment, host);
-    const isReached = serving.includes(host.id);
+    const state = serving.find(({ serverId }) => serverId === host.id);
+    const isReached = state !== undefined;
+    const upgrade = state && (await findUpgrade(deployment, host, state));
     // A healthy server rejects the administrator's certificate from a new CA.
     const isUp = isReached || (host.hasData && (await deployment.serves(host)));
     const isPending = !isReached || deployment.isJoining(host) || isOutdated(deployment, host);
     const output = await deployment.send(host, "check");
-    const restarts = tagged(output, "fact").includes("restart");
+    const restarts = upgrade !== undefined || tagged(output, "fact").includes("restart");
     hasWork ||= isPending;
     print(
       `${host.name} (server ${host.id}): ${isPending ? actionFor(deployment, host, isUp, restarts) : "up to date"}`,
     );
     for (const change of deployment.changesOf(host))
       if (isInstalled(host) || !change.endsWith(": new")) print(`  ${change}`);
+    if (upgrade !== undefined) print(`  ${releaseOf(state!)} is running, and ${upgrade} is installed`);
     for (const backup of tagged(output, "restored")) {
       backups.add(backup);
       print(`  ${backup}`);
     }
-    for (const warning of [...tagged(output, "warn"), ...tagged(output, "info")]) {
+    for (const warning of [
+      ...warningsFor(deployment, host),
+      ...tagged(output, "warn"),
+      ...tagged(output, "info"),
+    ]) {
       if (ABOUT_MEMBERS.test(warning)) continue;
       const misspelled = /(\S+) is not an option of this server(; did you mean|:)/.exec(warning)?.[1];
       if (misspelled !== undefined && !settingsAmong(host.live).has(misspelled))
@@ -107,6 +151,32 @@ export async function reviewHosts(deployment: Deployment, print: Print): Promise
       "The hosts have different backups. Give each the same backup directory, with the newest backup.",
     );
   return hasWork;
+}
+
+/** A new package and new files take effect with the same restart. */
+async function findUpgrade(
+  deployment: Deployment,
+  host: HostState,
+  state: ServerReport,
+): Promise<string | undefined> {
+  const version = /^menagerie ([\d.]+)/.exec(
+    tagged(await deployment.run(host, "version"), "version").join(),
+  )?.[1];
+  const installed = `Menagerie ${version}`;
+  if (version !== undefined && state.version && installed !== releaseOf(state))
+    deployment.upgrades.set(host.name, installed);
+  return deployment.upgrades.get(host.name);
+}
+
+function warningsFor(deployment: Deployment, host: HostState): string[] {
+  const { plan } = deployment;
+  const before =
+    host.hasData && isInstalled(host) ? host.live : { [CONFIG_FILE]: layoutSettings(plan, host) };
+  const wanted = deployment.wanted(host);
+  return [
+    ...accessWarnings(before, wanted),
+    ...passwordWarnings(before, wanted, pathsOf(plan, host).configDir),
+  ];
 }
 
 function actionFor(deployment: Deployment, host: HostState, isUp: boolean, restarts: boolean): string {
@@ -126,6 +196,11 @@ function requireSafeSettings({ plan, files }: Deployment, host: HostState): void
       throw new RolloutStoppedError(
         `${key} must stay ${layout.get(key)}, because menagerie apply depends on it.`,
       );
+  const [missing] = isInstalled(host) ? missingFiles(plan, host, files.of(host, [])) : [];
+  if (missing !== undefined)
+    throw new RolloutStoppedError(
+      `The settings name ${missing}, which only ${host.name} has. Copy it into the directory with --edits keep, or remove that setting.`,
+    );
   const live = settingsAmong(host.live);
   for (const key of ["dataDir", "dataLogDir"]) {
     const [path = "", used] = [wanted, live].map((settings) => settings.get(key) || settings.get("dataDir"));

@@ -74,7 +74,10 @@ export class CertificateFolders {
   make(name: string, use: "server" | "client", hosts: readonly string[], days: number): Certified {
     const issuer = this.find(CA_FOLDER);
     const key = newKey();
-    const certificate = this.#certificate({ name, use, hosts, key, days }, issuer);
+    return this.#makeHolder(name, key, this.#certificate({ name, use, hosts, key, days }, issuer));
+  }
+
+  #makeHolder(name: string, key: KeyObject, certificate: X509Certificate): Certified {
     const password = randomBytes(24).toString("base64url");
     const stores = storesOf({ alias: name, key, certificate, password }, this.#trusted(), this.#nowMs);
     if (!existsSync(join(this.directory, name))) this.#record(name, certificate);
@@ -105,11 +108,41 @@ export class CertificateFolders {
 
   /** The serial numbers of all certificates that a name has had, even if its folder has been deleted. */
   serialNumbersOf(name: string): string[] {
-    const recorded = [ISSUED_FILE, REPLACED_FILE]
-      .flatMap((file) => (this.#readIfThere(file) ?? "").split(/\r?\n/))
+    const recorded = this.issued()
       .map((line) => line.split(" "))
       .flatMap(([holder, serialNumber]) => (basename(holder!) === name && serialNumber) || []);
     return this.has(name) ? [...recorded, this.find(name).certificate.serialNumber] : recorded;
+  }
+
+  /** The name and serial number of each recorded certificate, as one line. */
+  issued(): string[] {
+    const lines = [ISSUED_FILE, REPLACED_FILE].flatMap((file) =>
+      (this.#readIfThere(file) ?? "").split(/\r?\n/),
+    );
+    return [...new Set(lines.filter(Boolean))];
+  }
+
+  /** Appends, so that commands which run at the same time lose no record. */
+  addIssued(lines: readonly string[]): void {
+    if (lines.length > 0)
+      appendFileSync(join(this.directory, CA_FOLDER, ISSUED_FILE), `${lines.join("\n")}\n`, {
+        mode: 0o600,
+        flush: true,
+      });
+  }
+
+  /** Takes over what another copy of this CA has issued: a key store, or the CA's renewed certificate. */
+  adopt(name: string, pem: string): void {
+    if (name === CA_FOLDER) {
+      replaceFiles(join(this.directory, name), { [CERTIFICATE_FILE]: pem });
+      this.revoke([]);
+    } else if (this.has(name)) this.#reissue(name, createPrivateKey(pem), new X509Certificate(pem));
+    else this.#makeHolder(name, createPrivateKey(pem), new X509Certificate(pem));
+  }
+
+  /** The certificate of the current CA, even if its key is lost. */
+  currentCa(): X509Certificate | undefined {
+    return certificatesIn(this.#readIfThere(CERTIFICATE_FILE))[0];
   }
 
   /** Whether a server or client has a folder. */
@@ -151,7 +184,10 @@ export class CertificateFolders {
   /** Begins to replace the CA that the servers trust, whose key may be lost. {@link succeedPrevious} follows. */
   setPrevious({ certificates, lists }: TrustFiles): void {
     const own = this.#usableCa();
-    const isOwn = own !== undefined && new X509Certificate(certificates).checkPrivateKey(own.key);
+    const isOwn =
+      own !== undefined && certificatesIn(certificates).every((ca) => ca.checkPrivateKey(own.key));
+    // Any other CA here is that of an outdated copy, and must not be taken for the successor.
+    if (!isOwn) rmSync(join(this.directory, CA_FOLDER, KEY_FILE), { force: true });
     makeFolder(join(this.directory, CA_FOLDER), PREVIOUS, {
       [CERTIFICATE_FILE]: certificates,
       [REVOCATION_FILE]: lists,
@@ -164,7 +200,7 @@ export class CertificateFolders {
     const own = this.#usableCa()?.certificate;
     if (
       own === undefined ||
-      certificatesIn(this.previous()!.certificates).some((old) => old.subject === own.subject)
+      certificatesIn(this.previous()!.certificates).some((old) => old.publicKey.equals(own.publicKey))
     ) {
       const key = newKey();
       // Some clients choose a CA by its name alone.
@@ -196,6 +232,11 @@ export class CertificateFolders {
     const trusted = [this.find(CA_FOLDER).certificate];
     for (const { name, key, certificate } of this.#holders())
       this.#writeStores(name, key, certificate, trusted);
+    this.forgetPrevious();
+  }
+
+  /** Deletes the files of the previous CA. */
+  forgetPrevious(): void {
     // A deletion is not atomic.
     const dropped = join(this.directory, CA_FOLDER, `.dropped-${this.#nowMs}`);
     renameSync(join(this.directory, CA_FOLDER, PREVIOUS), dropped);
@@ -302,10 +343,8 @@ export class CertificateFolders {
     );
   }
 
-  /** Appends, so that commands which run at the same time lose no record. */
   #record(name: string, ...certificates: X509Certificate[]): void {
-    const lines = certificates.map(({ serialNumber }) => `${name} ${serialNumber}\n`).join("");
-    appendFileSync(join(this.directory, CA_FOLDER, ISSUED_FILE), lines, { mode: 0o600, flush: true });
+    this.addIssued(certificates.map(({ serialNumber }) => `${name} ${serialNumber}`));
   }
 
   #certificate(
@@ -346,11 +385,15 @@ export class CertificateFolders {
   }
 }
 
+/** `apply` compares the same few files for every pair of hosts at every step. */
+const parsed = new Map<string, X509Certificate>();
+
 /** The certificates of a PEM file, without any that are damaged. */
 export function certificatesIn(pem = ""): X509Certificate[] {
   return pemBlocks(pem, "CERTIFICATE").flatMap((block) => {
     try {
-      return new X509Certificate(block);
+      if (!parsed.has(block)) parsed.set(block, new X509Certificate(block));
+      return parsed.get(block)!;
     } catch {
       return [];
     }

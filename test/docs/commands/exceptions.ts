@@ -118,6 +118,10 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: CLUSTER,
   },
   { page: "docs/guides/install.md", command: "menagerie apply", why: HOSTS },
+  ...[
+    "menagerie apply --dir staging --recreate backup --from /mnt/shared/zookeeper",
+    "(. staging/admin.env && menagerie ls /)",
+  ].map((command) => ({ page: "docs/guides/backup.md", command, why: HOSTS })),
   { page: "docs/guides/recovery.md", command: "menagerie apply --recreate backup", why: HOSTS },
   ...[
     "menagerie init --add zk4 zk5",

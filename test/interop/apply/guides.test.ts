@@ -25,13 +25,17 @@ test("everything is lost, including the directory and the hosts' names", LONG, a
   await site.operator("menagerie get /last");
   await site.expectEnsemble(successors, ...settings);
 
+  await site.eventually(
+    `ssh zk4 sudo -S menagerie backup list ${BACKUPS} --password-file /etc/zookeeper/backup.password <<<s3cr3t | grep "from zk4"`,
+  );
+
   // The operator chooses the point in time.
   await site.control("destroy", ...successors);
   await site.control("boot", ...successors);
   await site.operator("echo backup.to=/mnt/shared/next >>ensemble/zoo.cfg");
   await site.apply("--recreate empty");
   await site.operator(`ssh zk4 'sudo -S sh -c "cp -r ${BACKUPS} backups && chown -R $USER backups"' <<<s3cr3t
-    scp -r zk4:backups .; menagerie restore ./backups --password-file ensemble/files/backup.password --yes`);
+    scp -r zk4:backups .; menagerie restore ./backups --password-file ensemble/files/backup.password --branch zk4 --yes`);
   await site.eventually("menagerie get /last");
 });
 
@@ -54,7 +58,9 @@ test("a changed host key, a revoked client, a cancelled addition and a disk for 
   await site.apply();
   expect(await site.connects("billing")).toBe(false);
 
-  await site.operator("menagerie init --add zk2; . ensemble/admin.env; menagerie member remove 2");
+  expect(
+    await site.operator("menagerie init --add zk2; . ensemble/admin.env; menagerie member remove 2"),
+  ).toContain("Cancelled the addition of zk2");
   expect(await site.apply()).toContain("1 of 1");
   expect(await site.starts(["zk1"])).toEqual([1]);
 
@@ -88,3 +94,49 @@ test("certificates are renewed after they have expired", LONG, async () => {
   await site.operator("menagerie get /kept");
   await site.eventually("menagerie status --cluster");
 });
+
+test(
+  "two operators share an ensemble, rehearse a restore, and retire a CA that is in use",
+  LONG,
+  async () => {
+    const site = await Site.start("zk1", "zk9");
+    await site.root("zk1", `echo "printf 'a title'" >~ops/.bashrc`);
+    await site.operator(
+      `menagerie init zk1 --backup-to /mnt/shared/plain; menagerie certs client app --dir ensemble`,
+    );
+    await site.apply();
+    await site.operator(`menagerie create /kept; cp -a ensemble other; echo s3cr3t-of-the-backups >other/files/backup.password
+    printf '%s\\n' backup.to=${BACKUPS} backup.passwordFile=/etc/zookeeper/backup.password >>other/zoo.cfg`);
+    await site.interruptApply("--dir other", 1);
+    expect(await site.stoppedApply()).toContain("files/backup.password was added");
+    await site.follow("maintenance", "Share an ensemble");
+    await site.awaitBackup("zk1", "/kept");
+    expect(await site.operator("cat other/admin.env")).not.toContain("ensemble");
+
+    const race = await Promise.all(
+      Object.entries({ ensemble: "snapCount", other: "maxClientCnxns" }).map(([copy, key]) =>
+        site.try(
+          `echo ${key}=700 >>${copy}/zoo.cfg; menagerie apply --yes --settle 0 --dir ${copy} <<<$password`,
+        ),
+      ),
+    );
+    expect(race.sort((a, b) => a.code - b.code)).toMatchObject([
+      { code: 0 },
+      { code: 1, text: expect.stringContaining("No host was changed") },
+    ]);
+    await site.follow("maintenance", "Share an ensemble");
+
+    expect(await site.follow("backup", "Rehearse a restore")).toContain("[kept,");
+    await site.eventually("ssh zk9 sudo -S ls /mnt/shared/staging <<<s3cr3t | grep zkbackup");
+    await site.awaitBackup("zk1", "/kept");
+
+    await site.operator(`cp -r ensemble/certs/app old
+    menagerie watch /kept --ca old/truststore.pem --cert old/keystore.pem &>/dev/null &`);
+    await site.apply("--replace-cas");
+    await site.eventually(
+      "menagerie apply --retire-cas --dry-run <<<$password | grep 'CN=app at 192.0.2.254 still uses'",
+    );
+    await site.apply("--retire-cas");
+    await site.eventually("ssh zk1 cat /var/log/zookeeper | grep 'no longer trusted.*CN=app'");
+  },
+);

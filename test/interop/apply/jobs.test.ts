@@ -1,6 +1,7 @@
 // The jobs of the guides, one after another on one ensemble. APPLY_SEEDS=3,4 runs other orders and interruptions.
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { revokedSerialNumbers } from "../../../src/tools/certs/revocation-list.ts";
 import { BACKUPS, Site } from "./site.ts";
 
 const ENCRYPTION = "backup.passwordFile=/etc/zookeeper/backup.password";
@@ -18,7 +19,8 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
 
     /** Resolves with the output until the interruption. @param steps how many steps the job has at least */
     async function apply(steps: number, flags = ""): Promise<string> {
-      const output = await site.interruptApply(flags, 1 + below(steps));
+      const output = await site.interruptApply(flags, 1 + below(hosts.length), "record");
+      await site.interruptApply(flags, 1 + below(steps));
       await site.apply(flags);
       return output;
     }
@@ -46,7 +48,23 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
       await apply(4 * hosts.length, "--retire-cas");
       await site.operator("cp new/truststore.pem old/");
       expect([await site.connects("old"), await site.connects("new")]).toEqual([false, true]);
+      expect(await site.stoppedApply("--dir outdated --edits discard")).toContain(
+        "the CAs of another directory",
+      );
       expect(await site.starts(hosts)).toEqual(starts);
+    }
+
+    /** The serial numbers in the two lists, which must be the same on all hosts. */
+    async function revocations(): Promise<string[][]> {
+      const listsOf = (host: string) =>
+        Promise.all(
+          ["tls", "quorum-tls"].map(async (folder) =>
+            revokedSerialNumbers(await site.root(host, `cat /etc/zookeeper/${folder}/crl.pem`)).sort(),
+          ),
+        );
+      const all = await Promise.all(hosts.map(listsOf));
+      expect(all).toEqual(hosts.map(() => all[0]));
+      return all[0]!;
     }
 
     const jobs = Object.entries({
@@ -54,6 +72,14 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
         settings.push("jute.maxbuffer=4000000");
         await site.operator(`echo ${settings.at(-1)} >>ensemble/zoo.cfg`);
         await apply(2 * hosts.length);
+        await site.operator("rm -r ensemble; mv outdated ensemble");
+        expect(await site.stoppedApply()).toContain(settings.at(-1));
+        await site.follow("maintenance", "Share an ensemble");
+      },
+      // The staging copy keeps running during the later jobs.
+      async "rehearse a restore"() {
+        await site.control("boot", "zk9");
+        expect(await site.follow("backup", "Rehearse a restore")).toMatch(/job\d+/);
       },
       "grow to five": () => add(2),
       async "rebuild under the old name"() {
@@ -76,6 +102,9 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
         await site.operator(`cp -r ensemble/certs/${host} leaked; menagerie certs renew ${hosts.join(" ")} --dir ensemble
         menagerie certs revoke ${host} --dir ensemble; rm -r ensemble/{certs,quorum-certs}/${host}`);
         await apply(4 * hosts.length);
+        const published = await revocations();
+        await site.apply("--dir outdated");
+        expect(await revocations()).toEqual(published);
         expect(await site.connects("leaked")).toBe(false);
       },
       "replace the CAs": () => replaceCas(seed % 2 === 0 ? "true" : "rm ensemble/*certs/authority/key.pem"),
@@ -99,10 +128,19 @@ test.each((process.env.APPLY_SEEDS ?? "1,2").split(",").map(Number))(
       ["grow to three", () => add(2)],
     ];
     while (jobs.length > 0) order.push(...jobs.splice(below(jobs.length), 1));
-    for (const [name, job] of order) {
+    let revoked: string[][] = [[], []];
+    for (const [at, [name, job]] of order.entries()) {
       process.stderr.write(`seed ${seed}: ${name}\n`);
+      await site.operator("rm -rf outdated; cp -a ensemble outdated");
       await job();
       await site.expectEnsemble(hosts, ...settings);
+      for (const host of hosts)
+        await site.root(host, "! ls /etc/zookeeper.apply | grep -xE 'old|new|replaced|restart'");
+      const earlier = revoked.map((list) => expect.arrayContaining(list));
+      revoked = await revocations();
+      expect(revoked).toEqual(earlier);
+      await site.operator(`menagerie create /after-${at}-jobs`);
+      await site.awaitBackup(hosts[0]!, `/after-${at}-jobs`);
     }
   },
 );

@@ -68,6 +68,7 @@ setting() { sed -n "s/^$1=//p" /etc/systemd/system/zookeeper.service | tail -n 1
 case "$*" in
   stop*) ! runs || kill "$(cat /run/zookeeper.pid)"; while runs; do sleep 0.05; done ;;
   restart*) "$0" stop; exec "$0" start ;;
+  show-environment) echo PATH=/opt/stand-ins:/usr/sbin:/usr/bin:/sbin:/bin ;;
   is-active*) runs ;;
   start* | "enable --now"*)
     runs && exit

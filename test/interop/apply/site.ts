@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
+import { readPage } from "../../docs/commands/pages.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
@@ -51,6 +52,13 @@ export class Site {
     return this.operator(applyLine(flags));
   }
 
+  /** Runs the commands of a guide's section. */
+  follow(guide: string, heading: string): Promise<string> {
+    const section = readPage(`docs/guides/${guide}.md`).split(`## ${heading}\n`)[1]!;
+    const commands = /```sh\n(.*?)```/s.exec(section)![1]!;
+    return this.operator(commands.replace(/^menagerie apply(.*)/gm, (_, flags) => applyLine(flags)));
+  }
+
   /** Resolves with the output of an `apply` that must stop. */
   async stoppedApply(flags = ""): Promise<string> {
     const { code, text } = await this.try(applyLine(flags));
@@ -59,11 +67,13 @@ export class Site {
   }
 
   /** Kills `apply` as it sends a host its nth step that changes something. The host still gets that step. */
-  async interruptApply(flags: string, nth: number): Promise<string> {
-    const ssh = `#!/bin/sh
-input=$(cat)
-if echo "$input" | grep -E "^sh install.sh (install|certificates|commit)" >>steps && [ $(wc -l <steps) = ${nth} ]; then kill -KILL $PPID; fi
-printf "%s\\n" "$input" | /usr/bin/ssh "$@"`;
+  async interruptApply(flags: string, nth: number, steps = "install|certificates|commit"): Promise<string> {
+    const ssh = `#!/bin/bash
+exec /usr/bin/ssh "$@" < <(while IFS= read -r line; do
+  if [[ $line =~ ^sh.install.sh.(${steps}) ]] && echo >>steps && [ $(wc -l <steps) = ${nth} ]; then last=yes; fi
+  if [[ $last && $line == *"} </dev/null" ]]; then kill -KILL $PPID; fi
+  printf "%s\\n" "$line"
+done)`;
     const { code, text } = await this.try(
       `mkdir -p bin; rm -f steps; echo '${ssh}' >bin/ssh; chmod +x bin/ssh; PATH=~/bin:$PATH ${applyLine(flags)}; exit`,
     );

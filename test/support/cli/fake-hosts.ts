@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
 import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
@@ -7,7 +7,8 @@ import { type HostFiles, writeFiles } from "../../../src/tools/apply/directory/e
 import { HOST_SCRIPT } from "../../../src/tools/apply/directory/ensemble-plan.ts";
 import { savedPlan } from "../../../src/tools/apply/directory/saved-plan.ts";
 import { HostCertificates } from "../../../src/tools/apply/host-certificates.ts";
-import { HostShell, HostUnreachableError } from "../../../src/tools/apply/host-shell.ts";
+import { HostShell } from "../../../src/tools/apply/host-shell.ts";
+import { HostUnreachableError } from "../../../src/tools/apply/shell-session.ts";
 import { RollingChange, RolloutStoppedError } from "../../../src/tools/rollout/rolling-change.ts";
 import type { ServerPool } from "../../../src/tools/rollout/server-pool.ts";
 import { confineToOwnPorts } from "../own-ports.ts";
@@ -25,36 +26,54 @@ export class FakeHost {
   /** Additional output, by step. */
   readonly output: Record<string, string[]> = {};
   failingStep: string | undefined;
-  #beforeInstall: HostFiles | undefined;
+  change: string | undefined;
+  /** The files that a revert would bring back. */
+  old: HostFiles | undefined;
+  #attempted: HostFiles = {};
 
   constructor(id: number) {
     this.id = id;
     this.name = `zk${id}.invalid`;
   }
 
-  run(step: string, { [HOST_SCRIPT]: _, ...files }: HostFiles): string[] {
+  run(step: string, sent: HostFiles): string[] {
+    const files = only(sent, (name) => name !== HOST_SCRIPT && !name.startsWith("."));
+    if (step === "record") this.change = sent[".change.json"];
+    if (step === "install" || step === "certificates") this.old ??= this.live;
+    if (step === "certificates") this.live = { ...this.live, ...only(files, (name) => name.includes("/")) };
     if (step === "install") {
-      [this.#beforeInstall, this.live] = [this.live, files];
+      [this.#attempted, this.live] = [only(files, (name) => !name.includes("/")), files];
       this.hasData = this.isUp = true;
     }
     if (step === this.failingStep) throw new HostUnreachableError(`${step} failed on ${this.name}.`);
-    if (step === "revert") this.live = { ...this.#beforeInstall };
-    if (step === "commit")
-      this.applied = Object.fromEntries(Object.entries(this.live).filter(([name]) => !name.includes("/")));
-    return [...(step === "show" ? this.#show() : []), ...(this.output[step] ?? [])];
+    if (step === "revert") this.live = { ...(this.old ?? this.live) };
+    if (step === "commit" && "zoo.cfg" in this.#attempted) this.applied = this.#attempted;
+    if (step === "commit" || step === "revert") [this.old, this.#attempted] = [undefined, {}];
+    return [...(step === "show" || step === "lock" ? this.#show() : []), ...(this.output[step] ?? [])];
   }
 
   #show(): string[] {
-    const lines = (folder: "live" | "applied"): string[] =>
-      Object.entries(this[folder]).map(([name, text]) => `file: ${folder}/${name} ${btoa(text)}`);
-    return ["Welcome!", ...lines("live"), ...lines("applied"), ...(this.hasData ? ["fact: data"] : [])];
+    return [
+      ...Object.entries({ live: this.live, applied: this.applied, new: this.#attempted }).flatMap(
+        ([folder, files]) =>
+          Object.entries(files).map(([name, text]) => `file: ${folder}/${name} ${btoa(text)}`),
+      ),
+      ...(this.change ? [`change: ${btoa(this.change)}`] : []),
+      ...(this.hasData ? ["fact: data"] : []),
+      ...(this.old ? ["fact: unfinished"] : []),
+    ];
   }
+}
+
+function only(files: HostFiles, test: (name: string) => boolean): Record<string, string> {
+  return Object.fromEntries(Object.entries(files).filter(([name]) => test(name)));
 }
 
 let initialFiles: (readonly [name: string, content: Buffer])[] | undefined;
 
 /** Runs `init` only once, because its key stores are expensive. */
-async function initialise(directory: string, hosts: readonly FakeHost[]): Promise<void> {
+export async function initialise(directory: string, hosts: readonly FakeHost[]): Promise<void> {
+  mkdirSync(join(directory, "files"), { recursive: true });
   for (const [name, content] of initialFiles ?? []) {
     mkdirSync(dirname(join(directory, name)), { recursive: true });
     writeFileSync(join(directory, name), content);
@@ -89,6 +108,7 @@ export async function fakeHosts() {
       address: name,
       role: isUp ? "follower" : "unreachable",
       membership,
+      version: "3.9.4-menagerie-0.1.0",
     }) as ServerReport;
   /** What the last `apply` has changed and awaited, in order. */
   const steps: string[] = [];
@@ -96,7 +116,7 @@ export async function fakeHosts() {
   vi.spyOn(HostShell.prototype, "run").mockImplementation(async (name, files, args) => {
     const host = hosts.find((each) => each.name === name)!;
     if (["install", "certificates", "commit", "revert"].includes(args[0]!))
-      steps.push([host.id, ...args.filter((each) => each !== "--new-members")].join(" "));
+      steps.push([host.id, ...args.filter((each) => !/^--(new-members|run=)/.test(each))].join(" "));
     return host.run(args[0]!, files);
   });
   vi.spyOn(Deployment.prototype, "poolOf").mockImplementation(
@@ -129,6 +149,16 @@ export async function fakeHosts() {
     menagerie,
     apply,
     write: (name: string, text: string): void => writeFiles(directory, { [name]: text }),
+    /** Copies the directory. The returned function puts that copy in its place. */
+    copy(): () => void {
+      const copy = temporaryDirectory("copy");
+      onTestFinished(() => rmSync(copy, { recursive: true }));
+      cpSync(directory, copy, { recursive: true });
+      return () => {
+        rmSync(directory, { recursive: true });
+        cpSync(copy, directory, { recursive: true });
+      };
+    },
     plan: () => savedPlan(directory)!,
     /** Expects `apply` to fail with this message before it changes a host. */
     async expectStop(message: string, ...flags: string[]): Promise<void> {

@@ -8,7 +8,7 @@ import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import type { Plugin } from "vitest/config";
-import { compileModule, compiler } from "../../../scripts/build/compile.mjs";
+import { compileModule, compiler, withShellFiles } from "../../../scripts/build/compile.mjs";
 import { REPOSITORY } from "../repository/root.ts";
 
 const FOLDERS = ["src", "sim"];
@@ -66,7 +66,7 @@ async function transpile(): Promise<void> {
 /** Each output ends with a hash of its inputs. */
 async function transpileIfChanged(source: string): Promise<void> {
   const [path, output] = [join(REPOSITORY, source), outputOf(source)];
-  const text = readFileSync(path, "utf8");
+  const text = withShellFiles(readFileSync(path, "utf8"), path);
   const end = `// ${hash("sha1", SETTINGS + text)}\n//# sourceMappingURL=${basename(output)}.map\n`;
   if (existsSync(output) && readFileSync(output, "utf8").endsWith(end)) return;
   const { code, map } = await compileModule(text, path);

@@ -45,6 +45,7 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "scenario/recipes/deleted-holds",
     "scenario/recipes/handover",
     "unit/backup/backups",
+    "unit/backup/branches",
     "unit/doctor/commands",
     "unit/doctor/migrate-lock",
     "unit/doctor/migrate-settings",

@@ -99,6 +99,19 @@ test("nothing is overwritten, and an added host gets the next id and the saved s
   });
 });
 
+test("flags override a checkout's settings, and are rejected if the private ones contradict them", async () => {
+  const { directory, init, read } = workspace();
+  const shared = "tickTime=2000\nbackup.to=/production\ndataDir=/production\nadmin.serverPort=9000\n";
+  const args = "stg1 --backup-to /backups --data-dir /data --ports 2001,2002,2003,2004,2005".split(" ");
+  mkdirSync(join(directory, "files"), { recursive: true });
+  for (const name of ["zoo.cfg", "files/zoo.cfg"]) writeFileSync(join(directory, name), shared);
+  expect((await init(...args)).err).toMatch(/--data-dir contradicts dataDir in .*files.zoo.cfg line 3/);
+  rmSync(join(directory, "files/zoo.cfg"));
+  expect((await init(...args)).out).toContain("backup.to=/backups, which overrides");
+  expect(read("files/zoo.cfg")).toBe("dataDir=/data\nbackup.to=/backups\nadmin.serverPort=2004\n");
+  expect([read("zoo.cfg"), /production|9000/.test(read("stg1/zoo.cfg"))]).toEqual([shared, false]);
+});
+
 test("the last id is 254", async () => {
   const { directory, init, read } = workspace();
   await init("a.example");

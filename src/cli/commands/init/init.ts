@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, wr
 import { dirname, join, resolve } from "node:path";
 import { isLoopback } from "../../../base/hosts.ts";
 import { makeDirectory } from "../../../storage/node-directory.ts";
-import { EnsembleFiles } from "../../../tools/apply/directory/ensemble-files.ts";
+import { EnsembleFiles, extraPath, settingsIn } from "../../../tools/apply/directory/ensemble-files.ts";
 import {
   ADMIN,
   AUTHORITIES,
@@ -13,11 +13,11 @@ import {
   type EnsemblePlan,
   EXTRA_FILES,
   folderOf,
+  HOST_SCRIPT,
   newHosts,
   type PlannedServer,
   pathsOf,
   QUORUM_CERTS,
-  type SharedSettings,
   settingsOf,
   UPDATE_SCRIPT,
 } from "../../../tools/apply/directory/ensemble-plan.ts";
@@ -30,7 +30,11 @@ import {
 } from "../../../tools/apply/directory/host-folders.ts";
 import { adminEnvironment, nextSteps } from "../../../tools/apply/directory/instructions.ts";
 import { issuedIds, SETTINGS_FILE, savedPlan, savePlan } from "../../../tools/apply/directory/saved-plan.ts";
-import { initialSettings, NEW_ENSEMBLE_SETTINGS } from "../../../tools/apply/directory/server-files.ts";
+import {
+  initialSettings,
+  layoutSettings,
+  NEW_ENSEMBLE_SETTINGS,
+} from "../../../tools/apply/directory/server-files.ts";
 import { CertificateFolders } from "../../../tools/certs/certificate-folders.ts";
 import { CertsError } from "../../../tools/certs/certs-error.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
@@ -49,11 +53,20 @@ export interface InitFlags {
 /** What a directory may have before `init`, such as a checkout of the settings. */
 const OPERATORS_FILES = [CONFIG_FILE, EXTRA_FILES, ".git", ".gitignore"];
 
+/** The settings that the flags stand for. */
+const FLAG_SETTINGS = [
+  ["dataDir", "--data-dir", "dataDir"],
+  ["backupTo", "--backup-to", "backup.to"],
+  ["ports", "--ports", "secureClientPort"],
+  ["ports", "--ports", "admin.serverPort"],
+  ["ports", "--ports", "metricsProvider.httpsPort"],
+] as const;
+
 /** `menagerie init HOST...` @throws CliError */
 export function init({ args, flags, output }: Invocation<InitFlags>): number {
   const directory = resolve(flags.dir);
   try {
-    output.out(flags.add ? addHosts(directory, args) : create(directory, args, settingsOf(flags)));
+    output.out(flags.add ? addHosts(directory, args) : create(directory, args, flags));
     return CliExit.ok;
   } catch (error) {
     if (!(error instanceof CertsError || (error instanceof Error && "syscall" in error)))
@@ -65,7 +78,8 @@ export function init({ args, flags, output }: Invocation<InitFlags>): number {
   }
 }
 
-function create(directory: string, names: readonly string[], settings: SharedSettings): string {
+function create(directory: string, names: readonly string[], flags: InitFlags): string {
+  const settings = settingsOf(flags);
   const plan: EnsemblePlan = {
     ...settings,
     directory,
@@ -75,7 +89,9 @@ function create(directory: string, names: readonly string[], settings: SharedSet
     isAdopted: false,
   };
   if (existsSync(directory) && readdirSync(directory).some((name) => !OPERATORS_FILES.includes(name))) {
-    const advice = existsSync(join(directory, SETTINGS_FILE)) ? "Add a host with --add, or choose" : "Choose";
+    const advice = existsSync(join(directory, SETTINGS_FILE))
+      ? "It manages an ensemble, and so does every copy of it: --add would add a voter to that one. For a separate ensemble, choose"
+      : "Choose";
     throw new CliError(
       `${directory} is not empty, and nothing was changed. ${advice} another --dir.`,
       CliExit.failed,
@@ -86,6 +102,7 @@ function create(directory: string, names: readonly string[], settings: SharedSet
   const steps = nextSteps(plan, plan.hosts, false);
   const defaults = initialSettings(plan) + NEW_ENSEMBLE_SETTINGS;
   const files = new EnsembleFiles(plan, defaults);
+  const notes = enforceFlags(plan, files, flags);
   writeFolders(directory, (staging) => {
     const [clients, quorum] = authoritiesIn(staging);
     clients.makeCa(AUTHORITIES[0].subject, CA_DAYS);
@@ -101,7 +118,28 @@ function create(directory: string, names: readonly string[], settings: SharedSet
     savePlan({ ...plan, directory: staging });
     for (const host of plan.hosts) writeHost(plan, host, files, staging, staging, false);
   });
-  return finished(plan, plan.hosts, steps);
+  if (notes.length > 0) files.save();
+  return finished(plan, plan.hosts, [...notes, steps].join("\n"));
+}
+
+/** The settings that are there already may be a checkout of another ensemble's, so flags override them in `files`. */
+function enforceFlags(plan: EnsemblePlan, files: EnsembleFiles, flags: InitFlags): string[] {
+  const notes = new Set<string>();
+  for (const host of plan.hosts) {
+    const generated = settingsIn(layoutSettings(plan, host) + initialSettings(plan));
+    for (const [name, flag, key] of FLAG_SETTINGS) {
+      const value = generated.get(key);
+      if (flags[name] === undefined || files.settingsOf(host).get(key) === value) continue;
+      if (files.versionsOf(CONFIG_FILE, host).some((text) => settingsIn(text).has(key)))
+        throw new CliError(
+          `${flag} contradicts ${key} in ${files.placeOf(key, host)}, and nothing was changed. Remove one of them.`,
+        );
+      const path = extraPath(CONFIG_FILE, key === "dataDir" && isLoopback(host.name) ? host : undefined);
+      files.edit(path, key, value);
+      notes.add(`For ${flag}, ${path} now has ${key}=${value}, which overrides ${CONFIG_FILE}.\n`);
+    }
+  }
+  return [...notes];
 }
 
 function addHosts(directory: string, names: readonly string[]): string {
@@ -121,7 +159,10 @@ function addHosts(directory: string, names: readonly string[]): string {
     ["", CLIENT_CERTS, QUORUM_CERTS].map((parent) => join(directory, parent, folderOf(host)));
   // A removed member's name can be used again, with a new id and new keys. A folder on this machine has its data.
   const returning = hosts.filter(
-    ({ name }) => !isLoopback(name) && issued.some((each) => each.name === name),
+    ({ name }) =>
+      !isLoopback(name) &&
+      (issued.some((each) => each.name === name) ||
+        existsSync(join(directory, folderOf({ name }), HOST_SCRIPT))),
   );
   const taken = hosts
     .filter((host) => !returning.includes(host))

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { decodeText } from "../../../base/decode-text.ts";
 import { ConfigError } from "../../../config/config-error.ts";
@@ -50,10 +50,12 @@ export function settingsIn(text = "", file: string = CONFIG_FILE): Map<string, s
   }
 }
 
-/** Writes files below a directory, each atomically. */
+/** Writes files below a directory, each atomically. It spares the flush of one that is unchanged. */
 export function writeFiles(directory: string, files: HostFiles): void {
   for (const [name, text] of Object.entries(files)) {
-    const folder = dirname(join(directory, name));
+    const path = join(directory, name);
+    if (existsSync(path) && readFileSync(path, "latin1") === text) continue;
+    const folder = dirname(path);
     makeDirectory(folder, 0o700);
     replaceFiles(folder, { [basename(name)]: Buffer.from(text, "latin1") });
   }
@@ -66,6 +68,7 @@ export function writeFiles(directory: string, files: HostFiles): void {
 export class EnsembleFiles {
   readonly #plan: EnsemblePlan;
   readonly #files = new Map<string, string>();
+  readonly #superseded = new Map<string, string>();
   readonly #changed = new Set<string>();
 
   /** @param defaults the shared zoo.cfg of a directory that has none yet */
@@ -90,7 +93,15 @@ export class EnsembleFiles {
           "has a reserved name, or one with other characters than letters, digits and ._-",
         );
       if (stat.size > FILE_BYTES_MAX) throw this.#invalid(name, "is larger than 1 MiB");
-      this.#files.set(name, readFileSync(join(directory, name), "latin1"));
+      const bytes = readFileSync(join(directory, name));
+      const markers = basename(name) === CONFIG_FILE ? /^([<=>|])\1{6}( |$)/ : /^([<>])\1{6} /;
+      const line =
+        1 +
+        decodeText(bytes)
+          .split(/\r\n?|\n/)
+          .findIndex((each) => markers.test(each));
+      if (line > 0) throw this.#invalid(name, `line ${line} is a conflict marker. Finish the merge`);
+      this.#files.set(name, bytes.toString("latin1"));
     }
     if (!this.#files.has(CONFIG_FILE)) {
       if (isAdopted) throw this.#invalid(CONFIG_FILE, "is missing. Restore it from your copy");
@@ -100,7 +111,21 @@ export class EnsembleFiles {
     const shared = this.#settingsAt(CONFIG_FILE);
     if (!isAdopted && !shared.has("tickTime"))
       for (const [key, value] of settingsIn(initialSettings(plan)))
-        if (!shared.has(key)) this.#edit(CONFIG_FILE, key, value);
+        if (!shared.has(key)) this.edit(CONFIG_FILE, key, value);
+  }
+
+  /** All of the operator's files, by their path in the directory. */
+  get all(): HostFiles {
+    return Object.fromEntries(this.#files);
+  }
+
+  /** The file and line in which the operator has given a host this setting. */
+  placeOf(key: string, host: PlannedServer): string | undefined {
+    for (const path of [CONFIG_FILE, ...layersOf(CONFIG_FILE, host)].reverse()) {
+      const origin = readSettings(path, Buffer.from(this.#files.get(path) ?? "", "latin1")).get(key)?.origin;
+      if (origin?.kind === "file") return `${join(this.#plan.directory, path)} line ${origin.line}`;
+    }
+    return undefined;
   }
 
   /** The settings of a host, without its members. */
@@ -151,8 +176,8 @@ export class EnsembleFiles {
     const path = host !== undefined || isSecretKey(key) ? extraPath(CONFIG_FILE, host) : CONFIG_FILE;
     for (const other of host === undefined ? [...this.#files.keys()] : [])
       if (basename(other) === CONFIG_FILE && this.#settingsAt(other).has(key))
-        this.#edit(other, key, undefined);
-    this.#edit(path, key, value);
+        this.edit(other, key, undefined);
+    this.edit(path, key, value);
     return path;
   }
 
@@ -165,19 +190,35 @@ export class EnsembleFiles {
     this.#changed.add(path);
   }
 
+  /** Replaces or deletes a file of the operator. It may be the only copy of a secret, so it stays as `NAME.~N~`. */
+  supersede(path: string, text: string | undefined): void {
+    const before = this.#files.get(path);
+    if (before !== undefined && !this.#superseded.has(path)) this.#superseded.set(path, before);
+    if (text === undefined) this.#files.delete(path);
+    else this.put(path, text);
+  }
+
   append(path: string, text: string): void {
     const before = this.#files.get(path);
     this.put(path, before === undefined ? text : `${before.trimEnd()}\n${text}`);
   }
 
   save(): void {
+    const { directory } = this.#plan;
+    for (const [path, text] of this.#superseded) {
+      let number = 1;
+      while (existsSync(join(directory, `${path}.~${number}~`))) number++;
+      writeFiles(directory, { [`${path}.~${number}~`]: text });
+      if (!this.#files.has(path)) rmSync(join(directory, path), { force: true });
+    }
     writeFiles(
       this.#plan.directory,
       Object.fromEntries([...this.#files].filter(([path]) => this.#changed.has(path))),
     );
   }
 
-  #edit(path: string, key: string, value: string | undefined): void {
+  /** Sets or deletes a setting in one file. */
+  edit(path: string, key: string, value: string | undefined): void {
     const added = value === undefined ? [] : [`${key}=${escapeValue(value)}`];
     const before = Buffer.from(this.#files.get(path) ?? "", "latin1");
     this.put(path, replaceSettings(before, (each) => each === key, added).toString("latin1"));

@@ -56,6 +56,10 @@ export interface EnsemblePlan extends SharedSettings {
   readonly origin: "empty" | "backup" | null;
   /** Whether `apply` has taken over what was edited on the hosts before its first run. */
   readonly isAdopted: boolean;
+  /** What the origin `backup` means, if not the newest backup in `backup.to`. */
+  readonly restore?: { readonly from?: string | undefined; readonly branch?: string | undefined } | undefined;
+  /** The time of the latest change that this directory has seen on the hosts. */
+  readonly changeMs?: number | undefined;
 }
 
 /** Where a server's files are when it runs. */
@@ -81,6 +85,7 @@ const RESERVED = [
   "server-ids",
   "backups",
   "state.json",
+  "change.json",
   CONFIG_FILE,
   EXTRA_FILES,
 ];

@@ -8,6 +8,7 @@ import { pemBlocks } from "../../../transport/tls/stores/pem.ts";
 import { CA_FOLDER, CertificateFolders } from "../../certs/certificate-folders.ts";
 import { replaceFiles } from "../../certs/private-files.ts";
 import { hostScript } from "../script/host-script.ts";
+import updateCertsScript from "../script/update-certs.sh";
 import { type EnsembleFiles, type HostFiles, isMembershipKey, writeFiles } from "./ensemble-files.ts";
 import {
   AUTHORITIES,
@@ -21,7 +22,7 @@ import {
   pathsOf,
   UPDATE_SCRIPT,
 } from "./ensemble-plan.ts";
-import { applyCommand, serverVariable } from "./instructions.ts";
+import { applyCommand, refreshedEnvironment } from "./instructions.ts";
 import { issuedIds, savePlan } from "./saved-plan.ts";
 import { firstMembers, revocationSetting } from "./server-files.ts";
 
@@ -72,24 +73,28 @@ function folderScript(plan: EnsemblePlan, host: PlannedServer): string {
   );
 }
 
+/** The directories of earlier releases have keys, but no .gitignore. */
+export function ignoreSecrets({ directory }: EnsemblePlan): void {
+  if (!existsSync(join(directory, ".gitignore"))) writeFiles(directory, { ".gitignore": IGNORE_FILE });
+}
+
 /** Saves a plan, and updates what is derived from its members: admin.env, and the folders of remote hosts. */
 export function recordPlan(plan: EnsemblePlan): void {
   const { directory } = plan;
   const edit = (folder: string, name: string, change: (bytes: Buffer) => string | Buffer): void => {
-    if (existsSync(join(folder, name)))
-      replaceFiles(folder, { [name]: change(readFileSync(join(folder, name))) });
+    if (!existsSync(join(folder, name))) return;
+    writeFiles(folder, { [name]: Buffer.from(change(readFileSync(join(folder, name)))).toString("latin1") });
   };
+  ignoreSecrets(plan);
   savePlan(plan);
-  edit(directory, "admin.env", (bytes) =>
-    `${bytes}`.replace(/^export MENAGERIE_SERVER=.*/m, () => serverVariable(plan)),
-  );
-  replaceFiles(directory, { [UPDATE_SCRIPT]: updateScript(plan) });
+  edit(directory, "admin.env", (bytes) => refreshedEnvironment(`${bytes}`, plan));
+  writeFiles(directory, { [UPDATE_SCRIPT]: updateScript(plan) });
   // The folder of a removed member must not create an ensemble either.
   const everybody = new Map([...issuedIds(directory), ...plan.hosts].map((host) => [host.name, host]));
   for (const host of everybody.values()) {
     const folder = join(directory, folderOf(host));
     if (isLoopback(host.name) || !existsSync(folder)) continue;
-    replaceFiles(folder, { [HOST_SCRIPT]: folderScript(plan, host) });
+    writeFiles(folder, { [HOST_SCRIPT]: folderScript(plan, host) });
     edit(folder, CONFIG_FILE, (bytes) => replaceSettings(bytes, isMembershipKey, firstMembers(plan, host)));
   }
 }
@@ -158,17 +163,5 @@ export function updateScript(plan: EnsemblePlan): string {
     return '#!/bin/sh\necho "The servers on this machine use their files in place."\n';
   if (isReplacingCa(plan))
     return '#!/bin/sh\necho "The CAs are being replaced. Run menagerie apply." >&2\nexit 1\n';
-  return `#!/bin/sh
-# Sends hosts their certificates and revocation lists. Prefer menagerie apply, which rewrites this file.
-set -eu
-cd "$(dirname "$0")"
-[ $# -gt 0 ] || { echo "Usage: sh $0 HOST..." >&2; exit 2; }
-for host; do
-  folder=./$(echo "$host" | tr : -)
-  [ -f "$folder/tls/crl.pem" ] || { echo "$PWD has no files for $host. Use the name that init was given." >&2; exit 1; }
-  tar -cf - -C "$folder" ${HOST_SCRIPT} tls quorum-tls |
-    ssh "$host" 'rm -rf zookeeper-certs && mkdir -m 700 zookeeper-certs && tar -xf - -C zookeeper-certs'
-  ssh -t "$host" 'sudo sh zookeeper-certs/${HOST_SCRIPT} update-certs; code=$?; rm -r zookeeper-certs; exit $code'
-done
-`;
+  return updateCertsScript;
 }

@@ -13,7 +13,7 @@ import {
 } from "./ensemble-plan.ts";
 
 /** The line of admin.env with the connect string. */
-export function serverVariable({ hosts, ports }: EnsemblePlan): string {
+function serverVariable({ hosts, ports }: EnsemblePlan): string {
   return `export MENAGERIE_SERVER=${shellWords(hosts.map((host) => `${bracketed(host)}:${ports.client}`).join(","))}`;
 }
 
@@ -30,6 +30,13 @@ export MENAGERIE_CA=${shellWords(join(folder, "truststore.pem"))}
 export MENAGERIE_CERT=${shellWords(join(folder, "keystore.pem"))}
 export MENAGERIE_ZKCLI=true
 `;
+}
+
+/** Updates the connect string in admin.env, and the paths, which in a copy of the directory still name the original. */
+export function refreshedEnvironment(text: string, plan: EnsemblePlan): string {
+  const fresh = adminEnvironment(plan).split("\n");
+  const generated = /^export MENAGERIE_(SERVER=.*|(CA|CERT)=.*certs.admin.\w+store\.pem'?)$/gm;
+  return text.replace(generated, (line) => fresh.find((each) => each.split("=")[0] === line.split("=")[0])!);
 }
 
 /** What to do next with the folders of these hosts. */

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { makeDirectory } from "../../../storage/node-directory.ts";
 import { replaceFiles } from "../../certs/private-files.ts";
 import { DirectoryError } from "./directory-error.ts";
+import { writeFiles } from "./ensemble-files.ts";
 import {
   type EnsemblePlan,
   type PlannedServer,
@@ -17,7 +17,7 @@ const IDS = "server-ids";
 /** The part of a plan that changes. The directories of earlier releases lack it. */
 const STATE_FILE = "state.json";
 
-type State = Pick<EnsemblePlan, "hosts" | "joining" | "origin" | "isAdopted">;
+type State = Pick<EnsemblePlan, "hosts" | "joining" | "origin" | "isAdopted" | "restore" | "changeMs">;
 
 /** The ensemble that `init` wrote in a directory, or undefined if there is none. @throws DirectoryError */
 export function savedPlan(directory: string): EnsemblePlan | undefined {
@@ -34,12 +34,21 @@ export function savedPlan(directory: string): EnsemblePlan | undefined {
 }
 
 /** Stores the part of a plan that changes. */
-export function savePlan({ directory, hosts, joining, origin, isAdopted }: EnsemblePlan): void {
-  const ids = join(directory, QUORUM_CERTS, IDS);
-  makeDirectory(ids, 0o700);
-  replaceFiles(ids, Object.fromEntries(hosts.map(({ id, name }) => [id, `${name}\n`])));
+export function savePlan({
+  directory,
+  hosts,
+  joining,
+  origin,
+  isAdopted,
+  restore,
+  changeMs,
+}: EnsemblePlan): void {
+  writeFiles(
+    join(directory, QUORUM_CERTS, IDS),
+    Object.fromEntries(hosts.map(({ id, name }) => [id, `${name}\n`])),
+  );
   replaceFiles(directory, {
-    [STATE_FILE]: `${JSON.stringify({ hosts, joining, origin, isAdopted }, null, 2)}\n`,
+    [STATE_FILE]: `${JSON.stringify({ hosts, joining, origin, isAdopted, changeMs, ...(origin === "backup" && { restore }) }, null, 2)}\n`,
   });
 }
 
@@ -67,7 +76,7 @@ function parseSettings(text: string): SharedSettings {
 }
 
 function parseState(text: string): State {
-  const { hosts, joining, origin, isAdopted }: State = JSON.parse(text);
+  const { hosts, joining, origin, isAdopted, restore, changeMs }: State = JSON.parse(text);
   const isHost = ({ id, name }: PlannedServer): boolean => Number.isInteger(id) && typeof name === "string";
   if (
     !hosts?.length ||
@@ -76,5 +85,5 @@ function parseState(text: string): State {
     ![null, "empty", "backup"].includes(origin)
   )
     throw new Error("it is damaged. Delete it, and run menagerie apply");
-  return { hosts, joining, origin, isAdopted };
+  return { hosts, joining, origin, isAdopted, restore, changeMs };
 }

@@ -27,6 +27,10 @@ async function serveWithChange(t: FlagWorld): Promise<void> {
   appendFileSync(`${t.dir}/ensemble/zoo.cfg`, "maxClientCnxns=200\n");
 }
 
+function echoArguments(t: FlagWorld): void {
+  appendFileSync(`${t.dir}/bin/menagerie`, 'echo "$@"\n');
+}
+
 export default {
   apply: {
     "--dir": prints("", "create the ensemble"),
@@ -40,6 +44,9 @@ export default {
       t.run(`${apply} --replace-cas --yes --timeout 1`),
     ),
     "--recreate": prints("--recreate backup", "from the newest backup"),
+    "--from": prints("--recreate backup --from /source", "restore /source", echoArguments),
+    "--branch": prints("--recreate backup --branch zk9", "--branch zk9", echoArguments),
+    "--print-origin": prints("--print-origin", "status of the other hosts"),
     "--skip": prints("--skip 1", "leaves no host"),
     "--timeout": prints("--yes --timeout 1.1 --timeout 1", "within 1 s"),
     async "--settle"(t) {

@@ -112,9 +112,9 @@ test("a directory from an old copy learns the revocations of the hosts", () => {
   folders.revoke(["app"]);
   step();
   writeFileSync(path("authority/crl.pem"), old.live["tls/crl.pem"]!);
-  certificates.keepRevocations([old]);
+  certificates.catchUp([old]);
   expect(folders.trustFiles().lists).toBe(old.live["tls/crl.pem"]);
-  certificates.keepRevocations([old, hosts[0]!]);
+  certificates.catchUp([old, hosts[0]!]);
   expect(folders.isRevoked(certificate)).toBe(true);
 });
 

@@ -12,7 +12,7 @@ test("the first run starts all hosts before it waits, and only that run creates 
 
   expect((await apply()).out).toContain("3 of 3");
   expect(steps.join()).toBe(
-    "1 install --down,2 install --down,3 install --down,wait,1 commit,2 commit,3 commit",
+    "1 install --restart,2 install --restart,3 install --restart,wait,1 commit,2 commit,3 commit",
   );
   expect(plan()).toMatchObject({ origin: null, isAdopted: true });
   expect([(await menagerie("apply")).code, steps]).toEqual([0, []]);
@@ -37,7 +37,7 @@ test.each([
   const { apply, hosts, plan, steps } = await fakeHosts();
   hosts[id - 1]!.failingStep = "install";
   expect((await apply()).err).toContain("run menagerie apply again");
-  expect([plan().origin, steps.at(-1)]).toEqual([origin, `${id} install --down`]);
+  expect([plan().origin, steps.at(-1)]).toEqual([origin, `${id} install --restart`]);
 });
 
 test("a change is verified on each host before the next, and reverted where it fails", async () => {
@@ -66,7 +66,7 @@ test("a member is repaired under the lock, unless it is only unreachable from he
   await expectStop("zk2.invalid serves, but");
   hosts[1].output.serves = [];
   await apply();
-  expect(steps).toEqual(["lock", "2 install --down", "wait", "2 commit"]);
+  expect(steps).toEqual(["lock", "2 install --restart", "wait", "2 commit"]);
 
   hosts[2].output.show = ["fact: unfinished"];
   await apply();
@@ -119,4 +119,26 @@ test("while no server serves, the members are those that a host with data has st
   expect((await apply("--dry-run")).out).toContain("(server 3)");
   for (const host of hosts) host.isUp = false;
   expect((await apply("--dry-run")).out.match(/\(server \d\)/g)).toEqual(["(server 1)", "(server 2)"]);
+});
+
+test("the plan warns of wider access, cites the operator's lines, and rejects conflict markers", async () => {
+  const { apply, expectStop, hosts, write } = await installedHosts();
+  write("files/zoo.cfg", "# Pasted\nclientPort=2181\n");
+  write("files/java.env", "SERVER_JVMFLAGS=-Dzookeeper.skipACL=yes\n");
+  const line = 1 + hosts[0].live["zoo.cfg"]!.split("\n").findIndex((each) => each.startsWith("server."));
+  hosts[0].output.check = [`warn: zoo.cfg line ${line}: odd`];
+  const { out } = await apply("--dry-run");
+  expect(out).toMatch(
+    /Warning: skipACL=yes .*\n.*Warning: clientPort=2181 admits.*\n.*files.zoo.cfg line 2: odd/,
+  );
+  write("files/zoo.cfg", "\n<<<<<<< HEAD\nsnapCount=1\n=======\n>>>>>>> other\n");
+  await expectStop("zoo.cfg line 2 is a conflict marker");
+});
+
+test("a new package takes effect with the same restart as new files", async () => {
+  const { apply, hosts, steps, write } = await installedHosts();
+  for (const host of hosts) host.output.version = [`version: menagerie 0.${host.id}.0 (compatible)`];
+  write("files/zk3.invalid/zoo.cfg", "snapCount=7\n");
+  expect((await apply()).out).toContain("Menagerie 0.1.0 is running, and Menagerie 0.2.0 is installed");
+  expect(steps.join()).toBe("2 install --restart,wait,2 commit,3 install --restart,wait,3 commit");
 });

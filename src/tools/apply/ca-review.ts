@@ -1,0 +1,87 @@
+/** Decides whether the CAs of a directory may be given to the hosts. Its functions throw RolloutStoppedError. */
+
+import { join } from "node:path";
+import { certificateNames } from "../../transport/tls/client-certificate.ts";
+import { certificatesIn } from "../certs/certificate-folders.ts";
+import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+import { describeChange } from "./change-record.ts";
+import type { Deployment } from "./deployment.ts";
+import { ADMIN, CERTIFICATE_DAYS } from "./directory/ensemble-plan.ts";
+import { issueCertificates } from "./directory/host-folders.ts";
+import { type HostState, isInstalled, latestChange } from "./host-state.ts";
+
+/** The fields that we read in the admin command `connections`. */
+interface Connection {
+  readonly remote_socket_address: string;
+  readonly x509_identity?: string | null;
+  readonly x509_issuer?: string | null;
+}
+
+export function isChangingOver({ certificates: [clients] }: Deployment): boolean {
+  return clients!.folders.previous() !== undefined;
+}
+
+/** An ensemble is identified by the CAs that it has had. If all hosts are foreign, they can still be taken over. */
+export function requireOneEnsemble({ hosts, certificates }: Deployment): void {
+  const foreign = hosts.filter((host) => certificates.every((each) => each.isForeign(host)));
+  if (foreign[0] !== undefined && hosts.some((host) => isInstalled(host) && !foreign.includes(host)))
+    throw new RolloutStoppedError(
+      `${foreign[0].name} belongs to another ensemble. If you named it by mistake, run menagerie member remove ${foreign[0].id}. To reuse it, first delete its data, /etc/zookeeper and /etc/zookeeper.apply.`,
+    );
+}
+
+/** Why this directory lacks the keys of the hosts' CAs, if it does. */
+export function missingCas({ hosts, certificates }: Deployment): string | undefined {
+  const latest = latestChange(hosts);
+  if (certificates.some((each) => each.isOutdated(hosts)))
+    return `The hosts have the CAs of another directory, from ${describeChange(latest!)}. Use a copy of that one. If it is lost, take them over with --replace-cas.`;
+  if (latest === undefined && certificates.every((each) => each.isUnknownTo(hosts)))
+    return "The hosts were installed from another directory. If that one is lost, take them over with --replace-cas.";
+  return undefined;
+}
+
+/** Gives the directory the certificates and revocations that it lacks. */
+export function prepareCertificates({ plan, hosts, certificates }: Deployment): void {
+  for (const each of certificates) {
+    each.continueReplacement();
+    each.catchUp(hosts);
+  }
+  const { folders } = certificates[0]!;
+  if (!folders.has(ADMIN)) folders.make(ADMIN, "client", [], CERTIFICATE_DAYS);
+  if (folders.isRevoked(folders.find(ADMIN).certificate))
+    throw new RolloutStoppedError(
+      `The administrator's certificate is revoked. Delete ${join(folders.directory, ADMIN)} to get a new key.`,
+    );
+  for (const host of hosts) issueCertificates(plan.directory, host);
+}
+
+/** The lines of the plan that name the clients which are connected with a certificate of the previous CA. */
+export async function clientsOfPreviousCa(deployment: Deployment): Promise<string[]> {
+  const previous = certificatesIn(deployment.certificates[0]!.folders.previous()?.certificates);
+  const issuers = previous.map((ca) => certificateNames(ca).subject);
+  const lines = new Set<string>();
+  for (const host of deployment.hosts.filter(isInstalled)) {
+    try {
+      for (const {
+        x509_issuer: issuer,
+        x509_identity: name,
+        remote_socket_address: address,
+      } of await connectionsOf(deployment, host)) {
+        if (issuer === undefined) throw new Error("it runs an earlier release");
+        if (issuers.includes(issuer ?? ""))
+          lines.add(
+            `${name} at ${address.replace(/^\/|:\d+$/g, "")} still uses it, and will be disconnected.`,
+          );
+      }
+    } catch (error) {
+      lines.add(`Warning: ${host.name} cannot name its clients: ${(error as Error).message}`);
+    }
+  }
+  return lines.size > 0 ? [...lines].sort() : ["No connected client uses it."];
+}
+
+async function connectionsOf(deployment: Deployment, host: HostState): Promise<Connection[]> {
+  const reply = JSON.parse(await deployment.adminCommand(host, "connections"));
+  if (reply.error) throw new Error(reply.error);
+  return [...reply.connections, ...reply.secure_connections].filter((each: Connection) => each.x509_identity);
+}

@@ -1,0 +1,27 @@
+# Admits one run at a time. The lock names the shell of a connection, so it ends when that run does.
+
+# The shell can outlive an operator's machine that has lost power.
+lock_minutes=15
+
+is_locked() {
+  [ -n "$(find "$lock" -mmin -$lock_minutes 2>/dev/null)" ] || return
+  read -r pid holder <"$lock" || return
+  [ "$holder" != "$run" ] && kill -0 "$pid" 2>/dev/null && ! grep -qs '^State:.Z' "/proc/$pid/status"
+}
+# The shell of a killed run ends just after its last step.
+stays_locked() { is_locked && sleep 2 && is_locked; }
+take_lock() {
+  if stays_locked; then fail "Another run is changing this host: $holder."; fi
+  mkdir -p "$(dirname "$lock")"
+  echo "$session $run" >"$lock.$$"
+  mv "$lock.$$" "$lock"
+}
+record_change() {
+  mkdir -p "$state"
+  for file in change-time change.json; do
+    cp ".$file" "$state/$file.new"
+    sync "$state/$file.new"
+    mv "$state/$file.new" "$state/$file"
+  done
+  sync "$state"
+}

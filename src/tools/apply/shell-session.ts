@@ -1,0 +1,108 @@
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { isLoopback } from "../../base/hosts.ts";
+import { clearTimeout, setTimeout } from "../../base/real-time.ts";
+import type { Variables } from "../../config/environment/assignments.ts";
+import { RolloutStoppedError } from "../rollout/rolling-change.ts";
+
+/** ssh has not reached a host, or has lost it. */
+export class HostUnreachableError extends RolloutStoppedError {}
+
+export interface CommandResult {
+  readonly code: number;
+  readonly out: string;
+  readonly err: string;
+}
+
+const SSH_OPTIONS = ["-T", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=10"];
+const CLOSE_MS = 5000;
+
+/** One shell on a host, which runs one command at a time. Firewalls limit logins, and a hardware key prompts for each. */
+export class ShellSession {
+  readonly #host: string;
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #exited: Promise<unknown>;
+  readonly #text = { out: "", err: "" };
+  #failure: RolloutStoppedError | undefined;
+  #notify = (): void => {};
+
+  constructor(host: string, env: Variables) {
+    const [program, ...args] = isLoopback(host) ? ["sh"] : ["ssh", ...SSH_OPTIONS, host, "exec sh"];
+    const child = spawn(program!, args, { env });
+    this.#host = host;
+    this.#child = child;
+    this.#exited = new Promise((resolve) => child.once("exit", resolve).once("error", resolve));
+    for (const name of ["out", "err"] as const)
+      child[`std${name}`].setEncoding("utf8").on("data", (text: string) => {
+        // ssh ends the lines of its own messages with CR LF.
+        this.#text[name] += text.replaceAll("\r\n", "\n");
+        this.#notify();
+      });
+    // A step that has arrived runs to its end, even if nobody reads its output any more.
+    child.stdin.write("trap : PIPE\n");
+    // The event "close" reports a program that has ended before it read its input.
+    child.stdin.on("error", () => {});
+    child.on("error", ({ message }) =>
+      this.#fail(new RolloutStoppedError(`${program} cannot be run: ${message}`)),
+    );
+    child.once("close", () => {
+      const reason = this.#text.err.trim() || "the connection was closed.";
+      this.#fail(new HostUnreachableError(`${host} cannot be reached: ${reason}`));
+    });
+  }
+
+  get isOpen(): boolean {
+    return this.#failure === undefined;
+  }
+
+  /** @throws RolloutStoppedError, after which the session is closed */
+  async run(command: string, timeoutMs: number): Promise<CommandResult> {
+    const mark = randomUUID();
+    const timer = setTimeout(
+      () => this.#fail(new RolloutStoppedError(`${this.#host} did not finish within ${timeoutMs / 1000} s.`)),
+      timeoutMs,
+    );
+    // Because of the braces, the shell runs nothing unless all of it has arrived. The marks separate the output from
+    // that of login scripts.
+    this.#child.stdin.write(
+      `{ echo ${mark}; echo ${mark} >&2; ${command}\necho ${mark}$?${mark}; echo ${mark} >&2; } </dev/null\n`,
+    );
+    try {
+      for (;;) {
+        const [[, out, code, outEnd], [, err, errEnd]] = [
+          this.#text.out.split(mark),
+          this.#text.err.split(mark),
+        ];
+        if (outEnd !== undefined && errEnd !== undefined) {
+          Object.assign(this.#text, { out: "", err: "" });
+          return { code: Number(code), out: out!, err: err!.trim() };
+        }
+        if (this.#failure !== undefined) {
+          this.#failure.message = this.#failure.message.replace(new RegExp(`${mark}\\s*`, "g"), "");
+          throw this.#failure;
+        }
+        await new Promise<void>((resolve) => {
+          this.#notify = resolve;
+        });
+      }
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** Waits until the shell has ended, which releases the host's lock. */
+  async close(): Promise<void> {
+    const timer = setTimeout(() => this.#child.kill("SIGKILL"), CLOSE_MS);
+    this.#child.stdin.end();
+    await this.#exited;
+    clearTimeout(timer);
+    this.#fail(new HostUnreachableError(`The connection to ${this.#host} is closed.`));
+  }
+
+  #fail(failure: RolloutStoppedError): void {
+    this.#failure ??= failure;
+    if (this.#child.pid !== undefined) this.#child.kill("SIGKILL");
+    for (const stream of this.#child.stdio) stream?.destroy();
+    this.#notify();
+  }
+}

@@ -1,0 +1,95 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { parseChange } from "../../../../src/tools/apply/change-record.ts";
+import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
+import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
+import { installedHosts } from "../../../support/cli/fake-hosts.ts";
+
+const ENCRYPTION = "backup.passwordFile=/etc/zookeeper/key\n";
+
+test("an outdated copy shows what it would undo, and catches up without losing its own changes", async () => {
+  const { apply, copy, hosts, read, steps, write } = await installedHosts();
+  const [useOlder, shared] = [copy(), read("zoo.cfg")];
+  write("zoo.cfg", `${shared.replace(/history.keep.*/, "")}${ENCRYPTION}snapCount=1\n`);
+  write("files/key", "s3cr3t");
+  write("files/zk2.invalid/zoo.cfg", "ssl.keyStore.password=s3cr3t-of-2\n");
+  await apply();
+  expect(hosts.map(({ change }) => change!.includes("of-2"))).toEqual([false, true, false]);
+
+  useOlder();
+  write("zoo.cfg", `${shared}snapCount=2\nmaxClientCnxns=7\n`);
+  const { out, err } = await apply();
+  expect([err, steps]).toEqual([expect.stringContaining("--edits keep"), []]);
+  expect(out.match(/(?<=^ {2}).*/gm)).toEqual([
+    "history.keep was deleted in zoo.cfg",
+    "snapCount=1 in zoo.cfg, which a change in this directory overrides",
+    `${ENCRYPTION.trim()} in zoo.cfg`,
+    "files/key was added",
+    "ssl.keyStore.password=*** in files/zk2.invalid/zoo.cfg",
+  ]);
+  expect((await apply("--edits", "discard", "--dry-run")).out).toContain("will not be encrypted");
+  await apply("--edits", "keep", "--skip", "2");
+  expect((await apply()).out).toContain("in files/zk2.invalid/zoo.cfg");
+  await apply("--edits", "keep");
+  for (const { id, live } of hosts) {
+    expect(live["zoo.cfg"]).toContain(`snapCount=2\nmaxClientCnxns=7\n${ENCRYPTION}`);
+    expect([live.key, live["zoo.cfg"]!.includes("of-2")]).toEqual(["s3cr3t", id === 2]);
+  }
+  expect([read("zoo.cfg"), read("zoo.cfg.~1~")].map((text) => text.includes("history.keep"))).toEqual([
+    false,
+    true,
+  ]);
+});
+
+test("a copy that has pulled the settings needs no flag, but cannot delete a secret that they name", async () => {
+  const { apply, copy, directory, expectStop, read, write } = await installedHosts();
+  const [useOlder, pulled] = [copy(), read("zoo.cfg") + ENCRYPTION];
+  for (const prepare of [() => {}, useOlder]) {
+    prepare();
+    write("zoo.cfg", pulled);
+    write("files/key", "s3cr3t");
+    expect((await apply()).code).toBe(0);
+  }
+  rmSync(join(directory, "files/key"));
+  await expectStop("--edits keep");
+  await expectStop("The settings name key", "--edits", "discard");
+  await apply("--edits", "keep");
+  expect(read("files/key")).toBe("s3cr3t");
+});
+
+test("a revocation includes the certificates that another copy has issued under that name", async () => {
+  const { apply, copy, menagerie, read } = await installedHosts();
+  await menagerie("certs", "client", "app");
+  const useOlder = copy();
+  await menagerie("certs", "renew", "app");
+  const { serialNumber } = certificatesIn(read("certs/app/keystore.pem"))[0]!;
+  await apply();
+  useOlder();
+  await menagerie("certs", "revoke", "app");
+  await apply();
+  expect(revokedSerialNumbers(read("certs/authority/crl.pem"))).toContain(serialNumber);
+});
+
+test("a run stops if another is under way, has come between its plan and its lock, or has left a bad record", async () => {
+  const { expectStop, hosts, write } = await installedHosts();
+  write("files/zoo.cfg", "maxClientCnxns=7\n");
+  const [host, record] = [hosts[2], hosts[0].change!];
+  host.output.show = ["locked: ops@laptop"];
+  await expectStop("Another run is changing the hosts: ops@laptop");
+  host.output.show = [];
+  const run = host.run.bind(host);
+  host.run = (step, files) => {
+    if (step === "check") host.change = record.replace('"timeMs": ', '"timeMs": 1');
+    return run(step, files);
+  };
+  await expectStop("changed in the meantime");
+  expect(hosts[0].change).toBe(record);
+  host.change = record.slice(0, 99);
+  await expectStop("change.json cannot be used");
+  const parsed = JSON.parse(record);
+  for (const wrong of [{ version: 2 }, { cas: {} }, { files: { "zoo.cfg": "", "files/../a": "" } }])
+    expect(() => parseChange(Buffer.from(JSON.stringify({ ...parsed, ...wrong })))).toThrow(
+      /later release|damaged/,
+    );
+});
