@@ -1,12 +1,13 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { FlushDelay } from "../reliability/faults/flush-delay.ts";
+import { connect } from "../src/client/index.ts";
 import { LoadProcess } from "./load-process.ts";
 import { canPin } from "./machine.ts";
 import type { BenchOptions, SubjectName } from "./options.ts";
 import { CACHE } from "./paths.ts";
 import { Cluster } from "./servers/cluster.ts";
 import type { ClusterShape } from "./servers/cluster-shape.ts";
-import { FlushDelay } from "./servers/flush-delay.ts";
 import { sideOf } from "./servers/sides.ts";
 
 /** What the workloads of a run share: the load generator, a scratch directory, and servers that are already warm. */
@@ -37,7 +38,7 @@ export class BenchContext implements AsyncDisposable {
 
   /** Sets the delay of every flush. It affects the servers that are started after the first call. */
   delayFlushes(ms: number): void {
-    this.#flushDelay ??= new FlushDelay(this.scratch);
+    this.#flushDelay ??= new FlushDelay(join(this.scratch, "flush-delay"));
     this.#flushDelay.set(ms);
   }
 
@@ -60,24 +61,32 @@ export class BenchContext implements AsyncDisposable {
   }
 
   /** Starts new servers, which the caller must dispose of. */
-  start(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
+  async start(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
     const side = { ...sideOf(name, this.options, shape), launcher: this.#flushDelay?.launcher };
-    return Cluster.start(side, shape, this.scratch);
+    const cluster = await Cluster.start(side, shape, this.scratch);
+    return orDispose(cluster, () => this.#proveFlushDelay(cluster));
+  }
+
+  async #proveFlushDelay({ ensemble, tls }: Cluster): Promise<void> {
+    if (this.#flushDelay === undefined) return;
+    // A session that can move would make our servers keep the move journal.
+    await using client = await connect(ensemble.connectString, {
+      failover: "reconnect",
+      ...(tls && { tls }),
+    });
+    await FlushDelay.prove([this.#flushDelay], () =>
+      client.create("/flush-", { mode: "ephemeral-sequential" }),
+    );
   }
 
   /** Like {@link start}, but also checks the big tree and creates the znodes that the load works on. */
   async startPrepared(name: SubjectName, shape: ClusterShape): Promise<Cluster> {
     const cluster = await this.start(name, shape);
     const { port } = cluster;
-    try {
+    return orDispose(cluster, async () => {
       if (shape.znodes) await this.load.run({ kind: "verifyTree", port, znodes: shape.znodes });
       await this.load.run({ kind: "prepare", port });
-      return cluster;
-    } catch (error) {
-      const logs = await cluster.ensemble.describe();
-      await cluster[Symbol.asyncDispose]();
-      throw new Error(`${(error as Error).message}\n${logs}`);
-    }
+    });
   }
 
   /** Returns this side's servers of the current fixture, and starts them on first use. */
@@ -88,5 +97,16 @@ export class BenchContext implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.enter(undefined);
     this.load[Symbol.dispose]();
+  }
+}
+
+async function orDispose(cluster: Cluster, prepare: () => Promise<void>): Promise<Cluster> {
+  try {
+    await prepare();
+    return cluster;
+  } catch (error) {
+    const logs = await cluster.ensemble.describe();
+    await cluster[Symbol.asyncDispose]();
+    throw new Error(`${(error as Error).message}\n${logs}`);
   }
 }

@@ -1,7 +1,6 @@
 import { FLUSH_DELAY_MS } from "../fleet/fleet.ts";
 import { PRODUCTION } from "../fleet/serving.ts";
 import type { PlanName } from "../load/jobs.ts";
-import { figureText } from "../report.ts";
 import { CPU_COST, P50, P99, RATE, type Workload } from "../workloads.ts";
 import { FAILOVER } from "./ensemble.ts";
 import { DEEP } from "./loads.ts";
@@ -20,21 +19,7 @@ function synchronous(connections: number, warmups: number): Workload {
   const title = `sets from ${connections} synchronous clients`;
   const load = { kind: "throughput", plan: "set", connections, depth: 1 } as const;
   const steady = { name: `sync-${connections}`, title, load, metrics: METRICS, warmups, roundFactor: 0.8 };
-  const workload = steadyWorkload(steady, 3);
-  return {
-    ...workload,
-    flushDelayMs: FLUSH_DELAY_MS,
-    async run(context) {
-      const measured = await workload.run(context);
-      // A product that flushed through another system call would escape the delay.
-      const medianMs = Math.min(
-        ...Object.values(measured.pooled!).map((each) => each[METRICS.indexOf(P50)]!),
-      );
-      if (medianMs < (context.options.flushDelay || FLUSH_DELAY_MS))
-        throw new Error(`a write took ${figureText(medianMs)} ms, which is less than the flush delay`);
-      return measured;
-    },
-  };
+  return { ...steadyWorkload(steady, 3), flushDelayMs: FLUSH_DELAY_MS };
 }
 
 const inGroup = (group: string, ...workloads: Workload[]): Workload[] =>

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, ZooKeeperError } from "../../src/client/index.ts";
 import { startSlowReader } from "../../test/support/clients/slow-reader.ts";
 import type { ConfiguredRole } from "../../test/support/ensemble/ensemble-files.ts";
+import { FlushDelay } from "../faults/flush-delay.ts";
 import { Episodes } from "./episodes.ts";
 import { WriteLedger, writesInFiles } from "./load/ledger.ts";
 import { SessionGroup } from "./load/session-group.ts";
@@ -238,7 +239,11 @@ export class Operator {
       await Promise.all(
         SESSION_TIMEOUTS_MS.map((timeoutMs) => this.openSessions(this.ids.length, timeoutMs)),
       );
-    if (!(await this.write())) throw new Error("the new ensemble accepts no writes");
+    const delays = this.members.map(({ flushDelay }) => flushDelay);
+    const proveDelay = (client: Client): Promise<void> =>
+      FlushDelay.prove(delays, () => this.ledger.write(client, "scripted"));
+    if (!(await this.attempt(proveDelay)) || !(await this.write()))
+      throw new Error("the new ensemble accepts no writes");
     this.resumeLoad();
   }
 

@@ -1,6 +1,6 @@
-// Preloaded into one server process, ours or Apache's. For that process alone, it shifts the wall clock, delays
-// durable writes and resolves the names below .test. bad-machine.ts changes all three while the process runs, through
-// the file that BAD_MACHINE names.
+// Preloaded into one server process, ours or Apache's, together with flush-delay.c. For that process alone, it shifts
+// the wall clock and resolves the names below .test. bad-machine.ts changes both while the process runs, through the
+// file that BAD_MACHINE names.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -16,7 +16,7 @@
 
 enum { NAMES_WORK, NAMES_FAIL, NAMES_HANG };
 
-static struct controls { int32_t clock_offset_s, disk_delay_ms, delayed_writes, name_service; } healthy;
+static struct controls { int32_t clock_offset_s, name_service; } healthy;
 static volatile struct controls *controls = &healthy;
 
 #define FIND_REAL(name) static __typeof__(name) *real; if (!real) real = dlsym(RTLD_NEXT, #name)
@@ -40,37 +40,6 @@ int gettimeofday(struct timeval *now, void *zone) {
   int result = real(now, zone);
   now->tv_sec += controls->clock_offset_s;
   return result;
-}
-
-static void delay(void) {
-  if (controls->disk_delay_ms == 0) return;
-  controls->delayed_writes++;
-  // Sleeping in slices lets a flush that is under way finish when a stall ends.
-  struct timespec began, now;
-  clock_gettime(CLOCK_MONOTONIC, &began);
-  for (long left_ms = controls->disk_delay_ms; left_ms > 0;) {
-    usleep(1000 * (left_ms < 50 ? left_ms : 50));
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    left_ms = controls->disk_delay_ms - (now.tv_sec - began.tv_sec) * 1000 - (now.tv_nsec - began.tv_nsec) / 1000000;
-  }
-}
-
-int fsync(int fd) {
-  FIND_REAL(fsync);
-  delay();
-  return real(fd);
-}
-
-int fdatasync(int fd) {
-  FIND_REAL(fdatasync);
-  delay();
-  return real(fd);
-}
-
-ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t position) {
-  FIND_REAL(pwrite64);
-  if (controls->disk_delay_ms > 0 && (fcntl(fd, F_GETFL) & O_DSYNC)) delay();
-  return real(fd, bytes, count, position);
 }
 
 // Reads "address name" lines from the file that BAD_MACHINE_HOSTS names. A lookup that hangs gives up after the 10 s

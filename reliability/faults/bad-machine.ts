@@ -1,7 +1,6 @@
-import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY } from "../../test/support/repository/root.ts";
+import { compilePreload, FlushDelay } from "./flush-delay.ts";
 
 /** In the order of the enum in bad-machine.c. */
 const NAME_SERVICES = ["working", "failing", "hanging"] as const;
@@ -14,10 +13,7 @@ export interface MachineFaults {
 
 /** Compiles the preloaded library into this directory, unless it is there. Returns its path. */
 export function compileBadMachine(directory: string): string {
-  const library = join(directory, "bad-machine.so");
-  const source = join(REPOSITORY, "reliability/faults/bad-machine.c");
-  if (!existsSync(library)) execFileSync("cc", ["-shared", "-fPIC", "-o", library, source, "-ldl"]);
-  return library;
+  return compilePreload(join(directory, "bad-machine.so"), "bad-machine.c");
 }
 
 /**
@@ -27,23 +23,28 @@ export function compileBadMachine(directory: string): string {
 export class BadMachine {
   /** The args to prepend to the server's command. */
   readonly launcher: readonly string[];
+  readonly flushDelay: FlushDelay;
   readonly #controls: string;
+  #flushesBefore = 0;
 
   constructor(directory: string, sid: number, library = compileBadMachine(directory)) {
     this.#controls = join(directory, `controls-${sid}`);
-    writeFileSync(this.#controls, new Int32Array(4));
+    writeFileSync(this.#controls, new Int32Array(2));
+    this.flushDelay = new FlushDelay(join(directory, `flush-delay-${sid}`), library);
     const hosts = `BAD_MACHINE_HOSTS=${join(directory, "hosts")}`;
-    this.launcher = ["env", `LD_PRELOAD=${library}`, `BAD_MACHINE=${this.#controls}`, hosts];
+    this.launcher = [...this.flushDelay.launcher, `BAD_MACHINE=${this.#controls}`, hosts];
   }
 
   /** Replaces the current faults. Without an argument the machine is healthy again. */
   set({ clockOffsetSeconds = 0, diskDelayMs = 0, nameService = "working" }: MachineFaults = {}): void {
-    const controls = Int32Array.of(clockOffsetSeconds, diskDelayMs, 0, NAME_SERVICES.indexOf(nameService));
+    const controls = Int32Array.of(clockOffsetSeconds, NAME_SERVICES.indexOf(nameService));
     writeFileSync(this.#controls, controls, { flag: "r+" });
+    this.flushDelay.set(diskDelayMs);
+    this.#flushesBefore = this.flushDelay.flushes;
   }
 
   /** How many writes were delayed since the last {@link set}. */
   get delayedWrites(): number {
-    return readFileSync(this.#controls).readInt32LE(8);
+    return this.flushDelay.flushes - this.#flushesBefore;
   }
 }

@@ -2,6 +2,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } fro
 import { join } from "node:path";
 import { ServerProcess } from "../../../test/support/servers/server-process.ts";
 import type { BadMachine, MachineFaults } from "../../faults/bad-machine.ts";
+import type { FlushDelay } from "../../faults/flush-delay.ts";
 import type { DrilledProduct } from "../products.ts";
 
 /** The directory with which every server begins. */
@@ -143,6 +144,10 @@ export class DrillServer extends ServerProcess {
     this.isForeign = false;
     rmSync(this.files, { recursive: true, force: true });
     copyFiles(source, this.files);
+  }
+
+  get flushDelay(): FlushDelay {
+    return this.#place.machine.flushDelay;
   }
 
   get flushMs(): number {
