@@ -31,7 +31,7 @@ async function measure(
   if (needsNewServers || context.options.cpuProfile !== undefined) await context.enter(undefined);
   await context.enter(workload.fixture);
   const { suite, flushDelay } = context.options;
-  if (flushDelay > 0 || suite === "headline" || suite === "fleet")
+  if (flushDelay > 0 || SUITES[suite].some(({ flushDelayMs }) => flushDelayMs))
     context.delayFlushes(flushDelay || (workload.flushDelayMs ?? 0));
   using noise = new Noise();
   const { metrics, figures, pooled, ...rest } = await workload.run(context);

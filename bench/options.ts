@@ -1,5 +1,5 @@
 /** The first command-line argument. */
-export type SuiteName = "headline" | "fleet" | "standalone" | "ensemble" | "bulk" | "proxy";
+export type SuiteName = "headline" | "fleet" | "member" | "standalone" | "ensemble" | "bulk" | "proxy";
 
 /** The servers that can be measured. `baseline` is another build of Menagerie. */
 export type SubjectName = "apache" | "baseline" | "menagerie";

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { buildGoProgram } from "../../test/support/processes/go.ts";
 import { processCpuSeconds } from "../../test/support/processes/proc.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
 import type { BenchContext } from "../bench-context.ts";
 import { Interval, wait } from "../load/interval.ts";
 import type { LoadResult } from "../load/jobs.ts";
@@ -46,20 +47,30 @@ export interface FleetFigures {
   readonly latenciesUs?: readonly number[];
 }
 
+function builtGenerator(): string {
+  buildGoProgram("bench/fleet/generator", PROGRAM);
+  return PROGRAM;
+}
+
 /** Thousands of ordinary sessions on the ensemble from `menagerie init`. They run in the program in `generator/`. */
 export class Fleet implements AsyncDisposable {
   readonly cluster: Cluster;
-  readonly #child = spawn(PROGRAM, {
+  readonly #child = spawn(builtGenerator(), {
     stdio: ["pipe", "pipe", "inherit"],
     env: { ...process.env, GOGC: "400" },
   });
   readonly #lines = createInterface(this.#child.stdout)[Symbol.asyncIterator]();
 
-  private constructor(cluster: Cluster, { hasTls, znodes, ...settings }: FleetSettings) {
+  /** @param known the servers to which the sessions may connect */
+  constructor(
+    cluster: Cluster,
+    { hasTls, znodes, ...settings }: FleetSettings,
+    known: readonly ServerProcess[] = cluster.processes,
+  ) {
     this.cluster = cluster;
     // A generator that has failed is reported by its missing reply.
     this.#child.stdin.on("error", () => {});
-    const servers = cluster.processes.map(({ host, port }) => `${host}:${port}`);
+    const servers = known.map(({ host, port }) => `${host}:${port}`);
     this.#send({ ...settings, servers, tls: cluster.tls, leaves: leavesOf(znodes) });
   }
 
@@ -70,7 +81,6 @@ export class Fleet implements AsyncDisposable {
     settings: FleetSettings,
     launcher?: ClusterShape["launcher"],
   ): Promise<Fleet> {
-    buildGoProgram("bench/fleet/generator", PROGRAM);
     const { znodes, hasTls, sessions } = settings;
     const shape = {
       servers: 3,
@@ -83,6 +93,16 @@ export class Fleet implements AsyncDisposable {
     const fleet = await context.keep(`fleet of ${side}`, async () => new Fleet(cluster, settings));
     await fleet.grow(sessions);
     return fleet;
+  }
+
+  /** The generator's process. */
+  get pid(): number {
+    return this.#child.pid!;
+  }
+
+  /** Closes all connections, and returns their number once the sessions are back. @throws if one is lost */
+  reconnect(): Promise<number> {
+    return this.#run({ kind: "reconnect" });
   }
 
   /** Opens sessions, each on the server with the fewest, until this many are alive. */
@@ -99,12 +119,12 @@ export class Fleet implements AsyncDisposable {
 
   /** Measures the load for a fixed time. @throws if a request fails, or a watcher misses a change */
   async measure(load: FleetLoad, ms: number): Promise<LoadResult> {
-    const generatorCpu = processCpuSeconds(this.#child.pid!);
+    const generatorCpu = processCpuSeconds(this.pid);
     const interval = new Interval(this.cluster.pids);
     const { count, failed, latenciesUs = [] } = await this.during(load, () => wait(ms));
     const histogram = new LatencyHistogram();
     for (const microseconds of latenciesUs) histogram.record(microseconds);
-    const loadBusy = (processCpuSeconds(this.#child.pid!) - generatorCpu) / availableParallelism();
+    const loadBusy = (processCpuSeconds(this.pid) - generatorCpu) / availableParallelism();
     const result = { ...interval.end(count, histogram), loadBusy };
     if (failed > 0) throw new Error(`${failed} requests have failed`);
     await this.#run({ kind: "verify" });

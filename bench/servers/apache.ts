@@ -1,13 +1,18 @@
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { classPath } from "../../test/support/servers/apache.ts";
+import { type ApacheKind, classPath } from "../../test/support/servers/apache.ts";
+import type { SuiteName } from "../options.ts";
 
-/** Returns the Apache ZooKeeper 3.9 of the interop tests, without its logging back end. */
-export function installedApache(): { readonly version: string; readonly classPath: string } {
-  const directory = dirname(classPath("apache-3.9"));
-  const jars = readdirSync(directory).filter((name) => !name.startsWith("slf4j-simple"));
-  return {
-    version: /zookeeper-([\d.]+)\.jar/.exec(jars.join())![1]!,
-    classPath: jars.map((name) => join(directory, name)).join(":"),
-  };
+function jarsOf(kind: ApacheKind): string[] {
+  const directory = dirname(classPath(kind));
+  return readdirSync(directory).map((name) => join(directory, name));
+}
+
+/** Returns the Apache ZooKeeper of the interop tests that a suite is compared with, without its logging back end. */
+export function installedApache(suite: SuiteName): { kind: ApacheKind; version: string; classPath: string } {
+  const kind = suite === "member" ? "apache-3.10" : "apache-3.9";
+  // Maven's 3.10 lacks Netty's native transport, without which Apache would be at a disadvantage.
+  const epoll = jarsOf("apache-3.9").filter((jar) => jar.includes("-epoll-"));
+  const jars = [...new Set([...jarsOf(kind), ...epoll])].filter((jar) => !jar.includes("/slf4j-simple"));
+  return { kind, version: /zookeeper-([\d.]+)\.jar/.exec(jars.join())![1]!, classPath: jars.join(":") };
 }

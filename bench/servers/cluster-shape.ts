@@ -6,7 +6,7 @@ export interface ClusterShape {
   readonly servers: number;
   /** The size of the big tree that they start with. Default: an empty directory. */
   readonly znodes?: number;
-  /** If set, they have the configuration of `menagerie init` with this kind of client port, and no `settings`. */
+  /** If set, they have the configuration of `menagerie init` with this kind of client port. */
   readonly init?: "tls" | "plain";
   readonly settings?: Settings;
   /** Is called for each start of one of our servers, and returns the arguments to prepend to its command. */

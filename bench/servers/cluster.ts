@@ -41,7 +41,7 @@ export class Cluster implements AsyncDisposable {
   static async start(side: MemberOptions, shape: ClusterShape, scratch: string): Promise<Cluster> {
     const members = Array.from({ length: shape.servers }, () => side);
     const ensemble = shape.init
-      ? await InitEnsemble.write(side, scratch, shape.init === "tls")
+      ? await InitEnsemble.write(side, scratch, shape)
       : await EnsembleProcesses.create({ members, baseConfig: { ...COMMON, ...shape.settings }, scratch });
     if (shape.znodes) for (const { dataDir } of ensemble.members) plantTree(dataDir, shape.znodes);
     const cluster = new Cluster(ensemble);

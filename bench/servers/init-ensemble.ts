@@ -4,6 +4,7 @@ import { EnsembleProcesses, type MemberOptions } from "../../test/support/ensemb
 import { ProductionSetup } from "../../test/support/ensemble/production-setup.ts";
 import { freePort } from "../../test/support/free-port.ts";
 import { ServerProcess } from "../../test/support/servers/server-process.ts";
+import type { ClusterShape } from "./cluster-shape.ts";
 
 const CHANGES = {
   // All sessions come from one address.
@@ -22,7 +23,8 @@ export class InitEnsemble extends EnsembleProcesses {
   /** The certificate of an application. Unlike the administrator, it is subject to ACLs. */
   tls: ReturnType<ProductionSetup["pemOf"]> | undefined;
 
-  static async write(side: MemberOptions, scratch: string, hasTls: boolean): Promise<InitEnsemble> {
+  static async write(side: MemberOptions, scratch: string, shape: ClusterShape): Promise<InitEnsemble> {
+    const hasTls = shape.init === "tls";
     const setup = await ProductionSetup.write(mkdtempSync(join(scratch, "init-")));
     await setup.asAdmin("certs", "client", "app", "--dir", join(setup.directory, "certs"));
     const ensemble = new InitEnsemble(setup.directory, []);
@@ -35,7 +37,7 @@ export class InitEnsemble extends EnsembleProcesses {
       const clients = hasTls
         ? { secureClientPort: line.client }
         : { clientPort: line.client, clientPortAddress: host };
-      member.configure({ ...CHANGES, ...clients });
+      member.configure({ ...CHANGES, ...clients, ...shape.settings });
       if (side.kind !== "menagerie") member.configure(APACHE_CHANGES, NOT_FOR_APACHE);
       ensemble.members.push(member);
     }

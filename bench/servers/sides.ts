@@ -13,13 +13,13 @@ const ZNODES_IN_2_GIB = 3_000_000;
 /** Returns how to start one server. */
 export function sideOf(
   name: SubjectName,
-  { baseline, cpuProfile }: BenchOptions,
+  { suite, baseline, cpuProfile }: BenchOptions,
   shape: ClusterShape,
 ): MemberOptions {
   if (name === "apache") {
     const heap = (shape.znodes ?? 0) > ZNODES_IN_2_GIB ? "-Xmx4g" : "-Xmx2g";
-    const { classPath } = installedApache();
-    return { kind: "apache-3.9", command: (file) => ["java", heap, "-cp", classPath, MAIN_CLASS, file] };
+    const { kind, classPath } = installedApache(suite);
+    return { kind, command: (file) => ["java", heap, "-cp", classPath, MAIN_CLASS, file] };
   }
   const profile = cpuProfile === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${resolve(cpuProfile)}`];
   const probe = shape.hasStallProbe ? ["--import", bundled("stall-probe")] : [];
@@ -40,10 +40,10 @@ export function sideOf(
 }
 
 /** Describes the sides for the report. */
-export function describeSides({ subjects, baseline }: BenchOptions): Record<string, string> {
+export function describeSides({ suite, subjects, baseline }: BenchOptions): Record<string, string> {
   return {
     menagerie: JSON.parse(readFileSync(join(REPOSITORY, "package.json"), "utf8")).version,
-    ...(subjects.includes("apache") && { "apache zookeeper": installedApache().version }),
+    ...(subjects.includes("apache") && { "apache zookeeper": installedApache(suite).version }),
     ...(subjects.includes("baseline") && { baseline: baseline! }),
   };
 }

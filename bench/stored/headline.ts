@@ -11,16 +11,21 @@ const ROWS = [
   ["Production workload: operations per second", "production", "rate"],
   ["Production workload: memory of one server", "production", "RSS"],
   ["p99 of writes with 3,000 TLS sessions", "serving", "p99 of writes at 4,000 requests a second"],
+  ["Synchronous TLS reads per second from one member", "threads-0", "synchronous reads"],
+  ["Member on its own core: p99 of writes with 1,000 TLS sessions", "own-core", "p99 of writes"],
+  ["Member on its own core: TLS sessions after the loss of another", "own-core-capacity", "largest fleet"],
 ] as const;
 
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */
 export function headlineTable(results: readonly StoredResult[]): string {
+  const versions = new Set<string>();
   const rows = ROWS.flatMap(([label, workload, metricName]) => {
     const result = results.find(
-      ({ suite, name }) => ["headline", "fleet"].includes(suite) && name === workload,
+      ({ suite, name }) => ["headline", "fleet", "member"].includes(suite) && name === workload,
     );
     const metric = result?.metrics.find(({ name }) => name === metricName);
     if (metric === undefined) return [];
+    versions.add(String(result!.machine["apache zookeeper"]).replace(/\.\d+$/, ""));
     const unit = metric.unit === "/s" ? "" : ` ${metric.unit}`;
     const figures = (["apache", "menagerie"] as const).map(
       (side) => figureText(figureOf(metric, side)) + unit,
@@ -28,7 +33,12 @@ export function headlineTable(results: readonly StoredResult[]): string {
     return [[label, ...figures, ratioOf(metric)]];
   });
   return tableOf(
-    ["Measurement", "Apache ZooKeeper 3.9", "Menagerie", "Times better (range of rounds)"],
+    [
+      "Measurement",
+      `Apache ZooKeeper ${[...versions].join(" or ")}`,
+      "Menagerie",
+      "Times better (range of rounds)",
+    ],
     rows,
   );
 }

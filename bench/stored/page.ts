@@ -32,6 +32,7 @@ const LAYOUTS = {
     "missed events": "Missed events",
   }),
   fleet: rowPerMetric,
+  member: rowPerMetric,
   proxy: rowPerMetric,
   others: rowPerMetric,
 } satisfies Record<string, ReportLayout>;
@@ -72,7 +73,7 @@ function runTable(results: readonly StoredResult[]): string {
 function sectionOf({ suite, name, metrics }: StoredResult): keyof typeof LAYOUTS {
   if (suite === "headline") return name === "failover" ? name : suite;
   if (metrics.some((metric) => metric.name === "disconnects")) return "disruptions";
-  return suite === "proxy" || suite === "fleet" ? suite : "others";
+  return suite === "proxy" || suite === "fleet" || suite === "member" ? suite : "others";
 }
 
 /** Renders the performance page and the README from the stored results, keyed by path. */

@@ -1,6 +1,7 @@
 import { MEMORY_LIMIT } from "../fleet/memory-limit.ts";
 import { RECONNECTING_WORKLOADS } from "../fleet/reconnecting.ts";
 import { SERVING } from "../fleet/serving.ts";
+import { MEMBER_WORKLOADS } from "../member/workloads.ts";
 import type { SuiteName } from "../options.ts";
 import { PROXY_WORKLOADS } from "../proxy/workloads.ts";
 import type { Workload } from "../workloads.ts";
@@ -17,6 +18,7 @@ import { tailWorkloads } from "./tails.ts";
 export const SUITES = {
   headline: HEADLINE_WORKLOADS,
   fleet: [...RECONNECTING_WORKLOADS, SERVING, MEMORY_LIMIT],
+  member: MEMBER_WORKLOADS,
   standalone: [
     ...steadyLoads(1).map((load) => steadyWorkload(load, 1)),
     ...tailWorkloads(1),

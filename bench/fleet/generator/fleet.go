@@ -16,6 +16,7 @@ const (
 	registryPath     = "/registry"
 	sharedPath       = "/shared"
 	handshakesMax    = 48
+	reconnectsMax    = 300
 	retryDelay       = 100 * time.Millisecond
 	busyPingInterval = 10 * time.Second / 3
 )
@@ -165,6 +166,25 @@ func (f *fleet) settle() int {
 		return f.countByServer()[""] == 0
 	})
 	return len(f.sessions) - len(f.connected())
+}
+
+// reconnect closes every connection, and returns their number once each session has been served on its next one.
+func (f *fleet) reconnect() int {
+	var returning sync.WaitGroup
+	slots := make(chan struct{}, reconnectsMax)
+	for _, s := range f.sessions {
+		s := s
+		slots <- struct{}{}
+		spawn(&returning, func() {
+			s.disconnect()
+			if s.retry(request(opExists).text(sharedPath).bool(false)).err != 0 {
+				log.Fatal("a session has not survived its reconnect")
+			}
+			<-slots
+		})
+	}
+	returning.Wait()
+	return len(f.sessions)
 }
 
 // fanOut changes the shared znode, and returns the time until all sessions have read it. It also proves that they have

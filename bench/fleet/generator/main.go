@@ -41,6 +41,8 @@ func main() {
 			w.verifyWatchers()
 		case "settle":
 			result = f.settle()
+		case "reconnect":
+			result = f.reconnect()
 		case "fanOut":
 			result = f.fanOut(next.Size)
 		default:

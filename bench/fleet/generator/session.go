@@ -121,6 +121,14 @@ func (s *session) restoreWatches() {
 	s.send(restore.int(0).int(0).withXid(xidSetWatches))
 }
 
+func (s *session) disconnect() {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.socket != nil {
+		s.socket.Close()
+	}
+}
+
 func (s *session) detach() {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
