@@ -33,6 +33,7 @@ export class Application {
     this.#context = context;
     this.#name = client.options.name;
     this.#path = `/${this.#name}`;
+    client.onConnected = () => this.write();
     this.#actLater();
   }
 

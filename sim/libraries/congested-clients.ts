@@ -18,7 +18,7 @@ export class CongestedClients implements Feature {
   readonly weight = 30;
   readonly #context: FeatureContext;
   readonly #applications: Application[];
-  #count = 0;
+  readonly #names: string[] = [];
 
   constructor(context: FeatureContext) {
     this.#context = context;
@@ -54,14 +54,17 @@ export class CongestedClients implements Feature {
     const isServing = (): boolean => members.every(({ database }) => database !== undefined);
     do await advanceUntil(RECOVERY_MS, isServing);
     while (isServing() && (await advanceUntil(TIMEOUT_MS_MAX, () => !isServing())));
-    const visible = clients.filter((client) => client.isConnected && showsLife(client));
-    world.see({ kind: "steady", clients: visible.map(({ options }) => options.name) });
+    const connected = clients.filter(({ isConnected }) => isConnected);
+    world.see({ kind: "steady", clients: connected.map(({ options }) => options.name) });
     for (const application of this.#applications) application.loadCache();
     await advance(TIMEOUT_MS_MAX * 1.5);
     for (const application of this.#applications) application.loadCache();
     await advance(1 + rng.below(TICK_MS));
     world.see({ kind: "steady", clients: [] });
     for (const client of clients) this.#end(client);
+    await advance(TIMEOUT_MS_MAX * 1.5);
+    // On a slow link, the kernel of a dead process may go on sending or accepting bytes for minutes.
+    for (const name of this.#names) this.#context.network.powerFailed(name);
   }
 
   #start(library: Library): Application {
@@ -69,10 +72,11 @@ export class CongestedClients implements Feature {
     const rest = members.map(({ host }) => host);
     const hosts = members.map(() => rest.splice(rng.below(rest.length), 1)[0]!);
     const [name, timeoutMs, limits] = [
-      `${library.name}-${++this.#count}`,
+      `${library.name}-${this.#names.length + 1}`,
       pick(TIMEOUTS_MS, rng)!,
       randomLimits(rng),
     ];
+    this.#names.push(name);
     logEvent(name, `starts with a timeout of ${timeoutMs} ms and ${JSON.stringify(limits)}`);
     const client = new LibraryClient(this.#context, { name, library, hosts, timeoutMs, limits });
     return new Application(this.#context, client);
@@ -99,6 +103,7 @@ export class CongestedClients implements Feature {
     });
     client.reconnect("the fault");
     application.write();
+    if (rng.below(3) === 0) application.loadCache();
   }
 
   #end(client: LibraryClient): void {
@@ -125,9 +130,4 @@ function randomLimits(rng: Rng): TcpLimits {
     sendBufferBytes: (64 * 1024) << rng.below(7),
     receiveBufferBytes: (64 * 1024) << rng.below(4),
   };
-}
-
-/** A server sees nothing of a client that does not ping, while its kernel has all the output that it can take. */
-function showsLife({ options: { library, limits, timeoutMs } }: LibraryClient): boolean {
-  return library.pingsWhileWaiting || limits.sendBufferBytes / limits.bytesPerMs < timeoutMs / 3;
 }

@@ -48,6 +48,7 @@ export class LibraryClient {
   readonly watches = new Set<string>();
   isConnected = false;
   socket: TcpSocket | undefined;
+  onConnected = (): void => {};
   readonly #context: FeatureContext;
   readonly #network: Network;
   #session = NO_SESSION;
@@ -183,6 +184,7 @@ export class LibraryClient {
     world.see({ kind: "state", client, state: "connected" });
     if (!library.sendsEarly) this.#startSending();
     this.#pingLater();
+    this.onConnected();
   }
 
   #startSending(): void {

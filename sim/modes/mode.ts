@@ -34,6 +34,8 @@ export interface Mode {
   readonly sessions: SessionKind;
   /** The highest zxid counter of an epoch, or undefined for the production limit. */
   readonly counterMax: number | undefined;
+  /** The size of the buffers of a machine with little memory, or undefined for the usual limits. */
+  readonly bufferBytesMax: number | undefined;
 }
 
 /** How many seeds in twenty choose each mode. */
@@ -65,6 +67,7 @@ export function modeOf(seed: number, name?: ModeName): Mode {
     hasReadOnly: chosen === "read-only" || isMixed,
     sessions: isLocal ? local : "global",
     counterMax: chosen === "epoch-ends" || isMixed ? counterMax : undefined,
+    bufferBytesMax: chosen === "congested" && rng.below(2) === 0 ? 2 * 1024 * 1024 : undefined,
   };
 }
 

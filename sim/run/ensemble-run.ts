@@ -191,6 +191,7 @@ class Run {
       const process = {
         flags: modeFlags(mode),
         counterMax: mode.counterMax,
+        bufferBytesMax: options.hasMemoryLimit ? undefined : mode.bufferBytesMax,
         adjust: testsLeases ? randomTiming : undefined,
       };
       const machine = { clock, network, world, walks: this.walks, ended, ...process, ...wrapped };

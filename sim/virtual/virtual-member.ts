@@ -1,6 +1,7 @@
 import type { Disk, Rng } from "../../src/base/ports.ts";
 import { createPrng } from "../../src/base/prng.ts";
 import type { Config } from "../../src/config/config.ts";
+import { fixedBudget } from "../../src/core/memory/memory-budget.ts";
 import type { Database } from "../../src/core/tree/database.ts";
 import type { Peer } from "../../src/core/zab/peer.ts";
 import type { TransferResult } from "../../src/core/zab/transfer/transfer-result.ts";
@@ -34,6 +35,8 @@ export interface VirtualMemberOptions {
   readonly flags?: readonly string[];
   /** Overrides the highest zxid counter of an epoch. */
   readonly counterMax?: number | undefined;
+  /** Replaces the memory budget with one that limits only the buffers. */
+  readonly bufferBytesMax?: number | undefined;
   /** Changes the configuration at each start. */
   readonly adjust?: ((config: Config, rng: Rng) => Config) | undefined;
   readonly seed: number;
@@ -180,7 +183,7 @@ export class VirtualMember {
     this.#startCount++;
     world.see({ kind: "started", server: sid });
     const attached = network.attach(this.host, process);
-    const { wrapDisk = (disk: Disk): Disk => disk } = this.#options;
+    const { wrapDisk = (disk: Disk): Disk => disk, bufferBytesMax } = this.#options;
     const log = world.log(sid);
     void (async () => {
       try {
@@ -200,6 +203,7 @@ export class VirtualMember {
           maintainsHistory: false,
           listen: listenOn(attached),
           fileDescriptors: () => null,
+          ...(bufferBytesMax && { budget: { ...fixedBudget(Number.POSITIVE_INFINITY), bufferBytesMax } }),
         };
         const joinPorts = provided.joining && {
           ...system,

@@ -1,0 +1,101 @@
+import { Connections } from "../../src/core/pipeline/connections/connections.ts";
+import { Backlogs } from "../../src/core/pipeline/flow/backlogs.ts";
+import { Liveness } from "../../src/core/pipeline/flow/liveness.ts";
+import { Respond } from "../../src/core/pipeline/stages/respond.ts";
+import type { KnownBug } from "./known-bug.ts";
+
+type Undo = () => void;
+
+function replace<T, Name extends keyof T>(
+  prototype: T,
+  name: Name,
+  wrap: (original: T[Name]) => T[Name],
+): Undo {
+  const original = prototype[name];
+  prototype[name] = wrap(original);
+  return () => {
+    prototype[name] = original;
+  };
+}
+
+function all(...undos: Undo[]): Undo {
+  return () => {
+    for (const undo of undos) undo();
+  };
+}
+
+/** Requests behind a handshake outlive their connection, like those of an established session. */
+const runsAbandoned = (): Undo => replace(Backlogs.prototype, "isEarly", () => () => false);
+
+/** Nothing keeps a session alive while its output is full. */
+const ignoresDelayedClients = (): Undo =>
+  all(
+    replace(
+      Liveness.prototype,
+      "heard",
+      (heard) =>
+        function (this: Liveness, connection, isPing) {
+          if (!connection.isOutputFull) heard.call(this, connection, isPing);
+        },
+    ),
+    replace(Liveness.prototype, "outputChecked", () => () => {}),
+  );
+
+/** A write that the fence has rejected gets its error, and the connection stays. */
+const keepsFenced = (): Undo =>
+  replace(
+    Respond.prototype,
+    "take",
+    (take) =>
+      function (this: Respond, request) {
+        if (request.session !== null && request.connection !== null)
+          request.session.hasWrittenElsewhere = false;
+        take.call(this, request);
+      },
+  );
+
+const takesOutputForLife = (): Undo =>
+  replace(
+    Liveness.prototype,
+    "outputChecked",
+    (checked) =>
+      function (this: Liveness, connection, status) {
+        checked.call(this, connection, { ...status, isMoving: true });
+      },
+  );
+
+const COMMON = { source: "flow control", mode: "congested" } as const;
+
+/** Bugs that need a delayed connection. */
+export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
+  { ...COMMON, name: "abandoned-write-runs", detectedBy: ["request-order"], seed: 3, patch: runsAbandoned },
+  {
+    ...COMMON,
+    name: "full-output-hides-pings",
+    detectedBy: ["locks"],
+    seed: 1,
+    patch: ignoresDelayedClients,
+  },
+  {
+    ...COMMON,
+    name: "fenced-connection-stays",
+    detectedBy: ["fenced-connection"],
+    seed: 2,
+    hiddenFrom: "request-order",
+    patch: () => all(runsAbandoned(), keepsFenced()),
+  },
+  {
+    ...COMMON,
+    name: "output-outlives-session",
+    detectedBy: ["locks"],
+    seed: 1,
+    patch: () => replace(Connections.prototype, "graceOf", () => () => Number.POSITIVE_INFINITY),
+  },
+  {
+    ...COMMON,
+    name: "output-keeps-dead-client",
+    detectedBy: ["late-expiry"],
+    seed: 1,
+    patch: takesOutputForLife,
+  },
+];
