@@ -6,6 +6,8 @@ import { must } from "../procedures.ts";
 
 /** As with TLS. Apache's NIO server does not see the close behind a delayed handshake. */
 const NETTY = { serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory" };
+/** Longer than the client's random delays, so that both products wait for the same retransmission. */
+const ISOLATION_MS = 5000;
 const CLIENT_MACHINE = 100;
 const LINK_BYTES_PER_SECOND = 80_000;
 const VALUES = 400;
@@ -18,7 +20,7 @@ async function abandonWrite(op: Operator, healthy: number, lagging: number): Pro
     await client.sync();
     op.hazards.isolate(lagging);
   });
-  const { path } = await java.step<{ path: string }>();
+  const [{ path }] = await Promise.all([java.step<{ path: string }>(), op.wait(ISOLATION_MS)]);
   op.hazards.heal();
   // The new session waits behind the delayed handshake, and its write behind the abandoned one.
   const { data } = await op.withClient(lagging, async (client) => {
