@@ -15,13 +15,15 @@ const CLOSE_MS = 100;
 
 /** Clients of other projects' libraries on links of limited speed, and the faults that concern them. */
 export class CongestedClients implements Feature {
-  readonly weight = 30;
+  readonly weight: number;
   readonly #context: FeatureContext;
   readonly #applications: Application[];
   readonly #names: string[] = [];
 
   constructor(context: FeatureContext) {
     this.#context = context;
+    // Elections end most delays early, so half of the runs have hardly any other fault.
+    this.weight = pick([30, 1000], context.rng)!;
     this.#applications = LIBRARIES.map((library) => this.#start(library));
   }
 
@@ -30,7 +32,9 @@ export class CongestedClients implements Feature {
     const at = rng.below(LIBRARIES.length);
     const application = this.#applications[at]!;
     if (!application.client.isConnected) return;
-    if (rng.below(6) > 0) this.#delayHandshake(application);
+    const choice = rng.below(6);
+    if (choice === 1 && this.#context.members[0]!.ioThread) this.#stallThread(application);
+    else if (choice > 0) this.#delayHandshake(application);
     else {
       this.#end(application.client);
       this.#applications[at] = this.#start(LIBRARIES[at]!);
@@ -54,8 +58,11 @@ export class CongestedClients implements Feature {
     const isServing = (): boolean => members.every(({ database }) => database !== undefined);
     do await advanceUntil(RECOVERY_MS, isServing);
     while (isServing() && (await advanceUntil(TIMEOUT_MS_MAX, () => !isServing())));
-    const connected = clients.filter(({ isConnected }) => isConnected);
-    world.see({ kind: "steady", clients: connected.map(({ options }) => options.name) });
+    // A late handshake may have taken a session from its connection, which is then closed at its next write.
+    for (const client of clients) if (client.isConnected) client.reconnect("the faults are over");
+    if (!(await advanceUntil(TIMEOUT_MS_MAX, () => clients.every(({ isConnected }) => isConnected))))
+      world.fail("liveness", "a congested client cannot connect after the faults");
+    world.see({ kind: "steady", clients: clients.map(({ options }) => options.name) });
     for (const application of this.#applications) application.loadCache();
     await advance(TIMEOUT_MS_MAX * 1.5);
     for (const application of this.#applications) application.loadCache();
@@ -90,20 +97,35 @@ export class CongestedClients implements Feature {
     const member = members.find(({ host }) => host === client.nextHost)!;
     const ms =
       Math.floor(library.handshakeMs(timeoutMs, hosts.length)) + rng.below(5 * RECONNECT_DELAY_MS_MAX);
-    const isPaused = rng.below(3) === 0;
-    logEvent(
-      "FAULT",
-      `${name} reconnects to ${member.host}, which is ${isPaused ? "paused" : "unheard"} for ${ms} ms`,
-    );
-    if (isPaused) member.pause();
-    else for (const host of hosts) network.cut(member.host, host);
-    clock.after(ms, () => {
-      if (isPaused) member.resume();
-      else for (const host of hosts) network.heal(member.host, host);
-    });
+    const fault = pick(["paused", "unheard", "unheard", member.ioThread ? "stalled" : "unheard"], rng);
+    logEvent("FAULT", `${name} reconnects to ${member.host}, which is ${fault} for ${ms} ms`);
+    if (fault === "stalled") member.ioThread!.stall(ms);
+    else if (fault === "paused") {
+      member.pause();
+      clock.after(ms, () => member.resume());
+    } else {
+      for (const host of hosts) {
+        network.cut(member.host, host);
+        clock.after(ms, () => network.heal(member.host, host));
+      }
+    }
     client.reconnect("the fault");
     application.write();
     if (rng.below(3) === 0) application.loadCache();
+  }
+
+  #stallThread(application: Application): void {
+    const { rng, clock, members, logEvent, count } = this.#context;
+    const { host, ioThread } = members.find(({ host }) =>
+      application.client.socket!.remote.startsWith(`${host}:`),
+    )!;
+    const ms = rng.below(TIMEOUT_MS_MAX - 3 * TICK_MS);
+    application.loadCache();
+    clock.after(rng.below(TICK_MS), () => {
+      logEvent("FAULT", `the I/O thread of ${host} stalls for ${ms} ms`);
+      count("stalls of an I/O thread");
+      ioThread!.stall(ms);
+    });
   }
 
   #end(client: LibraryClient): void {

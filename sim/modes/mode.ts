@@ -34,6 +34,7 @@ export interface Mode {
   readonly sessions: SessionKind;
   /** The highest zxid counter of an epoch, or undefined for the production limit. */
   readonly counterMax: number | undefined;
+  readonly hasIoThread: boolean;
   /** The size of the buffers of a machine with little memory, or undefined for the usual limits. */
   readonly bufferBytesMax: number | undefined;
 }
@@ -68,6 +69,7 @@ export function modeOf(seed: number, name?: ModeName): Mode {
     sessions: isLocal ? local : "global",
     counterMax: chosen === "epoch-ends" || isMixed ? counterMax : undefined,
     bufferBytesMax: chosen === "congested" && rng.below(2) === 0 ? 2 * 1024 * 1024 : undefined,
+    hasIoThread: chosen === "congested" && rng.below(2) === 0,
   };
 }
 

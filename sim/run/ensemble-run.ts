@@ -191,6 +191,7 @@ class Run {
       const process = {
         flags: modeFlags(mode),
         counterMax: mode.counterMax,
+        hasIoThread: mode.hasIoThread,
         bufferBytesMax: options.hasMemoryLimit ? undefined : mode.bufferBytesMax,
         adjust: testsLeases ? randomTiming : undefined,
       };

@@ -6,6 +6,7 @@ import type { ServerSystem } from "../../src/server/server-run.ts";
 import { ClientConnection } from "../../src/transport/client-port/client-connection.ts";
 import type { ConnectionEnd } from "./connection-end.ts";
 import { TcpSocket } from "./tcp/tcp-socket.ts";
+import type { VirtualIoThread } from "./virtual-io-thread.ts";
 
 type Listen = ServerSystem["listen"];
 type AcceptedSocket = ConstructorParameters<typeof ClientConnection>[1];
@@ -13,8 +14,11 @@ type AcceptedSocket = ConstructorParameters<typeof ClientConnection>[1];
 /** The connect timeout of a client's operating system, in ms. */
 const CONNECT_MS = 10_000;
 
-/** Provides a server's client port by running the production connection code over simulated streams. */
-export function listenOn(network: Network): Listen {
+/**
+ * Provides a server's client port by running the production connection code over simulated streams.
+ * @param thread takes the connections whose kernels are simulated
+ */
+export function listenOn(network: Network, thread?: VirtualIoThread): Listen {
   return async (options) => {
     let count = 0;
     const links = new WeakMap<ClientConnection, NetLink>();
@@ -34,7 +38,9 @@ export function listenOn(network: Network): Listen {
       const id = options.nextConnectionId();
       const connection = new ClientConnection(
         id,
-        socket as unknown as AcceptedSocket,
+        thread !== undefined && link instanceof TcpSocket
+          ? thread.accept(id, link)
+          : (socket as AcceptedSocket),
         // ACLs need an IP address, but virtual machines have only names.
         "127.0.0.1",
         context as unknown as ConstructorParameters<typeof ClientConnection>[3],

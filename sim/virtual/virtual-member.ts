@@ -14,6 +14,7 @@ import { completeJoin } from "../../src/server/joining/promotion.ts";
 import { ServerRun } from "../../src/server/server-run.ts";
 import { virtualSeeds } from "../joining/virtual-seeds.ts";
 import { type QuorumRule, quorumRuleOf } from "../observe/quorum-rule.ts";
+import { TICK_MS } from "../shapes/zoo-cfg.ts";
 import type { SlowWalks } from "../slow-walks.ts";
 import { hostOf, type World } from "../world.ts";
 import { loadedModules } from "./loaded-modules.ts";
@@ -21,6 +22,7 @@ import { listenOn } from "./virtual-client-port.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import { CONFIG_FILE, configOn } from "./virtual-config.ts";
 import { type CrashKind, type DiskOperation, VirtualDisk } from "./virtual-disk.ts";
+import { VirtualIoThread } from "./virtual-io-thread.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 import { VirtualClocks, VirtualProcess } from "./virtual-process.ts";
 
@@ -37,6 +39,7 @@ export interface VirtualMemberOptions {
   readonly counterMax?: number | undefined;
   /** Replaces the memory budget with one that limits only the buffers. */
   readonly bufferBytesMax?: number | undefined;
+  readonly hasIoThread?: boolean;
   /** Changes the configuration at each start. */
   readonly adjust?: ((config: Config, rng: Rng) => Config) | undefined;
   readonly seed: number;
@@ -69,6 +72,7 @@ export class VirtualMember {
   isWanted: boolean;
   /** The state machine of the running process, as captured by {@link hookPeers}. */
   peer: Peer | undefined;
+  ioThread: VirtualIoThread | undefined;
   #server: ServerRun | undefined;
   #setAside: SetAsideWatch | undefined;
   #isExpected = false;
@@ -188,6 +192,7 @@ export class VirtualMember {
     void (async () => {
       try {
         const provided = this.#config();
+        if (this.#options.hasIoThread) this.ioThread = new VirtualIoThread(process, this.#rng, TICK_MS / 4);
         const system = {
           disk: wrapDisk(this.#disk),
           clock: process,
@@ -201,7 +206,7 @@ export class VirtualMember {
           },
           modules: loadedModules(this.#options.feedLimits),
           maintainsHistory: false,
-          listen: listenOn(attached),
+          listen: listenOn(attached, this.ioThread),
           fileDescriptors: () => null,
           ...(bufferBytesMax && { budget: { ...fixedBudget(Number.POSITIVE_INFINITY), bufferBytesMax } }),
         };

@@ -1,5 +1,5 @@
 import { Writable } from "node:stream";
-import type { NetLinkHandler } from "../../../src/base/ports.ts";
+import type { NetLinkHandler, Timer } from "../../../src/base/ports.ts";
 import type { ConnectionEnd, ConnectionOptions } from "../connection-end.ts";
 import { remoteOf } from "../connection-end.ts";
 import type { VirtualProcess } from "../virtual-process.ts";
@@ -18,6 +18,10 @@ export class TcpSocket extends Writable implements ConnectionEnd {
   readonly kernel: TcpEndpoint;
   readonly process: VirtualProcess;
   peer!: TcpSocket;
+  /** Runs its events. */
+  thread: Pick<Timer, "soon">;
+  observeWrite = (bytes: Uint8Array): void =>
+    this.#options.tap.wrote?.(this.#options.info, this.#isDialer, bytes);
   readonly #options: ConnectionOptions;
   readonly #isDialer: boolean;
   #handler: NetLinkHandler | undefined;
@@ -33,7 +37,7 @@ export class TcpSocket extends Writable implements ConnectionEnd {
     this.remotePort = port;
     this.#options = options;
     this.#isDialer = isDialer;
-    this.process = options.processes[isDialer ? 0 : 1];
+    this.thread = this.process = options.processes[isDialer ? 0 : 1];
     const changed = (): void => (this.kernel.isFinished ? gone() : this.#pollSoon());
     this.kernel = new TcpEndpoint({ ...options, path: options.paths[isDialer ? 0 : 1], limits, changed });
   }
@@ -62,7 +66,7 @@ export class TcpSocket extends Writable implements ConnectionEnd {
 
   override write(bytes: Uint8Array, done?: unknown): boolean {
     if (!this.writable || this.process.isDead) return false;
-    this.#options.tap.wrote?.(this.#options.info, this.#isDialer, bytes);
+    this.observeWrite(bytes);
     return super.write(bytes, done as (() => void) | undefined);
   }
 
@@ -79,14 +83,14 @@ export class TcpSocket extends Writable implements ConnectionEnd {
   override _destroy(_error: Error | null, done: () => void): void {
     this.processEnded();
     done();
-    this.process.soon(() => this.#handler?.closed("the connection is closed"));
+    this.thread.soon(() => this.#handler?.closed("the connection is closed"));
   }
 
   flush(): void {}
 
   whenDrained(callback: () => void): void {
     if (this.writableNeedDrain) this.once("drain", callback);
-    else this.process.soon(callback);
+    else this.thread.soon(callback);
   }
 
   pause(): void {
@@ -144,7 +148,7 @@ export class TcpSocket extends Writable implements ConnectionEnd {
   #pollSoon(): void {
     if (this.#isPollDue || this.destroyed || this.#handler === undefined) return;
     this.#isPollDue = true;
-    this.process.soon(() => {
+    this.thread.soon(() => {
       this.#isPollDue = false;
       if (!this.destroyed && !this.#isPaused && !this.#hasEnded) this.#read();
       if (this.destroyed || this.#blocked === undefined) return;
