@@ -2,11 +2,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ObjectSession, type ReadMode } from "../../sim/objects/object-session.ts";
 import { MODELS, type OperationRecorder } from "../../sim/objects/operation-recorder.ts";
 import type { Rng } from "../../src/base/ports.ts";
-import { connectLazily } from "../../src/client/index.ts";
+import { connectLazily, type TlsOptions } from "../../src/client/index.ts";
 
 /** The load of {@link useObjects}. */
 export interface ObjectLoad {
   readonly servers: readonly string[];
+  readonly tls?: TlsOptions;
   readonly recorder: OperationRecorder;
   readonly rng: Rng;
   /** The read mode of the clients that are pinned to one server. */
@@ -30,9 +31,10 @@ export async function useObjects(load: ObjectLoad): Promise<void> {
 
 async function runSession(
   servers: string,
-  { recorder, rng, reads, intervalMs, signal }: ObjectLoad,
+  { recorder, rng, reads, intervalMs, signal, tls }: ObjectLoad,
 ): Promise<void> {
   const client = connectLazily(servers, {
+    ...(tls && { tls }),
     serverOrder: "asListed",
     sessionTimeoutMs: 6_000,
     afterExpiry: "end",

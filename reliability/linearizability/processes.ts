@@ -9,6 +9,7 @@ import type { CheckVerdict } from "../reports/report.ts";
 import { linearizability } from "./checker.ts";
 import { mustReject } from "./controls.ts";
 import { useObjects } from "./object-clients.ts";
+import { addSecurePorts } from "./secure-ports.ts";
 
 /** Restarted followers elect a leader immediately, while the old one keeps serving until its syncLimit expires. */
 const DEPOSED: InjectableFault = {
@@ -34,9 +35,14 @@ const CONTROL_ROUNDS_MAX = 10;
 const HOLD_MS = 1_500;
 
 /** Checks the history of busy clients on three server processes that suffer `count` kills, pauses and partitions. */
-export async function checkProcesses(count: number, seed: number, folder: string): Promise<CheckVerdict[]> {
+export async function checkProcesses(
+  count: number,
+  seed: number,
+  folder: string,
+  ioThreads?: number,
+): Promise<CheckVerdict[]> {
   const faults = Array.from({ length: count }, (_, i) => USED[i % USED.length]!);
-  const operations = await record(faults, seed, "synced");
+  const operations = await record(faults, seed, "synced", ioThreads);
   saveJson(folder, "objects", operations);
   return linearizability("processes", operations, folder);
 }
@@ -60,15 +66,30 @@ async function record(
   faults: readonly InjectableFault[],
   seed: number,
   reads: ReadMode,
+  ioThreads?: number,
 ): Promise<ObjectOperation[]> {
   const testbed = await createTestbed();
   const recorder = new OperationRecorder();
   const ending = new AbortController();
   const rng = createPrng(seed);
   try {
+    const secure = ioThreads === undefined ? {} : await addSecurePorts(testbed.ensemble, ioThreads);
     await testbed.heal();
+    if (
+      ioThreads &&
+      !testbed.ensemble.members.every((member) => member.log().includes("served on I/O threads"))
+    )
+      throw new Error("the servers have no I/O threads, which need Node.js 26");
     const servers = testbed.ensemble.members.map(({ address }) => address);
-    const load = useObjects({ servers, recorder, rng, reads, intervalMs: 25, signal: ending.signal });
+    const load = useObjects({
+      servers,
+      ...secure,
+      recorder,
+      rng,
+      reads,
+      intervalMs: 25,
+      signal: ending.signal,
+    });
     for (const fault of faults) {
       await sleep(HOLD_MS);
       const faultContext = await faultContextOf(testbed, rng);
