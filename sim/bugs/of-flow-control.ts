@@ -68,19 +68,19 @@ const COMMON = { source: "flow control", mode: "congested" } as const;
 
 /** Bugs that need a delayed connection. */
 export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
-  { ...COMMON, name: "abandoned-write-runs", detectedBy: ["request-order"], seed: 3, patch: runsAbandoned },
+  { ...COMMON, name: "abandoned-write-runs", detectedBy: ["request-order"], seed: 6, patch: runsAbandoned },
   {
     ...COMMON,
     name: "full-output-hides-pings",
     detectedBy: ["locks"],
-    seed: 1,
+    seed: 6,
     patch: ignoresDelayedClients,
   },
   {
     ...COMMON,
     name: "fenced-connection-stays",
     detectedBy: ["fenced-connection"],
-    seed: 2,
+    seed: 44,
     hiddenFrom: "request-order",
     patch: () => all(runsAbandoned(), keepsFenced()),
   },
@@ -95,7 +95,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "output-keeps-dead-client",
     detectedBy: ["late-expiry"],
-    seed: 1,
+    seed: 6,
     patch: takesOutputForLife,
   },
 ];

@@ -3,6 +3,7 @@ import { type Feature, type FeatureContext, pick } from "../features/feature.ts"
 import { RECOVERY_MS } from "../run/recovery-phase.ts";
 import { TICK_MS } from "../shapes/zoo-cfg.ts";
 import type { TcpLimits } from "../virtual/tcp/tcp-endpoint.ts";
+import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { Application } from "./application.ts";
 import { C, JAVA, KAZOO, type Library } from "./library.ts";
 import { LibraryClient, RECONNECT_DELAY_MS_MAX } from "./library-client.ts";
@@ -18,12 +19,14 @@ export class CongestedClients implements Feature {
   readonly weight: number;
   readonly #context: FeatureContext;
   readonly #applications: Application[];
+  readonly #hasLongFaults: boolean;
   readonly #names: string[] = [];
 
   constructor(context: FeatureContext) {
     this.#context = context;
     // Elections end most delays early, so half of the runs have hardly any other fault.
-    this.weight = pick([30, 1000], context.rng)!;
+    this.#hasLongFaults = context.rng.below(2) === 0;
+    this.weight = this.#hasLongFaults ? 30 : 1000;
     this.#applications = LIBRARIES.map((library) => this.#start(library));
   }
 
@@ -34,6 +37,7 @@ export class CongestedClients implements Feature {
     if (!application.client.isConnected) return;
     const choice = rng.below(6);
     if (choice === 1 && this.#context.members[0]!.ioThread) this.#stallThread(application);
+    else if (choice > 3 && this.#hasLongFaults) this.#isolateServer(application);
     else if (choice > 0) this.#delayHandshake(application);
     else {
       this.#end(application.client);
@@ -114,11 +118,28 @@ export class CongestedClients implements Feature {
     if (rng.below(3) === 0) application.loadCache();
   }
 
+  #serverOf({ client }: Application): VirtualMember {
+    return this.#context.members.find(({ host }) => client.socket!.remote.startsWith(`${host}:`))!;
+  }
+
+  /** The others may expire the session while the server still has output for it. */
+  #isolateServer(application: Application): void {
+    const { rng, clock, network, logEvent } = this.#context;
+    const { hosts, timeoutMs } = application.client.options;
+    const { host } = this.#serverOf(application);
+    const ms = timeoutMs + rng.below(timeoutMs);
+    application.loadCache();
+    logEvent("FAULT", `${host} is cut off from the other servers for ${ms} ms`);
+    for (const other of hosts) {
+      network.cut(host, other);
+      network.cut(other, host);
+      clock.after(ms, () => network.heal(host, other));
+    }
+  }
+
   #stallThread(application: Application): void {
-    const { rng, clock, members, logEvent, count } = this.#context;
-    const { host, ioThread } = members.find(({ host }) =>
-      application.client.socket!.remote.startsWith(`${host}:`),
-    )!;
+    const { rng, clock, logEvent, count } = this.#context;
+    const { host, ioThread } = this.#serverOf(application);
     const ms = rng.below(TIMEOUT_MS_MAX - 3 * TICK_MS);
     application.loadCache();
     clock.after(rng.below(TICK_MS), () => {

@@ -41,7 +41,8 @@ export interface Mode {
 
 /** How many seeds in twenty choose each mode. */
 const SHARES: readonly (readonly [ModeName, number])[] = [
-  ["plain", 7],
+  ["plain", 5],
+  ["congested", 2],
   ["damage", 2],
   ["sasl", 1],
   ["restore", 1],

@@ -23,7 +23,8 @@ export function planOf(options: PlanOptions): { readonly mode: Mode; readonly sh
   const { seed, bug, servers = 3, hasLogDirectory = false } = options;
   // The oracle needs two voters, so a seed does not choose it if another layout was requested.
   const isOracleUnfit = modeOf(seed).name === "oracle" && (options.shape !== undefined || servers !== 3);
-  const isPlain = bug !== undefined || options.isForeign === true || isOracleUnfit;
+  const isCongestedUnfit = modeOf(seed).name === "congested" && options.shape !== undefined;
+  const isPlain = bug !== undefined || options.isForeign === true || isOracleUnfit || isCongestedUnfit;
   const mode = modeOf(seed, options.mode ?? bug?.mode ?? (isPlain ? "plain" : undefined));
   const shape = shapeFor(mode.name, options);
   const settings = modeSettings(mode).filter((line) => !bug?.ignoredSettings?.test(line));

@@ -1,5 +1,4 @@
 import type { Rng } from "../../src/base/ports.ts";
-import { BacklogBudget } from "../../src/transport/client-port/backlog-budget.ts";
 import { Channel, type RecordHandler, readBatch } from "../../src/transport/io-threads/channel.ts";
 import type { RemoteSocket } from "../../src/transport/io-threads/remote-socket.ts";
 import { SocketRelay } from "../../src/transport/io-threads/socket-relay.ts";
@@ -24,7 +23,7 @@ export class VirtualIoThread {
     const onMain: Soon = (callback) => process.soon(callback);
     const toThread = this.#port(this.soon, (...record) => this.#relay.handle(...record));
     const toMain = this.#port(onMain, (...record) => this.#link.handle(...record));
-    this.#link = new ThreadLink({ post: toThread, soon: onMain }, new BacklogBudget(0));
+    this.#link = new ThreadLink({ post: toThread, soon: onMain }, { sharedBytes: 0 });
     this.#relay = new SocketRelay(new Channel({ post: toMain, soon: this.soon }), this);
     const check = (): void => {
       this.#link.check(process.now().elapsedMs, checkMs);

@@ -31,6 +31,21 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
       expect(modeCounts.get(what), what).toBeGreaterThan(0);
   });
 
+  it("mode congested has slow loads, abandoned handshakes, frozen clients and stalled threads", async () => {
+    const seen = new Set<string>();
+    for (const seed of [2, 4, 5, 7]) {
+      const { modeCounts } = await expectNoViolation({ seed, mode: "congested", faultsMs: 10_000 });
+      for (const what of modeCounts.keys()) seen.add(what);
+    }
+    for (const what of [
+      "caches loaded",
+      "handshakes abandoned with requests",
+      "clients frozen",
+      "stalls of an I/O thread",
+    ])
+      expect(seen).toContain(what);
+  });
+
   it.each([
     ["damage", "holes repaired"],
     ["sasl", "holes repaired"],

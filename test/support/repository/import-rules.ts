@@ -105,9 +105,9 @@ const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: Re
   },
 ];
 
-/** The Node adapters, which the simulator must not import. It does run the socket logic of a client connection. */
+/** The Node adapters, which the simulator must not import. It does run a client connection and a thread's channel. */
 const NODE_ADAPTERS =
-  /^src\/(base\/severed-link\.ts|storage\/node-|transport\/(?!client-port\/client-connection\.ts)|server\/(start-server|startup\/check-start)\.ts|client\/connect\.ts|config\/load\.ts|admin\/http\/)/;
+  /^src\/(base\/severed-link\.ts|storage\/node-|transport\/(?!(client-port\/client-connection|io-threads\/(channel|remote-socket|socket-relay|thread-link))\.ts)|server\/(start-server|startup\/check-start)\.ts|client\/connect\.ts|config\/load\.ts|admin\/http\/)/;
 
 const PURE_FORBIDDEN: readonly [RegExp, string][] = [
   [/\basync\b/, "async"],
