@@ -88,7 +88,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "output-outlives-session",
     detectedBy: ["locks"],
-    seed: 1,
+    seed: 9,
     patch: () => replace(Connections.prototype, "graceOf", () => () => Number.POSITIVE_INFINITY),
   },
   {
