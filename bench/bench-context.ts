@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { FlushDelay } from "../reliability/faults/flush-delay.ts";
 import { connect } from "../src/client/index.ts";
+import { FlushDelay } from "../test/support/servers/flush-delay.ts";
 import { LoadProcess } from "./load-process.ts";
 import { canPin } from "./machine.ts";
 import type { BenchOptions, SubjectName } from "./options.ts";

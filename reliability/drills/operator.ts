@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, ZooKeeperError } from "../../src/client/index.ts";
 import { startSlowReader } from "../../test/support/clients/slow-reader.ts";
 import type { ConfiguredRole } from "../../test/support/ensemble/ensemble-files.ts";
-import { FlushDelay } from "../faults/flush-delay.ts";
+import { FlushDelay } from "../../test/support/servers/flush-delay.ts";
 import { Episodes } from "./episodes.ts";
 import { WriteLedger, writesInFiles } from "./load/ledger.ts";
 import { SessionGroup } from "./load/session-group.ts";

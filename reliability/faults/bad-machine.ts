@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { compilePreload, FlushDelay } from "./flush-delay.ts";
+import { compilePreload, FlushDelay } from "../../test/support/servers/flush-delay.ts";
 
 /** In the order of the enum in bad-machine.c. */
 const NAME_SERVICES = ["working", "failing", "hanging"] as const;
@@ -13,7 +13,7 @@ export interface MachineFaults {
 
 /** Compiles the preloaded library into this directory, unless it is there. Returns its path. */
 export function compileBadMachine(directory: string): string {
-  return compilePreload(join(directory, "bad-machine.so"), "bad-machine.c");
+  return compilePreload(join(directory, "bad-machine.so"), "reliability/faults/bad-machine.c");
 }
 
 /**

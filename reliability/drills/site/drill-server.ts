@@ -1,8 +1,8 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { FlushDelay } from "../../../test/support/servers/flush-delay.ts";
 import { ServerProcess } from "../../../test/support/servers/server-process.ts";
 import type { BadMachine, MachineFaults } from "../../faults/bad-machine.ts";
-import type { FlushDelay } from "../../faults/flush-delay.ts";
 import type { DrilledProduct } from "../products.ts";
 
 /** The directory with which every server begins. */

@@ -1,14 +1,14 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { REPOSITORY } from "../../test/support/repository/root.ts";
+import { REPOSITORY } from "../repository/root.ts";
 
 /** One write could coincide with the flush of another file. */
 const PROOF_WRITES = 3;
 
-/** Compiles flush-delay.c and further sources of this folder into a library, unless it exists. Returns its path. */
+/** Compiles flush-delay.c and further sources of the repository into a library, unless it exists. Returns its path. */
 export function compilePreload(library: string, ...sources: string[]): string {
-  const paths = ["flush-delay.c", ...sources].map((name) => join(REPOSITORY, "reliability/faults", name));
+  const paths = ["test/support/servers/flush-delay.c", ...sources].map((name) => join(REPOSITORY, name));
   if (!existsSync(library)) execFileSync("cc", ["-O2", "-shared", "-fPIC", "-o", library, ...paths, "-ldl"]);
   return library;
 }
