@@ -1,11 +1,15 @@
 import { Buffer } from "node:buffer";
-import { readFile } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { endianness } from "node:os";
 import { peerAddressText } from "./peer-address.ts";
 
 const TABLES = process.platform === "linux" ? ["/proc/net/tcp", "/proc/net/tcp6"] : [];
-/** An established connection with a send queue: its local port, the peer's address and port, and the queue's size. */
-const ROW = /:(\w{4}) (\w+):(\w{4}) 01 (?!0{8})(\w{8}):/g;
+/** A connection in ESTABLISHED or CLOSE_WAIT with a send queue: its local port, its peer, and the queue's size. */
+const ROW = /:(\w{4}) (\w+):(\w{4}) 0[18] (?!0{8})(\w{8}):/g;
+const PART_BYTES = 2048;
+const PARTS_PER_READ = 128;
+/** One buffer for each table, because garbage outside the heap causes full collections. */
+const buffers: Record<string, Buffer> = {};
 
 /** The read in progress, which the checks of one turn share. */
 let reading: Promise<Map<string, number>> | undefined;
@@ -19,11 +23,32 @@ export async function unacknowledgedBytes(
   peerAddress: string,
   peerPort: number,
 ): Promise<number> {
-  reading ??= Promise.all(TABLES.map((path) => readFile(path, "latin1").catch(() => ""))).then((tables) => {
+  reading ??= Promise.all(TABLES.map((path) => readTable(path).catch(() => ""))).then((tables) => {
     reading = undefined;
     return parseSendQueues(tables.join("\n"));
   });
   return (await reading).get(keyOf(localPort, peerAddress, peerPort)) ?? 0;
+}
+
+/**
+ * A plain read returns one page, or 27 rows, and takes a turn of the event loop. On a busy server, sessions would expire
+ * before the end of the table. A vectored read goes on for as long as it can fill each part.
+ */
+async function readTable(path: string): Promise<string> {
+  const buffer = (buffers[path] ??= Buffer.allocUnsafeSlow(PARTS_PER_READ * PART_BYTES));
+  const parts = Array.from({ length: PARTS_PER_READ }, (_, at) =>
+    buffer.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
+  );
+  const file = await open(path);
+  try {
+    for (let text = ""; ; ) {
+      const { bytesRead } = await file.readv(parts);
+      if (bytesRead === 0) return text;
+      text += buffer.toString("latin1", 0, bytesRead);
+    }
+  } finally {
+    await file.close();
+  }
 }
 
 export function parseSendQueues(table: string): Map<string, number> {

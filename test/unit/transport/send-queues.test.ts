@@ -1,0 +1,67 @@
+import { createHook } from "node:async_hooks";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { endianness } from "node:os";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { peerAddressText } from "../../../src/transport/sockets/peer-address.ts";
+import { parseSendQueues, unacknowledgedBytes } from "../../../src/transport/sockets/send-queues.ts";
+
+function row(address: string, state: string, queues: string): string {
+  const bytes = Buffer.from(address, "hex");
+  const words = (endianness() === "LE" ? bytes.swap32() : bytes).toString("hex").toUpperCase();
+  return `  12: ${words}:0885 ${words}:C350 ${state} ${queues} 01:00000014 00000000  1000        0 4711 2`;
+}
+
+it.each([
+  ["an IPv4 peer", "0a010203", "01", "10.1.2.3"],
+  ["an IPv4 peer of an IPv6 port", "00000000000000000000ffff0a010203", "01", "10.1.2.3"],
+  ["an IPv6 peer", "20010db80000000000000000000000ab", "01", "2001:db8::ab"],
+  ["a peer that has closed its side", "0a010203", "08", "10.1.2.3"],
+])("finds the send queue of %s", (_, address, state, text) => {
+  const queues = parseSendQueues(row(address, state, "0001F400:00000007"));
+  expect([...queues]).toEqual([[`2181 ${peerAddressText(text)} 50000`, 128_000]]);
+});
+
+it("ignores empty queues, and connections that this side has closed", () => {
+  const rows = [row("0a010203", "01", "00000000:00000007"), row("0a010203", "04", "00000100:00000000")];
+  expect(parseSendQueues(rows.join("\n")).size).toBe(0);
+});
+
+describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
+  /** Returns the server's ends of connections whose clients do not read. */
+  async function accepted(count: number): Promise<Socket[]> {
+    const server = createServer().listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const [sockets, clients] = [[] as Socket[], [] as Socket[]];
+    onTestFinished(() => {
+      for (const socket of [...sockets, ...clients]) socket.destroy();
+      server.close();
+    });
+    while (sockets.length < count) {
+      clients.push(connect((server.address() as AddressInfo).port, "127.0.0.1").pause());
+      sockets.push((await once(server, "connection"))[0]);
+    }
+    return sockets;
+  }
+
+  const queueOf = (socket: Socket) =>
+    unacknowledgedBytes(socket.localPort!, socket.remoteAddress!, socket.remotePort!);
+
+  it("only the connection whose client is behind has a queue", async () => {
+    const sockets = await accepted(2);
+    sockets[0]!.write(Buffer.alloc(16 * 2 ** 20));
+    expect((await Promise.all(sockets.map(queueOf))).map(Math.sign)).toEqual([1, 0]);
+  });
+
+  it("a long table takes far fewer turns of the event loop than it has pages", async () => {
+    const [socket] = await accepted(300);
+    const pages = readFileSync("/proc/net/tcp").length / 4096;
+    let calls = 0;
+    const hook = createHook({ init: (_, type) => void (calls += Number(type === "FSREQPROMISE")) }).enable();
+    await queueOf(socket!);
+    hook.disable();
+    expect(calls).toBeGreaterThan(0);
+    expect(calls).toBeLessThan(pages);
+  });
+});
