@@ -19,6 +19,8 @@ export class ConnectionOutput {
   /** The large outputs that were queued behind earlier output since the last `drain`. */
   #largeQueued = 0;
   #sample: Readonly<Record<"kernelBytes" | "queuedBytes" | "writtenBytes", number>> | undefined;
+  /** The most that can have been acknowledged at the last sign of progress. */
+  #acknowledgedBytesMax = 0;
 
   constructor(socket: ClientSocket) {
     this.#socket = socket;
@@ -81,7 +83,11 @@ export class ConnectionOutput {
     const isMoving =
       before !== undefined &&
       (kernelBytes < before.kernelBytes ||
-        (before.queuedBytes > OUTPUT_BYTES_SMALL && writtenBytes > before.writtenBytes));
+        (before.queuedBytes > OUTPUT_BYTES_SMALL && writtenBytes > before.writtenBytes) ||
+        // New output can hide the acknowledgements. Later writes do not count, because `kernelBytes` may lack them.
+        (takesWrites(before.kernelBytes, kernelBytes) &&
+          before.writtenBytes - kernelBytes > this.#acknowledgedBytesMax));
+    if (isMoving || before === undefined) this.#acknowledgedBytesMax = writtenBytes - kernelBytes;
     return { pendingBytes: kernelBytes + queuedBytes, isMoving };
   }
 
@@ -89,4 +95,9 @@ export class ConnectionOutput {
   forgetCheck(): void {
     this.#sample = undefined;
   }
+}
+
+/** Whether the kernel's buffer has room. Behind a full one, an I/O thread reports its first queued bytes as written. */
+function takesWrites(bytesBefore: number, bytes: number): boolean {
+  return bytes > bytesBefore || (bytes > 0 && bytes <= OUTPUT_BYTES_SMALL);
 }
