@@ -151,9 +151,12 @@ export class RemoteSocket extends EventEmitter implements DeliveringSocket {
     this.emit("close");
   }
 
+  /** Delivers the kept bytes in one read, like a socket. During admission, each read waits for a round. */
   #deliverKept(): void {
     while (!this.#isPaused && this.#input.length > 0) {
-      const bytes = this.#input.shift()!;
+      const parts: Buffer[] = [];
+      while (this.#input.peek()) parts.push(this.#input.shift()!);
+      const bytes = parts.length > 0 ? Buffer.concat(parts) : this.#input.shift()!;
       this.#hold(-(bytes?.length ?? 0));
       this.#deliver(bytes);
     }

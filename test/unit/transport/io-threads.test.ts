@@ -123,7 +123,7 @@ it("a value for many watchers crosses once, and counts once until the last has t
 it("a thread reads one window ahead of a paused connection, and the end follows the bytes", () => {
   const { settle, connect } = start();
   const { remote, socket, received } = connect(1);
-  const ended = vi.fn(() => received.length);
+  const ended = vi.fn(() => received.map(({ length }) => length));
   remote.on("end", ended).pause();
   for (let bytes = 0; bytes < READ_WINDOW_BYTES; bytes += 4096) {
     expect(socket.isPaused).toBe(false);
@@ -134,7 +134,7 @@ it("a thread reads one window ahead of a paused connection, and the end follows 
   expect([socket.isPaused, remote.heldBytes, received]).toEqual([true, READ_WINDOW_BYTES, []]);
   remote.resume();
   settle();
-  expect(ended).toHaveReturnedWith(READ_WINDOW_BYTES / 4096);
+  expect(ended).toHaveReturnedWith([READ_WINDOW_BYTES]);
 });
 
 it("the session of a stalled thread's client lasts until its pings can be read, but not that of a silent one", () => {
