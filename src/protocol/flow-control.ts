@@ -13,6 +13,8 @@ export const EARLY_OVERFLOW_MS = 500;
 // These are fractions of the session's timeout.
 /** Clients ping after a third. The output of a client that is silent for longer is checked. */
 export const CHECKED_SILENCE: number = 2 / 5;
+/** The protocol requires a client to consider itself disconnected after this much silence. */
+export const CLIENT_SILENCE_MAX: number = 2 / 3;
 /** How long a client may receive output after its last sign of life. The rest is for it to notice the close. */
 export const LEASE: number = 5 / 6;
 

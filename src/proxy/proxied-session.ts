@@ -18,7 +18,7 @@ import { KERBEROS_ADVICE, type OwnLogin } from "./own-login.ts";
 import type { ProxyCounters } from "./proxy-status.ts";
 import type { ServerDialer, ServerLink } from "./server-dialer.ts";
 import type { PooledServer, ServerPool } from "./server-pool.ts";
-import { SlowClient } from "./slow-client.ts";
+import { SlowClient, type SlowClientHost } from "./slow-client.ts";
 
 /** The proxy stops reading from a client whose pending requests take more memory than this. */
 export const REQUEST_BYTES_TO_PAUSE = 4 * 1024 * 1024;
@@ -55,6 +55,7 @@ export interface SessionContext {
   readonly lendsSasl: boolean;
   readonly hidesClientAddresses: boolean;
   readonly nextTick: (callback: () => void) => void;
+  readonly unacknowledgedBytes: SlowClientHost["unacknowledgedBytes"];
   login: OwnLogin;
   /** Whether the advice on Kerberos has been logged. */
   hasAdvised: boolean;
@@ -106,6 +107,7 @@ export class ProxiedSession {
     this.#sessionId = sessionId;
     this.#slowClient = new SlowClient({
       client,
+      unacknowledgedBytes: context.unacknowledgedBytes,
       server: () => this.#socket,
       hasPendingRequests: () => this.#pending > 0,
       ping: () => {
@@ -255,6 +257,7 @@ export class ProxiedSession {
   fromServer(bytes: Uint8Array): void {
     const { replies, counters } = this.#context;
     const wasConnecting = this.#phase === "connecting" || this.#phase === "reconnecting";
+    this.#slowClient.serverSent();
     this.#replies.push(bytes);
     try {
       for (let frame = this.#replies.next(); frame !== undefined; frame = this.#replies.next()) {

@@ -6,6 +6,7 @@ import type { ServerAddress } from "../client/connect-string.ts";
 import type { ConnectOptions } from "../client/options.ts";
 import type { ClientConnection, ClientHandler } from "../transport/client-port/client-connection.ts";
 import type { ClientListener, listenForClients } from "../transport/client-port/client-listener.ts";
+import { unacknowledgedBytes } from "../transport/sockets/send-queues.ts";
 import { respondToWord, WORDS } from "./four-letter-words.ts";
 import { FrameBatch } from "./frame-batch.ts";
 import { followMembership } from "./membership.ts";
@@ -44,6 +45,7 @@ export interface ProxyPorts extends DialerPorts {
   readonly clock: Clock;
   readonly log: Log;
   readonly listen: typeof listenForClients;
+  readonly unacknowledgedBytes?: typeof unacknowledgedBytes;
   readonly nextTick: (callback: () => void) => void;
 }
 
@@ -68,6 +70,7 @@ export class SessionProxy {
       ports.log[problem === "" ? "info" : "warn"]({}, `server ${name} ${problem || "is serving"}`),
     );
     this.#context = {
+      unacknowledgedBytes,
       ...ports,
       pool,
       dialer: new ServerDialer(ports, (host, addresses) => pool.resolved(host, addresses)),

@@ -1,12 +1,13 @@
 import {
   CHECKED_SILENCE,
+  CLIENT_SILENCE_MAX,
   isTakingReplies,
   LEASE,
   OUTPUT_BYTES_SMALL,
   type OutputStatus,
 } from "../protocol/flow-control.ts";
 import type { ClientConnection } from "../transport/client-port/client-connection.ts";
-import { unacknowledgedBytes } from "../transport/sockets/send-queues.ts";
+import type { unacknowledgedBytes } from "../transport/sockets/send-queues.ts";
 import type { ServerLink } from "./server-dialer.ts";
 
 /** On a healthy link, a ping may be unacknowledged at every check. This is its size with TLS. */
@@ -15,6 +16,7 @@ const PING_BYTES_MAX = 48;
 /** What {@link SlowClient} needs from its session. */
 export interface SlowClientHost {
   readonly client: ClientConnection;
+  readonly unacknowledgedBytes: typeof unacknowledgedBytes;
   server(): ServerLink | undefined;
   hasPendingRequests(): boolean;
   /** Sends a ping whose reply the client does not see. */
@@ -35,10 +37,12 @@ export class SlowClient {
   readonly #host: SlowClientHost;
   #hasHeard = true;
   #isPinging = false;
-  /** Whether the proxy has sent the last ping. The server then expects further ones. */
+  /** Whether the proxy has sent the last ping. */
   #hasPinged = false;
   #heardMs = 0;
   #aliveMs = 0;
+  #hasServerSent = true;
+  #serverSentMs = 0;
   /** While the server is not read: what its machine has not acknowledged, and since when that has not shrunk. */
   #unacknowledged = { bytes: 0, sinceMs: 0 };
 
@@ -52,6 +56,10 @@ export class SlowClient {
     this.#hasPinged = false;
   }
 
+  serverSent(): void {
+    this.#hasServerSent = true;
+  }
+
   /** For how long the client may still receive output. */
   graceMs(nowMs: number): number {
     return Math.max(0, (this.#hasHeard ? nowMs : this.#aliveMs) + this.timeoutMs * LEASE - nowMs);
@@ -62,29 +70,43 @@ export class SlowClient {
     this.#hasHeard = false;
     if (this.timeoutMs === 0) return;
     const server = this.#host.server();
+    if (this.#hasServerSent || server?.isPaused) this.#serverSentMs = nowMs;
+    this.#hasServerSent = false;
     const endpoints = server?.isPaused ? server.endpoints : undefined;
     if (endpoints !== undefined)
-      void unacknowledgedBytes(...endpoints).then((bytes) => this.#serverChecked(bytes, nowMs));
+      void this.#host.unacknowledgedBytes(...endpoints).then((bytes) => this.#serverChecked(bytes, nowMs));
     else this.#unacknowledged.bytes = 0;
-    const isSilent = nowMs - this.#heardMs >= this.timeoutMs * CHECKED_SILENCE;
-    if (server?.isPaused || (isSilent && (this.uncheckedBytes > OUTPUT_BYTES_SMALL || this.#isDelayed)))
+    const isWaiting = this.uncheckedBytes > OUTPUT_BYTES_SMALL || this.#host.hasPendingRequests();
+    if (server?.isPaused || (isWaiting && (this.#isSilent(nowMs) || this.#isServerSilent(nowMs))))
       this.#host.client.checkOutput((status) => this.#clientChecked(status, nowMs));
   }
 
-  get #isDelayed(): boolean {
-    return this.#host.hasPendingRequests() && (this.#hasPinged || !this.#host.client.isReading);
+  #isSilent(nowMs: number): boolean {
+    return nowMs - this.#heardMs >= this.timeoutMs * CHECKED_SILENCE;
+  }
+
+  /** Whether a direct client would give the server up. This one cannot notice that while older replies arrive. */
+  #isServerSilent(nowMs: number): boolean {
+    const awaitsReply = this.#isPinging || this.#hasPinged || this.#host.hasPendingRequests();
+    return (
+      awaitsReply && !this.#hasServerSent && nowMs - this.#serverSentMs >= this.timeoutMs * CLIENT_SILENCE_MAX
+    );
   }
 
   #clientChecked(status: OutputStatus, nowMs: number): void {
     const host = this.#host;
     this.uncheckedBytes = status.pendingBytes;
+    const isBehind = status.pendingBytes > OUTPUT_BYTES_SMALL;
+    const expectsPings = this.#isPinging && host.client.isReading;
     // Only a write reveals that a server which is not read has closed the connection.
-    const expectsPings = this.#isPinging && host.client.isReading && !host.server()?.isPaused;
-    if (!expectsPings && isTakingReplies(status, this.#isDelayed)) {
-      this.#aliveMs = nowMs;
+    const probesServer = host.server()?.isPaused === true && !this.#isSilent(nowMs);
+    if (isBehind && this.#isServerSilent(nowMs)) host.expire("its server has stopped responding");
+    // The server may delay any request. Unless it gets pings, it takes the proxy's acknowledgements for the client's.
+    else if ((!expectsPings || probesServer) && isTakingReplies(status, host.hasPendingRequests())) {
+      if (!expectsPings) this.#aliveMs = nowMs;
       this.#hasPinged = true;
       host.ping();
-    } else if (this.graceMs(nowMs) === 0 && status.pendingBytes > OUTPUT_BYTES_SMALL)
+    } else if (this.graceMs(nowMs) === 0 && (isBehind || host.hasPendingRequests()))
       host.expire("it has not taken all its replies, and shows no sign of life");
   }
 

@@ -1,5 +1,6 @@
 import {
   CHECKED_SILENCE,
+  CLIENT_SILENCE_MAX,
   isTakingReplies,
   LEASE,
   OUTPUT_BYTES_SMALL,
@@ -11,8 +12,6 @@ import type { Context } from "../context.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 /** The time between two checks of a silent client's output, as a fraction of its session timeout. */
 const CHECK_INTERVAL = 1 / 16;
-/** The protocol requires a client that has been silent for this fraction to consider itself disconnected. */
-const CLIENT_SILENCE_MAX = 2 / 3;
 
 /**
  * Decides what keeps a session alive: the arrival of a request, and for a client whose pings cannot be expected, the
