@@ -1,7 +1,7 @@
 import type { Buffer } from "node:buffer";
 import { isLoopback } from "../../base/hosts.ts";
 import type { ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts";
-import { OUTPUT_BYTES_FULL } from "../../protocol/flow-control.ts";
+import { OUTPUT_BYTES_FULL, type OutputStatus } from "../../protocol/flow-control.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-port/client-connection.ts";
 
@@ -128,9 +128,13 @@ export class Gateway implements ClientHandler {
 
   /** Tells the machine whether the client is taking its output. */
   checkOutput(id: number): void {
-    this.#connections
-      .get(id)
-      ?.checkOutput?.((status) => this.#options.step({ kind: "outputChecked", connection: id, ...status }));
+    const connection = this.#connections.get(id);
+    if (connection === undefined) return;
+    const report = (status: OutputStatus): void =>
+      this.#options.step({ kind: "outputChecked", connection: id, ...status });
+    // The connections of an embedder's own `listen` port may lack this method.
+    if (connection.checkOutput !== undefined) connection.checkOutput(report);
+    else if (connection.outputBytes === 0) report({ pendingBytes: 0, isMoving: false });
   }
 
   /** Closes a connection at an operator's request. Its session stays alive. */
