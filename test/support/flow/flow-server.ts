@@ -1,0 +1,121 @@
+import type { Clock, Timer } from "../../../src/base/ports.ts";
+import { createPrng } from "../../../src/base/prng.ts";
+import { fixedBudget } from "../../../src/core/memory/memory-budget.ts";
+import { HeldClients } from "../../../src/core/pipeline/hold/held-clients.ts";
+import type { MachineOptions } from "../../../src/core/pipeline/machine-options.ts";
+import { Outbox } from "../../../src/core/pipeline/replies/outbox.ts";
+import { ServerMachine } from "../../../src/core/pipeline/server-machine.ts";
+import type { LimitOptions } from "../../../src/core/pipeline/server-options.ts";
+import type { ConnectionOutput, Input, LogEntry, Ready } from "../../../src/core/ready.ts";
+import { Database } from "../../../src/core/tree/database.ts";
+import { Gateway } from "../../../src/server/clients/gateway.ts";
+import { type Machine, Replica } from "../../../src/server/replica.ts";
+import { serverOptions } from "../core/server-options.ts";
+
+export const TICK_MS = 200;
+/** The size at which one connection's backlog is full. */
+export const BACKLOG_BYTES: number = 64 * 1024;
+
+/** The production machine, host loop and gateway. The test controls the disk, the quorum and the length of a turn. */
+export class FlowServer implements Machine {
+  readonly gateway: Gateway;
+  readonly timer: Timer;
+  machine: ServerMachine;
+  turnMs = 0;
+  hasQuorum = true;
+  isDiskStalled = false;
+  readonly #clock: Clock;
+  readonly #outbox = new Outbox();
+  readonly #options: MachineOptions;
+  readonly #replica: Replica;
+  #held: HeldClients | undefined;
+  #unflushed: LogEntry | undefined;
+
+  constructor(clock: Clock & Timer, limits: Partial<LimitOptions> = {}) {
+    const fail = (error: unknown): never => {
+      throw error;
+    };
+    const server = serverOptions({ tickTimeMs: TICK_MS, limits });
+    const budget = { ...fixedBudget(Number.POSITIVE_INFINITY), bufferBytesMax: 4 * BACKLOG_BYTES };
+    this.#clock = clock;
+    this.timer = { after: clock.after.bind(clock), soon: (callback) => clock.after(this.turnMs, callback) };
+    this.#options = {
+      server,
+      database: new Database({ ...server, budget, emulate353TTLNodes: false, onDigestMismatch: fail }),
+      rng: createPrng(1),
+      startedAt: clock.now(),
+      outbox: this.#outbox,
+      hasLeases: true,
+      // Only the leases use it, so the machine commits and expires like a standalone server.
+      leader: {
+        forward: fail,
+        revalidateSession: fail,
+        confirmSessions: (confirmed) => void (this.hasQuorum && confirmed()),
+      },
+    };
+    this.machine = new ServerMachine(this.#options);
+    const gateway = (this.gateway = new Gateway({
+      step: (input) => this.#replica.step(input),
+      isPausing: (id) => this.machine.isPausing(id),
+      respondToCommand: async (_word, _argument, client) => void client.send(Buffer.from("Mode: standalone")),
+      dropped() {},
+    }));
+    this.#replica = new Replica({
+      machine: this,
+      clock,
+      timer: this.timer,
+      failed: fail,
+      observe() {},
+      handlers: {
+        append: (entries) => {
+          this.#unflushed = entries.at(-1);
+          clock.after(1, () => this.isDiskStalled || this.resumeDisk());
+        },
+        send: (output) => gateway.send(output),
+        pauseReading: (id) => gateway.pauseReading(id),
+        resumeReading: (id) => gateway.resumeReading(id),
+        reportTaken: (id) => gateway.reportTaken(id),
+        report: (event) => event.kind === "outputQueried" && gateway.checkOutput(event.connection),
+      },
+    });
+    this.#replica.start();
+  }
+
+  resumeDisk(): void {
+    this.isDiskStalled = false;
+    if (this.#unflushed !== undefined) this.#replica.step({ kind: "persisted", zxid: this.#unflushed.zxid });
+    this.#unflushed = undefined;
+  }
+
+  beginElection(): void {
+    this.#outbox.withhold();
+    const options = { ...this.#options, startedAt: this.#clock.now() };
+    this.#held = new HeldClients(options, this.machine.detachClients(), Number.POSITIVE_INFINITY);
+  }
+
+  endElection(): void {
+    const [clients, startedAt] = [this.#held!.detachClients(), this.#clock.now()];
+    this.#held = undefined;
+    this.machine = new ServerMachine({ ...this.#options, startedAt, watches: clients.watches });
+    this.#outbox.release();
+    this.machine.adopt(clients, startedAt);
+    this.#replica.step({ kind: "tick" });
+  }
+
+  step(input: Input): void {
+    this.#held?.at(this.#clock.now());
+    (this.#held ?? this.machine).step(input, this.#clock.now());
+  }
+
+  takeReady(): Ready {
+    return this.#outbox.take();
+  }
+
+  reuse(output: ConnectionOutput): void {
+    this.#outbox.reuse(output);
+  }
+
+  get nextDeadline(): number {
+    return (this.#held ?? this.machine).nextDeadline;
+  }
+}
