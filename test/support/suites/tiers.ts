@@ -68,6 +68,7 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "scenario/client/testing-examples",
     "scenario/proxy/tls-moves",
     "unit/backup",
+    "unit/cli/apply/interruptions",
     "unit/cli/init-certificates",
     "unit/core/memory/memory-guard",
     "unit/core/pipeline/long-paths",
