@@ -29,6 +29,8 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
 export default defineConfig(({ mode }) => {
   const tier = mode === "quick" ? mode : undefined;
   const without = mode === "beyond-quick" ? "quick" : undefined;
+  // The workers of a project do not see the mode.
+  if (tier !== undefined) process.env.TEST_MODE = tier;
   return {
     test: {
       projects: [

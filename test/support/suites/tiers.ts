@@ -16,7 +16,7 @@ export function inFullTier<const T>(...cases: T[]): T[] {
 }
 
 /** `npm test` selects its tier by vitest's mode. CI runs those files only once, so it adds the cases of its own tier. */
-export const IS_QUICK_TIER = (TIER ?? process.env.MODE) === "quick";
+export const IS_QUICK_TIER = (TIER ?? process.env.TEST_MODE) === "quick";
 
 /** Marks slow cases that repeat a quick test with another size, seed or input. */
 export function fromCiTier<const T>(...cases: T[]): T[] {
