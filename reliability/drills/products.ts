@@ -7,7 +7,14 @@ import type { ServerKind } from "../../test/support/servers/server-process.ts";
 /** The product that every drill is compared with. */
 export const BASELINE = "apache-3.9";
 
-export const RELEASED_COMMITS = ["89656238", "1b53b295", "b222ed35", "3f77f50c", "eede5173"] as const;
+export const RELEASED_COMMITS = [
+  "89656238",
+  "1b53b295",
+  "b222ed35",
+  "3f77f50c",
+  "eede5173",
+  "4142a6e0",
+] as const;
 
 const BUILDS = join(REPOSITORY, ".cache/reliability/releases");
 
