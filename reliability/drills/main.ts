@@ -11,7 +11,7 @@ import { namedDrills } from "./named-drills.ts";
 import { RELEASED_COMMITS } from "./products.ts";
 import { TOLERANCE_MS } from "./results/compare.ts";
 import { type DrillOutcome, totalOf } from "./results/outcome.ts";
-import { comparisonText, type DrillComparison, updateManual, verdictText } from "./results/table.ts";
+import { comparisonText, type DrillComparison, verdictText } from "./results/table.ts";
 
 /** Longer than `initLimit`, so that a product may abandon one attempt to form a quorum. */
 const DEADLINE_SECONDS = 25;
@@ -40,7 +40,7 @@ async function main(): Promise<number> {
       seconds,
     )
     .option("--flush <ms>", "how long every flush takes at least", wholeNumber(0), FLUSH_MS)
-    .option("--update-manual", "replace the results of these drills in the manual's page about drills")
+
     .option("--no-namespaces", "run all servers on loopback, even where namespaces are allowed")
     .parse();
   const options = command.opts();
@@ -106,11 +106,6 @@ async function main(): Promise<number> {
   };
   await inParallel(drills, compare, options.jobs);
   const comparisons = inOrder();
-  if (options.updateManual)
-    updateManual(
-      comparisons,
-      all.map(({ name }) => name),
-    );
   console.log(
     `\n${comparisonText(comparisons)}\nThis report, the timelines and the servers' logs are in ${options.out}`,
   );

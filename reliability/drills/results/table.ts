@@ -1,6 +1,3 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { REPOSITORY } from "../../../test/support/repository/root.ts";
 import { table } from "../../reports/report.ts";
 import type { DrillVerdict } from "./compare.ts";
 import { type DrillOutcome, totalOf } from "./outcome.ts";
@@ -30,11 +27,6 @@ export function verdictText({ findings, exceptions }: DrillVerdict): string {
 
 /** The comparison in Markdown. Each cell has Menagerie's result, then Apache's. */
 export function comparisonText(comparisons: readonly DrillComparison[]): string {
-  return textOf(rowsOf(comparisons), comparisons);
-}
-
-/** The rows of both tables. Each begins with the drill's name. */
-function rowsOf(comparisons: readonly DrillComparison[]): string[][] {
   const rows = comparisons.map((each) => [
     `\`${each.name}\``,
     ...Object.values(COLUMNS).map((cell) => `${cell(each.ours)} / ${cell(each.apache)}`),
@@ -47,12 +39,6 @@ function rowsOf(comparisons: readonly DrillComparison[]): string[][] {
       `${value} / ${apache.figures[figure] ?? "–"}`,
     ]),
   );
-  return [...rows, ...figures];
-}
-
-function textOf(allRows: readonly string[][], comparisons: readonly DrillComparison[]): string {
-  const figures = allRows.filter((row) => row.length === FIGURE_COLUMNS.length);
-  const rows = allRows.filter((row) => !figures.includes(row));
   const findings = comparisons.flatMap(({ name, findings }) =>
     findings.map(({ text }) => `- \`${name}\`: ${text}`),
   );
@@ -63,19 +49,4 @@ function textOf(allRows: readonly string[][], comparisons: readonly DrillCompari
     findings.join("\n"),
   ];
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
-}
-
-/** Replaces the results of these drills, and keeps those of the others. @param names all drills, in their order */
-export function updateManual(comparisons: readonly DrillComparison[], names: readonly string[]): void {
-  const page = join(REPOSITORY, "docs/internals/reliability/drills.md");
-  const section = /(?<=<!-- begin results -->\n)[\s\S]*(?=<!-- end results -->)/;
-  const merged = (text: string): string => {
-    const old = [...text.matchAll(/^\| (`.*) \|$/gm)].map(([, cells]) => cells!.split(" | "));
-    const rows = names.flatMap((name) => {
-      const fresh = comparisons.filter((each) => each.name === name);
-      return fresh.length > 0 ? rowsOf(fresh) : old.filter(([first]) => first === `\`${name}\``);
-    });
-    return `\n${textOf(rows, comparisons)}\n`;
-  };
-  writeFileSync(page, readFileSync(page, "utf8").replace(section, merged));
 }
