@@ -242,6 +242,7 @@ describe.each(ROUTES)("%s", (route) => {
       "keeps its session: %s",
       async (name) => {
         const scene = await delayed(route, DELAYS[name]!);
+        scene.client.pingWhileIdle();
         await scene.clock.advance(2 * TIMEOUT_MS);
         await expectAllReplies(scene);
       },
@@ -266,6 +267,12 @@ describe.each(ROUTES)("%s", (route) => {
       await scene.clock.advance(TIMEOUT_MS / 2);
       scene.killClient();
       await expectExpiry(scene, EXPIRY_MS + TIMEOUT_MS / 3);
+    });
+
+    it("loses its lock on time when it freezes under a client limit", async () => {
+      const scene = await delayed(route, DELAYS["Client limit"]!);
+      scene.client.socket.process.pause();
+      await expectExpiry(scene, EXPIRY_MS);
     });
 
     it("loses its session when it freezes, once its receive buffer is full", async () => {
@@ -342,8 +349,8 @@ it.each([39, 400])(
   },
 );
 
-it("a limited client that sends no pings keeps its session on an embedder's port, which cannot check output", async () => {
-  const scene = await delayed("plain", DELAYS["Client limit"]!);
+it("a delayed client that sends no pings keeps its session on an embedder's port, which cannot check output", async () => {
+  const scene = await delayed("plain", DELAYS.Window!);
   Object.assign(scene.server.gateway.get(scene.connection.id)!, { checkOutput: undefined });
   await scene.clock.advance(2 * TIMEOUT_MS);
   await expectAllReplies(scene);
