@@ -97,7 +97,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "replay-skips-what-is-there",
     source: "ZOOKEEPER-3125, -3249",
     detectedBy: ["digest", "same-trees"],
-    seed: 40,
+    seed: 9,
     patch: replaySkipsWhatIsThere,
   },
 ];

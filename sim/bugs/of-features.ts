@@ -68,7 +68,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ),
   },
   { ...OF_REPAIR, name: "damaged-server-votes", seed: 3, mutate: votesWithNothing },
-  { ...OF_REPAIR, name: "damaged-server-counts", seed: 243, mutate: countsWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-counts", seed: 34, mutate: countsWithNothing },
   {
     ...OF_REPAIR,
     name: "repair-drops-the-tail",
@@ -85,7 +85,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
   {
     ...OF_REPAIR,
     name: "damaged-files-deleted",
-    seed: 6,
+    seed: 10,
     patch: replacing(
       SetAside.prototype,
       "move",

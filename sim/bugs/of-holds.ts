@@ -80,7 +80,7 @@ export const BUGS_OF_HOLDS: readonly KnownBug[] = [
     name: "held-write-submitted-twice",
     source: "decision 45",
     detectedBy: ["exactly-once"],
-    seed: 2,
+    seed: 5,
     patch: ignoresHistory,
   },
   {

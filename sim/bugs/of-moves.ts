@@ -34,7 +34,7 @@ export const BUGS_OF_MOVES: readonly KnownBug[] = [
     name: "events-of-move-lost",
     ...OF_MOVES,
     detectedBy: ["transparency", "watch-order"],
-    seed: 1,
+    seed: 2,
     patch: () => patched(Replay.prototype, { replayEvents() {} }),
   },
   {

@@ -28,7 +28,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     seed: 1,
     mutate: holeInLog,
   },
-  { name: "trunc-cuts-nothing", source: "F29, F64", detectedBy: UNCUT, seed: 2, mutate: truncCutsNothing },
+  { name: "trunc-cuts-nothing", source: "F29, F64", detectedBy: UNCUT, seed: 1, mutate: truncCutsNothing },
   {
     name: "snapshot-not-installed",
     source: "ZOOKEEPER-3642",
@@ -82,7 +82,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-next",
     source: "F64",
     detectedBy: UNCUT,
-    seed: 2,
+    seed: 1,
     mutate: truncKeepsNext,
   },
   {
@@ -96,7 +96,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "interrupted-trunc-keeps-memory",
     source: "ZOOKEEPER-5094, F26",
     detectedBy: ["votes", "ack-epoch"],
-    seed: 2,
+    seed: 1,
     mutate: interruptedTruncKeepsMemory,
   },
 ];
