@@ -42,7 +42,12 @@ function setRows(type, rows) {
 
 export function metricSections(sources) {
   return {
-    gauges: metricTable({ ...sources.SERVER_GAUGES, ...sources.RESOURCE_GAUGES, ...sources.BACKUP_GAUGES, ...sources.THREAD_GAUGES }),
+    gauges: metricTable({
+      ...sources.SERVER_GAUGES,
+      ...sources.RESOURCE_GAUGES,
+      ...sources.BACKUP_GAUGES,
+      ...sources.THREAD_GAUGES,
+    }),
     "quorum gauges": metricTable(sources.QUORUM_GAUGES, ({ help }) => prose(help)),
     counters: metricTable(sources.COUNTERS),
     summaries: metricTable(sources.SUMMARIES),

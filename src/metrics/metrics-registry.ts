@@ -1,7 +1,14 @@
 import { Summary } from "../base/summary.ts";
 import { MetricCounter, ResettableCounters } from "./counter.ts";
 import { COUNTER_SETS, COUNTERS, type CounterName } from "./counter-table.ts";
-import { GAUGE_SETS, GAUGES, type GaugeName, type GaugeSetName, QUOTA_GAUGE_SETS, SERVER_GAUGES } from "./gauge-table.ts";
+import {
+  GAUGE_SETS,
+  GAUGES,
+  type GaugeName,
+  type GaugeSetName,
+  QUOTA_GAUGE_SETS,
+  SERVER_GAUGES,
+} from "./gauge-table.ts";
 import type { MetricFamily, Series } from "./metric-family.ts";
 import type { GaugeRow, MetricRow } from "./metric-row.ts";
 import { type MetricValue, monitorValues } from "./monitor-values.ts";

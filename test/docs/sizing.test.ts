@@ -9,7 +9,12 @@ import { OpCode } from "../../src/protocol/opcode.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import { CONNECTION_BYTES } from "../../src/server/memory/client-memory.ts";
 import { WORK_LEVEL } from "../../src/server/memory/memory-arbiter.ts";
-import { ProcessBudget, processMemory, RUNTIME_BYTES } from "../../src/server/memory/process-budget.ts";
+import {
+  IO_THREAD_BYTES,
+  ProcessBudget,
+  processMemory,
+  RUNTIME_BYTES,
+} from "../../src/server/memory/process-budget.ts";
 
 const UNITS: Record<string, number> = { B: 1, KiB: 2 ** 10, MiB: 2 ** 20 };
 const SAMPLE = 1000;
@@ -56,7 +61,8 @@ it.each([
   (_, valueBytes, isEphemeral, hasOwnAcls) => {
     const { dataBytes, usedBytes, heapBytes } = sample(valueBytes, isEphemeral, hasOwnAcls);
     for (const znodes of [1000, 100_000, 2_000_000]) {
-      for (const [connections, watches] of [
+      for (const [connections, watches, ioThreads = 0] of [
+        [0, 0, 8],
         [0, 0],
         [50_000, 5_000_000],
       ] as const) {
@@ -67,6 +73,7 @@ it.each([
           ACLs: hasOwnAcls ? znodes : 1,
           connections,
           watches,
+          ioThreads,
         });
         // Node.js gives half of a container's memory to the heap.
         const budget = new ProcessBudget(null, {
@@ -75,8 +82,10 @@ it.each([
           heapBytes: bytes / 2,
           servers: new Set(),
         });
+        budget.ioThreads = ioThreads;
         budget.release();
-        const clientBytes = connections * CONNECTION_BYTES + watches * (WATCH_BYTES + 128);
+        const clientBytes =
+          connections * CONNECTION_BYTES + watches * (WATCH_BYTES + 128) + ioThreads * IO_THREAD_BYTES;
         expect(RUNTIME_BYTES + usedBytes * times + clientBytes).toBeLessThan(WORK_LEVEL.share * bytes);
         expect(usedBytes * times).toBeLessThan(WARNING_FULLNESS * budget.treeBytesMax());
         expect(heapBytes * times).toBeLessThan(WARNING_FULLNESS * budget.heapBytesMax);

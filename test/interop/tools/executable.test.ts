@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { HELPER_PROGRAM } from "../../../src/transport/kerberos/helper-program.ts";
 import { freePort } from "../../support/free-port.ts";
+import { TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
 import { REPOSITORY, stopProcess } from "./deployment.ts";
 
@@ -38,11 +39,17 @@ const withoutNode = () => ({ cwd: home, env: { PATH: join(home, "bin"), ZK_SERVE
 const run = (program: string, ...args: string[]) =>
   execFileSync(program, args, { ...withoutNode(), encoding: "utf8", stdio: "pipe" });
 
-test("runs a server in the background, its dashboard, the shell and a toolkit", async () => {
+test("runs a server in the background, its I/O threads and dashboard, the shell and a toolkit", async () => {
   const [port, adminPort] = [await freePort(), await freePort()];
   mkdirSync(join(home, "conf"));
   const admin = `admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=${adminPort}`;
-  writeFileSync(join(home, "conf/zoo.cfg"), `dataDir=${home}/data\nclientPort=${port}\n${admin}\n`);
+  writeFileSync(join(home, "key.pem"), new TestCa().issue("server"));
+  // The clients of a unified port pass through the I/O threads.
+  const threads = `client.portUnification=true\nssl.keyStore.location=${home}/key.pem\nioThreads=2`;
+  writeFileSync(
+    join(home, "conf/zoo.cfg"),
+    `dataDir=${home}/data\nclientPort=${port}\n${admin}\n${threads}\n`,
+  );
   onTestFinished(() => void spawnSync("zkServer.sh", ["stop"], withoutNode()));
   expect(run("zkServer.sh", "start")).toContain("STARTED");
   run("zkCli", "-server", `127.0.0.1:${port}`, "create", "/a", "hello");
@@ -51,6 +58,7 @@ test("runs a server in the background, its dashboard, the shell and a toolkit", 
   const page = await until("the dashboard answers", () => get("/"), 60_000);
   const script = await get(/<script[^>]* src="([^"]+)"/.exec(await page.text())![1]!);
   expect((await script.text()).length).toBeGreaterThan(100_000);
+  expect(await (await get("/commands/monitor")).json()).toMatchObject({ io_threads: 2 });
   const pid = readFileSync(join(home, "data/zookeeper_server.pid"), "utf8").trim();
   expect(readFileSync(`/proc/${pid}/environ`, "utf8")).toContain("--max-old-space-size=300");
   expect(run("zkServer.sh", "stop")).toContain("STOPPED");

@@ -32,7 +32,7 @@ function otherValue(option: Option<unknown>): string {
       return "7d";
     case "int":
     case "long":
-      return "7777";
+      return option === schema.clients.ioThreads ? "7" : "7777";
     default:
       return "zzz";
   }

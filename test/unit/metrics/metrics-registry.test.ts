@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { SERVED_OPERATIONS } from "../../../src/core/operations/index.ts";
 import { COUNTER_SETS, COUNTERS, type CounterName } from "../../../src/metrics/counter-table.ts";
-import { QUOTA_GAUGE_SETS, QUORUM_GAUGES, SERVER_GAUGES } from "../../../src/metrics/gauge-table.ts";
+import { QUORUM_GAUGES, QUOTA_GAUGE_SETS, SERVER_GAUGES } from "../../../src/metrics/gauge-table.ts";
 import { type GaugeSource, MetricsRegistry } from "../../../src/metrics/metrics-registry.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
 import {
@@ -27,7 +27,13 @@ function linesOf(name: string): Record<string, number> {
 describe("names", () => {
   it("are Apache's, present or left out with a reason (operations 3.2 to 3.4)", () => {
     const names = [
-      ...Object.keys({ ...SERVER_GAUGES, ...QUORUM_GAUGES, ...QUOTA_GAUGE_SETS, ...COUNTERS, ...COUNTER_SETS }),
+      ...Object.keys({
+        ...SERVER_GAUGES,
+        ...QUORUM_GAUGES,
+        ...QUOTA_GAUGE_SETS,
+        ...COUNTERS,
+        ...COUNTER_SETS,
+      }),
       ...Object.keys({ ...SUMMARIES, ...PERCENTILE_SUMMARIES, ...SUMMARY_SETS, ...PERCENTILE_SUMMARY_SETS }),
       ...Object.keys(OMITTED_METRICS),
     ].sort();
