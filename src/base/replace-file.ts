@@ -4,7 +4,10 @@ import fs from "node:fs";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 
-export type Permissions = Pick<fs.Stats, "uid" | "gid" | "mode">;
+export interface Permissions extends Pick<fs.Stats, "uid" | "gid" | "mode"> {
+  /** Gives an open file the POSIX ACL that belongs to the mode. */
+  readonly copyAcl?: ((descriptor: number) => void) | undefined;
+}
 
 export interface NewFileOptions {
   /** The mode, before the umask or a default ACL. By default, only the owner has access. */
@@ -62,10 +65,12 @@ export function flushFolder(path: string): Promise<void> {
 }
 
 /** Gives an open file the mode of the file that it replaces, and as much of its ownership as this user may. */
-export function copyPermissions(descriptor: number, { uid, gid, mode }: Permissions): void {
+export function copyPermissions(descriptor: number, { uid, gid, mode, copyAcl }: Permissions): void {
   const own = fs.fstatSync(descriptor);
   if (own.uid === uid && own.gid === gid && own.mode === mode) return;
   const hasGroup = own.gid === gid || succeeds(() => fs.fchownSync(descriptor, -1, gid));
+  // The group bits are the mask of an ACL, so it grants nothing without them.
+  if (hasGroup && (mode & 0o070) !== 0) copyAcl?.(descriptor);
   // Another group must not gain the rights of the old one.
   const allowed = hasGroup ? 0o777 : 0o707 | ((mode & 0o007) << 3);
   succeeds(() => fs.fchmodSync(descriptor, mode & allowed));

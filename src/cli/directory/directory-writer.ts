@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { ActionError } from "../../actions/action-error.ts";
 import { forEachSettled } from "../../actions/follow/for-each-settled.ts";
 import { isWithin } from "../../actions/inspect.ts";
-import { flushFolder, stageFile } from "../../base/replace-file.ts";
+import { flushFolder, type Permissions, stageFile } from "../../base/replace-file.ts";
 import { nameOf, parentOf, pathAndAncestors } from "../../protocol/path.ts";
+import { copyAcl, involvesAcl } from "../../tools/posix-acl.ts";
 import type { Entry, EntryKind, FileLayout } from "./file-layout.ts";
 import { DATA_FILE, fileKey, isStaged, type NameRules, STAGED_PREFIX } from "./file-names.ts";
 import type { Manifest } from "./manifest.ts";
@@ -88,11 +89,13 @@ export class DirectoryWriter {
       ([path, { isEphemeral }]) => ephemerals.has(path) !== isEphemeral,
     );
     if (obsolete.length + writes.length + retyped.length === 0) return { written: 0, deleted: 0 };
+    const replaced = await Promise.all(writes.map(([path]) => this.#replacedFile(path)));
+    const hasAcls = involvesAcl(replaced.flatMap((old) => old?.file ?? []));
     const staged = new Map<string, string>();
     try {
       // A full disk stops the update here, before its first visible change.
       await forEachSettled(writes, async ([path, entry]) => {
-        if (entry.data !== null) staged.set(path, await this.#stage(path, entry, deletions));
+        if (entry.data !== null) staged.set(path, await this.#stage(path, entry, deletions, hasAcls));
       });
       for (const [path, { isEphemeral }] of retyped) ephemerals[isEphemeral ? "add" : "delete"](path);
       for (const [path, entry] of writes)
@@ -117,6 +120,7 @@ export class DirectoryWriter {
     path: string,
     { data, isPublic }: Entry,
     deletions: ReadonlyMap<string, string>,
+    hasAcls: boolean,
   ): Promise<string> {
     // A new folder passes on the group and the default ACL that it inherits.
     let folder = parentOf(path)!;
@@ -127,7 +131,11 @@ export class DirectoryWriter {
       folder = parentOf(folder)!;
     const temporary = join(this.#fileOf(folder), STAGED_PREFIX + randomUUID());
     const old = await this.#replacedFile(path);
-    const like = old && { uid: old.uid, gid: old.gid, mode: keptMode(old, isPublic) };
+    const like = old && {
+      ...old,
+      mode: keptMode(old, isPublic),
+      copyAcl: hasAcls ? copyAcl.bind(undefined, old.file) : undefined,
+    };
     await stageFile(temporary, data!, { mode: isPublic ? 0o644 : 0o600, like });
     const now = old && (await lstat(temporary));
     if (now?.uid !== old?.uid || now?.gid !== old?.gid)
@@ -138,10 +146,10 @@ export class DirectoryWriter {
   }
 
   /** The file that has held the same znode's data, which moves when the znode changes between file and folder. */
-  async #replacedFile(path: string): Promise<Stats | undefined> {
+  async #replacedFile(path: string): Promise<(Permissions & { file: string }) | undefined> {
     for (const each of [path, nameOf(path) === DATA_FILE ? parentOf(path)! : `${path}/${DATA_FILE}`]) {
       const stats = each === "/" ? undefined : await this.#statsOf(each);
-      if (stats?.isFile()) return stats;
+      if (stats?.isFile()) return { ...stats, file: this.#fileOf(each) };
     }
     return undefined;
   }
@@ -275,6 +283,6 @@ export class DirectoryWriter {
 }
 
 /** A mode changes only if it lets everyone read what is restricted. The owner alone then keeps access. */
-function keptMode({ mode }: Stats, isPublic: boolean): number {
+function keptMode({ mode }: Permissions, isPublic: boolean): number {
   return isPublic || (mode & WORLD_READABLE) === 0 ? mode : mode & 0o7700;
 }

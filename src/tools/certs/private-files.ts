@@ -1,7 +1,8 @@
-import { existsSync, mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { replaceFileSync } from "../../base/replace-file.ts";
 import { makeDirectory } from "../../storage/node-directory.ts";
+import { permissionsOf } from "../posix-acl.ts";
 import { CertsError } from "./certs-error.ts";
 
 type Files = Readonly<Record<string, string | Buffer>>;
@@ -36,6 +37,6 @@ export function replaceFiles(folder: string, files: Files): void {
     // A fixed name, so that the next run removes a key that a crash has left behind.
     const temporary = `${path}.new`;
     rmSync(temporary, { force: true });
-    replaceFileSync(path, content, { temporary, like: statSync(path, { throwIfNoEntry: false }) });
+    replaceFileSync(path, content, { temporary, like: permissionsOf(path) });
   }
 }

@@ -15,6 +15,7 @@ const PACKAGES = [
   { name: "fonts-inter", proof: "/usr/share/fonts/opentype/inter" },
   { name: "fonts-dejavu-core", proof: "/usr/share/fonts/truetype/dejavu" },
   { name: "haproxy", proof: "/usr/sbin/haproxy" },
+  { name: "acl", proof: "/usr/bin/setfacl" },
   { name: "nginx", proof: "/usr/sbin/nginx" },
   { name: "openssh-server", proof: "/usr/sbin/sshd" },
   { name: "tmux", proof: "/usr/bin/tmux" },

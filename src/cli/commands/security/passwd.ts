@@ -12,6 +12,7 @@ import {
 import { hashed } from "../../../config/resolve/resolve-login.ts";
 import { SaslScheme } from "../../../core/auth/sasl-scheme.ts";
 import { ExitCode } from "../../../server/startup/exit-code.ts";
+import { permissionsOf } from "../../../tools/posix-acl.ts";
 import type { Output } from "../../print/output.ts";
 
 /** The options of `menagerie passwd`. */
@@ -87,5 +88,5 @@ function replace(file: string, text: string): void {
   const old = statSync(file, { throwIfNoEntry: false });
   const target = old === undefined ? file : realpathSync(file);
   // Fails rather than leave a file that the server cannot read.
-  replaceFileSync(target, text, { mode: NEW_FILE_MODE, like: old, requiresOwner: true });
+  replaceFileSync(target, text, { mode: NEW_FILE_MODE, like: permissionsOf(target), requiresOwner: true });
 }
