@@ -13,7 +13,7 @@ import { nameOf, parentOf } from "../../protocol/path.ts";
 import { DELETION_PAUSE_MS, DeletionGuard, type PendingChanges } from "./deletion-guard.ts";
 import { type DirectoryUpdate, DirectoryWriter } from "./directory-writer.ts";
 import { type FileLayout, fileLayout } from "./file-layout.ts";
-import { DATA_FILE, type NameRules } from "./file-names.ts";
+import { DATA_FILE, fileKey, type NameRules } from "./file-names.ts";
 import { isNewTree, treeIdentity, withLostFiles } from "./lost-tree.ts";
 import type { Manifest } from "./manifest.ts";
 import type { StateFolder } from "./state-folder.ts";
@@ -46,6 +46,8 @@ export class DirectoryExport {
   #restricted: readonly string[] = [];
   /** The version that the directory shows. Undefined at the start and after a failed write. */
   #published: string | undefined;
+  /** The entries of the last update. Unlike the manifest, they include the folders that existed before the export. */
+  #shown: FileLayout["entries"] = new Map();
   #fullCheckAtMs = 0;
 
   private constructor(
@@ -95,7 +97,7 @@ export class DirectoryExport {
   /** Like {@link update}, but it also waits for the deletions that are held back. */
   async updateCompletely(): Promise<DirectoryUpdate | undefined> {
     let total = await this.update();
-    // The loop ends, because each round holds more of the recorded files, and a new one releases all.
+    // The loop ends, because each round needs a new deletion, and deletions must outnumber creations.
     while (this.#guard.held.size > 0) {
       await this.#pause();
       this.#guard.releaseAtMs = 0;
@@ -139,7 +141,7 @@ export class DirectoryExport {
     this.#published = undefined;
     if (isFullCheck) this.#fullCheckAtMs = performance.now() + FULL_CHECK_MS;
     const update = await this.#writer.update(layout, isFullCheck || isUncertain);
-    this.#published = this.#version;
+    [this.#published, this.#shown] = [this.#version, layout.entries];
     mirror.txns.forget(mirror.readEvents);
     // The next update reports a missing root.
     this.watch.dueAtMs = this.#hasRoot ? guard.releaseAtMs : 0;
@@ -207,18 +209,24 @@ export class DirectoryExport {
 
   #pendingChanges({ entries }: FileLayout, obsolete: readonly string[]): PendingChanges {
     const [deleted, vanished, written] = [new Set<string>(), new Set<string>(), new Set<string>()];
-    // A file cannot take the place of a folder whose content is held back.
-    let hasCreation = obsolete.some((path) => entries.has(path));
     for (const path of obsolete) {
       const znode = this.#znodeOf(path);
       if (this.#mirror.znodes.has(znode)) written.add(znode);
       else (this.#manifest.ephemerals.has(path) ? vanished : deleted).add(znode);
     }
+    const keyOf = (path: string): string => fileKey(path, this.#rules);
+    const occupied = obsolete.filter((path) => deleted.has(this.#znodeOf(path)));
+    const [names, folders] = [new Set(occupied.map(keyOf)), new Set(occupied.map(parentOf))];
+    const created = new Set<string>();
+    let blocksWrite = false;
     for (const [path, entry] of deleted.size > 0 ? entries : []) {
-      if (!this.#writer.hasContent(path, entry)) written.add(this.#znodeOf(path));
-      hasCreation ||= !entry.isEphemeral && entry.data !== null && this.#writer.kindOf(path) === undefined;
+      const isKnownFolder = entry.data === null && this.#shown.get(path)?.data === null;
+      if (!isKnownFolder && !this.#writer.hasContent(path, entry)) written.add(this.#znodeOf(path));
+      if (!entry.isEphemeral && this.#writer.kindOf(path) === undefined && !this.#shown.has(path))
+        created.add(this.#znodeOf(path));
+      blocksWrite ||= names.has(keyOf(path)) || (entry.data !== null && folders.has(path));
     }
-    return { deleted, vanished, written, hasCreation, multis: this.#mirror.txns.since() };
+    return { deleted, vanished, written, created, blocksWrite, multis: this.#mirror.txns.since() };
   }
 
   #znodeOf(path: string): string {

@@ -199,6 +199,17 @@ describe("the last files stay", () => {
     expect(filesIn(dir)).toEqual({ ...FILES, b: "new" });
   });
 
+  test.each(["/locks/job", "/status"])("during a recursive delete, while %s is created", async (path) => {
+    const root = await world.plant("/a", "/b", "/c", "/d", "/e", "/locks", "/locks/job");
+    const { dir, exporter } = await exported(root);
+    for (const name of ["locks", ..."abcd"]) await world.zk.deleteAll(`${root}/${name}`);
+    await exporter.update();
+    await world.zk.put(root + path, "new", { parents: true });
+    await world.zk.delete(`${root}/e`);
+    await exporter.update();
+    expect(filesIn(dir)).toMatchObject({ ...FILES, [path.slice(1)]: "new" });
+  });
+
   test("if the export of / meets a rebuilt ensemble", async () => {
     const dir = directoryWith();
     for (const name of ["old", "new"]) {
@@ -231,6 +242,20 @@ describe("the last files stay", () => {
     expect([(await exported(root, { dir })).warnings.length, filesIn(dir)]).toEqual([1, FILES]);
   });
 });
+
+test.each([null, "", "address"])(
+  "replaced persistent znodes with the data %j do not pile up",
+  async (data) => {
+    const root = await world.plant("/0");
+    const { dir, exporter } = await exported(root);
+    for (const at of [1, 2]) {
+      await world.zk.create(`${root}/${at}`, { data });
+      await world.zk.delete(`${root}/${at - 1}`);
+      await exporter.update();
+      expect(filesIn(dir)).toEqual({ [at]: data });
+    }
+  },
+);
 
 test("files are private if their ACLs are, and the full check finds new ACLs and local edits", async () => {
   const root = await world.plant("/open", "/later", "/d", "/d/x");
