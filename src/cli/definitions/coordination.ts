@@ -13,6 +13,7 @@ const DETAILS =
   "If the connection is lost or the znode is deleted, your command is stopped, and the exit code is 76. " +
   "SIGINT, SIGTERM, SIGHUP, SIGQUIT and SIGUSR2 are forwarded to its process group, and Ctrl-Z is ignored. " +
   "If no output goes to a terminal, as under nohup, SIGHUP is ignored, unless MENAGERIE_SIGHUP=stop is set or this is the main process of a container or a systemd unit. " +
+  "On Linux without a controlling terminal, as under a supervisor, it is also forwarded to a command that handles it. " +
   "Your command inherits the standard streams but has no controlling terminal, so sudo and ssh cannot prompt for a password.";
 
 const HOLD_FLAGS: readonly FlagDefinition[] = [

@@ -31,6 +31,8 @@ async function start(...args: string[]) {
 async function startWith(env: NodeJS.ProcessEnv, args: string[]) {
   const child = spawn(process.execPath, ["dist/bin/menagerie.js", ...args], {
     env: { ...variables(), ...env },
+    // Leaves the controlling terminal of the test run.
+    detached: true,
   });
   onTestFinished(() => void child.kill("SIGKILL"));
   const closed = once(child, "close").then(([code]) => code);
@@ -69,16 +71,18 @@ test("a lost lock stops the command and its children, even if they ignore SIGTER
   expect(await closed).toBe(76);
 });
 
-test("a signal reaches the command", async () => {
+const HANGUP_SETTINGS = [{ MENAGERIE_SIGHUP: "stop" }, ...(process.platform === "linux" ? [{}] : [])];
+
+test.each(HANGUP_SETTINGS)("with %j, SIGHUP reaches a command that handles it", async (env) => {
   // The subshell prints, because until it has reset the inherited trap it would survive the signal.
-  const { child, closed } = await start(
+  const { child, closed } = await startWith(env, [
     "lock",
     "/signal",
     "--",
     "sh",
     "-c",
     "trap 'exit 9' HUP; (echo held; exec sleep 600) & wait",
-  );
+  ]);
   child.kill("SIGHUP");
   expect(await closed).toBe(9);
 });

@@ -10,7 +10,12 @@ import type { SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { printResult } from "../../print/output.ts";
 import { withConnection } from "../../session/with-session.ts";
-import { exitCodeOfSignal, forwardedSignals, SupervisedCommand } from "./supervised-command.ts";
+import {
+  exitCodeOfSignal,
+  forwardedSignals,
+  hasControllingTerminal,
+  SupervisedCommand,
+} from "./supervised-command.ts";
 
 /** The flags of `lock` and `elect`. Times are in seconds. */
 export interface HoldFlags extends SessionFlags {
@@ -70,6 +75,8 @@ function contend(invocation: Invocation<HoldFlags>, what: string): Promise<numbe
       void (command ? command.signal(signal) : interrupt.abort(signal));
     const signals = forwardedSignals(variables);
     for (const signal of signals) process.on(signal, onSignal);
+    const reload = (): void => void (command?.handlesHangup && command.signal("SIGHUP"));
+    if (!signals.includes("SIGHUP") && !hasControllingTerminal()) process.on("SIGHUP", reload);
     // Ctrl-Z would suspend only this process, and the command would outlive the session.
     const ignore = (): void => {};
     process.on("SIGTSTP", ignore);
@@ -104,6 +111,7 @@ function contend(invocation: Invocation<HoldFlags>, what: string): Promise<numbe
       );
     } finally {
       for (const signal of signals) process.removeListener(signal, onSignal);
+      process.removeListener("SIGHUP", reload);
       process.removeListener("SIGTSTP", ignore);
     }
   });

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import type { Writable } from "node:stream";
 import { performance, sleep } from "../../../base/real-time.ts";
@@ -19,6 +20,16 @@ export function forwardedSignals(variables: Variables): NodeJS.Signals[] {
     "SIGQUIT",
     "SIGUSR2",
   ];
+}
+
+/** Without a controlling terminal there are no hangups, so a SIGHUP is somebody's request. */
+export function hasControllingTerminal(): boolean {
+  try {
+    closeSync(openSync("/dev/tty", "r"));
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** The exit code that a shell reports for a process that a signal has ended. */
@@ -61,6 +72,15 @@ export class SupervisedCommand {
         ),
       );
     });
+  }
+
+  /** Whether the command catches or ignores SIGHUP, which is the lowest bit of each mask. Only Linux tells. */
+  get handlesHangup(): boolean {
+    try {
+      return /^Sig(Cgt|Ign):.*[13579bdf]$/m.test(readFileSync(`/proc/${this.#child.pid}/status`, "utf8"));
+    } catch {
+      return false;
+    }
   }
 
   /** Sends SIGTERM, and SIGKILL to whatever is left after `graceMs`. Resolves when the command has exited. */
