@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { isLoopback } from "../../base/hosts.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
 import type { Variables } from "../../config/environment/assignments.ts";
+import { inheritingHangup } from "../hangup.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 
 /** ssh has not reached a host, or has lost it. */
@@ -16,6 +17,8 @@ export interface CommandResult {
 
 const SSH_OPTIONS = ["-T", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=10"];
 const CLOSE_MS = 5000;
+/** A shell's exit codes for a program that is not executable or not found. */
+const NOT_RUN: readonly unknown[] = [126, 127];
 
 /** One shell on a host, which runs one command at a time. Firewalls limit logins, and a hardware key prompts for each. */
 export class ShellSession {
@@ -27,7 +30,8 @@ export class ShellSession {
   #notify = (): void => {};
 
   constructor(host: string, env: Variables) {
-    const [program, ...args] = isLoopback(host) ? ["sh"] : ["ssh", ...SSH_OPTIONS, host, "exec sh"];
+    const command = isLoopback(host) ? ["sh"] : ["ssh", ...SSH_OPTIONS, host, "exec sh"];
+    const [program, ...args] = inheritingHangup(command);
     const child = spawn(program!, args, { env });
     this.#host = host;
     this.#child = child;
@@ -42,12 +46,15 @@ export class ShellSession {
     child.stdin.write("trap : PIPE\n");
     // The event "close" reports a program that has ended before it read its input.
     child.stdin.on("error", () => {});
-    child.on("error", ({ message }) =>
-      this.#fail(new RolloutStoppedError(`${program} cannot be run: ${message}`)),
-    );
-    child.once("close", () => {
+    const notRun = (reason: string) => new RolloutStoppedError(`${command[0]} cannot be run: ${reason}`);
+    child.on("error", ({ message }) => this.#fail(notRun(message)));
+    child.once("close", (code) => {
       const reason = this.#text.err.trim() || "the connection was closed.";
-      this.#fail(new HostUnreachableError(`${host} cannot be reached: ${reason}`));
+      this.#fail(
+        NOT_RUN.includes(code)
+          ? notRun(reason)
+          : new HostUnreachableError(`${host} cannot be reached: ${reason}`),
+      );
     });
   }
 

@@ -1,7 +1,8 @@
 import { chmodSync, readdirSync, utimesSync } from "node:fs";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { serviceVariables } from "../../../../src/tools/apply/service-variables.ts";
+import { ignoreHangup } from "../../../../src/tools/hangup.ts";
 import { runMenagerie } from "../../../support/cli/run-menagerie.ts";
 import { scriptHost } from "../../../support/cli/script-host.ts";
 
@@ -85,6 +86,15 @@ describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_
     await first.step("record", { ".change-time": "7\n", ".change.json": "{}" });
     expect(await first.step("lock")).toContain(`change: ${btoa("{}")}`);
     await expect(first.step("update-certs")).rejects.toThrow("has a later change");
+  });
+
+  test("keeps its connection through a hangup under nohup, and does not blame the host for a missing ssh", async () => {
+    const { connect, root, write } = scriptHost();
+    process.on("SIGHUP", ignoreHangup);
+    onTestFinished(() => void process.off("SIGHUP", ignoreHangup));
+    write("bin/ssh", "#!/bin/sh\nkill -HUP $$; exec sh\n");
+    expect(stateIn(await connect().step("show")).hasData).toBe(false);
+    await expect(connect({}, { PATH: root }).step("show")).rejects.toThrow("ssh cannot be run");
   });
 
   test("checks with the variables of the service, and none of the login", async () => {
