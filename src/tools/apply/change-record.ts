@@ -22,6 +22,8 @@ export interface ChangeRecord {
   /** The operator's files, by their path in the directory. A host lacks those of the other hosts. */
   readonly files: HostFiles;
   readonly cas: Readonly<Record<Authority["source"], CaRecord>>;
+  /** Only in a directory whose last run has caught up: the zoo.cfg that it had before. */
+  readonly beforeMerge?: string | undefined;
 }
 
 const FILE = "change.json";
@@ -41,7 +43,7 @@ export function parseChange(bytes: Uint8Array): ChangeRecord {
   } catch {
     throw new Error("it is not JSON");
   }
-  const { version = 0, timeMs, author, files, cas } = change;
+  const { version = 0, timeMs, author, files, cas, beforeMerge } = change;
   if (version > VERSION) throw new Error("a later release has written it");
   const areTexts = (list: unknown): boolean =>
     Array.isArray(list) && list.every((each) => typeof each === "string");
@@ -50,11 +52,11 @@ export function parseChange(bytes: Uint8Array): ChangeRecord {
   const isValid =
     Number.isInteger(timeMs) &&
     new Date(timeMs).getTime() > 0 &&
-    areTexts([author, files?.["zoo.cfg"]]) &&
+    areTexts([author, files?.["zoo.cfg"], beforeMerge ?? ""]) &&
     Object.entries(files).every(([path, text]) => PATH.test(path) && typeof text === "string") &&
     AUTHORITIES.every(({ source }) => isCa(cas?.[source]));
   if (!isValid) throw new Error("it is damaged");
-  return { timeMs, author, files, cas };
+  return { timeMs, author, files, cas, beforeMerge };
 }
 
 export function describeChange({ author, timeMs }: ChangeRecord): string {

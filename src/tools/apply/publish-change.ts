@@ -1,6 +1,6 @@
 import { type ChangeRecord, filesOf, saveChange } from "./change-record.ts";
 import type { Deployment } from "./deployment.ts";
-import { folderOf } from "./directory/ensemble-plan.ts";
+import { CONFIG_FILE, folderOf } from "./directory/ensemble-plan.ts";
 import { latestChange } from "./host-state.ts";
 
 /**
@@ -25,6 +25,10 @@ export async function publishChange(deployment: Deployment): Promise<void> {
   const isSent = (owner: string | undefined): boolean =>
     owner === undefined || hosts.some((host) => folderOf(host) === owner);
   const unsent = filesOf(seen?.files ?? {}, (owner) => !isSent(owner));
-  saveChange(plan.directory, { ...change, files: { ...unsent, ...filesOf(change.files, isSent) } });
+  saveChange(plan.directory, {
+    ...change,
+    files: { ...unsent, ...filesOf(change.files, isSent) },
+    beforeMerge: files.superseded(CONFIG_FILE),
+  });
   deployment.record({ isAdopted: true, changeMs: change.timeMs });
 }

@@ -33,7 +33,9 @@ export function unseenChanges(deployment: Deployment): UnseenChange[] {
   ];
   return sources.flatMap(({ owner, change }) => {
     const part = (all: HostFiles): HostFiles => filesOf(all, (each) => each === owner);
-    return change === undefined ? [] : compare(part(base), part(files.all), part(change.files));
+    return change === undefined
+      ? []
+      : compare(part(base), part(files.all), part(change.files), seen?.beforeMerge);
   });
 }
 
@@ -53,7 +55,12 @@ function baseOf({ plan, files, seen }: Deployment): HostFiles {
     : { [CONFIG_FILE]: seen.files[CONFIG_FILE]! };
 }
 
-function compare(base: HostFiles, ours: HostFiles, theirs: HostFiles): UnseenChange[] {
+function compare(
+  base: HostFiles,
+  ours: HostFiles,
+  theirs: HostFiles,
+  beforeMerge: string | undefined,
+): UnseenChange[] {
   return Object.keys({ ...base, ...theirs }).flatMap((path): UnseenChange[] => {
     const versions = [base[path], ours[path], theirs[path]];
     if (basename(path) !== CONFIG_FILE) {
@@ -61,8 +68,14 @@ function compare(base: HostFiles, ours: HostFiles, theirs: HostFiles): UnseenCha
       return difference(versions).map((found) => ({ ...found, path, description: `${path} was ${what}` }));
     }
     const settings = versions.map((text) => settingsIn(text));
+    const earlier = path === CONFIG_FILE && beforeMerge !== undefined ? settingsIn(beforeMerge) : undefined;
+    const valuesOf = (key: string): (string | undefined)[] => {
+      const [seen, own, applied] = settings.map((each) => each.get(key));
+      // A checkout that overwrites a merged setting is no request to undo it.
+      return [earlier !== undefined && earlier.get(key) === own ? own : seen, own, applied];
+    };
     return [...new Set(settings.flatMap((each) => [...each.keys()]))].flatMap((key) =>
-      difference(settings.map((each) => each.get(key))).map((found) => ({
+      difference(valuesOf(key)).map((found) => ({
         ...found,
         path,
         key,

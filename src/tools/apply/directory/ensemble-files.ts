@@ -198,6 +198,11 @@ export class EnsembleFiles {
     else this.put(path, text);
   }
 
+  /** What a file had before {@link supersede}. */
+  superseded(path: string): string | undefined {
+    return this.#superseded.get(path);
+  }
+
   append(path: string, text: string): void {
     const before = this.#files.get(path);
     this.put(path, before === undefined ? text : `${before.trimEnd()}\n${text}`);

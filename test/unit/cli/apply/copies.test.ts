@@ -58,6 +58,23 @@ test("a copy that has pulled the settings needs no flag, but cannot delete a sec
   expect(read("files/key")).toBe("s3cr3t");
 });
 
+test("a pipeline that has caught up does not undo that with its next checkout", async () => {
+  const { apply, copy, expectStop, hosts, read, write } = await installedHosts();
+  const [usePipeline, committed] = [copy(), read("zoo.cfg")];
+  write("zoo.cfg", committed + ENCRYPTION);
+  write("files/key", "s3cr3t");
+  await apply();
+  usePipeline();
+  await apply("--edits", "keep");
+  write("zoo.cfg", `${committed}snapCount=7\n`);
+  await expectStop("--edits keep");
+  for (const settings of [committed + ENCRYPTION, committed]) {
+    write("zoo.cfg", settings);
+    expect((await apply()).code).toBe(0);
+  }
+  expect(hosts[0].live["zoo.cfg"]).not.toContain(ENCRYPTION);
+});
+
 test("a revocation includes the certificates that another copy has issued under that name", async () => {
   const { apply, copy, menagerie, read } = await installedHosts();
   await menagerie("certs", "client", "app");
