@@ -16,6 +16,7 @@ import { encodeTxns, type Txns } from "./format/txn-stream.ts";
 import { counted } from "./progress.ts";
 import { prune } from "./retention.ts";
 import type { Source } from "./source.ts";
+import { contestedSeries } from "./takeovers.ts";
 import { NewTxns } from "./verify/new-txns.ts";
 import { type VerifiedSeries, verifySeries } from "./verify/verify-series.ts";
 
@@ -120,17 +121,18 @@ export class BackupRun {
     return full;
   }
 
-  /** @param shared parts that may belong to another branch */
+  /** Removes the old series that cannot belong to another ensemble. */
   async prune(
     { keepCount, fullIntervalMs = 0 }: BackupPolicy,
     now: Checkpoint,
-    shared: Catalog,
+    others: readonly Branch[],
   ): Promise<string[]> {
     if (keepCount === undefined || this.#hasDiverged || now.damage !== undefined) return [];
-    const retention = { keepCount, fullIntervalMs, nowMs: now.timeMs };
     const warn = (text: string) => void this.warnings.push(text);
-    const own = this.#catalog.filter((entry) => !shared.includes(entry));
-    return prune(this.#archive, [...own, ...this.added], retention, warn);
+    const shared = new Set(others.flatMap(({ catalog }) => catalog));
+    const own = [...this.#catalog.filter((entry) => !shared.has(entry)), ...this.added];
+    const contested = contestedSeries(own, others, now.timeMs, fullIntervalMs);
+    return prune(this.#archive, own, { keepCount, fullIntervalMs, nowMs: now.timeMs, contested }, warn);
   }
 
   async #verifyNewest(now: Checkpoint, isContinued: boolean): Promise<Series | undefined> {

@@ -1,12 +1,12 @@
 import { type Catalog, isReadable, type Part } from "./backup-archive.ts";
 import { BackupRejectedError } from "./backup-rejected-error.ts";
-import { positionText } from "./checkpoint.ts";
+import { type Checkpoint, positionText } from "./checkpoint.ts";
 import { seriesOf } from "./format/part-name.ts";
 
 /** The branch of the first ensemble in a location, and of all backups of earlier releases. */
 export const MAIN_BRANCH = "main";
 /** An original that still ran would have written a backup within this time after its copy's first. */
-const SUCCESSION_MS = 24 * 3_600_000;
+export const SUCCESSION_MS: number = 24 * 3_600_000;
 
 /** The series that one ensemble has written. A restored or copied ensemble gets a branch of its own. */
 export interface Branch {
@@ -32,6 +32,11 @@ export function branchesOf(catalog: Catalog): Branch[] {
       return { id, parts, catalog: own, servers: parts.findLast(({ to }) => to.servers)?.to.servers };
     })
     .sort((a, b) => endMsOf(b) - endMsOf(a));
+}
+
+/** Whether two sources share a server, or either has not named its own. */
+export function mayBeSame({ servers: a }: Branch | Checkpoint, { servers: b }: Branch | Checkpoint): boolean {
+  return !a || !b || a.some((server) => b.includes(server));
 }
 
 /** Whether nothing was added to a branch since `other` began. */

@@ -20,6 +20,7 @@ import { checkpointOf, mismatchOf, type Position, positionText } from "./checkpo
 import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
 import { decodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
+import { isRecent, takeoversIn } from "./takeovers.ts";
 
 /** The data at one point in time, in memory. */
 export interface RestoredData {
@@ -81,21 +82,29 @@ function select(
   const chosen = chooseBranch(holding.length > 0 ? holding : branches, wanted, location);
   const { catalog, parts } = chosen;
   const others = branches.filter((branch) => branch !== chosen).map(describeBranch);
-  if (others.length > 0)
-    return {
-      catalog,
-      choice: `This is the branch ${describeBranch(chosen)}. With --branch, you can also restore ${others.join("; or ")}.`,
-    };
-  // "backup --full" stores data that is behind its branch.
+  const notes = [
+    others.length > 0 &&
+      `This is the branch ${describeBranch(chosen)}. With --branch, you can also restore ${others.join("; or ")}.`,
+    at === undefined && alternativeIn(parts),
+  ].filter(Boolean);
+  return { catalog, ...(notes.length > 0 && { choice: notes.join(" ") }) };
+}
+
+/** Describes the data in a branch that its newest backup may have displaced. */
+function alternativeIn(parts: readonly Part[]): string | undefined {
   const newest = parts.at(-1)!;
+  if (isPartial(newest)) return undefined;
+  // "backup --full" stores data that is behind its branch.
   const ahead = parts.findLast(
     ({ name, to }) => to.zxid > newest.to.zxid && seriesOf(name) !== seriesOf(newest.name),
   );
-  if (ahead === undefined || at !== undefined || isPartial(newest)) return { catalog };
-  return {
-    catalog,
-    choice: `The newest series does not continue an earlier one. With --at, you can also restore ${positionText(ahead.to)}.`,
-  };
+  if (ahead !== undefined)
+    return `The newest series does not continue an earlier one. With --at, you can also restore ${positionText(ahead.to)}.`;
+  const ends = takeoversIn(parts)
+    .filter((takeover) => isRecent(takeover, newest.to.timeMs) && takeover.before.to.zxid !== newest.to.zxid)
+    .map(({ before }) => positionText(before.to));
+  if (ends.length === 0) return undefined;
+  return `The newest backup may be from a restored or copied ensemble. With --at, you can also restore its original at ${ends.join(" or ")}.`;
 }
 
 function holds({ from, to }: Part, at: PointInTime): boolean {

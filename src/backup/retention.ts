@@ -15,6 +15,8 @@ export interface Retention {
   /** The usual length of a series, or 0 if only the count matters. */
   readonly fullIntervalMs: number;
   readonly nowMs: number;
+  /** The series that another ensemble may need. */
+  readonly contested: ReadonlySet<string>;
 }
 
 /**
@@ -27,7 +29,7 @@ export interface Retention {
 export async function prune(
   archive: BackupArchive,
   catalog: Catalog,
-  { keepCount, fullIntervalMs, nowMs }: Retention,
+  { keepCount, fullIntervalMs, nowMs, contested }: Retention,
   warn: (text: string) => void,
 ): Promise<string[]> {
   const hasAge = ({ to }: Part, intervals: number) =>
@@ -41,9 +43,17 @@ export async function prune(
   const checked = new Set<Part>();
   for (let fulls = allFulls.filter((full) => !isPartial(full)).reverse(); ; ) {
     const oldestKept = fulls.slice(keepCount - 1).find((full) => hasAge(full, keepCount - 1));
-    if (oldestKept === undefined || replacedBy(oldestKept).length === 0) return [];
+    if (oldestKept === undefined) return [];
+    const replaced = replacedBy(oldestKept);
+    const removable = replaced.filter((name) => !contested.has(seriesOf(name)));
     const next = [...fulls.slice(0, keepCount), oldestKept].find((full) => !checked.has(full));
-    if (next === undefined) return removeSeries(archive, replacedBy(oldestKept), warn);
+    if (next === undefined || removable.length === 0) {
+      if (removable.length < replaced.length)
+        warn(
+          "Older series are kept, because this may be a restored or copied ensemble whose original needs them",
+        );
+      return removeSeries(archive, removable, warn);
+    }
     checked.add(next);
     const damage = await damageOf(archive, next);
     if (damage === undefined) continue;

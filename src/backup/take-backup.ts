@@ -10,9 +10,11 @@ import {
   endsBefore,
   isSuperseded,
   MAIN_BRANCH,
+  mayBeSame,
 } from "./branches.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { Source } from "./source.ts";
+import { takeoversIn } from "./takeovers.ts";
 
 export type { BackupPolicy };
 
@@ -50,11 +52,7 @@ export async function takeBackup(
   ): Promise<BackupResult> => {
     const [run, others] = [runIn(branch), branches.filter(({ id }) => id !== branch.id)];
     const checkpoint = await run.take(now, { ...policy, fullIntervalMs });
-    const removed = await run.prune(
-      policy,
-      checkpoint,
-      others.flatMap((other) => other.catalog),
-    );
+    const removed = await run.prune(policy, checkpoint, others);
     const notes = others
       .filter((other) => !isSuperseded(other, branches))
       .map(
@@ -62,6 +60,13 @@ export async function takeBackup(
           `This backup is in the branch ${branch.id}. Another ensemble has written the branch ${describeBranch(other)}. If both run, give each its own location`,
       );
     return { checkpoint, added: run.added, removed, warnings: [...run.warnings, ...notes] };
+  };
+  /** Whether the source continues its branch as it was before a restored ensemble took it over. */
+  const wasDisplaced = async ({ id, catalog: parts }: Branch): Promise<boolean> => {
+    const end = takeoversIn(parts).findLast(({ cause }) => cause === "restore")?.before.name;
+    return (
+      end !== undefined && runIn({ id, catalog: parts.filter(({ name }) => name <= end) }).isContinuedBy(now)
+    );
   };
   if (branches[0] === undefined) return addTo({ id: MAIN_BRANCH, catalog });
 
@@ -74,7 +79,7 @@ export async function takeBackup(
     try {
       return await addTo(own, seemsEnded ? 1 : undefined);
     } catch (error) {
-      if (!policy.mayBranch || !isRejection(error, "diverged")) throw error;
+      if (!isRejection(error, "diverged") || !(policy.mayBranch || (await wasDisplaced(own)))) throw error;
     }
   }
   const isForced = policy.isFull && policy.keepCount === undefined;
@@ -88,9 +93,10 @@ async function ownBranch(
   now: Checkpoint,
   isContinued: (branch: Branch) => Promise<boolean>,
 ): Promise<Branch | undefined> {
-  const named = branches.filter(
-    ({ servers }) => !servers || !now.servers || servers.some((server) => now.servers!.includes(server)),
-  );
+  const possible = branches.filter((branch) => mayBeSame(branch, now));
+  // A copy's log can also continue the branch of an idle original that has no names.
+  const certain = possible.filter(({ servers }) => servers && now.servers);
+  const named = certain.length > 0 ? certain : possible;
   if (named.length === 1) return named[0];
   // A standalone server gets another name in each new container, and when it grows into an ensemble.
   const renamed = branches.filter((branch) => isStandalone(branch) || isStandalone(now));

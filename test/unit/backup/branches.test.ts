@@ -6,13 +6,16 @@ import { directoryStore } from "../../../src/backup/locations/directory-store.ts
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
 import { createPrng } from "../../../src/base/prng.ts";
+import { zxidText } from "../../../src/protocol/zxid.ts";
 import { newDisk } from "../../support/data/storage.ts";
 
 const DIVERGED = { kind: "diverged" };
+const DAY_MS = 24 * 3_600_000;
+const KEEP_ONE = { isFull: true, keepCount: 1 };
 const dataOf = ({ written }: ChangingSource) => written.at(-1)!.model;
 
 /** An original with one backup, and a copy that has gone on from there. */
-async function originalAndCopy(name: string | undefined, copyName: string, isRestored = true) {
+async function originalAndCopy(name: string | undefined, copyName: string | undefined, isRestored = true) {
   const [disk, rng, clock] = [newDisk(), createPrng(9), { nowMs: 0 }];
   const archive = new BackupArchive(directoryStore(disk, "/b"));
   const sourceOf = (...servers: string[]): ChangingSource => {
@@ -29,7 +32,10 @@ async function originalAndCopy(name: string | undefined, copyName: string, isRes
     clock.nowMs += 1000;
     return takeBackup(source, archive, rng, policy);
   };
-  const [original, copy] = [name ? sourceOf(name) : sourceOf(), sourceOf(copyName).write(60, createPrng(5))];
+  const [original, copy] = [
+    name ? sourceOf(name) : sourceOf(),
+    (copyName ? sourceOf(copyName) : sourceOf()).write(60, createPrng(5)),
+  ];
   if (isRestored) copy.purgedZxid = copy.written[6]!.zxid;
   await take(original);
   const restored = async (branch?: string) =>
@@ -64,12 +70,49 @@ test.each([true, false])(
   async (isRestored) => {
     const { copy, ids, original, restored, take } = await originalAndCopy("zk1:2888", "zk1:2888", isRestored);
     await take(copy);
-    await expect(take(original.write(1))).rejects.toMatchObject(DIVERGED);
+    if (isRestored) await take(original.write(1));
+    else await expect(take(original.write(1))).rejects.toMatchObject(DIVERGED);
     for (const source of [original, copy, original]) await take(source.write(70), { mayBranch: true });
     expect(await Promise.all((await ids()).map(restored))).toEqual([original, copy].map(dataOf));
     await expect(restored("zk1")).rejects.toMatchObject(DIVERGED);
   },
 );
+
+test.each([
+  ["is restored under the same names", "zk1:2888", "zk1:2888", true],
+  ["is restored where no source has names", undefined, undefined, true],
+  ["has the files of a standalone server", "a:/data", "b:/data", false],
+  ["has the files of an original without names", undefined, "stg1:2888", false],
+])(
+  "a copy that %s neither prunes the original nor is restored silently",
+  async (_, name, copyName, isRestored) => {
+    const { archive, clock, copy, original, restored, take } = await originalAndCopy(
+      name,
+      copyName,
+      isRestored,
+    );
+    const { zxid, model } = original.written.at(-1)!;
+    await take(copy, KEEP_ONE);
+    expect((await take(copy.write(1), KEEP_ONE)).warnings).toEqual([expect.stringContaining("are kept")]);
+    expect((await restoreBackup(archive)).choice).toContain(`its original at ${zxidText(zxid)}`);
+
+    await take(original.write(1), { mayBranch: true });
+    clock.nowMs += 2 * DAY_MS;
+    await take(copy.write(1), KEEP_ONE);
+    expect(modelOf((await restoreBackup(archive, { zxid })).database)).toEqual(model);
+    await expect(restored()).rejects.toMatchObject(DIVERGED);
+  },
+);
+
+test("a day after a total loss, the old series are pruned and a restore no longer warns", async () => {
+  const { archive, clock, copy, disk, take } = await originalAndCopy("zk1:2888", "zk1:2888");
+  await take(copy);
+  clock.nowMs += DAY_MS;
+  await take(copy.write(1));
+  expect((await restoreBackup(archive)).choice).toBeUndefined();
+  await take(copy, KEEP_ONE);
+  expect(disk.paths()).toHaveLength(1);
+});
 
 test("the backups of an earlier release are not lost to a copy that is the first to name itself", async () => {
   const { copy, restored, sourceOf, take } = await originalAndCopy(undefined, "stg1:2888");
@@ -81,7 +124,7 @@ test("the backups of an earlier release are not lost to a copy that is the first
 test("a copy succeeds an original that has been silent for a day, but not one that is only idle", async () => {
   const { archive, clock, copy, original, restored, take } = await originalAndCopy("zk1:2888", "zk4:2888");
   await take(copy);
-  clock.nowMs += 24 * 3_600_000;
+  clock.nowMs += DAY_MS;
   await take(copy.write(1));
   expect(await restored()).toEqual(dataOf(copy));
   expect((await restoreBackup(archive)).choice).toContain("from zk1:2888");
