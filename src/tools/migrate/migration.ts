@@ -131,12 +131,20 @@ export class Migration {
     return { ...own, serverId: own.serverId ?? id, membership, numbers };
   }
 
-  async #behaviourOf({ id, address }: PlannedServer): Promise<Behaviour> {
+  async #behaviourOf(server: PlannedServer): Promise<Behaviour> {
+    const { id, address } = server;
     let behaviour: Behaviour = {};
-    await this.#rolling.until(`server ${id} shows its settings and which clients it admits`, async () => {
+    await this.#rolling.until(`server ${id} shows its settings and which clients it admits`, async (all) => {
       try {
-        const rejected = await this.#ports.rejectedClients(address);
-        behaviour = { rejected, settings: withoutSecrets(await this.#ports.readSettings(address)) };
+        const settings = withoutSecrets(await this.#ports.readSettings(address));
+        const acceptsNone =
+          this.#stateOf(server, all).role === "leader" && settings.values.leaderServes === "no";
+        const standIn = acceptsNone ? all.find(({ role }) => role === "follower") : undefined;
+        behaviour = { rejected: await this.#ports.rejectedClients(standIn?.address ?? address), settings };
+        if (standIn !== undefined)
+          this.#ports.print(
+            `  Warning: server ${id} leads with leaderServes=no, so it is assumed to admit the same clients as ${standIn.name}.`,
+          );
         return [];
       } catch (error) {
         return [(error as Error).message];

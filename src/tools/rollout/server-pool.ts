@@ -1,3 +1,4 @@
+import { NOT_SERVING } from "../../admin/not-serving.ts";
 import { type Client, type ConnectOptions, op } from "../../client/index.ts";
 import type { Membership } from "../../core/quorum/membership.ts";
 import {
@@ -19,6 +20,8 @@ export interface ServerPool {
   probe(address: string): Promise<void>;
 }
 
+type Reading = ServerReport & { readonly hidesMembership?: boolean };
+
 const DEADLINE_MS = 10_000;
 
 /** The pool of these members. */
@@ -34,9 +37,10 @@ export function serverPoolOf(members: readonly Member[], client: ConnectOptions)
       () => state,
     );
   };
-  const read = async (member: Member): Promise<ServerReport> => {
+  const read = async (member: Member): Promise<Reading> => {
     const state = await readWithDigest(member);
     if ((state.membership !== undefined && state.serverId !== undefined) || !isServing(state)) return state;
+    if (await leadsWithoutClients(member, state)) return { ...state, hidesMembership: true };
     // The four-letter word `conf` is disabled by default, and the AdminServer reports neither observers nor weights.
     return inSession(member.address, options, DEADLINE_MS, async (client) => {
       const membership = await readMembership(client);
@@ -50,9 +54,22 @@ export function serverPoolOf(members: readonly Member[], client: ConnectOptions)
     }).catch(() => state);
   };
   return {
-    read: () => Promise.all(members.map(read)).then(withDigestCharsets),
+    read: () => Promise.all(members.map(read)).then(withFollowersMembership).then(withDigestCharsets),
     probe: (address) => inSession(address, options, DEADLINE_MS, async () => {}),
   };
+}
+
+/** With `leaderServes=no`, an Apache leader reports its state only through the AdminServer, and accepts no session. */
+async function leadsWithoutClients(member: Member, state: ServerReport): Promise<boolean> {
+  if (state.role !== "leader" || !isApache(state)) return false;
+  return (await member.word("srvr").catch(() => "")).startsWith(NOT_SERVING);
+}
+
+function withFollowersMembership(readings: readonly Reading[]): ServerReport[] {
+  const membership = readings.find(({ role }) => role === "follower")?.membership;
+  return readings.map(({ hidesMembership, ...state }) =>
+    hidesMembership ? { ...state, membership } : state,
+  );
 }
 
 /** Commits a txn that changes nothing. Opening a session would not do, because a local session has no txn. */

@@ -226,6 +226,21 @@ it("stops a replaced server that admits more clients than Apache did, also when 
   expect(await model.run({ target: "Apache" })).toBe(0);
 });
 
+it("compares the replacement of a leader with leaderServes=no with a follower", async () => {
+  const model = new ModelEnsemble();
+  for (const program of ["Apache", "Menagerie"] as const) {
+    model.settings[program] = { values: { leaderServes: "no" }, hasProperties: true };
+    model.rejected[program] = ["without a login"];
+  }
+  model.probe = async (address) => {
+    if (address === `zk${model.leader}:2181`) throw new Error("closed");
+  };
+  model.beforeAction = () => {
+    if (!model.programs.has(2)) model.rejected.Menagerie = [];
+  };
+  await expect(model.run()).rejects.toThrow("Server 2 admits a client without a login");
+});
+
 it.each<[string, Partial<ServerReport>, number, boolean]>([
   ["Apache in GBK", { charset: "GBK" }, 1, false],
   ["Apache in an unknown charset", {}, 1, false],

@@ -69,7 +69,10 @@ export class ModelEnsemble {
         readStep: async () => this.#step,
         probe: this.probe,
         lock: this.lock,
-        rejectedClients: async (address) => this.rejected[this.programs.get(Number(address[2]))!],
+        rejectedClients: async (address) => {
+          await this.probe(address);
+          return this.rejected[this.programs.get(Number(address[2]))!];
+        },
         readSettings: async (address) => this.settings[this.programs.get(Number(address[2]))!],
         elapsedMs: () => this.#nowMs,
         sleep: async (ms) => void (this.#nowMs += ms),
