@@ -9,7 +9,7 @@ import { isOfEarlierSeries, seriesOf } from "./format/part-name.ts";
 export interface Discontinuity {
   readonly before: Part;
   readonly after: Part;
-  /** A purge before an election looks like a restore, which always jumps to a later epoch without a log. */
+  /** A restored data directory jumps to a later epoch without a log. A purge with an election looks the same. */
   readonly cause: "restore" | "names" | "purge";
 }
 
