@@ -181,8 +181,7 @@ export class ServerMachine {
         this.#liveness.inputUnread(connection, input.unreadMs);
         break;
       case "leaving":
-        connection.isLeaving = input.isLeaving;
-        backlogs.update(connection);
+        backlogs.setLeaving(connection, input.isLeaving);
         break;
       case "closeConnection":
         connections.disconnect(connection);

@@ -54,7 +54,9 @@ export async function releaseClients(
   }
 }
 
-/** Whether a request of a leaving connection can still take effect. Those in its backlog cannot. */
+/** Whether a request of a leaving connection can still take effect. */
 export function hasPendingRequests(connection: Connection | undefined): boolean {
-  return connection !== undefined && (connection.outstanding > 0 || connection.queue.length > 0);
+  if (connection === undefined) return false;
+  const { outstanding, queue, backlog } = connection;
+  return outstanding > 0 || queue.length > 0 || (backlog?.accepted ?? 0) > 0;
 }

@@ -102,12 +102,15 @@ it("asks a movable session to leave, instead of closing its connection", async (
   expect([told, clients[90]]).toMatchObject([[90], { isOpen: true, isLeaving: false }]);
 });
 
-it.each([{ queue: [1] }, { outstanding: 1 }])("keeps a client whose request waits: %j", async (waiting) => {
-  const { clock, clients, drain } = member(100);
-  Object.assign(clients[99]!, waiting);
-  await clock.runUntil(drain());
-  expect(clients.slice(-2).map(({ isOpen }) => isOpen)).toEqual([false, true]);
-});
+it.each([{ queue: [1] }, { outstanding: 1 }, { backlog: { accepted: 1 } }])(
+  "keeps a client whose request waits: %j",
+  async (waiting) => {
+    const { clock, clients, drain } = member(100);
+    Object.assign(clients[99]!, waiting);
+    await clock.runUntil(drain());
+    expect(clients.slice(-2).map(({ isOpen }) => isOpen)).toEqual([false, true]);
+  },
+);
 
 it("spends no time on clients that have left", async () => {
   const { clock, clients, drain } = member(1000);

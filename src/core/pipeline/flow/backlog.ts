@@ -28,6 +28,8 @@ export class Backlog {
   firstSinceMs: number;
   /** The number of frames up to and including the last one that a client limit must not delay. */
   urgent = 0;
+  /** The number of frames that still run although their connection is leaving. */
+  accepted = 0;
   /** Since when more has been arriving than it can hold, and when it has last had room again. */
   fullSinceMs: number;
   roomSinceMs: number = Number.NEGATIVE_INFINITY;
@@ -73,6 +75,7 @@ export class Backlog {
     if (chunk.start === chunk.end) this.bytes -= this.#chunks.shift()!.bytes.length;
     this.length--;
     if (this.urgent > 0) this.urgent--;
+    if (this.accepted > 0) this.accepted--;
     this.firstSinceMs = nowMs;
   }
 

@@ -34,7 +34,7 @@ export class Backlogs {
 
   /** Whether the connection's next frame has to wait, whatever it is. */
   delays(connection: Connection): boolean {
-    if (connection.isLeaving) return true;
+    if (connection.isLeaving && !connection.backlog?.accepted) return true;
     if (connection.phase !== "open") return connection.phase !== "handshake";
     return connection.isOutputFull || this.isEarly(connection) || !this.#pressure.hasRoom(connection);
   }
@@ -79,6 +79,15 @@ export class Backlogs {
     this.#bytes -= connection.backlog?.bytes ?? 0;
     connection.backlog = connection.limitedRequest = undefined;
     connection.isLimited = false;
+  }
+
+  /** A leaving connection completes the requests that wait for its handshake, an election or a client limit. */
+  setLeaving(connection: Connection, isLeaving: boolean, isHeld = false): void {
+    const { backlog, isLimited } = connection;
+    if (backlog !== undefined && isLeaving !== connection.isLeaving)
+      backlog.accepted = isLeaving && (isHeld || isLimited || backlog.isEarly) ? backlog.length : 0;
+    connection.isLeaving = isLeaving;
+    this.update(connection);
   }
 
   /** Takes over the backlog of a connection from the member's previous role. */

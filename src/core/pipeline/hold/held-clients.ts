@@ -115,7 +115,7 @@ export class HeldClients {
 
   /** Takes an input that concerns clients. Whatever could lead to a reply waits for the next role. */
   step(input: Input): void {
-    const { connections, turn } = this.#pipeline.context;
+    const { backlogs, connections, turn } = this.#pipeline.context;
     if (input.kind === "connectionOpened") connections.open(input);
     else if (input.kind === "tick") {
       if (turn.elapsedMs >= this.#nextDeadline) this.#closeOverdue();
@@ -125,7 +125,7 @@ export class HeldClients {
       if (input.kind === "frame") this.#frame(connection, input.bytes);
       else if (input.kind === "connectionClosed") connections.forget(connection);
       else if (input.kind === "closeConnection") connections.close(connection);
-      else if (input.kind === "leaving") connection.isLeaving = input.isLeaving;
+      else if (input.kind === "leaving") backlogs.setLeaving(connection, input.isLeaving, true);
       else if (input.kind !== "outputChecked" && input.kind !== "inputUnread") this.#inputs.push(input);
     }
   }
