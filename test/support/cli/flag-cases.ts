@@ -1,7 +1,9 @@
 // The cases that show the effect of each flag of `menagerie`. test/README.md explains how to write one.
+
 import { expect } from "vitest";
 import { type CommandDefinition, flagNames } from "../../../src/cli/frame/definition.ts";
 import { ADMIN_FLAGS } from "../../../src/cli/frame/flags.ts";
+import { until } from "../until.ts";
 import type { FlagWorld } from "./flag-world.ts";
 
 /** Passes if the flag has its effect, and fails if the flag is left out of the command line. */
@@ -56,6 +58,12 @@ export function derivedCases(name: string, command: CommandDefinition, own: Comm
       admin = `--admin ${flags.includes("--auth") ? `http://${await t.relay(t.server.adminPort)}` : "none"}`;
     await run(t, `${server} ${admin} ${flags}`);
     expect(t.connections.length).toBeGreaterThan(0);
+    // A command that polls may have begun one more handshake before it ended.
+    await until(
+      "the handshakes have ended",
+      () => t.connections.every(({ bytes, isClosed }) => bytes.length > 0 || isClosed),
+      30_000,
+    );
     return t.connections;
   }
 

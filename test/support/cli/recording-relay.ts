@@ -12,6 +12,7 @@ export interface RelayedConnection {
   isTrusted: boolean;
   /** The common name of the client's certificate. */
   clientName: unknown;
+  isClosed: boolean;
   /** Decrypted. */
   bytes: Buffer;
 }
@@ -34,10 +35,12 @@ export async function startRelay(
     const seen: RelayedConnection = {
       isTls,
       isTrusted: false,
+      isClosed: false,
       clientName: undefined,
       bytes: Buffer.alloc(0),
     };
     connections.push(seen);
+    for (const event of ["end", "close"]) socket.once(event, () => Object.assign(seen, { isClosed: true }));
     // Given the socket itself, TLS would read from its handle and miss the first bytes.
     const client = isTls
       ? new TLSSocket(Duplex.from({ readable: socket, writable: socket }), {
