@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import type { Timer } from "../../base/ports.ts";
-import { clearTimeout, setTimeout } from "../../base/real-time.ts";
+import { clearTimeout, nextTick, setImmediate, setTimeout } from "../../base/real-time.ts";
 import type { TcpHandle } from "../sockets/tcp-handle.ts";
 import { CLOSED, handshakeRejection, type Rejection } from "./rejection.ts";
 import type { HandshakeObserver } from "./tls-acceptor.ts";
@@ -50,6 +50,17 @@ export class TlsHandshake {
   setReading(isReading: boolean): void {
     const { _handle: handle } = this.#socket as { _handle?: Partial<TcpHandle> | null };
     if (USES_NODE_INTERNALS && !this.#socket.destroyed) handle?.[isReading ? "readStart" : "readStop"]?.();
+  }
+
+  /**
+   * Reads nothing until Node has completed the first write, at the end of the next turn. It would drop the alert that
+   * tells a quicker peer why it is rejected.
+   */
+  awaitFirstWrite(): void {
+    nextTick(() => {
+      this.setReading(false);
+      setImmediate(() => this.setReading(true));
+    });
   }
 
   /** Replaces the deadline. */

@@ -246,6 +246,7 @@ export class TlsEndpoint implements TlsAcceptor {
       rejectUnauthorized: needsCertificate,
     });
     ignoreStaleSignatureError(secure);
+    handshake.awaitFirstWrite();
     this.#complete(secure, handshake, observer, {
       needsCertificate,
       expected,

@@ -5,7 +5,7 @@ import { connect as connectTcp } from "node:net";
 import type { Worker } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
+import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { until } from "../../support/until.ts";
 
 async function start(entries = {}, files = {}) {
@@ -52,6 +52,12 @@ test("connections that are reset on their way to a thread leave no trace", async
   }
   await expectMetric("outstanding_tls_handshake", 0);
   await client(pemOf("alice"));
+});
+
+test("a client without a certificate gets the alert, however quickly it answers", async () => {
+  const { secure } = await start();
+  for (let at = 0; at < 100; at++)
+    expect(await firstFailure(secure, tlsAs())).toContain("it requires a certificate");
 });
 
 test("a reload has succeeded only when every thread has it", async () => {
