@@ -129,6 +129,8 @@ describe("an ensemble of Apache 3.8, 3.9 and 3.10 under writes", () => {
       "backup_missed_intervals",
       "client_limit_delays",
       "container_backlog",
+      "idle_processors",
+      "io_threads",
       "lowered_request_limit",
       "memory_shortage",
       "recent_connection_wait_ms",
