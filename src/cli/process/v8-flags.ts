@@ -16,9 +16,19 @@ const LATER_OPTIMISATION =
  * requests in the old generation.
  */
 const NO_PRETENURING = "--no-allocation-site-pretenuring";
+/**
+ * After a full collection, V8 waits for an idle period and then shrinks the heap. The next load would grow it again
+ * through several full collections, on all members at once. Node.js 20 lacks the flag.
+ */
+const NO_IDLE_SHRINKING = NODE_MAJOR >= 26 ? ["--memory-reducer-gc-count=0"] : [];
 
 /** The V8 flags of every server. They change only heuristics; decision 31 has their gains. */
-export const SERVER_FLAGS: readonly string[] = [MORE_INLINING, LATER_OPTIMISATION, NO_PRETENURING];
+export const SERVER_FLAGS: readonly string[] = [
+  MORE_INLINING,
+  LATER_OPTIMISATION,
+  NO_PRETENURING,
+  ...NO_IDLE_SHRINKING,
+];
 
 /** Sets the flags of a server and lets it collect garbage, for the rest of this process. */
 export function tuneV8(): void {
