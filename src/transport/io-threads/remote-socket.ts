@@ -5,7 +5,7 @@ import { invariant } from "../../base/invariant.ts";
 import { type BacklogBudget, UNCOUNTED_BYTES_MAX } from "../client-port/backlog-budget.ts";
 import type { DeliveringSocket, OnBytes } from "../client-port/client-socket.ts";
 import { type Channel, Command } from "./channel.ts";
-import type { SentBodies, StoredBody } from "./stored-bodies.ts";
+import { type SentBodies, type StoredBody, splitAtLargeFrames } from "./stored-bodies.ts";
 
 /** Bytes are acknowledged in steps of this size, in both directions, so that ordinary requests need no extra records. */
 const ACKNOWLEDGED_BYTES_MIN = 16 * 1024;
@@ -68,13 +68,21 @@ export class RemoteSocket extends EventEmitter implements DeliveringSocket {
   write(frames: Uint8Array): boolean {
     // A plain socket keeps a copy of its own, so sharing would save it nothing.
     if (this.destroyed || !this.#isEncrypted) return this.writeUnframed(frames);
+    if (frames.length <= UNCOUNTED_BYTES_MAX) this.#context.bodies.write(this.#id, frames);
+    else {
+      let end = this.#sentBytes;
+      for (const part of splitAtLargeFrames(frames)) this.#writePart(part, (end += part.length));
+    }
+    return this.#sent(frames.length);
+  }
+
+  #writePart(frames: Uint8Array, end: number): void {
     const body = this.#context.bodies.write(this.#id, frames);
     if (body !== undefined && body.length > UNCOUNTED_BYTES_MAX) {
-      this.#bodies.push({ body, end: this.#sentBytes + frames.length });
+      this.#bodies.push({ body, end });
       this.heldBytes += body.length;
       if (++body.users > 1) this.#context.budget.sharedBytes += body.length;
     }
-    return this.#sent(frames.length);
   }
 
   writeUnframed(bytes: Uint8Array): boolean {

@@ -2,10 +2,14 @@
 import { Buffer } from "node:buffer";
 import { invariant } from "../../base/invariant.ts";
 import { FRAME_HEADER_BYTES } from "../../protocol/frame.ts";
+import { UNCOUNTED_BYTES_MAX } from "../client-port/backlog-budget.ts";
+import { SLICE_BYTES } from "../client-port/output-copies.ts";
 import { type Channel, Command } from "./channel.ts";
 
 /** Comparing a smaller body would cost more than sending it. */
 export const STORED_BYTES_MIN: number = 2 * 1024;
+/** A thread must share every body that counts only once. Its copy lacks the first slice. */
+export const SHARED_COPY_BYTES_MIN: number = UNCOUNTED_BYTES_MAX - SLICE_BYTES;
 /** The length and the header of a reply, which differ between clients. */
 const HEAD_BYTES = 20;
 /** The most bytes before and after a stored body, such as its header and a watch event. */
@@ -23,7 +27,7 @@ export interface StoredBody {
 /** The main thread's side. */
 export class SentBodies {
   readonly #channel: Channel;
-  readonly #slots: { readonly copy: Buffer; readonly body: StoredBody; usedAt: number }[] = [];
+  readonly #slots: { readonly copy: Buffer; body: StoredBody; usedAt: number }[] = [];
   #uses = 0;
   #usesAtTrim = 0;
 
@@ -45,6 +49,10 @@ export class SentBodies {
     );
     const slot = this.#slots[index]!;
     slot.usedAt = ++this.#uses;
+    // The thread shares only its newest copy of each length, so the next use of the others takes memory again.
+    const { length } = slot.body;
+    for (const other of this.#slots)
+      if (other !== slot && other.body.length === length) other.body = { length, users: 0 };
     return slot.body;
   }
 
@@ -96,6 +104,22 @@ export class ReceivedBodies {
     slot.memory.set(after, end);
     return slot.memory.subarray(start, end + after.length);
   }
+}
+
+/** Cuts before and after each large frame. Its neighbours differ between clients, and would prevent a shared copy. */
+export function splitAtLargeFrames(frames: Uint8Array): Uint8Array[] {
+  const view = new DataView(frames.buffer, frames.byteOffset, frames.length);
+  const parts: Uint8Array[] = [];
+  let start = 0;
+  for (let at = 0; at + UNCOUNTED_BYTES_MAX < frames.length; ) {
+    const end = at + FRAME_HEADER_BYTES + view.getUint32(at);
+    if (end - at > UNCOUNTED_BYTES_MAX) {
+      parts.push(frames.subarray(start, at), frames.subarray(at, end));
+      start = end;
+    }
+    at = end;
+  }
+  return [...parts, frames.subarray(start)].filter(({ length }) => length > 0);
 }
 
 function bodyRangeOf(frames: Uint8Array): readonly [start: number, end: number] | undefined {

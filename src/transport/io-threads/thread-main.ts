@@ -4,7 +4,6 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { Log, Timer } from "../../base/ports.ts";
 import { clearTimeout, performance, setImmediate, setTimeout, wallMs } from "../../base/real-time.ts";
 import { ConnectionAdmission } from "../admission/connection-admission.ts";
-import { UNCOUNTED_BYTES_MAX } from "../client-port/backlog-budget.ts";
 import { EncryptedSocket } from "../client-port/encrypted-socket.ts";
 import { OutputCopies } from "../client-port/output-copies.ts";
 import type { Expiry } from "../tls/expiries.ts";
@@ -15,6 +14,7 @@ import { TlsEndpoint } from "../tls/tls-endpoint.ts";
 import { type DecodedStores, materialOf } from "../tls/tls-material.ts";
 import { Channel, Command, decode, type RecordHandler, Report, readBatch } from "./channel.ts";
 import { SocketRelay } from "./socket-relay.ts";
+import { SHARED_COPY_BYTES_MIN } from "./stored-bodies.ts";
 import type { FromThread, Opened, ThreadStart, ToThread } from "./thread-messages.ts";
 
 const port = parentPort!;
@@ -30,7 +30,7 @@ const channel = new Channel({ post: (batch) => port.postMessage(batch, [batch]),
 const log: Pick<Log, "warn"> = { warn: (...line) => channel.sendValue(Report.logged, 0, line) };
 const admission = new ConnectionAdmission(timer, (...wait) => channel.sendValue(Report.waited, 0, wait));
 const relay = new SocketRelay(channel, timer, admission);
-const copies = new OutputCopies(UNCOUNTED_BYTES_MAX + 1);
+const copies = new OutputCopies(SHARED_COPY_BYTES_MIN);
 /** The handshakes that wait for the main thread's decision. */
 const undecided = new Map<number, (rejection: Rejection | undefined) => void>();
 
