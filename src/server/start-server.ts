@@ -78,7 +78,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     stopWatchingLoads?.();
   };
   try {
-    const sockets = budget.sockets(fileDescriptors()?.max ?? -1);
+    const sockets = budget.sockets(fileDescriptors()?.max ?? -1, config.clients.ioThreads);
     const backlogs = budget.backlogs(config.clients.backlogBytesMax);
     const oversizeMetrics = new OversizeMetrics();
     const oversize = {

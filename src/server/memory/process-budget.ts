@@ -84,11 +84,14 @@ export class ProcessBudget implements MemoryBudget {
   }
 
   /** Creates the budget for this server's client sockets. */
-  sockets(filesMax: number): SocketBudget {
-    return new SocketBudget(filesMax, (sockets) =>
-      this.#memory.arbiter.isCriticalWith(sockets * CONNECTION_BYTES)
-        ? `too many connections: the server has ${sockets}, and has nearly used up its memory`
-        : undefined,
+  sockets(filesMax: number, ioThreads = 0): SocketBudget {
+    return new SocketBudget(
+      filesMax,
+      (sockets) =>
+        this.#memory.arbiter.isCriticalWith(sockets * CONNECTION_BYTES)
+          ? `too many connections: the server has ${sockets}, and has nearly used up its memory`
+          : undefined,
+      ioThreads,
     );
   }
 
