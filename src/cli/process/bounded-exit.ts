@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { longestOptionalCallMs } from "../../base/pool-share.ts";
 import { performance, sleep } from "../../base/real-time.ts";
+import { RUNNING_THREADS } from "../../base/running-threads.ts";
 
 /** How long the last log lines and the calls in the pool may delay an exit. */
 export const EXIT_MAX_MS = 2_000;
@@ -53,7 +54,9 @@ async function waitWhile(condition: () => boolean, limitMs: number): Promise<voi
   while (condition() && performance.now() < endMs) await sleep(POLL_MS);
 }
 
+/** An I/O thread that hangs delays the exit like one of the pool, and keeps its clients connected. */
 function isPoolBusy(): boolean {
+  if (RUNNING_THREADS.size > 0) return true;
   return longestOptionalCallMs() > 0 || hasRequest(FILE_REQUEST) || hasRequest(LOOKUP_REQUEST);
 }
 

@@ -5,6 +5,8 @@ import { IoThreads, obstacleToThreads } from "../../transport/io-threads/io-thre
 /** Threads are probed at this interval, and at least this often within the shortest session timeout. */
 const CHECK_MS_MAX = 250;
 const CHECKS_PER_TIMEOUT = 8;
+/** `minSessionTimeout` can be 0. */
+const CHECK_MS_MIN = 10;
 
 /** Starts the threads of `ioThreads`. If they cannot run, this logs why, and the main thread serves all clients. */
 export async function startIoThreads(
@@ -12,7 +14,8 @@ export async function startIoThreads(
   options: IoThreadOptions,
 ): Promise<IoThreads | undefined> {
   const count = config.clients.ioThreads;
-  const checkMs = Math.min(CHECK_MS_MAX, Math.ceil(config.sessions.timeoutMinMs / CHECKS_PER_TIMEOUT));
+  const neededMs = Math.ceil(config.sessions.timeoutMinMs / CHECKS_PER_TIMEOUT);
+  const checkMs = Math.max(CHECK_MS_MIN, Math.min(CHECK_MS_MAX, neededMs));
   try {
     const obstacle = obstacleToThreads();
     if (obstacle !== undefined) throw new Error(obstacle);

@@ -6,6 +6,7 @@ import { invariant } from "../../base/invariant.ts";
 import { ownFile } from "../../base/own-file.ts";
 import type { Log } from "../../base/ports.ts";
 import { nextTick } from "../../base/real-time.ts";
+import { RUNNING_THREADS } from "../../base/running-threads.ts";
 import type { WaitObserver } from "../admission/connection-admission.ts";
 import type { Rejection } from "../tls/rejection.ts";
 import type { ThreadObserver } from "../tls/tls-acceptor.ts";
@@ -55,6 +56,7 @@ export class IoThread {
     // The flags of an embedding program, such as `--eval` or a loader, are not meant for this thread.
     const worker = new Worker(programUrl(), { name, workerData: start, resourceLimits, execArgv: [] });
     this.#worker = worker;
+    RUNNING_THREADS.add(worker);
     this.link = new ThreadLink(
       { post: (batch) => worker.postMessage(batch, [batch]), soon: nextTick },
       options.budget,
@@ -67,6 +69,7 @@ export class IoThread {
     });
     worker.on("error", (error) => void (problem = error));
     worker.on("exit", (code) => {
+      RUNNING_THREADS.delete(worker);
       const error = new Error(`${name} has ended: ${problem?.message ?? `exit code ${code}`}`, {
         cause: problem,
       });

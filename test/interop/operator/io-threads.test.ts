@@ -1,11 +1,16 @@
 // Real threads need the Node.js of this suite. CI also repeats the TLS scenarios with them (scripts/test-on-node.mjs).
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { readdirSync, writeFileSync } from "node:fs";
 import { connect as connectTcp } from "node:net";
+import { join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connect } from "../../../src/client/index.ts";
+import { freePort } from "../../support/free-port.ts";
 import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
+import { ServerProcess } from "../../support/servers/server-process.ts";
 import { until } from "../../support/until.ts";
 
 async function start(entries = {}, files = {}) {
@@ -86,4 +91,40 @@ test("the threads end with their server", async () => {
   const { server, workers } = await start();
   await Promise.all([...workers.map((worker) => once(worker, "exit")), server.close()]);
   expect([workers.length, await server.ended]).toEqual([2, undefined]);
+});
+
+/** @param preload runs on every thread, in the server's directory */
+async function startProcess(ioThreads: number, preload = ""): Promise<ServerProcess> {
+  const config = {
+    ioThreads,
+    maxClientCnxns: 0,
+    "client.portUnification": true,
+    "ssl.keyStore.location": "key.pem",
+  };
+  const launcher = ["prlimit", "--nofile=400", "env", "NODE_OPTIONS=--require ./preload.cjs"];
+  const server = new ServerProcess("menagerie", { config, launcher }, await freePort());
+  onTestFinished(() => server.dispose());
+  writeFileSync(join(server.directory, "key.pem"), testCa.issue("server"));
+  writeFileSync(join(server.directory, "preload.cjs"), preload);
+  await server.start();
+  return server;
+}
+
+test("the process exits although a thread hangs in a native call", async () => {
+  const server = await startProcess(
+    1,
+    `const fs = require("node:fs");
+    if (!require("node:worker_threads").isMainThread)
+      setInterval(() => fs.existsSync("pipe") && fs.readSync(fs.openSync("pipe", "r+"), Buffer.alloc(1)), 10);`,
+  );
+  // The writer returns when the thread has opened the pipe.
+  execFileSync("sh", ["-c", "mkfifo pipe && : > pipe"], { cwd: server.directory, timeout: 30_000 });
+  expect(await server.end("SIGTERM")).toBe(0);
+});
+
+test("clients and threads leave file descriptors for the log and the snapshots", async () => {
+  const server = await startProcess(16);
+  for (let at = 0; at < 400; at++) connectTcp(server.port, server.host).on("error", () => {});
+  await until("a client is refused", () => server.log().includes("ulimit -n"), 30_000);
+  expect(readdirSync(`/proc/${server.pid}/fd`).length).toBeLessThan(400 - 64);
 });
