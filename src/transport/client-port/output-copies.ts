@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { invariant } from "../../base/invariant.ts";
+import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 
 /**
  * The most that is written to an encrypted socket at once. A socket keeps a buffer as large as its largest write until
@@ -7,8 +8,11 @@ import { invariant } from "../../base/invariant.ts";
  */
 export const SLICE_BYTES: number = 16 * 1024 - 128;
 
-/** 4 MiB of slices are kept for reuse, because garbage outside the heap causes full collections. */
-const FREE_SLICES_MAX = 256;
+/**
+ * 4 MiB of slices are kept for reuse, because garbage outside the heap causes full collections. Node.js does not
+ * document that a destroyed socket has finished with its slices.
+ */
+const FREE_SLICES_MAX = USES_NODE_INTERNALS ? 256 : 0;
 
 /** Bytes that wait to be encrypted for one or more connections. */
 export interface OutputCopy {
