@@ -6,7 +6,7 @@ import type { LinkFailure } from "../client/machine/ready.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 import { MovingLink } from "../client/move/moving-link.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { EARLY_OVERFLOW_MS, OUTPUT_BYTES_FULL } from "../protocol/flow-control.ts";
+import { EARLY_OVERFLOW_MS } from "../protocol/flow-control.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
@@ -301,12 +301,7 @@ export class ProxiedSession {
 
   readonly #toClient: FrameSink = (frames) => {
     const isReusable = this.#client.send(frames);
-    this.#slowClient.uncheckedBytes += frames.length;
-    const socket = this.#socket;
-    if (this.#client.outputBytes > OUTPUT_BYTES_FULL && socket?.isPaused === false) {
-      socket.pause();
-      this.#client.whenTaken(() => socket.resume());
-    }
+    this.#slowClient.sent(frames.length);
     return isReusable;
   };
 

@@ -3,6 +3,7 @@ import {
   CLIENT_SILENCE_MAX,
   isTakingReplies,
   LEASE,
+  OUTPUT_BYTES_FULL,
   OUTPUT_BYTES_SMALL,
   type OutputStatus,
 } from "../protocol/flow-control.ts";
@@ -32,9 +33,11 @@ export interface SlowClientHost {
 export class SlowClient {
   /** The negotiated session timeout, or 0 before the handshake. */
   timeoutMs = 0;
-  /** The output that the client may not have received yet. */
-  uncheckedBytes = 0;
   readonly #host: SlowClientHost;
+  /** The output that the client may not have received yet. */
+  #uncheckedBytes = 0;
+  /** Set from when the output is full until the kernel has all of it. The credit is what the proxy may still read. */
+  #full: { kernelBytes: number; creditBytes: number } | undefined;
   #hasHeard = true;
   #isPinging = false;
   /** Whether the proxy has sent the last ping. */
@@ -60,6 +63,23 @@ export class SlowClient {
     this.#hasServerSent = true;
   }
 
+  /** Counts output for the client, and stops reading from the server while too much of it is pending. */
+  sent(bytes: number): void {
+    const { client, server } = this.#host;
+    this.#uncheckedBytes += bytes;
+    if (this.#full !== undefined) {
+      this.#full.creditBytes -= bytes;
+      if (this.#full.creditBytes <= 0) server()?.pause();
+    } else if (client.outputBytes > OUTPUT_BYTES_FULL) {
+      this.#full = { kernelBytes: 0, creditBytes: 0 };
+      server()?.pause();
+      client.whenTaken(() => {
+        this.#full = undefined;
+        server()?.resume();
+      });
+    }
+  }
+
   /** For how long the client may still receive output. */
   graceMs(nowMs: number): number {
     return Math.max(0, (this.#hasHeard ? nowMs : this.#aliveMs) + this.timeoutMs * LEASE - nowMs);
@@ -72,12 +92,14 @@ export class SlowClient {
     const server = this.#host.server();
     if (this.#hasServerSent || server?.isPaused) this.#serverSentMs = nowMs;
     this.#hasServerSent = false;
-    const endpoints = server?.isPaused ? server.endpoints : undefined;
+    const isFull = this.#full !== undefined;
+    // Replies that have waited in the kernel do not show that the server is still reachable.
+    const endpoints = isFull || this.#unacknowledged.bytes > PING_BYTES_MAX ? server?.endpoints : undefined;
     if (endpoints !== undefined)
       void this.#host.unacknowledgedBytes(...endpoints).then((bytes) => this.#serverChecked(bytes, nowMs));
     else this.#unacknowledged.bytes = 0;
-    const isWaiting = this.uncheckedBytes > OUTPUT_BYTES_SMALL || this.#host.hasPendingRequests();
-    if (server?.isPaused || (isWaiting && (this.#isSilent(nowMs) || this.#isServerSilent(nowMs))))
+    const isWaiting = this.#uncheckedBytes > OUTPUT_BYTES_SMALL || this.#host.hasPendingRequests();
+    if (isFull || (isWaiting && (this.#isSilent(nowMs) || this.#isServerSilent(nowMs))))
       this.#host.client.checkOutput((status) => this.#clientChecked(status, nowMs));
   }
 
@@ -95,11 +117,11 @@ export class SlowClient {
 
   #clientChecked(status: OutputStatus, nowMs: number): void {
     const host = this.#host;
-    this.uncheckedBytes = status.pendingBytes;
+    this.#uncheckedBytes = status.pendingBytes;
     const isBehind = status.pendingBytes > OUTPUT_BYTES_SMALL;
     const expectsPings = this.#isPinging && host.client.isReading;
     // Only a write reveals that a server which is not read has closed the connection.
-    const probesServer = host.server()?.isPaused === true && !this.#isSilent(nowMs);
+    const probesServer = this.#full !== undefined && !this.#isSilent(nowMs);
     if (isBehind && this.#isServerSilent(nowMs)) host.expire("its server has stopped responding");
     // The server may delay any request. Unless it gets pings, it takes the proxy's acknowledgements for the client's.
     else if ((!expectsPings || probesServer) && isTakingReplies(status, host.hasPendingRequests())) {
@@ -108,6 +130,16 @@ export class SlowClient {
       host.ping();
     } else if (this.graceMs(nowMs) === 0 && (isBehind || host.hasPendingRequests()))
       host.expire("it has not taken all its replies, and shows no sign of life");
+    this.#passProgressOn(status.pendingBytes - host.client.outputBytes);
+  }
+
+  /** A server whose backlog is full hears no pings, so the proxy reads as much as the client has acknowledged. */
+  #passProgressOn(kernelBytes: number): void {
+    const full = this.#full;
+    if (full === undefined) return;
+    full.creditBytes += Math.max(0, full.kernelBytes - kernelBytes);
+    full.kernelBytes = kernelBytes;
+    if (full.creditBytes > 0) this.#host.server()?.resume();
   }
 
   /** The silence of a server that is not read means nothing, but its machine must still acknowledge the pings. */

@@ -168,11 +168,11 @@ async function expectAllReplies(scene: FlowScene, delay?: Delay): Promise<void> 
 }
 
 describe.each(ROUTES)("%s", (route) => {
-  // The manual states both limits of the proxy: a full backlog hides its pings, and it awaits no replies after a close.
-  const isCovered = (name: string): boolean => route !== "proxy" || name !== "Full backlog";
-  const passesClose = (name: string): boolean => route !== "proxy" || !["Turn", "Output"].includes(name);
+  // The manual states that the proxy awaits no replies after a close.
+  const passesClose = (name: string): boolean =>
+    route !== "proxy" || !["Turn", "Output", "Full backlog"].includes(name);
 
-  describe.each(Object.keys(DELAYS).filter(isCovered))("%s", (name) => {
+  describe.each(Object.keys(DELAYS))("%s", (name) => {
     const delay = DELAYS[name]!;
     const isFull = name === "Full backlog";
 
@@ -238,7 +238,7 @@ describe.each(ROUTES)("%s", (route) => {
       await expectAllReplies(scene);
     });
 
-    it.each(["Fair share", "Window", "Client limit", "Throttle", "Full backlog"].filter(isCovered))(
+    it.each(["Fair share", "Window", "Client limit", "Throttle", "Full backlog"])(
       "keeps its session: %s",
       async (name) => {
         const scene = await delayed(route, DELAYS[name]!);
@@ -348,6 +348,16 @@ it.each([39, 400])(
     await expectExpiry(scene, EXPIRY_MS);
   },
 );
+
+it("the proxy reads no faster than its slow client", async () => {
+  const scene = await new FlowScene("proxy").lock();
+  await congest(scene, 1000);
+  scene.client.keepPinging();
+  await scene.clock.advance(5 * TIMEOUT_MS);
+  // The server and the proxy hold about 100 replies each, besides those in their kernels.
+  expect(scene.connection.stats.packetsSent - scene.client.replies.length).toBeLessThan(400);
+  await expectAllReplies(scene);
+});
 
 it("a delayed client that sends no pings keeps its session on an embedder's port, which cannot check output", async () => {
   const scene = await delayed("plain", DELAYS.Window!);
