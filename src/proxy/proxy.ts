@@ -4,6 +4,7 @@ import type { Client } from "../client/client.ts";
 import { dialOptions } from "../client/connect.ts";
 import type { ServerAddress } from "../client/connect-string.ts";
 import type { ConnectOptions } from "../client/options.ts";
+import { BacklogBudget } from "../transport/client-port/backlog-budget.ts";
 import type { ClientConnection, ClientHandler } from "../transport/client-port/client-connection.ts";
 import type { ClientListener, listenForClients } from "../transport/client-port/client-listener.ts";
 import { unacknowledgedBytes } from "../transport/sockets/send-queues.ts";
@@ -38,6 +39,8 @@ export interface ProxyOptions {
   readonly connectionsMax: number;
   /** The largest request and the largest reply. */
   readonly frameBytesMax: number;
+  /** The most that the unread replies and incomplete requests of all clients may take. */
+  readonly backlogBytesMax?: number;
 }
 
 /** The proxy's I/O, which the simulator replaces. */
@@ -95,7 +98,7 @@ export class SessionProxy {
    * @throws the system's error if the port cannot be opened
    */
   async start(): Promise<void> {
-    const { listen, connectionsMax, frameBytesMax, credentials } = this.#options;
+    const { listen, connectionsMax, frameBytesMax, backlogBytesMax = 0, credentials } = this.#options;
     const { timer, log, counters, pool, dialer } = this.#context;
     let connections = 0;
     this.#listener = await this.#ports.listen({
@@ -108,6 +111,7 @@ export class SessionProxy {
       sockets: connectionLimit(connectionsMax),
       frameBytesMax,
       outputBytesMax: 2 * frameBytesMax + 16 * 1024 * 1024,
+      backlogs: new BacklogBudget(backlogBytesMax, undefined, "of the proxy"),
       words: WORDS,
       handler: this.#handler(),
       timer,

@@ -6,8 +6,10 @@ import { dialOptions } from "../../client/connect.ts";
 import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
 import { type ProxyCredentials, SessionProxy } from "../../proxy/proxy.ts";
 import { ProcessLog } from "../../server/logging/process-log.ts";
+import { machineMemoryBytes } from "../../server/memory/machine-memory.ts";
 import { nodeClock, nodeRng, nodeTimer } from "../../server/node-ports.ts";
 import { fileDescriptors } from "../../storage/node-disk.ts";
+import { defaultBacklogBytes } from "../../transport/client-port/backlog-budget.ts";
 import { listenForClients } from "../../transport/client-port/client-listener.ts";
 import { dial } from "../../transport/dialling/dialer.ts";
 import { cannotListen } from "../../transport/sockets/listen.ts";
@@ -81,6 +83,7 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
       hidesClientAddresses: flags.showClientAddresses !== true,
       connectionsMax: connectionsMaxOf(flags),
       frameBytesMax: flags.maxFrameBytes,
+      backlogBytesMax: Math.max(defaultBacklogBytes(machineMemoryBytes()), 2 * flags.maxFrameBytes),
     },
     { clock: nodeClock, timer: nodeTimer, rng: nodeRng, log, listen: listenForClients, dial, nextTick },
   );

@@ -33,13 +33,16 @@ export class BacklogBudget {
   /** The backlogs in the order in which they began. A Map keeps the place of a key whose value changes. */
   readonly #backlogs = new Map<BacklogHolder, number>();
   readonly #grew: (bytes: number) => void;
+  readonly #name: string;
   #bytes = 0;
 
   /**
    * @param bytesMax 0 means no limit
    * @param grew tells the owner of the process's memory, which may call {@link shed}
+   * @param name names the limit in the log
    */
-  constructor(bytesMax: number, grew: (bytes: number) => void = () => {}) {
+  constructor(bytesMax: number, grew: (bytes: number) => void = () => {}, name = "maxClientBacklogBytes") {
+    this.#name = name;
     this.#grew = grew;
     this.#bytesMax = bytesMax || Number.POSITIVE_INFINITY;
   }
@@ -56,7 +59,7 @@ export class BacklogBudget {
     if (bytes === 0) this.#backlogs.delete(holder);
     else this.#backlogs.set(holder, bytes);
     invariant(this.#backlogs.size > 0 === this.#bytes > 0, "the sum contradicts the backlogs");
-    while (this.bytes > this.#bytesMax) this.#shedOldest(`limit maxClientBacklogBytes = ${this.#bytesMax}`);
+    while (this.bytes > this.#bytesMax) this.#shedOldest(`limit ${this.#name} = ${this.#bytesMax}`);
     if (growth > 0) this.#grew(growth);
   }
 

@@ -56,6 +56,7 @@ export class FlowScene {
     enqueue() {},
   };
   readonly server: FlowServer;
+  proxyBacklogBytesMax = 0;
   client!: FlowClient;
   /** The client's connection in the core. */
   connection!: Connection;
@@ -181,6 +182,7 @@ export class FlowScene {
         lendsSasl: false,
         hidesClientAddresses: false,
         connectionsMax: 1,
+        backlogBytesMax: this.proxyBacklogBytesMax,
         frameBytesMax: FRAME_BYTES_MAX,
       },
       {

@@ -349,6 +349,13 @@ it.each([39, 400])(
   },
 );
 
+it("the proxy closes a connection when the unread replies exceed its memory limit, and keeps the session", async () => {
+  const scene = await Object.assign(new FlowScene("proxy"), { proxyBacklogBytesMax: 500_000 }).lock();
+  await congest(scene);
+  await scene.clock.advance(TIMEOUT_MS / 3);
+  expect([scene.client.isClosed, scene.hasSession]).toEqual([true, true]);
+});
+
 it("the proxy reads no faster than its slow client", async () => {
   const scene = await new FlowScene("proxy").lock();
   await congest(scene, 1000);
