@@ -28,7 +28,7 @@ async function startAndWrite(build: Build): Promise<void> {
   written.push(String(written.length));
 }
 
-test(`the image takes over the volumes of ${EARLIER.join(" and ")}`, async () => {
+test(`the image takes over the volumes of ${EARLIER.join(", ")}`, async () => {
   for (const release of EARLIER) {
     await images.build(release);
     await startAndWrite(release);

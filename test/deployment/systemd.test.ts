@@ -75,9 +75,11 @@ async function removeServer(): Promise<void> {
 describe.each(EARLIER)("a server from the init of %s", (release) => {
   afterAll(removeServer);
 
-  test("is installed with the printed commands", async () => {
+  test("is installed with its own commands", async () => {
     await installPackage(release);
-    await follow(await menagerie(release, "init guest"), "scp|ssh");
+    const advice = await menagerie(release, "init guest");
+    if (advice.includes("menagerie apply")) await guest.operate(INSTALL);
+    else await follow(advice, "scp|ssh");
     await verifyAndWrite(asAdmin());
   });
 
