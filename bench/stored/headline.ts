@@ -5,15 +5,13 @@ import { ratioOf } from "./tables.ts";
 
 /** The rows of the README's table: label, workload and metric. */
 const ROWS = [
-  ["TLS sessions that survive the loss of a member", "capacity-tls", "largest fleet"],
+  ["TLS sessions that survive the loss of a member", "own-core-capacity", "largest fleet"],
   ["Time to the first write after the leader is killed", "failover", "first write"],
   ["Pipelined writes per second", "ensemble-set", "rate"],
   ["Production workload: operations per second", "production", "rate"],
   ["Production workload: memory of one server", "production", "RSS"],
-  ["p99 of writes with 3,000 TLS sessions", "serving", "p99 of writes at 4,000 requests a second"],
+  ["p99 of writes with 1,000 TLS sessions on one member", "own-core", "p99 of writes"],
   ["Synchronous TLS reads per second from one member", "threads-0", "synchronous reads"],
-  ["Member on its own core: p99 of writes with 1,000 TLS sessions", "own-core", "p99 of writes"],
-  ["Member on its own core: TLS sessions after the loss of another", "own-core-capacity", "largest fleet"],
 ] as const;
 
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */
@@ -21,7 +19,7 @@ export function headlineTable(results: readonly StoredResult[]): string {
   const versions = new Set<string>();
   const rows = ROWS.flatMap(([label, workload, metricName]) => {
     const result = results.find(
-      ({ suite, name }) => ["headline", "fleet", "member"].includes(suite) && name === workload,
+      ({ suite, name }) => ["headline", "member"].includes(suite) && name === workload,
     );
     const metric = result?.metrics.find(({ name }) => name === metricName);
     if (metric === undefined) return [];
@@ -35,7 +33,7 @@ export function headlineTable(results: readonly StoredResult[]): string {
   return tableOf(
     [
       "Measurement",
-      `Apache ZooKeeper ${[...versions].join(" or ")}`,
+      `Apache ZooKeeper ${[...versions].sort((a, b) => a.localeCompare(b, "en", { numeric: true })).join(" or ")}`,
       "Menagerie",
       "Times better (range of rounds)",
     ],
