@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
 import {
   type Hold,
@@ -42,6 +42,20 @@ it.each(Object.entries(HOLDS))(
     expect(hold.signal.reason.reason).toBe("deleted");
   },
 );
+
+it("after a pause of a session timeout, every hold is lost before the client has run again", async () => {
+  await using world = await RecipeWorld.start();
+  const zk = await world.client();
+  const acquireAll = (root: string) =>
+    Promise.all(Object.values(HOLDS).map((acquire, at) => acquire(zk.namespace(`${root}-${at}`))));
+  const [holds, signals] = [await acquireAll("/a"), (await acquireAll("/b")).map(({ signal }) => signal)];
+  const losses = () =>
+    new Set([...holds.map(({ isHeld }) => !isHeld), ...signals.map(({ aborted }) => aborted)]);
+  expect(losses()).toEqual(new Set([false]));
+  const resumedMs = performance.now() + zk.session!.timeoutMs;
+  using _clock = vi.spyOn(performance, "now").mockReturnValue(resumedMs);
+  expect(losses()).toEqual(new Set([true]));
+});
 
 it("a leader is notified when its znode is deleted", async () => {
   await using world = await RecipeWorld.start();

@@ -155,6 +155,24 @@ it.each([0, 3, 40])("an urgent job overtakes due delayed jobs, with %i other ent
   expect([started.indexOf("urgent"), started.lastIndexOf("delayed")]).toEqual([9, 12]);
 });
 
+it("only a handler that succeeds completes its job, whatever it returns, throws or rejects with", async () => {
+  const results = [new Error("failed"), undefined, null, false, "", Object.create(null)];
+  const jobs = ["return", "throw", "reject"].flatMap((how) => results.map((_, at) => ({ how, at })));
+  const queue = new WorkerQueue<(typeof jobs)[number]>(zk, "/q");
+  for (const job of jobs) await queue.put(job);
+  await using worker = queue.work(
+    ({ how, at }) => {
+      if (how === "throw") throw results[at];
+      return how === "reject" ? Promise.reject(results[at]) : results[at];
+    },
+    { attemptsMax: 1 },
+  );
+  eventsOf(worker);
+  await queue.drained();
+  const dead = (await queue.deadLetters()).map(({ value }) => value);
+  expect(new Set(dead)).toEqual(new Set(jobs.filter(({ how }) => how !== "return")));
+});
+
 it("a dead letter keeps the causes of its error, even if they form a cycle", async () => {
   const queue = new WorkerQueue(zk, "/q");
   await queue.put(1);

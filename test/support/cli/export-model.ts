@@ -1,12 +1,12 @@
 // Changes a tree, its ensemble and an exported directory in a seeded order, and checks the export after every step.
-import { chmodSync, existsSync, rmSync, statSync } from "node:fs";
+import { chmodSync, existsSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { addRule, removeRules } from "../../../src/actions/rules.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { DirectoryExport } from "../../../src/cli/directory/directory-export.ts";
 import { StateFolder } from "../../../src/cli/directory/state-folder.ts";
-import { type Client, CREATOR_ACL, connect, OPEN_ACL, op } from "../../../src/client/index.ts";
+import { type Client, CREATOR_ACL, connect, OPEN_ACL, op, parseAcl } from "../../../src/client/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { NEVER_ABORTED } from "../clients/action-world.ts";
 import { directoryWith, filesIn, replacePauses } from "./directories.ts";
@@ -21,6 +21,8 @@ const VIEWS = [
 ] as const;
 /** One txn always gives these files the same value. */
 const PAIR = ["left", "right"];
+/** Neither lets everyone read. */
+const PRIVATE_ACLS = [CREATOR_ACL, parseAcl("world:anyone:cdwa,ip:127.0.0.1:r")];
 
 /** Runs each kind of step once in every round. */
 export async function exportAgainstModel(seed: number, rounds: number): Promise<void> {
@@ -135,7 +137,23 @@ export async function exportAgainstModel(seed: number, rounds: number): Promise<
 
   const steps: Record<string, () => Promise<unknown>> = {
     restart,
-    rebuild,
+    // Only the second ensemble is certain to repeat the zxids of its predecessor.
+    async rebuildTwice() {
+      await rebuild();
+      await put(`conf/${serial}`);
+      await check("the first rebuild");
+      await rebuild();
+    },
+    // The manifest of release 0.4.0 does not identify the tree.
+    async upgrade() {
+      const [file, later] = [
+        join(dir, ".menagerie-export/manifest.json"),
+        new Date((await zk.exists(TOP))!.ctime + 1000),
+      ];
+      writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")), tree: undefined }));
+      utimesSync(file, later, later);
+      await restart();
+    },
     replaceInstance,
     stopInstances: () => remove(named("live/")),
     recreateRoot: () => zk.deleteAll(TOP).then(newTree),
@@ -156,11 +174,28 @@ export async function exportAgainstModel(seed: number, rounds: number): Promise<
       await exporter.updateCompletely();
       held.clear();
     },
-    async changeAcl() {
-      const name = await anyFile();
-      if (!privateNames.delete(name)) privateNames.add(name);
-      await zk.setAcl(at(name), privateNames.has(name) ? CREATOR_ACL : OPEN_ACL);
-      await put(name);
+    async changeAcls() {
+      const opened = [...privateNames].filter((name) => values.has(name));
+      for (const name of opened) await zk.setAcl(at(name), OPEN_ACL).then(() => put(name));
+      privateNames.clear();
+      for (const acl of PRIVATE_ACLS) {
+        const name = await put(`conf/${serial}`);
+        if (random.below(2)) await check("before an ACL");
+        privateNames.add(name);
+        await zk.setAcl(at(name), acl);
+        await put(name);
+      }
+    },
+    async gainAndLoseChild() {
+      const name = await put(`conf/${serial}`);
+      await check("before a child");
+      modes.set(name, 0o640);
+      chmodSync(join(dir, name), 0o640);
+      await zk.create(at(`${name}/child`));
+      await exporter.update();
+      expect(statSync(join(dir, name, "zknode.data")).mode & 0o777).toBe(0o640);
+      await zk.multi([op.delete(at(`${name}/child`)), op.set(at(name), values.get(name)!)]);
+      await steps.waitForDeletions!();
     },
     async changeRule() {
       if (rule !== undefined) await removeRules(zk, [rule.id]);

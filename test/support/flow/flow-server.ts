@@ -23,6 +23,9 @@ export class FlowServer implements Machine {
   machine: ServerMachine;
   turnMs = 0;
   hasQuorum = true;
+  /** When the leader last heard of the sessions, and how long its confirmation takes. */
+  reportedMs = 0;
+  confirmationMs = 0;
   isDiskStalled = false;
   readonly #clock: Clock;
   readonly #outbox = new Outbox();
@@ -50,7 +53,12 @@ export class FlowServer implements Machine {
       leader: {
         forward: fail,
         revalidateSession: fail,
-        confirmSessions: (confirmed) => void (this.hasQuorum && confirmed()),
+        confirmSessions: (confirmed) => {
+          if (!this.hasQuorum) return;
+          this.reportedMs = clock.now().elapsedMs;
+          if (this.confirmationMs === 0) confirmed();
+          else clock.after(this.confirmationMs, confirmed);
+        },
       },
     };
     this.machine = new ServerMachine(this.#options);

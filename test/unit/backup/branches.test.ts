@@ -44,14 +44,15 @@ async function originalAndCopy(name: string | undefined, copyName: string | unde
   return { archive, clock, copy, disk, ids, original, restored, sourceOf, take };
 }
 
-test.each([true, false])(
-  "a copy neither continues nor prunes the original's backups (restored: %s)",
-  async (isRestored) => {
-    const { archive, copy, disk, original, restored, take } = await originalAndCopy(
+test.each([true, false].flatMap((isRestored) => [0, 3].map((days) => [isRestored, days] as const)))(
+  "a copy neither continues nor prunes the original's backups (restored: %s, after %i days)",
+  async (isRestored, days) => {
+    const { archive, clock, copy, disk, original, restored, take } = await originalAndCopy(
       "zk1:2888",
       "stg1:2888",
       isRestored,
     );
+    clock.nowMs += days * DAY_MS;
     const [paths, early] = [disk.paths(), original.written.at(-1)!];
     expect((await take(copy, { keepCount: 1 })).warnings).toEqual([expect.stringContaining("from zk1:2888")]);
     await take(copy.write(1), { isFull: true, keepCount: 1 });
@@ -93,8 +94,14 @@ test.each([
     );
     const { zxid, model } = original.written.at(-1)!;
     await take(copy, KEEP_ONE);
-    expect((await take(copy.write(1), KEEP_ONE)).warnings).toEqual([expect.stringContaining("are kept")]);
-    expect((await restoreBackup(archive)).choice).toContain(`its original at ${zxidText(zxid)}`);
+    for (const isPurged of [false, true, false]) {
+      const last = copy.write(1).written.at(-1)!;
+      if (isPurged) copy.purgedZxid = last.zxid;
+      expect((await take(copy, KEEP_ONE)).warnings.slice(Number(isPurged))).toEqual([
+        expect.stringContaining("are kept"),
+      ]);
+      expect((await restoreBackup(archive)).choice).toContain(`its original at ${zxidText(zxid)}`);
+    }
 
     await take(original.write(1), { mayBranch: true });
     clock.nowMs += 2 * DAY_MS;

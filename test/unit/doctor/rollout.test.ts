@@ -67,6 +67,15 @@ it.each([
   expect(new ModelEnsemble().rollout({ template: [word] }).run()).rejects.toThrow(message),
 );
 
+it.each([
+  ["exit 3", 60_000, "exit code 3"],
+  ["kill -KILL $$", 60_000, "SIGKILL"],
+  ["exec sleep 60", 1, "did not return"],
+  [["/no/such/program"], 60_000, "could not be run"],
+])("the command %s has failed", async (command, timeoutMs, reason) => {
+  expect(await runCommand(command, timeoutMs)).toContain(reason);
+});
+
 it("passes arguments without a shell", async () => {
   expect(await runCommand(["test", "$(echo a) ;", "=", "$(echo a) ;"], 60_000)).toBeUndefined();
   expect(await runCommand(["test", "$(echo a)", "=", "a"], 60_000)).toContain("exit code 1");

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asOneOperation } from "../../../src/actions/operation.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
-import { type Client, CREATOR_ACL, connect, op } from "../../../src/client/index.ts";
+import { type Client, CREATOR_ACL, connect, op, parseAcl } from "../../../src/client/index.ts";
 import { runQuery } from "../../../src/history/queries/run-query.ts";
 import type { HistoryLine } from "../../../src/protocol/history.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";
@@ -51,6 +51,31 @@ const summaryOf = (lines: HistoryLine[], root: string) =>
     if (line.type !== "step" && line.type !== "conflict") return [];
     return `${line.type === "step" ? line.op : line.type} ${line.path.slice(root.length)}`.trim();
   });
+
+const WRITES = {
+  create: (client, path, id) => client.create(path, { data: `${id}` }),
+  set: (client, path, id) => client.set(path, `${id}`),
+  setAcl: (client, path, id) => client.setAcl(path, parseAcl(`world:anyone:cdrwa,ip:192.0.2.${id}:r`)),
+  delete: (client, path) => client.delete(path),
+  replace: (client, path, id) => client.multi([op.delete(path), op.create(path, { data: `${id}` })]),
+  addChild: (client, path) => client.create(`${path}/child`),
+} satisfies Record<string, (client: Client, path: string, id: number) => Promise<unknown>>;
+
+test.each([
+  ["create", ["set", "setAcl", "replace", "addChild"]],
+  ["set", ["set", "delete", "replace"]],
+  ["setAcl", ["setAcl", "delete", "replace"]],
+  ["delete", ["create"]],
+  ["replace", ["set", "delete", "replace"]],
+] as const)("the undo of a %s conflicts with each later write of %j", async (undone, laterWrites) => {
+  for (const later of laterWrites) {
+    const root = await newTree(...(undone === "create" ? [] : ["/a"]));
+    await WRITES[undone](zk, `${root}/a`, 1);
+    const zxid = zk.lastZxid;
+    await WRITES[later](other, `${root}/a`, 2);
+    expect(summaryOf(await planOf(zxid), root), later).toEqual(["conflict /a"]);
+  }
+});
 
 describe("a recursive delete", () => {
   test("continues across a multi that has failed", async () => {

@@ -42,12 +42,13 @@ async function congest({ link, client, clock }: FlowScene, reads = 400): Promise
   await clock.advance(100);
 }
 
-/** Removes the causes of all delays. */
-async function recover(scene: FlowScene, delay?: Delay): Promise<void> {
+/** Removes the causes of all delays. The server's next few turns take `turnMs` each. */
+async function recover(scene: FlowScene, delay?: Delay, turnMs = 0): Promise<void> {
+  scene.server.turnMs = turnMs;
   delay?.end?.(scene);
   scene.link.bytesPerMs = 100_000;
   scene.admission.round = undefined;
-  scene.server.turnMs = 0;
+  scene.clock.after(5 * turnMs, () => void (scene.server.turnMs = 0));
   scene.server.resumeDisk();
   scene.limit(undefined);
   await scene.clock.advance(500);
@@ -161,7 +162,9 @@ async function expectExpiry(scene: FlowScene, withinMs: number): Promise<void> {
 }
 
 async function expectAllReplies(scene: FlowScene, delay?: Delay): Promise<void> {
-  await recover(scene, delay);
+  // These arrive while the delayed requests resume, and must not overtake them.
+  for (const ms of [0, 3, 6, 9]) scene.clock.after(ms, () => scene.client.send(SMALL_READ));
+  await recover(scene, delay, 4);
   const { isClosed, requests, replies, pings, pingReplies } = scene.client;
   expect([scene.hasSession, isClosed, pingReplies]).toEqual([true, false, pings]);
   expect(replies).toEqual(requests);
@@ -307,6 +310,19 @@ describe.each(ROUTES)("%s", (route) => {
     expect(scene.client.heardMs - confirmedMs).toBeLessThan(TIMEOUT_MS);
   });
 
+  if (isCovered("Full backlog"))
+    it("a client keeps its session when its own pings have filled its backlog", async () => {
+      const scene = await new FlowScene(route).lock();
+      await congest(scene);
+      scene.client.send(LARGE_WRITE);
+      while (!scene.connection.isReadingPaused) {
+        for (let count = 0; count < 20; count++) scene.client.ping();
+        await scene.clock.advance(100);
+      }
+      await scene.clock.advance(2 * TIMEOUT_MS);
+      await expectAllReplies(scene);
+    });
+
   it("all that arrives during one round of admission is read at its end", async () => {
     const scene = await delayed(route, DELAYS.Admission!);
     for (let read = 0; read < 10; read++, await scene.clock.advance(5)) scene.client.send(SMALL_READ);
@@ -325,6 +341,15 @@ describe.each(ROUTES)("%s", (route) => {
       expect(scene.has("/late")).toBe(false);
     },
   );
+
+  it("requests and a close that arrive between the end of the handshake and its reply are dropped", async () => {
+    const scene = new FlowScene(route);
+    await DELAYS.Handshake!.begin(scene);
+    scene.client.send(create("/late"));
+    scene.client.socket.end();
+    await recover(scene, undefined, 10);
+    expect(scene.has("/late")).toBe(false);
+  });
 
   it("requests behind a handshake are dropped if they have hidden a close for long", async () => {
     const scene = await delayed(route, DELAYS.Handshake!);
@@ -365,6 +390,23 @@ it("the proxy reads no faster than its slow client", async () => {
   expect(scene.connection.stats.packetsSent - scene.client.replies.length).toBeLessThan(400);
   await expectAllReplies(scene);
 });
+
+it.each([1, TIMEOUT_MS / 6, TIMEOUT_MS / 3])(
+  "a lease counts from the report to the leader, whose confirmation takes %i ms",
+  async (confirmationMs) => {
+    for (const pingMs of [TIMEOUT_MS / 30, TIMEOUT_MS / 3]) {
+      const { client, clock, server } = await new FlowScene("plain").lock();
+      server.confirmationMs = confirmationMs;
+      for (let ms = 0; ms < 3 * TIMEOUT_MS && !client.isClosed; ms += pingMs) {
+        server.hasQuorum = ms < TIMEOUT_MS;
+        client.ping();
+        await clock.advance(pingMs);
+      }
+      expect([server.hasQuorum, client.isClosed]).toEqual([false, true]);
+      expect(client.heardMs - server.reportedMs).toBeLessThan(TIMEOUT_MS);
+    }
+  },
+);
 
 it("a delayed client that sends no pings keeps its session on an embedder's port, which cannot check output", async () => {
   const scene = await delayed("plain", DELAYS.Window!);

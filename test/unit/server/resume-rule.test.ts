@@ -18,6 +18,19 @@ const STATES = {
   shorter: { kind: "doubtful", lastZxid: zx(3) },
 } satisfies Record<string, VoterState | undefined>;
 
+const SIDS = [1, 2, 3];
+
+function verdictOf(
+  sid: number,
+  suspectedLoss: SuspectedLoss,
+  peers: readonly (VoterState | undefined)[],
+): string {
+  const others = SIDS.filter((each) => each !== sid);
+  const voters = new Map(peers.flatMap((peer, at) => (peer ? [[others[at]!, peer] as const] : [])));
+  const view = { committed: membershipOf(3), lastSeen: null };
+  return mayResume({ sid, suspectedLoss, lastZxid: zx(5), committed: zx(5), view, voters });
+}
+
 test.each<[SuspectedLoss, keyof typeof STATES, keyof typeof STATES, string]>([
   ["torn", "lagging", "absent", "soon"],
   ["torn", "empty", "absent", "soon"],
@@ -41,11 +54,11 @@ test.each<[SuspectedLoss, keyof typeof STATES, keyof typeof STATES, string]>([
   ["digest", "shorter", "lagging", "no"],
   ["digest", "shorter", "absent", "no"],
 ])("a member with %s data and the peers %s and %s resumes: %s", (kind, second, third, expected) => {
-  const voters = new Map<number, VoterState>();
-  for (const [index, name] of [second, third].entries())
-    if (STATES[name]) voters.set(index + 2, STATES[name]);
-  const view = { committed: membershipOf(3), lastSeen: null };
-  expect(mayResume({ sid: 1, suspectedLoss: kind, lastZxid: zx(5), committed: zx(5), view, voters })).toBe(
-    expected,
-  );
+  for (const sid of SIDS)
+    expect(verdictOf(sid, kind, [STATES[second], STATES[third]]), `server ${sid}`).toBe(expected);
+});
+
+test("of members with equal logs, exactly one goes first", () => {
+  const equal = { kind: "doubtful", lastZxid: zx(5) } as const;
+  expect(SIDS.filter((sid) => verdictOf(sid, "torn", [equal, equal]) !== "no")).toHaveLength(1);
 });

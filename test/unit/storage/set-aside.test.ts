@@ -10,7 +10,15 @@ import { type Drop, SetAside } from "../../../src/storage/set-aside/set-aside.ts
 import { type SetState, setName } from "../../../src/storage/set-aside/set-names.ts";
 import { SET_AGE_MIN_MS, SETS_PER_STATE_MAX } from "../../../src/storage/set-aside/set-retention.ts";
 import { livePaths, setsOn, zxidsInSet } from "../../support/data/set-aside.ts";
-import { logBytes, newDisk, openDirectory, payloadOf, range, zx } from "../../support/data/storage.ts";
+import {
+  logBytes,
+  newDisk,
+  openDirectory,
+  payloadOf,
+  range,
+  scanLog,
+  zx,
+} from "../../support/data/storage.ts";
 import { HISTORY_LAST, writeHistory } from "../../support/data/storage-history.ts";
 
 const DIR = "/data/version-2";
@@ -55,12 +63,22 @@ describe("a truncation", () => {
     if (state === "doubtful") expect(await zxidsInSet(files.disk, set!)).toEqual(ALL);
   });
 
-  it.each(["EACCES", "EXDEV"])("continues where a hard link fails with %s", async (code) => {
-    const files = await writeHistory([20, 40]);
-    files.disk.inject({ operation: "link", code });
-    await truncateLog({ ...files, zxid: zx(55), drop: drop("doubtful") });
-    expect(await zxidsInSet(files.disk, setsOn(files.disk)[0]!)).toEqual(ALL);
-  });
+  it.each([undefined, "EACCES", "EXDEV"])(
+    "keeps every txn durably, wherever it cuts (error of hard links: %s)",
+    async (code) => {
+      for (const state of ["uncommitted", "unknown", "doubtful"] as const)
+        for (const zxid of [10, 30, 55].map(zx)) {
+          const files = await writeHistory([20, 40]);
+          if (code !== undefined) files.disk.inject({ operation: "link", code });
+          await truncateLog({ ...files, zxid, drop: { ...drop(state), after: zxid } });
+          const disk = files.disk.reboot("lost");
+          const logs = disk.paths().filter((path) => /log\.\w+$/.test(path));
+          const kept = logs.flatMap((path) => scanLog(disk.get(path)!).records.map((record) => record.zxid));
+          expect(new Set(kept), `${state} after ${zxid}`).toEqual(new Set(ALL));
+          if (state === "doubtful") expect(await zxidsInSet(disk, setsOn(disk)[0]!)).toEqual(ALL);
+        }
+    },
+  );
 
   it("moves doubtful txns in pieces if the disk has room for only a few of them", async () => {
     const files = await writeHistory([20, 40]);

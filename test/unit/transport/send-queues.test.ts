@@ -1,9 +1,10 @@
 import { createHook } from "node:async_hooks";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { endianness } from "node:os";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { peerAddressText } from "../../../src/transport/sockets/peer-address.ts";
 import { parseSendQueues, unacknowledgedBytes } from "../../../src/transport/sockets/send-queues.ts";
 
@@ -52,6 +53,26 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
     const sockets = await accepted(2);
     sockets[0]!.write(Buffer.alloc(16 * 2 ** 20));
     expect((await Promise.all(sockets.map(queueOf))).map(Math.sign)).toEqual([1, 0]);
+  });
+
+  it.each([7, 150, 2000])("finds every row of a table that comes in reads of %i bytes", async (readBytes) => {
+    const hosts = [1, 2, 3, 4, 5];
+    const table = Buffer.from(
+      hosts.map((host) => row(`0a00000${host}`, "01", `0000000${host}:00000000`)).join("\n"),
+    );
+    const [file, offsets] = [await open("/proc/net/tcp"), new Map<unknown, number>()];
+    await file.close();
+    using _reads = vi
+      .spyOn(Object.getPrototypeOf(file) as FileHandle, "readv")
+      .mockImplementation(async function (this: FileHandle, buffers) {
+        const at = offsets.get(this) ?? 0;
+        const bytesRead = table.copy(buffers[0] as Buffer, 0, at, at + readBytes);
+        offsets.set(this, at + bytesRead);
+        return { bytesRead, buffers } as never;
+      });
+    expect(
+      await Promise.all(hosts.map((host) => unacknowledgedBytes(2181, `10.0.0.${host}`, 50_000))),
+    ).toEqual(hosts);
   });
 
   it("a long table takes far fewer turns of the event loop than it has pages", async () => {

@@ -1,11 +1,12 @@
-import { rmSync, writeFileSync } from "node:fs";
+import { cpSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import type { ChangeRecord } from "../../../../src/tools/apply/change-record.ts";
 import type { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
-import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
+import { type Certified, certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
 import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
@@ -48,7 +49,19 @@ function twoHosts() {
     }
   };
   const path = (name: string): string => join(folders.directory, name);
-  return { certificates, folders, hosts, step, path, old: hosts[1]! };
+  /** The part of a run that concerns certificates. */
+  const apply = (mayRetire = true): void => {
+    certificates.continueReplacement();
+    certificates.catchUp(hosts);
+    const change = {
+      timeMs: 1,
+      cas: { [AUTHORITIES[0].source]: certificates.record(hosts) },
+    } as ChangeRecord;
+    for (const [at, host] of hosts.entries()) hosts[at] = { ...host, change };
+    for (let round = 0; round < (mayRetire && folders.previous() ? 3 : 1); round++) step(mayRetire);
+    if (mayRetire && folders.previous() !== undefined) folders.dropPrevious();
+  };
+  return { apply, certificates, folders, hosts, step, path, old: hosts[1]! };
 }
 
 test.each([true, false])(
@@ -91,6 +104,39 @@ test("until the old CA may be retired, members keep its keys, and it still revok
   expect(folders.find("early").certificate.serialNumber).toBe(early);
   folders.revoke(["late"]);
   expect(revokedSerialNumbers(folders.previous()!.lists)).toEqual(expect.arrayContaining([early, late]));
+});
+
+test("a revocation covers what any copy has issued under the name, also when it is used again or the CA changes", () => {
+  const { apply, certificates, folders, hosts, path, old } = twoHosts();
+  const [holders, copy] = [[] as HostState[], `${folders.directory}.copy`];
+  const keep = ({ certificate }: Certified) =>
+    holders.push({ ...old, live: { "tls/keystore.pem": `${certificate}` } });
+  for (const replacesCa of [false, true]) {
+    keep(folders.make("app", "client", [], 10));
+    cpSync(folders.directory, copy, { recursive: true });
+    keep(folders.renew("app"));
+    apply();
+    expect(holders.filter((holder) => accepts(hosts[0]!, holder))).toHaveLength(2);
+    rmSync(folders.directory, { recursive: true });
+    renameSync(copy, folders.directory);
+    if (replacesCa) certificates.beginReplacement(hosts);
+    certificates.continueReplacement();
+    folders.revoke(["app"]);
+    apply(false);
+    for (const host of hosts) expect(holders.filter((holder) => accepts(host, holder))).toEqual([]);
+    rmSync(path("app"), { recursive: true });
+  }
+});
+
+test("a host from an old image offers no retired CA as an edit, however many runs and CAs have followed", () => {
+  const { apply, certificates, hosts } = twoHosts();
+  const images: HostState[] = [];
+  for (const replacesCa of [true, false, true, false]) {
+    images.push(hosts[1]!);
+    if (replacesCa) certificates.beginReplacement(hosts);
+    apply();
+    for (const image of images) expect(certificates.editsOf(image, NO_FILES, [hosts[0]!, image])).toEqual([]);
+  }
 });
 
 test("a member's revocation is distributed only after its new key", () => {

@@ -1,9 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { parseChange } from "../../../../src/tools/apply/change-record.ts";
-import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
-import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { installedHosts } from "../../../support/cli/fake-hosts.ts";
 
 const ENCRYPTION = "backup.passwordFile=/etc/zookeeper/key\n";
@@ -75,17 +73,20 @@ test("a pipeline that has caught up does not undo that with its next checkout", 
   expect(hosts[0].live["zoo.cfg"]).not.toContain(ENCRYPTION);
 });
 
-test("a revocation includes the certificates that another copy has issued under that name", async () => {
-  const { apply, copy, menagerie, read } = await installedHosts();
-  await menagerie("certs", "client", "app");
-  const useOlder = copy();
-  await menagerie("certs", "renew", "app");
-  const { serialNumber } = certificatesIn(read("certs/app/keystore.pem"))[0]!;
-  await apply();
-  useOlder();
-  await menagerie("certs", "revoke", "app");
-  await apply();
-  expect(revokedSerialNumbers(read("certs/authority/crl.pem"))).toContain(serialNumber);
+test("copies that take turns undo none of each other's changes, whatever their clocks say", async () => {
+  const { apply, copy, expectStop, hosts, read, write } = await installedHosts();
+  const [copies, startMs] = [[copy(), copy()], Date.now()];
+  const settings = ["snapCount=7", "maxClientCnxns=7", "globalOutstandingLimit=7"];
+  for (const [turn, setting] of settings.entries()) {
+    copies.shift()!();
+    vi.spyOn(Date, "now").mockReturnValue(startMs + (turn % 2 === 0 ? 600_000 : -600_000));
+    write("zoo.cfg", `${read("zoo.cfg")}${setting}\n`);
+    if (turn > 0) await expectStop("--edits keep");
+    await apply("--edits", "keep");
+    copies.push(copy());
+  }
+  for (const { live } of hosts)
+    expect(live["zoo.cfg"]!.split("\n")).toEqual(expect.arrayContaining(settings));
 });
 
 test("a run stops if another is under way, has come between its plan and its lock, or has left a bad record", async () => {

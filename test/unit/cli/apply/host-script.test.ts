@@ -3,6 +3,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { serviceVariables } from "../../../../src/tools/apply/service-variables.ts";
 import { ignoreHangup } from "../../../../src/tools/hangup.ts";
+import { filesIn } from "../../../support/cli/directories.ts";
 import { runMenagerie } from "../../../support/cli/run-menagerie.ts";
 import { scriptHost } from "../../../support/cli/script-host.ts";
 
@@ -41,12 +42,12 @@ describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_
     await first.step("install", version("1"));
     await first.step("commit");
     const before = stateIn(await first.step("show"));
-    for (const text of ["2", "3"]) await first.step("certificates", version(text));
-    await first.step("revert");
-    expect(["tls", "quorum-tls"].map((folder) => read(`etc/zookeeper/${folder}/crl.pem`))).toEqual([
-      "1",
-      "1",
-    ]);
+    const files = filesIn(`${root}/etc/zookeeper`);
+    for (const steps of [["certificates", "certificates"], ["install"]]) {
+      for (const [at, step] of steps.entries()) await first.step(step, version(`${at + 2}`));
+      await first.step("revert");
+      expect(filesIn(`${root}/etc/zookeeper`), steps.join()).toEqual(files);
+    }
     await first.close();
     const crashing = connect({}, { CRASH_AT: `${root}/etc/zookeeper/zoo.cfg.new` });
     await expect(crashing.step("install", version("2"))).rejects.toThrow("has failed");

@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { RollingChange, RolloutStoppedError } from "../../../../src/tools/rollout/rolling-change.ts";
 import { fakeHosts, installedHosts } from "../../../support/cli/fake-hosts.ts";
 
 test("the first run starts all hosts before it waits, and only that run creates an ensemble", async () => {
@@ -57,6 +58,26 @@ test("a change is verified on each host before the next, and reverted where it f
   await apply("--skip", "3");
   expect(steps).toEqual(["2 install", "wait", "2 commit"]);
   expect(read("zk2.invalid/zoo.cfg")).toContain("maxClientCnxns=7");
+});
+
+test("a member gets its old files back, whichever step fails and however many members are down", async () => {
+  const { apply, hosts, steps, write } = await installedHosts();
+  const before = hosts.map(({ live }) => live);
+  write("files/zoo.cfg", "maxClientCnxns=7\n");
+  for (const wait of ["until", "awaitHealthy"] as const)
+    vi.mocked(RollingChange.prototype[wait]).mockRejectedValue(new RolloutStoppedError("It does not serve."));
+  for (const down of [0, 1, 3])
+    for (const step of ["install", "wait"]) {
+      for (const host of hosts) {
+        host.isUp = host.id > down;
+        host.failingStep = host.id >= down ? step : undefined;
+      }
+      expect([(await apply()).code, steps.join()]).toEqual([1, expect.stringContaining("1 install")]);
+      expect(
+        hosts.map(({ live }) => live),
+        `${step} with ${down} down`,
+      ).toEqual(before);
+    }
 });
 
 test("a member is repaired under the lock, unless it is only unreachable from here", async () => {

@@ -144,6 +144,28 @@ describe("a restriction", () => {
     },
   );
 
+  it("denies the same with any other rule before or after it", () => {
+    const rules = ["/t", "/t/kafka"].flatMap((top) =>
+      [named("kafka"), "ip:192.0.2.2"].flatMap((who) =>
+        [true, false].map((reportOnly) => ({
+          text: `subtree ${top} read=${who} write=${who}`,
+          reportOnly,
+          denies: !reportOnly && who === named("kafka"),
+        })),
+      ),
+    );
+    const { admin, other } = start();
+    for (const pair of rules.flatMap((first) => rules.map((second) => [first, second]))) {
+      const paths = pair.map(({ text, reportOnly }) => storeRule(admin, text, { reportOnly }));
+      const expected = pair.some(({ denies }) => denies) ? NOAUTH : OK;
+      expect(
+        [zk.getData(other, "/t/kafka/a"), zk.setData(other, "/t/kafka/a", null)],
+        JSON.stringify(pair),
+      ).toEqual([expected, expected]);
+      for (const path of paths) zk.delete(admin, path);
+    }
+  });
+
   it("fails a whole multi in the same way on a leader and a follower", () => {
     const { harness, admin, other } = start();
     storeRule(admin, ONLY_KAFKA_READS);

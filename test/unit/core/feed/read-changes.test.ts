@@ -7,8 +7,10 @@ import { ReadAccess } from "../../../../src/core/feed/read-access.ts";
 import { readChanges } from "../../../../src/core/feed/read-changes.ts";
 import type { FeedPosition } from "../../../../src/protocol/feed.ts";
 import { ZXID_NONE } from "../../../../src/protocol/zxid.ts";
-import { zk } from "../../../support/core/core-client.ts";
+import { bytes, text, zk } from "../../../support/core/core-client.ts";
+import { OPEN_ACL } from "../../../support/core/core-harness.ts";
 import { zx } from "../../../support/data/storage.ts";
+import { create, multi } from "../../../support/wire/requests.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
 
 const UNREADABLE = [{ perms: Perms.ADMIN, id: { scheme: "world", id: "anyone" } }];
@@ -29,16 +31,58 @@ function recorded(...paths: string[]) {
       access,
       bytesMax,
     );
-    return { paths: events.map(({ path }) => path), position };
+    return { events, paths: events.map(({ path }) => path), position };
   };
   return { client, recorder, read };
 }
 
-test("a page ends when it is full, and the next one continues there", () => {
-  const { read } = recorded("/top", "/top/a", "/top/b");
-  const first = read(1000);
-  expect(first.paths).toEqual(["/top", "/top/a"]);
-  expect(read(1000, first.position).paths).toEqual(["/top/b"]);
+test.each([1, 40, 100, 700, 1000, 2000])(
+  "pages of %i bytes deliver each visible change once, in order",
+  (bytesMax) => {
+    const { client, recorder, read } = recorded("/top", "/a", "/b", "/c", "/top/a");
+    const hidden = { acl: [{ perms: Perms.ADMIN, scheme: "world", id: "anyone" }] };
+    const { op, body } = multi(
+      create("/top/b"),
+      create("/d"),
+      create("/top/hidden", hidden),
+      create("/top/c"),
+      create("/top/d"),
+    );
+    client.call(op, body);
+    for (const path of ["/e", "/top/e", "/f"]) zk.create(client, path);
+    const pages = [read(bytesMax)];
+    while (pages.at(-1)!.position.zxid < recorder.span.through && pages.length < 20)
+      pages.push(read(bytesMax, pages.at(-1)!.position));
+    expect(pages.length).toBeGreaterThan(1);
+    expect(pages.flatMap(({ paths }) => paths)).toEqual([
+      "/top",
+      ...[..."abcde"].map((name) => `/top/${name}`),
+    ]);
+  },
+);
+
+test("a value is shown only if its first and last ACL allow that, whatever other znodes have had its path", () => {
+  const { client, read } = recorded("/top");
+  const lives = {
+    open: [OPEN_ACL, OPEN_ACL],
+    closed: [OPEN_ACL, UNREADABLE],
+    opened: [UNREADABLE, OPEN_ACL],
+  } as const;
+  const kinds = Object.entries(lives);
+  const histories = kinds.flatMap((a) => kinds.flatMap((b) => kinds.map((c) => [a, b, c])));
+  for (const [at, history] of histories.entries())
+    for (const [kind, [first, last]] of history) {
+      const path = `/top/${at}`;
+      expect([
+        zk.create(client, path, { data: bytes(kind), acl: first }),
+        zk.setAcl(client, path, last),
+        zk.delete(client, path),
+      ]).toEqual([0, 0, 0]);
+    }
+  const created = read()
+    .events.slice(1)
+    .flatMap((event) => (event.kind === "created" ? text(event.data) : []));
+  expect(new Set(created)).toEqual(new Set(["open"]));
 });
 
 test("the current ACL of an ancestor hides its children, even if the span does not include the setACL", () => {

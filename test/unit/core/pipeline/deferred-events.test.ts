@@ -3,9 +3,10 @@ import { SLICE_CONNECTIONS } from "../../../../src/core/watch/deferred-changes.t
 import { CROWD_MIN } from "../../../../src/core/watch/watch-table.ts";
 import { WatchEventCode } from "../../../../src/core/watch/watch-types.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
+import { int } from "../../../../src/protocol/record.ts";
 import { AddWatchRequest, GetDataRequest } from "../../../../src/protocol/records/proto.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { CoreHarness, type HarnessClient, OPEN_ACL } from "../../../support/core/core-harness.ts";
+import { CoreHarness, encode, type HarnessClient, OPEN_ACL } from "../../../support/core/core-harness.ts";
 import {
   ADMIN_ACL,
   becomeAdministrator,
@@ -13,6 +14,7 @@ import {
   named,
   storeRule,
 } from "../../../support/core/rule-fixture.ts";
+import { setData } from "../../../support/wire/requests.ts";
 
 function start() {
   const harness = new CoreHarness();
@@ -66,6 +68,31 @@ it("sends the event before any reply, any later event and the end of the connect
   expect(reading!.frames).toEqual([]);
   zk.delete(admin, "/a");
   expect(reading!.event().type).toBe(WatchEventCode.NodeDeleted);
+});
+
+it("sends the event between the replies from before and after its change, however they share turns", () => {
+  const { harness, admin, watchers } = start();
+  const bytes = Buffer.concat([
+    encode(int, 9, int, OpCode.getData),
+    GetDataRequest.encode({ path: "/a", watch: false }),
+  ]);
+  const read = ({ id }: HarnessClient) =>
+    harness.machine.step({ kind: "frame", connection: id, bytes }, harness.now);
+  const cases = [0, 1, 2].flatMap((before) =>
+    [0, 1, 2].map((after) => ({ before, after, client: watchers.pop()! })),
+  );
+  harness.autoPersist = false;
+  admin.request(OpCode.setData, setData("/a").body);
+  for (const { before, client } of cases) for (let count = 0; count < before; count++) read(client);
+  harness.machine.step({ kind: "persisted", zxid: harness.log.at(-1)!.zxid }, harness.now);
+  for (const { after, client } of cases) for (let count = 0; count < after; count++) read(client);
+  harness.advance(0);
+  for (const { before, after, client } of cases)
+    expect(client.frames.map((frame) => frame.readInt32BE(0))).toEqual([
+      ...Array(before).fill(9),
+      -1,
+      ...Array(after).fill(9),
+    ]);
 });
 
 it("decides by the ACL at the time of the change", () => {

@@ -8,6 +8,7 @@ import { GetDataResponse } from "../../../../src/protocol/operations/get-data.ts
 import { ReconfigRequest } from "../../../../src/protocol/records/proto.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
+import { range } from "../../../support/data/storage.ts";
 import { servingCluster, startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 import { endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
@@ -125,6 +126,24 @@ describe("reconfig", () => {
     expect(cluster.peer(3).state).toBe("observing");
   });
 });
+
+test.each([4, 5])(
+  "one of %i voters has left only once the old and the new majority have that on disk",
+  (count) => {
+    const voters = range(1, count);
+    for (const slow of [[1], [2], [1, 2], [2, 3], [1, count], [2, count], [1, 2, 3]]) {
+      const cluster = started(count);
+      const client = cluster.connect(count);
+      for (const sid of slow) cluster.slowDisks.add(sid);
+      const isDurable = [voters, voters.slice(1)].every(
+        (all) => all.filter((sid) => !slow.includes(sid)).length > all.length / 2,
+      );
+      expect(reconfig(client, { leavingServers: "1" }), `slow disks: ${slow}`).toBe(
+        isDurable ? ErrorCode.OK : Number.NaN,
+      );
+    }
+  },
+);
 
 test("the reply to a reconfig has the new configuration", () => {
   const cluster = started(3);

@@ -102,3 +102,20 @@ it("the log on disk is sent up to the start of the in-memory log, unless it is l
   expect(planWith(300)).toEqual({ mode: "DIFF", zxid: at(3, 3), after: at(1, 5), diskThrough: at(1, 0x22) });
   expect(planWith(400).mode).toBe("SNAP");
 });
+
+it("a learner keeps no txn that the leader lacks, however much of the leader's log is only on disk", () => {
+  const log = [at(1, 1), at(1, 2), ...LATER];
+  for (const peer of [1, 2, 3].flatMap((epoch) => range(1, 4).map((counter) => at(epoch, counter))))
+    for (const onDisk of range(0, log.length))
+      for (const cutsExactly of [true, false]) {
+        const [atOrBelow, above] = [log.findLast((zxid) => zxid <= peer), log.find((zxid) => zxid > peer)];
+        const plan = planSync({
+          ...facts(peer, log, cutsExactly),
+          committed: log.slice(onDisk),
+          before: log[onDisk - 1],
+          inspection: { atOrBelow, above, bytes: 1, snapshotBytes: 1000 },
+        });
+        if (atOrBelow === peer) expect(plan).toMatchObject({ mode: "DIFF", after: peer });
+        else if (plan.mode !== "SNAP") expect(plan).toMatchObject({ mode: "TRUNC", after: atOrBelow });
+      }
+});

@@ -1,3 +1,4 @@
+import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
@@ -84,17 +85,40 @@ describe("files", () => {
     expect(Buffer.from(disk.get(`${LOG}/log.1`)!).equals(logBytes(range(1, 4)))).toBe(true);
   });
 
-  it("can be read across many steps, and with records larger than a step", async () => {
-    const disk = await diskWithDirectory();
-    const log = open(disk, { preAllocBytes: 8192 });
-    for (const zxid of range(1, 60)) {
-      log.append(zx(zxid), payloadOf(zxid, new Uint8Array(zxid * 700)));
-      if (zxid % 3 === 0) await log.commit();
-    }
-    await log.close();
-    const { records, end } = scanLog(disk.get(`${LOG}/log.1`)!);
-    expect(records.map((record) => record.zxid)).toEqual(range(1, 60));
-    expect(end.kind).toBe("clean");
+  it("have every committed record after a power failure, whatever the sizes, rolls and preallocation", () => {
+    const aRecord = fc.record({
+      bytes: fc.constantFrom(0, 700, 9000, 70_000),
+      rolls: fc.boolean(),
+      commits: fc.boolean(),
+    });
+    const someOptions = fc.record({
+      preAllocBytes: fc.constantFrom(0, 8192, 65536),
+      fileBytesMax: fc.constantFrom(0, 20_000),
+    });
+    const property = fc.asyncProperty(
+      someOptions,
+      fc.array(aRecord, { minLength: 1, maxLength: 8 }),
+      async (options, records) => {
+        const disk = await diskWithDirectory();
+        const log = open(disk, options);
+        for (const [at, { bytes, rolls, commits }] of records.entries()) {
+          if (rolls) log.roll();
+          log.append(zx(at + 1), payloadOf(at + 1, new Uint8Array(bytes)));
+          if (commits) await log.commit();
+        }
+        await log.commit();
+        const after = disk.reboot("lost");
+        const files = after
+          .paths()
+          .sort()
+          .map((path) => scanLog(after.get(path)!));
+        expect(files.flatMap((file) => file.records.map(({ zxid }) => zxid))).toEqual(
+          range(1, records.length),
+        );
+        for (const { end } of files) expect(end.kind).toBe("clean");
+      },
+    );
+    return fc.assert(property, { numRuns: 60 });
   });
 
   it("roll over on roll, without losing or misplacing a record", async () => {
