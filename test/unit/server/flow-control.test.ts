@@ -310,18 +310,18 @@ describe.each(ROUTES)("%s", (route) => {
     expect(scene.client.heardMs - confirmedMs).toBeLessThan(TIMEOUT_MS);
   });
 
-  if (isCovered("Full backlog"))
-    it("a client keeps its session when its own pings have filled its backlog", async () => {
-      const scene = await new FlowScene(route).lock();
-      await congest(scene);
-      scene.client.send(LARGE_WRITE);
-      while (!scene.connection.isReadingPaused) {
-        for (let count = 0; count < 20; count++) scene.client.ping();
-        await scene.clock.advance(100);
-      }
-      await scene.clock.advance(2 * TIMEOUT_MS);
-      await expectAllReplies(scene);
-    });
+  it("a client keeps its session when its own pings have filled its backlog", async () => {
+    const scene = await new FlowScene(route).lock();
+    await congest(scene);
+    scene.client.send(LARGE_WRITE);
+    while (!scene.connection.isReadingPaused) {
+      for (let count = 0; count < 20; count++) scene.client.ping();
+      await scene.clock.advance(100);
+    }
+    scene.client.keepPinging();
+    await scene.clock.advance(2 * TIMEOUT_MS);
+    await expectAllReplies(scene);
+  });
 
   it("all that arrives during one round of admission is read at its end", async () => {
     const scene = await delayed(route, DELAYS.Admission!);
