@@ -18,7 +18,12 @@ test.each(["3f77f50c", "eede5173"])(
   async (commit) => {
     const site = await Site.start(...HOSTS, "zk4");
     extract(commit, ["src"], site.directory);
-    await bundle([join(site.directory, "src/cli/main.ts")], join(site.directory, "exchange"));
+    // The site cannot see a checkout in /tmp or /home.
+    await bundle(
+      [join(site.directory, "src/cli/main.ts")],
+      join(site.directory, "exchange"),
+      "/opt/menagerie/lib/node_modules",
+    );
     await site.operator(`node /mnt/exchange/main.mjs init ${HOSTS.join(" ")} --backup-to ${BACKUPS}`);
     for (const host of HOSTS) await site.operator(installFromFolder(host));
     await site.eventually("menagerie status --cluster");

@@ -10,7 +10,11 @@ export function installPackage(directory: string): void {
 }
 
 /** Bundles test programs that import internal modules, as `<outdir>/<name of the file>.mjs`. */
-export async function bundle(files: readonly string[], outdir: string): Promise<void> {
+export async function bundle(
+  files: readonly string[],
+  outdir: string,
+  modules: string = join(REPOSITORY, "node_modules"),
+): Promise<void> {
   await bundleTool({ entryPoints: [...files], outdir, entryNames: "[name]", splitting: true });
-  symlinkSync(join(REPOSITORY, "node_modules"), join(outdir, "node_modules"));
+  symlinkSync(modules, join(outdir, "node_modules"));
 }
