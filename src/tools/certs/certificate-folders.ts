@@ -12,7 +12,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import { RevocationList } from "../../transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../transport/tls/stores/pem.ts";
 import { CertsError } from "./certs-error.ts";
-import { type CertificateContent, newCertificate } from "./new-certificate.ts";
+import { type CertificateContent, newCertificate, newSerialNumber } from "./new-certificate.ts";
 import { makeFolder, replaceFiles } from "./private-files.ts";
 import { newRevocationList, revokedSerialNumbers } from "./revocation-list.ts";
 import { pemOf, storesOf } from "./stores.ts";
@@ -129,6 +129,12 @@ export class CertificateFolders {
         mode: 0o600,
         flush: true,
       });
+  }
+
+  /** Records a serial number for each name that no certificate has. */
+  reserveSerialNumbers(names: readonly string[]): void {
+    const holders = names.filter((name) => name !== CA_FOLDER);
+    this.addIssued(holders.map((name) => `${name} ${newSerialNumber().toString("hex").toUpperCase()}`));
   }
 
   /** Takes over what another copy of this CA has issued: a key store, or the CA's renewed certificate. */

@@ -47,7 +47,7 @@ export function newCertificate(content: CertificateContent, issuer: Issuer): Buf
   const issuerParts = issuer.certificate && partsOf(partsOf(readAsn1(issuer.certificate.raw))[0]);
   const signed = sequence(
     tagged(0, integer(2)),
-    integer(serialNumber()),
+    integer(newSerialNumber()),
     ECDSA_SHA256,
     issuerParts?.[5]?.bytes ?? subject,
     sequence(time(content.validFromMs), time(content.validToMs)),
@@ -59,7 +59,7 @@ export function newCertificate(content: CertificateContent, issuer: Issuer): Buf
 }
 
 /** A random, positive serial number of fixed length. */
-function serialNumber(): Buffer {
+export function newSerialNumber(): Buffer {
   const bytes = randomBytes(16);
   bytes[0] = (bytes[0]! & 0x3f) | 0x40;
   return bytes;

@@ -194,6 +194,8 @@ function renewIn({ folders, authorities, args: names, options, nowMs, print }: C
 function revoke(call: Call): void {
   const { ensemble, args, nowMs, print } = call;
   const issuers = issuersOf(call, true);
+  // By an entry that the hosts lack, `apply` knows to revoke what other copies of the directory have issued too.
+  if (ensemble !== undefined) for (const [folders, names] of issuers) folders.reserveSerialNumbers(names);
   const [path] = issuers.map(([folders, names]) => folders.revoke(names));
   for (const name of args) print(`${name}: revoked`);
   if (ensemble === undefined) {
