@@ -7,6 +7,8 @@ export const OUTPUT_BYTES_MAX: number = 128 * 1024 * 1024;
 /** This much output fits into the first packets of any link, so it is no sign of congestion. */
 export const OUTPUT_BYTES_SMALL: number = 4 * 1024;
 
+/** A connection's requests may always take this much, so that others cannot crowd out its pings. */
+export const BACKLOG_BYTES_MIN: number = 16 * 1024;
 /** A full backlog hides a close. If it has done so for this long during a handshake, the client may have given up. */
 export const EARLY_OVERFLOW_MS = 500;
 

@@ -6,7 +6,7 @@ import type { LinkFailure } from "../client/machine/ready.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 import { MovingLink } from "../client/move/moving-link.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { EARLY_OVERFLOW_MS } from "../protocol/flow-control.ts";
+import { BACKLOG_BYTES_MIN, EARLY_OVERFLOW_MS } from "../protocol/flow-control.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
@@ -56,6 +56,8 @@ export interface SessionContext {
   readonly hidesClientAddresses: boolean;
   readonly nextTick: (callback: () => void) => void;
   readonly unacknowledgedBytes: SlowClientHost["unacknowledgedBytes"];
+  /** The memory that is left for the pending requests of all sessions. */
+  requestBytesLeft: number;
   login: OwnLogin;
   /** Whether the advice on Kerberos has been logged. */
   hasAdvised: boolean;
@@ -84,6 +86,7 @@ export class ProxiedSession {
   #phase: "new" | "connecting" | "reconnecting" | "connected" | "closing" | "ended" = "new";
   /** Requests with an ordinary xid that have no reply yet. */
   #pending = 0;
+  #requestBytes = 0;
   #awaitsPing = false;
   /** The replies to the proxy's own auth packets that are still to come. The client must not see them. */
   #ownReplies = 0;
@@ -239,7 +242,9 @@ export class ProxiedSession {
     }
     const unsentBytes = this.#socket?.outputBytes ?? 0;
     const bytes = this.#link.bufferedBytes + unsentBytes + this.#pending * REQUEST_OVERHEAD_BYTES;
-    const isFull = bytes + this.#earlyBytes > REQUEST_BYTES_TO_PAUSE;
+    this.#setRequestBytes(bytes + this.#earlyBytes);
+    const isShort = this.#context.requestBytesLeft < 0;
+    const isFull = this.#requestBytes > (isShort ? BACKLOG_BYTES_MIN : REQUEST_BYTES_TO_PAUSE);
     if (isFull) this.#client.pauseReading();
     else this.#client.resumeReading();
     if (isFull && this.#phase === "connecting")
@@ -250,6 +255,11 @@ export class ProxiedSession {
       this.#awaitsDrain = false;
       this.#regulate();
     });
+  }
+
+  #setRequestBytes(bytes: number): void {
+    this.#context.requestBytesLeft -= bytes - this.#requestBytes;
+    this.#requestBytes = bytes;
   }
 
   // Replies
@@ -360,7 +370,7 @@ export class ProxiedSession {
     this.#context.requests.flush();
     // The client may have given the server up, and like a direct client it should try another one next.
     const isWaiting = this.#phase === "connecting" || this.#pending > 0 || this.#awaitsPing;
-    if (isWaiting && this.#phase !== "closing")
+    if (isWaiting && this.#phase !== "closing" && !this.#client.wasClosedHere)
       this.#serverFailed("had not replied when a client disconnected");
     this.#end();
   }
@@ -369,6 +379,7 @@ export class ProxiedSession {
     if (this.#phase === "ended") return;
     if (this.#phase === "connected" && !this.#hasRequested && !this.#isDraining) this.#adviseOnKerberos();
     this.#phase = "ended";
+    this.#setRequestBytes(0);
     this.#link.close();
     this.#sasl?.close();
     this.#leaveServer();

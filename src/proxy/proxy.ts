@@ -39,7 +39,7 @@ export interface ProxyOptions {
   readonly connectionsMax: number;
   /** The largest request and the largest reply. */
   readonly frameBytesMax: number;
-  /** The most that the unread replies and incomplete requests of all clients may take. */
+  /** The most that the unread replies of all clients may take, and likewise their pending requests. */
   readonly backlogBytesMax?: number;
 }
 
@@ -84,6 +84,7 @@ export class SessionProxy {
       lendsSasl: options.lendsSasl,
       hidesClientAddresses: options.hidesClientAddresses,
       login: ownLoginOf({}, ports.rng),
+      requestBytesLeft: options.backlogBytesMax || Number.POSITIVE_INFINITY,
       hasAdvised: false,
     };
   }

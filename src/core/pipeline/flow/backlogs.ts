@@ -1,3 +1,4 @@
+import { BACKLOG_BYTES_MIN } from "../../../protocol/flow-control.ts";
 import type { Connection } from "../connections/connection.ts";
 import type { Outbox } from "../replies/outbox.ts";
 import type { Turn } from "../turn.ts";
@@ -6,8 +7,6 @@ import { Backlog } from "./backlog.ts";
 
 /** The most that all backlogs hold together. One connection may use a quarter of it. */
 export const BACKLOGS_BYTES_MAX: number = 32 * 1024 * 1024;
-/** A connection may always hold this much, so that others cannot crowd out its pings. */
-const BYTES_MIN = 16 * 1024;
 /** A backlog that fills up again within this time has not caught up with its socket. */
 const REFILL_MS = 500;
 
@@ -116,7 +115,7 @@ export class Backlogs {
   /** Requests in flight count when memory is short, or each of thousands of writers could add a megabyte to its own. */
   #isFull(connection: Connection): boolean {
     const bytes = connection.backlog?.bytes ?? 0;
-    if (bytes + connection.requestBytes <= BYTES_MIN) return false;
+    if (bytes + connection.requestBytes <= BACKLOG_BYTES_MIN) return false;
     if (bytes >= this.#bytesMax / 4) return true;
     const isShort = this.#bytes >= this.#bytesMax || this.#pressure.isOutOfMemory;
     return isShort && (bytes > 0 || this.delays(connection));
