@@ -43,6 +43,21 @@ it.each(Object.entries(HOLDS))(
   },
 );
 
+it("each new holder has a higher fencing token, in any recipe and session", async () => {
+  await using world = await RecipeWorld.start();
+  const [older, newer] = [await world.client(), await world.client()];
+  await new LockingQueue(older.namespace("/an item"), "/r").put("item");
+  const takeItem = (zk: Client) => new LockingQueue(zk, "/r").take();
+  for (const [name, acquire] of Object.entries({ ...HOLDS, "an item": takeItem })) {
+    let last = 0;
+    for (const zk of [newer, older, older]) {
+      await using hold = await acquire(zk.namespace(`/${name}`));
+      expect(hold.fencingToken, name).toBeGreaterThan(last);
+      last = hold.fencingToken;
+    }
+  }
+});
+
 it("after a pause of a session timeout, every hold is lost before the client has run again", async () => {
   await using world = await RecipeWorld.start();
   const zk = await world.client();

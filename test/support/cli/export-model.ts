@@ -1,5 +1,5 @@
 // Changes a tree, its ensemble and an exported directory in a seeded order, and checks the export after every step.
-import { chmodSync, existsSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { addRule, removeRules } from "../../../src/actions/rules.ts";
@@ -50,8 +50,10 @@ export async function exportAgainstModel(seed: number, rounds: number): Promise<
     await zk.put(at(name), values.get(name)!, { parents: true });
     return name;
   };
-  const anyFile = async (): Promise<string> =>
-    named("conf/").length > 0 ? anyOf(named("conf/")) : put(`conf/${serial}`);
+  const anyFile = async (): Promise<string> => {
+    if (named("conf/").length === 0) await put(`conf/${serial}`).then(() => check("a first file"));
+    return anyOf(named("conf/"));
+  };
   const writePair = (...deleted: string[]) => {
     serial++;
     for (const name of PAIR) values.set(name, `${serial}`);
@@ -205,7 +207,6 @@ export async function exportAgainstModel(seed: number, rounds: number): Promise<
     },
     async changeMode() {
       const name = await anyFile();
-      if (!existsSync(join(dir, name))) await check("before a new mode");
       modes.set(name, anyOf([0o600, 0o640, 0o755]));
       chmodSync(join(dir, name), modes.get(name)!);
       await put(name);

@@ -20,6 +20,7 @@ import type { ACL } from "../../../src/protocol/records/data.ts";
 import { ReplyHeader, WatcherEvent } from "../../../src/protocol/records/proto.ts";
 import type { SessionId } from "../../../src/protocol/session-id.ts";
 import { decodeTxn, type LoggedTxn } from "../../../src/protocol/txn.ts";
+import { requireApacheTypes } from "./apache-txns.ts";
 import { type DeepPartial, serverOptions } from "./server-options.ts";
 
 /** Where the virtual clock of every harness starts. */
@@ -229,6 +230,7 @@ export class CoreHarness {
 
   collect(): void {
     const ready = this.machine.takeReady();
+    for (const entry of ready.append) requireApacheTypes(entry);
     this.log.push(...ready.append);
     this.events.push(...ready.events);
     for (const id of ready.pauseReading) this.paused.add(id);

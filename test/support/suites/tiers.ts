@@ -75,7 +75,6 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "unit/core/zab/faults/lost-links",
     "unit/core/zab/faults/observers",
     "unit/core/zab/oracle-random",
-    "unit/core/zab/session-leases",
     "unit/doctor",
     "unit/history",
     "unit/reliability/fuzz",

@@ -7,7 +7,9 @@ import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
+import { combinations } from "../../support/combinations.ts";
 import { newDisk } from "../../support/data/storage.ts";
+import { fromCiTier } from "../../support/suites/tiers.ts";
 
 const DIVERGED = { kind: "diverged" };
 const DAY_MS = 24 * 3_600_000;
@@ -108,6 +110,21 @@ test.each([
     await take(copy.write(1), KEEP_ONE);
     expect(modelOf((await restoreBackup(archive, { zxid })).database)).toEqual(model);
     await expect(restored()).rejects.toMatchObject(DIVERGED);
+  },
+);
+
+test.each<BackupPolicy>([{ keepCount: 1 }, { keepCount: 1, fullIntervalMs: 1, mayBranch: true }, KEEP_ONE])(
+  "the first backup of a clone that has diverged removes nothing, with %j",
+  async (policy) => {
+    for (const [name, writes] of combinations(["zk1:2888", ...fromCiTier("stg1:2888")], [1, 2, 3])) {
+      const { disk, original, sourceOf, take } = await originalAndCopy("zk1:2888", name);
+      await take(original.write(2));
+      const paths = disk.paths();
+      await take(sourceOf(name).write(writes, createPrng(5)), policy).catch((error) =>
+        expect(error).toMatchObject(DIVERGED),
+      );
+      expect(disk.paths(), `${name} after ${writes} writes`).toEqual(expect.arrayContaining(paths));
+    }
   },
 );
 

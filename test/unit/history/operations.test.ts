@@ -1,10 +1,12 @@
 // Which txns an undo takes for one operation.
+
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asOneOperation } from "../../../src/actions/operation.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, CREATOR_ACL, connect, op, parseAcl } from "../../../src/client/index.ts";
 import { runQuery } from "../../../src/history/queries/run-query.ts";
 import type { HistoryLine } from "../../../src/protocol/history.ts";
+import { combinations } from "../../support/combinations.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";
 import { txnsIn } from "../../support/history/history-model.ts";
 import {
@@ -143,16 +145,22 @@ describe("a recursive delete", () => {
 });
 
 describe("a marked operation", () => {
-  test("does not revert what another client wrote to its znodes meanwhile", async () => {
-    const root = await newTree("/a", "/b");
-    let zxid = 0;
-    await asOneOperation(zk, root, async () => {
-      await zk.set(`${root}/a`, "ours");
-      await other.set(`${root}/a`, "theirs");
-      zxid = (await zk.set(`${root}/b`, "ours")).mzxid;
-    });
-    expect(summaryOf(await planOf(zxid), root)).toEqual(["conflict /a", "setData /b"]);
-  });
+  test.each([...combinations(["set", "setAcl", "addChild"], ["", "/a/x", "/c"]), ["set", "/a"] as const])(
+    "does not revert another client's %s at %j meanwhile",
+    async (write, path) => {
+      const root = await newTree("/a", "/a/x", "/b", "/c");
+      let zxid = 0;
+      await asOneOperation(zk, root, async () => {
+        await zk.set(`${root}/a`, "ours");
+        await WRITES[write](other, root + path, 2);
+        zxid = (await zk.set(`${root}/b`, "ours")).mzxid;
+      });
+      expect(summaryOf(await planOf(zxid), root)).toEqual([
+        path === "/a" ? "conflict /a" : "setData /a",
+        "setData /b",
+      ]);
+    },
+  );
 
   test("continues across a pause that has delayed its markers", async () => {
     const root = await newTree();

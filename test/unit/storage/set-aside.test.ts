@@ -181,6 +181,23 @@ describe("a running server", () => {
     expect((await watching(disk.reboot("lost"))).watch.doubtful).toEqual([]);
   });
 
+  it.each([
+    ["dropped", "doubtful"],
+    ["damaged", "unknown"],
+    ["replaced", undefined],
+  ] as const)(
+    "leaves %s sets in the state %s to the operator, whatever their number, their age and the free space",
+    async (kind, state) => {
+      const disk = newDisk();
+      const kept = range(1, SETS_PER_STATE_MAX + 2).map((at) => putSet(disk, setName(kind, at), state));
+      const { change, files, wait } = await watching(disk, () => 0);
+      await change(async (set) => void putSet(disk, set.name, "uncommitted"));
+      await wait();
+      await purge({ ...files, snapRetainCount: 3, nowMs: 100 * SET_AGE_MIN_MS });
+      expect(setsOn(disk).map(({ name }) => name)).toEqual(kept);
+    },
+  );
+
   it("keeps a bounded number of sets, and ordinary ones never evict the others", async () => {
     const disk = newDisk();
     const kept = [

@@ -1,8 +1,11 @@
-import { rmSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { parseChange } from "../../../../src/tools/apply/change-record.ts";
+import { unseenChanges } from "../../../../src/tools/apply/unseen-changes.ts";
+import { directoryWith } from "../../../support/cli/directories.ts";
 import { installedHosts } from "../../../support/cli/fake-hosts.ts";
+import { combinations } from "../../../support/combinations.ts";
 
 const ENCRYPTION = "backup.passwordFile=/etc/zookeeper/key\n";
 
@@ -39,6 +42,31 @@ test("an outdated copy shows what it would undo, and catches up without losing i
     true,
   ]);
 });
+
+test.each(["zoo.cfg", "files/key", "files/tls/crl.pem", "files/zk1/key", "files/zk1/zoo.cfg"])(
+  "a copy notices each addition, change and deletion in %s that it lacks",
+  (path) => {
+    const plan = { directory: directoryWith() };
+    mkdirSync(join(plan.directory, "files"));
+    const filesWith = (value?: string) => ({
+      "zoo.cfg": "",
+      ...(value && { [path]: path.endsWith(".cfg") ? `snapCount=${value}\n` : value }),
+    });
+    const values = [undefined, "1", "2", "3"];
+    for (const [base, theirs, ours] of combinations(values, values, values)) {
+      const hosts = [{ id: 1, name: "zk1", change: { timeMs: 2, files: filesWith(theirs) } }];
+      const deployment = {
+        plan,
+        hosts,
+        files: { all: filesWith(ours) },
+        seen: { timeMs: 1, files: filesWith(base) },
+      };
+      expect(unseenChanges(deployment as never), `${[base, theirs, ours]}`).toMatchObject(
+        [base, ours].includes(theirs) ? [] : [{ path, value: theirs, isConflict: ours !== base }],
+      );
+    }
+  },
+);
 
 test("a copy that has pulled the settings needs no flag, but cannot delete a secret that they name", async () => {
   const { apply, copy, directory, expectStop, read, write } = await installedHosts();

@@ -19,6 +19,7 @@ import { RULES_PATH, RULES_REPORT_PATH, WRITERS_REPORT_PATH } from "../../../../
 import { TRIAL_VERSIONS } from "../../../../src/protocol/trial.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { trafficView } from "../../../../src/server/observability/traffic/traffic-view.ts";
+import { combinations } from "../../../support/combinations.ts";
 import { ANY_STAT, bulkMulti, createOp, removeOp } from "../../../support/core/bulk-requests.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, encode, type HarnessClient, OPEN_ACL } from "../../../support/core/core-harness.ts";
@@ -163,6 +164,28 @@ describe("a restriction", () => {
         JSON.stringify(pair),
       ).toEqual([expected, expected]);
       for (const path of paths) zk.delete(admin, path);
+    }
+  });
+
+  it("denies each of many clients exactly the subtrees whose rules do not name it", () => {
+    const { harness, admin } = start();
+    const names = ["/a", "/b", "/ab", "/é"];
+    const tops = combinations(names, ["", ...names]).map((parts) => parts.join(""));
+    const users = tops.map((top) => ({
+      top,
+      scheme: "digest",
+      id: named(`u${tops.indexOf(top)}`).slice("digest:".length),
+    }));
+    for (const { top, id } of users) storeRule(admin, `subtree ${top} read=digest:${id}`);
+    const paths = combinations(tops, ["", "/x", "x"]).map((parts) => parts.join(""));
+    for (const denied of combinations(tops, tops).filter(([a, b]) => a <= b)) {
+      const policy = new ReadPolicy(
+        () => harness.machine,
+        users.filter(({ top }) => !denied.includes(top)),
+      );
+      expect(paths.filter((path) => !policy.rulesAllow(path))).toEqual(
+        paths.filter((path) => denied.some((top) => `${path}/`.startsWith(`${top}/`))),
+      );
     }
   });
 

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { LastAcls } from "../../../../src/core/access/historical-acls.ts";
+import { markerOf, REDACTIONS_PATH } from "../../../../src/core/access/redactions.ts";
 import { Perms } from "../../../../src/core/auth/perms.ts";
 import { ChangeRecorder } from "../../../../src/core/feed/change-recorder.ts";
 import { LoggedSpan } from "../../../../src/core/feed/logged-span.ts";
@@ -7,6 +8,7 @@ import { ReadAccess } from "../../../../src/core/feed/read-access.ts";
 import { readChanges } from "../../../../src/core/feed/read-changes.ts";
 import type { FeedPosition } from "../../../../src/protocol/feed.ts";
 import { ZXID_NONE } from "../../../../src/protocol/zxid.ts";
+import { combinations } from "../../../support/combinations.ts";
 import { bytes, text, zk } from "../../../support/core/core-client.ts";
 import { OPEN_ACL } from "../../../support/core/core-harness.ts";
 import { zx } from "../../../support/data/storage.ts";
@@ -84,6 +86,47 @@ test("a value is shown only if its first and last ACL allow that, whatever other
     .flatMap((event) => (event.kind === "created" ? text(event.data) : []));
   expect(new Set(created)).toEqual(new Set(["open"]));
 });
+
+test("after any writes and redactions, only the present value and those since the last redaction are shown", () => {
+  const { client, read } = recorded("/top", REDACTIONS_PATH);
+  const put = (path: string, data: Uint8Array | null) =>
+    expect(zk.setData(client, path, data) && zk.create(client, path, { data })).toBe(0);
+  const steps = ["redact", "delete", "nothing"];
+  const expected = combinations(steps, steps, steps).flatMap((history) => {
+    const path = `/top/${history.join("%")}`;
+    const values = history.map((step, at) => {
+      put(path, bytes(`${path} ${at}`));
+      if (step === "redact") put(markerOf(path), null);
+      if (step === "delete") zk.delete(client, path);
+      return `${path} ${at}`;
+    });
+    return values.slice(Math.min(history.lastIndexOf("redact") + 1, values.length - 1));
+  });
+  expect(read().events.flatMap((event) => ("data" in event && text(event.data)) || [])).toEqual(expected);
+});
+
+test.each([1, 1500, 3000])(
+  "a recorder of %i bytes has every change in the range that it claims",
+  (bytesMax) => {
+    const { client, recorder } = recorded();
+    const small = new ChangeRecorder(recorder.database, bytesMax, () => {});
+    const writes = [
+      () => zk.create(client, "/top"),
+      () => zk.setData(client, "/top", bytes("a")),
+      () => zk.setAcl(client, "/top", OPEN_ACL),
+      () => zk.delete(client, "/top"),
+    ];
+    for (const write of combinations(writes, writes).flat()) {
+      write();
+      const { after, through, txns } = small.span;
+      expect([through, ...txns]).toEqual([
+        recorder.span.through,
+        ...[...recorder.span.txns].filter(({ zxid }) => zxid > after),
+      ]);
+    }
+    expect(small.span.after).toBeGreaterThan(recorder.span.after);
+  },
+);
 
 test("the current ACL of an ancestor hides its children, even if the span does not include the setACL", () => {
   const { client, recorder, read } = recorded("/top", "/top/a", "/top/a/secret", "/top/b");

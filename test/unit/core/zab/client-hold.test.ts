@@ -81,17 +81,31 @@ describe.each([
     expect(client.event().path).toBe("/later");
   });
 
-  test("has its lost writes resubmitted in order", () => {
-    const cluster = servingCluster(3, 1);
-    const client = writerAt(cluster, sid);
+  test.each([
+    ["at the leader", {}, 6],
+    ["in the backlog", { outstandingMax: 2 }, 1],
+    ["in the throttle and the backlog", { throttleMax: 1, outstandingMax: 6 }, 1],
+    ["behind a handshake", {}, 0],
+  ])("has the requests that wait %s run once and in order", (where, limits, resubmitted) => {
+    const cluster = servingCluster(3, 1, { server: { limits } });
+    const first = writerAt(cluster, sid);
     cluster.hold(sid, 3);
-    const xids = [set(client, "a"), get(client), sync(client), set(client, "b")] as const;
-    failOver(cluster, 3);
-    expect(versionSet(client, xids[0])).toBe(1);
-    expect(versionRead(client, xids[1])).toBe(1);
-    bodyOf(client, xids[2]);
-    expect(versionSet(client, xids[3])).toBe(2);
-    expect(cluster.peer(sid).peerStats.holds.resubmittedWrites).toBe(2);
+    const client = where === "behind a handshake" ? cluster.open(sid) : first;
+    if (client !== first) client.connect(first.timeoutMs, first.sessionId, first.password);
+    const send = (text: string) => [set(client, text), get(client), sync(client)] as const;
+    const rounds = [..."abcdef"].map(send);
+    cluster.kill(3);
+    rounds.push(send("g"));
+    cluster.release();
+    untilServing(cluster, 1, 2, 4);
+    if (client !== first)
+      expect(decodeConnectResponse(client.frames.shift()!).record.sessionId).toEqual(first.sessionId);
+    for (const [at, xids] of rounds.entries()) {
+      expect([versionSet(client, xids[0]), versionRead(client, xids[1])]).toEqual([at + 1, at + 1]);
+      bodyOf(client, xids[2]);
+    }
+
+    expect(cluster.peer(sid).peerStats.holds.resubmittedWrites).toBe(resubmitted);
   });
 
   test("gets each surviving write's own result, and the reads and events between them", () => {

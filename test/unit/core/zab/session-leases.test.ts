@@ -4,15 +4,17 @@ import { encodeProbe } from "../../../../src/core/zab/session-probe.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
+import { combinations } from "../../../support/combinations.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
+import { fromCiTier } from "../../../support/suites/tiers.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
 import { hasNode, notices } from "../../../support/zab/findings.ts";
 import { joinAs } from "../../../support/zab/foreign-messages.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
-/** With a tick of 2 s: far below the leader's ping interval, the default minimum, syncLimit, and the default maximum. */
-const TIMEOUTS_MS = [300, 4000, 10_000, 40_000];
+/** With a tick of 2 s: the default minimum, far below the leader's ping interval, syncLimit, and the default maximum. */
+const TIMEOUTS_MS = [4000, ...fromCiTier(300, 10_000, 40_000)];
 const STEPS_PER_TIMEOUT = 30;
 
 interface Layout {
@@ -101,11 +103,7 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
     "the connection closes before the session can expire when %s",
     (_name, layout, sid, cut, lastStep = 26) => {
       // A busy client, and an idle one that is partitioned just after and just before a ping.
-      for (const [pingEvery, stepsAfterPing] of [
-        [1, 0],
-        [10, 0],
-        [10, 9],
-      ] as const) {
+      for (const [pingEvery, stepsAfterPing] of [...fromCiTier([1, 0], [10, 0]), [10, 9]] as const) {
         const cluster = clusterOf(layout);
         const client = holderAt(cluster, sid, timeoutMs);
         run(cluster, [client], 40 + stepsAfterPing, pingEvery);
@@ -125,7 +123,7 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
     },
   );
 
-  test.each([{ voters: 1, observers: 1 }, { voters: 5, observers: 1 }, RELAYED])(
+  test.each([{ voters: 1, observers: 1 }, ...fromCiTier<Layout>({ voters: 5, observers: 1 }, RELAYED)])(
     "no connection closes in a healthy ensemble: %o",
     (layout) => {
       for (const pingEvery of [1, 10, 29]) {
@@ -137,6 +135,29 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
     },
   );
 });
+
+test.each(["ping", "new session", "resumed session"])(
+  "a late confirmation of a %s counts from the request",
+  (request) => {
+    for (const [sid, delaySteps] of combinations([1, 4], [8, 19])) {
+      const cluster = clusterOf(OBSERVED, 0);
+      const holder = holderAt(cluster, request === "ping" ? sid : 2, 4000);
+      const client = request === "ping" ? holder : cluster.open(sid);
+      cluster.hold(3, sid);
+      if (request === "ping") client.request(OpCode.ping);
+      else client.connect(4000, request === "new session" ? undefined : holder.sessionId, holder.password);
+      client.timeoutMs = holder.timeoutMs;
+      run(cluster, [client], delaySteps, Infinity);
+      // The confirmation arrives, but the leader hears nothing more.
+      cluster.network.links.release();
+      cluster.block(sid, 3);
+      cluster.settle();
+      expect([client.frames.length, client.isClosed]).toEqual([1, false]);
+      run(cluster, [client], 26 - delaySteps, 1);
+      expect(client.isClosed, `server ${sid}, ${delaySteps} steps`).toBe(true);
+    }
+  },
+);
 
 test("interruptions of a third of the timeout close no connection, even without an election", () => {
   const cluster = clusterOf(RELAYED, 0);

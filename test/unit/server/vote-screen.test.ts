@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { beats, type Candidate } from "../../../src/core/election/vote.ts";
+import { makeZxid, ZXID_NONE, ZXID_ZERO } from "../../../src/protocol/zxid.ts";
+import { Claim, type RepairMessage } from "../../../src/server/ensemble/repair/repair-wire.ts";
+import { VoteScreen } from "../../../src/server/ensemble/safety/vote-screen.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { combinations } from "../../support/combinations.ts";
+import { ENSEMBLE_OPTIONS, membershipOf } from "../../support/zab/ensemble-defaults.ts";
+
+const ZXIDS = [1, 2, 3].map((counter) => makeZxid(1, counter));
+const STATES = combinations([1, 2], ZXIDS).map(([peerEpoch, zxid]) => ({ peerEpoch, zxid }));
+const EMPTY = { peerEpoch: 0, zxid: ZXID_ZERO };
+
+/** Whether a vote reaches the election of server 1, once servers 3 and 4 have reported their damage. */
+function passes(
+  own: Candidate,
+  candidate: Candidate,
+  kind: RepairMessage["kind"],
+  claims: readonly Uint8Array[],
+): boolean {
+  const senders: unknown[] = [];
+  const machine = {
+    sid: 1,
+    role: null,
+    lastZxid: own.zxid,
+    currentEpoch: own.peerEpoch,
+    view: { committed: membershipOf(5), lastSeen: null },
+    lineage: { announcedRoots: new Map() },
+  };
+  const step = ({ from }: { from?: number }) => senders.push(from);
+  const context = { machine, step, ports: { log: SILENT_LOG }, config: { ensemble: ENSEMBLE_OPTIONS } };
+  const screen = new VoteScreen(context as never, () => undefined);
+  const receive = (vote: Candidate, message?: RepairMessage) =>
+    screen.admits(
+      { from: vote.leader, payload: new Uint8Array(0) } as never,
+      { ...vote, state: "looking", electionEpoch: 1, version: 2 },
+      message,
+    );
+  for (const [at, bytes] of claims.entries())
+    receive({ leader: 3 + at, zxid: ZXID_NONE, peerEpoch: 0 }, { kind, after: ZXID_NONE, skip: 0, bytes });
+  receive(candidate);
+  screen.tick();
+  return senders.includes(candidate.leader);
+}
+
+test.each(["damaged", "doubtful"] as const)(
+  "a vote that lacks a txn of a %s voter waits, unless this member has that txn and wins",
+  (kind) => {
+    const wrong = combinations([EMPTY, ...STATES], STATES, ZXIDS, ZXIDS).filter(
+      ([ours, theirs, ...zxids]) => {
+        const [own, candidate] = [
+          { ...ours, leader: 1 },
+          { ...theirs, leader: 2 },
+        ];
+        const claims = zxids.map((readable) => Claim.encode({ readable, committed: readable - 1 }));
+        // A member without data may have acknowledged any txn.
+        const required = Math.max(...zxids) - (ours === EMPTY ? 0 : 1);
+        const winner = beats(candidate, own, () => 1) ? candidate : own;
+        return passes(own, candidate, kind, claims) !== Math.max(winner.zxid, candidate.zxid) >= required;
+      },
+    );
+    expect(wrong).toEqual([]);
+  },
+);
