@@ -83,7 +83,10 @@ export class ConnectionOutput {
     const isMoving =
       before !== undefined &&
       (kernelBytes < before.kernelBytes ||
-        (before.queuedBytes > OUTPUT_BYTES_SMALL && writtenBytes > before.writtenBytes) ||
+        // The queue of an I/O thread omits the latest small writes, so those look written although it is stuck.
+        (before.queuedBytes > OUTPUT_BYTES_SMALL &&
+          writtenBytes - before.writtenBytes >
+            (queuedBytes === before.queuedBytes ? UNCOUNTED_BYTES_MAX : 0)) ||
         // New output can hide the acknowledgements. Later writes do not count, because `kernelBytes` may lack them.
         (takesWrites(before.kernelBytes, kernelBytes) &&
           before.writtenBytes - kernelBytes > this.#acknowledgedBytesMax));

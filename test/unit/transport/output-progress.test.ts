@@ -1,0 +1,17 @@
+import { expect, it } from "vitest";
+import { BacklogBudget } from "../../../src/transport/client-port/backlog-budget.ts";
+import { ConnectionOutput } from "../../../src/transport/client-port/connection-output.ts";
+import { ThreadLink } from "../../../src/transport/io-threads/thread-link.ts";
+
+it.each([39, 5000, 100_000])(
+  "writes of %i bytes behind a stuck queue of an I/O thread are no progress",
+  (bytes) => {
+    const link = new ThreadLink({ post() {}, soon() {} }, new BacklogBudget(0));
+    const output = new ConnectionOutput(link.open(1, 0, false));
+    output.write(new Uint8Array(300_000));
+    for (let check = 0; check < 10; check++) {
+      expect(output.check(4_000_000).isMoving).toBe(false);
+      output.write(new Uint8Array(bytes));
+    }
+  },
+);
