@@ -245,7 +245,6 @@ describe.each(ROUTES)("%s", (route) => {
       "keeps its session: %s",
       async (name) => {
         const scene = await delayed(route, DELAYS[name]!);
-        scene.client.pingWhileIdle();
         await scene.clock.advance(2 * TIMEOUT_MS);
         await expectAllReplies(scene);
       },
@@ -270,12 +269,6 @@ describe.each(ROUTES)("%s", (route) => {
       await scene.clock.advance(TIMEOUT_MS / 2);
       scene.killClient();
       await expectExpiry(scene, EXPIRY_MS + TIMEOUT_MS / 3);
-    });
-
-    it("loses its lock on time when it freezes under a client limit", async () => {
-      const scene = await delayed(route, DELAYS["Client limit"]!);
-      scene.client.socket.process.pause();
-      await expectExpiry(scene, EXPIRY_MS);
     });
 
     it("loses its session when it freezes, once its receive buffer is full", async () => {

@@ -58,26 +58,11 @@ export class Liveness {
       if (connection.phase !== "open" || connection.hasEnded) continue;
       const { heardMs, silenceLimitMs, uncheckedBytes } = connection;
       const checkMs = heardMs + silenceLimitMs * CHECKED_SILENCE;
-      if (
-        checkMs <= nowMs &&
-        !this.#liftsLimit(connection) &&
-        (uncheckedBytes > OUTPUT_BYTES_SMALL || isDelayed(connection))
-      )
+      if (checkMs <= nowMs && (uncheckedBytes > OUTPUT_BYTES_SMALL || isDelayed(connection)))
         outbox.event({ kind: "outputQueried", connection: connection.id });
       nextMs = Math.min(nextMs, Math.max(checkMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
     }
     this.nextDeadline = Math.ceil(nextMs);
-  }
-
-  /**
-   * Lets the backlog of a silent owner of ephemerals pass its client limit. A frozen client would otherwise keep its
-   * locks for as long as that takes, whereas a healthy one pings once it has its replies.
-   */
-  #liftsLimit({ backlog, isLimited, isPinging, sessionId }: Connection): boolean {
-    if (!isLimited || isPinging || backlog!.urgent === backlog!.length) return false;
-    if (this.#context.database.tree.ephemeralCountOf(sessionId) === 0) return false;
-    backlog!.urgent = backlog!.length;
-    return true;
   }
 
   /** A ping may be unread, unless the client had been silent for too long before. That keeps expiry bounded. */

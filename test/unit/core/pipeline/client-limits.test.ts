@@ -222,20 +222,11 @@ describe("a limited client", () => {
   });
 
   it("keeps its session if it sends no pings while it waits for replies", () => {
-    const { harness, from } = start("address * requests=1");
-    const client = from();
-    read(client, "/", 100);
-    for (let second = 0; second < 100; second++) harness.advance(1000);
-    expect([errors(client), client.isClosed]).toEqual([Array(100).fill(OK), false]);
-  });
-
-  it("gets all replies in time for a ping if it is silent and holds a lock", () => {
     const { harness, client, isHeld } = holder("address * requests=1");
     read(client, "/", 100);
-    harness.advance(TIMEOUT_MS / 3);
-    expect(client.frames.length).toBeLessThan(20);
-    harness.advance(TIMEOUT_MS / 6);
-    expect([errors(client), isHeld()]).toEqual([Array(100).fill(OK), true]);
+    for (let second = 0; second < 100; second++) harness.advance(1000);
+    expect(errors(client)).toEqual(Array(100).fill(OK));
+    expect([client.isClosed, isHeld()]).toEqual([false, true]);
   });
 
   const both = new JuteWriter();
