@@ -85,7 +85,7 @@ export class ConnectionOutput {
       (kernelBytes < before.kernelBytes ||
         // The queue of an I/O thread omits the latest small writes, so those look written although it is stuck.
         (before.queuedBytes > OUTPUT_BYTES_SMALL &&
-          writtenBytes - before.writtenBytes >
+          writtenBytes - kernelBytes - (before.writtenBytes - before.kernelBytes) >
             (queuedBytes === before.queuedBytes ? UNCOUNTED_BYTES_MAX : 0)) ||
         // New output can hide the acknowledgements. Later writes do not count, because `kernelBytes` may lack them.
         (takesWrites(before.kernelBytes, kernelBytes) &&

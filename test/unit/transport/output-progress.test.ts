@@ -3,6 +3,17 @@ import { BacklogBudget } from "../../../src/transport/client-port/backlog-budget
 import { ConnectionOutput } from "../../../src/transport/client-port/connection-output.ts";
 import { ThreadLink } from "../../../src/transport/io-threads/thread-link.ts";
 
+it("output that only moves into the kernel's buffer is no progress", () => {
+  const socket = { writableLength: 300_000, write() {} };
+  const output = new ConnectionOutput(socket as never);
+  output.write(new Uint8Array(300_000));
+  output.check(0);
+  socket.writableLength = 200_000;
+  expect(output.check(100_000).isMoving).toBe(false);
+  socket.writableLength = 150_000;
+  expect(output.check(100_000).isMoving).toBe(true);
+});
+
 it.each([39, 5000, 100_000])(
   "writes of %i bytes behind a stuck queue of an I/O thread are no progress",
   (bytes) => {
