@@ -18,6 +18,7 @@ export class ConnectionOutput {
   #sentBytes = 0;
   /** The large outputs that were queued behind earlier output since the last `drain`. */
   #largeQueued = 0;
+  #checksOfWrite = 0;
   #sample: Readonly<Record<"kernelBytes" | "queuedBytes" | "writtenBytes", number>> | undefined;
   /** The most that can have been acknowledged at the last sign of progress. */
   #acknowledgedBytesMax = 0;
@@ -80,9 +81,16 @@ export class ConnectionOutput {
     const writtenBytes = this.#sentBytes - queuedBytes;
     const before = this.#sample;
     this.#sample = { kernelBytes, queuedBytes, writtenBytes };
+    const isSameWrite =
+      queuedBytes > OUTPUT_BYTES_SMALL &&
+      queuedBytes === before?.queuedBytes &&
+      writtenBytes === before.writtenBytes;
+    this.#checksOfWrite = isSameWrite ? this.#checksOfWrite + 1 : 0;
     const isMoving =
       before !== undefined &&
       (kernelBytes < before.kernelBytes ||
+        // A write that has filled the buffer continues only after acknowledgements, which the samples can miss.
+        (this.#checksOfWrite > 1 && kernelBytes > before.kernelBytes) ||
         // The queue of an I/O thread omits the latest small writes, so those look written although it is stuck.
         (before.queuedBytes > OUTPUT_BYTES_SMALL &&
           writtenBytes - kernelBytes - (before.writtenBytes - before.kernelBytes) >

@@ -14,6 +14,13 @@ it("output that only moves into the kernel's buffer is no progress", () => {
   expect(output.check(100_000).isMoving).toBe(true);
 });
 
+it("a blocked write that refills the kernel's buffer is progress", () => {
+  const output = new ConnectionOutput({ writableLength: 300_000, write() {} } as never);
+  output.write(new Uint8Array(300_000));
+  const moves = [0, 56_000, 56_000, 59_000].map((bytes) => output.check(bytes).isMoving);
+  expect(moves).toEqual([false, false, false, true]);
+});
+
 it.each([39, 5000, 100_000])(
   "writes of %i bytes behind a stuck queue of an I/O thread are no progress",
   (bytes) => {
