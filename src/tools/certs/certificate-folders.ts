@@ -131,7 +131,7 @@ export class CertificateFolders {
       });
   }
 
-  /** Records a serial number for each name that no certificate has. */
+  /** Records an unused serial number for each name, so that its next revocation differs from all earlier ones. */
   reserveSerialNumbers(names: readonly string[]): void {
     const holders = names.filter((name) => name !== CA_FOLDER);
     this.addIssued(holders.map((name) => `${name} ${newSerialNumber().toString("hex").toUpperCase()}`));

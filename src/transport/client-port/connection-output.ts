@@ -18,6 +18,7 @@ export class ConnectionOutput {
   #sentBytes = 0;
   /** The large outputs that were queued behind earlier output since the last `drain`. */
   #largeQueued = 0;
+  /** The consecutive checks that have found the same write unfinished. */
   #checksOfWrite = 0;
   #sample: Readonly<Record<"kernelBytes" | "queuedBytes" | "writtenBytes", number>> | undefined;
   /** The most that can have been acknowledged at the last sign of progress. */
