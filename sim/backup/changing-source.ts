@@ -52,15 +52,25 @@ export class ChangingSource implements Source {
     for (let done = 0; done < count; done++) {
       const last = this.#database.lastProcessedZxid;
       const zxid = last > 0 && rng.below(20) === 0 ? makeZxid(epochOf(last) + 1, 1) : nextZxid(last);
-      const model = { ...this.written.at(-1)?.model };
-      const body = change(model, last === 0 ? "/first" : `/n${rng.below(8)}`, rng);
-      this.#timeMs += 1000;
-      const header = { clientId: Int64.ZERO, cxid: 0, zxid, time: this.#timeMs, type: body.type };
-      const bytes = encodeTxn({ header, body, digest: undefined });
-      this.#database.replay(bytes);
-      this.written.push({ zxid, timeMs: this.#timeMs, bytes, model });
+      this.#commit(zxid, last === 0 ? "/first" : `/n${rng.below(8)}`, rng);
     }
     return this;
+  }
+
+  /** Creates a new top-level znode in the current epoch. */
+  create(path: string): this {
+    this.#commit(nextZxid(this.#database.lastProcessedZxid), path, this.#rng);
+    return this;
+  }
+
+  #commit(zxid: Zxid, path: string, rng: Rng): void {
+    const model = { ...this.written.at(-1)?.model };
+    const body = change(model, path, rng);
+    this.#timeMs += 1000;
+    const header = { clientId: Int64.ZERO, cxid: 0, zxid, time: this.#timeMs, type: body.type };
+    const bytes = encodeTxn({ header, body, digest: undefined });
+    this.#database.replay(bytes);
+    this.written.push({ zxid, timeMs: this.#timeMs, bytes, model });
   }
 
   async checkpoint() {

@@ -9,7 +9,7 @@ import {
   type Part,
 } from "./backup-archive.ts";
 import { BackupRejectedError, damagedSource, isRejection } from "./backup-rejected-error.ts";
-import { type Branch, MAIN_BRANCH } from "./branches.ts";
+import { type Branch, MAIN_BRANCH, startOf } from "./branches.ts";
 import { type Checkpoint, type Creation, mismatchOf } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
@@ -36,6 +36,9 @@ export interface BackupPolicy {
   /** Begins a new branch for a source that has diverged from its own, instead of rejecting it. */
   readonly mayBranch?: boolean;
 }
+
+/** What a source's log proves about a branch. It proves nothing if it has a gap, or if the newest series is damaged. */
+export type Ancestry = "continues" | "diverged" | "unknown";
 
 /** The newest series of a location, verified together with the source's txns after it. */
 interface Series extends VerifiedSeries {
@@ -75,13 +78,14 @@ export class BackupRun {
   }
 
   /** Whether the source's log leads from the newest backup to its data. */
-  async isContinuedBy(now: Checkpoint): Promise<boolean> {
+  async ancestryOf(now: Checkpoint): Promise<Ancestry> {
     const series = await this.#verifyNewest(now, true);
     try {
-      if (series !== undefined) this.#requireContinuation(series, now);
-      return series !== undefined;
+      if (series !== undefined && this.#checkContinuation(series, now)) return "continues";
+      this.#requireRelated(series, now);
+      return "unknown";
     } catch (error) {
-      if (isRejection(error, "log-gone", "diverged", "foreign")) return false;
+      if (isRejection(error, "diverged", "foreign")) return "diverged";
       throw error;
     }
   }
@@ -93,7 +97,7 @@ export class BackupRun {
 
   async take(
     now: Checkpoint,
-    { isFull, keepCount, fullIntervalMs = 0, allowsPartial }: BackupPolicy,
+    { isFull, fullIntervalMs = 0, allowsPartial }: BackupPolicy,
   ): Promise<Checkpoint> {
     if (now.damage !== undefined) {
       if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
@@ -101,13 +105,15 @@ export class BackupRun {
     }
     // After a partial backup, only a new series can become the newest one.
     const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
-    const series = await this.#verifyNewest(now, isContinued);
-    // A nightly "--full --keep" must not replace the good backups with those of a server that has lost its data.
-    if (!isFull || keepCount !== undefined) this.#requireRelated(series, now);
+    const series = await this.#verifyNewest(now, true);
+    this.#requireRelated(series, now);
     if (series === undefined) return this.#addFull();
     if (isContinued) {
       if (!(await this.#catchUp(series, now))) return this.#addFull();
       if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
+    } else {
+      // Once stored, a diverged backup would be the end of the branch, and the next run would prune the rest.
+      this.#checkContinuation(series, now);
     }
     const full = await this.#addFull();
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
@@ -131,7 +137,7 @@ export class BackupRun {
     const warn = (text: string) => void this.warnings.push(text);
     const shared = new Set(others.flatMap(({ catalog }) => catalog));
     const own = [...this.#catalog.filter((entry) => !shared.has(entry)), ...this.added];
-    const contested = contestedSeries(own, others, now.timeMs, fullIntervalMs);
+    const contested = contestedSeries(own, others, now, fullIntervalMs);
     return prune(this.#archive, own, { keepCount, fullIntervalMs, nowMs: now.timeMs, contested }, warn);
   }
 
@@ -191,7 +197,7 @@ export class BackupRun {
       const header = {
         name,
         parent: null,
-        ...(this.#branch && { branch: this.#branch }),
+        ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,
       };
@@ -231,6 +237,17 @@ export class BackupRun {
     for await (const txn of txns.read()) {
       this.#archive.progress("Writing the new txns", ++count, txns.count);
       yield txn;
+    }
+  }
+
+  /** Rejects a source that has diverged. Returns false if its log does not reach back to the series. */
+  #checkContinuation(series: Series, now: Checkpoint): boolean {
+    try {
+      this.#requireContinuation(series, now);
+      return true;
+    } catch (error) {
+      if (isRejection(error, "log-gone")) return false;
+      throw error;
     }
   }
 

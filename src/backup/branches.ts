@@ -7,6 +7,8 @@ import { seriesOf } from "./format/part-name.ts";
 export const MAIN_BRANCH = "main";
 /** An original that still ran would have written a backup within this time after its copy's first. */
 export const SUCCESSION_MS: number = 24 * 3_600_000;
+/** For this long after its last backup, an ensemble with the source's names is assumed to run. */
+export const RIVALRY_MS: number = 31 * SUCCESSION_MS;
 
 /** The series that one ensemble has written. A restored or copied ensemble gets a branch of its own. */
 export interface Branch {
@@ -37,6 +39,17 @@ export function branchesOf(catalog: Catalog): Branch[] {
 /** Whether two sources share a server, or either has not named its own. */
 export function mayBeSame({ servers: a }: Branch | Checkpoint, { servers: b }: Branch | Checkpoint): boolean {
   return !a || !b || a.some((server) => b.includes(server));
+}
+
+/** The name of the first part that a branch has ever had. */
+export function startOf(catalog: Catalog): string | undefined {
+  const first = catalog.find(isReadable);
+  return first?.branchStart ?? first?.name;
+}
+
+/** Whether the writer of another branch may still run under the names of this source. */
+export function isRival(other: Branch, now: Checkpoint): boolean {
+  return mayBeSame(other, now) && now.timeMs - endMsOf(other) < RIVALRY_MS;
 }
 
 /** Whether nothing was added to a branch since `other` began. */

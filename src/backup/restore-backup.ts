@@ -20,7 +20,7 @@ import { checkpointOf, mismatchOf, type Position, positionText } from "./checkpo
 import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
 import { decodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
-import { isRecent, takeoversIn } from "./takeovers.ts";
+import { isRecent, simultaneousParts, takeoversIn } from "./takeovers.ts";
 
 /** The data at one point in time, in memory. */
 export interface RestoredData {
@@ -94,12 +94,14 @@ function select(
 function alternativeIn(parts: readonly Part[]): string | undefined {
   const newest = parts.at(-1)!;
   if (isPartial(newest)) return undefined;
-  // "backup --full" stores data that is behind its branch.
+  // Up to 0.4.0, "backup --full" stored data that is behind its branch.
   const ahead = parts.findLast(
     ({ name, to }) => to.zxid > newest.to.zxid && seriesOf(name) !== seriesOf(newest.name),
   );
   if (ahead !== undefined)
     return `The newest series does not continue an earlier one. With --at, you can also restore ${positionText(ahead.to)}.`;
+  if (simultaneousParts(parts).includes(newest))
+    return 'The newest backups were written at the same time, perhaps by an original and its clone. Compare them in "backup list".';
   const ends = takeoversIn(parts)
     .filter((takeover) => isRecent(takeover, newest.to.timeMs) && takeover.before.to.zxid !== newest.to.zxid)
     .map(({ before }) => positionText(before.to));

@@ -1,8 +1,9 @@
 import { Buffer } from "node:buffer";
 import type { Rng } from "../base/ports.ts";
-import type { BackupArchive, Part } from "./backup-archive.ts";
+import { epochOf } from "../protocol/zxid.ts";
+import { type BackupArchive, isPartial, type Part } from "./backup-archive.ts";
 import { isRejection } from "./backup-rejected-error.ts";
-import { type BackupPolicy, BackupRun } from "./backup-run.ts";
+import { type Ancestry, type BackupPolicy, BackupRun } from "./backup-run.ts";
 import {
   type Branch,
   branchesOf,
@@ -17,6 +18,9 @@ import type { Source } from "./source.ts";
 import { takeoversIn } from "./takeovers.ts";
 
 export type { BackupPolicy };
+
+/** A member that still serves has caught up with a backup of its epoch after this time. */
+const LAG_MS_MAX = 60_000;
 
 /** What one backup has done. */
 export interface BackupResult {
@@ -64,13 +68,22 @@ export async function takeBackup(
   /** Whether the source continues its branch as it was before a restored ensemble took it over. */
   const wasDisplaced = async ({ id, catalog: parts }: Branch): Promise<boolean> => {
     const end = takeoversIn(parts).findLast(({ cause }) => cause === "restore")?.before.name;
-    return (
-      end !== undefined && runIn({ id, catalog: parts.filter(({ name }) => name <= end) }).isContinuedBy(now)
-    );
+    if (end === undefined) return false;
+    const earlier = runIn({ id, catalog: parts.filter(({ name }) => name <= end) });
+    return (await earlier.ancestryOf(now)) === "continues";
   };
   if (branches[0] === undefined) return addTo({ id: MAIN_BRANCH, catalog });
 
-  const own = await ownBranch(branches, now, (branch) => runIn(branch).isContinuedBy(now));
+  const isForced = policy.isFull && policy.keepCount === undefined;
+  /** Whether a source that does not fit its branch begins a new one, instead of being rejected. */
+  const leaves = async (branch: Branch, error: unknown): Promise<boolean> => {
+    if (isForced) return isRejection(error, "diverged", "foreign");
+    if (!isRejection(error, "diverged")) return false;
+    const last = branch.parts.at(-1)!;
+    const isFull = policy.isFull || isPartial(last);
+    return policy.mayBranch || (isFull && !mayLag(now, last.to)) || wasDisplaced(branch);
+  };
+  const own = await ownBranch(branches, now, (branch) => runIn(branch).ancestryOf(now));
   if (own !== undefined) {
     // Without a new part, an idle original would look as if its copy had succeeded it.
     const seemsEnded =
@@ -79,10 +92,9 @@ export async function takeBackup(
     try {
       return await addTo(own, seemsEnded ? 1 : undefined);
     } catch (error) {
-      if (!isRejection(error, "diverged") || !(policy.mayBranch || (await wasDisplaced(own)))) throw error;
+      if (!(await leaves(own, error))) throw error;
     }
   }
-  const isForced = policy.isFull && policy.keepCount === undefined;
   if (!isForced && now.damage === undefined) await runIn(own ?? branches[0]).requireCommonOrigin(now);
   return addTo({ id: Buffer.from(rng.bytes(4)).toString("hex"), catalog: [] });
 }
@@ -91,7 +103,7 @@ export async function takeBackup(
 async function ownBranch(
   branches: readonly Branch[],
   now: Checkpoint,
-  isContinued: (branch: Branch) => Promise<boolean>,
+  ancestryOf: (branch: Branch) => Promise<Ancestry>,
 ): Promise<Branch | undefined> {
   const possible = branches.filter((branch) => mayBeSame(branch, now));
   // A copy's log can also continue the branch of an idle original that has no names.
@@ -100,11 +112,21 @@ async function ownBranch(
   if (named.length === 1) return named[0];
   // A standalone server gets another name in each new container, and when it grows into an ensemble.
   const renamed = branches.filter((branch) => isStandalone(branch) || isStandalone(now));
-  for (const branch of named.length > 0 ? named : renamed) if (await isContinued(branch)) return branch;
+  // The furthest comes first, because a clone also continues the branch of an idle original.
   const endOf = ({ parts }: Branch): number => parts.at(-1)!.to.zxid;
-  return (
-    named.filter((branch) => endOf(branch) <= now.zxid).sort((a, b) => endOf(b) - endOf(a))[0] ?? named[0]
-  );
+  const undecided: Branch[] = [];
+  for (const branch of (named.length > 0 ? named : renamed).toSorted((a, b) => endOf(b) - endOf(a))) {
+    const ancestry = await ancestryOf(branch);
+    if (ancestry === "continues") return branch;
+    if (ancestry === "unknown" && named.includes(branch)) undecided.push(branch);
+  }
+  return undecided[0] ?? named[0];
+}
+
+/** Whether a source can be behind a backup of its own ensemble: as a slow member, or as a data directory. */
+function mayLag(now: Checkpoint, end: Checkpoint): boolean {
+  if (now.zxid >= end.zxid || isStandalone(now)) return false;
+  return !now.servers || (epochOf(now.zxid) === epochOf(end.zxid) && now.timeMs - end.timeMs < LAG_MS_MAX);
 }
 
 function isStandalone({ servers = [] }: Branch | Checkpoint): boolean {

@@ -2,8 +2,12 @@
 
 import { epochOf } from "../protocol/zxid.ts";
 import { type Catalog, isPartial, isReadable, type Part } from "./backup-archive.ts";
-import { type Branch, mayBeSame, SUCCESSION_MS } from "./branches.ts";
-import { isOfEarlierSeries, seriesOf } from "./format/part-name.ts";
+import { type Branch, isRival, mayBeSame, SUCCESSION_MS, startOf } from "./branches.ts";
+import { type Checkpoint, mismatchOf } from "./checkpoint.ts";
+import { isOfEarlierSeries, numbersOf, seriesOf } from "./format/part-name.ts";
+
+/** Clones share their schedule, so the backups that separate them come a whole day after simultaneous ones. */
+const SIMULTANEOUS_KEEP_MS = 2 * SUCCESSION_MS;
 
 /** Two adjacent parts of a branch, of which the second does not simply continue the first. */
 export interface Discontinuity {
@@ -16,6 +20,16 @@ export interface Discontinuity {
 /** The places where another ensemble may have begun to write a branch, oldest first. */
 export function takeoversIn(catalog: Catalog): Discontinuity[] {
   return discontinuitiesIn(catalog).filter(({ cause }) => cause !== "purge");
+}
+
+/** The parts with different data whose writers ran at the same time, and so could not compare their histories. */
+export function simultaneousParts(catalog: Catalog): Part[] {
+  const byNumbers = new Map<string, Part[]>();
+  for (const part of catalog.filter(isReadable))
+    byNumbers.set(numbersOf(part.name), [...(byNumbers.get(numbersOf(part.name)) ?? []), part]);
+  return [...byNumbers.values()]
+    .filter((parts) => parts.some(({ to }) => mismatchOf(to, parts[0]!.to) !== undefined))
+    .flat();
 }
 
 function discontinuitiesIn(catalog: Catalog): Discontinuity[] {
@@ -32,7 +46,8 @@ function discontinuitiesIn(catalog: Catalog): Discontinuity[] {
 
 function causeBetween({ to: end }: Part, { parent, to }: Part): Discontinuity["cause"] | undefined {
   const hasGap = parent === null && to.zxid > end.zxid;
-  if (hasGap && epochOf(to.zxid) > epochOf(end.zxid)) return "restore";
+  const isMarked = to.restoreId !== undefined && to.restoreId !== end.restoreId;
+  if (hasGap && (isMarked || epochOf(to.zxid) > epochOf(end.zxid))) return "restore";
   if (!end.servers !== !to.servers || !mayBeSame(end, to)) return "names";
   return hasGap ? "purge" : undefined;
 }
@@ -45,25 +60,32 @@ export function isRecent({ after }: Discontinuity, nowMs: number, fullIntervalMs
 /**
  * The series of a branch that may be another ensemble's: those before a recent takeover, and those whose servers have
  * since begun another branch. Only the first discontinuity after a series counts, or daily ones would end all pruning.
+ * While a rival runs, it may have written any series that no log connects to the source's data.
  */
 export function contestedSeries(
   catalog: Catalog,
   others: readonly Branch[],
-  nowMs: number,
+  now: Checkpoint,
   fullIntervalMs: number,
 ): Set<string> {
   const discontinuities = discontinuitiesIn(catalog);
+  const hasRival = others.some((other) => isRival(other, now));
+  const simultaneous = simultaneousParts(catalog).filter(
+    ({ to }) => now.timeMs - to.timeMs < SIMULTANEOUS_KEEP_MS,
+  );
   const isContested = ({ name, to }: Part): boolean => {
     const next = discontinuities.find(({ before }) => !isOfEarlierSeries(before.name, name));
     return (
-      (next !== undefined && next.cause !== "purge" && isRecent(next, nowMs, fullIntervalMs)) ||
-      others.some((other) => isOfEarlierSeries(name, other.parts[0]!.name) && mayBeSame(to, other))
+      (next !== undefined &&
+        (hasRival || (next.cause !== "purge" && isRecent(next, now.timeMs, fullIntervalMs)))) ||
+      others.some((other) => isOfEarlierSeries(name, startOf(other.parts)!) && mayBeSame(to, other))
     );
   };
   return new Set(
     catalog
       .filter(isReadable)
       .filter(isContested)
+      .concat(simultaneous)
       .map(({ name }) => seriesOf(name)),
   );
 }

@@ -8,6 +8,8 @@ export interface PartHeader {
   readonly parent: string | null;
   /** Absent for the main branch. */
   readonly branch?: string | undefined;
+  /** In a branch's full backups: the name of its first part, which may have been pruned. */
+  readonly branchStart?: string | undefined;
   /** The end of the parent. A full backup begins where it ends. */
   readonly from: Position;
   /** What the data must look like after this part. */
@@ -18,8 +20,15 @@ export interface PartHeader {
  * Encodes a header. A partial backup has `partial` in place of `to`, so that a release that does not know the mark
  * rejects this one part instead of restoring it as complete.
  */
-export function formatHeader({ name, parent, branch, from, to }: PartHeader): string {
-  return JSON.stringify({ name, parent, branch, from, [to.damage === undefined ? "to" : "partial"]: to });
+export function formatHeader({ name, parent, branch, branchStart, from, to }: PartHeader): string {
+  return JSON.stringify({
+    name,
+    parent,
+    branch,
+    branchStart,
+    from,
+    [to.damage === undefined ? "to" : "partial"]: to,
+  });
 }
 
 /**
@@ -30,13 +39,14 @@ export function formatHeader({ name, parent, branch, from, to }: PartHeader): st
  */
 export function parseHeader(text: string, where: string): PartHeader {
   try {
-    const { name, parent, branch, from, to, partial } = JSON.parse(text);
+    const { name, parent, branch, branchStart, from, to, partial } = JSON.parse(text);
     const header: PartHeader = {
       name,
       parent,
       from,
       to: partial ?? to,
       ...(branch !== undefined && { branch }),
+      ...(branchStart !== undefined && { branchStart }),
     };
     const isMarkValid =
       partial === undefined ? to.damage === undefined : typeof partial.damage === "string" && parent === null;
@@ -47,13 +57,13 @@ export function parseHeader(text: string, where: string): PartHeader {
   throw damaged("broken", where, "its header is not valid");
 }
 
-function isValid({ name, parent, branch = "", from, to }: PartHeader): boolean {
-  const { servers = [] } = to;
+function isValid({ name, parent, branch = "", branchStart = "", from, to }: PartHeader): boolean {
+  const { servers = [], restoreId = "" } = to;
   const numbers = [from.zxid, to.zxid, to.znodes, to.sessions, to.snapshotBytes];
   if (to.oldest !== null) numbers.push(to.oldest.czxid, to.oldest.ctime);
   return (
     Array.isArray(servers) &&
-    [name, branch, ...servers].every((text) => typeof text === "string") &&
+    [name, branch, branchStart, restoreId, ...servers].every((text) => typeof text === "string") &&
     [parent, to.digest].every((text) => text === null || typeof text === "string") &&
     numbers.every(Number.isFinite) &&
     [from, to].every(({ timeMs }) => typeof timeMs === "number" && !Number.isNaN(new Date(timeMs).getTime()))

@@ -22,6 +22,12 @@ export function isOfEarlierSeries(name: string, other: string): boolean {
   return seriesOf(name) < seriesOf(other);
 }
 
+/** The name without its ids. Two parts share it if neither writer had seen the other's part. */
+export function numbersOf(name: string): string {
+  const [series, , part] = name.split("-");
+  return `${series}-${part}`;
+}
+
 /** Names the full backup that follows the part `newest`. */
 export function nextFullName(newest: string | undefined, rng: Rng): string {
   return `${numbered(Number(newest?.split("-")[0] ?? 0) + 1, rng)}-${numbered(0, rng)}.zkbackup`;

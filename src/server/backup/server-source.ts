@@ -5,6 +5,7 @@ import { NO_QUORUM } from "../../admin/not-serving.ts";
 import { type Checkpoint, checkpointOf } from "../../backup/checkpoint.ts";
 import { type Chunks, streamedThrough } from "../../backup/format/byte-stream.ts";
 import { encodeTxnsOrGap } from "../../backup/format/txn-stream.ts";
+import { lastRestore } from "../../backup/restore-marker.ts";
 import { encodeSource } from "../../backup/snapshot-stream.ts";
 import { loggedTxns, type Source } from "../../backup/source.ts";
 import type { Timer } from "../../base/ports.ts";
@@ -20,7 +21,8 @@ const NAME_LENGTH_MAX = 260;
 /** The committed data of this server, as the source of a backup. */
 export function serverSource(context: ServerBackupContext): Source {
   const { ports, view, machine, history } = context;
-  const checkpoint = (): Checkpoint => {
+  const readMarker = () => lastRestore(ports.disk, context.config.files.dataDir);
+  const checkpoint = (marker: Pick<Checkpoint, "restoreId">): Checkpoint => {
     if (!view.isServing() || view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
     const { database } = machine();
     const { mismatches } = database.tree.digests;
@@ -28,14 +30,15 @@ export function serverSource(context: ServerBackupContext): Source {
     return {
       ...checkpointOf(database, ports.clock.now().wallMs),
       servers: serverNames(context),
+      ...marker,
       ...(mismatches > 0 && { damage }),
     };
   };
   return {
     name: "this server",
-    checkpoint: async () => checkpoint(),
+    checkpoint: async () => checkpoint(await readMarker()),
     async snapshot() {
-      const now = checkpoint();
+      const now = checkpoint(await readMarker());
       const snapshot = new ExactSnapshot(machine, ports);
       return {
         checkpoint: now,

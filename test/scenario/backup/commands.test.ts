@@ -45,6 +45,23 @@ describe("menagerie backup and restore", () => {
     },
   );
 
+  test.each([{}, { dataDir: "/data" }])(
+    "notice a restore into a standalone server, with %j",
+    async (source) => {
+      const { run, disk, server } = await serverWith();
+      await run("backup", source);
+      const paths = disk.paths().filter((path) => path.startsWith("/backups/"));
+      await run("restore", { yes: true });
+      await server.close();
+      const restarted = await startWithAdmin({}, { disk });
+      await restarted.client();
+      const flags = { ...source, admin: `127.0.0.1:${restarted.server.adminPort}`, full: true, keep: 1 };
+      for (const _run of [1, 2]) expect(await run("backup", flags)).toMatch(/^exit 0.*are kept/s);
+      expect(disk.paths()).toEqual(expect.arrayContaining(paths));
+      expect(await run("restore", { dataDir: "/new" })).toContain("restored or copied");
+    },
+  );
+
   test("copy one data directory to a new one, with every kind of znode", async () => {
     const entries = { extendedTypesEnabled: "true" };
     const { zk, run, disk } = await serverWith(entries);

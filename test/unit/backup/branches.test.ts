@@ -166,10 +166,10 @@ test.each([
   expect([await ids(), await restored()]).toEqual([["main"], dataOf(copy)]);
 });
 
-test("a server that has lost its data begins no branch, and its forced backup is restored with a warning", async () => {
+test("a server that has lost its data begins a branch only by force, and a restore then asks", async () => {
   const { archive, take } = await originalAndCopy("zk1:2888", "zk1:2888");
   const emptied = new ChangingSource(createPrng(1));
   await expect(take(emptied, { mayBranch: true })).rejects.toMatchObject(DIVERGED);
   await take(emptied, { isFull: true });
-  expect((await restoreBackup(archive)).choice).toContain("does not continue");
+  await expect(restoreBackup(archive)).rejects.toMatchObject(DIVERGED);
 });

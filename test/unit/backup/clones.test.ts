@@ -1,0 +1,118 @@
+import { expect, test } from "vitest";
+import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
+import { BackupArchive } from "../../../src/backup/backup-archive.ts";
+import { branchesOf, RIVALRY_MS } from "../../../src/backup/branches.ts";
+import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
+import { FileStore } from "../../../src/backup/locations/file-store.ts";
+import { restoreBackup } from "../../../src/backup/restore-backup.ts";
+import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
+import { createPrng } from "../../../src/base/prng.ts";
+import { Bucket } from "../../support/data/bucket.ts";
+import { newDisk } from "../../support/data/storage.ts";
+
+const DIVERGED = { kind: "diverged" };
+const KEEP_ONE = { isFull: true, keepCount: 1 };
+const HOUR_MS = 3_600_000;
+const SEEDS = Array.from({ length: 18 }, (_, seed) => seed);
+
+const lastOf = ({ written }: ChangingSource) => written.at(-1)!;
+
+function purged(source: ChangingSource): ChangingSource {
+  source.purgedZxid = lastOf(source).zxid;
+  return source;
+}
+
+/** Two sources with the same names and the same first txns. The seed also chooses the store and the names. */
+function clones(seed: number) {
+  const [rng, clock] = [createPrng(seed + 100), { nowMs: 0 }];
+  const stores = [directoryStore(newDisk(), "/b"), new Bucket().store, new FileStore(newDisk(), rng, "/b/z")];
+  const archive = new BackupArchive(stores[seed % 3]!);
+  const names = [{ servers: ["zk1:2888"] }, { servers: ["zk1:/data"] }, {}][Math.floor(seed / 3) % 3];
+  const newSource = () => {
+    const source = new ChangingSource(createPrng(1)).write(5);
+    const checkpoint = source.checkpoint.bind(source);
+    source.checkpoint = async () => ({ ...(await checkpoint()), ...names, timeMs: clock.nowMs });
+    return source;
+  };
+  const take = (source: ChangingSource, policy: BackupPolicy = KEEP_ONE) =>
+    takeBackup(source, archive, rng, policy);
+  const ids = async () => branchesOf(await archive.catalog()).map(({ id }) => id);
+  return { archive, clock, ids, rng, take, original: newSource(), clone: newSource() };
+}
+
+test.each(SEEDS)("an original and its clone delete only their own history (seed %i)", async (seed) => {
+  const { archive, clock, ids, rng, take, original, clone } = clones(seed);
+  await take(original);
+  // Shared history has no owner. The model's txns have no digests, so a lasting znode marks each side.
+  const owners = new Map<string, ChangingSource>();
+  const newest = new Map<ChangingSource, ReturnType<typeof lastOf>>();
+  original.create("/original");
+  clone.create("/clone");
+  for (let step = 0; step < 14; step++) {
+    const source = (rng.below(2) === 0 ? original : clone).write(rng.below(6), rng);
+    // Before both have a backup, a clone without its log cannot be told from the original.
+    if (seed % 2 === 1 && newest.size === 2 && rng.below(3) === 0) purged(source);
+    clock.nowMs += [1, HOUR_MS, 30 * HOUR_MS][rng.below(3)]!;
+    const kind = [{}, { isFull: true }, { isFull: true }, { mayBranch: true, fullIntervalMs: HOUR_MS }];
+    const policy: BackupPolicy = { ...kind[rng.below(4)], keepCount: [undefined, 1, 1, 2, 3][rng.below(5)] };
+    const before = await archive.catalog();
+    const result = await take(source, policy).catch(async (error) => {
+      expect([error, policy.mayBranch, await archive.catalog()]).toMatchObject([DIVERGED, undefined, before]);
+    });
+    if (!result) continue;
+    const foreign = result.removed.filter((name) => (owners.get(name) ?? source) !== source);
+    expect(foreign, `removed in step ${step}`).toEqual([]);
+    for (const { name } of result.added) owners.set(name, source);
+    newest.set(source, lastOf(source));
+  }
+  for (const source of newest.keys()) await take(source, { isFull: true });
+  if (newest.size === 2 && seed % 2 === 0) {
+    await expect(restoreBackup(archive)).rejects.toMatchObject(DIVERGED);
+    const restored = (await ids()).map((branch) => restoreBackup(archive, undefined, { branch }));
+    const models = (await Promise.all(restored)).map(({ database }) => modelOf(database));
+    expect(new Set(models)).toEqual(new Set([...newest.values()].map(({ model }) => model)));
+  }
+});
+
+test("both sides go on pruning, and across a gap once the other has long been silent", async () => {
+  const { archive, clock, take, original, clone } = clones(0);
+  for (const round of [1, 2, 3]) {
+    await take(original.create(`/original${round}`));
+    await take(clone.create(`/clone${round}`));
+  }
+  // The series from before the branch stays, with the increment that closed it.
+  expect(await archive.catalog()).toHaveLength(4);
+  expect((await take(purged(clone.create("/a")))).removed).toEqual([]);
+  clock.nowMs += RIVALRY_MS;
+  await take(clone);
+  expect(await archive.catalog()).toHaveLength(4);
+});
+
+test("an ensemble without a clone prunes although its log never reaches back", async () => {
+  const { archive, take, original } = clones(0);
+  for (const path of ["/a", "/b", "/c"]) await take(purged(original.create(path)));
+  expect(await archive.catalog()).toHaveLength(1);
+});
+
+test("a member that is behind begins a branch only once lag cannot explain it", async () => {
+  const { clock, ids, take, original, clone } = clones(0);
+  await take(clone.create("/clone"));
+  await expect(take(original)).rejects.toMatchObject(DIVERGED);
+  clock.nowMs += HOUR_MS;
+  const { added } = await take(original);
+  expect((await take(clone.create("/later"))).removed).not.toContain(added[0]!.name);
+  expect(await ids()).toHaveLength(2);
+});
+
+test.each([true, false])("simultaneous backups survive the next ones (full: %s)", async (isFull) => {
+  for (const order of [0, 1]) {
+    const { archive, clock, take, original, clone } = clones(1);
+    await take(original);
+    const sides = [original.create("/original"), clone.create("/clone")];
+    const results = await Promise.all(sides.map((side) => take(side, { isFull })));
+    expect((await restoreBackup(archive)).choice).toContain("same time");
+    clock.nowMs += 25 * HOUR_MS;
+    for (const path of ["/a", "/b"]) await take(sides[order]!.create(path));
+    expect(await archive.catalog()).toContainEqual(results[1 - order]!.added[0]);
+  }
+});
