@@ -12,9 +12,14 @@ export const BACKLOG_BYTES_MIN: number = 16 * 1024;
 /** A full backlog hides a close. If it has done so for this long during a handshake, the client may have given up. */
 export const EARLY_OVERFLOW_MS = 500;
 
+/** Marks a ping that a proxy sends for a silent client. Every server answers it like any other ping. */
+export const PROXY_PING_XID = -800;
+
 // These are fractions of the session's timeout.
 /** Clients ping after a third. The output of a client that is silent for longer is checked. */
 export const CHECKED_SILENCE: number = 2 / 5;
+/** The time between two checks of a silent client's output. */
+export const CHECK_INTERVAL: number = 1 / 16;
 /** The protocol requires a client to consider itself disconnected after this much silence. */
 export const CLIENT_SILENCE_MAX: number = 2 / 3;
 /** How long a client may receive output after its last sign of life. The rest is for it to notice the close. */

@@ -2,6 +2,7 @@
 // Output: frames go to `sources/admission.ts`, at once or from their connection's backlog. Only pings overtake.
 
 import { EARLY_OVERFLOW_MS } from "../../../protocol/flow-control.ts";
+import { intAt } from "../../../protocol/move-wire.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { operationOf } from "../../operations/index.ts";
 import { type Connection, REQUEST_HEADER_BYTES } from "../connections/connection.ts";
@@ -42,8 +43,9 @@ export class Intake {
     const type = typeOf(bytes);
     const isPing = type === OpCode.ping;
     connections.received(connection, bytes);
+    if (isPing) this.#liveness.pinged(connection, intAt(bytes, 0));
     // As in Apache, a login keeps only the connection alive.
-    if (type !== OpCode.auth && type !== OpCode.sasl) this.#liveness.heard(connection, isPing);
+    else if (type !== OpCode.auth && type !== OpCode.sasl) this.#liveness.heard(connection, false);
     const isNext = connection.backlog === undefined && !backlogs.delays(connection);
     const mayRun = isNext || (isPing && this.#pingOvertakes(connection));
     if (mayRun && this.#admission.execute(connection, bytes, turn.elapsedMs)) return;
@@ -146,8 +148,7 @@ export class Intake {
 }
 
 function typeOf(frame: Uint8Array): number {
-  if (frame.length < REQUEST_HEADER_BYTES) return OpCode.error;
-  return (frame[4]! << 24) | (frame[5]! << 16) | (frame[6]! << 8) | frame[7]!;
+  return frame.length < REQUEST_HEADER_BYTES ? OpCode.error : intAt(frame, 4);
 }
 
 /** A limited client could evade its limit by leaving, but its locks must not last until the session expires. */

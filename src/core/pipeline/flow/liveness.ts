@@ -1,17 +1,17 @@
 import {
+  CHECK_INTERVAL,
   CHECKED_SILENCE,
   CLIENT_SILENCE_MAX,
   isTakingReplies,
   LEASE,
   OUTPUT_BYTES_SMALL,
   type OutputStatus,
+  PROXY_PING_XID,
 } from "../../../protocol/flow-control.ts";
 import type { Connection } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
-/** The time between two checks of a silent client's output, as a fraction of its session timeout. */
-const CHECK_INTERVAL = 1 / 16;
 
 /**
  * Decides what keeps a session alive: the arrival of a request, and for a client whose pings cannot be expected, the
@@ -35,6 +35,13 @@ export class Liveness {
     if (checkMs < this.nextDeadline) this.nextDeadline = Math.ceil(checkMs);
   }
 
+  /** Records the arrival of a ping. After a proxy's own, the acknowledgements are known not to be the client's. */
+  pinged(connection: Connection, xid: number): void {
+    connection.isPinging = true;
+    if (xid !== PROXY_PING_XID) this.heard(connection, true);
+    else if (!this.#isLimitOverdue(connection)) this.#keepAlive(connection);
+  }
+
   /** Takes over a connection that was held during an election, which has restarted the timeout of its session. */
   adopt(connection: Connection): void {
     this.nextDeadline = connection.aliveMs = this.#context.turn.elapsedMs;
@@ -56,13 +63,26 @@ export class Liveness {
     let nextMs = NEVER;
     for (const connection of connections.byId.values()) {
       if (connection.phase !== "open" || connection.hasEnded) continue;
-      const { heardMs, silenceLimitMs, uncheckedBytes } = connection;
+      const { aliveMs, backlog, heardMs, silenceLimitMs, uncheckedBytes } = connection;
       const checkMs = heardMs + silenceLimitMs * CHECKED_SILENCE;
-      if (checkMs <= nowMs && (uncheckedBytes > OUTPUT_BYTES_SMALL || isDelayed(connection)))
+      if (this.#isLimitOverdue(connection)) {
+        // The backlog runs on credit, in time for a healthy client to take its replies and ping.
+        if (nowMs - aliveMs >= silenceLimitMs * CHECKED_SILENCE) backlog!.urgent = backlog!.length;
+      } else if (checkMs <= nowMs && (uncheckedBytes > OUTPUT_BYTES_SMALL || isDelayed(connection)))
         outbox.event({ kind: "outputQueried", connection: connection.id });
       nextMs = Math.min(nextMs, Math.max(checkMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
     }
     this.nextDeadline = Math.ceil(nextMs);
+  }
+
+  /**
+   * Whether a client limit has kept a silent owner of ephemerals waiting for a whole timeout. The client may be frozen,
+   * so the wait no longer counts as a sign of life.
+   */
+  #isLimitOverdue({ backlog, heardMs, isLimited, sessionId, silenceLimitMs }: Connection): boolean {
+    const { database, turn } = this.#context;
+    if (!isLimited || backlog!.urgent > 0 || turn.elapsedMs - heardMs < silenceLimitMs) return false;
+    return database.tree.ephemeralCountOf(sessionId) > 0;
   }
 
   /** A ping may be unread, unless the client had been silent for too long before. That keeps expiry bounded. */

@@ -222,11 +222,23 @@ describe("a limited client", () => {
   });
 
   it("keeps its session if it sends no pings while it waits for replies", () => {
-    const { harness, client, isHeld } = holder("address * requests=1");
+    const { harness, from } = start("address * requests=1");
+    const client = from();
     read(client, "/", 100);
     for (let second = 0; second < 100; second++) harness.advance(1000);
-    expect(errors(client)).toEqual(Array(100).fill(OK));
-    expect([client.isClosed, isHeld()]).toEqual([false, true]);
+    expect([errors(client), client.isClosed]).toEqual([Array(100).fill(OK), false]);
+  });
+
+  it("stays limited for more than a timeout if it is silent and holds a lock, and then gets all replies", () => {
+    const { harness, client, isHeld } = holder("address * requests=1");
+    const wait = (tenths: number) => {
+      while (tenths-- > 0) harness.advance(TIMEOUT_MS / 10);
+    };
+    read(client, "/", 100);
+    wait(12);
+    expect(client.frames.length).toBeLessThan((1.3 * TIMEOUT_MS) / 1000);
+    wait(4);
+    expect([errors(client), client.isClosed, isHeld()]).toEqual([Array(100).fill(OK), false, true]);
   });
 
   const both = new JuteWriter();
