@@ -6,7 +6,7 @@ import type { LinkFailure } from "../client/machine/ready.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 import { MovingLink } from "../client/move/moving-link.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { BACKLOG_BYTES_MIN, EARLY_OVERFLOW_MS } from "../protocol/flow-control.ts";
+import { BACKLOG_BYTES_MIN, EARLY_OVERFLOW_MS, PROXY_PING_XID } from "../protocol/flow-control.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
@@ -34,7 +34,8 @@ const GRANTED_TIMEOUT_AT = 4;
 const GRANTED_SESSION_ID_AT = 8;
 const REPLY_HEADER_BYTES = 16;
 const REPLY_ERROR_AT = 12;
-const PING = Buffer.from([0, 0, 0, REQUEST_HEADER_BYTES, 0xff, 0xff, 0xff, Xid.ping, 0, 0, 0, OpCode.ping]);
+const PING = Buffer.from([0, 0, 0, REQUEST_HEADER_BYTES, 0, 0, 0, 0, 0, 0, 0, OpCode.ping]);
+PING.writeInt32BE(PROXY_PING_XID, 4);
 
 /** The session id in a ConnectRequest, which may be malformed. It is 0 for a new session. */
 export function requestedSessionOf(handshake: Buffer): bigint {
@@ -55,7 +56,7 @@ export interface SessionContext {
   readonly lendsSasl: boolean;
   readonly hidesClientAddresses: boolean;
   readonly nextTick: (callback: () => void) => void;
-  readonly unacknowledgedBytes: SlowClientHost["unacknowledgedBytes"];
+  readonly kernelQueues: SlowClientHost["kernelQueues"];
   /** The memory that is left for the pending requests of all sessions. */
   requestBytesLeft: number;
   login: OwnLogin;
@@ -110,7 +111,7 @@ export class ProxiedSession {
     this.#sessionId = sessionId;
     this.#slowClient = new SlowClient({
       client,
-      unacknowledgedBytes: context.unacknowledgedBytes,
+      kernelQueues: context.kernelQueues,
       server: () => this.#socket,
       hasPendingRequests: () => this.#pending > 0,
       ping: () => {
@@ -173,7 +174,9 @@ export class ProxiedSession {
   }
 
   tick(nowMs: number): void {
-    if (this.#phase === "connected") this.#slowClient.tick(nowMs);
+    // A connection reports its close only after its pending output.
+    if (!this.#client.isOpen) this.clientClosed();
+    else if (this.#phase === "connected") this.#slowClient.tick(nowMs);
     else if (this.#phase === "connecting" && nowMs - (this.#earlyFullSinceMs ?? nowMs) > EARLY_OVERFLOW_MS)
       this.#serverLost({ message: "has not answered, and the client's requests fill the proxy's buffer" });
   }
@@ -367,11 +370,13 @@ export class ProxiedSession {
 
   /** The client's connection has closed. Its session stays open on the servers. */
   clientClosed(): void {
+    if (this.#phase === "ended") return;
     this.#context.requests.flush();
     // The client may have given the server up, and like a direct client it should try another one next.
     const isWaiting = this.#phase === "connecting" || this.#pending > 0 || this.#awaitsPing;
     if (isWaiting && this.#phase !== "closing" && !this.#client.wasClosedHere)
       this.#serverFailed("had not replied when a client disconnected");
+    if (this.#pending > 0 && this.#link.server !== undefined) this.#socket?.shutDown?.();
     this.#end();
   }
 

@@ -7,7 +7,7 @@ import type { ConnectOptions } from "../client/options.ts";
 import { BacklogBudget } from "../transport/client-port/backlog-budget.ts";
 import type { ClientConnection, ClientHandler } from "../transport/client-port/client-connection.ts";
 import type { ClientListener, listenForClients } from "../transport/client-port/client-listener.ts";
-import { unacknowledgedBytes } from "../transport/sockets/send-queues.ts";
+import { kernelQueues } from "../transport/sockets/kernel-queues.ts";
 import { respondToWord, WORDS } from "./four-letter-words.ts";
 import { FrameBatch } from "./frame-batch.ts";
 import { followMembership } from "./membership.ts";
@@ -48,7 +48,7 @@ export interface ProxyPorts extends DialerPorts {
   readonly clock: Clock;
   readonly log: Log;
   readonly listen: typeof listenForClients;
-  readonly unacknowledgedBytes?: typeof unacknowledgedBytes;
+  readonly kernelQueues?: typeof kernelQueues;
   readonly nextTick: (callback: () => void) => void;
 }
 
@@ -73,7 +73,7 @@ export class SessionProxy {
       ports.log[problem === "" ? "info" : "warn"]({}, `server ${name} ${problem || "is serving"}`),
     );
     this.#context = {
-      unacknowledgedBytes,
+      kernelQueues,
       ...ports,
       pool,
       dialer: new ServerDialer(ports, (host, addresses) => pool.resolved(host, addresses)),

@@ -26,7 +26,7 @@ export type ServerLink = Pick<
   SocketLink,
   "write" | "close" | "outputBytes" | "whenDrained" | "isPaused" | "pause" | "resume"
 > &
-  Partial<Pick<SocketLink, "endpoints">>;
+  Partial<Pick<SocketLink, "endpoints" | "receivedBytes" | "shutDown">>;
 
 export interface DialerPorts {
   readonly timer: Timer;

@@ -1,4 +1,5 @@
 import {
+  CHECK_INTERVAL,
   CHECKED_SILENCE,
   CLIENT_SILENCE_MAX,
   isTakingReplies,
@@ -8,16 +9,14 @@ import {
   type OutputStatus,
 } from "../protocol/flow-control.ts";
 import type { ClientConnection } from "../transport/client-port/client-connection.ts";
-import type { unacknowledgedBytes } from "../transport/sockets/send-queues.ts";
+import type { kernelQueues } from "../transport/sockets/kernel-queues.ts";
 import type { ServerLink } from "./server-dialer.ts";
-
-/** On a healthy link, a ping may be unacknowledged at every check. This is its size with TLS. */
-const PING_BYTES_MAX = 48;
+import { ServerReachability } from "./server-reachability.ts";
 
 /** What {@link SlowClient} needs from its session. */
 export interface SlowClientHost {
   readonly client: ClientConnection;
-  readonly unacknowledgedBytes: typeof unacknowledgedBytes;
+  readonly kernelQueues: typeof kernelQueues;
   server(): ServerLink | undefined;
   hasPendingRequests(): boolean;
   /** Sends a ping whose reply the client does not see. */
@@ -46,8 +45,7 @@ export class SlowClient {
   #aliveMs = 0;
   #hasServerSent = true;
   #serverSentMs = 0;
-  /** While the server is not read: what its machine has not acknowledged, and since when that has not shrunk. */
-  #unacknowledged = { bytes: 0, sinceMs: 0 };
+  #reachability: ServerReachability | undefined;
 
   constructor(host: SlowClientHost) {
     this.#host = host;
@@ -67,17 +65,16 @@ export class SlowClient {
   sent(bytes: number): void {
     const { client, server } = this.#host;
     this.#uncheckedBytes += bytes;
-    if (this.#full !== undefined) {
-      this.#full.creditBytes -= bytes;
-      if (this.#full.creditBytes <= 0) server()?.pause();
-    } else if (client.outputBytes > OUTPUT_BYTES_FULL) {
+    const isProbing = this.#reachability?.needsInput === true;
+    if (this.#full !== undefined) this.#full.creditBytes -= isProbing ? 0 : bytes;
+    else if (client.outputBytes > OUTPUT_BYTES_FULL) {
       this.#full = { kernelBytes: 0, creditBytes: 0 };
-      server()?.pause();
       client.whenTaken(() => {
         this.#full = undefined;
         server()?.resume();
       });
     }
+    if (this.#full !== undefined && this.#full.creditBytes <= 0 && !isProbing) server()?.pause();
   }
 
   /** For how long the client may still receive output. */
@@ -93,14 +90,20 @@ export class SlowClient {
     if (this.#hasServerSent || server?.isPaused) this.#serverSentMs = nowMs;
     this.#hasServerSent = false;
     const isFull = this.#full !== undefined;
-    // Replies that have waited in the kernel do not show that the server is still reachable.
-    const endpoints = isFull || this.#unacknowledged.bytes > PING_BYTES_MAX ? server?.endpoints : undefined;
-    if (endpoints !== undefined)
-      void this.#host.unacknowledgedBytes(...endpoints).then((bytes) => this.#serverChecked(bytes, nowMs));
-    else this.#unacknowledged.bytes = 0;
+    if (this.#reachability?.server !== server) this.#reachability = undefined;
+    if (server !== undefined && (isFull || this.#reachability?.isInDoubt))
+      void this.#checkServer(server, nowMs);
+    // Until the server gets a ping, it takes the proxy's acknowledgements for the client's.
+    const isUnannounced = !this.#isPinging && !this.#hasPinged && this.#host.hasPendingRequests();
+    if (isUnannounced && nowMs - this.#heardMs >= this.timeoutMs * CHECK_INTERVAL) this.#ping();
     const isWaiting = this.#uncheckedBytes > OUTPUT_BYTES_SMALL || this.#host.hasPendingRequests();
     if (isFull || (isWaiting && (this.#isSilent(nowMs) || this.#isServerSilent(nowMs))))
       this.#host.client.checkOutput((status) => this.#clientChecked(status, nowMs));
+  }
+
+  #ping(): void {
+    this.#hasPinged = true;
+    this.#host.ping();
   }
 
   #isSilent(nowMs: number): boolean {
@@ -123,11 +126,10 @@ export class SlowClient {
     // Only a write reveals that a server which is not read has closed the connection.
     const probesServer = this.#full !== undefined && !this.#isSilent(nowMs);
     if (isBehind && this.#isServerSilent(nowMs)) host.expire("its server has stopped responding");
-    // The server may delay any request. Unless it gets pings, it takes the proxy's acknowledgements for the client's.
+    // The server may delay any request.
     else if ((!expectsPings || probesServer) && isTakingReplies(status, host.hasPendingRequests())) {
       if (!expectsPings) this.#aliveMs = nowMs;
-      this.#hasPinged = true;
-      host.ping();
+      this.#ping();
     } else if (this.graceMs(nowMs) === 0 && (isBehind || host.hasPendingRequests()))
       host.expire("it has not taken all its replies, and shows no sign of life");
     this.#passProgressOn(status.pendingBytes - host.client.outputBytes);
@@ -138,17 +140,19 @@ export class SlowClient {
     const full = this.#full;
     if (full === undefined) return;
     full.creditBytes += Math.max(0, full.kernelBytes - kernelBytes);
+    // The server takes every read for a sign of life, so none may happen for a dead client.
+    const probesServer = kernelBytes !== full.kernelBytes && this.#reachability?.needsInput === true;
     full.kernelBytes = kernelBytes;
-    if (full.creditBytes > 0) this.#host.server()?.resume();
+    if (full.creditBytes > 0 || probesServer) this.#host.server()?.resume();
   }
 
-  /** The silence of a server that is not read means nothing, but its machine must still acknowledge the pings. */
-  #serverChecked(bytes: number, nowMs: number): void {
-    const before = this.#unacknowledged;
-    const sinceMs =
-      bytes <= PING_BYTES_MAX || before.bytes === 0 || bytes < before.bytes ? nowMs : before.sinceMs;
-    this.#unacknowledged = { bytes, sinceMs };
-    if (nowMs - sinceMs >= this.timeoutMs * CHECKED_SILENCE)
+  async #checkServer(server: ServerLink, nowMs: number): Promise<void> {
+    const { endpoints } = server;
+    if (endpoints === undefined) return;
+    const reachability = (this.#reachability ??= new ServerReachability(server));
+    const queues = await this.#host.kernelQueues(...endpoints);
+    if (server !== this.#host.server()) return;
+    if (!reachability.check(queues, nowMs, this.timeoutMs))
       this.#host.expire("its server has become unreachable");
   }
 }

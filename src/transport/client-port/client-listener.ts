@@ -2,9 +2,9 @@ import { createServer, type Socket } from "node:net";
 import { OUTPUT_BYTES_MAX } from "../../protocol/flow-control.ts";
 import { ConnectionAdmission } from "../admission/connection-admission.ts";
 import { SharedReader } from "../sockets/accepted-socket.ts";
+import { kernelQueues } from "../sockets/kernel-queues.ts";
 import { type BoundPort, listenAt } from "../sockets/listen.ts";
 import { peerAddressText } from "../sockets/peer-address.ts";
-import { unacknowledgedBytes } from "../sockets/send-queues.ts";
 import { acceptHandles, type TcpHandle } from "../sockets/tcp-handle.ts";
 import { BacklogBudget } from "./backlog-budget.ts";
 import {
@@ -70,7 +70,9 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   const { admission = new ConnectionAdmission(options.timer), backlogs = new BacklogBudget(0) } = options;
   const context: ListenerContext = {
     unacknowledged: ({ peerAddress, peerPort }, report) =>
-      void unacknowledgedBytes(bound.port, peerAddress, peerPort).then(report),
+      void kernelQueues(bound.port, peerAddress, peerPort).then((queues) =>
+        report(queues.unacknowledgedBytes),
+      ),
     ...options,
     admission,
     backlogs,

@@ -31,6 +31,7 @@ export interface Link {
 
 /** Reports the events of a socket to one handler. */
 export class SocketLink implements Link {
+  receivedBytes = 0;
   readonly #handler: LinkHandler;
   #socket: Socket | undefined;
   #fd = -1;
@@ -75,6 +76,7 @@ export class SocketLink implements Link {
   }
 
   received(bytes: Uint8Array): void {
+    this.receivedBytes += bytes.length;
     if (!this.#isDone) this.#handler.received(bytes);
   }
 
@@ -128,6 +130,18 @@ export class SocketLink implements Link {
   }
 
   close(): void {
+    this.#finish((socket) => socket.destroySoon());
+  }
+
+  /**
+   * Like {@link close}, but discards input until the server closes too. A reply to a closed socket would cause a reset,
+   * and the server would lose the requests that it has not read yet.
+   */
+  shutDown(): void {
+    this.#finish((socket) => socket.resume().end());
+  }
+
+  #finish(end: (socket: Socket) => void): void {
     if (this.#isDone) return;
     this.#isDone = true;
     this.#done?.();
@@ -140,7 +154,7 @@ export class SocketLink implements Link {
     // A peer that stops reading would otherwise keep the socket and the process alive until TCP times out.
     const timeout = setTimeout(() => socket.destroy(), FLUSH_MS);
     socket.once("close", () => clearTimeout(timeout));
-    socket.destroySoon();
+    end(socket);
   }
 }
 

@@ -45,6 +45,12 @@ export class FlowClient implements NetLinkHandler {
     this.socket.process.after(TIMEOUT_MS / 3, () => this.keepPinging());
   }
 
+  /** Pings as the C client does. */
+  pingWhileIdle(): void {
+    if (this.replies.length === this.requests.length) this.ping();
+    this.socket.process.after(TIMEOUT_MS / 8, () => this.pingWhileIdle());
+  }
+
   received(bytes: Uint8Array): void {
     this.heardMs = this.socket.process.now().elapsedMs;
     this.#frames.push(bytes);

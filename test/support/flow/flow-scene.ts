@@ -61,6 +61,7 @@ export class FlowScene {
   /** The client's connection in the core. */
   connection!: Connection;
   readonly #route: Route;
+  #clients: Network | undefined;
   /** The server's end of that connection. */
   #accepted!: TcpSocket;
 
@@ -75,7 +76,12 @@ export class FlowScene {
   async dial(): Promise<void> {
     await this.#attach("server").listen(SERVER, (link) => this.#accept(link as TcpSocket));
     if (this.#route === "proxy") await this.clock.runUntil(this.#startProxy());
-    this.#attach("client").dial(
+    await this.addClient();
+  }
+
+  /** Connects a client that replaces {@link client}. */
+  async addClient(): Promise<void> {
+    (this.#clients ??= this.#attach("client")).dial(
       { to: this.#route === "proxy" ? PROXY : SERVER, timeoutMs: 100 },
       (link) => (this.client = new FlowClient(link as TcpSocket)),
       expect.fail,
@@ -181,7 +187,7 @@ export class FlowScene {
         followsMembership: false,
         lendsSasl: false,
         hidesClientAddresses: false,
-        connectionsMax: 1,
+        connectionsMax: 10,
         backlogBytesMax: this.proxyBacklogBytesMax,
         frameBytesMax: FRAME_BYTES_MAX,
       },
@@ -193,7 +199,7 @@ export class FlowScene {
         listen: listenOn(network),
         nextTick: (callback) => process.soon(callback),
         dial: (_, handler) => dialServer(network, handler),
-        unacknowledgedBytes: async () => this.#accepted.peer.unacknowledgedBytes,
+        kernelQueues: async () => this.#accepted.peer.kernel,
       },
     ).start();
   }
@@ -202,13 +208,18 @@ export class FlowScene {
 function dialServer(network: Network, handler: LinkHandler): ServerLink {
   let socket: TcpSocket | undefined;
   let [isPaused, isClosed] = [false, false];
+  let receivedBytes = 0;
+  const received = (bytes: Uint8Array): void => {
+    receivedBytes += bytes.length;
+    if (!isClosed) handler.received(bytes);
+  };
   const closed = (message: string): void => void (isClosed || handler.closed({ kind: "lost", message }));
   const cancel = network.dial(
     { to: SERVER, timeoutMs: 100 },
     (link) => {
       socket = link as TcpSocket;
       handler.opened();
-      return { received: (bytes) => isClosed || handler.received(bytes), closed };
+      return { received, closed };
     },
     closed,
   );
@@ -218,6 +229,9 @@ function dialServer(network: Network, handler: LinkHandler): ServerLink {
     },
     get outputBytes() {
       return socket?.writableLength ?? 0;
+    },
+    get receivedBytes() {
+      return receivedBytes;
     },
     endpoints: [0, SERVER.host, SERVER.port],
     write: (bytes) => socket?.write(bytes),
@@ -230,7 +244,13 @@ function dialServer(network: Network, handler: LinkHandler): ServerLink {
       isPaused = false;
       socket?.resume();
     },
+    shutDown() {
+      isClosed = true;
+      socket?.resume();
+      socket?.end();
+    },
     close() {
+      if (isClosed) return;
       isClosed = true;
       cancel();
       socket?.close();

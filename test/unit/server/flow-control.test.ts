@@ -171,10 +171,6 @@ async function expectAllReplies(scene: FlowScene, delay?: Delay): Promise<void> 
 }
 
 describe.each(ROUTES)("%s", (route) => {
-  // The manual states that the proxy awaits no replies after a close.
-  const passesClose = (name: string): boolean =>
-    route !== "proxy" || !["Turn", "Output", "Full backlog"].includes(name);
-
   describe.each(Object.keys(DELAYS))("%s", (name) => {
     const delay = DELAYS[name]!;
     const isFull = name === "Full backlog";
@@ -190,16 +186,15 @@ describe.each(ROUTES)("%s", (route) => {
       await expectAllReplies(scene, delay);
     });
 
-    if (passesClose(name))
-      it(`a close is seen, and the write before it ${delay.dropsWrites ? "is dropped" : "runs"}`, async () => {
-        const scene = await delayed(route, delay);
-        const socket = scene.server.gateway.get(scene.connection.id)!;
-        scene.client.socket.end();
-        await scene.clock.advance(3 * ADMISSION_MS_MAX);
-        if (!isFull) expect(socket.isOpen).toBe(false);
-        await recover(scene, delay);
-        expect([scene.has("/late"), scene.server.machine.connections.size]).toEqual([!delay.dropsWrites, 0]);
-      });
+    it(`a close is seen, and the write before it ${delay.dropsWrites ? "is dropped" : "runs"}`, async () => {
+      const scene = await delayed(route, delay);
+      const socket = scene.server.gateway.get(scene.connection.id)!;
+      scene.client.socket.end();
+      await scene.clock.advance(3 * ADMISSION_MS_MAX);
+      if (!isFull) expect(socket.isOpen).toBe(false);
+      await recover(scene, delay);
+      expect([scene.has("/late"), scene.server.machine.connections.size]).toEqual([!delay.dropsWrites, 0]);
+    });
 
     it("a dead client loses its session on time", async () => {
       const scene = await delayed(route, delay);
@@ -245,7 +240,8 @@ describe.each(ROUTES)("%s", (route) => {
       "keeps its session: %s",
       async (name) => {
         const scene = await delayed(route, DELAYS[name]!);
-        await scene.clock.advance(2 * TIMEOUT_MS);
+        scene.client.pingWhileIdle();
+        await scene.clock.advance(3 * TIMEOUT_MS);
         await expectAllReplies(scene);
       },
     );
@@ -269,6 +265,21 @@ describe.each(ROUTES)("%s", (route) => {
       await scene.clock.advance(TIMEOUT_MS / 2);
       scene.killClient();
       await expectExpiry(scene, EXPIRY_MS + TIMEOUT_MS / 3);
+    });
+
+    it.each(["Output", "Client limit"])(
+      "loses its session when it dies after its last request: %s",
+      async (name) => {
+        const scene = await delayed(route, DELAYS[name]!);
+        scene.killClient();
+        await expectExpiry(scene, EXPIRY_MS + TIMEOUT_MS / 6);
+      },
+    );
+
+    it("loses its lock within two timeouts when it freezes under a client limit", async () => {
+      const scene = await delayed(route, DELAYS["Client limit"]!);
+      scene.client.socket.process.pause();
+      await expectExpiry(scene, TIMEOUT_MS + EXPIRY_MS);
     });
 
     it("loses its session when it freezes, once its receive buffer is full", async () => {
@@ -366,6 +377,30 @@ it.each([39, 400])(
     await expectExpiry(scene, EXPIRY_MS);
   },
 );
+
+describe("when a server's full backlog leaves the proxy's pings unacknowledged", () => {
+  async function blocked(): Promise<FlowScene> {
+    const scene = await new FlowScene("proxy").lock();
+    await congest(scene, 6000);
+    scene.client.keepPinging();
+    await scene.clock.advance(3 * TIMEOUT_MS);
+    expect([scene.connection.isReadingPaused, scene.client.isClosed]).toEqual([true, false]);
+    return scene;
+  }
+
+  it("the proxy discards its replies before an unreachable server expires the session", async () => {
+    const scene = await blocked();
+    scene.network.cut("proxy", "server");
+    scene.network.cut("server", "proxy");
+    await expectExpiry(scene, EXPIRY_MS);
+  });
+
+  it("a dead client loses its session on time", async () => {
+    const scene = await blocked();
+    scene.killClient();
+    await expectExpiry(scene, EXPIRY_MS + TIMEOUT_MS / 6);
+  });
+});
 
 it("the proxy closes a connection when the unread replies exceed its memory limit, and keeps the session", async () => {
   const scene = await Object.assign(new FlowScene("proxy"), { proxyBacklogBytesMax: 500_000 }).lock();

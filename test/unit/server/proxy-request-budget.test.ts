@@ -17,3 +17,17 @@ it("the proxy stops reading when all pending requests exceed its memory limit, a
   }
   expect(wasPaused).toEqual([true, false]);
 });
+
+it("the proxy gets back the memory of a client that closes before its replies", async () => {
+  const scene = await Object.assign(new FlowScene("proxy"), { proxyBacklogBytesMax: 700_000 }).lock();
+  const clients = [];
+  while (clients.length < 5) clients.push(await scene.addClient().then(() => scene.client));
+  scene.server.isDiskStalled = true;
+  for (const client of clients) {
+    client.send(setData("/", "x".repeat(10_000)), 90);
+    await scene.clock.advance(200);
+    expect(client.socket.unacknowledgedBytes).toBe(0);
+    client.socket.end();
+    await scene.clock.advance(20);
+  }
+});

@@ -1,8 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
+import { PassThrough } from "node:stream";
 import { expect, it, onTestFinished } from "vitest";
 import { dial } from "../../../src/transport/dialling/dialer.ts";
+import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 
 it("links read into one buffer, and each gets its own bytes", async () => {
   const server = createServer((socket) => socket.pipe(socket)).listen(0, "127.0.0.1");
@@ -50,4 +52,16 @@ it("a link keeps its writes in order when the kernel accepts them only partly", 
     if (lengthOf(arrived) >= lengthOf(sent)) break;
   }
   expect(Buffer.concat(arrived).equals(Buffer.concat(sent))).toBe(true);
+});
+
+it("a link that is shut down while paused takes further replies, so that they cause no reset", () => {
+  const socket = new PassThrough();
+  onTestFinished(() => void socket.destroy());
+  const link = new SocketLink({ opened() {}, received() {}, closed() {} });
+  link.adopt(socket as never);
+  link.opened();
+  link.pause();
+  link.shutDown();
+  link.close();
+  expect([socket.writableEnded, socket.isPaused(), socket.destroyed]).toEqual([true, false, false]);
 });

@@ -4,30 +4,37 @@ import { endianness } from "node:os";
 import { peerAddressText } from "./peer-address.ts";
 
 const TABLES = process.platform === "linux" ? ["/proc/net/tcp", "/proc/net/tcp6"] : [];
-/** A connection in ESTABLISHED or CLOSE_WAIT with a send queue: its local port, its peer, and the queue's size. */
-const ROW = /:(\w{4}) (\w+):(\w{4}) 0[18] (?!0{8})(\w{8}):/g;
+/** A connection in ESTABLISHED or CLOSE_WAIT with a send queue: its local port, its peer, and both queues. */
+const ROW = /:(\w{4}) (\w+):(\w{4}) 0[18] (?!0{8})(\w{8}):(\w{8})/g;
 const PART_BYTES = 2048;
 const PARTS_PER_READ = 128;
 /** One buffer for each table, because garbage outside the heap causes full collections. */
 const buffers: Record<string, Buffer> = {};
 
-/** The read in progress, which the checks of one turn share. */
-let reading: Promise<Map<string, number>> | undefined;
+/** What the kernel holds for a connection. */
+export interface KernelQueues {
+  /** The output that the peer has not acknowledged. That can be megabytes, which Node.js counts as written. */
+  readonly unacknowledgedBytes: number;
+  /** The input that this process has not read. It is reported only while output is unacknowledged. */
+  readonly unreadBytes: number;
+}
 
-/**
- * Returns how many bytes the kernel holds for a connection because its peer has not acknowledged them. That can be
- * megabytes, which Node.js counts as written. Only Linux tells; elsewhere the result is 0.
- */
-export async function unacknowledgedBytes(
+const EMPTY: KernelQueues = { unacknowledgedBytes: 0, unreadBytes: 0 };
+
+/** The read in progress, which the checks of one turn share. */
+let reading: Promise<Map<string, KernelQueues>> | undefined;
+
+/** Only Linux reports the queues of a connection; elsewhere they look empty. */
+export async function kernelQueues(
   localPort: number,
   peerAddress: string,
   peerPort: number,
-): Promise<number> {
+): Promise<KernelQueues> {
   reading ??= Promise.all(TABLES.map((path) => readTable(path).catch(() => ""))).then((tables) => {
     reading = undefined;
-    return parseSendQueues(tables.join("\n"));
+    return parseQueues(tables.join("\n"));
   });
-  return (await reading).get(keyOf(localPort, peerAddress, peerPort)) ?? 0;
+  return (await reading).get(keyOf(localPort, peerAddress, peerPort)) ?? EMPTY;
 }
 
 /**
@@ -51,11 +58,14 @@ async function readTable(path: string): Promise<string> {
   }
 }
 
-export function parseSendQueues(table: string): Map<string, number> {
+export function parseQueues(table: string): Map<string, KernelQueues> {
   const number = (hex: string | undefined): number => Number.parseInt(hex!, 16);
-  const queues = new Map<string, number>();
-  for (const [, localPort, address, peerPort, bytes] of table.matchAll(ROW))
-    queues.set(keyOf(number(localPort), addressOf(address!), number(peerPort)), number(bytes));
+  const queues = new Map<string, KernelQueues>();
+  for (const [, localPort, address, peerPort, output, input] of table.matchAll(ROW))
+    queues.set(keyOf(number(localPort), addressOf(address!), number(peerPort)), {
+      unacknowledgedBytes: number(output),
+      unreadBytes: number(input),
+    });
   return queues;
 }
 

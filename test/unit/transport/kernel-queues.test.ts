@@ -5,8 +5,8 @@ import { type FileHandle, open } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { endianness } from "node:os";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { kernelQueues, parseQueues } from "../../../src/transport/sockets/kernel-queues.ts";
 import { peerAddressText } from "../../../src/transport/sockets/peer-address.ts";
-import { parseSendQueues, unacknowledgedBytes } from "../../../src/transport/sockets/send-queues.ts";
 
 function row(address: string, state: string, queues: string): string {
   const bytes = Buffer.from(address, "hex");
@@ -19,14 +19,16 @@ it.each([
   ["an IPv4 peer of an IPv6 port", "00000000000000000000ffff0a010203", "01", "10.1.2.3"],
   ["an IPv6 peer", "20010db80000000000000000000000ab", "01", "2001:db8::ab"],
   ["a peer that has closed its side", "0a010203", "08", "10.1.2.3"],
-])("finds the send queue of %s", (_, address, state, text) => {
-  const queues = parseSendQueues(row(address, state, "0001F400:00000007"));
-  expect([...queues]).toEqual([[`2181 ${peerAddressText(text)} 50000`, 128_000]]);
+])("finds the queues of %s", (_, address, state, text) => {
+  const queues = parseQueues(row(address, state, "0001F400:00000007"));
+  expect([...queues]).toEqual([
+    [`2181 ${peerAddressText(text)} 50000`, { unacknowledgedBytes: 128_000, unreadBytes: 7 }],
+  ]);
 });
 
 it("ignores empty queues, and connections that this side has closed", () => {
   const rows = [row("0a010203", "01", "00000000:00000007"), row("0a010203", "04", "00000100:00000000")];
-  expect(parseSendQueues(rows.join("\n")).size).toBe(0);
+  expect(parseQueues(rows.join("\n")).size).toBe(0);
 });
 
 describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
@@ -47,7 +49,9 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
   }
 
   const queueOf = (socket: Socket) =>
-    unacknowledgedBytes(socket.localPort!, socket.remoteAddress!, socket.remotePort!);
+    kernelQueues(socket.localPort!, socket.remoteAddress!, socket.remotePort!).then(
+      (queues) => queues.unacknowledgedBytes,
+    );
 
   it("only the connection whose client is behind has a queue", async () => {
     const sockets = await accepted(2);
@@ -70,9 +74,9 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
         offsets.set(this, at + bytesRead);
         return { bytesRead, buffers } as never;
       });
-    expect(
-      await Promise.all(hosts.map((host) => unacknowledgedBytes(2181, `10.0.0.${host}`, 50_000))),
-    ).toEqual(hosts);
+    expect(await Promise.all(hosts.map((host) => kernelQueues(2181, `10.0.0.${host}`, 50_000)))).toEqual(
+      hosts.map((host) => ({ unacknowledgedBytes: host, unreadBytes: 0 })),
+    );
   });
 
   it("a long table takes far fewer turns of the event loop than it has pages", async () => {
