@@ -1,4 +1,6 @@
 import { afterAll, expect, test } from "vitest";
+import { bytesWrittenByIoThreads } from "../support/processes/thread-output.ts";
+import { TestCa } from "../support/security/test-ca.ts";
 import { until } from "../support/until.ts";
 import { type Build, EARLIER } from "./support/files.ts";
 import { Images, type RunningContainer } from "./support/images.ts";
@@ -14,8 +16,8 @@ afterAll(async () => {
 });
 
 /** Starts a new container on the volumes, checks that it has exactly the acknowledged writes, and adds one. */
-async function startAndWrite(build: Build): Promise<void> {
-  container = await images.start(build);
+async function startAndWrite(build: Build, ...variables: string[]): Promise<void> {
+  container = await images.start(build, ...variables);
   const status = await until(
     "the server serves",
     () => container.exec("zkServer.sh status"),
@@ -48,6 +50,20 @@ test("the server is process 1, has dropped root, and passes the usual health che
 test("a killed container loses no write", async () => {
   await expect(container.stop("SIGKILL")).rejects.toThrow();
   await startAndWrite("current");
+});
+
+test("I/O threads serve a TLS client", async () => {
+  const ca = new TestCa();
+  await container.exec(`echo '${ca.pem}' >/data/ca.pem; echo '${ca.issue("server")}' >/data/key.pem`);
+  await container.stop("SIGTERM");
+  const stores = "ssl.keyStore.location=/data/key.pem ssl.trustStore.location=/data/ca.pem";
+  await startAndWrite("current", `ZOO_CFG_EXTRA=ioThreads=2 secureClientPort=2281 ${stores}`);
+  const tls = "--server localhost:2281 --ca /data/ca.pem --cert /data/key.pem";
+  const value = "x".repeat(100_000);
+  await container.exec(`menagerie set /0 ${value} ${tls}`);
+  expect(await container.exec(`menagerie get /0 ${tls}`)).toBe(value);
+  expect(bytesWrittenByIoThreads(container.pid())).toBeGreaterThan(value.length);
+  expect(JSON.parse(await container.exec("curl -fsS localhost:8080/commands/monitor")).io_threads).toBe(2);
 });
 
 test.each(EARLIER.toReversed())(

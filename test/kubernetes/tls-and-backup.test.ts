@@ -7,6 +7,7 @@ import { connect as connectTls } from "node:tls";
 import { type ConnectOptions, connect } from "menagerie";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stopProcess } from "../interop/tools/deployment.ts";
+import { bytesWrittenByIoThreads } from "../support/processes/thread-output.ts";
 import { eventually, hostOf, KubeCluster, s3Peers } from "./support/cluster.ts";
 import { NODE_ADDRESS } from "./support/control-plane.ts";
 import { LoadWriter } from "./support/writer.ts";
@@ -28,6 +29,8 @@ let backedUp: string[];
 
 const file = (name: string) => join(cluster.directory, name);
 const serversOf = (release: string) => [0, 1, 2].map((ordinal) => `${hostOf(release, ordinal)}:2281`);
+const scrape = async (ordinal: number) =>
+  (await fetch(`http://${hostOf("zk", ordinal)}:7000/metrics`)).text();
 const createSecret = (name: string, stringData: object) =>
   cluster.api.call("POST", "secrets", { metadata: { name }, stringData });
 
@@ -104,18 +107,29 @@ test("a release takes its certificate and its users from Secrets, and serves met
   await cluster.install(
     "zk",
     ...SHARED,
-    "--set=backup.to=s3://backups/zk,backup.interval=10s,metrics.enabled=true",
+    "--set=backup.to=s3://backups/zk,backup.interval=10s,metrics.enabled=true,config.ioThreads=2",
   );
   writer = await LoadWriter.start(`${hostOf("zk")}:2281`, login);
   await cluster.expectVoters("zk", 3);
   await writer.verify(serversOf("zk"));
   await cluster.api.run("helm", "test", "zk");
-  expect(await (await fetch(`http://${hostOf("zk", 1)}:7000/metrics`)).text()).toMatch(
-    /^menagerie_writable 1/m,
-  );
+  expect(await scrape(1)).toMatch(/^menagerie_writable 1/m);
   await expect(cluster.upgrade("zk", "--set=tls.enabled=false,tls.existingSecret=")).rejects.toThrow(
     "cannot change",
   );
+});
+
+test("the I/O threads of every pod serve its TLS clients", async () => {
+  const data = "x".repeat(500_000);
+  for (const [ordinal, server] of serversOf("zk").entries()) {
+    const { pid } = cluster.kubelet.pod(`zk-${ordinal}`).runner.container!;
+    const before = bytesWrittenByIoThreads(pid);
+    const client = await connect(server, login);
+    const { path } = await client.create(`/large-${ordinal}`, { data });
+    expect((await client.getText(path).finally(() => client.close())).value).toBe(data);
+    expect(bytesWrittenByIoThreads(pid) - before).toBeGreaterThan(data.length);
+    expect(await scrape(ordinal)).toMatch(/^io_threads 2\b/m);
+  }
 });
 
 test("a renewed certificate reaches the client and election ports without a restart", async () => {
@@ -135,8 +149,6 @@ test("a renewed certificate reaches the client and election ports without a rest
 
 test("a new release restores the scheduled backups", async () => {
   backedUp = [...writer.acknowledged];
-  const scrape = async (ordinal: number) =>
-    (await fetch(`http://${hostOf("zk", ordinal)}:7000/metrics`)).text();
   const lastBackup = async () =>
     Math.max(
       ...(await Promise.all([0, 1, 2].map(scrape))).map((text) =>

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
 import { deadLinks, pagesBelow } from "../support/repository/markdown-links.ts";
+import { TestCa } from "../support/security/test-ca.ts";
 import { Project } from "./support/project.ts";
 import { run } from "./support/run.ts";
 
@@ -101,6 +102,19 @@ const GREETING = "world true NODEEXISTS function function\n";
 describe.each(Object.entries(nodes))("on the %s Node", (_, node) => {
   test.each(["hello.mjs", "hello.cjs"])("%s runs, and nothing else is printed", async (program) => {
     expect(await run(node, [program], { cwd: project.directory, node })).toBe(GREETING);
+  });
+
+  test("a server with ioThreads serves TLS, and reserves memory for the threads that can run", async () => {
+    const ca = new TestCa();
+    await project.write("ca.pem", ca.pem);
+    await project.write("key.pem", ca.issue("server"));
+    const serve = (count: string) => run(node, ["io-threads.mjs", count], { cwd: project.directory, node });
+    const treeLimitOf = (text: string) => Number(/^zk_tree_memory_limit_bytes\t(\d+)/m.exec(text)![1]);
+    const threads = node === nodes.newest ? 2 : 0;
+    const printed = await serve("2");
+    expect(printed).toMatch(/^world\n/);
+    expect(printed).toContain(`zk_io_threads\t${threads}\n`);
+    expect(treeLimitOf(await serve("0")) - treeLimitOf(printed)).toBe(threads * 32 * 2 ** 20);
   });
 
   test("import and require give the same classes and functions, under their own names", async () => {

@@ -33,5 +33,6 @@ it("the engines field, the CI matrix and the image agree with the tested version
   const majors = NODE_VERSIONS.map((tested) => tested.split(".")[0]);
   expect(`${engines.node}.0`).toBe(`>=${NODE_VERSIONS[0]}`);
   expect(/^ +node: \[(.*)\]$/m.exec(read(".github/workflows/ci.yml"))?.[1]?.split(", ")).toEqual(majors);
-  expect(majors).toContain(/^FROM node:(\d+)/m.exec(read("deploy/Dockerfile"))?.[1]);
+  // The tests of the image and the chart substitute this version for the base image, and I/O threads need it.
+  expect(/^FROM node:(\d+)/m.exec(read("deploy/Dockerfile"))?.[1]).toBe(majors.at(-1));
 });

@@ -6,6 +6,8 @@ import { run } from "./run.ts";
 
 /** A container whose command is running. */
 export interface RunningContainer {
+  /** The id of process 1 outside the container. */
+  pid(): number;
   /** Like `docker exec`. */
   exec(script: string): Promise<string>;
   /** Signals process 1, and resolves with the output if it then exits with 0. */
@@ -37,8 +39,8 @@ export class Images {
     );
   }
 
-  /** Starts a new container with the image's entry point, command, variables and volumes. */
-  async start(build: Build): Promise<RunningContainer> {
+  /** Starts a new container with the image's entry point, command, variables and volumes, and further `NAME=value`. */
+  async start(build: Build, ...variables: string[]): Promise<RunningContainer> {
     const container = await this.#buildah("from", "--pull-never", `localhost/menagerie:${build}`);
     const root = await this.#buildah("mount", container);
     const { config } = JSON.parse(await this.#buildah("inspect", container)).OCIv1;
@@ -53,7 +55,7 @@ export class Images {
       mount -t tmpfs tmpfs ${root}/dev
       cp -a /dev/{null,urandom,fd,stdin,stdout,stderr} ${root}/dev
       exec "$@"`;
-    const enter = ["env", "-i", "-C", config.WorkingDir, ...config.Env];
+    const enter = ["env", "-i", "-C", config.WorkingDir, ...config.Env, ...variables];
     const namespaces = ["--mount", "--net", "--pid"];
     const command = ["chroot", root, ...enter, ...config.Entrypoint, ...config.Cmd];
     const ended = run(["unshare", ...namespaces, "--kill-child", "bash", "-ec", setup, "-", ...command]);
@@ -61,6 +63,7 @@ export class Images {
     void ended.catch(() => {}).then(() => (isRunning = false));
     const pid = (): string => readFileSync(pidFile, "utf8").trim();
     return {
+      pid: () => Number(pid()),
       async exec(script) {
         if (!isRunning) return ended;
         if (!readlinkSync(`/proc/${pid()}/root`).endsWith(root)) throw new Error("the container is starting");

@@ -46,10 +46,11 @@ export class Image {
   readonly #entrypoint = join(this.root, JSON.parse(instructions("ENTRYPOINT")[0]!)[0]);
   readonly #started: ChildProcess[] = [];
 
-  constructor() {
+  /** @param node the executable that stands in for that of the base image */
+  constructor(node: string = process.execPath) {
     // The entrypoint drops root, so its user must be able to reach the files and Node.js.
     chmodSync(this.root, 0o755);
-    copyFileSync(process.execPath, join(this.root, "node"));
+    copyFileSync(node, join(this.root, "node"));
     mkdirSync(this.home, { recursive: true });
     execFileSync("npm", ["pack", "--ignore-scripts", "--silent", "--pack-destination", this.home], {
       cwd: REPOSITORY,

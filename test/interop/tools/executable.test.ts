@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { HELPER_PROGRAM } from "../../../src/transport/kerberos/helper-program.ts";
 import { freePort } from "../../support/free-port.ts";
+import { bytesWrittenByIoThreads } from "../../support/processes/thread-output.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { until } from "../../support/until.ts";
 import { REPOSITORY, stopProcess } from "./deployment.ts";
@@ -43,9 +44,10 @@ test("runs a server in the background, its I/O threads and dashboard, the shell 
   const [port, adminPort] = [await freePort(), await freePort()];
   mkdirSync(join(home, "conf"));
   const admin = `admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=${adminPort}`;
-  writeFileSync(join(home, "key.pem"), new TestCa().issue("server"));
-  // The clients of a unified port pass through the I/O threads.
-  const threads = `client.portUnification=true\nssl.keyStore.location=${home}/key.pem\nioThreads=2`;
+  const ca = new TestCa();
+  writeFileSync(join(home, "ca.pem"), ca.pem);
+  writeFileSync(join(home, "key.pem"), ca.issue("server"));
+  const threads = `client.portUnification=true\nssl.keyStore.location=${home}/key.pem\nssl.clientAuth=none\nioThreads=2`;
   writeFileSync(
     join(home, "conf/zoo.cfg"),
     `dataDir=${home}/data\nclientPort=${port}\n${admin}\n${threads}\n`,
@@ -61,6 +63,11 @@ test("runs a server in the background, its I/O threads and dashboard, the shell 
   expect(await (await get("/commands/monitor")).json()).toMatchObject({ io_threads: 2 });
   const pid = readFileSync(join(home, "data/zookeeper_server.pid"), "utf8").trim();
   expect(readFileSync(`/proc/${pid}/environ`, "utf8")).toContain("--max-old-space-size=300");
+  const tls = ["--server", `127.0.0.1:${port}`, "--ca", "ca.pem"];
+  const value = "x".repeat(100_000);
+  run("menagerie", "create", "/large", value, ...tls);
+  expect(run("menagerie", "get", "/large", "--raw", ...tls)).toBe(value);
+  expect(bytesWrittenByIoThreads(Number(pid))).toBeGreaterThan(value.length);
   expect(run("zkServer.sh", "stop")).toContain("STOPPED");
   expect(run("zkTxnLogToolkit.sh", "data/version-2/log.1")).toContain(" /a,hello,");
 });

@@ -24,7 +24,7 @@ export class KubeCluster {
   readonly api: ControlPlane;
   readonly kubelet: Kubelet;
   readonly #network = new PodNetwork();
-  readonly #image = new Image();
+  readonly #image = new Image(process.env.IMAGE_NODE);
 
   constructor(name: string) {
     const logs = join(REPOSITORY, ".cache/kubernetes", name);

@@ -56,6 +56,11 @@ export class Container {
     });
   }
 
+  /** The process of its command. */
+  get pid(): number {
+    return this.#child.pid!;
+  }
+
   /** Like `kubectl exec`. Resolves with the output, and rejects if the command fails. */
   async exec(command: readonly string[], timeoutMs = 120_000): Promise<string> {
     const enter = ["--target", String(this.#child.pid), "--net", "--mount", "--root", "--wd"];

@@ -5,8 +5,11 @@ set -o errexit -o pipefail
 
 KUBERNETES_BIN=$(node test/interop/peers/kubernetes.mjs control-plane | tail -1)
 S3_PEERS=$(node test/interop/peers/s3.mjs | tail -1)
+IMAGE_NODE=$(node --input-type=module --eval '
+  import { installNode, RECOMMENDED_NODE } from "./scripts/install-cached.mjs";
+  console.log(installNode(RECOMMENDED_NODE));')
 CLUSTER_ETC=$PWD/.cache/kubernetes/etc
-export KUBERNETES_BIN S3_PEERS CLUSTER_ETC
+export KUBERNETES_BIN S3_PEERS IMAGE_NODE CLUSTER_ETC
 
 mkdir -p "$CLUSTER_ETC"
 echo "127.0.0.1 localhost" >"$CLUSTER_ETC/hosts"
