@@ -116,18 +116,19 @@ done)`;
       "leader",
     ]);
     expect(JSON.stringify(status.findings)).not.toMatch(/-differ|reload/);
-    const configs = new Set<string>();
+    const configs: string[] = [];
     for (const host of hosts) {
       const listing = await this.operator(
         `printf 'sync /\\nls /\\n' | MENAGERIE_ZKCLI=true MENAGERIE_SERVER=${host}:2281 zkCli`,
       );
       expect(listing.match(/job\d+/g)?.sort() ?? []).toEqual(expect.arrayContaining(this.#written));
-      configs.add(
+      configs.push(
         await this.root(host, "grep -v -e ^dynamicConfigFile -e Password= /etc/zookeeper/zoo.cfg | sort"),
       );
     }
-    expect([...configs]).toHaveLength(1);
-    expect([...configs][0]!.split("\n")).toEqual(expect.arrayContaining(settings));
+    for (const [at, config] of configs.entries())
+      expect(config, `zoo.cfg of ${hosts[at]}, compared with ${hosts[0]}`).toBe(configs[0]);
+    expect(configs[0]!.split("\n")).toEqual(expect.arrayContaining(settings));
     const leader = hosts[members.findIndex(({ role }) => role === "leader")]!;
     const survivors = hosts
       .filter((host) => host !== leader || hosts.length === 1)

@@ -74,10 +74,11 @@ export function scriptHost() {
       return {
         close: () => shell.close(),
         /** @param files their zoo.cfg gets the directories of this host */
-        step(step: string, files: HostFiles = {}): Promise<string[]> {
+        step(step: string, files: HostFiles = {}, ...options: string[]): Promise<string[]> {
           const settings = `dataDir=${root}/data\nbackup.to=${root}/backups\n${files["zoo.cfg"] ?? ""}`;
           return shell.run(HOSTS[0]!.name, { ...files, "zoo.cfg": settings, "install.sh": script }, [
             step,
+            ...options,
             name,
           ]);
         },

@@ -1,8 +1,16 @@
 # Compares and checks the new files.
 
+keeps_members() {
+  case $members in
+    stored) grep -aqE "$membership" "$config/zoo.cfg" ;;
+    # A running server may have stored the members since apply has read its files.
+    new-unless-listed) contents "$(dynamic_file)" | grep -aq "^server[.]$id=" ;;
+    new) false ;;
+  esac 2>/dev/null
+}
 # Prints a new zoo.cfg with the members that the server has stored, unless it needs a new list.
 with_members() {
-  if [ "$members" = stored ] && grep -aqE "$membership" "$config/zoo.cfg" 2>/dev/null; then
+  if keeps_members; then
     grep -avE "$membership" "$1"
     grep -aE "$membership" "$config/zoo.cfg"
   else cat "$1"; fi

@@ -25,6 +25,11 @@ live() {
 }
 # Links are followed only with the permissions of the server, which can create them.
 contents() { if [ -L "$1" ]; then as_server cat "$1"; else cat "$1"; fi; }
+# The file in which the server has stored the members. It fails if the live zoo.cfg names none.
+dynamic_file() {
+  dynamic=$(value_in "$config/zoo.cfg" dynamicConfigFile 2>/dev/null)
+  [ -n "$dynamic" ] && echo "$config/$(basename "$dynamic")"
+}
 # Callers accept only plain names.
 names_in() { ls -A "$@" 2>/dev/null; }
 data_files() { names_in "$data/version-2" "$logs/version-2" | grep -E '^(snapshot|log)[.]'; }

@@ -11,7 +11,13 @@ put() {
     zookeeper.service) sh -c "$write" - "$path" 644 <"$1/$2" ;;
     # A drop-in may have credentials.
     zookeeper.service.*.conf) [ -d "$unit.d" ] || mkdir -m 755 "$unit.d"; cmp -s "$1/$2" "$path" || sh -c "$write" - "$path" 600 <"$1/$2" ;;
-    zoo.cfg) with_members "$1/$2" >"$state/merged"; as_server sh -c "$write" - "$path" 600 <"$state/merged"; rm "$state/merged" ;;
+    zoo.cfg)
+      with_members "$1/$2" >"$state/merged"
+      # A running server does not store the same members twice.
+      if dynamic_file >/dev/null && ! grep -aq '^[[:space:]]*dynamicConfigFile' "$state/merged"; then touch "$state/restart"; fi
+      # The server writes this file too, so a needless write could undo its change.
+      { cmp -s "$state/merged" "$path" && as_server test -r "$path"; } || as_server sh -c "$write" - "$path" 600 <"$state/merged"
+      rm "$state/merged" ;;
     *) as_server sh -c "$write" - "$path" 600 <"$1/$2" ;;
   esac
 }

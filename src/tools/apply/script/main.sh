@@ -26,7 +26,7 @@ if has_data; then members=stored; fi
 session=$$ run="install.sh, process $$"
 for option; do
   case $option in
-    --new-members) members=new ;;
+    --new-members) [ $members = new ] || members=new-unless-listed ;;
     --restart) must_restart=true ;;
     --session=*) session=${option#*=} ;;
     --run=*) run=${option#*=} ;;

@@ -15,8 +15,7 @@ show() {
     for file in $(files_in "$state/$version"); do print_file "$version/$file" "$state/$version/$file"; done
   done
   if [ -f "$config/zoo.cfg" ]; then
-    dynamic=$(value_in "$config/zoo.cfg" dynamicConfigFile)
-    print_file members "$config/$(basename "$dynamic")"
+    print_file members "$(dynamic_file)"
     # The data may be where an edit has put it.
     has_data || data=$(value_in "$config/zoo.cfg" dataDir)
   fi

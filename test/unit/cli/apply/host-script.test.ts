@@ -1,4 +1,4 @@
-import { chmodSync, readdirSync, utimesSync } from "node:fs";
+import { chmodSync, readdirSync, rmSync, statSync, utimesSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { serviceVariables } from "../../../../src/tools/apply/service-variables.ts";
@@ -71,6 +71,35 @@ describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_
       ...before,
       live: { ...before.live, "tls/crl.pem": "2", "quorum-tls/crl.pem": "2" },
     });
+  });
+
+  test("keeps the members that a server has stored since they were read, or else restarts it", async () => {
+    const { connect, read, root, write } = scriptHost();
+    const { step } = connect();
+    const [config, lines] = ["etc/zookeeper/zoo.cfg", "server.1=zk1:1:2\nserver.2=zk2:1:2\n"];
+    const install = async () => {
+      write("calls", "");
+      await step("install", { "zoo.cfg": lines }, "--new-members");
+      return [read(config), read("calls")];
+    };
+    const [installed] = await install();
+    const stored = installed!.replace(lines, `dynamicConfigFile=${root}/${config}.dynamic.7\n`);
+    const store = (members: string): void => {
+      write(`${config}.dynamic.7`, members);
+      write(config, stored);
+    };
+    store(lines);
+    expect(await install(), "without data").toEqual([installed, "restart\n"]);
+
+    write("data/version-2/snapshot.7", "");
+    rmSync(`${root}/${MARKER}`);
+    store(lines);
+    const { ino } = statSync(`${root}/${config}`);
+    expect(await install(), "listed").toEqual([stored, ""]);
+    expect(statSync(`${root}/${config}`).ino).toBe(ino);
+
+    store("server.10=zk10:1:2\nserver.2=zk2:1:2");
+    expect(await install(), "not listed").toEqual([installed, "restart\n"]);
   });
 
   test("admits one run, until its connection ends or it has been silent for long", async () => {
