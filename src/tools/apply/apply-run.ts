@@ -93,7 +93,7 @@ export class ApplyRun {
     const hasUnseen = reviewUnseen(deployment, edits, replaceCas && !deployment.plan.isAdopted, print);
     if (replaceCas && (problem !== undefined || !isChangingOver(deployment)) && !(await this.#replaceCas()))
       return false;
-    prepareCertificates(deployment);
+    prepareCertificates(deployment, print);
     const hasEdits = reviewEdits(deployment, edits, print);
     const hasWork = await reviewHosts(deployment, print);
     if (isChangingOver(deployment) && deployment.mayRetire(deployment.certificates[0]!)) {

@@ -41,10 +41,13 @@ export function missingCas({ hosts, certificates }: Deployment): string | undefi
 }
 
 /** Gives the directory the certificates and revocations that it lacks. */
-export function prepareCertificates({ plan, hosts, certificates }: Deployment): void {
+export function prepareCertificates(
+  { plan, hosts, certificates }: Deployment,
+  print: (line: string) => void,
+): void {
   for (const each of certificates) {
     each.continueReplacement();
-    each.catchUp(hosts);
+    for (const line of each.catchUp(hosts)) print(line);
   }
   const { folders } = certificates[0]!;
   if (!folders.has(ADMIN)) folders.make(ADMIN, "client", [], CERTIFICATE_DAYS);

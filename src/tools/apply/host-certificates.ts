@@ -141,8 +141,11 @@ export class HostCertificates {
     ];
   }
 
-  /** Takes over what other copies of the directory have issued and revoked. Neither can be undone, so it needs no choice. */
-  catchUp(hosts: readonly HostState[]): void {
+  /**
+   * Takes over what other copies of the directory have issued and revoked. Neither can be undone, so it needs no choice.
+   * Returns a line for each further certificate that a revocation of this directory covers.
+   */
+  catchUp(hosts: readonly HostState[]): string[] {
     const { folders } = this;
     const [known, revoked] = [new Set(folders.issued()), revokedSerialNumbers(folders.trustFiles().lists)];
     const onHosts = hosts
@@ -156,13 +159,21 @@ export class HostCertificates {
       revoked.includes(serialNumber) && !onHosts.includes(serialNumber);
     const alsoMeant = unknown
       .map((line) => line.split(" "))
-      .flatMap(
-        ([name, serialNumber]) => (folders.serialNumbersOf(name!).some(isPending) && serialNumber) || [],
+      .flatMap(([name = "", serialNumber]) => (serialNumber ? { name, serialNumber } : []))
+      .filter(
+        ({ name, serialNumber }) =>
+          !onHosts.includes(serialNumber) && folders.serialNumbersOf(name).some(isPending),
       );
-    const missing = [...onHosts, ...alsoMeant].filter((serialNumber) => !revoked.includes(serialNumber));
+    const missing = [...onHosts, ...alsoMeant.map(({ serialNumber }) => serialNumber)].filter(
+      (serialNumber) => !revoked.includes(serialNumber),
+    );
     if (missing.length > 0) folders.revoke([], missing);
     for (const host of hosts) this.#adoptRenewals(host, known);
     folders.addIssued(unknown);
+    return alsoMeant.map(
+      ({ name, serialNumber }) =>
+        `Also revoked: ${this.authority.source}/${name} with the serial number ${serialNumber}, which another copy of the directory has issued.`,
+    );
   }
 
   #adoptRenewals(host: HostState, known: ReadonlySet<string>): void {

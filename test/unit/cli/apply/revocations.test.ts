@@ -26,9 +26,12 @@ test.each([STEPS[1], ...fromCiTier(STEPS[0], STEPS[2])])(
         revokedSerialNumbers(live["tls/crl.pem"]!).includes(replacement!.serialNumber),
       );
 
-    await site.menagerie("idle", "apply --yes");
+    expect(await site.menagerie("idle", "apply --yes")).not.toContain("Also revoked");
     expect(rejecting()).toHaveLength(0);
-    for (const line of ["certs revoke app", "apply --yes"]) await site.menagerie("revoking", line);
+    await site.menagerie("revoking", "certs revoke app");
+    expect((await site.menagerie("revoking", "apply --yes")).match(/Also revoked[^,]*/g)).toEqual([
+      `Also revoked: certs/app with the serial number ${replacement!.serialNumber}`,
+    ]);
     expect(rejecting()).toHaveLength(3);
   },
 );
