@@ -152,6 +152,69 @@ it("chooses between diverged histories, one machine at a time", async () => {
   await expectServed(ensemble.members, names);
 });
 
+/** Starts a majority of empty servers beside `oldCount` that have data, and then gives those the new list. */
+async function addTooMany(oldCount: number, { isWrittenTo = false } = {}) {
+  const all = range(1, 2 * oldCount + 1);
+  const [old, added] = [all.slice(0, oldCount), all.slice(oldCount)];
+  const ensemble = await EnsembleProcesses.create({
+    members: all.map(() => "menagerie" as const),
+    program: program(),
+    config: { standaloneEnabled: false },
+  });
+  onTestFinished(() => ensemble.dispose());
+  const list = (count: number, ...sids: number[]): void => {
+    const lines = ensemble.members.slice(0, count).map((member) => member.serverLine().split("="));
+    for (const sid of sids) ensemble.member(sid).configure(Object.fromEntries(lines), /^server\./);
+  };
+  list(oldCount, ...old);
+  await ensemble.startMembers(...old);
+  const names = await write(ensemble.member(1), "a");
+  await untilStored(ensemble.member(1));
+  const newMembers = added.map((sid) => ensemble.member(sid));
+  await Promise.all(newMembers.map((member) => member.start()));
+  await expectServed(newMembers, []);
+  if (isWrittenTo) await write(newMembers[0]!, "other");
+  await ensemble.stop(...old);
+  list(all.length, ...old);
+  ensemble.launch(...old);
+  return { ensemble, names, list };
+}
+
+it("returns to three servers after four were added at once, and grows", { timeout: 180_000 }, async () => {
+  const { ensemble, names, list } = await addTooMany(3);
+  const hasHalted = (sid: number) => ensemble.member(sid).log().includes("stopped serving to protect data");
+  await until("the new servers halt", () => [4, 5, 6, 7].every(hasHalted), 40_000);
+  await ensemble.stop(...range(1, 7));
+  list(3, 1, 2, 3);
+  await ensemble.startMembers(1, 2, 3);
+  await recover(cfg(ensemble.member(4)), "--discard", "4", "--yes");
+  for (const sid of [4, 1, 2, 3]) {
+    await ensemble.stop(sid);
+    list(4, sid);
+    await ensemble.startMembers(sid);
+  }
+  await ensemble.awaitServing([1, 2, 3, 4]);
+  await expectServed(ensemble.members.slice(0, 4), names);
+});
+
+it("gives the data of a single server to two unused ones that were added at once", async () => {
+  const { ensemble, names } = await addTooMany(1);
+  await ensemble.awaitServing();
+  await expectServed(ensemble.members, names);
+});
+
+it("keeps the history of a single server after two were added at once", async () => {
+  const { ensemble, names } = await addTooMany(1, { isWrittenTo: true });
+  const [one, ...added] = ensemble.members;
+  await until("the old server stays out", () => one!.log().includes("belongs to another ensemble"), 40_000);
+  await ensemble.awaitServing([2, 3]);
+  await ensemble.stop(1, 2, 3);
+  const reports = await Promise.all(added.map(report));
+  await seed(await recover(cfg(one!), ...reports, "--keep", "1", "--yes"), ...added);
+  await ensemble.startAll();
+  await expectServed(ensemble.members, names);
+});
+
 it("restores a copy with a hole, whichever members start first", async () => {
   await using ensemble = await startEnsemble();
   const [one] = ensemble.members as [ServerProcess];
