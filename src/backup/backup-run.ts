@@ -16,7 +16,8 @@ import { encodeTxns, type Txns } from "./format/txn-stream.ts";
 import { counted } from "./progress.ts";
 import { prune } from "./retention.ts";
 import type { Source } from "./source.ts";
-import { contestedSeries } from "./takeovers.ts";
+import { contestedSeries, mayBeRestored } from "./takeovers.ts";
+import { contradicts } from "./verify/last-changes.ts";
 import { NewTxns } from "./verify/new-txns.ts";
 import { type VerifiedSeries, verifySeries } from "./verify/verify-series.ts";
 
@@ -95,27 +96,36 @@ export class BackupRun {
     this.#requireRelated(await this.#verifyNewest(now, false), now, now.oldest !== null);
   }
 
+  /** @param acceptsLag stores a source that is behind the backups, unless its tree contradicts them */
   async take(
     now: Checkpoint,
     { isFull, fullIntervalMs = 0, allowsPartial }: BackupPolicy,
+    acceptsLag: boolean,
   ): Promise<Checkpoint> {
     if (now.damage !== undefined) {
       if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
-      return this.#addFull(true);
+      return this.#addFull({ allowsPartial });
     }
     // After a partial backup, only a new series can become the newest one.
     const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
     const series = await this.#verifyNewest(now, true);
-    this.#requireRelated(series, now);
+    this.#requireRelated(series, now, acceptsLag && series !== undefined);
     if (series === undefined) return this.#addFull();
+    let isTakeover = false;
     if (isContinued) {
-      if (!(await this.#catchUp(series, now))) return this.#addFull();
+      if (!(await this.#catchUp(series, now)))
+        return this.#addFull({ isTakeover: await this.#hidesTakeover(series, now) });
       if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
+    } else if (now.zxid < series.chain.at(-1)!.to.zxid) {
+      if (await contradicts(this.#source, this.#archive, series.chain))
+        throw this.#diverged("it has other writes than they do");
+      // A clone that has not written yet looks the same as a lagging member.
+      isTakeover = true;
     } else {
       // Once stored, a diverged backup would be the end of the branch, and the next run would prune the rest.
-      this.#checkContinuation(series, now);
+      isTakeover = !this.#checkContinuation(series, now) && (await this.#hidesTakeover(series, now));
     }
-    const full = await this.#addFull();
+    const full = await this.#addFull({ isTakeover });
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#closeGap(series.chain, full).catch((error) => {
       if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
@@ -186,7 +196,15 @@ export class BackupRun {
     }
   }
 
-  async #addFull(allowsPartial = false): Promise<Checkpoint> {
+  /**
+   * Whether a gap that looks like a purge leads to another history. That begins no branch, because a restore into a
+   * standalone server of Apache or of an earlier release looks the same.
+   */
+  async #hidesTakeover({ chain }: Series, now: Checkpoint): Promise<boolean> {
+    return !mayBeRestored(chain.at(-1)!.to, now) && contradicts(this.#source, this.#archive, chain);
+  }
+
+  async #addFull({ allowsPartial = false, isTakeover = false } = {}): Promise<Checkpoint> {
     const archive = this.#archive;
     archive.progress("Copying the tree");
     const { checkpoint: to, chunks, close } = await this.#source.snapshot();
@@ -198,6 +216,7 @@ export class BackupRun {
         name,
         parent: null,
         ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
+        ...(isTakeover && { isTakeover }),
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,
       };

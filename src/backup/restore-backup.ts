@@ -94,7 +94,7 @@ function select(
 function alternativeIn(parts: readonly Part[]): string | undefined {
   const newest = parts.at(-1)!;
   if (isPartial(newest)) return undefined;
-  // Up to 0.4.0, "backup --full" stored data that is behind its branch.
+  // "backup --full" can store data that is behind its branch.
   const ahead = parts.findLast(
     ({ name, to }) => to.zxid > newest.to.zxid && seriesOf(name) !== seriesOf(newest.name),
   );

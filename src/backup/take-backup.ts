@@ -53,9 +53,10 @@ export async function takeBackup(
   const addTo = async (
     branch: Pick<Branch, "id" | "catalog">,
     fullIntervalMs = policy.fullIntervalMs ?? 0,
+    acceptsLag = false,
   ): Promise<BackupResult> => {
     const [run, others] = [runIn(branch), branches.filter(({ id }) => id !== branch.id)];
-    const checkpoint = await run.take(now, { ...policy, fullIntervalMs });
+    const checkpoint = await run.take(now, { ...policy, fullIntervalMs }, acceptsLag);
     const removed = await run.prune(policy, checkpoint, others);
     const notes = others
       .filter((other) => !isSuperseded(other, branches))
@@ -89,8 +90,10 @@ export async function takeBackup(
     const seemsEnded =
       now.zxid === own.parts.at(-1)!.to.zxid &&
       branches.some((other) => other !== own && endsBefore(own, other));
+    // A server that has lost its data is not lagging.
+    const acceptsLag = isForced && now.oldest !== null && mayLag(now, own.parts.at(-1)!.to);
     try {
-      return await addTo(own, seemsEnded ? 1 : undefined);
+      return await addTo(own, seemsEnded ? 1 : undefined, acceptsLag);
     } catch (error) {
       if (!(await leaves(own, error))) throw error;
     }

@@ -44,12 +44,19 @@ function discontinuitiesIn(catalog: Catalog): Discontinuity[] {
   });
 }
 
-function causeBetween({ to: end }: Part, { parent, to }: Part): Discontinuity["cause"] | undefined {
+function causeBetween(
+  { to: end }: Part,
+  { parent, to, isTakeover }: Part,
+): Discontinuity["cause"] | undefined {
   const hasGap = parent === null && to.zxid > end.zxid;
-  const isMarked = to.restoreId !== undefined && to.restoreId !== end.restoreId;
-  if (hasGap && (isMarked || epochOf(to.zxid) > epochOf(end.zxid))) return "restore";
+  if (isTakeover || (hasGap && mayBeRestored(end, to))) return "restore";
   if (!end.servers !== !to.servers || !mayBeSame(end, to)) return "names";
   return hasGap ? "purge" : undefined;
+}
+
+/** Whether a restore can explain a gap between two checkpoints. */
+export function mayBeRestored(end: Checkpoint, { zxid, restoreId }: Checkpoint): boolean {
+  return epochOf(zxid) > epochOf(end.zxid) || (restoreId !== undefined && restoreId !== end.restoreId);
 }
 
 /** Whether an original that still runs may have yet to take its next backup. A copy inherits its schedule. */
@@ -81,11 +88,16 @@ export function contestedSeries(
       others.some((other) => isOfEarlierSeries(name, startOf(other.parts)!) && mayBeSame(to, other))
     );
   };
-  return new Set(
+  const contested = new Set(
     catalog
       .filter(isReadable)
       .filter(isContested)
       .concat(simultaneous)
       .map(({ name }) => seriesOf(name)),
   );
+  // Without the part that records it, a takeover would look like a purge.
+  const recording = discontinuities.filter(
+    ({ before, after }) => after.isTakeover && contested.has(seriesOf(before.name)),
+  );
+  return new Set([...contested, ...recording.map(({ after }) => seriesOf(after.name))]);
 }

@@ -10,6 +10,8 @@ export interface PartHeader {
   readonly branch?: string | undefined;
   /** In a branch's full backups: the name of its first part, which may have been pruned. */
   readonly branchStart?: string | undefined;
+  /** In a full backup: its tree is behind the previous backup or contradicts it, so it may be a clone's. */
+  readonly isTakeover?: boolean | undefined;
   /** The end of the parent. A full backup begins where it ends. */
   readonly from: Position;
   /** What the data must look like after this part. */
@@ -20,12 +22,21 @@ export interface PartHeader {
  * Encodes a header. A partial backup has `partial` in place of `to`, so that a release that does not know the mark
  * rejects this one part instead of restoring it as complete.
  */
-export function formatHeader({ name, parent, branch, branchStart, from, to }: PartHeader): string {
+export function formatHeader({
+  name,
+  parent,
+  branch,
+  branchStart,
+  isTakeover,
+  from,
+  to,
+}: PartHeader): string {
   return JSON.stringify({
     name,
     parent,
     branch,
     branchStart,
+    isTakeover,
     from,
     [to.damage === undefined ? "to" : "partial"]: to,
   });
@@ -39,7 +50,7 @@ export function formatHeader({ name, parent, branch, branchStart, from, to }: Pa
  */
 export function parseHeader(text: string, where: string): PartHeader {
   try {
-    const { name, parent, branch, branchStart, from, to, partial } = JSON.parse(text);
+    const { name, parent, branch, branchStart, isTakeover, from, to, partial } = JSON.parse(text);
     const header: PartHeader = {
       name,
       parent,
@@ -47,6 +58,7 @@ export function parseHeader(text: string, where: string): PartHeader {
       to: partial ?? to,
       ...(branch !== undefined && { branch }),
       ...(branchStart !== undefined && { branchStart }),
+      ...(isTakeover !== undefined && { isTakeover }),
     };
     const isMarkValid =
       partial === undefined ? to.damage === undefined : typeof partial.damage === "string" && parent === null;
@@ -57,11 +69,20 @@ export function parseHeader(text: string, where: string): PartHeader {
   throw damaged("broken", where, "its header is not valid");
 }
 
-function isValid({ name, parent, branch = "", branchStart = "", from, to }: PartHeader): boolean {
+function isValid({
+  name,
+  parent,
+  branch = "",
+  branchStart = "",
+  isTakeover = false,
+  from,
+  to,
+}: PartHeader): boolean {
   const { servers = [], restoreId = "" } = to;
   const numbers = [from.zxid, to.zxid, to.znodes, to.sessions, to.snapshotBytes];
   if (to.oldest !== null) numbers.push(to.oldest.czxid, to.oldest.ctime);
   return (
+    typeof isTakeover === "boolean" &&
     Array.isArray(servers) &&
     [name, branch, branchStart, restoreId, ...servers].every((text) => typeof text === "string") &&
     [parent, to.digest].every((text) => text === null || typeof text === "string") &&

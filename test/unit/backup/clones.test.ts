@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
 import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
-import { BackupArchive } from "../../../src/backup/backup-archive.ts";
+import { BackupArchive, isReadable } from "../../../src/backup/backup-archive.ts";
 import { branchesOf, RIVALRY_MS } from "../../../src/backup/branches.ts";
+import { parseHeader } from "../../../src/backup/format/part-header.ts";
 import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
 import { FileStore } from "../../../src/backup/locations/file-store.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
+import { contradicts } from "../../../src/backup/verify/last-changes.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { Bucket } from "../../support/data/bucket.ts";
 import { newDisk } from "../../support/data/storage.ts";
@@ -115,4 +117,67 @@ test.each([true, false])("simultaneous backups survive the next ones (full: %s)"
     for (const path of ["/a", "/b"]) await take(sides[order]!.create(path));
     expect(await archive.catalog()).toContainEqual(results[1 - order]!.added[0]);
   }
+});
+
+test.each([0, 6])("a lagging member's forced backup stays in its branch (seed %i)", async (seed) => {
+  for (const isBeforeSeries of [true, false]) {
+    const { archive, clock, ids, take, original: leader, clone: follower } = clones(seed);
+    await take(leader);
+    const { added } = await take(leader.create("/a").create("/b"), { isFull: isBeforeSeries });
+    await take(follower.create("/a"), { isFull: true });
+    expect(await ids()).toEqual(["main"]);
+    expect((await restoreBackup(archive)).choice).toContain("does not continue");
+    // It could also be a clone that has not written yet.
+    expect((await take(follower)).removed).not.toContain(added[0]!.name);
+    clock.nowMs += 24 * HOUR_MS;
+    await take(leader);
+    expect(await archive.catalog()).toHaveLength(1);
+  }
+});
+
+test.each([true, false])("a clone that is behind does not pass for lagging (full: %s)", async (isFull) => {
+  const { ids, take, original, clone } = clones(0);
+  await take(original);
+  await take(original.create("/a").create("/b"), { isFull });
+  await take(clone.create("/clone"), { isFull: true });
+  expect(await ids()).toHaveLength(2);
+});
+
+test.each([true, false])("a clone without its log is detected by its tree (full: %s)", async (isFull) => {
+  const { archive, clock, take, original, clone } = clones(0);
+  await take(original);
+  await take(original.create("/original"), { isFull });
+  const before = await archive.catalog();
+  await take(purged(clone.create("/a").create("/b")), { isFull, keepCount: 1 });
+  for (const path of ["/c", "/d"]) await take(clone.create(path));
+  expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
+  expect((await restoreBackup(archive)).choice).toContain("its original");
+  await take(original, {});
+  clock.nowMs += 48 * HOUR_MS;
+  await take(clone);
+  expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
+});
+
+test("the trees of one history never contradict each other, and large ones of two do", async () => {
+  const { archive, take, original, clone } = clones(0);
+  const chain = async () => (await archive.catalog()).filter(isReadable);
+  for (let round = 0; round < 8; round++) {
+    await take(original, {});
+    for (const source of [original, clone]) {
+      for (let count = 0; count < 150; count++) source.create(`/${round}-${count}`);
+      source.write(6);
+    }
+    expect(await contradicts(original, archive, await chain())).toBe(false);
+  }
+  await take(original.create("/original"));
+  expect(await contradicts(clone, archive, await chain())).toBe(false);
+  expect(await contradicts(clone.create("/clone"), archive, await chain())).toBe(true);
+});
+
+test("a header with a field of the wrong type is damaged", async () => {
+  const { take, original } = clones(0);
+  const part = (await take(original)).added[0]!;
+  for (const bad of [null, 1, [], {}])
+    for (const fields of [{ branchStart: bad }, { isTakeover: bad }, { to: { ...part.to, restoreId: bad } }])
+      expect(() => parseHeader(JSON.stringify({ ...part, ...fields }), "x")).toThrow("not valid");
 });
