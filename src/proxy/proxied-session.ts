@@ -84,6 +84,8 @@ export class ProxiedSession {
   readonly #config = new ConfigFilter();
   /** Whether the client has sent anything but its handshake, pings and steps of a login. */
   #hasRequested = false;
+  /** False while the client may still be logging in. A server that requires a login would close after a ping. */
+  #mayPing = false;
   #phase: "new" | "connecting" | "reconnecting" | "connected" | "closing" | "ended" = "new";
   /** Requests with an ordinary xid that have no reply yet. */
   #pending = 0;
@@ -115,7 +117,7 @@ export class ProxiedSession {
       server: () => this.#socket,
       hasPendingRequests: () => this.#pending > 0,
       ping: () => {
-        if (this.#phase !== "connected") return;
+        if (this.#phase !== "connected" || !this.#mayPing) return;
         this.#ownPings++;
         this.#link.write(PING);
       },
@@ -207,6 +209,7 @@ export class ProxiedSession {
       if (type === OpCode.ping) this.#awaitsPing = true;
       else if (frame.readInt32BE(0) >= 0) this.#pending++;
       this.#hasRequested ||= type !== OpCode.ping && type !== OpCode.sasl;
+      this.#mayPing ||= type !== OpCode.sasl && type !== OpCode.auth;
       if (hidesClientAddresses) this.#config.requested(frame);
       if (type === OpCode.closeSession && this.#phase === "connected") this.#phase = "closing";
     }
@@ -298,8 +301,10 @@ export class ProxiedSession {
     }
     if (frame.length >= REPLY_HEADER_BYTES) {
       const xid = frame.readInt32BE(0);
+      // Only a rejection repeats the xid of a ping.
+      const mayBeOwnPing = xid === PROXY_PING_XID || (xid === Xid.ping && !this.#awaitsPing);
       if (xid >= 0) this.#pending--;
-      else if (xid === Xid.ping && this.#ownPings > 0 && !this.#awaitsPing) {
+      else if (mayBeOwnPing && this.#ownPings > 0) {
         this.#ownPings--;
         return false;
       } else if (xid === Xid.ping) this.#awaitsPing = false;
