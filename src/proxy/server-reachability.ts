@@ -16,7 +16,7 @@ export class ServerReachability {
   #unacknowledgedBytes = 0;
   #reachedMs = 0;
   /** Input beyond `oldBytes` has arrived after `startMs`. */
-  #probe: { readonly startMs: number; readonly oldBytes: number } | undefined;
+  #probe: { readonly startMs: number; oldBytes: number } | undefined;
 
   constructor(server: ServerLink) {
     this.server = server;
@@ -38,8 +38,11 @@ export class ServerReachability {
     if (isAcknowledging) this.#reached(nowMs);
     else if (this.#probe !== undefined && !this.needsInput) this.#reached(this.#probe.startMs);
     const silentMs = nowMs - this.#reachedMs;
-    const oldBytes = (this.server.receivedBytes ?? 0) + unreadBytes + STREAM_BYTES_MAX;
-    if (silentMs >= 2 * CHECK_INTERVAL * timeoutMs) this.#probe ??= { startMs: nowMs, oldBytes };
+    // Once all input has been read, a small reply is enough.
+    const hasReadAll = unreadBytes === 0 && !this.server.isPaused;
+    const oldBytes = (this.server.receivedBytes ?? 0) + (hasReadAll ? 0 : unreadBytes + STREAM_BYTES_MAX);
+    if (this.#probe !== undefined) this.#probe.oldBytes = Math.min(this.#probe.oldBytes, oldBytes);
+    else if (silentMs >= 2 * CHECK_INTERVAL * timeoutMs) this.#probe = { startMs: nowMs, oldBytes };
     return silentMs < CHECKED_SILENCE * timeoutMs;
   }
 

@@ -1,0 +1,22 @@
+import { expect, it } from "vitest";
+import { ServerReachability } from "../../../src/proxy/server-reachability.ts";
+
+const TIMEOUT_MS = 10_000;
+
+it.each([
+  ["sends small replies", true, { isPaused: false, unreadBytes: 0, replyBytes: 20 }],
+  ["sends nothing", false, { isPaused: false, unreadBytes: 0, replyBytes: 0 }],
+  ["has old replies in the kernel", false, { isPaused: false, unreadBytes: 5000, replyBytes: 20 }],
+  ["may have old replies in the stream", false, { isPaused: true, unreadBytes: 0, replyBytes: 20 }],
+])("a server that acknowledges nothing and %s is reachable: %s", (_, isReachable, link) => {
+  const server = { isPaused: true, receivedBytes: 0 };
+  const reachability = new ServerReachability(server as never);
+  const queues = { unacknowledgedBytes: 100_000, unreadBytes: link.unreadBytes };
+  const results = [];
+  for (let nowMs = 0; nowMs < TIMEOUT_MS; nowMs += 250) {
+    results.push(reachability.check(queues, nowMs, TIMEOUT_MS));
+    if (reachability.needsInput) server.isPaused = link.isPaused;
+    server.receivedBytes += link.replyBytes;
+  }
+  expect(results.every(Boolean)).toBe(isReachable);
+});
