@@ -1,7 +1,12 @@
 // The rules of docs/internals/flow-control.md, from the client's socket to the tree.
 import { describe, expect, it } from "vitest";
 import type { LimitOptions } from "../../../src/core/pipeline/server-options.ts";
-import { CHECKED_SILENCE, EARLY_OVERFLOW_MS, LEASE } from "../../../src/protocol/flow-control.ts";
+import {
+  CHECKED_SILENCE,
+  CLIENT_SILENCE_MAX,
+  EARLY_OVERFLOW_MS,
+  LEASE,
+} from "../../../src/protocol/flow-control.ts";
 import { ADMISSION_MS_MAX, SETUP_READS } from "../../../src/transport/admission/read-round.ts";
 import { TIMEOUT_MS } from "../../support/flow/flow-client.ts";
 import { FlowScene, ROUTES, type Route } from "../../support/flow/flow-scene.ts";
@@ -280,6 +285,14 @@ describe.each(ROUTES)("%s", (route) => {
       const scene = await delayed(route, DELAYS["Client limit"]!);
       scene.client.socket.process.pause();
       await expectExpiry(scene, TIMEOUT_MS + EXPIRY_MS);
+    });
+
+    it("times out before it expires if it is cut off after a limited backlog has run on credit", async () => {
+      const { client, clock, connection } = await delayed(route, DELAYS["Client limit"]!);
+      while (connection.isLimited) await clock.advance(20);
+      await clock.advance(20);
+      expect(client.replies).toEqual(client.requests);
+      expect(client.heardMs + TIMEOUT_MS * CLIENT_SILENCE_MAX).toBeLessThan(connection.aliveMs + TIMEOUT_MS);
     });
 
     it("loses its session when it freezes, once its receive buffer is full", async () => {

@@ -12,6 +12,11 @@ import type { Connection } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
+/**
+ * An overdue backlog runs this fraction of the timeout after the last sign of life. With the wait for a check, that is
+ * less than a third, so a client that is cut off after its last reply times out before its session expires.
+ */
+const CREDIT_DELAY = 1 / 4;
 
 /**
  * Decides what keeps a session alive: the arrival of a request, and for a client whose pings cannot be expected, the
@@ -67,7 +72,7 @@ export class Liveness {
       const checkMs = heardMs + silenceLimitMs * CHECKED_SILENCE;
       if (this.#isLimitOverdue(connection)) {
         // The backlog runs on credit, in time for a healthy client to take its replies and ping.
-        if (nowMs - aliveMs >= silenceLimitMs * CHECKED_SILENCE) backlog!.urgent = backlog!.length;
+        if (nowMs - aliveMs >= silenceLimitMs * CREDIT_DELAY) backlog!.urgent = backlog!.length;
       } else if (checkMs <= nowMs && (uncheckedBytes > OUTPUT_BYTES_SMALL || isDelayed(connection)))
         outbox.event({ kind: "outputQueried", connection: connection.id });
       nextMs = Math.min(nextMs, Math.max(checkMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
