@@ -12,6 +12,16 @@ export const UNCOPIED_OUTPUTS_MAX = 4;
 /** A ConnectResponse with the first notices for a session that can move. */
 const HANDSHAKE_BYTES_MAX = 256;
 
+/** Where the output was at one check. */
+interface Sample {
+  /** What waits in this process. */
+  readonly queuedBytes: number;
+  /** What has left that queue since the connection began. */
+  readonly writtenBytes: number;
+  /** What the kernel holds of that. It was read earlier, so it may lack the latest writes. */
+  readonly kernelBytes: number;
+}
+
 /** Writes to a client's socket, and follows how far the output has got. */
 export class ConnectionOutput {
   readonly #socket: ClientSocket;
@@ -20,7 +30,7 @@ export class ConnectionOutput {
   #largeQueued = 0;
   /** The consecutive checks that have found the same write unfinished. */
   #checksOfWrite = 0;
-  #sample: Readonly<Record<"kernelBytes" | "queuedBytes" | "writtenBytes", number>> | undefined;
+  #sample: Sample | undefined;
   /** The most that can have been acknowledged at the last sign of progress. */
   #acknowledgedBytesMax = 0;
 
@@ -79,28 +89,28 @@ export class ConnectionOutput {
   /** Compares the output with the previous call. Only acknowledgements empty the kernel's buffer, or make room there. */
   check(kernelBytes: number): OutputStatus {
     const queuedBytes = this.#socket.writableLength;
-    const writtenBytes = this.#sentBytes - queuedBytes;
     const before = this.#sample;
-    this.#sample = { kernelBytes, queuedBytes, writtenBytes };
-    const isSameWrite =
-      queuedBytes > OUTPUT_BYTES_SMALL &&
-      queuedBytes === before?.queuedBytes &&
-      writtenBytes === before.writtenBytes;
-    this.#checksOfWrite = isSameWrite ? this.#checksOfWrite + 1 : 0;
+    const now = (this.#sample = { kernelBytes, queuedBytes, writtenBytes: this.#sentBytes - queuedBytes });
+    this.#checksOfWrite = before !== undefined && isSameWrite(before, now) ? this.#checksOfWrite + 1 : 0;
     const isMoving =
       before !== undefined &&
       (kernelBytes < before.kernelBytes ||
-        // A write that has filled the buffer continues only after acknowledgements, which the samples can miss.
-        (this.#checksOfWrite > 1 && kernelBytes > before.kernelBytes) ||
-        // The queue of an I/O thread omits the latest small writes, so those look written although it is stuck.
-        (before.queuedBytes > OUTPUT_BYTES_SMALL &&
-          writtenBytes - kernelBytes - (before.writtenBytes - before.kernelBytes) >
-            (queuedBytes === before.queuedBytes ? UNCOUNTED_BYTES_MAX : 0)) ||
-        // New output can hide the acknowledgements. Later writes do not count, because `kernelBytes` may lack them.
-        (takesWrites(before.kernelBytes, kernelBytes) &&
-          before.writtenBytes - kernelBytes > this.#acknowledgedBytesMax));
-    if (isMoving || before === undefined) this.#acknowledgedBytesMax = writtenBytes - kernelBytes;
+        this.#hasBlockedWriteContinued(before, now) ||
+        hasQueueAdvanced(before, now) ||
+        this.#isOlderOutputAcknowledged(before, now));
+    if (isMoving || before === undefined) this.#acknowledgedBytesMax = acknowledgedBytesMax(now);
     return { pendingBytes: kernelBytes + queuedBytes, isMoving };
+  }
+
+  /** A write that has filled the buffer continues only after acknowledgements, which the samples can miss. */
+  #hasBlockedWriteContinued(before: Sample, now: Sample): boolean {
+    return this.#checksOfWrite > 1 && now.kernelBytes > before.kernelBytes;
+  }
+
+  /** New output can hide the acknowledgements. Later writes do not count, because `kernelBytes` may lack them. */
+  #isOlderOutputAcknowledged(before: Sample, now: Sample): boolean {
+    const acknowledgedBytesMin = before.writtenBytes - now.kernelBytes;
+    return takesWrites(before, now) && acknowledgedBytesMin > this.#acknowledgedBytesMax;
   }
 
   /** Call it when the client sends something. Progress from before that is no later sign of life. */
@@ -109,7 +119,24 @@ export class ConnectionOutput {
   }
 }
 
+function acknowledgedBytesMax({ writtenBytes, kernelBytes }: Sample): number {
+  return writtenBytes - kernelBytes;
+}
+
+function isSameWrite(before: Sample, now: Sample): boolean {
+  const isUnchanged = now.queuedBytes === before.queuedBytes && now.writtenBytes === before.writtenBytes;
+  return isUnchanged && now.queuedBytes > OUTPUT_BYTES_SMALL;
+}
+
+/** Whether more has left a long queue than the kernel's buffer has gained. */
+function hasQueueAdvanced(before: Sample, now: Sample): boolean {
+  if (before.queuedBytes <= OUTPUT_BYTES_SMALL) return false;
+  // The queue of an I/O thread omits the latest small writes, so those look written although it is stuck.
+  const uncertainBytes = now.queuedBytes === before.queuedBytes ? UNCOUNTED_BYTES_MAX : 0;
+  return acknowledgedBytesMax(now) - acknowledgedBytesMax(before) > uncertainBytes;
+}
+
 /** Whether the kernel's buffer has room. Behind a full one, an I/O thread reports its first queued bytes as written. */
-function takesWrites(bytesBefore: number, bytes: number): boolean {
-  return bytes > bytesBefore || (bytes > 0 && bytes <= OUTPUT_BYTES_SMALL);
+function takesWrites(before: Sample, { kernelBytes }: Sample): boolean {
+  return kernelBytes > before.kernelBytes || (kernelBytes > 0 && kernelBytes <= OUTPUT_BYTES_SMALL);
 }
