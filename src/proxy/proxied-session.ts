@@ -59,6 +59,8 @@ export interface SessionContext {
   readonly kernelQueues: SlowClientHost["kernelQueues"];
   /** The memory that is left for the pending requests of all sessions. */
   requestBytesLeft: number;
+  /** Resolves when the servers have read the last requests of the clients that have closed so far. */
+  shutdowns: Promise<void>;
   login: OwnLogin;
   /** Whether the advice on Kerberos has been logged. */
   hasAdvised: boolean;
@@ -381,7 +383,10 @@ export class ProxiedSession {
     const isWaiting = this.#phase === "connecting" || this.#pending > 0 || this.#awaitsPing;
     if (isWaiting && this.#phase !== "closing" && !this.#client.wasClosedHere)
       this.#serverFailed("had not replied when a client disconnected");
-    if (this.#pending > 0 && this.#link.server !== undefined) this.#socket?.shutDown?.();
+    if (this.#pending > 0 && this.#link.server !== undefined) {
+      const closed = this.#socket?.shutDown?.();
+      this.#context.shutdowns = this.#context.shutdowns.then(() => closed);
+    }
     this.#end();
   }
 

@@ -85,6 +85,7 @@ export class SessionProxy {
       hidesClientAddresses: options.hidesClientAddresses,
       login: ownLoginOf({}, ports.rng),
       requestBytesLeft: options.backlogBytesMax || Number.POSITIVE_INFINITY,
+      shutdowns: Promise.resolve(),
       hasAdvised: false,
     };
   }
@@ -174,10 +175,8 @@ export class SessionProxy {
     });
     for (const connection of this.#others.keys()) connection.close();
     for (const session of this.#sessions.values()) session.drain();
-    await Promise.race([
-      timeout,
-      Promise.all([this.#membership?.close(), this.#sessions.size > 0 && allClosed]),
-    ]);
+    const drained = Promise.all([this.#membership?.close(), this.#sessions.size > 0 && allClosed]);
+    await Promise.race([timeout, drained.then(() => this.#context.shutdowns)]);
     cancel();
     this.#cancelTick?.();
     for (const connection of this.#sessions.keys()) connection.destroy();

@@ -135,10 +135,15 @@ export class SocketLink implements Link {
 
   /**
    * Like {@link close}, but discards input until the server closes too. A reply to a closed socket would cause a reset,
-   * and the server would lose the requests that it has not read yet.
+   * and the server would lose the requests that it has not read yet. Resolves when the socket has closed.
    */
-  shutDown(): void {
-    this.#finish((socket) => socket.resume().end());
+  shutDown(): Promise<void> {
+    let closed = Promise.resolve();
+    this.#finish((socket) => {
+      closed = new Promise((resolve) => socket.once("close", () => resolve()));
+      socket.resume().end();
+    });
+    return closed;
   }
 
   #finish(end: (socket: Socket) => void): void {

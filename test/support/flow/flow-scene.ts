@@ -57,6 +57,7 @@ export class FlowScene {
   };
   readonly server: FlowServer;
   proxyBacklogBytesMax = 0;
+  proxy!: SessionProxy;
   client!: FlowClient;
   /** The client's connection in the core. */
   connection!: Connection;
@@ -179,7 +180,7 @@ export class FlowScene {
 
   #startProxy(): Promise<void> {
     const [network, process] = [this.#attach("proxy"), this.#process()];
-    return new SessionProxy(
+    this.proxy = new SessionProxy(
       {
         servers: [SERVER],
         listen: PROXY,
@@ -201,7 +202,8 @@ export class FlowScene {
         dial: (_, handler) => dialServer(network, handler),
         kernelQueues: async () => this.#accepted.peer.kernel,
       },
-    ).start();
+    );
+    return this.proxy.start();
   }
 }
 
@@ -213,7 +215,8 @@ function dialServer(network: Network, handler: LinkHandler): ServerLink {
     receivedBytes += bytes.length;
     if (!isClosed) handler.received(bytes);
   };
-  const closed = (message: string): void => void (isClosed || handler.closed({ kind: "lost", message }));
+  let ended = (): void => {};
+  const closed = (message: string): void => (isClosed ? ended() : handler.closed({ kind: "lost", message }));
   const cancel = network.dial(
     { to: SERVER, timeoutMs: 100 },
     (link) => {
@@ -248,6 +251,7 @@ function dialServer(network: Network, handler: LinkHandler): ServerLink {
       isClosed = true;
       socket?.resume();
       socket?.end();
+      return new Promise((resolve) => (ended = resolve));
     },
     close() {
       if (isClosed) return;

@@ -422,6 +422,14 @@ it("the proxy closes a connection when the unread replies exceed its memory limi
   expect([scene.client.isClosed, scene.hasSession]).toEqual([true, true]);
 });
 
+it("the proxy stops only when the server has read the requests of a client that has closed", async () => {
+  const scene = await delayed("proxy", DELAYS.Turn!);
+  scene.client.socket.end();
+  await scene.clock.advance(5);
+  await scene.clock.runUntil(scene.proxy.stop(TIMEOUT_MS));
+  expect(scene.connection.stats.packetsReceived).toBe(1 + scene.client.requests.length);
+});
+
 it("the proxy reads no faster than its slow client", async () => {
   const scene = await new FlowScene("proxy").lock();
   await congest(scene, 1000);

@@ -54,14 +54,16 @@ it("a link keeps its writes in order when the kernel accepts them only partly", 
   expect(Buffer.concat(arrived).equals(Buffer.concat(sent))).toBe(true);
 });
 
-it("a link that is shut down while paused takes further replies, so that they cause no reset", () => {
+it("a link that is shut down while paused takes further replies, so that they cause no reset", async () => {
   const socket = new PassThrough();
   onTestFinished(() => void socket.destroy());
   const link = new SocketLink({ opened() {}, received() {}, closed() {} });
   link.adopt(socket as never);
   link.opened();
   link.pause();
-  link.shutDown();
+  const closed = link.shutDown();
   link.close();
   expect([socket.writableEnded, socket.isPaused(), socket.destroyed]).toEqual([true, false, false]);
+  await closed;
+  expect(socket.closed).toBe(true);
 });
