@@ -6,6 +6,8 @@ export const OUTPUT_BYTES_FULL: number = 1024 * 1024;
 export const OUTPUT_BYTES_MAX: number = 128 * 1024 * 1024;
 /** This much output fits into the first packets of any link, so it is no sign of congestion. */
 export const OUTPUT_BYTES_SMALL: number = 4 * 1024;
+/** This much output can take a third of a timeout on a slow link. Checking for less would burden ordinary clients. */
+const OUTPUT_BYTES_SLOW = 64 * 1024;
 
 /** A connection's requests may always take this much, so that others cannot crowd out its pings. */
 export const BACKLOG_BYTES_MIN: number = 16 * 1024;
@@ -18,12 +20,22 @@ export const PROXY_PING_XID = -800;
 // These are fractions of the session's timeout.
 /** Clients ping after a third. The output of a client that is silent for longer is checked. */
 export const CHECKED_SILENCE: number = 2 / 5;
+/**
+ * Two checks fit between this and a third. A client times out 2/3 after its last reply, so a later reply must count as a
+ * sign of life, or the session of a client that is then cut off would expire first.
+ */
+export const WAITING_SILENCE: number = 1 / 5;
 /** The time between two checks of a silent client's output. */
 export const CHECK_INTERVAL: number = 1 / 16;
 /** The protocol requires a client to consider itself disconnected after this much silence. */
 export const CLIENT_SILENCE_MAX: number = 2 / 3;
 /** How long a client may receive output after its last sign of life. The rest is for it to notice the close. */
 export const LEASE: number = 5 / 6;
+
+/** After which fraction of the timeout the output of a silent client is checked. */
+export function checkedSilence(isPinging: boolean, uncheckedBytes: number, isDelayed: boolean): number {
+  return !isPinging && (isDelayed || uncheckedBytes > OUTPUT_BYTES_SLOW) ? WAITING_SILENCE : CHECKED_SILENCE;
+}
 
 /** What has become of a connection's output. */
 export interface OutputStatus {

@@ -2,16 +2,20 @@ import {
   CHECK_INTERVAL,
   CHECKED_SILENCE,
   CLIENT_SILENCE_MAX,
+  checkedSilence,
   isTakingReplies,
   LEASE,
   OUTPUT_BYTES_SMALL,
   type OutputStatus,
   PROXY_PING_XID,
+  WAITING_SILENCE,
 } from "../../../protocol/flow-control.ts";
 import type { Connection } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
+/** For this many timeouts, the wait of a silent owner of ephemerals for a client limit is a sign of life. */
+const LIMITED_SILENCE = 9 / 8;
 /**
  * An overdue backlog runs this fraction of the timeout after the last sign of life. With the wait for a check, that is
  * less than a third, so a client that is cut off after its last reply times out before its session expires.
@@ -36,7 +40,7 @@ export class Liveness {
     connection.heardMs = nowMs;
     connection.isPinging = isPing;
     this.#keepAlive(connection);
-    const checkMs = nowMs + connection.silenceLimitMs * CHECKED_SILENCE;
+    const checkMs = nowMs + connection.silenceLimitMs * (isPing ? CHECKED_SILENCE : WAITING_SILENCE);
     if (checkMs < this.nextDeadline) this.nextDeadline = Math.ceil(checkMs);
   }
 
@@ -69,24 +73,28 @@ export class Liveness {
     for (const connection of connections.byId.values()) {
       if (connection.phase !== "open" || connection.hasEnded) continue;
       const { aliveMs, backlog, heardMs, silenceLimitMs, uncheckedBytes } = connection;
-      const checkMs = heardMs + silenceLimitMs * CHECKED_SILENCE;
+      const silence = checkedSilence(expectsPings(connection), uncheckedBytes, isDelayed(connection));
+      const checkMs = heardMs + silenceLimitMs * silence;
       if (this.#isLimitOverdue(connection)) {
         // The backlog runs on credit, in time for a healthy client to take its replies and ping.
         if (nowMs - aliveMs >= silenceLimitMs * CREDIT_DELAY) backlog!.urgent = backlog!.length;
       } else if (checkMs <= nowMs && (uncheckedBytes > OUTPUT_BYTES_SMALL || isDelayed(connection)))
         outbox.event({ kind: "outputQueried", connection: connection.id });
-      nextMs = Math.min(nextMs, Math.max(checkMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
+      // The reply to a request may still be to come.
+      const dueMs = expectsPings(connection) ? checkMs : heardMs + silenceLimitMs * WAITING_SILENCE;
+      nextMs = Math.min(nextMs, Math.max(dueMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
     }
     this.nextDeadline = Math.ceil(nextMs);
   }
 
   /**
-   * Whether a client limit has kept a silent owner of ephemerals waiting for a whole timeout. The client may be frozen,
+   * Whether a client limit has kept a silent owner of ephemerals waiting for too long. The client may be frozen,
    * so the wait no longer counts as a sign of life.
    */
   #isLimitOverdue({ backlog, heardMs, isLimited, sessionId, silenceLimitMs }: Connection): boolean {
     const { database, turn } = this.#context;
-    if (!isLimited || backlog!.urgent > 0 || turn.elapsedMs - heardMs < silenceLimitMs) return false;
+    if (!isLimited || backlog!.urgent > 0 || turn.elapsedMs - heardMs < silenceLimitMs * LIMITED_SILENCE)
+      return false;
     return database.tree.ephemeralCountOf(sessionId) > 0;
   }
 
@@ -103,10 +111,8 @@ export class Liveness {
   outputChecked(connection: Connection, status: OutputStatus): void {
     const { connections, turn } = this.#context;
     connection.uncheckedBytes = status.pendingBytes;
-    // The machine of a frozen client goes on acknowledging, so a client that pings is judged by its pings alone.
-    const expectsPings = connection.isPinging && !connection.isReadingPaused;
     const silentMs = Math.round(turn.elapsedMs - connection.aliveMs);
-    if (!expectsPings && isTakingReplies(status, isDelayed(connection))) {
+    if (!expectsPings(connection) && isTakingReplies(status, isDelayed(connection))) {
       connections.touch(connection);
       this.#keepAlive(connection);
     } else if (
@@ -117,6 +123,11 @@ export class Liveness {
       connections.expire(connection, reason);
     }
   }
+}
+
+/** The machine of a frozen client goes on acknowledging, so a client that pings is judged by its pings alone. */
+function expectsPings({ isPinging, isReadingPaused }: Connection): boolean {
+  return isPinging && !isReadingPaused;
 }
 
 /** Whether flow control delays a request. Those that count in `requestBytes` but not in `load` are in the throttle. */
