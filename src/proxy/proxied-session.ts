@@ -57,6 +57,7 @@ export interface SessionContext {
   readonly hidesClientAddresses: boolean;
   readonly nextTick: (callback: () => void) => void;
   readonly kernelQueues: SlowClientHost["kernelQueues"];
+  readonly isMemoryShort: SlowClientHost["isMemoryShort"];
   /** The memory that is left for the pending requests of all sessions. */
   requestBytesLeft: number;
   /** Resolves when the servers have read the last requests of the clients that have closed so far. */
@@ -116,6 +117,7 @@ export class ProxiedSession {
     this.#slowClient = new SlowClient({
       client,
       kernelQueues: context.kernelQueues,
+      isMemoryShort: context.isMemoryShort,
       server: () => this.#socket,
       hasPendingRequests: () => this.#pending > 0,
       ping: () => {

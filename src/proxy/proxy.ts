@@ -39,8 +39,10 @@ export interface ProxyOptions {
   readonly connectionsMax: number;
   /** The largest request and the largest reply. */
   readonly frameBytesMax: number;
-  /** The most that the unread replies of all clients may take, and likewise their pending requests. */
+  /** The most that the unread replies of all clients may take. */
   readonly backlogBytesMax?: number;
+  /** While the pending requests of all clients take more, each connection may have only a few. */
+  readonly requestBytesMax?: number;
 }
 
 /** The proxy's I/O, which the simulator replaces. */
@@ -57,6 +59,7 @@ export class SessionProxy {
   readonly #options: ProxyOptions;
   readonly #ports: ProxyPorts;
   readonly #context: SessionContext;
+  readonly #backlogs: BacklogBudget;
   readonly #sessions = new Map<ClientConnection, ProxiedSession>();
   /** The connections without a session, each with the function that cancels its deadline. */
   readonly #others = new Map<ClientConnection, () => void>();
@@ -72,6 +75,8 @@ export class SessionProxy {
     const pool = new ServerPool<ProxiedSession>(options.servers, ports.rng, ({ name, problem }) =>
       ports.log[problem === "" ? "info" : "warn"]({}, `server ${name} ${problem || "is serving"}`),
     );
+    const { backlogBytesMax = Number.POSITIVE_INFINITY } = options;
+    this.#backlogs = new BacklogBudget(backlogBytesMax, undefined, "of the proxy");
     this.#context = {
       kernelQueues,
       ...ports,
@@ -84,7 +89,8 @@ export class SessionProxy {
       lendsSasl: options.lendsSasl,
       hidesClientAddresses: options.hidesClientAddresses,
       login: ownLoginOf({}, ports.rng),
-      requestBytesLeft: options.backlogBytesMax || Number.POSITIVE_INFINITY,
+      requestBytesLeft: options.requestBytesMax ?? Number.POSITIVE_INFINITY,
+      isMemoryShort: () => this.#backlogs.bytes > backlogBytesMax / 2,
       shutdowns: Promise.resolve(),
       hasAdvised: false,
     };
@@ -100,7 +106,7 @@ export class SessionProxy {
    * @throws the system's error if the port cannot be opened
    */
   async start(): Promise<void> {
-    const { listen, connectionsMax, frameBytesMax, backlogBytesMax = 0, credentials } = this.#options;
+    const { listen, connectionsMax, frameBytesMax, credentials } = this.#options;
     const { timer, log, counters, pool, dialer } = this.#context;
     let connections = 0;
     this.#listener = await this.#ports.listen({
@@ -113,7 +119,7 @@ export class SessionProxy {
       sockets: connectionLimit(connectionsMax),
       frameBytesMax,
       outputBytesMax: 2 * frameBytesMax + 16 * 1024 * 1024,
-      backlogs: new BacklogBudget(backlogBytesMax, undefined, "of the proxy"),
+      backlogs: this.#backlogs,
       words: WORDS,
       handler: this.#handler(),
       timer,

@@ -2,12 +2,14 @@ import {
   CHECK_INTERVAL,
   CHECKED_SILENCE,
   CLIENT_SILENCE_MAX,
+  checkedSilence,
   isTakingReplies,
   LEASE,
   OUTPUT_BYTES_FULL,
   OUTPUT_BYTES_SMALL,
   type OutputStatus,
 } from "../protocol/flow-control.ts";
+import { UNCOUNTED_BYTES_MAX } from "../transport/client-port/backlog-budget.ts";
 import type { ClientConnection } from "../transport/client-port/client-connection.ts";
 import type { kernelQueues } from "../transport/sockets/kernel-queues.ts";
 import type { ServerLink } from "./server-dialer.ts";
@@ -19,6 +21,8 @@ export interface SlowClientHost {
   readonly kernelQueues: typeof kernelQueues;
   server(): ServerLink | undefined;
   hasPendingRequests(): boolean;
+  /** Whether the unread replies of all clients approach their limit. */
+  isMemoryShort(): boolean;
   /** Sends a ping whose reply the client does not see. */
   ping(): void;
   /** Ends the connection, because the session may expire. */
@@ -67,7 +71,7 @@ export class SlowClient {
     this.#uncheckedBytes += bytes;
     const isProbing = this.#reachability?.needsInput === true;
     if (this.#full !== undefined) this.#full.creditBytes -= isProbing ? 0 : bytes;
-    else if (client.outputBytes > OUTPUT_BYTES_FULL) {
+    else if (client.outputBytes > (this.#host.isMemoryShort() ? UNCOUNTED_BYTES_MAX : OUTPUT_BYTES_FULL)) {
       this.#full = { kernelBytes: 0, creditBytes: 0 };
       client.whenTaken(() => {
         this.#full = undefined;
@@ -97,7 +101,9 @@ export class SlowClient {
     const isUnannounced = !this.#isPinging && !this.#hasPinged && this.#host.hasPendingRequests();
     if (isUnannounced && nowMs - this.#heardMs >= this.timeoutMs * CHECK_INTERVAL) this.#ping();
     const isWaiting = this.#uncheckedBytes > OUTPUT_BYTES_SMALL || this.#host.hasPendingRequests();
-    if (isFull || (isWaiting && (this.#isSilent(nowMs) || this.#isServerSilent(nowMs))))
+    const silence = checkedSilence(this.#isPinging, this.#uncheckedBytes, this.#host.hasPendingRequests());
+    const isDue = nowMs - this.#heardMs >= this.timeoutMs * silence;
+    if (isFull || (isWaiting && (isDue || this.#isServerSilent(nowMs))))
       this.#host.client.checkOutput((status) => this.#clientChecked(status, nowMs));
   }
 

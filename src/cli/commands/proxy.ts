@@ -9,7 +9,6 @@ import { ProcessLog } from "../../server/logging/process-log.ts";
 import { machineMemoryBytes } from "../../server/memory/machine-memory.ts";
 import { nodeClock, nodeRng, nodeTimer } from "../../server/node-ports.ts";
 import { fileDescriptors } from "../../storage/node-disk.ts";
-import { defaultBacklogBytes } from "../../transport/client-port/backlog-budget.ts";
 import { listenForClients } from "../../transport/client-port/client-listener.ts";
 import { dial } from "../../transport/dialling/dialer.ts";
 import { cannotListen } from "../../transport/sockets/listen.ts";
@@ -65,6 +64,17 @@ export async function proxy({ flags, variables, output }: Invocation<ProxyFlags>
   }
 }
 
+/** Most of the memory is left for incomplete frames and garbage, which these limits do not count. */
+function memoryLimitsOf(
+  memoryBytes: number,
+  frameBytesMax: number,
+): Record<"backlogBytesMax" | "requestBytesMax", number> {
+  return {
+    backlogBytesMax: Math.max(Math.floor(memoryBytes / 8), 2 * frameBytesMax),
+    requestBytesMax: Math.min(memoryBytes / 32, 128 * 2 ** 20),
+  };
+}
+
 /** @throws CliError if a flag is invalid, or a file or a port cannot be used */
 export async function startProxy(flags: ProxyFlags, variables: Variables, log: Log): Promise<RunningProxy> {
   const servers = serversOf(serverOf(flags, variables));
@@ -83,7 +93,7 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
       hidesClientAddresses: flags.showClientAddresses !== true,
       connectionsMax: connectionsMaxOf(flags),
       frameBytesMax: flags.maxFrameBytes,
-      backlogBytesMax: Math.max(defaultBacklogBytes(machineMemoryBytes()), 2 * flags.maxFrameBytes),
+      ...memoryLimitsOf(machineMemoryBytes(), flags.maxFrameBytes),
     },
     { clock: nodeClock, timer: nodeTimer, rng: nodeRng, log, listen: listenForClients, dial, nextTick },
   );

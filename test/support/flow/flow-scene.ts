@@ -56,7 +56,7 @@ export class FlowScene {
     enqueue() {},
   };
   readonly server: FlowServer;
-  proxyBacklogBytesMax = 0;
+  proxyBacklogBytesMax: number = Number.POSITIVE_INFINITY;
   proxy!: SessionProxy;
   client!: FlowClient;
   /** The client's connection in the core. */
@@ -190,6 +190,7 @@ export class FlowScene {
         hidesClientAddresses: false,
         connectionsMax: 10,
         backlogBytesMax: this.proxyBacklogBytesMax,
+        requestBytesMax: this.proxyBacklogBytesMax,
         frameBytesMax: FRAME_BYTES_MAX,
       },
       {

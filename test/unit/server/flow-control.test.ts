@@ -281,7 +281,7 @@ describe.each(ROUTES)("%s", (route) => {
       },
     );
 
-    it("loses its lock within two timeouts when it freezes under a client limit", async () => {
+    it("loses its lock after about two timeouts when it freezes under a client limit", async () => {
       const scene = await delayed(route, DELAYS["Client limit"]!);
       scene.client.socket.process.pause();
       await expectExpiry(scene, TIMEOUT_MS + EXPIRY_MS);
@@ -294,6 +294,17 @@ describe.each(ROUTES)("%s", (route) => {
       expect(client.replies).toEqual(client.requests);
       expect(client.heardMs + TIMEOUT_MS * CLIENT_SILENCE_MAX).toBeLessThan(connection.aliveMs + TIMEOUT_MS);
     });
+
+    it.each([0.3, 0.35, 0.4, 0.45, 0.6])(
+      "times out before it expires if it is cut off after %f timeouts",
+      async (share) => {
+        const { client, clock, connection } = await delayed(route, DELAYS.Output!);
+        await clock.advance(share * TIMEOUT_MS);
+        expect(client.heardMs + TIMEOUT_MS * CLIENT_SILENCE_MAX).toBeLessThan(
+          connection.aliveMs + TIMEOUT_MS,
+        );
+      },
+    );
 
     it("loses its session when it freezes, once its receive buffer is full", async () => {
       const scene = await delayed(route, DELAYS.Output!);
@@ -416,7 +427,7 @@ describe("when a server's full backlog leaves the proxy's pings unacknowledged",
 });
 
 it("the proxy closes a connection when the unread replies exceed its memory limit, and keeps the session", async () => {
-  const scene = await Object.assign(new FlowScene("proxy"), { proxyBacklogBytesMax: 500_000 }).lock();
+  const scene = await Object.assign(new FlowScene("proxy"), { proxyBacklogBytesMax: 60_000 }).lock();
   await congest(scene);
   await scene.clock.advance(TIMEOUT_MS / 3);
   expect([scene.client.isClosed, scene.hasSession]).toEqual([true, true]);
@@ -428,6 +439,13 @@ it("the proxy stops only when the server has read the requests of a client that 
   await scene.clock.advance(5);
   await scene.clock.runUntil(scene.proxy.stop(TIMEOUT_MS));
   expect(scene.connection.stats.packetsReceived).toBe(1 + scene.client.requests.length);
+});
+
+it("the proxy reads less ahead of a slow client while its memory is short", async () => {
+  const scene = await Object.assign(new FlowScene("proxy"), { proxyBacklogBytesMax: 800_000 }).lock();
+  await congest(scene);
+  await scene.clock.advance(TIMEOUT_MS);
+  await expectAllReplies(scene);
 });
 
 it("the proxy reads no faster than its slow client", async () => {
