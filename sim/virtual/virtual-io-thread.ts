@@ -17,7 +17,7 @@ export class VirtualIoThread {
   #stalledUntilMs = Number.NEGATIVE_INFINITY;
 
   /** @param checkMs the interval at which the main thread probes it */
-  constructor(process: VirtualProcess, rng: Rng, checkMs: number) {
+  constructor(process: VirtualProcess, rng: Rng, checkMs: number, failed: () => void) {
     this.#process = process;
     this.#rng = rng;
     const onMain: Soon = (callback) => process.soon(callback);
@@ -26,8 +26,8 @@ export class VirtualIoThread {
     this.#link = new ThreadLink({ post: toThread, soon: onMain }, { sharedBytes: 0 });
     this.#relay = new SocketRelay(new Channel({ post: toMain, soon: this.soon }), this);
     const check = (): void => {
-      this.#link.check(process.now().elapsedMs, checkMs);
-      process.after(checkMs, check);
+      if (this.#link.check(process.now().elapsedMs, checkMs)) process.after(checkMs, check);
+      else failed();
     };
     check();
   }

@@ -192,7 +192,11 @@ export class VirtualMember {
     void (async () => {
       try {
         const provided = this.#config();
-        if (this.#options.hasIoThread) this.ioThread = new VirtualIoThread(process, this.#rng, TICK_MS / 4);
+        if (this.#options.hasIoThread)
+          this.ioThread = new VirtualIoThread(process, this.#rng, TICK_MS / 4, () => {
+            log.warn({}, "an I/O thread has failed");
+            this.#endedByItself(undefined);
+          });
         const system = {
           disk: wrapDisk(this.#disk),
           clock: process,

@@ -73,6 +73,17 @@ export interface InputUnread {
   readonly kind: "inputUnread";
   readonly connection: ConnectionId;
   readonly unreadMs: number;
+  /** Repeats `ConnectionOutput.client` if the host has been unable to close the connection too. */
+  readonly client?: ClosingClient | undefined;
+}
+
+/** The client of a connection that the machine has forgotten. It relies on its session until it sees the close. */
+export interface ClosingClient {
+  readonly sessionId: SessionId;
+  /** The time of its last sign of life. */
+  readonly aliveMs: number;
+  /** By then the socket must be closed, because other members may expire the session. The machine postpones it if it can. */
+  closeByMs: number;
 }
 
 /** The server is about to release the connection, or no longer is. Meanwhile it executes only its pings. */
@@ -151,6 +162,8 @@ export interface ConnectionOutput {
   readonly isClosing: boolean;
   /** When closing: output that has not arrived after this time must be discarded, because the session may expire. */
   readonly graceMs?: number | undefined;
+  /** When closing: whose connection it was. */
+  readonly client?: ClosingClient | undefined;
 }
 
 /** The work for the host, to be performed in any order. `zab/peer-io.ts` extends it for ensemble members. */

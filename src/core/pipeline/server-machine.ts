@@ -153,6 +153,7 @@ export class ServerMachine {
       default: {
         const connection = connections.byId.get(input.connection);
         if (connection !== undefined) this.#stepConnection(input, connection);
+        else if (input.kind === "inputUnread") this.#liveness.closeDelayed(input);
       }
     }
     this.#resume();

@@ -55,6 +55,7 @@ export function createClientServices(context: ClientServicesContext): ClientServ
   const logins = new LoginQueue(ports.clock, waits.observe);
   const gateway: Gateway = new Gateway({
     step,
+    nowMs: () => ports.clock.now().elapsedMs,
     isPausing: (connection) => machine().isPausing(connection),
     respondToCommand: (word, argument, connection) => respond(word, argument, connection),
     closed: (connection) => logins.cancel(connection),

@@ -1,6 +1,6 @@
 import type { Buffer } from "node:buffer";
 import { isLoopback } from "../../base/hosts.ts";
-import type { ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts";
+import type { ClosingClient, ConnectionOutput, FrameReceived, Input } from "../../core/ready.ts";
 import { OUTPUT_BYTES_FULL, type OutputStatus } from "../../protocol/flow-control.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import type { ClientConnection, ClientHandler } from "../../transport/client-port/client-connection.ts";
@@ -18,6 +18,8 @@ export interface GatewayOptions {
   /** Whether the machine is busy, and wants no more frames of the connection in this turn. */
   readonly isPausing: (connection: number) => boolean;
   readonly respondToCommand: CommandHandler;
+  /** The machine's time. */
+  readonly nowMs?: () => number;
   readonly closed?: (connection: number) => void;
   /** A client went away by itself; the server has not closed the connection. */
   readonly dropped: () => void;
@@ -29,6 +31,8 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 export class Gateway implements ClientHandler {
   readonly #options: GatewayOptions;
   readonly #connections = new Map<number, ClientConnection>();
+  /** The clients whose connections the machine has closed, until their sockets have followed. */
+  readonly #closing = new WeakMap<ClientConnection, ClosingClient>();
   /** The machine reads a frame only during the step, so this one object is reused for all frames. */
   readonly #frame: Mutable<FrameReceived> = { kind: "frame", connection: 0, bytes: new Uint8Array(0) };
   #lastId = 0;
@@ -87,8 +91,10 @@ export class Gateway implements ClientHandler {
     void this.#options.respondToCommand(word, argument, connection).finally(() => connection.close());
   }
 
-  unread({ id }: ClientConnection, unreadMs: number): void {
-    this.#options.step({ kind: "inputUnread", connection: id, unreadMs });
+  unread(connection: ClientConnection, unreadMs: number): boolean {
+    const client = this.#closing.get(connection);
+    this.#options.step({ kind: "inputUnread", connection: connection.id, unreadMs, client });
+    return client !== undefined && (this.#options.nowMs?.() ?? 0) >= client.closeByMs;
   }
 
   closed(connection: ClientConnection): void {
@@ -100,9 +106,10 @@ export class Gateway implements ClientHandler {
   }
 
   /** Sends the output. Returns whether its memory may be reused. */
-  send({ connection: id, bytes, isClosing, graceMs }: ConnectionOutput): boolean {
+  send({ connection: id, bytes, isClosing, graceMs, client }: ConnectionOutput): boolean {
     const connection = this.#connections.get(id);
     if (connection === undefined) return true;
+    if (client !== undefined) this.#closing.set(connection, client);
     const isReusable = connection.send(bytes, isClosing, graceMs);
     if (connection.outputBytes > OUTPUT_BYTES_FULL)
       this.#options.step({ kind: "outputBlocked", connection: id });

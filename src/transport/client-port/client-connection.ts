@@ -37,8 +37,8 @@ export interface ClientHandler {
   frame(connection: ClientConnection, bytes: Buffer): void;
   /** The client sent a four-letter word; nothing more is read from it. Respond, then `close()`. */
   command(connection: ClientConnection, word: string, argument: Buffer): void;
-  /** Its socket has not been read for this long, so pings may wait there. */
-  unread?(connection: ClientConnection, unreadMs: number): void;
+  /** Its socket has not been read for this long, so pings may wait there. Returns whether its close is overdue. */
+  unread?(connection: ClientConnection, unreadMs: number): boolean | undefined;
   /** The connection is gone; called once for each that was opened. */
   closed(connection: ClientConnection): void;
 }
@@ -137,7 +137,7 @@ export class ClientConnection implements BacklogHolder {
         : context.reader.adopt(socket, receive);
     this.#output = new ConnectionOutput(this.#socket);
     if (this.#socket.afterReads !== undefined)
-      this.#socket.onUnread = (ms) => context.handler.unread?.(this, ms);
+      this.#socket.onUnread = (ms) => context.handler.unread?.(this, ms) === true;
     this.#socket.on("end", () => this.#ended());
     this.#socket.on("drain", () => this.#drained());
     this.#socket.on("error", (error) => this.#log("debug", {}, `connection broke: ${error.message}`));

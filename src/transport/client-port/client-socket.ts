@@ -22,8 +22,8 @@ export interface ClientSocket {
   writeUnframed?(bytes: Uint8Array): boolean;
   /** Present if another thread reads. Calls back when that has delivered all that has arrived by now. */
   afterReads?(callback: () => void): void;
-  /** Called repeatedly while that thread lags, with the time for which it has not read. */
-  onUnread?: (unreadMs: number) => void;
+  /** Called repeatedly while that thread lags, with the time for which it has not read. See `ClientHandler.unread`. */
+  onUnread?: (unreadMs: number) => boolean;
   pause(): void;
   resume(): void;
   destroy(): void;

@@ -127,6 +127,7 @@ export class IoThread {
   };
 
   #continueHandshake(kind: number, id: number, payload: Buffer): void {
+    this.link.silentChecks = 0;
     const handshake = this.#handshakes.get(id);
     invariant(handshake !== undefined, "a thread reports on a handshake that has ended");
     const { observer, port } = handshake;

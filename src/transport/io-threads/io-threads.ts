@@ -26,7 +26,7 @@ export function obstacleToThreads(): string | undefined {
 /** The threads that perform the handshakes, encryption and socket calls of TLS clients (docs/internals/io-threads.md). */
 export class IoThreads implements AcceptingThreads {
   readonly threads: readonly IoThread[];
-  /** Resolves when a thread has ended by itself, or has stalled for {@link STALL_MS_MAX}. */
+  /** Resolves when a thread has ended by itself, or has stalled for {@link STALL_MS_MAX} or beyond a lease. */
   readonly failure: Promise<Error>;
   #fail: ((error: Error) => void) | undefined;
   #checks: NodeJS.Timeout | undefined;
@@ -79,8 +79,9 @@ export class IoThreads implements AcceptingThreads {
 
   #check(checkMs: number): void {
     for (const { link, name } of this.threads) {
-      link.check(performance.now(), checkMs);
-      if (link.missedChecks === Math.ceil(STALL_MS_MAX / checkMs))
+      if (!link.check(performance.now(), checkMs))
+        this.#fail?.(new Error(`${name} has stalled, and keeps connections open whose sessions may expire`));
+      else if (link.missedChecks === Math.ceil(STALL_MS_MAX / checkMs))
         this.#fail?.(new Error(`${name} has not responded for ${STALL_MS_MAX} ms`));
     }
   }

@@ -25,7 +25,7 @@ export class RemoteSocket extends EventEmitter implements DeliveringSocket {
   readonly remotePort: number | undefined;
   destroyed = false;
   heldBytes = 0;
-  onUnread: (unreadMs: number) => void = () => {};
+  onUnread: (unreadMs: number) => boolean = () => false;
   readonly #id: number;
   readonly #context: RemoteContext;
   readonly #isEncrypted: boolean;

@@ -5,6 +5,9 @@ import { Channel, type ChannelPorts, Command, decode, Report } from "./channel.t
 import { type RemoteContext, RemoteSocket } from "./remote-socket.ts";
 import { SentBodies } from "./stored-bodies.ts";
 
+/** A thread that is merely busy reports something within this many checks. */
+const SILENT_CHECKS_MAX = 2;
+
 /** The main thread's end of the channel to one I/O thread: its open sockets, and how far it has read them. */
 export class ThreadLink implements RemoteContext {
   readonly channel: Channel;
@@ -14,6 +17,8 @@ export class ThreadLink implements RemoteContext {
   readonly sockets: Map<number, RemoteSocket> = new Map();
   /** The calls of {@link check} that have found its probe unanswered. A pause of the whole process adds only one. */
   missedChecks = 0;
+  /** Those of them since the thread's last report of any kind. */
+  silentChecks = 0;
   readonly #probes = new Fifo<() => void>();
   #isProbing = false;
   /** All that had reached the sockets at this time has been delivered. */
@@ -40,14 +45,19 @@ export class ThreadLink implements RemoteContext {
     this.channel.send(Command.probe, 0);
   }
 
-  /** Call it every `intervalMs`. While the thread lags, its sockets report that pings may be unread. */
-  check(nowMs: number, intervalMs: number): void {
+  /**
+   * Call it every `intervalMs`. While the thread lags, its sockets report that pings may be unread.
+   * @returns false if the thread has stalled and a close is overdue, which only the end of the process can perform
+   */
+  check(nowMs: number, intervalMs: number): boolean {
     this.bodies.trim();
     const unreadMs = nowMs - (this.#readUntilMs ??= nowMs);
-    if (unreadMs >= 2 * intervalMs) for (const socket of this.sockets.values()) socket.onUnread(unreadMs);
+    let isCloseOverdue = false;
+    if (unreadMs >= 2 * intervalMs)
+      for (const socket of this.sockets.values()) if (socket.onUnread(unreadMs)) isCloseOverdue = true;
     if (this.#isProbing) {
       this.missedChecks++;
-      return;
+      return ++this.silentChecks < SILENT_CHECKS_MAX || !isCloseOverdue;
     }
     this.#isProbing = true;
     this.afterReads(() => {
@@ -55,10 +65,12 @@ export class ThreadLink implements RemoteContext {
       this.missedChecks = 0;
       this.#readUntilMs = nowMs;
     });
+    return true;
   }
 
   /** Takes a report about the open sockets. */
   handle(kind: number, id: number, payload: Buffer): void {
+    this.silentChecks = 0;
     if (kind === Report.probed) {
       this.#probes.shift()!();
       return;

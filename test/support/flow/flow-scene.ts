@@ -58,6 +58,9 @@ export class FlowScene {
   readonly server: FlowServer;
   proxyBacklogBytesMax: number = Number.POSITIVE_INFINITY;
   proxy!: SessionProxy;
+  /** How long a batch takes to or from the I/O thread. */
+  channelMs = 1;
+  thread!: ThreadLink;
   client!: FlowClient;
   /** The client's connection in the core. */
   connection!: Connection;
@@ -167,13 +170,14 @@ export class FlowScene {
     const portsTo = (other: () => SocketRelay | ThreadLink) => ({
       soon: (callback: () => void) => this.clock.soon(callback),
       post: (batch: ArrayBuffer) =>
-        this.clock.after(1, () => readBatch(batch, (...record) => other().handle(...record))),
+        this.clock.after(this.channelMs, () => readBatch(batch, (...record) => other().handle(...record))),
     });
     const relay: SocketRelay = new SocketRelay(new Channel(portsTo(() => link)), this.clock);
     const link: ThreadLink = new ThreadLink(
       portsTo(() => relay),
       budget,
     );
+    this.thread = link;
     relay.add(1, (onBytes) => socket.deliverTo(onBytes, () => {}));
     return link.open(1, 0, true);
   }

@@ -63,6 +63,7 @@ export class FlowServer implements Machine {
     };
     this.machine = new ServerMachine(this.#options);
     const gateway = (this.gateway = new Gateway({
+      nowMs: () => clock.now().elapsedMs,
       step: (input) => this.#replica.step(input),
       isPausing: (id) => this.machine.isPausing(id),
       respondToCommand: async (_word, _argument, client) => void client.send(Buffer.from("Mode: standalone")),

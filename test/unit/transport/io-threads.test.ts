@@ -1,11 +1,12 @@
 // Both ends of a thread's channel, with sockets in memory. interop/operator/io-threads.test.ts has real threads.
+
 import { EventEmitter } from "node:events";
 import fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { recommendedIoThreads } from "../../../src/monitor/health/thread-checks.ts";
 import { OpCode, Xid } from "../../../src/protocol/opcode.ts";
 import { loadsBetween } from "../../../src/server/observability/thread-loads.ts";
-import { Channel, readBatch } from "../../../src/transport/io-threads/channel.ts";
+import { Channel, Report, readBatch } from "../../../src/transport/io-threads/channel.ts";
 import { READ_WINDOW_BYTES, SocketRelay } from "../../../src/transport/io-threads/socket-relay.ts";
 import { ThreadLink } from "../../../src/transport/io-threads/thread-link.ts";
 import { frame } from "../../support/clients/wire-client.ts";
@@ -142,8 +143,10 @@ it("the session of a stalled thread's client lasts until its pings can be read, 
   const harness = new CoreHarness();
   const clients = [harness.connect(6000), harness.connect(6000)];
   for (const { id } of clients)
-    connect(id).remote.onUnread = (unreadMs) =>
+    connect(id).remote.onUnread = (unreadMs) => {
       harness.step({ kind: "inputUnread", connection: id, unreadMs });
+      return false;
+    };
   const aliveAfter = (ms: number, isStalled: boolean) => {
     for (let at = 0; at < ms; at += 250) {
       harness.advance(250);
@@ -156,6 +159,16 @@ it("the session of a stalled thread's client lasts until its pings can be read, 
   clients[0]!.call(OpCode.ping, undefined, Xid.ping);
   expect([aliveAfter(15_000, true), link.missedChecks]).toEqual([[true, false], 59]);
   expect([aliveAfter(9500, false), link.missedChecks]).toEqual([[false, false], 0]);
+});
+
+it("an overdue close fails a thread only while that reports nothing", () => {
+  const { link, connect } = start();
+  connect(1).remote.onUnread = () => true;
+  const verdicts = [true, true, true, true, false].map((isBusy, at) => {
+    if (isBusy) link.handle(Report.received, 1, Buffer.alloc(1));
+    return link.check(250 * at, 250);
+  });
+  expect(verdicts).toEqual([true, true, true, true, false]);
 });
 
 it("idle processors count only as far as the process may use them", () => {

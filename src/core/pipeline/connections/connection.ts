@@ -15,7 +15,7 @@ import { type AuthId, type AuthPeer, NO_IDS } from "../../auth/auth-scheme.ts";
 import type { ConnectionId } from "../../connection-id.ts";
 import { APACHE_DIALECT, type Dialect } from "../../operations/bulk/dialect.ts";
 import type { PendingWatchEvent, QueuedOperation } from "../../operations/operation.ts";
-import type { ConnectionOpened, LogEntry } from "../../ready.ts";
+import type { ClosingClient, ConnectionOpened, LogEntry } from "../../ready.ts";
 import type { SaslSlot } from "../../sasl/sasl-manager.ts";
 import type { Expiring } from "../../session/expiry-buckets.ts";
 import { OWNER_THIS_SERVER, type SessionOwner, type TrackedSession } from "../../session/session-tracker.ts";
@@ -92,6 +92,7 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   isClosing = false;
   /** See `ConnectionOutput.graceMs`. */
   graceMs: number | undefined = undefined;
+  closingClient: ClosingClient | undefined = undefined;
   /** Whether its requests wait for `outputTaken`: much output is unsent, or others have their turn first. */
   isOutputFull = false;
   /** Whether the reason is that its client takes the output too slowly. */

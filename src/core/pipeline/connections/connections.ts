@@ -88,8 +88,20 @@ export class Connections {
   close(connection: Connection): void {
     if (connection.phase === "closed") return;
     connection.graceMs ??= this.graceOf(connection);
+    const { session, sessionId, aliveMs } = connection;
+    if (session?.isClosing === false)
+      connection.closingClient = {
+        sessionId,
+        aliveMs,
+        closeByMs: this.closeDeadlineOf(session, this.#parts.turn.elapsedMs),
+      };
     this.#parts.outbox.close(connection);
     this.forget(connection);
+  }
+
+  /** The host gets half of the time between the end of the lease and the expiry, and the client the other half. */
+  closeDeadlineOf(session: TrackedSession, earliestMs = 0): number {
+    return Math.max(this.#parts.leaseEndOf(session), earliestMs) + (session.timeoutMs * (1 - LEASE)) / 2;
   }
 
   /** For how long the client may still receive output, each byte of which tells it that its session is alive. */

@@ -10,6 +10,7 @@ import {
   PROXY_PING_XID,
   WAITING_SILENCE,
 } from "../../../protocol/flow-control.ts";
+import type { InputUnread } from "../../ready.ts";
 import type { Connection } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 
@@ -106,6 +107,22 @@ export class Liveness {
     if (turn.elapsedMs - unreadMs - heardMs > silenceLimitMs * CLIENT_SILENCE_MAX) return;
     connections.touch(connection);
     this.#keepAlive(connection);
+  }
+
+  /** The same rule for a connection whose close has not reached its socket, which may go on delivering replies. */
+  closeDelayed({ client, unreadMs }: InputUnread): void {
+    if (client === undefined) return;
+    const { connections, leases, sessions, turn } = this.#context;
+    const session = sessions.get(client.sessionId);
+    const silentMs = turn.elapsedMs - unreadMs - client.aliveMs;
+    if (
+      session &&
+      silentMs <= session.timeoutMs * CLIENT_SILENCE_MAX &&
+      sessions.touch(session, turn.elapsedMs)
+    ) {
+      leases?.active(session);
+      client.closeByMs = Math.max(client.closeByMs, connections.closeDeadlineOf(session));
+    } else client.closeByMs = NEVER;
   }
 
   outputChecked(connection: Connection, status: OutputStatus): void {

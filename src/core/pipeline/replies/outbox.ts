@@ -117,8 +117,9 @@ export class Outbox {
   #drop(connection: Connection): void {
     connection.output = null;
     const completed = this.#completed.get(connection.id);
-    if (completed === undefined) this.reject(connection.id, connection.graceMs);
-    else Object.assign(completed, { isClosing: true, graceMs: connection.graceMs });
+    const closing = { isClosing: true, graceMs: connection.graceMs, client: connection.closingClient };
+    if (completed !== undefined) Object.assign(completed, closing);
+    else this.#rejected.push({ connection: connection.id, bytes: EMPTY, ...closing, writer: null });
   }
 
   /** Keeps all further output from the clients, until {@link release} or {@link discard}. */
@@ -150,8 +151,8 @@ export class Outbox {
   }
 
   /** Asks the host to close a connection that no server machine is handling. */
-  reject(connection: ConnectionId, graceMs?: number): void {
-    this.#rejected.push({ connection, bytes: EMPTY, isClosing: true, graceMs, writer: null });
+  reject(connection: ConnectionId): void {
+    this.#rejected.push({ connection, bytes: EMPTY, isClosing: true, writer: null });
   }
 
   append(entry: LogEntry): void {
@@ -272,8 +273,8 @@ export class Outbox {
       const bytes = writer === null ? (connection.sharedOutput ?? EMPTY) : writer.bytes();
       connection.output = connection.sharedOutput = null;
       connection.uncheckedBytes += bytes.length;
-      const { id, isClosing, graceMs } = connection;
-      outputs.push({ connection: id, bytes, isClosing, graceMs, writer });
+      const { id, isClosing, graceMs, closingClient: client } = connection;
+      outputs.push({ connection: id, bytes, isClosing, graceMs, client, writer });
     }
     return outputs;
   }
