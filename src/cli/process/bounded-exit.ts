@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { longestOptionalCallMs } from "../../base/pool-share.ts";
 import { performance, sleep } from "../../base/real-time.ts";
-import { RUNNING_THREADS } from "../../base/running-threads.ts";
+import { RUNNING_THREADS, STALLED_THREADS } from "../../base/running-threads.ts";
 
 /** How long the last log lines and the calls in the pool may delay an exit. */
 export const EXIT_MAX_MS = 2_000;
@@ -22,8 +22,11 @@ type Execve = (file: string, args: string[], env: NodeJS.ProcessEnv) => never;
  * time too if the exit code depends on it.
  */
 export async function prepareExit(log: { readonly isBusy: boolean }, shutdownLeftMs: number): Promise<void> {
-  await waitWhile(() => log.isBusy || isPoolBusy(), EXIT_MAX_MS);
-  if (findExecve() === undefined) await waitWhile(() => hasRequest(LOOKUP_REQUEST), shutdownLeftMs);
+  // The sessions of a stalled thread's clients may be about to expire.
+  const canWait = (): boolean => STALLED_THREADS.size === 0;
+  await waitWhile(() => log.isBusy || (canWait() && isPoolBusy()), EXIT_MAX_MS);
+  if (canWait() && findExecve() === undefined)
+    await waitWhile(() => hasRequest(LOOKUP_REQUEST), shutdownLeftMs);
   if (isPoolBusy()) abandonPoolAtExit();
 }
 

@@ -6,7 +6,7 @@ import { invariant } from "../../base/invariant.ts";
 import { ownFile } from "../../base/own-file.ts";
 import type { Log } from "../../base/ports.ts";
 import { nextTick } from "../../base/real-time.ts";
-import { RUNNING_THREADS } from "../../base/running-threads.ts";
+import { RUNNING_THREADS, STALLED_THREADS } from "../../base/running-threads.ts";
 import type { WaitObserver } from "../admission/connection-admission.ts";
 import type { Rejection } from "../tls/rejection.ts";
 import type { ThreadObserver } from "../tls/tls-acceptor.ts";
@@ -70,6 +70,7 @@ export class IoThread {
     worker.on("error", (error) => void (problem = error));
     worker.on("exit", (code) => {
       RUNNING_THREADS.delete(worker);
+      STALLED_THREADS.delete(worker);
       const error = new Error(`${name} has ended: ${problem?.message ?? `exit code ${code}`}`, {
         cause: problem,
       });
@@ -112,6 +113,7 @@ export class IoThread {
 
   /** Ends the thread, which closes its sockets. */
   stop(): void {
+    if (this.link.isStalled && RUNNING_THREADS.has(this.#worker)) STALLED_THREADS.add(this.#worker);
     void this.#worker.terminate();
   }
 

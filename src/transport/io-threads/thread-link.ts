@@ -31,6 +31,10 @@ export class ThreadLink implements RemoteContext {
     this.soon = ports.soon;
   }
 
+  get isStalled(): boolean {
+    return this.silentChecks >= SILENT_CHECKS_MAX;
+  }
+
   /** Returns the stand-in for a socket that the thread relays under this id. */
   open(id: number, remotePort: number | undefined, isEncrypted: boolean): RemoteSocket {
     invariant(!this.sockets.has(id), "two sockets have the same id");
@@ -57,7 +61,8 @@ export class ThreadLink implements RemoteContext {
       for (const socket of this.sockets.values()) if (socket.onUnread(unreadMs)) isCloseOverdue = true;
     if (this.#isProbing) {
       this.missedChecks++;
-      return ++this.silentChecks < SILENT_CHECKS_MAX || !isCloseOverdue;
+      this.silentChecks++;
+      return !(this.isStalled && isCloseOverdue);
     }
     this.#isProbing = true;
     this.afterReads(() => {
