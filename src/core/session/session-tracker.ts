@@ -48,6 +48,11 @@ export class TrackedSession implements Expiring {
   hasWrittenElsewhere = false;
   /** Whether another server has recorded a move of the session since it connected here. */
   hasMovedElsewhere = false;
+  /**
+   * The place of the connection to this server in the order of txns. It is `current` from the txn of its handshake, and
+   * `superseded` once a later write has succeeded through another server.
+   */
+  connectionOrder: "unknown" | "current" | "superseded" = "current";
   /** On a leader: what the rules mean for the writes that a learner forwards for it. */
   access: ClientAccess | undefined = undefined;
 

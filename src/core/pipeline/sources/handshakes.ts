@@ -239,6 +239,7 @@ export class Handshakes {
     }
     session.timeoutMs = timeoutMs;
     session.hasWrittenElsewhere = session.hasMovedElsewhere = false;
+    session.connectionOrder = "unknown";
     sessions.touch(session, turn.elapsedMs);
     sessions.setOwner(session, OWNER_THIS_SERVER);
     leases?.resumed(session, contactMs);

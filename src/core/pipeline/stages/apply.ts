@@ -64,6 +64,7 @@ export class Apply implements Stage {
   /** Tracks whether the session's client is still at this server, as far as its txns show (decision 45). */
   #noteOwner({ owner, connection, txn }: Request, session: TrackedSession, { err, parts }: TxnResult): void {
     const isOwn = owner === OWNER_THIS_SERVER;
+    if (err === ErrorCode.OK) noteOrder(session, isOwn, txn!.header.cxid, parts);
     if (err === ErrorCode.SESSIONMOVED) {
       // `Respond` closes the connection for a client's own request, but a move record has none.
       const { connections } = this.#context;
@@ -107,4 +108,12 @@ export class Apply implements Stage {
     countWritten(stats, body);
     if (isAudited) this.#audit.applied(request, body, result);
   }
+}
+
+/** A leader accepts an empty multi from any server, so that is no write. */
+function noteOrder(session: TrackedSession, isOwn: boolean, cxid: number, parts: TxnResult["parts"]): void {
+  if (isOwn) {
+    if (session.connectionOrder === "unknown" && isMoveCxid(cxid)) session.connectionOrder = "current";
+  } else if (session.connectionOrder === "current" && cxid > 0 && parts?.length !== 0)
+    session.connectionOrder = "superseded";
 }

@@ -90,13 +90,12 @@ export class Respond implements Stage {
   }
 
   /**
-   * Whether an observer master may have replaced the write (`session-fence.ts`). Clients do not reconnect after that
+   * Whether a fence may have replaced the write (`session-fence.ts`). Clients do not reconnect after that
    * error, so all their later writes would fail too.
    */
   #isFenced({ session }: Request, err: number): boolean {
-    return (
-      err === ErrorCode.BADARGUMENTS && !this.#context.makesTxns && session?.hasWrittenElsewhere === true
-    );
+    if (err !== ErrorCode.BADARGUMENTS || this.#context.makesTxns || !session) return false;
+    return session.hasWrittenElsewhere || session.connectionOrder === "superseded";
   }
 
   /** Replies to a request that an earlier stage rejected, with the error code in `request.rejection`. */

@@ -13,6 +13,7 @@ import { encodeClientRequest, encodeWithData, PacketType } from "../packets.ts";
 import type { PeerContext } from "../peer-context.ts";
 import { ObserverMaster } from "../serving-learners/observer-master.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import { failingFrame } from "../serving-learners/session-fence.ts";
 import { isProbe } from "../session-probe.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { ReceivedProposals } from "./received-proposals.ts";
@@ -68,7 +69,11 @@ export class ClientRelay implements LeaderAccess {
   /** Sends a local client's write or sync to the leader. */
   forward(request: Request): void {
     const { ids, operation, sessionId } = request;
-    const frame = this.#master?.fence.check(sessionId, this.#context.sid, request.frame) ?? request.frame;
+    // The leader would accept the write if an abandoned handshake has made this link the session's owner again.
+    const frame =
+      request.session?.connectionOrder === "superseded"
+        ? failingFrame(request.frame)
+        : (this.#master?.fence.check(sessionId, this.#context.sid, request.frame) ?? request.frame);
     request.requestedAfter = this.#proposals.last;
     if (operation.type === OpCode.sync) this.#syncRequesters.push(null);
     const authinfo = operation.type === OpCode.createSession ? null : ids;

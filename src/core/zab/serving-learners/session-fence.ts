@@ -52,7 +52,7 @@ export class SessionFence {
 }
 
 /** The sender waits for a txn with this cxid. Every leader rejects the deletion of the root. */
-function failingFrame(frame: Uint8Array): Uint8Array {
+export function failingFrame(frame: Uint8Array): Uint8Array {
   const reader = new JuteReader(frame);
   const cxid = reader.readInt();
   if (UNOWNED_TYPES.includes(reader.readInt())) return frame;

@@ -65,3 +65,37 @@ test("an abandoned handshake that arrives late does not fence the current connec
   cluster.release();
   expect(zk.create(current, "/a")).toBe(0);
 });
+
+test.each([
+  [OBSERVER, MASTER],
+  [OBSERVER, OTHER],
+  [MASTER, OBSERVER],
+  [MASTER, MASTER],
+])(
+  "an old connection to server %i stays fenced after an abandoned handshake with server %i",
+  (from, tried) => {
+    const cluster = withOneMaster();
+    const old = resume(cluster, from, cluster.connect(LEADER));
+    expect(zk.create(resume(cluster, LEADER, old), "/later")).toBe(0);
+    cluster.hold(MASTER, LEADER);
+    const abandoned = cluster.open(tried);
+    abandoned.send(connectPayload({ timeoutMs: 30_000, session: old.sessionId, password: old.password }));
+    cluster.drop(abandoned);
+    cluster.release();
+    old.request(OpCode.create, zk.createBody("/delayed"));
+    expect([old.isClosed, old.frames, hasNode(cluster, LEADER, "/delayed")]).toEqual([true, [], false]);
+    expect(zk.create(resume(cluster, from, old), "/returned")).toBe(0);
+  },
+);
+
+test("a write of the previous connection that commits after the handshake does not fence the current one", () => {
+  const cluster = withOneMaster();
+  const old = cluster.connect(LEADER);
+  cluster.slowDisks.add(LEADER);
+  old.request(OpCode.create, zk.createBody("/earlier"), 100);
+  const current = resume(cluster, MASTER, old);
+  cluster.slowDisks.clear();
+  cluster.persist(LEADER);
+  current.request(OpCode.create, zk.createBody("/later"));
+  expect(["/earlier", "/later"].map((path) => hasNode(cluster, LEADER, path))).toEqual([true, true]);
+});
