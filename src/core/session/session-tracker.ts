@@ -50,7 +50,7 @@ export class TrackedSession implements Expiring {
   hasMovedElsewhere = false;
   /**
    * The place of the connection to this server in the order of txns. It is `current` from the txn of its handshake, and
-   * `superseded` once a later write has succeeded through another server.
+   * `superseded` by another handshake here, or once a later write has succeeded through another server.
    */
   connectionOrder: "unknown" | "current" | "superseded" = "current";
   /** On a leader: what the rules mean for the writes that a learner forwards for it. */

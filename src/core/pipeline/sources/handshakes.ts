@@ -161,6 +161,7 @@ export class Handshakes {
         return;
       }
       this.#moves.reclaim(sessionId, connection);
+      if (session !== undefined) session.connectionOrder = "superseded";
       this.#awaitRevalidation(connection, sessionId, frame, timeoutMs);
       leader.revalidateSession(sessionId, timeoutMs);
       return;

@@ -3,7 +3,7 @@ import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
-import { startServing } from "../../../support/zab/cluster-fixtures.ts";
+import { servingCluster, startServing } from "../../../support/zab/cluster-fixtures.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 import { expectAgreement, hasNode } from "../../../support/zab/findings.ts";
 import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
@@ -88,14 +88,16 @@ test.each([
   },
 );
 
-test("a write of the previous connection that commits after the handshake does not fence the current one", () => {
-  const cluster = withOneMaster();
-  const old = cluster.connect(LEADER);
-  cluster.slowDisks.add(LEADER);
-  old.request(OpCode.create, zk.createBody("/earlier"), 100);
-  const current = resume(cluster, MASTER, old);
-  cluster.slowDisks.clear();
-  cluster.persist(LEADER);
-  current.request(OpCode.create, zk.createBody("/later"));
-  expect(["/earlier", "/later"].map((path) => hasNode(cluster, LEADER, path))).toEqual([true, true]);
+test("a follower that has not seen the later write fences the old connection at the next handshake", () => {
+  const cluster = servingCluster(3);
+  const old = cluster.connect(1);
+  cluster.hold(3, 1);
+  expect(zk.create(resume(cluster, 2, old), "/later")).toBe(0);
+  const abandoned = cluster.open(1);
+  abandoned.send(connectPayload({ timeoutMs: 30_000, session: old.sessionId, password: old.password }));
+  cluster.drop(abandoned);
+  old.request(OpCode.create, zk.createBody("/delayed"), 100);
+  cluster.release();
+  expect([old.isClosed, old.frames, hasNode(cluster, 3, "/delayed")]).toEqual([true, [], false]);
+  expect(zk.create(resume(cluster, 1, old), "/returned")).toBe(0);
 });
