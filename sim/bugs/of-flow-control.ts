@@ -49,7 +49,7 @@ const keepsFenced = (): Undo =>
     (take) =>
       function (this: Respond, request) {
         if (request.session !== null && request.connection !== null)
-          request.session.hasWrittenElsewhere = false;
+          Object.assign(request.session, { hasWrittenElsewhere: false, connectionOrder: "unknown" });
         take.call(this, request);
       },
   );
@@ -88,7 +88,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "output-outlives-session",
     detectedBy: ["locks"],
-    seed: 9,
+    seed: 2,
     patch: () => replace(Connections.prototype, "graceOf", () => () => Number.POSITIVE_INFINITY),
   },
   {
