@@ -22,24 +22,10 @@ export interface PartHeader {
  * Encodes a header. A partial backup has `partial` in place of `to`, so that a release that does not know the mark
  * rejects this one part instead of restoring it as complete.
  */
-export function formatHeader({
-  name,
-  parent,
-  branch,
-  branchStart,
-  isTakeover,
-  from,
-  to,
-}: PartHeader): string {
-  return JSON.stringify({
-    name,
-    parent,
-    branch,
-    branchStart,
-    isTakeover,
-    from,
-    [to.damage === undefined ? "to" : "partial"]: to,
-  });
+export function formatHeader(header: PartHeader): string {
+  const { name, parent, branch, branchStart, isTakeover, from, to } = header;
+  const end = to.damage === undefined ? "to" : "partial";
+  return JSON.stringify({ name, parent, branch, branchStart, isTakeover, from, [end]: to });
 }
 
 /**
