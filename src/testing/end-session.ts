@@ -12,6 +12,9 @@ import type { Link } from "../transport/dialling/socket-link.ts";
 const TIMEOUT_MS = 10_000;
 const TAKEOVERS_MAX = 100;
 
+/** How a takeover ends. With "unknown", the server has no such session. */
+type Outcome = "closed" | "interrupted" | "unknown";
+
 /**
  * Ends another client's session by resuming it on a new connection and closing it. To the client this looks like an
  * expiry: its connection breaks, and the session is gone when it reconnects. If it reconnects before the close has run,
@@ -21,30 +24,28 @@ const TAKEOVERS_MAX = 100;
  * @throws Error if the server does not know the session
  */
 export async function endSession(host: string, port: number, id: SessionId): Promise<void> {
-  let hasEnded = await takeOver(host, port, id);
-  for (let count = 1; !hasEnded; count++) {
-    if (count === TAKEOVERS_MAX)
-      throw new Error(`session ${id} cannot be ended: its client keeps resuming it`);
-    // The previous close may have run although its reply was lost.
-    hasEnded = await takeOver(host, port, id).catch(() => true);
+  for (let count = 0; count < TAKEOVERS_MAX; count++) {
+    const outcome = await takeOver(host, port, id);
+    // After an interruption, the close may have run although its reply was lost.
+    if (outcome === "unknown" && count === 0) throw new Error(`the server has no session ${id}`);
+    if (outcome !== "interrupted") return;
   }
+  throw new Error(`session ${id} cannot be ended: its client keeps resuming it`);
 }
 
-/** Resolves with whether the server has replied to the close. */
-function takeOver(host: string, port: number, id: SessionId): Promise<boolean> {
+function takeOver(host: string, port: number, id: SessionId): Promise<Outcome> {
   return new Promise((resolve, reject) => {
     const frames = new FrameReader();
     let isTakenOver = false;
-    const finish = (error?: Error): void => {
+    const finish = (outcome: Outcome): void => {
       link.close();
-      if (error === undefined) resolve(true);
-      else reject(error);
+      resolve(outcome);
     };
     const take = (frame: Uint8Array): void => {
       const isReplyToClose = isTakenOver;
       isTakenOver ||= decodeConnectResponse(frame).record.sessionId.equals(id);
-      if (isReplyToClose) finish();
-      else if (!isTakenOver) finish(new Error(`the server has no session ${id}`));
+      if (isReplyToClose) finish("closed");
+      else if (!isTakenOver) finish("unknown");
     };
     const link: Link = dial(
       { host, port },
@@ -55,7 +56,7 @@ function takeOver(host: string, port: number, id: SessionId): Promise<boolean> {
           for (let frame = frames.next(); frame !== undefined; frame = frames.next()) take(frame);
         },
         closed: ({ message }) => {
-          if (isTakenOver) resolve(false);
+          if (isTakenOver) resolve("interrupted");
           else reject(new Error(`session ${id} cannot be ended: ${host}:${port} ${message}`));
         },
       },
