@@ -110,7 +110,11 @@ export class BackupRun {
     const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
     const series = await this.#verifyNewest(now, true);
     this.#requireRelated(series, now, acceptsLag && series !== undefined);
-    if (series === undefined) return this.#addFull();
+    if (series === undefined) {
+      // A damaged series cannot prove that newer data continues it.
+      const end = this.#complete.findLast(isReadable)?.to;
+      return this.#addFull({ isTakeover: end !== undefined && mismatchOf(end, now) !== undefined });
+    }
     let isTakeover = false;
     if (isContinued) {
       if (!(await this.#catchUp(series, now)))
@@ -197,11 +201,11 @@ export class BackupRun {
   }
 
   /**
-   * Whether a gap that looks like a purge leads to another history. That begins no branch, because a restore into a
-   * standalone server of Apache or of an earlier release looks the same.
+   * Whether a gap in the log may lead to another history. That begins no branch, because a restore of the original
+   * looks the same.
    */
   async #hidesTakeover({ chain }: Series, now: Checkpoint): Promise<boolean> {
-    return !mayBeRestored(chain.at(-1)!.to, now) && contradicts(this.#source, this.#archive, chain);
+    return mayBeRestored(chain.at(-1)!.to, now) || contradicts(this.#source, this.#archive, chain);
   }
 
   async #addFull({ allowsPartial = false, isTakeover = false } = {}): Promise<Checkpoint> {
@@ -216,7 +220,7 @@ export class BackupRun {
         name,
         parent: null,
         ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
-        ...(isTakeover && { isTakeover }),
+        isTakeover,
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,
       };

@@ -2,7 +2,7 @@
 
 import { epochOf } from "../protocol/zxid.ts";
 import { type Catalog, isPartial, isReadable, type Part } from "./backup-archive.ts";
-import { type Branch, isRival, mayBeSame, SUCCESSION_MS, startOf } from "./branches.ts";
+import { type Branch, isRival, mayBeSame, RIVALRY_MS, SUCCESSION_MS, startOf } from "./branches.ts";
 import { type Checkpoint, mismatchOf } from "./checkpoint.ts";
 import { isOfEarlierSeries, numbersOf, seriesOf } from "./format/part-name.ts";
 
@@ -49,7 +49,8 @@ function causeBetween(
   { parent, to, isTakeover }: Part,
 ): Discontinuity["cause"] | undefined {
   const hasGap = parent === null && to.zxid > end.zxid;
-  if (isTakeover || (hasGap && mayBeRestored(end, to))) return "restore";
+  // Pruning leaves gaps too, so the writer's verdict takes precedence.
+  if (isTakeover ?? (hasGap && mayBeRestored(end, to))) return "restore";
   if (!end.servers !== !to.servers || !mayBeSame(end, to)) return "names";
   return hasGap ? "purge" : undefined;
 }
@@ -59,9 +60,12 @@ export function mayBeRestored(end: Checkpoint, { zxid, restoreId }: Checkpoint):
   return epochOf(zxid) > epochOf(end.zxid) || (restoreId !== undefined && restoreId !== end.restoreId);
 }
 
-/** Whether an original that still runs may have yet to take its next backup. A copy inherits its schedule. */
+/**
+ * Whether an original that still runs may have yet to take its next backup. A copy inherits the server's schedule, but a
+ * command cannot know how often it is run.
+ */
 export function isRecent({ after }: Discontinuity, nowMs: number, fullIntervalMs = 0): boolean {
-  return nowMs - after.to.timeMs < Math.min(SUCCESSION_MS, fullIntervalMs || Infinity);
+  return nowMs - after.to.timeMs < (fullIntervalMs || RIVALRY_MS);
 }
 
 /**
@@ -95,9 +99,9 @@ export function contestedSeries(
       .concat(simultaneous)
       .map(({ name }) => seriesOf(name)),
   );
-  // Without the part that records it, a takeover would look like a purge.
+  // Without the part that records it, a takeover would look like a purge, or as recent as the next series.
   const recording = discontinuities.filter(
-    ({ before, after }) => after.isTakeover && contested.has(seriesOf(before.name)),
+    ({ before, cause }) => cause !== "purge" && contested.has(seriesOf(before.name)),
   );
   return new Set([...contested, ...recording.map(({ after }) => seriesOf(after.name))]);
 }

@@ -10,7 +10,7 @@ export interface PartHeader {
   readonly branch?: string | undefined;
   /** In a branch's full backups: the name of its first part, which may have been pruned. */
   readonly branchStart?: string | undefined;
-  /** In a full backup: its tree is behind the previous backup or contradicts it, so it may be a clone's. */
+  /** In a full backup: whether its source may be a copy of the previous backup's. Absent up to 0.4.0. */
   readonly isTakeover?: boolean | undefined;
   /** The end of the parent. A full backup begins where it ends. */
   readonly from: Position;

@@ -89,14 +89,20 @@ test("encrypted backups round-trip through an S3 server", async () => {
   // The rejection arrives while the upload is still in progress.
   await expect(run("restore", "--yes", ...admin)).rejects.toThrow("admin.rateLimiterIntervalInMS");
   expect(state.resumed).toBeGreaterThan(0);
-  state.isLocked = true;
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Wrote the full");
-  state.archived = readdirSync(join(root, "bucket/zk/prod")).sort()[0];
+  // The series on both sides of the restore stay, because the source may be a copy.
+  const stored = () => readdirSync(join(root, "bucket/zk/prod")).sort();
+  const kept = stored();
+  expect(await run("backup", "--full", ...admin)).toContain("Wrote the full");
+  await zk.set("/big0", "later");
+  state.isLocked = true;
+  expect(await run("backup", "--full", "--keep", "1", ...admin)).toContain("Wrote the full");
+  state.archived = stored()[kept.length];
   expect(await run("backup", "list")).toContain(`${state.archived} is archived`);
   state.isLocked = false;
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Old backups removed: 2");
-  expect(readdirSync(join(root, "bucket/zk/prod"))).toHaveLength(1);
-  expect(await run("backup", "verify")).toContain("1 of 1");
+  expect(stored()).toEqual([...kept, expect.any(String)]);
+  expect(await run("backup", "verify")).toContain("3 of 3");
 
   const list = (changed: object) => menagerie(["backup", "list", ...store], { ...env, ...changed });
   await expect(list({ AWS_SECRET_ACCESS_KEY: "mistyped" })).rejects.toThrow("SignatureDoesNotMatch");

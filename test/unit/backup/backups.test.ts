@@ -151,7 +151,8 @@ describe("retention keeps the good backups", () => {
     disk.put(path, disk.get(path)!.subarray(0, end));
     for (let run = 0; run < 2; run++)
       expect((await take({ keepCount: 2 }, source.write(1))).removed).toEqual([]);
-    await take({ isFull: true, keepCount: 2 });
+    // The damage hides whether the source is a clone, so the earlier series stay for one more interval.
+    await take({ isFull: true, keepCount: 2, fullIntervalMs: 1 });
     for (const gone of [path, ...paths]) expect(disk.paths()).not.toContain(gone);
   });
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
 import { BackupArchive } from "../../../src/backup/backup-archive.ts";
-import { branchesOf } from "../../../src/backup/branches.ts";
+import { branchesOf, RIVALRY_MS } from "../../../src/backup/branches.ts";
 import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
@@ -128,15 +128,25 @@ test.each<BackupPolicy>([{ keepCount: 1 }, { keepCount: 1, fullIntervalMs: 1, ma
   },
 );
 
-test("a day after a total loss, the old series are pruned and a restore no longer warns", async () => {
-  const { archive, clock, copy, disk, take } = await originalAndCopy("zk1:2888", "zk1:2888");
-  await take(copy);
-  clock.nowMs += DAY_MS;
-  await take(copy.write(1));
-  expect((await restoreBackup(archive)).choice).toBeUndefined();
-  await take(copy, KEEP_ONE);
-  expect(disk.paths()).toHaveLength(1);
-});
+test.each([
+  ["a total loss", "zk1:2888", true],
+  ["an upgrade that adds the names", undefined, false],
+])(
+  "31 days after %s, the old series are pruned and a restore no longer warns",
+  async (_, name, isRestored) => {
+    const { archive, clock, copy, disk, take } = await originalAndCopy(name, "zk1:2888", isRestored);
+    const [old] = disk.paths();
+    await take(copy, KEEP_ONE);
+    // The series that are pruned meanwhile leave gaps with elections, which must not count as takeovers.
+    for (let quarter = 0; quarter < 4; quarter++) {
+      expect(disk.paths()).toContain(old);
+      clock.nowMs += RIVALRY_MS / 4;
+      await take(copy.write(60), KEEP_ONE);
+    }
+    expect((await restoreBackup(archive)).choice).toBeUndefined();
+    expect(disk.paths()).toHaveLength(1);
+  },
+);
 
 test("the backups of an earlier release are not lost to a copy that is the first to name itself", async () => {
   const { copy, restored, sourceOf, take } = await originalAndCopy(undefined, "stg1:2888");

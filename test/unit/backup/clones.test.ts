@@ -129,7 +129,7 @@ test.each([0, 6])("a lagging member's forced backup stays in its branch (seed %i
     expect((await restoreBackup(archive)).choice).toContain("does not continue");
     // It could also be a clone that has not written yet.
     expect((await take(follower)).removed).not.toContain(added[0]!.name);
-    clock.nowMs += 24 * HOUR_MS;
+    clock.nowMs += RIVALRY_MS;
     await take(leader);
     expect(await archive.catalog()).toHaveLength(1);
   }
@@ -157,6 +157,34 @@ test.each([true, false])("a clone without its log is detected by its tree (full:
   await take(clone);
   expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
 });
+
+test.each([
+  ["a command", 0, RIVALRY_MS],
+  ["a schedule", 168 * HOUR_MS, 168 * HOUR_MS],
+])(
+  "%s keeps the series before a takeover until their writer's next backup is overdue",
+  async (_, fullIntervalMs, keepMs) => {
+    for (const isDamaged of [false, true]) {
+      const { archive, clock, take, original, clone } = clones(0);
+      const policy = { ...KEEP_ONE, fullIntervalMs };
+      await take(original);
+      const [intact] = (await take(original.create("/original"), {})).added;
+      const [lost] = (await take(original.create("/lost"), {})).added;
+      await take(original.create("/last"), {});
+      for (const path of ["/a", "/b", "/c", "/d"]) clone.create(path);
+      if (isDamaged) await archive.store.remove([lost!.name]);
+      else purged(clone);
+      clock.nowMs += keepMs;
+      await take(clone, policy);
+      clock.nowMs += keepMs - 1;
+      await take(clone.create("/e"), policy);
+      expect(await archive.catalog()).toContainEqual(intact);
+      expect((await restoreBackup(archive)).choice).toContain("its original");
+      clock.nowMs += 1;
+      expect((await take(clone, policy)).removed).toContain(intact!.name);
+    }
+  },
+);
 
 test("the trees of one history never contradict each other, and large ones of two do", async () => {
   const { archive, take, original, clone } = clones(0);
