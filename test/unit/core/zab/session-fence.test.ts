@@ -1,10 +1,16 @@
 import { expect, test } from "vitest";
+import { sessionPassword } from "../../../../src/core/session/session-password.ts";
+import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
+import { Int64 } from "../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { encodeTxn, type TxnBody } from "../../../../src/protocol/txn.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, startServing } from "../../../support/zab/cluster-fixtures.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
 import { expectAgreement, hasNode } from "../../../support/zab/findings.ts";
 import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
@@ -100,4 +106,24 @@ test("a follower that has not seen the later write fences the old connection at 
   cluster.release();
   expect([old.isClosed, old.frames, hasNode(cluster, 3, "/delayed")]).toEqual([true, [], false]);
   expect(zk.create(resume(cluster, 1, old), "/returned")).toBe(0);
+});
+
+test("an earlier write that an Apache leader commits after the handshake does not fence the new connection", () => {
+  const { cluster, leaders } = followFakeLeader();
+  const leader = endSync(lead(leaders[0]!, 9).send(PacketType.DIFF, 0), 9);
+  const session = Int64.fromBigInt(77n);
+  const commit = (cxid: number, body: TxnBody): void => {
+    const zxid = makeZxid(9, cxid + 1);
+    const header = { clientId: session, cxid, zxid, time: 1, type: body.type };
+    leader.send(PacketType.PROPOSAL, zxid, encodeTxn({ header, body, digest: undefined }));
+    leader.send(PacketType.COMMIT, zxid);
+  };
+  const lastSent = (): Buffer => Buffer.from(leader.received.at(-1)!.data!);
+  commit(0, { type: OpCode.createSession, timeOut: 30_000 });
+  const current = cluster.open(1);
+  current.send(connectPayload({ timeoutMs: 30_000, session, password: sessionPassword(session) }));
+  leader.send(PacketType.REVALIDATE, -1, Uint8Array.of(...lastSent().subarray(0, 8), 1));
+  commit(1, { type: OpCode.setData, path: "/", data: null, version: 1 });
+  current.request(OpCode.create, zk.createBody("/later"), 2);
+  expect(lastSent().toString()).toContain("/later");
 });
