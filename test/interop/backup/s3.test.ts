@@ -92,8 +92,8 @@ test("encrypted backups round-trip through an S3 server", async () => {
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Wrote the full");
   // The series on both sides of the restore stay, because the source may be a copy.
   const stored = () => readdirSync(join(root, "bucket/zk/prod")).sort();
-  const kept = stored();
   expect(await run("backup", "--full", ...admin)).toContain("Wrote the full");
+  const kept = stored().slice(0, -1);
   await zk.set("/big0", "later");
   state.isLocked = true;
   expect(await run("backup", "--full", "--keep", "1", ...admin)).toContain("Wrote the full");
