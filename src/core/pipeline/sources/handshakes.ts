@@ -240,7 +240,8 @@ export class Handshakes {
     }
     session.timeoutMs = timeoutMs;
     session.hasWrittenElsewhere = session.hasMovedElsewhere = false;
-    session.connectionOrder = "unknown";
+    // The leader replies in order, so a handshake that still waits is a later one.
+    session.connectionOrder = this.#revalidations.has(session.id.key) ? "superseded" : "unknown";
     sessions.touch(session, turn.elapsedMs);
     sessions.setOwner(session, OWNER_THIS_SERVER);
     leases?.resumed(session, contactMs);

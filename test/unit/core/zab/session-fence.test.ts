@@ -108,6 +108,23 @@ test("a follower that has not seen the later write fences the old connection at 
   expect(zk.create(resume(cluster, 1, old), "/returned")).toBe(0);
 });
 
+test("a write behind a handshake is fenced if the next handshake arrives before the leader's reply", () => {
+  const cluster = servingCluster(3);
+  const first = cluster.connect(3);
+  const handshake = connectPayload({ timeoutMs: 30_000, session: first.sessionId, password: first.password });
+  cluster.hold(3, 1);
+  const [old, abandoned] = [cluster.open(1), cluster.open(1)];
+  old.send(handshake);
+  old.request(OpCode.create, zk.createBody("/delayed"), 100);
+  expect(zk.create(resume(cluster, 2, first), "/later")).toBe(0);
+  abandoned.send(handshake);
+  cluster.drop(abandoned);
+  cluster.release();
+  cluster.advance(100);
+  expect([old.isClosed, hasNode(cluster, 3, "/delayed")]).toEqual([true, false]);
+  expect(zk.create(resume(cluster, 1, first), "/returned")).toBe(0);
+});
+
 test("an earlier write that an Apache leader commits after the handshake does not fence the new connection", () => {
   const { cluster, leaders } = followFakeLeader();
   const leader = endSync(lead(leaders[0]!, 9).send(PacketType.DIFF, 0), 9);
