@@ -1,6 +1,7 @@
 import { sessionPassword } from "../core/session/session-password.ts";
 import { FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
+import { Int64 } from "../protocol/int64.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import { RequestHeader } from "../protocol/records/proto.ts";
@@ -26,9 +27,12 @@ type Outcome = "closed" | "interrupted" | "unknown";
 export async function endSession(host: string, port: number, id: SessionId): Promise<void> {
   for (let count = 0; count < TAKEOVERS_MAX; count++) {
     const outcome = await takeOver(host, port, id);
-    // After an interruption, the close may have run although its reply was lost.
-    if (outcome === "unknown" && count === 0) throw new Error(`the server has no session ${id}`);
-    if (outcome !== "interrupted") return;
+    if (outcome === "closed") return;
+    if (outcome === "interrupted") continue;
+    if (count === 0) throw new Error(`the server has no session ${id}`);
+    // The previous close has run, but may still wait for the disk. A new session's txns are applied after it.
+    await takeOver(host, port, Int64.ZERO);
+    return;
   }
   throw new Error(`session ${id} cannot be ended: its client keeps resuming it`);
 }
@@ -43,7 +47,7 @@ function takeOver(host: string, port: number, id: SessionId): Promise<Outcome> {
     };
     const take = (frame: Uint8Array): void => {
       const isReplyToClose = isTakenOver;
-      isTakenOver ||= decodeConnectResponse(frame).record.sessionId.equals(id);
+      isTakenOver ||= !decodeConnectResponse(frame).record.sessionId.equals(Int64.ZERO);
       if (isReplyToClose) finish("closed");
       else if (!isTakenOver) finish("unknown");
     };

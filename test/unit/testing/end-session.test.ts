@@ -8,11 +8,11 @@ import { CoreHarness } from "../../support/core/core-harness.ts";
 /** Ends a session on a server that handles each connection as the next of `outcomes` says. */
 async function endWith(outcomes: string[]): Promise<void> {
   const server = createServer((socket) =>
-    socket.once("data", (request: Buffer) => {
+    socket.once("data", () => {
       const outcome = outcomes.shift();
       const response = Buffer.alloc(20);
-      // The session's id moves from the ConnectRequest to the ConnectResponse.
-      if (outcome !== "unknown") request.copy(response, 8, 20, 28);
+      // Any session id but 0 accepts the handshake.
+      if (outcome !== "unknown") response[15] = 1;
       if (outcome !== "not serving") socket.write(frame(response));
       socket.end(outcome === "closed" ? frame(Buffer.alloc(16)) : "");
     }),
@@ -25,7 +25,8 @@ async function endWith(outcomes: string[]): Promise<void> {
 
 it.each([
   ["displaced", "displaced", "closed"],
-  ["displaced", "unknown"],
+  // The last connection is a new session, whose reply shows that the close has been applied.
+  ["displaced", "unknown", "closed"],
 ])(
   "a session is taken over again if its client has reconnected before the close (%#)",
   async (...outcomes) => {
