@@ -30,6 +30,8 @@ export interface BackupPolicy {
   readonly isFull?: boolean | undefined;
   /** Takes a full backup if the last one is at least this old. 0 means never. */
   readonly fullIntervalMs?: number;
+  /** The time between two scheduled backups. */
+  readonly intervalMs?: number;
   /** How many full backups are kept with their incremental ones. By default all are. */
   readonly keepCount?: number | undefined;
   /** Stores damaged data as a partial backup instead of rejecting it. */
@@ -104,7 +106,7 @@ export class BackupRun {
   ): Promise<Checkpoint> {
     if (now.damage !== undefined) {
       if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
-      return this.#addFull({ allowsPartial });
+      return this.#addFull(now, { allowsPartial });
     }
     // After a partial backup, only a new series can become the newest one.
     const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
@@ -113,12 +115,12 @@ export class BackupRun {
     if (series === undefined) {
       // A damaged series cannot prove that newer data continues it.
       const end = this.#complete.findLast(isReadable)?.to;
-      return this.#addFull({ isTakeover: end !== undefined && mismatchOf(end, now) !== undefined });
+      return this.#addFull(now, { isTakeover: end !== undefined && mismatchOf(end, now) !== undefined });
     }
     let isTakeover = false;
     if (isContinued) {
       if (!(await this.#catchUp(series, now)))
-        return this.#addFull({ isTakeover: await this.#hidesTakeover(series, now) });
+        return this.#addFull(now, { isTakeover: await this.#hidesTakeover(series, now) });
       if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
     } else if (now.zxid < series.chain.at(-1)!.to.zxid) {
       if (await contradicts(this.#source, this.#archive, series.chain))
@@ -129,7 +131,7 @@ export class BackupRun {
       // Once stored, a diverged backup would be the end of the branch, and the next run would prune the rest.
       isTakeover = !this.#checkContinuation(series, now) && (await this.#hidesTakeover(series, now));
     }
-    const full = await this.#addFull({ isTakeover });
+    const full = await this.#addFull(now, { isTakeover });
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#closeGap(series.chain, full).catch((error) => {
       if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
@@ -143,7 +145,7 @@ export class BackupRun {
 
   /** Removes the old series that cannot belong to another ensemble. */
   async prune(
-    { keepCount, fullIntervalMs = 0 }: BackupPolicy,
+    { keepCount, fullIntervalMs = 0, intervalMs = 0 }: BackupPolicy,
     now: Checkpoint,
     others: readonly Branch[],
   ): Promise<string[]> {
@@ -151,7 +153,12 @@ export class BackupRun {
     const warn = (text: string) => void this.warnings.push(text);
     const shared = new Set(others.flatMap(({ catalog }) => catalog));
     const own = [...this.#catalog.filter((entry) => !shared.has(entry)), ...this.added];
-    const contested = contestedSeries(own, others, now, fullIntervalMs);
+    const contested = contestedSeries(
+      own,
+      others,
+      now,
+      fullIntervalMs && Math.max(fullIntervalMs, intervalMs),
+    );
     return prune(this.#archive, own, { keepCount, fullIntervalMs, nowMs: now.timeMs, contested }, warn);
   }
 
@@ -208,7 +215,7 @@ export class BackupRun {
     return mayBeRestored(chain.at(-1)!.to, now) || contradicts(this.#source, this.#archive, chain);
   }
 
-  async #addFull({ allowsPartial = false, isTakeover = false } = {}): Promise<Checkpoint> {
+  async #addFull(now: Checkpoint, { allowsPartial = false, isTakeover = false } = {}): Promise<Checkpoint> {
     const archive = this.#archive;
     archive.progress("Copying the tree");
     const { checkpoint: to, chunks, close } = await this.#source.snapshot();
@@ -216,11 +223,13 @@ export class BackupRun {
       // A running server can find damage at any time.
       if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
       const name = nextFullName(this.#newestName, this.#rng);
+      const earlier = this.#complete.filter(isReadable).findLast((part) => part.lastTakeover)?.lastTakeover;
       const header = {
         name,
         parent: null,
         ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
-        isTakeover,
+        // A running server can also be restored after its checkpoint.
+        lastTakeover: isTakeover || mayBeRestored(now, to) ? name : (earlier ?? null),
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,
       };

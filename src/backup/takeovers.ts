@@ -33,9 +33,12 @@ export function simultaneousParts(catalog: Catalog): Part[] {
 }
 
 function discontinuitiesIn(catalog: Catalog): Discontinuity[] {
-  const parts = catalog
-    .filter(isReadable)
-    .filter((part) => !isPartial(part))
+  const readable = catalog.filter(isReadable);
+  // Only a full backup records a takeover, so the increments of a lost one would hide it.
+  const fulls = readable.filter((part) => part.parent === null && !isPartial(part));
+  const series = new Set(fulls.map(({ name }) => seriesOf(name)));
+  const parts = readable
+    .filter(({ name }) => series.has(seriesOf(name)))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return parts.slice(1).flatMap((after, at) => {
     const before = parts[at]!;
@@ -45,12 +48,13 @@ function discontinuitiesIn(catalog: Catalog): Discontinuity[] {
 }
 
 function causeBetween(
-  { to: end }: Part,
-  { parent, to, isTakeover }: Part,
+  { name, to: end }: Part,
+  { parent, to, lastTakeover }: Part,
 ): Discontinuity["cause"] | undefined {
   const hasGap = parent === null && to.zxid > end.zxid;
   // Pruning leaves gaps too, so the writer's verdict takes precedence.
-  if (isTakeover ?? (hasGap && mayBeRestored(end, to))) return "restore";
+  if (lastTakeover === undefined ? hasGap && mayBeRestored(end, to) : name < (lastTakeover ?? ""))
+    return "restore";
   if (!end.servers !== !to.servers || !mayBeSame(end, to)) return "names";
   return hasGap ? "purge" : undefined;
 }
@@ -64,8 +68,8 @@ export function mayBeRestored(end: Checkpoint, { zxid, restoreId }: Checkpoint):
  * Whether an original that still runs may have yet to take its next backup. A copy inherits the server's schedule, but a
  * command cannot know how often it is run.
  */
-export function isRecent({ after }: Discontinuity, nowMs: number, fullIntervalMs = 0): boolean {
-  return nowMs - after.to.timeMs < (fullIntervalMs || RIVALRY_MS);
+export function isRecent({ after }: Discontinuity, nowMs: number, periodMs = 0): boolean {
+  return nowMs - after.to.timeMs < (periodMs || RIVALRY_MS);
 }
 
 /**
@@ -77,7 +81,7 @@ export function contestedSeries(
   catalog: Catalog,
   others: readonly Branch[],
   now: Checkpoint,
-  fullIntervalMs: number,
+  periodMs: number,
 ): Set<string> {
   const discontinuities = discontinuitiesIn(catalog);
   const hasRival = others.some((other) => isRival(other, now));
@@ -88,7 +92,7 @@ export function contestedSeries(
     const next = discontinuities.find(({ before }) => !isOfEarlierSeries(before.name, name));
     return (
       (next !== undefined &&
-        (hasRival || (next.cause !== "purge" && isRecent(next, now.timeMs, fullIntervalMs)))) ||
+        (hasRival || (next.cause !== "purge" && isRecent(next, now.timeMs, periodMs)))) ||
       others.some((other) => isOfEarlierSeries(name, startOf(other.parts)!) && mayBeSame(to, other))
     );
   };
@@ -99,7 +103,7 @@ export function contestedSeries(
       .concat(simultaneous)
       .map(({ name }) => seriesOf(name)),
   );
-  // Without the part that records it, a takeover would look like a purge, or as recent as the next series.
+  // Without the part that records it, a takeover would always look as recent as the oldest series after it.
   const recording = discontinuities.filter(
     ({ before, cause }) => cause !== "purge" && contested.has(seriesOf(before.name)),
   );

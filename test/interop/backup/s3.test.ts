@@ -102,7 +102,7 @@ test("encrypted backups round-trip through an S3 server", async () => {
   state.isLocked = false;
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Old backups removed: 2");
   expect(stored()).toEqual([...kept, expect.any(String)]);
-  expect(await run("backup", "verify")).toContain("3 of 3");
+  expect(await run("backup", "verify")).toContain(`${kept.length + 1} of ${kept.length + 1}`);
 
   const list = (changed: object) => menagerie(["backup", "list", ...store], { ...env, ...changed });
   await expect(list({ AWS_SECRET_ACCESS_KEY: "mistyped" })).rejects.toThrow("SignatureDoesNotMatch");

@@ -159,14 +159,15 @@ test.each([true, false])("a clone without its log is detected by its tree (full:
 });
 
 test.each([
-  ["a command", 0, RIVALRY_MS],
-  ["a schedule", 168 * HOUR_MS, 168 * HOUR_MS],
+  ["a command", {}, RIVALRY_MS],
+  ["a schedule", { fullIntervalMs: 168 * HOUR_MS }, 168 * HOUR_MS],
+  ["a schedule of only full backups", { fullIntervalMs: HOUR_MS, intervalMs: 48 * HOUR_MS }, 48 * HOUR_MS],
 ])(
   "%s keeps the series before a takeover until their writer's next backup is overdue",
-  async (_, fullIntervalMs, keepMs) => {
+  async (_, schedule, keepMs) => {
     for (const isDamaged of [false, true]) {
       const { archive, clock, take, original, clone } = clones(0);
-      const policy = { ...KEEP_ONE, fullIntervalMs };
+      const policy = { ...KEEP_ONE, ...schedule };
       await take(original);
       const [intact] = (await take(original.create("/original"), {})).added;
       const [lost] = (await take(original.create("/lost"), {})).added;
@@ -185,6 +186,39 @@ test.each([
     }
   },
 );
+
+test("a takeover outlasts the loss of its first series", async () => {
+  const { archive, take, original, clone } = clones(0);
+  const [kept] = (await take(original)).added;
+  const [lost] = (await take(purged(clone.write(60)))).added;
+  await take(clone);
+  await archive.store.remove([lost!.name]);
+  expect((await restoreBackup(archive)).choice).toContain("its original");
+  expect((await take(clone)).removed).not.toContain(kept!.name);
+});
+
+test("a restore during a backup is a takeover", async () => {
+  const { take, original, clone } = clones(0);
+  await take(original);
+  const snapshot = clone.snapshot.bind(clone);
+  clone.snapshot = () => {
+    purged(clone.write(60));
+    return snapshot();
+  };
+  expect((await take(clone)).removed).toEqual([]);
+});
+
+test("pruning resumes after names have appeared across a purge", async () => {
+  const { archive, clock, take, original } = clones(6);
+  await take(original);
+  const { checkpoint } = original;
+  original.checkpoint = async () => ({ ...(await checkpoint()), servers: ["zk1:2888"] });
+  for (let quarter = 0; quarter < 5; quarter++) {
+    await take(purged(original.create(`/quarter${quarter}`)));
+    clock.nowMs += RIVALRY_MS / 4;
+  }
+  expect(await archive.catalog()).toHaveLength(1);
+});
 
 test("the trees of one history never contradict each other, and large ones of two do", async () => {
   const { archive, take, original, clone } = clones(0);
@@ -206,6 +240,10 @@ test("a header with a field of the wrong type is damaged", async () => {
   const { take, original } = clones(0);
   const part = (await take(original)).added[0]!;
   for (const bad of [null, 1, [], {}])
-    for (const fields of [{ branchStart: bad }, { isTakeover: bad }, { to: { ...part.to, restoreId: bad } }])
+    for (const fields of [
+      { branchStart: bad },
+      { lastTakeover: bad ?? true },
+      { to: { ...part.to, restoreId: bad } },
+    ])
       expect(() => parseHeader(JSON.stringify({ ...part, ...fields }), "x")).toThrow("not valid");
 });
