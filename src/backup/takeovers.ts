@@ -33,12 +33,9 @@ export function simultaneousParts(catalog: Catalog): Part[] {
 }
 
 function discontinuitiesIn(catalog: Catalog): Discontinuity[] {
-  const readable = catalog.filter(isReadable);
-  // Only a full backup records a takeover, so the increments of a lost one would hide it.
-  const fulls = readable.filter((part) => part.parent === null && !isPartial(part));
-  const series = new Set(fulls.map(({ name }) => seriesOf(name)));
-  const parts = readable
-    .filter(({ name }) => series.has(seriesOf(name)))
+  const parts = catalog
+    .filter(isReadable)
+    .filter((part) => !isPartial(part))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   return parts.slice(1).flatMap((after, at) => {
     const before = parts[at]!;
@@ -51,10 +48,12 @@ function causeBetween(
   { name, to: end }: Part,
   { parent, to, lastTakeover }: Part,
 ): Discontinuity["cause"] | undefined {
+  if (lastTakeover && name < lastTakeover) return "restore";
+  // A full backup that is lost or unreadable may have recorded a takeover.
+  if (parent !== null && seriesOf(parent) !== seriesOf(name)) return "restore";
   const hasGap = parent === null && to.zxid > end.zxid;
-  // Pruning leaves gaps too, so the writer's verdict takes precedence.
-  if (lastTakeover === undefined ? hasGap && mayBeRestored(end, to) : name < (lastTakeover ?? ""))
-    return "restore";
+  // Pruning leaves gaps too, so the epochs decide only where the writer has recorded nothing.
+  if (hasGap && lastTakeover === undefined && mayBeRestored(end, to)) return "restore";
   if (!end.servers !== !to.servers || !mayBeSame(end, to)) return "names";
   return hasGap ? "purge" : undefined;
 }
@@ -74,7 +73,7 @@ export function isRecent({ after }: Discontinuity, nowMs: number, periodMs = 0):
 
 /**
  * The series of a branch that may be another ensemble's: those before a recent takeover, and those whose servers have
- * since begun another branch. Only the first discontinuity after a series counts, or daily ones would end all pruning.
+ * since begun another branch. Only the first takeover after a series counts, or daily ones would end all pruning.
  * While a rival runs, it may have written any series that no log connects to the source's data.
  */
 export function contestedSeries(
@@ -89,10 +88,11 @@ export function contestedSeries(
     ({ to }) => now.timeMs - to.timeMs < SIMULTANEOUS_KEEP_MS,
   );
   const isContested = ({ name, to }: Part): boolean => {
-    const next = discontinuities.find(({ before }) => !isOfEarlierSeries(before.name, name));
+    const later = discontinuities.filter(({ before }) => !isOfEarlierSeries(before.name, name));
+    const takeover = later.find(({ cause }) => cause !== "purge");
     return (
-      (next !== undefined &&
-        (hasRival || (next.cause !== "purge" && isRecent(next, now.timeMs, periodMs)))) ||
+      (hasRival && later.length > 0) ||
+      (takeover !== undefined && isRecent(takeover, now.timeMs, periodMs)) ||
       others.some((other) => isOfEarlierSeries(name, startOf(other.parts)!) && mayBeSame(to, other))
     );
   };

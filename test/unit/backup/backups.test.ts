@@ -160,7 +160,8 @@ describe("retention keeps the good backups", () => {
     const { source, archive, take } = await threeBackups();
     const policy = { keepCount: 3, fullIntervalMs: 10_000 };
     for (let run = 0; run < 20; run++) {
-      source.purgedZxid = source.write(2).written.at(-1)!.zxid;
+      // An election would make the gap a takeover.
+      source.purgedZxid = source.create(`/a${run}`).create(`/b${run}`).written.at(-1)!.zxid;
       await take(policy);
     }
     const nowMs = source.written.at(-1)!.timeMs;

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
 import { BackupArchive, isReadable } from "../../../src/backup/backup-archive.ts";
+import { BackupRejectedError } from "../../../src/backup/backup-rejected-error.ts";
 import { branchesOf, RIVALRY_MS } from "../../../src/backup/branches.ts";
 import { parseHeader } from "../../../src/backup/format/part-header.ts";
 import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
@@ -197,6 +198,13 @@ test("a takeover outlasts the loss of its first series", async () => {
   expect((await take(clone)).removed).not.toContain(kept!.name);
 });
 
+test("a copy also keeps the series from before the original's last purge", async () => {
+  const { take, original, clone } = clones(0);
+  await take(original);
+  await take(purged(original.create("/a")), {});
+  expect((await take(purged(clone.write(60)))).removed).toEqual([]);
+});
+
 test("a restore during a backup is a takeover", async () => {
   const { take, original, clone } = clones(0);
   await take(original);
@@ -247,3 +255,23 @@ test("a header with a field of the wrong type is damaged", async () => {
     ])
       expect(() => parseHeader(JSON.stringify({ ...part, ...fields }), "x")).toThrow("not valid");
 });
+
+test.each([1, 2])(
+  "a copy keeps the last of %i series although its full backup is archived",
+  async (count) => {
+    const { archive, clock, take, original, clone } = clones(0);
+    if (count === 2) await take(original);
+    const full = (await take(original.create("/a"), { isFull: true })).added[0]!.name;
+    await take(original.create("/b"), {});
+    await take(purged(clone.write(60)));
+    const read = archive.store.read.bind(archive.store);
+    archive.store.read = (name, bytesMax) => {
+      if (name === full) throw new BackupRejectedError("archived", name);
+      return read(name, bytesMax);
+    };
+    expect((await take(clone)).removed).not.toContain(full);
+    expect((await restoreBackup(archive)).choice).toContain("its original");
+    clock.nowMs += RIVALRY_MS;
+    expect((await take(clone)).removed).toContain(full);
+  },
+);
