@@ -87,9 +87,13 @@ export function contestedSeries(
   const simultaneous = simultaneousParts(catalog).filter(
     ({ to }) => now.timeMs - to.timeMs < SIMULTANEOUS_KEEP_MS,
   );
-  const isContested = ({ name, to }: Part): boolean => {
+  const fulls = catalog.filter(isReadable).filter((part) => part.parent === null && !isPartial(part));
+  const isContested = ({ name, parent, to }: Part): boolean => {
     const later = discontinuities.filter(({ before }) => !isOfEarlierSeries(before.name, name));
-    const takeover = later.find(({ cause }) => cause !== "purge");
+    const takeovers = later.filter(({ cause }) => cause !== "purge");
+    // A series without its full backup replaces nothing, so the takeover that ends it counts too.
+    const successor = parent === null && fulls.find((full) => isOfEarlierSeries(name, full.name));
+    const takeover = takeovers.find(({ after }) => after === successor) ?? takeovers[0];
     return (
       (hasRival && later.length > 0) ||
       (takeover !== undefined && isRecent(takeover, now.timeMs, periodMs)) ||

@@ -205,6 +205,16 @@ test("a copy also keeps the series from before the original's last purge", async
   expect((await take(purged(clone.write(60)))).removed).toEqual([]);
 });
 
+test("a copy keeps the original's intact series if a later one lost its full backup long ago", async () => {
+  const { archive, clock, take, original, clone } = clones(0);
+  const [intact] = (await take(original)).added;
+  const [lost] = (await take(original.create("/a"), { isFull: true })).added;
+  await take(original.create("/b"), {});
+  await archive.store.remove([lost!.name]);
+  clock.nowMs += RIVALRY_MS;
+  expect((await take(purged(clone.write(60)))).removed).not.toContain(intact!.name);
+});
+
 test("a restore during a backup is a takeover", async () => {
   const { take, original, clone } = clones(0);
   await take(original);
