@@ -10,6 +10,7 @@ const PART_BYTES = 2048;
 const PARTS_PER_READ = 128;
 /** One buffer for each table, because garbage outside the heap causes full collections. */
 const buffers: Record<string, Buffer> = {};
+const addressBuffer = Buffer.alloc(16);
 
 /** What the kernel holds for a connection. */
 export interface KernelQueues {
@@ -30,37 +31,49 @@ export async function kernelQueues(
   peerAddress: string,
   peerPort: number,
 ): Promise<KernelQueues> {
-  reading ??= Promise.all(TABLES.map((path) => readTable(path).catch(() => ""))).then((tables) => {
-    reading = undefined;
-    return parseQueues(tables.join("\n"));
-  });
+  reading ??= readTables();
   return (await reading).get(keyOf(localPort, peerAddress, peerPort)) ?? EMPTY;
+}
+
+async function readTables(): Promise<Map<string, KernelQueues>> {
+  const queues = new Map<string, KernelQueues>();
+  await Promise.allSettled(TABLES.map((path) => readTable(path, queues)));
+  reading = undefined;
+  return queues;
 }
 
 /**
  * A plain read returns one page, or 27 rows, and takes a turn of the event loop. On a busy server, sessions would expire
  * before the end of the table. A vectored read goes on for as long as it can fill each part.
  */
-async function readTable(path: string): Promise<string> {
+async function readTable(path: string, queues: Map<string, KernelQueues>): Promise<void> {
   const buffer = (buffers[path] ??= Buffer.allocUnsafeSlow(PARTS_PER_READ * PART_BYTES));
   const parts = Array.from({ length: PARTS_PER_READ }, (_, at) =>
     buffer.subarray(at * PART_BYTES, (at + 1) * PART_BYTES),
   );
   const file = await open(path);
   try {
-    for (let text = ""; ; ) {
+    for (let lastRow = ""; ; ) {
       const { bytesRead } = await file.readv(parts);
-      if (bytesRead === 0) return text;
-      text += buffer.toString("latin1", 0, bytesRead);
+      if (bytesRead === 0) return;
+      // A string of the whole table would outlive the young generation, and cause full collections.
+      for (let at = 0; at < bytesRead; at += PART_BYTES) {
+        const rows = lastRow + buffer.toString("latin1", at, Math.min(at + PART_BYTES, bytesRead));
+        parseQueues(rows, queues);
+        lastRow = rows.slice(rows.lastIndexOf("\n") + 1);
+      }
     }
   } finally {
     await file.close();
   }
 }
 
-export function parseQueues(table: string): Map<string, KernelQueues> {
+/** Adds the rows that are complete up to their queues. */
+export function parseQueues(
+  table: string,
+  queues: Map<string, KernelQueues> = new Map(),
+): Map<string, KernelQueues> {
   const number = (hex: string | undefined): number => Number.parseInt(hex!, 16);
-  const queues = new Map<string, KernelQueues>();
   for (const [, localPort, address, peerPort, output, input] of table.matchAll(ROW))
     queues.set(keyOf(number(localPort), addressOf(address!), number(peerPort)), {
       unacknowledgedBytes: number(output),
@@ -75,7 +88,7 @@ function keyOf(localPort: number, peerAddress: string, peerPort: number): string
 
 /** The kernel prints an address as 32-bit words in the byte order of the machine. */
 function addressOf(words: string): string {
-  const bytes = Buffer.from(words, "hex");
+  const bytes = addressBuffer.subarray(0, addressBuffer.write(words, "hex"));
   if (endianness() === "LE") bytes.swap32();
   const hex = bytes.toString("hex");
   return /^(0{20}ffff)?\w{8}$/.test(hex) ? bytes.subarray(-4).join(".") : hex.match(/.{4}/g)!.join(":");
