@@ -100,6 +100,9 @@ test("encrypted backups round-trip through an S3 server", async () => {
   state.archived = stored()[kept.length];
   expect(await run("backup", "list")).toContain(`${state.archived} is archived`);
   state.isLocked = false;
+  // An archived full backup may hide a takeover, so its series stays. An archived increment cannot.
+  expect(await run("backup", "--keep", "1", ...admin)).not.toContain("Old backups removed");
+  state.archived = stored()[kept.length + 1];
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Old backups removed: 2");
   expect(stored()).toEqual([...kept, expect.any(String)]);
   expect(await run("backup", "verify")).toContain(`${kept.length + 1} of ${kept.length + 1}`);
