@@ -66,6 +66,7 @@ export function mayBeRestored(end: Checkpoint, { zxid, restoreId }: Checkpoint):
 /**
  * Whether an original that still runs may have yet to take its next backup. A copy inherits the server's schedule, but a
  * command cannot know how often it is run.
+ * @param periodMs the time between two scheduled full backups, or 0 if it is unknown
  */
 export function isRecent({ after }: Discontinuity, nowMs: number, periodMs = 0): boolean {
   return nowMs - after.to.timeMs < (periodMs || RIVALRY_MS);

@@ -156,18 +156,40 @@ describe("retention keeps the good backups", () => {
     for (const gone of [path, ...paths]) expect(disk.paths()).not.toContain(gone);
   });
 
-  test("for the whole period, even if purges make every backup a full one", async () => {
-    const { source, archive, take } = await threeBackups();
-    const policy = { keepCount: 3, fullIntervalMs: 10_000 };
-    for (let run = 0; run < 20; run++) {
-      // An election would make the gap a takeover.
-      source.purgedZxid = source.create(`/a${run}`).create(`/b${run}`).written.at(-1)!.zxid;
-      await take(policy);
-    }
-    const nowMs = source.written.at(-1)!.timeMs;
-    const ages = (await archive.catalog()).filter(isReadable).map(({ to }) => (nowMs - to.timeMs) / 1000);
-    expect(ages).toEqual([28, 26, 24, 22, 20, 18, 16, 14, 12, 10, 8, 6, 4, 2, 0]);
-  });
+  test.each([false, true])(
+    "for the whole period, even if purges make every backup a full one (elections: %s)",
+    async (hasElections) => {
+      const { source, archive, take } = await threeBackups();
+      const policy = { keepCount: 3, fullIntervalMs: 10_000 };
+      for (let run = 0; run < 20; run++) {
+        if (hasElections) source.write(2);
+        else source.create(`/a${run}`).create(`/b${run}`);
+        source.purgedZxid = source.written.at(-1)!.zxid;
+        await take(policy);
+      }
+      const nowMs = source.written.at(-1)!.timeMs;
+      const ages = (await archive.catalog()).filter(isReadable).map(({ to }) => (nowMs - to.timeMs) / 1000);
+      // An election makes a gap a takeover, which delays the pruning.
+      expect(ages).toEqual([
+        ...(hasElections ? [32, 30] : []),
+        28,
+        26,
+        24,
+        22,
+        20,
+        18,
+        16,
+        14,
+        12,
+        10,
+        8,
+        6,
+        4,
+        2,
+        0,
+      ]);
+    },
+  );
 
   test("if an old series extends into the period", async () => {
     const { source, take } = await threeBackups();

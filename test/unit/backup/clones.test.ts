@@ -188,15 +188,18 @@ test.each([
   },
 );
 
-test("a takeover outlasts the loss of its first series", async () => {
-  const { archive, take, original, clone } = clones(0);
-  const [kept] = (await take(original)).added;
-  const [lost] = (await take(purged(clone.write(60)))).added;
-  await take(clone);
-  await archive.store.remove([lost!.name]);
-  expect((await restoreBackup(archive)).choice).toContain("its original");
-  expect((await take(clone)).removed).not.toContain(kept!.name);
-});
+test.each([true, false])(
+  "a takeover outlasts the loss of its full backup (with its increments: %s)",
+  async (isWhole) => {
+    const { archive, take, original, clone } = clones(0);
+    const [kept] = (await take(original)).added;
+    const [lost] = (await take(purged(clone.write(60)))).added;
+    const [, increment] = (await take(clone)).added;
+    await archive.store.remove([lost!.name, ...(isWhole ? [increment!.name] : [])]);
+    expect((await restoreBackup(archive)).choice).toContain("its original");
+    expect((await take(clone)).removed).not.toContain(kept!.name);
+  },
+);
 
 test("a copy also keeps the series from before the original's last purge", async () => {
   const { take, original, clone } = clones(0);
@@ -213,6 +216,27 @@ test("a copy keeps the original's intact series if a later one lost its full bac
   await archive.store.remove([lost!.name]);
   clock.nowMs += RIVALRY_MS;
   expect((await take(purged(clone.write(60)))).removed).not.toContain(intact!.name);
+});
+
+test("in the backups of an earlier release, a gap with an election is a takeover", async () => {
+  const { archive, take, original, clone } = clones(0);
+  const add = archive.add.bind(archive);
+  archive.add = (header, ...rest) => add({ ...header, lastTakeover: undefined }, ...rest);
+  await take(original);
+  expect((await take(purged(clone.write(60)))).removed).toEqual([]);
+});
+
+test("pruning goes on although every series loses its full backup", async () => {
+  const { archive, clock, take, original } = clones(0);
+  const counts: number[] = [];
+  for (let round = 0; round < 5; round++) {
+    clock.nowMs += RIVALRY_MS;
+    const [full] = (await take(original.create(`/a${round}`))).added;
+    await take(original.create(`/b${round}`), {});
+    await archive.store.remove([full!.name]);
+    counts.push((await archive.catalog()).length);
+  }
+  expect(counts).toEqual([1, 2, 2, 2, 2]);
 });
 
 test("a restore during a backup is a takeover", async () => {

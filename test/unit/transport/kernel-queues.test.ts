@@ -59,10 +59,11 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
     expect((await Promise.all(sockets.map(queueOf))).map(Math.sign)).toEqual([1, 0]);
   });
 
-  it.each([7, 150, 2000])("finds every row of a table that comes in reads of %i bytes", async (readBytes) => {
-    const hosts = [1, 2, 3, 4, 5];
+  it.each([7, 150, 5000])("finds every row of a table that comes in reads of %i bytes", async (readBytes) => {
+    const hosts = Array.from({ length: 99 }, (_, at) => at + 1);
+    const hex = (host: number) => host.toString(16).padStart(2, "0");
     const table = Buffer.from(
-      hosts.map((host) => row(`0a00000${host}`, "01", `0000000${host}:00000000`)).join("\n"),
+      hosts.map((host) => row(`0a0000${hex(host)}`, "01", `000000${hex(host)}:00000000`)).join("\n"),
     );
     const [file, offsets] = [await open("/proc/net/tcp"), new Map<unknown, number>()];
     await file.close();
@@ -70,13 +71,32 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
       .spyOn(Object.getPrototypeOf(file) as FileHandle, "readv")
       .mockImplementation(async function (this: FileHandle, buffers) {
         const at = offsets.get(this) ?? 0;
-        const bytesRead = table.copy(buffers[0] as Buffer, 0, at, at + readBytes);
+        let bytesRead = 0;
+        for (const part of buffers)
+          bytesRead += table.copy(part as Buffer, 0, at + bytesRead, at + readBytes);
         offsets.set(this, at + bytesRead);
         return { bytesRead, buffers } as never;
       });
+    using parses = vi.spyOn(String.prototype, "matchAll");
     expect(await Promise.all(hosts.map((host) => kernelQueues(2181, `10.0.0.${host}`, 50_000)))).toEqual(
       hosts.map((host) => ({ unacknowledgedBytes: host, unreadBytes: 0 })),
     );
+    expect(offsets.size, "opened tables").toBeLessThanOrEqual(2);
+    expect(parses).toHaveBeenCalled();
+    expect(Math.max(...parses.mock.contexts.map((rows) => String(rows).length))).toBeLessThan(4096);
+  });
+
+  it("tables that cannot be read look empty, until the next check", async () => {
+    const [socket] = await accepted(1);
+    socket!.write(Buffer.alloc(16 * 2 ** 20));
+    const file = await open("/proc/net/tcp");
+    await file.close();
+    using reads = vi
+      .spyOn(Object.getPrototypeOf(file) as FileHandle, "readv")
+      .mockRejectedValue(new Error("EIO"));
+    expect(await queueOf(socket!)).toBe(0);
+    reads.mockRestore();
+    expect(await queueOf(socket!)).toBeGreaterThan(0);
   });
 
   it("a long table takes far fewer turns of the event loop than it has pages", async () => {
