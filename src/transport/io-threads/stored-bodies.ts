@@ -15,6 +15,8 @@ const HEAD_BYTES = 20;
 /** The most bytes before and after a stored body, such as its header and a watch event. */
 const MARGIN_BYTES = 512;
 const SLOTS = 4;
+/** Slots of this size fit into the memory that is reserved for a thread. No limit counts larger ones. */
+const IDLE_BYTES_MAX = 2 * 1024 * 1024;
 /** The payload of `writeStored` begins with the slot and the number of bytes before the body. */
 const REFERENCE_BYTES = 3;
 
@@ -71,9 +73,10 @@ export class SentBodies {
     return index;
   }
 
-  /** Frees the slots on both sides, unless one was used since the previous call. */
+  /** Frees the slots on both sides, if all of them or a very large one were not used since the previous call. */
   trim(): void {
-    if (this.#usesAtTrim === this.#uses)
+    const idle = this.#slots.filter(({ usedAt }) => usedAt <= this.#usesAtTrim);
+    if (idle.length === this.#slots.length || idle.some(({ copy }) => copy.length > IDLE_BYTES_MAX))
       for (const index of this.#slots.splice(0).keys()) this.#channel.send(Command.store, index);
     this.#usesAtTrim = this.#uses;
   }

@@ -121,6 +121,23 @@ it("a value for many watchers crosses once, and counts once until the last has t
   expect(counted()).toBe(0);
 });
 
+it.each([
+  [1_000_000, true],
+  [5_000_000, false],
+])("while another value is in use, an unused one of %i bytes stays stored: %s", (bytes, isKept) => {
+  const { link, crossed, settle, connect } = start();
+  const { remote, written } = connect(1);
+  const [large, small] = [reply(0, 1, bytes), reply(0, 2, 3000)];
+  const replies = [large, small, small, small, large];
+  for (const each of replies) {
+    remote.write(each);
+    link.bodies.trim();
+    settle();
+  }
+  expect(Math.round(crossed.bytes / bytes)).toBe(isKept ? 1 : 2);
+  expect(Buffer.concat(written).equals(Buffer.concat(replies))).toBe(true);
+});
+
 it("a thread reads one window ahead of a paused connection, and the end follows the bytes", () => {
   const { settle, connect } = start();
   const { remote, socket, received } = connect(1);
