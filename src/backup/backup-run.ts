@@ -61,7 +61,8 @@ export class BackupRun {
   readonly #catalog: Catalog;
   /** The catalog without partial backups, which say nothing about the data that a source should have. */
   readonly #complete: Catalog;
-  #hasDiverged = false;
+  /** False if the series before the new full backup may belong to another history. */
+  #mayPrune = true;
 
   /** @param newestName the last part of the whole location */
   constructor(
@@ -134,10 +135,12 @@ export class BackupRun {
     const full = await this.#addFull(now, { isTakeover });
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#closeGap(series.chain, full).catch((error) => {
-      if (!isRejection(error, "log-gone", "diverged", "foreign")) throw error;
-      this.#hasDiverged = error.kind !== "log-gone";
+      if (!isRejection(error, "log-gone", "diverged", "foreign", "missing")) throw error;
+      this.#mayPrune = error.kind === "log-gone";
       this.warnings.push(
-        `This backup does not continue the one before it (${error.kind}): no point in between can be restored`,
+        error.kind === "missing"
+          ? `The previous series was not extended up to this backup, because ${error.message}`
+          : `This backup does not continue the one before it (${error.kind}): no point in between can be restored`,
       );
     });
     return full;
@@ -149,7 +152,7 @@ export class BackupRun {
     now: Checkpoint,
     others: readonly Branch[],
   ): Promise<string[]> {
-    if (keepCount === undefined || this.#hasDiverged || now.damage !== undefined) return [];
+    if (keepCount === undefined || !this.#mayPrune || now.damage !== undefined) return [];
     const warn = (text: string) => void this.warnings.push(text);
     const shared = new Set(others.flatMap(({ catalog }) => catalog));
     const own = [...this.#catalog.filter((entry) => !shared.has(entry)), ...this.added];

@@ -3,9 +3,10 @@ import { writeAtomically } from "../../storage/directory/atomic-file.ts";
 import { pathIn, TEMPORARY_SUFFIX } from "../../storage/directory/file-names.ts";
 import { isMissing, unlessMissing } from "../../storage/disk-errors.ts";
 import { damaged } from "../backup-rejected-error.ts";
-import { isPartName } from "../format/part-name.ts";
+import { isPartName, numbersOf } from "../format/part-name.ts";
 import {
   BACKUP_MODE,
+  isDraftRemoved,
   makeDurableDirectory,
   namesIn,
   readRange,
@@ -17,6 +18,7 @@ import type { BackupStore } from "./store.ts";
 /** Keeps each part as a file in a directory. */
 export function directoryStore(disk: Disk, directory: string): BackupStore {
   const where = (name: string) => pathIn(directory, name);
+  const removed = (name: string) => damaged("missing", where(name), "another process has removed it");
   return {
     location: directory,
     where,
@@ -26,7 +28,7 @@ export function directoryStore(disk: Disk, directory: string): BackupStore {
     },
     async *read(name, bytesMax = Number.POSITIVE_INFINITY) {
       const reader = await disk.openRead(where(name)).catch((error) => {
-        throw isMissing(error) ? damaged("missing", where(name), "another process has removed it") : error;
+        throw isMissing(error) ? removed(name) : error;
       });
       try {
         yield* readRange(reader, 0, bytesMax);
@@ -36,9 +38,17 @@ export function directoryStore(disk: Disk, directory: string): BackupStore {
     },
     async write(name, chunks) {
       await makeDurableDirectory(disk, directory);
-      await writeAtomically(disk, directory, name, (file) => writeChunks(file, chunks), BACKUP_MODE);
-      // A file with a later name may be a full backup that another process is still writing.
-      await removeLeftovers(disk, directory, (other) => isUnfinished(other) && other < name);
+      await writeAtomically(disk, directory, name, (file) => writeChunks(file, chunks), BACKUP_MODE).catch(
+        (error) => {
+          throw isDraftRemoved(error) ? removed(name) : error;
+        },
+      );
+      // Another process may still be writing a file with the same numbers, or with later ones.
+      await removeLeftovers(
+        disk,
+        directory,
+        (other) => isUnfinished(other) && numbersOf(other) < numbersOf(name),
+      );
     },
     async remove(names) {
       for (const name of names) await disk.remove(where(name)).catch(unlessMissing);

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
-import type { Disk, DiskFile, DiskReader } from "../../base/ports.ts";
+import type { Disk, DiskError, DiskFile, DiskReader } from "../../base/ports.ts";
 import { pathIn } from "../../storage/directory/file-names.ts";
-import { unlessMissing } from "../../storage/disk-errors.ts";
+import { isMissing, unlessMissing } from "../../storage/disk-errors.ts";
 import type { Chunks } from "../format/byte-stream.ts";
 
 /** A backup holds all data, whatever its ACLs say, so only its owner may read it. */
@@ -47,6 +47,11 @@ export async function makeDurableDirectory(disk: Disk, directory: string): Promi
   await makeDurableDirectory(disk, parent);
   await disk.makeDirectory(directory);
   await disk.syncDirectory(parent);
+}
+
+/** Whether a write has failed because another run took its unfinished file for a leftover. */
+export function isDraftRemoved(error: unknown): boolean {
+  return isMissing(error) && (error as DiskError).operation === "rename";
 }
 
 /** Removes the files of interrupted backups. A failure only wastes space, so it is ignored. */

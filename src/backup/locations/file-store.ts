@@ -8,6 +8,7 @@ import { ByteStream, type Chunks, int32 } from "../format/byte-stream.ts";
 import { checksum, TAG_BYTES } from "../format/frame-seal.ts";
 import {
   BACKUP_MODE,
+  isDraftRemoved,
   makeDurableDirectory,
   readRange,
   removeLeftovers,
@@ -75,6 +76,11 @@ export class FileStore implements BackupStore {
     const before = await this.list();
     const kept = before.filter((part) => !removed.includes(part.name));
     const parts = [...added, ...kept.map((part): NamedChunks => [part.name, this.read(part.name)])];
+    const changed = () =>
+      new BackupRejectedError("usage", `Another backup has changed ${this.location} meanwhile: try again`);
+    const explain = (error: unknown): never => {
+      throw isDraftRemoved(error) ? changed() : error;
+    };
     await makeDurableDirectory(disk, directory);
     await writeAtomically(
       disk,
@@ -82,17 +88,12 @@ export class FileStore implements BackupStore {
       draft,
       (file) => writeChunks(file, encodeFile(parts)),
       BACKUP_MODE,
-    );
+    ).catch(explain);
     // Removing the other drafts makes a concurrent writer's rename fail. If it came first, the comparison shows that.
     const isDraft = (other: string) => other.startsWith(name) && DRAFT_SUFFIX.test(other.slice(name.length));
     await removeLeftovers(disk, directory, (other) => other !== draft && isDraft(other));
-    if (JSON.stringify(await this.list()) !== JSON.stringify(before)) {
-      throw new BackupRejectedError(
-        "usage",
-        `Another backup has changed ${this.location} meanwhile: try again`,
-      );
-    }
-    await disk.rename(pathIn(directory, draft), this.location);
+    if (JSON.stringify(await this.list()) !== JSON.stringify(before)) throw changed();
+    await disk.rename(pathIn(directory, draft), this.location).catch(explain);
     await disk.syncDirectory(directory);
   }
 }
