@@ -2,8 +2,13 @@ import { createPrivateKey, hash, type X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { RevocationList } from "../../transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../transport/tls/stores/pem.ts";
-import { CA_FOLDER, CertificateFolders, certificatesIn } from "../certs/certificate-folders.ts";
-import { revokedSerialNumbers } from "../certs/revocation-list.ts";
+import {
+  CA_FOLDER,
+  CertificateFolders,
+  certificatesIn,
+  type TrustFiles,
+} from "../certs/certificate-folders.ts";
+import { effectOf, revokedSerialNumbers } from "../certs/revocation-list.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { CaRecord } from "./change-record.ts";
 import type { EnsembleFiles, HostFiles } from "./directory/ensemble-files.ts";
@@ -62,7 +67,7 @@ export class HostCertificates {
       throw new RolloutStoppedError(
         `The CA ${retired.subject} is retired. Remove it from ${this.#trust} in the folder files.`,
       );
-    const lists = [...trusted.map((each) => each.lists), ...added(this.#lists)].join("");
+    const lists = [...trusted.map((each) => this.#nextLists(host, each)), ...added(this.#lists)].join("");
     // A list that revokes a member's key would cut that member off before it has its new key.
     const delaysLists = previous === undefined && installed.some((each) => this.#hasRevokedKey(each));
     const ownKey = files.versionsOf(this.#keys, host).at(-1);
@@ -263,6 +268,13 @@ export class HostCertificates {
 
   #trusts({ live }: HostState, cas: readonly X509Certificate[]): boolean {
     return certificatesIn(live[this.#trust]).some((ca) => includesKey(cas, ca));
+  }
+
+  /** Each copy of the directory signs its own lists, so a host keeps those that have the same effect. */
+  #nextLists(host: HostState, { certificates, lists }: TrustFiles): string {
+    const theirs = this.#listsOf(host, certificatesIn(certificates)).join("");
+    const effects = (text: string): string => pemBlocks(text, "X509 CRL").map(effectOf).join();
+    return effects(theirs) === effects(lists) ? theirs : lists;
   }
 
   /** A host's revocation lists from these CAs, without any that are damaged. */

@@ -22,6 +22,7 @@ export interface RevocationContent {
 }
 
 const SUBJECT_AT = 5;
+const EXPIRY_AT = 4;
 const ENTRIES_AT = 5;
 const AUTHORITY_KEY_ID = 35;
 const LIST_NUMBER = 20;
@@ -55,9 +56,19 @@ export function revokedSerialNumbers(list: string): string[] {
   return entriesOf(list).map(serialNumberOf);
 }
 
-function entriesOf(list: string): Asn1[] {
+/** Equal for two lists of one CA that revoke the same certificates and expire together, whenever they were signed. */
+export function effectOf(list: string): string {
+  const expiry = bytesOf(fieldsOf(list)[EXPIRY_AT]).toString("hex");
+  return [expiry, ...revokedSerialNumbers(list).sort()].join(" ");
+}
+
+function fieldsOf(list: string): readonly Asn1[] {
   const der = Buffer.from(list.replace(/-----[A-Z\d ]+-----/g, ""), "base64");
-  const entries = partsOf(partsOf(readAsn1(der))[0])[ENTRIES_AT];
+  return partsOf(partsOf(readAsn1(der))[0]);
+}
+
+function entriesOf(list: string): Asn1[] {
+  const entries = fieldsOf(list)[ENTRIES_AT];
   return entries !== undefined && isSequence(entries) ? partsOf(entries) : [];
 }
 

@@ -7,7 +7,7 @@ import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { type Certified, certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
-import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
+import { newRevocationList, revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";
@@ -163,6 +163,38 @@ test("a directory from an old copy learns the revocations of the hosts", () => {
   expect(folders.trustFiles().lists).toBe(old.live["tls/crl.pem"]);
   certificates.catchUp([old, hosts[0]!]);
   expect(folders.isRevoked(certificate)).toBe(true);
+});
+
+test("a host keeps another copy's list until the revocations, the expiry or the CA differ", () => {
+  const { folders, hosts, step, old } = twoHosts();
+  const isReplacedAfter = (change: () => unknown): boolean => {
+    const before = hosts[0]!.live["tls/crl.pem"];
+    change();
+    step();
+    return hosts[0]!.live["tls/crl.pem"] !== before;
+  };
+  expect(isReplacedAfter(() => folders.revoke([]))).toBe(false);
+  expect(folders.trustFiles().lists).not.toBe(old.live["tls/crl.pem"]);
+  expect(isReplacedAfter(() => folders.revoke([], ["11", "22"]))).toBe(true);
+  const revokeInAnotherOrder = () => {
+    rmSync(join(folders.directory, "authority/crl.pem"));
+    folders.revoke([], ["22", "11"]);
+  };
+  expect(isReplacedAfter(revokeInAnotherOrder)).toBe(false);
+  expect(isReplacedAfter(() => folders.renew("authority", 200))).toBe(true);
+  const { folders: foreign } = twoHosts();
+  const own = folders.trustFiles().lists;
+  const forged = newRevocationList(
+    {
+      serialNumbers: ["11", "22"],
+      validFromMs: 0,
+      validToMs: Date.parse(folders.currentCa()!.validTo),
+    },
+    foreign.find("authority"),
+  );
+  hosts[0] = { ...hosts[0]!, live: { ...hosts[0]!.live, "tls/crl.pem": forged } };
+  step();
+  expect(hosts[0]!.live["tls/crl.pem"]).toBe(own);
 });
 
 test("the files of another CA are edits, but those of a renewed CA are not", () => {
