@@ -8,7 +8,7 @@ import {
   certificatesIn,
   type TrustFiles,
 } from "../certs/certificate-folders.ts";
-import { effectOf, revokedSerialNumbers } from "../certs/revocation-list.ts";
+import { effectOf, isIntact, revokedSerialNumbers } from "../certs/revocation-list.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { CaRecord } from "./change-record.ts";
 import type { EnsembleFiles, HostFiles } from "./directory/ensemble-files.ts";
@@ -270,9 +270,11 @@ export class HostCertificates {
     return certificatesIn(live[this.#trust]).some((ca) => includesKey(cas, ca));
   }
 
-  /** Each copy of the directory signs its own lists, so a host keeps those that have the same effect. */
+  /** Each copy of the directory signs its own lists, so a host keeps usable ones that have the same effect. */
   #nextLists(host: HostState, { certificates, lists }: TrustFiles): string {
-    const theirs = this.#listsOf(host, certificatesIn(certificates)).join("");
+    const isUsable = (list: string): boolean =>
+      isIntact(list) && new RevocationList(list).fromMs <= Date.now();
+    const theirs = this.#listsOf(host, certificatesIn(certificates)).filter(isUsable).join("");
     const effects = (text: string): string => pemBlocks(text, "X509 CRL").map(effectOf).join();
     return effects(theirs) === effects(lists) ? theirs : lists;
   }

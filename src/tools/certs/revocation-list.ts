@@ -47,8 +47,17 @@ export function newRevocationList(
     ...(kept.length + added.length === 0 ? [] : [sequence(...kept.map(({ bytes }) => bytes), ...added)]),
     tagged(0, sequence(keyName, extension(LIST_NUMBER, integer(validFromMs)))),
   );
-  const signature = bitString(sign("sha256", signed, key));
-  return revocationListPem(sequence(signed, ECDSA_SHA256, signature));
+  return encodeList(signed, sign("sha256", signed, key));
+}
+
+function encodeList(signed: Uint8Array, signature: Uint8Array): string {
+  return revocationListPem(sequence(signed, ECDSA_SHA256, bitString(signature)));
+}
+
+/** Whether the bytes that the signature does not cover are as we write them. OpenSSL rejects some that we can read. */
+export function isIntact(list: string): boolean {
+  const [signed, , signature] = listParts(list);
+  return signed !== undefined && list === encodeList(signed.bytes, bytesOf(signature).subarray(1));
 }
 
 /** The serial numbers in a list of ours, written as `X509Certificate` writes them. */
@@ -58,17 +67,16 @@ export function revokedSerialNumbers(list: string): string[] {
 
 /** Equal for two lists of one CA that revoke the same certificates and expire together, whenever they were signed. */
 export function effectOf(list: string): string {
-  const expiry = bytesOf(fieldsOf(list)[EXPIRY_AT]).toString("hex");
+  const expiry = bytesOf(partsOf(listParts(list)[0])[EXPIRY_AT]).toString("hex");
   return [expiry, ...revokedSerialNumbers(list).sort()].join(" ");
 }
 
-function fieldsOf(list: string): readonly Asn1[] {
-  const der = Buffer.from(list.replace(/-----[A-Z\d ]+-----/g, ""), "base64");
-  return partsOf(partsOf(readAsn1(der))[0]);
+function listParts(list: string): readonly Asn1[] {
+  return partsOf(readAsn1(Buffer.from(list.replace(/-----[A-Z\d ]+-----/g, ""), "base64")));
 }
 
 function entriesOf(list: string): Asn1[] {
-  const entries = fieldsOf(list)[ENTRIES_AT];
+  const entries = partsOf(listParts(list)[0])[ENTRIES_AT];
   return entries !== undefined && isSequence(entries) ? partsOf(entries) : [];
 }
 

@@ -165,7 +165,7 @@ test("a directory from an old copy learns the revocations of the hosts", () => {
   expect(folders.isRevoked(certificate)).toBe(true);
 });
 
-test("a host keeps another copy's list until the revocations, the expiry or the CA differ", () => {
+test("a host keeps another copy's list until the revocations or the expiry differ", () => {
   const { folders, hosts, step, old } = twoHosts();
   const isReplacedAfter = (change: () => unknown): boolean => {
     const before = hosts[0]!.live["tls/crl.pem"];
@@ -182,19 +182,21 @@ test("a host keeps another copy's list until the revocations, the expiry or the 
   };
   expect(isReplacedAfter(revokeInAnotherOrder)).toBe(false);
   expect(isReplacedAfter(() => folders.renew("authority", 200))).toBe(true);
-  const { folders: foreign } = twoHosts();
-  const own = folders.trustFiles().lists;
-  const forged = newRevocationList(
-    {
-      serialNumbers: ["11", "22"],
-      validFromMs: 0,
-      validToMs: Date.parse(folders.currentCa()!.validTo),
-    },
-    foreign.find("authority"),
-  );
-  hosts[0] = { ...hosts[0]!, live: { ...hosts[0]!.live, "tls/crl.pem": forged } };
-  step();
-  expect(hosts[0]!.live["tls/crl.pem"]).toBe(own);
+});
+
+test("a host's list is replaced if it has another signer, is not yet valid or is damaged", () => {
+  const [{ certificates, folders, old }, { folders: foreign }] = [twoHosts(), twoHosts()];
+  const validToMs = Date.parse(folders.currentCa()!.validTo);
+  const signedBy = (signer: typeof folders, validFromMs: number) =>
+    newRevocationList({ serialNumbers: [], validFromMs, validToMs }, signer.find("authority"));
+  const after = (list: string) => {
+    const host = { ...old, live: { ...old.live, "tls/crl.pem": list } };
+    return certificates.next(host, [host], NO_FILES, true)["tls/crl.pem"];
+  };
+  const usable = signedBy(folders, 0);
+  expect(after(usable)).toBe(usable);
+  for (const list of [signedBy(foreign, 0), signedBy(folders, validToMs - 1), usable.replace("\n", "\n#")])
+    expect(after(list)).toBe(folders.trustFiles().lists);
 });
 
 test("the files of another CA are edits, but those of a renewed CA are not", () => {
