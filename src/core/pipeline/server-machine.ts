@@ -168,7 +168,7 @@ export class ServerMachine {
         if (connection.phase !== "closed") this.#turns.outputTaken(connection);
         break;
       case "outputBlocked":
-        pressure.awaitOutput(connection, true);
+        pressure.awaitOutput(connection, "served");
         connection.isOutputBlocked = true;
         break;
       case "outputTaken":

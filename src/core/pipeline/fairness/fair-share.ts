@@ -1,4 +1,5 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { CHECKED_SILENCE, CLIENT_SILENCE_MAX } from "../../../protocol/flow-control.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
@@ -153,7 +154,23 @@ export class FairShare {
     const { pressure, stats } = this.#deps;
     stats.counters.fair_share_waits++;
     this.#waiters++;
-    pressure.awaitOutput(connection, connection.share.servedTurn === this.#turn);
+    if (connection.share.servedTurn === this.#turn) pressure.awaitOutput(connection, "served");
+    else pressure.awaitOutput(connection, this.#isUrgent(connection) ? "urgent" : "postponed");
+  }
+
+  /**
+   * Whether the client will time out unless its read runs, because no ping can be expected in time. Java's client does
+   * not ping while it sends other requests, and the C client does not while it waits.
+   */
+  #isUrgent({ heardMs, queue, sessionTimeoutMs, share }: Connection): boolean {
+    const first = queue.peek();
+    if (first === undefined) return false;
+    const quietSinceMs = Math.max(first.receivedAtMs, share.servedAtMs);
+    const pingDueMs = Math.max(heardMs, quietSinceMs) + sessionTimeoutMs * CHECKED_SILENCE;
+    return (
+      pingDueMs < this.#deps.turn.elapsedMs ||
+      pingDueMs > quietSinceMs + sessionTimeoutMs * CLIENT_SILENCE_MAX
+    );
   }
 
   /**

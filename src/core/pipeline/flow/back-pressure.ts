@@ -1,7 +1,7 @@
 import { OUTPUT_BYTES_MAX } from "../../../protocol/flow-control.ts";
 import { OWNER_THIS_SERVER } from "../../session/session-tracker.ts";
 import type { Connection, Request } from "../connections/connection.ts";
-import { OUTPUT_BYTES_LARGE, type Outbox } from "../replies/outbox.ts";
+import { OUTPUT_BYTES_LARGE, type Outbox, type WaitRank } from "../replies/outbox.ts";
 import type { LimitOptions } from "../server-options.ts";
 import type { OutstandingLimit } from "./outstanding-limit.ts";
 import { RequestLoad } from "./request-load.ts";
@@ -150,13 +150,10 @@ export class BackPressure {
     return `${cause}, and all clients together have ${sum} (limit ${this.#forcedBytesMax} bytes)`;
   }
 
-  /**
-   * Delays the connection's requests until the host reports `outputTaken`, at the earliest after this turn.
-   * @param wasServed whether the connection has had replies in this turn, so that the others go first
-   */
-  awaitOutput(connection: Connection, wasServed = false): void {
+  /** Delays the connection's requests until the host reports `outputTaken`, at the earliest after this turn. */
+  awaitOutput(connection: Connection, rank: WaitRank = "postponed"): void {
     if (connection.isOutputFull) return;
-    this.#outbox.postpone(connection, wasServed);
+    this.#outbox.postpone(connection, rank);
     connection.isOutputFull = true;
     this.#untaken.include(connection.load);
   }

@@ -117,7 +117,7 @@ export class Arrivals {
     const request = { session: connection.sessionId, position, requests, watches, policy, outputBytesMax };
     const frames = new Replay(index, database.tree, request).run();
     outbox.writer(connection).writeRaw(frames);
-    if (outbox.isFull(connection)) pressure.awaitOutput(connection, true);
+    if (outbox.isFull(connection)) pressure.awaitOutput(connection, "served");
     this.#install(connection, watches);
     connection.dialect = {
       kind: isKeeperDialect ? "keeper" : "apache",

@@ -17,6 +17,11 @@ const SHARED_BYTES_MAX = 4096;
 /** Smaller outputs are not added up, so that ordinary reads need no accounting. */
 export const OUTPUT_BYTES_LARGE: number = 64 * 1024;
 
+/** The place of a waiting connection in the next turn. `urgent` has a client that is about to time out. */
+export type WaitRank = "urgent" | "postponed" | "served";
+/** In one of this many turns, urgent connections do not come first, so that they cannot starve the others. */
+const URGENT_CYCLE_TURNS = 8;
+
 const NONE: readonly never[] = Object.freeze([]);
 const EMPTY = new Uint8Array(0);
 /** The events that applying a txn can cause. */
@@ -38,8 +43,7 @@ export class Outbox {
   #connections: Connection[] = [];
   /** Connections whose reading was paused or resumed in this turn, perhaps both. */
   #readingChanged: Connection[] = [];
-  #full: ConnectionId[] = [];
-  #postponed: ConnectionId[] = [];
+  #waiting: Record<WaitRank, ConnectionId[]> | undefined;
   /** The large outputs of this turn, each with its size after its latest read, and their sum. */
   readonly #large = new Map<Connection, number>();
   #largeBytes = 0;
@@ -185,8 +189,8 @@ export class Outbox {
   }
 
   /** Asks the host to report when it has sent the connection's output. */
-  postpone(connection: Connection, wasServed: boolean): void {
-    (wasServed ? this.#full : this.#postponed).push(connection.id);
+  postpone(connection: Connection, rank: WaitRank): void {
+    (this.#waiting ??= { urgent: [], postponed: [], served: [] })[rank].push(connection.id);
   }
 
   event(event: MachineEvent): void {
@@ -197,9 +201,9 @@ export class Outbox {
   /** Returns everything collected so far and empties the outbox. */
   take(): Ready {
     this.turn++;
-    const isAnyWaiting = this.#largeBytes + this.#postponed.length + this.#full.length > 0;
+    const isAnyWaiting = this.#largeBytes > 0 || this.#waiting !== undefined;
     // A connection whose output is taken at once continues with its backlog.
-    const wantsTurn = this.wantsTurn || this.#postponed.length + this.#full.length > 0;
+    const wantsTurn = this.wantsTurn || this.#waiting !== undefined;
     this.wantsTurn = false;
     const append = this.#append;
     const connections = this.#withheldEvents === undefined ? this.#connections : NONE;
@@ -221,14 +225,14 @@ export class Outbox {
     };
   }
 
-  /** Postponed connections come first, or those that have just been served could use up the next turn too. */
+  /** The connections that have just been served come last, or they could use up the next turn too. */
   #takeWaiting(): readonly ConnectionId[] {
-    const waiting = this.#postponed.concat(this.#full);
-    this.#postponed = [];
-    this.#full = [];
+    const { urgent = [], postponed = [], served = [] } = this.#waiting ?? {};
+    this.#waiting = undefined;
     this.#large.clear();
     this.#largeBytes = 0;
-    return waiting;
+    const isUrgentFirst = this.turn % URGENT_CYCLE_TURNS !== 0;
+    return isUrgentFirst ? urgent.concat(postponed, served) : postponed.concat(urgent, served);
   }
 
   /** Lists only the connections whose paused state differs from what was last reported to the host. */

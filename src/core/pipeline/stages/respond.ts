@@ -39,7 +39,7 @@ export class Respond implements Stage {
     else if (operation.kind === "read") {
       this.#reads.run(request, connection, operation);
       this.#context.replyCounts.completed(request, connection, false);
-      if (this.#context.outbox.isFull(connection)) this.#context.pressure.awaitOutput(connection, true);
+      if (this.#context.outbox.isFull(connection)) this.#context.pressure.awaitOutput(connection, "served");
     } else this.#closeLocal(request, connection);
     const replyBytes = isClosed ? 0 : Math.max(0, stats.lastResponseBytes);
     const cost =

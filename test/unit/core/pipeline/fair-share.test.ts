@@ -177,6 +177,72 @@ describe("fair scheduling", () => {
   });
 });
 
+describe("the reads of a fan-out that outlasts the clients' read timeout", () => {
+  const TIMEOUT_MS = 6000;
+
+  /** Each turn serves one client. */
+  function fanOut() {
+    const { harness, send, endTurn } = start();
+    const clients = Array.from({ length: 40 }, () => harness.connect(TIMEOUT_MS));
+    for (const client of clients) send(client, OpCode.getData, get("/huge"));
+    endTurn();
+    const isServed = ({ frames }: HarnessClient) => frames.some((frame) => frame.readInt32BE(0) === 1);
+    const elapse = (ms: number) => {
+      harness.drift(ms);
+      endTurn();
+    };
+    const ping = (client: HarnessClient) => send(client, OpCode.ping, new Uint8Array(0), 1, Xid.ping);
+    const request = (client: HarnessClient) => send(client, OpCode.getData, get("/"), 1, 2);
+    const turns = (count: number) => {
+      for (let turn = 0; turn < count; turn++) endTurn();
+    };
+    return { clients, last: clients.at(-1)!, isServed, elapse, ping, request, turns };
+  }
+
+  it.each([
+    ["too late for a ping to follow in time", 1700, true],
+    ["early enough for a ping to follow in time", 1500, false],
+  ])("come first only if their client will time out: its next request is %s", (_, atMs, isFirst) => {
+    const { clients, last, isServed, elapse, request, turns } = fanOut();
+    elapse(atMs);
+    request(last);
+    turns(4);
+    expect([isServed(clients.at(-2)!), isServed(last)]).toEqual([false, isFirst]);
+  });
+
+  it("come first if their client does not ping while it waits", () => {
+    const { clients, last, isServed, elapse, ping, turns } = fanOut();
+    elapse(2000);
+    for (const client of clients.slice(0, -1)) ping(client);
+    turns(4);
+    expect(isServed(last)).toBe(false);
+    elapse(500);
+    turns(4);
+    expect([isServed(clients.at(-2)!), isServed(last)]).toEqual([false, true]);
+  });
+
+  it("keep their place if their client's ping has been answered", () => {
+    const { clients, last, isServed, elapse, ping, request, turns } = fanOut();
+    elapse(2000);
+    for (const client of clients) ping(client);
+    elapse(1500);
+    request(last);
+    turns(4);
+    expect(isServed(last)).toBe(false);
+  });
+
+  it("leave one turn in eight to the clients that ping", () => {
+    const { clients, isServed, elapse, request, turns } = fanOut();
+    elapse(1700);
+    const [busy, others] = [clients.slice(10), clients.slice(0, 10)];
+    for (const client of busy) request(client);
+    turns(2);
+    const before = others.filter(isServed).length;
+    turns(16);
+    expect(others.filter(isServed).length - before).toBe(2);
+  });
+});
+
 describe("a read that has waited for a sixth of its session timeout", () => {
   /** Thirty clients read a large value, and the last one has waited this long. */
   function fanOut(waitedMs: number) {

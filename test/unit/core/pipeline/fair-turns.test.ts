@@ -1,5 +1,6 @@
 // The scheduler's thresholds and the costs of requests. fair-share.test.ts has them in a server.
 import { describe, expect, it } from "vitest";
+import { Fifo } from "../../../../src/base/fifo.ts";
 import type { Connection, Request } from "../../../../src/core/pipeline/connections/connection.ts";
 import {
   FairShare,
@@ -44,21 +45,21 @@ zk.create(harness.connect(), "/two", { data: new Uint8Array(2048) });
 const { tree } = harness.machine.database;
 
 function start(slice = SLICE) {
-  const waits: [id: number, wasServed: boolean][] = [];
+  const waits: [id: number, rank: string][] = [];
   const deps = {
     slice,
     tree,
     outbox: { turn: 1 },
     pressure: {
       isContended: false,
-      awaitOutput: ({ id }: Connection, wasServed: boolean) => waits.push([id, wasServed]),
+      awaitOutput: ({ id }: Connection, rank: string) => waits.push([id, rank]),
     },
     stats: { counters: { fair_share_waits: 0 } },
     turn: { elapsedMs: 1000 },
   };
   const fair = new FairShare(deps as unknown as FairShareDeps);
   const connection = (id: number) =>
-    ({ id, share: new Share(), phase: "open", outstanding: 0 }) as Connection;
+    ({ id, share: new Share(), queue: new Fifo(), phase: "open", outstanding: 0 }) as Connection;
   const [a, b, other] = [connection(1), connection(2), connection(3)];
   /** Begins a turn in which the server has work. */
   const nextTurn = (ms = 0) => {
@@ -77,7 +78,7 @@ describe("a read waits", () => {
     fair.charge(SHORT, a, 1);
     expect([fair.admitsRead(SHORT, a), waits, deps.stats.counters]).toEqual([
       false,
-      [[1, true]],
+      [[1, "served"]],
       { fair_share_waits: 1 },
     ]);
     expect(fair.admitsRead(SHORT, { ...a, phase: "closing" } as never)).toBe(true);
@@ -88,7 +89,11 @@ describe("a read waits", () => {
     for (let count = 0; count < 19; count++) fair.charge(LONG, a, SLICE / 10);
     expect(fair.admitsRead(LONG, b)).toBe(true);
     fair.charge(LONG, a, SLICE / 10);
-    expect([fair.admitsRead(SHORT, b), fair.admitsRead(LONG, b), waits]).toEqual([true, false, [[2, false]]]);
+    expect([fair.admitsRead(SHORT, b), fair.admitsRead(LONG, b), waits]).toEqual([
+      true,
+      false,
+      [[2, "postponed"]],
+    ]);
     nextTurn();
     fair.charge(WRITE, a, 3 * SLICE);
     expect(fair.admitsRead(LONG, b)).toBe(true);
@@ -144,7 +149,7 @@ describe("a debt", () => {
     fair.charge(WRITE, a, 1);
     nextTurn();
     fair.pauseIfInDebt(a);
-    expect(waits).toEqual([[1, true]]);
+    expect(waits).toEqual([[1, "served"]]);
   });
 });
 
