@@ -70,7 +70,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   const { admission = new ConnectionAdmission(options.timer), backlogs = new BacklogBudget(0) } = options;
   const context: ListenerContext = {
     unacknowledged: ({ peerAddress, peerPort }, report) =>
-      void kernelQueues(bound.port, peerAddress, peerPort).then((queues) =>
+      void kernelQueues(bound.port, peerAddress, peerPort, bound.host).then((queues) =>
         report(queues.unacknowledgedBytes),
       ),
     ...options,

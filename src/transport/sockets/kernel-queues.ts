@@ -3,7 +3,7 @@ import { open } from "node:fs/promises";
 import { endianness } from "node:os";
 import { peerAddressText } from "./peer-address.ts";
 
-const TABLES = process.platform === "linux" ? ["/proc/net/tcp", "/proc/net/tcp6"] : [];
+const TABLES = { ipv4: "/proc/net/tcp", ipv6: "/proc/net/tcp6" };
 /** A connection in ESTABLISHED or CLOSE_WAIT with a send queue: its local port, its peer, and both queues. */
 const ROW = /:(\w{4}) (\w+):(\w{4}) 0[18] (?!0{8})(\w{8}):(\w{8})/g;
 const PART_BYTES = 2048;
@@ -22,23 +22,37 @@ export interface KernelQueues {
 
 const EMPTY: KernelQueues = { unacknowledgedBytes: 0, unreadBytes: 0 };
 
-/** The read in progress, which the checks of one turn share. */
-let reading: Promise<Map<string, KernelQueues>> | undefined;
+/** The read of each table that is in progress, which the checks of one turn share. */
+const readings: Record<string, Promise<Map<string, KernelQueues>> | undefined> = {};
 
-/** Only Linux reports the queues of a connection; elsewhere they look empty. */
+/**
+ * Only Linux reports the queues of a connection; elsewhere they look empty.
+ * @param boundHost the addresses of the listener, if there is one. Even an empty table takes milliseconds to read.
+ */
 export async function kernelQueues(
   localPort: number,
   peerAddress: string,
   peerPort: number,
+  boundHost?: string,
 ): Promise<KernelQueues> {
-  reading ??= readTables();
-  return (await reading).get(keyOf(localPort, peerAddress, peerPort)) ?? EMPTY;
+  const key = keyOf(localPort, peerAddress, peerPort);
+  let found = EMPTY;
+  for (const reading of tablesOf(boundHost).map((path) => (readings[path] ??= readQueues(path))))
+    found = (await reading).get(key) ?? found;
+  return found;
 }
 
-async function readTables(): Promise<Map<string, KernelQueues>> {
+/** A connection is in the table of its listener's family, whatever the peer's is. */
+function tablesOf(boundHost: string | undefined): string[] {
+  if (process.platform !== "linux") return [];
+  if (boundHost === undefined || boundHost.includes(",")) return Object.values(TABLES);
+  return [boundHost.includes(":") ? TABLES.ipv6 : TABLES.ipv4];
+}
+
+async function readQueues(path: string): Promise<Map<string, KernelQueues>> {
   const queues = new Map<string, KernelQueues>();
-  await Promise.allSettled(TABLES.map((path) => readTable(path, queues)));
-  reading = undefined;
+  await Promise.allSettled([readTable(path, queues)]);
+  readings[path] = undefined;
   return queues;
 }
 

@@ -1,6 +1,6 @@
 import { createHook } from "node:async_hooks";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { endianness } from "node:os";
@@ -33,8 +33,8 @@ it("ignores empty queues, and connections that this side has closed", () => {
 
 describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
   /** Returns the server's ends of connections whose clients do not read. */
-  async function accepted(count: number): Promise<Socket[]> {
-    const server = createServer().listen(0, "127.0.0.1");
+  async function accepted(count: number, host: string | null = "127.0.0.1"): Promise<Socket[]> {
+    const server = createServer().listen(0, host ?? undefined);
     await once(server, "listening");
     const [sockets, clients] = [[] as Socket[], [] as Socket[]];
     onTestFinished(() => {
@@ -57,6 +57,27 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
     const sockets = await accepted(2);
     sockets[0]!.write(Buffer.alloc(16 * 2 ** 20));
     expect((await Promise.all(sockets.map(queueOf))).map(Math.sign)).toEqual([1, 0]);
+  });
+
+  it.each([
+    ["an IPv4 address", "127.0.0.1", "", 1],
+    ["all addresses", null, "", 1],
+    ["one address of each family", "127.0.0.1", ",::1", 2],
+  ])("reads only the tables of a listener at %s", async (_, host, others, tables) => {
+    const [socket] = await accepted(1, host);
+    socket!.write(Buffer.alloc(16 * 2 ** 20));
+    const file = await open("/proc/net/tcp");
+    await file.close();
+    using reads = vi.spyOn(Object.getPrototypeOf(file) as FileHandle, "readv");
+    const { localPort, remoteAddress, remotePort, server } = socket!;
+    const queues = await kernelQueues(
+      localPort,
+      remoteAddress,
+      remotePort,
+      server.address().address + others,
+    );
+    expect(queues.unacknowledgedBytes).toBeGreaterThan(0);
+    expect(new Set(reads.mock.contexts).size).toBe(existsSync("/proc/net/tcp6") ? tables : 1);
   });
 
   it.each([7, 150, 5000])("finds every row of a table that comes in reads of %i bytes", async (readBytes) => {
