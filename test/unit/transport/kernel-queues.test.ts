@@ -69,13 +69,9 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
     const file = await open("/proc/net/tcp");
     await file.close();
     using reads = vi.spyOn(Object.getPrototypeOf(file) as FileHandle, "readv");
-    const { localPort, remoteAddress, remotePort, server } = socket!;
-    const queues = await kernelQueues(
-      localPort,
-      remoteAddress,
-      remotePort,
-      server.address().address + others,
-    );
+    const { localPort, remoteAddress, remotePort, remoteFamily } = socket!;
+    const boundHost = (remoteFamily === "IPv6" ? "::" : "127.0.0.1") + others;
+    const queues = await kernelQueues(localPort!, remoteAddress!, remotePort!, boundHost);
     expect(queues.unacknowledgedBytes).toBeGreaterThan(0);
     expect(new Set(reads.mock.contexts).size).toBe(existsSync("/proc/net/tcp6") ? tables : 1);
   });

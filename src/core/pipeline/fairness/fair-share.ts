@@ -162,9 +162,9 @@ export class FairShare {
    * Whether the client will time out unless its read runs, because no ping can be expected in time. Java's client does
    * not ping while it sends other requests, and the C client does not while it waits.
    */
-  #isUrgent({ heardMs, queue, sessionTimeoutMs, share }: Connection): boolean {
+  #isUrgent({ hasEnded, heardMs, queue, sessionTimeoutMs, share }: Connection): boolean {
     const first = queue.peek();
-    if (first === undefined) return false;
+    if (first === undefined || hasEnded) return false;
     const quietSinceMs = Math.max(first.receivedAtMs, share.servedAtMs);
     const pingDueMs = Math.max(heardMs, quietSinceMs) + sessionTimeoutMs * CHECKED_SILENCE;
     return (

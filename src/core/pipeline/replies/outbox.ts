@@ -19,8 +19,11 @@ export const OUTPUT_BYTES_LARGE: number = 64 * 1024;
 
 /** The place of a waiting connection in the next turn. `urgent` has a client that is about to time out. */
 export type WaitRank = "urgent" | "postponed" | "served";
-/** In one of this many turns, urgent connections do not come first, so that they cannot starve the others. */
-const URGENT_CYCLE_TURNS = 8;
+/**
+ * In one of this many turns, urgent connections do not come first, so that they cannot starve the others. The number is
+ * odd because every other turn of a very large fan-out is full, and a full turn ranks no connection as urgent.
+ */
+const URGENT_CYCLE_TURNS = 7;
 
 const NONE: readonly never[] = Object.freeze([]);
 const EMPTY = new Uint8Array(0);

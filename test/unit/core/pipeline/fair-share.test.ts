@@ -184,6 +184,10 @@ describe("the reads of a fan-out that outlasts the clients' read timeout", () =>
   function fanOut() {
     const { harness, send, endTurn } = start();
     const clients = Array.from({ length: 40 }, () => harness.connect(TIMEOUT_MS));
+    // The time for which the last client has been idle must not count.
+    harness.drift(2000);
+    for (const client of clients.slice(0, -1)) send(client, OpCode.ping, new Uint8Array(0), 1, Xid.ping);
+    endTurn();
     for (const client of clients) send(client, OpCode.getData, get("/huge"));
     endTurn();
     const isServed = ({ frames }: HarnessClient) => frames.some((frame) => frame.readInt32BE(0) === 1);
@@ -196,7 +200,7 @@ describe("the reads of a fan-out that outlasts the clients' read timeout", () =>
     const turns = (count: number) => {
       for (let turn = 0; turn < count; turn++) endTurn();
     };
-    return { clients, last: clients.at(-1)!, isServed, elapse, ping, request, turns };
+    return { harness, clients, last: clients.at(-1)!, isServed, elapse, ping, request, turns };
   }
 
   it.each([
@@ -231,14 +235,25 @@ describe("the reads of a fan-out that outlasts the clients' read timeout", () =>
     expect(isServed(last)).toBe(false);
   });
 
-  it("leave one turn in eight to the clients that ping", () => {
+  it("keep their place if their client has closed the connection", () => {
+    const { harness, clients, isServed, elapse, request, turns } = fanOut();
+    elapse(1700);
+    const [live, gone] = [clients.slice(0, 10), clients.slice(10)];
+    for (const client of gone) request(client);
+    for (const { id } of gone)
+      harness.machine.step({ kind: "connectionClosed", connection: id }, harness.now);
+    turns(12);
+    expect(live.map(isServed)).not.toContain(false);
+  });
+
+  it("leave one turn in seven to the clients that ping", () => {
     const { clients, isServed, elapse, request, turns } = fanOut();
     elapse(1700);
     const [busy, others] = [clients.slice(10), clients.slice(0, 10)];
     for (const client of busy) request(client);
     turns(2);
     const before = others.filter(isServed).length;
-    turns(16);
+    turns(14);
     expect(others.filter(isServed).length - before).toBe(2);
   });
 });
