@@ -48,7 +48,7 @@ export class HostCertificates {
     const installed = hosts.filter(isInstalled);
     const hasOldKey = (each: HostState): boolean => isIssuedBy(this.#certificateOf(each), oldCas);
     const trustsNew = (each: HostState): boolean =>
-      this.#trusts(each, newCa) && this.#listsOf(each, newCa).length > 0;
+      this.#trusts(each, newCa) && this.#listsOf(each, newCa).some(isUsable);
     const switchesKeys = mayRetire && installed.every(trustsNew);
     const trusted =
       previous === undefined ||
@@ -152,10 +152,9 @@ export class HostCertificates {
    */
   catchUp(hosts: readonly HostState[]): string[] {
     const { folders } = this;
-    const [known, revoked] = [new Set(folders.issued()), revokedSerialNumbers(folders.trustFiles().lists)];
-    const onHosts = hosts
-      .flatMap((host) => this.#listsOf(host, this.#ownCas()))
-      .flatMap(revokedSerialNumbers);
+    const { lists } = folders.trustFiles();
+    const [known, revoked] = [new Set(folders.issued()), revokedSerialNumbers(lists)];
+    const onHosts = hosts.flatMap((host) => this.#listsOf(host, this.#ownCas())).flatMap(serialNumbersIn);
     const unknown = [...new Set(this.#records(hosts).flatMap(({ issued }) => issued))].filter(
       (line) => !known.has(line),
     );
@@ -172,7 +171,7 @@ export class HostCertificates {
     const missing = [...onHosts, ...alsoMeant.map(({ serialNumber }) => serialNumber)].filter(
       (serialNumber) => !revoked.includes(serialNumber),
     );
-    if (missing.length > 0) folders.revoke([], missing);
+    if (missing.length > 0 || !isValidYet(lists)) folders.revoke([], missing);
     for (const host of hosts) this.#adoptRenewals(host, known);
     folders.addIssued(unknown);
     return alsoMeant.map(
@@ -221,9 +220,11 @@ export class HostCertificates {
       .filter((ca, at, all) => !includesKey(all.slice(0, at), ca));
     if (issuers.length === 0)
       throw new RolloutStoppedError("No host is installed, so there is no CA to replace.");
-    // A list only grows, so the longest is the latest.
+    // A list only grows, so the longest usable one is the latest.
     const listOf = (ca: X509Certificate): string =>
-      hosts.flatMap((host) => this.#listsOf(host, [ca])).sort((a, b) => b.length - a.length)[0] ?? "";
+      hosts
+        .flatMap((host) => this.#listsOf(host, [ca]))
+        .sort((a, b) => Number(isUsable(b)) - Number(isUsable(a)) || b.length - a.length)[0] ?? "";
     this.folders.setPrevious({ certificates: issuers.join(""), lists: issuers.map(listOf).join("") });
   }
 
@@ -270,16 +271,17 @@ export class HostCertificates {
     return certificatesIn(live[this.#trust]).some((ca) => includesKey(cas, ca));
   }
 
-  /** Each copy of the directory signs its own lists, so a host keeps usable ones that have the same effect. */
+  /**
+   * Each copy of the directory signs its own lists, so a host keeps usable ones that have the same effect. It also keeps
+   * those that revoke more, which a directory cannot catch up with if it has lost their CA's key.
+   */
   #nextLists(host: HostState, { certificates, lists }: TrustFiles): string {
-    const isUsable = (list: string): boolean =>
-      isIntact(list) && new RevocationList(list).fromMs <= Date.now();
     const theirs = this.#listsOf(host, certificatesIn(certificates)).filter(isUsable).join("");
     const effects = (text: string): string => pemBlocks(text, "X509 CRL").map(effectOf).join();
-    return effects(theirs) === effects(lists) ? theirs : lists;
+    return effects(theirs) === effects(lists) || revokesMore(theirs, lists) ? theirs : lists;
   }
 
-  /** A host's revocation lists from these CAs, without any that are damaged. */
+  /** A host's revocation lists from these CAs, without any whose signed part is damaged. */
   #listsOf({ live }: HostState, cas: readonly X509Certificate[]): string[] {
     return pemBlocks(live[this.#lists] ?? "", "X509 CRL").flatMap((pem) => {
       try {
@@ -289,6 +291,28 @@ export class HostCertificates {
       }
     });
   }
+}
+
+function isUsable(list: string): boolean {
+  return isIntact(list) && isValidYet(list);
+}
+
+/** A list from a wrong clock rejects every certificate. */
+function isValidYet(list: string): boolean {
+  return new RevocationList(list).fromMs <= Date.now();
+}
+
+/** Also reads a list that is damaged outside its signed part. */
+function serialNumbersIn(list: string): string[] {
+  return new RevocationList(list).serialNumbers.map((each) => each.toUpperCase());
+}
+
+/** Whether the first text has as many lists as the second, with all of its revocations and further ones. */
+function revokesMore(first: string, second: string): boolean {
+  const [larger, smaller] = [pemBlocks(first, "X509 CRL"), pemBlocks(second, "X509 CRL")];
+  if (larger.length !== smaller.length) return false;
+  const [more, fewer] = [new Set(larger.flatMap(serialNumbersIn)), new Set(smaller.flatMap(serialNumbersIn))];
+  return more.size > fewer.size && [...fewer].every((each) => more.has(each));
 }
 
 function idOf({ publicKey }: X509Certificate): string {

@@ -56,8 +56,12 @@ function encodeList(signed: Uint8Array, signature: Uint8Array): string {
 
 /** Whether the bytes that the signature does not cover are as we write them. OpenSSL rejects some that we can read. */
 export function isIntact(list: string): boolean {
-  const [signed, , signature] = listParts(list);
-  return signed !== undefined && list === encodeList(signed.bytes, bytesOf(signature).subarray(1));
+  try {
+    const [signed, , signature] = listParts(list);
+    return signed !== undefined && list === encodeList(signed.bytes, bytesOf(signature).subarray(1));
+  } catch {
+    return false;
+  }
 }
 
 /** The serial numbers in a list of ours, written as `X509Certificate` writes them. */

@@ -8,6 +8,7 @@ import { HostCertificates } from "../../../../src/tools/apply/host-certificates.
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { type Certified, certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
 import { newRevocationList, revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
+import { revocationListPem } from "../../../../src/transport/tls/revocation.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";
@@ -197,6 +198,67 @@ test("a host's list is replaced if it has another signer, is not yet valid or is
   expect(after(usable)).toBe(usable);
   for (const list of [signedBy(foreign, 0), signedBy(folders, validToMs - 1), usable.replace("\n", "\n#")])
     expect(after(list)).toBe(folders.trustFiles().lists);
+});
+
+/** Damage that leaves the signed part readable. */
+const DAMAGES: [string, (list: string) => string][] = [
+  ["a stray character", (list) => list.replace("\n", "\n#")],
+  ["a trailing byte", (list) => revocationListPem(Buffer.concat([derOf(list), Buffer.of(0)]))],
+];
+const derOf = (list: string) => Buffer.from(list.replace(/-----[^-]+-----/g, ""), "base64");
+const withList = (host: HostState, list: string) => ({
+  ...host,
+  live: { ...host.live, "tls/crl.pem": list },
+});
+
+test.each(DAMAGES)("a host's list with %s is replaced, and its revocations are kept", (_, damage) => {
+  const { certificates, folders, old, path } = twoHosts();
+  folders.revoke([], ["11"]);
+  const host = withList(old, damage(folders.trustFiles().lists));
+  writeFileSync(path("authority/crl.pem"), old.live["tls/crl.pem"]!);
+  certificates.catchUp([host]);
+  const list = certificates.next(host, [host], NO_FILES, true)["tls/crl.pem"]!;
+  expect([list, revokedSerialNumbers(list)]).toEqual([folders.trustFiles().lists, ["11"]]);
+});
+
+test.each(DAMAGES)("the replacement of a CA does not rely on a list with %s", (_, damage) => {
+  const { certificates, folders, hosts, old, path, step } = twoHosts();
+  rmSync(path("authority/key.pem"));
+  const intact = old.live["tls/crl.pem"]!;
+  certificates.beginReplacement([withList(hosts[0]!, damage(intact)), old]);
+  expect(folders.previous()!.lists).toBe(intact);
+  certificates.continueReplacement();
+  step(false);
+  const keyOf = (peer: HostState) =>
+    certificates.next(hosts[0]!, [hosts[0]!, peer], NO_FILES, true)["tls/keystore.pem"];
+  const oldKey = hosts[0]!.live["tls/keystore.pem"];
+  expect(keyOf(withList(hosts[1]!, damage(folders.trustFiles().lists) + intact))).toBe(oldKey);
+  expect(keyOf(hosts[1]!)).not.toBe(oldKey);
+});
+
+test("a directory that has lost the old CA's key keeps what another copy has revoked since", () => {
+  const { apply, certificates, folders, hosts, path } = twoHosts();
+  const validToMs = Date.parse(folders.currentCa()!.validTo);
+  const later = newRevocationList(
+    { serialNumbers: ["11"], validFromMs: 0, validToMs },
+    folders.find("authority"),
+  );
+  rmSync(path("authority/key.pem"));
+  certificates.beginReplacement(hosts);
+  hosts[0] = withList(hosts[0]!, later);
+  apply(false);
+  const lists = pemBlocks(hosts[0].live["tls/crl.pem"]!, "X509 CRL");
+  expect(lists.map(revokedSerialNumbers)).toEqual([["11"], ["11"]]);
+});
+
+test("a directory signs its own list again if that is not yet valid", () => {
+  const { apply, folders, hosts, path } = twoHosts();
+  const validToMs = Date.parse(folders.currentCa()!.validTo);
+  const content = { serialNumbers: ["11"], validFromMs: validToMs - 1, validToMs };
+  writeFileSync(path("authority/crl.pem"), newRevocationList(content, folders.find("authority")));
+  apply();
+  const list = hosts[0]!.live["tls/crl.pem"]!;
+  expect([new RevocationList(list).fromMs <= Date.now(), revokedSerialNumbers(list)]).toEqual([true, ["11"]]);
 });
 
 test("the files of another CA are edits, but those of a renewed CA are not", () => {
