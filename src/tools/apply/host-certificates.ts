@@ -8,7 +8,7 @@ import {
   certificatesIn,
   type TrustFiles,
 } from "../certs/certificate-folders.ts";
-import { effectOf, isIntact, revokedSerialNumbers } from "../certs/revocation-list.ts";
+import { effectOf, repairedList, revokedSerialNumbers } from "../certs/revocation-list.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { CaRecord } from "./change-record.ts";
 import type { EnsembleFiles, HostFiles } from "./directory/ensemble-files.ts";
@@ -48,7 +48,7 @@ export class HostCertificates {
     const installed = hosts.filter(isInstalled);
     const hasOldKey = (each: HostState): boolean => isIssuedBy(this.#certificateOf(each), oldCas);
     const trustsNew = (each: HostState): boolean =>
-      this.#trusts(each, newCa) && this.#listsOf(each, newCa).some(isUsable);
+      this.#trusts(each, newCa) && this.#listsOf(each, newCa).length > 0;
     const switchesKeys = mayRetire && installed.every(trustsNew);
     const trusted =
       previous === undefined ||
@@ -152,9 +152,11 @@ export class HostCertificates {
    */
   catchUp(hosts: readonly HostState[]): string[] {
     const { folders } = this;
-    const { lists } = folders.trustFiles();
+    const [{ lists }, previous] = [folders.trustFiles(), folders.previous()];
     const [known, revoked] = [new Set(folders.issued()), revokedSerialNumbers(lists)];
-    const onHosts = hosts.flatMap((host) => this.#listsOf(host, this.#ownCas())).flatMap(serialNumbersIn);
+    const onHosts = hosts
+      .flatMap((host) => this.#listsOf(host, this.#ownCas()))
+      .flatMap((list) => revokedSerialNumbers(repairedList(list)));
     const unknown = [...new Set(this.#records(hosts).flatMap(({ issued }) => issued))].filter(
       (line) => !known.has(line),
     );
@@ -171,7 +173,11 @@ export class HostCertificates {
     const missing = [...onHosts, ...alsoMeant.map(({ serialNumber }) => serialNumber)].filter(
       (serialNumber) => !revoked.includes(serialNumber),
     );
-    if (missing.length > 0 || !isValidYet(lists)) folders.revoke([], missing);
+    if (missing.length > 0 || (isPostdated(lists) && folders.hasCaKey())) folders.revoke([], missing);
+    if (previous?.hasKey === false)
+      folders.adoptPreviousLists(
+        this.#latestLists(hosts, certificatesIn(previous.certificates), previous.lists),
+      );
     for (const host of hosts) this.#adoptRenewals(host, known);
     folders.addIssued(unknown);
     return alsoMeant.map(
@@ -220,12 +226,16 @@ export class HostCertificates {
       .filter((ca, at, all) => !includesKey(all.slice(0, at), ca));
     if (issuers.length === 0)
       throw new RolloutStoppedError("No host is installed, so there is no CA to replace.");
-    // A list only grows, so the longest usable one is the latest.
-    const listOf = (ca: X509Certificate): string =>
-      hosts
-        .flatMap((host) => this.#listsOf(host, [ca]))
-        .sort((a, b) => Number(isUsable(b)) - Number(isUsable(a)) || b.length - a.length)[0] ?? "";
-    this.folders.setPrevious({ certificates: issuers.join(""), lists: issuers.map(listOf).join("") });
+    this.folders.setPrevious({ certificates: issuers.join(""), lists: this.#latestLists(hosts, issuers) });
+  }
+
+  /** A list only grows, so the longest of each CA is the latest. */
+  #latestLists(hosts: readonly HostState[], cas: readonly X509Certificate[], own = ""): string {
+    const latest = (ca: X509Certificate): string =>
+      [...listsIn(own, [ca]), ...hosts.flatMap((host) => this.#listsOf(host, [ca]))]
+        .map(repairedList)
+        .sort((a, b) => b.length - a.length)[0] ?? "";
+    return cas.map(latest).join("");
   }
 
   /** Issues whatever a replacement still lacks. */
@@ -271,48 +281,33 @@ export class HostCertificates {
     return certificatesIn(live[this.#trust]).some((ca) => includesKey(cas, ca));
   }
 
-  /**
-   * Each copy of the directory signs its own lists, so a host keeps usable ones that have the same effect. It also keeps
-   * those that revoke more, which a directory cannot catch up with if it has lost their CA's key.
-   */
+  /** Each copy of the directory signs its own lists, so a host keeps usable ones that have the same effect. */
   #nextLists(host: HostState, { certificates, lists }: TrustFiles): string {
+    const isUsable = (list: string): boolean => list === repairedList(list) && !isPostdated(list);
     const theirs = this.#listsOf(host, certificatesIn(certificates)).filter(isUsable).join("");
     const effects = (text: string): string => pemBlocks(text, "X509 CRL").map(effectOf).join();
-    return effects(theirs) === effects(lists) || revokesMore(theirs, lists) ? theirs : lists;
+    return effects(theirs) === effects(lists) ? theirs : lists;
   }
 
-  /** A host's revocation lists from these CAs, without any whose signed part is damaged. */
   #listsOf({ live }: HostState, cas: readonly X509Certificate[]): string[] {
-    return pemBlocks(live[this.#lists] ?? "", "X509 CRL").flatMap((pem) => {
-      try {
-        return cas.some((ca) => new RevocationList(pem).isSignedBy(ca)) ? `${pem.trimEnd()}\n` : [];
-      } catch {
-        return [];
-      }
-    });
+    return listsIn(live[this.#lists] ?? "", cas);
   }
 }
 
-function isUsable(list: string): boolean {
-  return isIntact(list) && isValidYet(list);
+/** The revocation lists from these CAs, without any whose signed part is damaged. */
+function listsIn(text: string, cas: readonly X509Certificate[]): string[] {
+  return pemBlocks(text, "X509 CRL").flatMap((pem) => {
+    try {
+      return cas.some((ca) => new RevocationList(pem).isSignedBy(ca)) ? `${pem.trimEnd()}\n` : [];
+    } catch {
+      return [];
+    }
+  });
 }
 
-/** A list from a wrong clock rejects every certificate. */
-function isValidYet(list: string): boolean {
-  return new RevocationList(list).fromMs <= Date.now();
-}
-
-/** Also reads a list that is damaged outside its signed part. */
-function serialNumbersIn(list: string): string[] {
-  return new RevocationList(list).serialNumbers.map((each) => each.toUpperCase());
-}
-
-/** Whether the first text has as many lists as the second, with all of its revocations and further ones. */
-function revokesMore(first: string, second: string): boolean {
-  const [larger, smaller] = [pemBlocks(first, "X509 CRL"), pemBlocks(second, "X509 CRL")];
-  if (larger.length !== smaller.length) return false;
-  const [more, fewer] = [new Set(larger.flatMap(serialNumbersIn)), new Set(smaller.flatMap(serialNumbersIn))];
-  return more.size > fewer.size && [...fewer].every((each) => more.has(each));
+/** A list from a clock that was ahead rejects every certificate. */
+function isPostdated(list: string): boolean {
+  return new RevocationList(list).fromMs > Date.now();
 }
 
 function idOf({ publicKey }: X509Certificate): string {

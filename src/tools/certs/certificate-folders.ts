@@ -151,6 +151,11 @@ export class CertificateFolders {
     return certificatesIn(this.#readIfThere(CERTIFICATE_FILE))[0];
   }
 
+  /** Whether the key of the current CA is here. */
+  hasCaKey(): boolean {
+    return this.#usableCa() !== undefined;
+  }
+
   /** Whether a server or client has a folder. */
   has(name: string): boolean {
     return existsSync(join(this.directory, name, KEY_STORE));
@@ -199,6 +204,12 @@ export class CertificateFolders {
       [REVOCATION_FILE]: lists,
       ...(isOwn && { [KEY_FILE]: pemOf(own.key) }),
     });
+  }
+
+  /** Takes over the lists that another copy has signed with the previous CA's key. */
+  adoptPreviousLists(lists: string): void {
+    if (lists !== this.previous()!.lists)
+      replaceFiles(join(this.directory, CA_FOLDER, PREVIOUS), { [REVOCATION_FILE]: lists });
   }
 
   /** Creates the successor of the previous CA, and new keys for all holders. It resumes after an interruption. */

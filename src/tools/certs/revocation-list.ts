@@ -1,6 +1,15 @@
 import { sign } from "node:crypto";
+import { childrenOf } from "../../transport/tls/certificate-fields.ts";
 import { revocationListPem } from "../../transport/tls/revocation.ts";
-import { type Asn1, bytesOf, isSequence, partsOf, readAsn1 } from "../../transport/tls/stores/asn1.ts";
+import {
+  type Asn1,
+  bytesOf,
+  derValues,
+  isSequence,
+  partsOf,
+  present,
+  readAsn1,
+} from "../../transport/tls/stores/asn1.ts";
 import {
   bitString,
   integer,
@@ -47,21 +56,18 @@ export function newRevocationList(
     ...(kept.length + added.length === 0 ? [] : [sequence(...kept.map(({ bytes }) => bytes), ...added)]),
     tagged(0, sequence(keyName, extension(LIST_NUMBER, integer(validFromMs)))),
   );
-  return encodeList(signed, sign("sha256", signed, key));
+  return revocationListPem(sequence(signed, ECDSA_SHA256, bitString(sign("sha256", signed, key))));
 }
 
-function encodeList(signed: Uint8Array, signature: Uint8Array): string {
-  return revocationListPem(sequence(signed, ECDSA_SHA256, bitString(signature)));
-}
-
-/** Whether the bytes that the signature does not cover are as we write them. OpenSSL rejects some that we can read. */
-export function isIntact(list: string): boolean {
-  try {
-    const [signed, , signature] = listParts(list);
-    return signed !== undefined && list === encodeList(signed.bytes, bytesOf(signature).subarray(1));
-  } catch {
-    return false;
-  }
+/**
+ * Encodes again what the signature does not cover, because OpenSSL rejects some damage that we can read.
+ * @param list one whose signature has been verified
+ */
+export function repairedList(list: string): string {
+  const [signed, , signature] = childrenOf(derValues(derOf(list))[0]);
+  const algorithm = present(childrenOf(signed).find(isSequence));
+  const bits = bitString(present(signature).content.subarray(1));
+  return revocationListPem(sequence(present(signed).bytes, algorithm.bytes, bits));
 }
 
 /** The serial numbers in a list of ours, written as `X509Certificate` writes them. */
@@ -76,7 +82,11 @@ export function effectOf(list: string): string {
 }
 
 function listParts(list: string): readonly Asn1[] {
-  return partsOf(readAsn1(Buffer.from(list.replace(/-----[A-Z\d ]+-----/g, ""), "base64")));
+  return partsOf(readAsn1(derOf(list)));
+}
+
+function derOf(list: string): Buffer {
+  return Buffer.from(list.replace(/-----[A-Z\d ]+-----/g, ""), "base64");
 }
 
 function entriesOf(list: string): Asn1[] {

@@ -37,11 +37,6 @@ export class RevocationList {
     this.#serialNumbers = new Set(entries.map(([serialNumber]) => hexOf(present(serialNumber).content)));
   }
 
-  /** In lowercase hexadecimal. */
-  get serialNumbers(): string[] {
-    return [...this.#serialNumbers];
-  }
-
   /** Whether the list has the name of the certificate's issuer. */
   covers(certificate: X509Certificate): boolean {
     return this.#issuer.equals(certificateFields(certificate).issuer);

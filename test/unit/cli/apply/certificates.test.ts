@@ -221,19 +221,13 @@ test.each(DAMAGES)("a host's list with %s is replaced, and its revocations are k
   expect([list, revokedSerialNumbers(list)]).toEqual([folders.trustFiles().lists, ["11"]]);
 });
 
-test.each(DAMAGES)("the replacement of a CA does not rely on a list with %s", (_, damage) => {
-  const { certificates, folders, hosts, old, path, step } = twoHosts();
+test.each(DAMAGES)("the replacement of a CA without its key repairs the latest list with %s", (_, damage) => {
+  const { certificates, folders, hosts, old, path } = twoHosts();
+  folders.revoke([], ["11"]);
+  const latest = folders.trustFiles().lists;
   rmSync(path("authority/key.pem"));
-  const intact = old.live["tls/crl.pem"]!;
-  certificates.beginReplacement([withList(hosts[0]!, damage(intact)), old]);
-  expect(folders.previous()!.lists).toBe(intact);
-  certificates.continueReplacement();
-  step(false);
-  const keyOf = (peer: HostState) =>
-    certificates.next(hosts[0]!, [hosts[0]!, peer], NO_FILES, true)["tls/keystore.pem"];
-  const oldKey = hosts[0]!.live["tls/keystore.pem"];
-  expect(keyOf(withList(hosts[1]!, damage(folders.trustFiles().lists) + intact))).toBe(oldKey);
-  expect(keyOf(hosts[1]!)).not.toBe(oldKey);
+  certificates.beginReplacement([old, withList(hosts[0]!, damage(latest))]);
+  expect(folders.previous()!.lists).toBe(latest);
 });
 
 test("a directory that has lost the old CA's key keeps what another copy has revoked since", () => {
@@ -247,15 +241,18 @@ test("a directory that has lost the old CA's key keeps what another copy has rev
   certificates.beginReplacement(hosts);
   hosts[0] = withList(hosts[0]!, later);
   apply(false);
-  const lists = pemBlocks(hosts[0].live["tls/crl.pem"]!, "X509 CRL");
-  expect(lists.map(revokedSerialNumbers)).toEqual([["11"], ["11"]]);
+  for (const { live } of hosts)
+    expect(pemBlocks(live["tls/crl.pem"]!, "X509 CRL").map(revokedSerialNumbers)).toEqual([["11"], ["11"]]);
 });
 
-test("a directory signs its own list again if that is not yet valid", () => {
-  const { apply, folders, hosts, path } = twoHosts();
+test("a directory signs its own list again if that is not yet valid, but needs no key to apply it", () => {
+  const { apply, certificates, folders, hosts, path } = twoHosts();
   const validToMs = Date.parse(folders.currentCa()!.validTo);
   const content = { serialNumbers: ["11"], validFromMs: validToMs - 1, validToMs };
   writeFileSync(path("authority/crl.pem"), newRevocationList(content, folders.find("authority")));
+  renameSync(path("authority/key.pem"), path("key"));
+  expect(certificates.catchUp(hosts)).toEqual([]);
+  renameSync(path("key"), path("authority/key.pem"));
   apply();
   const list = hosts[0]!.live["tls/crl.pem"]!;
   expect([new RevocationList(list).fromMs <= Date.now(), revokedSerialNumbers(list)]).toEqual([true, ["11"]]);
