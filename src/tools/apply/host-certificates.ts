@@ -174,16 +174,25 @@ export class HostCertificates {
       (serialNumber) => !revoked.includes(serialNumber),
     );
     if (missing.length > 0 || (isPostdated(lists) && folders.hasCaKey())) folders.revoke([], missing);
-    if (previous?.hasKey === false)
-      folders.adoptPreviousLists(
-        this.#latestLists(hosts, certificatesIn(previous.certificates), previous.lists),
-      );
+    if (previous?.hasKey === false) this.#adoptLaterLists(hosts, previous);
     for (const host of hosts) this.#adoptRenewals(host, known);
     folders.addIssued(unknown);
     return alsoMeant.map(
       ({ name, serialNumber }) =>
         `Also revoked: ${this.authority.source}/${name} with the serial number ${serialNumber}, which another copy of the directory has issued.`,
     );
+  }
+
+  /** Without the previous CA's key, only another copy's list can carry what that copy has revoked. */
+  #adoptLaterLists(hosts: readonly HostState[], { certificates, lists }: TrustFiles): void {
+    const versions = certificatesIn(certificates).flatMap((ca) =>
+      listsIn(lists, [ca]).map((own) => ({
+        own,
+        later: this.#listsNewestFirst(hosts, ca).find((theirs) => supersedes(theirs, own)),
+      })),
+    );
+    if (versions.some(({ later }) => later !== undefined))
+      this.folders.adoptPreviousLists(versions.map(({ own, later }) => later ?? own).join(""));
   }
 
   #adoptRenewals(host: HostState, known: ReadonlySet<string>): void {
@@ -226,16 +235,14 @@ export class HostCertificates {
       .filter((ca, at, all) => !includesKey(all.slice(0, at), ca));
     if (issuers.length === 0)
       throw new RolloutStoppedError("No host is installed, so there is no CA to replace.");
-    this.folders.setPrevious({ certificates: issuers.join(""), lists: this.#latestLists(hosts, issuers) });
+    const lists = issuers.map((ca) => this.#listsNewestFirst(hosts, ca)[0] ?? "").join("");
+    this.folders.setPrevious({ certificates: issuers.join(""), lists });
   }
 
-  /** A list only grows, so the longest of each CA is the latest. */
-  #latestLists(hosts: readonly HostState[], cas: readonly X509Certificate[], own = ""): string {
-    const latest = (ca: X509Certificate): string =>
-      [...listsIn(own, [ca]), ...hosts.flatMap((host) => this.#listsOf(host, [ca]))]
-        .map(repairedList)
-        .sort((a, b) => b.length - a.length)[0] ?? "";
-    return cas.map(latest).join("");
+  /** A list only grows, so the longest is the newest. */
+  #listsNewestFirst(hosts: readonly HostState[], ca: X509Certificate): string[] {
+    const lists = hosts.flatMap((host) => this.#listsOf(host, [ca]));
+    return lists.map(repairedList).sort((a, b) => b.length - a.length);
   }
 
   /** Issues whatever a replacement still lacks. */
@@ -308,6 +315,13 @@ function listsIn(text: string, cas: readonly X509Certificate[]): string[] {
 /** A list from a clock that was ahead rejects every certificate. */
 function isPostdated(list: string): boolean {
   return new RevocationList(list).fromMs > Date.now();
+}
+
+/** Whether a list revokes all that the other does and more, and is valid from now for at least as long. */
+function supersedes(list: string, other: string): boolean {
+  const [more, fewer] = [revokedSerialNumbers(list), revokedSerialNumbers(repairedList(other))];
+  const isLarger = more.length > fewer.length && fewer.every((each) => more.includes(each));
+  return isLarger && !isPostdated(list) && new RevocationList(list).toMs >= new RevocationList(other).toMs;
 }
 
 function idOf({ publicKey }: X509Certificate): string {

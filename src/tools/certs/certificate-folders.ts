@@ -208,8 +208,7 @@ export class CertificateFolders {
 
   /** Takes over the lists that another copy has signed with the previous CA's key. */
   adoptPreviousLists(lists: string): void {
-    if (lists !== this.previous()!.lists)
-      replaceFiles(join(this.directory, CA_FOLDER, PREVIOUS), { [REVOCATION_FILE]: lists });
+    replaceFiles(join(this.directory, CA_FOLDER, PREVIOUS), { [REVOCATION_FILE]: lists });
   }
 
   /** Creates the successor of the previous CA, and new keys for all holders. It resumes after an interruption. */

@@ -245,6 +245,21 @@ test("a directory that has lost the old CA's key keeps what another copy has rev
     expect(pemBlocks(live["tls/crl.pem"]!, "X509 CRL").map(revokedSerialNumbers)).toEqual([["11"], ["11"]]);
 });
 
+test("a directory that has lost the old CA's key adopts no list that is worse in any respect", () => {
+  const { certificates, folders, hosts, old, path } = twoHosts();
+  const [ca, toMs] = [folders.find("authority"), Date.parse(folders.currentCa()!.validTo)];
+  const hostWith = (serialNumbers: string[], validFromMs = 0, validToMs = toMs) =>
+    withList(old, newRevocationList({ serialNumbers, validFromMs, validToMs }, ca));
+  rmSync(path("authority/key.pem"));
+  certificates.beginReplacement([hostWith(["11"])]);
+  certificates.continueReplacement();
+  const { lists } = folders.previous()!;
+  const more = ["11", "22"];
+  const worse = [hostWith(["11"]), hostWith(["22", "33"]), hostWith(more, toMs - 1), hostWith(more, 0, 1000)];
+  certificates.catchUp([...hosts, ...worse]);
+  expect(folders.previous()!.lists).toBe(lists);
+});
+
 test("a directory signs its own list again if that is not yet valid, but needs no key to apply it", () => {
   const { apply, certificates, folders, hosts, path } = twoHosts();
   const validToMs = Date.parse(folders.currentCa()!.validTo);
