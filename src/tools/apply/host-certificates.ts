@@ -153,7 +153,7 @@ export class HostCertificates {
   catchUp(hosts: readonly HostState[]): string[] {
     const { folders } = this;
     const [{ lists }, previous] = [folders.trustFiles(), folders.previous()];
-    const [known, revoked] = [new Set(folders.issued()), revokedSerialNumbers(lists)];
+    const [known, revoked] = [new Set(folders.issued()), folders.revoked()];
     const onHosts = hosts
       .flatMap((host) => this.#listsOf(host, this.#ownCas()))
       .flatMap((list) => revokedSerialNumbers(repairedList(list)));
@@ -173,7 +173,10 @@ export class HostCertificates {
     const missing = [...onHosts, ...alsoMeant.map(({ serialNumber }) => serialNumber)].filter(
       (serialNumber) => !revoked.includes(serialNumber),
     );
-    if (missing.length > 0 || (isPostdated(lists) && folders.hasCaKey())) folders.revoke([], missing);
+    const lacksList =
+      previous?.hasKey && listsIn(previous.lists, certificatesIn(previous.certificates)).length === 0;
+    if (missing.length > 0 || lacksList || (isPostdated(lists) && folders.hasCaKey()))
+      folders.revoke([], missing);
     if (previous?.hasKey === false) this.#adoptLaterLists(hosts, previous);
     for (const host of hosts) this.#adoptRenewals(host, known);
     folders.addIssued(unknown);
@@ -183,14 +186,13 @@ export class HostCertificates {
     );
   }
 
-  /** Without the previous CA's key, only another copy's list can carry what that copy has revoked. */
+  /** Without the previous CA's key, only a host's list can replace a damaged one, or add another copy's revocations. */
   #adoptLaterLists(hosts: readonly HostState[], { certificates, lists }: TrustFiles): void {
-    const versions = certificatesIn(certificates).flatMap((ca) =>
-      listsIn(lists, [ca]).map((own) => ({
-        own,
-        later: this.#listsNewestFirst(hosts, ca).find((theirs) => supersedes(theirs, own)),
-      })),
-    );
+    const versions = certificatesIn(certificates).map((ca) => {
+      const [own = ""] = listsIn(lists, [ca]);
+      const later = this.#listsNewestFirst(hosts, ca).find((theirs) => own === "" || supersedes(theirs, own));
+      return { own, later };
+    });
     if (versions.some(({ later }) => later !== undefined))
       this.folders.adoptPreviousLists(versions.map(({ own, later }) => later ?? own).join(""));
   }
@@ -239,10 +241,12 @@ export class HostCertificates {
     this.folders.setPrevious({ certificates: issuers.join(""), lists });
   }
 
-  /** A list only grows, so the longest is the newest. */
+  /** A list only grows, so the newest has the most entries. Among equals, the one that is usable longest is first. */
   #listsNewestFirst(hosts: readonly HostState[], ca: X509Certificate): string[] {
     const lists = hosts.flatMap((host) => this.#listsOf(host, [ca]));
-    return lists.map(repairedList).sort((a, b) => b.length - a.length);
+    const entries = (list: string): number => revokedSerialNumbers(list).length;
+    const usableToMs = (list: string): number => (isPostdated(list) ? 0 : new RevocationList(list).toMs);
+    return lists.map(repairedList).sort((a, b) => entries(b) - entries(a) || usableToMs(b) - usableToMs(a));
   }
 
   /** Issues whatever a replacement still lacks. */

@@ -281,7 +281,12 @@ export class CertificateFolders {
   }
 
   isRevoked({ serialNumber }: X509Certificate): boolean {
-    return this.#withList((list) => list !== undefined && revokedSerialNumbers(list).includes(serialNumber));
+    return this.revoked().includes(serialNumber);
+  }
+
+  /** The revoked serial numbers. @throws CertsError if the list is damaged */
+  revoked(): string[] {
+    return this.#withList((list) => (list === undefined ? [] : revokedSerialNumbers(list)));
   }
 
   /** The names of all folders, the CA first. @throws CertsError when there is no CA */

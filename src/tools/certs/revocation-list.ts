@@ -1,6 +1,7 @@
 import { sign } from "node:crypto";
 import { childrenOf } from "../../transport/tls/certificate-fields.ts";
 import { revocationListPem } from "../../transport/tls/revocation.ts";
+import { RevocationList } from "../../transport/tls/revocation-status.ts";
 import {
   type Asn1,
   bytesOf,
@@ -18,6 +19,7 @@ import {
   taggedBytes,
   time,
 } from "../../transport/tls/stores/asn1-write.ts";
+import { pemBlocks } from "../../transport/tls/stores/pem.ts";
 import { ECDSA_SHA256, extension, type Issuer, keyId } from "./new-certificate.ts";
 
 /** The fields of a revocation list that we issue (RFC 5280). */
@@ -31,8 +33,9 @@ export interface RevocationContent {
 }
 
 const SUBJECT_AT = 5;
-const EXPIRY_AT = 4;
-const ENTRIES_AT = 5;
+/** Positions among a list's fields that are sequences, which are the same in both versions of the format. */
+const ISSUER_AT = 1;
+const ENTRIES_AT = 2;
 const AUTHORITY_KEY_ID = 35;
 const LIST_NUMBER = 20;
 
@@ -77,8 +80,7 @@ export function revokedSerialNumbers(list: string): string[] {
 
 /** Equal for two lists of one CA that revoke the same certificates and expire together, whenever they were signed. */
 export function effectOf(list: string): string {
-  const expiry = bytesOf(partsOf(listParts(list)[0])[EXPIRY_AT]).toString("hex");
-  return [expiry, ...revokedSerialNumbers(list).sort()].join(" ");
+  return [new RevocationList(list).toMs, ...revokedSerialNumbers(list).sort()].join(" ");
 }
 
 function listParts(list: string): readonly Asn1[] {
@@ -89,9 +91,14 @@ function derOf(list: string): Buffer {
   return Buffer.from(list.replace(/-----[A-Z\d ]+-----/g, ""), "base64");
 }
 
-function entriesOf(list: string): Asn1[] {
-  const entries = partsOf(listParts(list)[0])[ENTRIES_AT];
-  return entries !== undefined && isSequence(entries) ? partsOf(entries) : [];
+/** A server's copy can have several lists. Those from the CA of the first one count. */
+function entriesOf(text: string): Asn1[] {
+  const lists = pemBlocks(text, "X509 CRL").map((list) => partsOf(listParts(list)[0]).filter(isSequence));
+  const issuer = bytesOf(lists[0]?.[ISSUER_AT]);
+  const entries = lists
+    .filter((fields) => bytesOf(fields[ISSUER_AT]).equals(issuer))
+    .flatMap(({ [ENTRIES_AT]: field }) => (field === undefined ? [] : partsOf(field)));
+  return [...new Map(entries.map((entry) => [serialNumberOf(entry), entry])).values()];
 }
 
 function serialNumberOf(entry: Asn1): string {

@@ -1,4 +1,4 @@
-import { cpSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ChangeRecord } from "../../../../src/tools/apply/change-record.ts";
@@ -7,9 +7,15 @@ import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { type Certified, certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
-import { newRevocationList, revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
+import {
+  effectOf,
+  newRevocationList,
+  revokedSerialNumbers,
+} from "../../../../src/tools/certs/revocation-list.ts";
 import { revocationListPem } from "../../../../src/transport/tls/revocation.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
+import { partsOf, readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts";
+import { sequence } from "../../../../src/transport/tls/stores/asn1-write.ts";
 import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";
 import { fromCiTier } from "../../../support/suites/tiers.ts";
@@ -260,6 +266,49 @@ test("a directory that has lost the old CA's key adopts no list that is worse in
   expect(folders.previous()!.lists).toBe(lists);
 });
 
+test.each([true, false])("a damaged list of the old CA reaches no host (with its key: %s)", (hasKey) => {
+  const { apply, certificates, folders, hosts, path } = twoHosts();
+  folders.revoke([], ["11"]);
+  apply();
+  if (!hasKey) rmSync(path("authority/key.pem"));
+  certificates.beginReplacement(hosts);
+  apply(false);
+  truncateSync(path("authority/previous/crl.pem"), 150);
+  apply(false);
+  for (const { live } of hosts)
+    expect(pemBlocks(live["tls/crl.pem"]!, "X509 CRL").map(revokedSerialNumbers)).toEqual([["11"], ["11"]]);
+});
+
+test("a replacement prefers a valid list to an expired or postdated one with the same entries", () => {
+  const { certificates, folders, old } = twoHosts();
+  const [ca, toMs] = [folders.find("authority"), Date.parse(folders.currentCa()!.validTo)];
+  const listOf = (validFromMs: number, validToMs: number) =>
+    newRevocationList({ serialNumbers: ["11"], validFromMs, validToMs }, ca);
+  const lists = [listOf(0, 1000), listOf(toMs - 1, toMs), listOf(0, toMs)];
+  certificates.beginReplacement(lists.map((list) => withList(old, list)));
+  expect(folders.previous()!.lists).toBe(lists[2]);
+});
+
+test("a file with several lists keeps all revocations of its CA", () => {
+  const [{ certificates, folders, hosts, path }, other] = [twoHosts(), twoHosts()];
+  other.certificates.beginReplacement(other.hosts);
+  other.certificates.continueReplacement();
+  const listAfter = (signer: typeof folders, serialNumber: string) =>
+    readFileSync(signer.revoke([], [serialNumber]), "utf8");
+  const lists = [listAfter(folders, "11"), listAfter(folders, "22"), listAfter(other.folders, "33")];
+  writeFileSync(path("authority/crl.pem"), lists.join(""));
+  certificates.catchUp(hosts);
+  expect(revokedSerialNumbers(listAfter(folders, "44"))).toEqual(["11", "22", "44"]);
+});
+
+test.each([[[]], [["11"]]])("a list of version 1 that revokes %j has the effect of ours", (revoked) => {
+  const lists = readFileSync(twoHosts().folders.revoke([], revoked), "utf8");
+  const [signed, ...signature] = partsOf(readAsn1(derOf(lists)));
+  const fields = partsOf(signed).map(({ bytes }) => bytes);
+  const version1 = sequence(sequence(...fields.slice(1, -1)), ...signature.map(({ bytes }) => bytes));
+  expect(effectOf(revocationListPem(version1))).toBe(effectOf(lists));
+});
+
 test("a directory signs its own list again if that is not yet valid, but needs no key to apply it", () => {
   const { apply, certificates, folders, hosts, path } = twoHosts();
   const validToMs = Date.parse(folders.currentCa()!.validTo);
@@ -291,8 +340,9 @@ test("the files of another CA are edits, but those of a renewed CA are not", () 
 });
 
 test("a damaged key or list is reported with its cause", () => {
-  const { folders, old, path } = twoHosts();
+  const { certificates, folders, old, path } = twoHosts();
   for (const name of ["a/keystore.pem", "authority/crl.pem"]) writeFileSync(path(name), "nonsense");
   for (const read of [() => folders.find("a"), () => folders.isRevoked(certificateOf(old))])
     expect(read).toThrow(expect.objectContaining({ cause: expect.any(Error) }));
+  expect(() => certificates.catchUp([old])).toThrow(`${path("authority/crl.pem")} is damaged`);
 });
