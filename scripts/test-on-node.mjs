@@ -29,6 +29,7 @@ const VARIANTS = {
     env: { MENAGERIE_PLAIN_STREAMS: "true" },
     tests: [
       ...TLS_TESTS,
+      "unit/transport/",
       "scenario/client/suite",
       "scenario/security/quorum-security",
       "scenario/server/large-replies",

@@ -3,6 +3,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { SharedReader } from "../../../src/transport/sockets/accepted-socket.ts";
 import { CloseQueue } from "../../../src/transport/sockets/close-queue.ts";
+import { usesPlainStreams } from "../../support/machine.ts";
 
 /** Returns both ends of a new connection. */
 async function connection(): Promise<{ accepted: Socket; client: Socket }> {
@@ -20,7 +21,7 @@ async function connection(): Promise<{ accepted: Socket; client: Socket }> {
 }
 
 // Node.js throws an uncaught error if bytes arrive for a destroyed socket, which would end the server.
-it.each<[string, (socket: Socket) => void]>([
+it.skipIf(usesPlainStreams()).each<[string, (socket: Socket) => void]>([
   ["it was reading", (socket) => socket.destroy()],
   ["it is resumed afterwards", (socket) => socket.pause().destroy().resume()],
   ["its stream asks for more", (socket) => socket.pause().destroy().read(0)],

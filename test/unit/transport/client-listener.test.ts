@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { USES_NODE_INTERNALS } from "../../../src/base/node-internals.ts";
 import type { Log } from "../../../src/base/ports.ts";
 import { ConnectionAdmission } from "../../../src/transport/admission/connection-admission.ts";
 import { BacklogBudget } from "../../../src/transport/client-port/backlog-budget.ts";
@@ -13,6 +14,7 @@ import { UNCOPIED_OUTPUTS_MAX } from "../../../src/transport/client-port/connect
 import { SharedReader } from "../../../src/transport/sockets/accepted-socket.ts";
 import { frame, WireClient } from "../../support/clients/wire-client.ts";
 import { ChangeNotifier } from "../../support/data/changes.ts";
+import { usesPlainStreams } from "../../support/machine.ts";
 
 interface Line {
   readonly level: string;
@@ -272,7 +274,9 @@ describe("limits", () => {
     }
     // The kernel may accept some buffers fully, and then one partly, which must not be reused. Nor must the next few,
     // which are queued as they are. Later ones are queued as copies, and so is a small rest of the partly accepted one.
-    expect([0, 1]).toContain(answers.filter((isFree) => !isFree).length - UNCOPIED_OUTPUTS_MAX);
+    // Plain streams copy every buffer.
+    const uncopied = USES_NODE_INTERNALS ? [UNCOPIED_OUTPUTS_MAX, UNCOPIED_OUTPUTS_MAX + 1] : [0];
+    expect(uncopied).toContain(answers.filter((isFree) => !isFree).length);
     expect(answers.at(-1)).toBe(true);
     client.socket.resume();
     await client.closed;
@@ -284,7 +288,8 @@ describe("limits", () => {
     }
   });
 
-  it("releases queued buffers once they are written, and then again queues large ones without a copy", async () => {
+  it("releases queued buffers once they are written, and then again queues large ones without a copy", async (t) => {
+    t.skip(usesPlainStreams());
     const { recorder, port } = await listen();
     const client = await WireClient.open(port);
     await recorder.until(() => recorder.connections.length === 1);
@@ -448,7 +453,7 @@ it("rejects a port in use with the system's error code", async () => {
   await expect(listen({ port })).rejects.toMatchObject({ code: "EADDRINUSE" });
 });
 
-it("reads through the shared buffer on this Node, not through data events", async () => {
+it("reads through the shared buffer on this Node, unless plain streams are selected", async () => {
   const server = createServer({ pauseOnConnect: true, allowHalfOpen: true });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const accepted = new Promise<Socket>((resolve) => server.once("connection", resolve));
@@ -462,7 +467,7 @@ it("reads through the shared buffer on this Node, not through data events", asyn
     });
   });
   client.send(Buffer.from("hello"));
-  expect(await received).toEqual({ bytes: "hello", isShared: true });
+  expect(await received).toEqual({ bytes: "hello", isShared: USES_NODE_INTERNALS });
   await client.closed;
   await new Promise<void>((resolve) => server.close(() => resolve()));
 });

@@ -6,6 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { LeanSocket } from "../../../src/transport/client-port/lean-socket.ts";
 import { WRITE_SLICE_BYTES } from "../../../src/transport/client-port/sliced-writes.ts";
 import { acceptHandles, type TcpHandle } from "../../../src/transport/sockets/tcp-handle.ts";
+import { usesPlainStreams } from "../../support/machine.ts";
 
 const READ_BYTES = 4;
 /** More than the buffers of both ends hold. */
@@ -35,7 +36,7 @@ async function connection() {
 /** Opening another connection makes the event loop poll its sockets. */
 const poll = connection;
 
-describe.runIf(process.platform !== "win32")("a lean socket", () => {
+describe.skipIf(process.platform === "win32" || usesPlainStreams())("a lean socket", () => {
   it("reports its peer's address", async () => {
     const { socket, client } = await connection();
     expect([socket.remoteAddress, socket.remotePort]).toEqual(["127.0.0.1", client.localPort]);
