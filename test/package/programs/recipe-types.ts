@@ -36,6 +36,14 @@ export function codecsTakeTheTypeOfTheInitialValue(): void {
   new SharedValue(zk, "/a", null, { schema }).set(null);
 }
 
+/** The advice of the upgrade notes. */
+export function typesAreNamed(): void {
+  new SharedValue<string[]>(zk, "/a", [], jsonCodec()).set(["a"]);
+  new SharedValue<Mail | null>(zk, "/a", null, jsonCodec()).set(mail);
+  const put = <T, Input>(queue: WorkerQueue<T, Input>, job: Input) => queue.put(job);
+  put(new WorkerQueue(zk, "/a", { schema }), { to: "ann" });
+}
+
 export function recursiveTypes(tree: Tree): void {
   new WorkerQueue<Tree>(zk, "/a").put(tree);
   new Queue<Tree>(zk, "/a", { codec: jsonCodec() }).put([tree]);
