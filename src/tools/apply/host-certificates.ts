@@ -173,10 +173,7 @@ export class HostCertificates {
     const missing = [...onHosts, ...alsoMeant.map(({ serialNumber }) => serialNumber)].filter(
       (serialNumber) => !revoked.includes(serialNumber),
     );
-    const lacksList =
-      previous?.hasKey && listsIn(previous.lists, certificatesIn(previous.certificates)).length === 0;
-    if (missing.length > 0 || lacksList || (isPostdated(lists) && folders.hasCaKey()))
-      folders.revoke([], missing);
+    if (missing.length > 0 || this.#needsNewLists(lists)) folders.revoke([], missing);
     if (previous?.hasKey === false) this.#adoptLaterLists(hosts, previous);
     for (const host of hosts) this.#adoptRenewals(host, known);
     folders.addIssued(unknown);
@@ -184,6 +181,14 @@ export class HostCertificates {
       ({ name, serialNumber }) =>
         `Also revoked: ${this.authority.source}/${name} with the serial number ${serialNumber}, which another copy of the directory has issued.`,
     );
+  }
+
+  /** Whether signing again would repair a list: a postdated one, a server's copy with several, or a damaged previous one. */
+  #needsNewLists(lists: string): boolean {
+    const [own, previous] = [listsIn(lists, this.#ownCas()), this.folders.previous()];
+    if (previous?.hasKey && listsIn(previous.lists, certificatesIn(previous.certificates)).length === 0)
+      return true;
+    return (own.length > 1 || own.some(isPostdated)) && this.folders.hasCaKey();
   }
 
   /** Without the previous CA's key, only a host's list can replace a damaged one, or add another copy's revocations. */

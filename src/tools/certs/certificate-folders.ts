@@ -228,10 +228,8 @@ export class CertificateFolders {
       });
     }
     const issuer = this.find(CA_FOLDER);
-    if (
-      !this.#withList((list) => list !== undefined && new RevocationList(list).isSignedBy(issuer.certificate))
-    )
-      this.revoke([]);
+    const isSigned = (list: string): boolean => new RevocationList(list).isSignedBy(issuer.certificate);
+    if (!this.#withList((text = "") => pemBlocks(text, "X509 CRL").some(isSigned))) this.revoke([]);
     for (const { name, use, hosts, certificate } of this.#holders()) {
       if (certificate.verify(issuer.certificate.publicKey)) continue;
       const key = newKey();

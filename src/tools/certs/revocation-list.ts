@@ -94,6 +94,7 @@ function derOf(list: string): Buffer {
 /** A server's copy can have several lists. Those from the CA of the first one count. */
 function entriesOf(text: string): Asn1[] {
   const lists = pemBlocks(text, "X509 CRL").map((list) => partsOf(listParts(list)[0]).filter(isSequence));
+  if (text.match(/ X509 CRL-----/g)?.length !== 2 * lists.length) throw new Error("a list is incomplete");
   const issuer = bytesOf(lists[0]?.[ISSUER_AT]);
   const entries = lists
     .filter((fields) => bytesOf(fields[ISSUER_AT]).equals(issuer))

@@ -298,7 +298,20 @@ test("a file with several lists keeps all revocations of its CA", () => {
   const lists = [listAfter(folders, "11"), listAfter(folders, "22"), listAfter(other.folders, "33")];
   writeFileSync(path("authority/crl.pem"), lists.join(""));
   certificates.catchUp(hosts);
-  expect(revokedSerialNumbers(listAfter(folders, "44"))).toEqual(["11", "22", "44"]);
+  // With a retired CA's list, a host would seem not to have retired that CA.
+  expect(pemBlocks(folders.trustFiles().lists, "X509 CRL").map(revokedSerialNumbers)).toEqual([["11", "22"]]);
+  writeFileSync(path("authority/crl.pem"), lists.slice(1).join("").replace(/.*\n/, ""));
+  expect(() => folders.revoke([])).toThrow("is damaged");
+});
+
+test("text before the list stops neither a run nor a replacement", () => {
+  const { apply, certificates, folders, hosts, path } = twoHosts();
+  folders.revoke([], ["11"]);
+  writeFileSync(path("authority/crl.pem"), `From the first host\n${folders.trustFiles().lists}`);
+  apply();
+  certificates.beginReplacement(hosts);
+  apply(false);
+  expect(folders.revoked()).toEqual(["11"]);
 });
 
 test.each([[[]], [["11"]]])("a list of version 1 that revokes %j has the effect of ours", (revoked) => {
