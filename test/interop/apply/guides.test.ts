@@ -140,3 +140,30 @@ test(
     await site.eventually("ssh zk1 cat /var/log/zookeeper | grep 'no longer trusted.*CN=app'");
   },
 );
+
+test("damaged or outdated revocation lists change nobody's access while a CA is replaced", LONG, async () => {
+  const site = await Site.start(...HOSTS);
+  const ca = "ensemble/certs/authority";
+  await site.operator(`menagerie init ${HOSTS.join(" ")} --backup-to ${BACKUPS}
+    for name in app gone; do menagerie certs client $name --dir ensemble; cp -r ensemble/certs/$name $name; done
+    menagerie certs revoke gone --dir ensemble; cp ${ca}/crl.pem outdated.pem`);
+  await site.apply();
+  await site.operator("menagerie create /kept");
+  await site.apply("--replace-cas");
+  const access = async () => [await site.connects("app"), await site.connects("gone")];
+
+  await site.operator(`truncate -s 150 ${ca}/crl.pem ${ca}/previous/crl.pem`);
+  expect(await site.stoppedApply()).toContain("restore it from the copy on a server");
+  await site.operator(`ssh zk1 sudo -S cat /etc/zookeeper/tls/crl.pem <<<s3cr3t >${ca}/crl.pem`);
+  await site.apply();
+  expect(await access()).toEqual([true, false]);
+
+  await site.operator(`rm ${ca}/previous/key.pem; truncate -s 150 ${ca}/previous/crl.pem`);
+  await site.apply();
+  expect(await access()).toEqual([true, false]);
+
+  await site.apply("--retire-cas");
+  await site.operator(`cp outdated.pem ${ca}/crl.pem`);
+  expect(await site.stoppedApply()).toContain("is from no CA");
+  await site.operator("menagerie get /kept");
+});
