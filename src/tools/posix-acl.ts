@@ -35,5 +35,7 @@ export function copyAcl(source: string, descriptor: number): void {
 /** What the replacement of a file has to keep. Undefined if the file is missing. */
 export function permissionsOf(file: string): Permissions | undefined {
   const stats = statSync(file, { throwIfNoEntry: false });
-  return stats && involvesAcl([file]) ? { ...stats, copyAcl: copyAcl.bind(undefined, file) } : stats;
+  // With an empty mask, an ACL grants nothing, so a private file needs no process to look for one.
+  if (stats === undefined || (stats.mode & 0o070) === 0) return stats;
+  return involvesAcl([file]) ? { ...stats, copyAcl: copyAcl.bind(undefined, file) } : stats;
 }

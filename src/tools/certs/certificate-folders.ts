@@ -15,7 +15,7 @@ import { CertsError } from "./certs-error.ts";
 import { type CertificateContent, newCertificate, newSerialNumber } from "./new-certificate.ts";
 import { makeFolder, replaceFiles } from "./private-files.ts";
 import { newRevocationList, revokedSerialNumbers } from "./revocation-list.ts";
-import { pemOf, storesOf } from "./stores.ts";
+import { newPassword, pemOf, storesOf } from "./stores.ts";
 
 /** The folder of the CA; no server or client can have this name. */
 export const CA_FOLDER = "authority";
@@ -56,6 +56,8 @@ export interface Certified {
 export class CertificateFolders {
   readonly directory: string;
   readonly #nowMs: number;
+  /** By name and contents. `apply` asks for the same folders at every step, and parsing a key is slow. */
+  readonly #found = new Map<string, Certified>();
 
   constructor(directory: string, nowMs: number) {
     this.directory = directory;
@@ -78,7 +80,7 @@ export class CertificateFolders {
   }
 
   #makeHolder(name: string, key: KeyObject, certificate: X509Certificate): Certified {
-    const password = randomBytes(24).toString("base64url");
+    const password = newPassword();
     const stores = storesOf({ alias: name, key, certificate, password }, this.#trusted(), this.#nowMs);
     if (!existsSync(join(this.directory, name))) this.#record(name, certificate);
     makeFolder(this.directory, name, { ...stores, [PASSWORD_FILE]: `${password}\n` });
@@ -306,13 +308,9 @@ export class CertificateFolders {
       );
     }
     try {
-      const key = createPrivateKey(this.#read(name, keyFile));
-      const certificate = new X509Certificate(this.#read(name, certificateFile));
-      if (key.asymmetricKeyType !== "ec" || !certificate.checkPrivateKey(key))
-        throw new Error("the key does not match the certificate");
-      const isServer = certificate.keyUsage?.includes(SERVER_USE) === true;
-      const use = certificate.ca ? CA_FOLDER : isServer ? "server" : "client";
-      return { name, use, hosts: hostsOf(certificate), certificate, key };
+      const pem = [certificateFile, keyFile].map((file) => this.#read(name, file)).join("\n");
+      if (!this.#found.has(name + pem)) this.#found.set(name + pem, parseHolder(name, pem));
+      return this.#found.get(name + pem)!;
     } catch (cause) {
       const files = [...new Set([keyFile, certificateFile])].map((file) => join(this.directory, name, file));
       const reason = (cause as Error).message;
@@ -417,6 +415,16 @@ export function certificatesIn(pem = ""): X509Certificate[] {
       return [];
     }
   });
+}
+
+function parseHolder(name: string, pem: string): Certified {
+  const key = createPrivateKey(pem);
+  const certificate = new X509Certificate(pem);
+  if (key.asymmetricKeyType !== "ec" || !certificate.checkPrivateKey(key))
+    throw new Error("the key does not match the certificate");
+  const isServer = certificate.keyUsage?.includes(SERVER_USE) === true;
+  const use = certificate.ca ? CA_FOLDER : isServer ? "server" : "client";
+  return { name, use, hosts: hostsOf(certificate), certificate, key };
 }
 
 function newKey(): KeyObject {

@@ -21,7 +21,11 @@ const SHA256 = "2.16.840.1.101.3.4.2.1";
 const ANY_USE = "2.5.29.37.0";
 
 /** A store with the ciphers of today (AES-256, SHA-256), which Java reads since 8u301, and openssl since 1.0. */
-export function writePkcs12(entries: readonly NewEntry[], password: string): Buffer {
+export function writePkcs12(
+  entries: readonly NewEntry[],
+  password: string,
+  iterations: number = ITERATIONS,
+): Buffer {
   const keys: Buffer[] = [];
   const certificates: Buffer[] = [];
   for (const entry of entries) {
@@ -35,18 +39,18 @@ export function writePkcs12(entries: readonly NewEntry[], password: string): Buf
       "1.2.840.113549.1.9.21",
       octetString(createHash("sha256").update(entry.chain[0]!).digest()),
     );
-    const key = sequence(...encrypted(entry.key, password, octetString));
+    const key = sequence(...encrypted(entry.key, password, iterations, octetString));
     keys.push(sequence(oidValue(`${BAGS}2`), tagged(0, key), setOf(name, id)));
     const [own, ...issuers] = entry.chain;
     certificates.push(certificateBag(own!, name, id), ...issuers.map((issuer) => certificateBag(issuer)));
   }
-  const safe = encrypted(sequence(...certificates), password, (bytes) => taggedBytes(0, bytes));
+  const safe = encrypted(sequence(...certificates), password, iterations, (bytes) => taggedBytes(0, bytes));
   const parts = [
     sequence(oidValue(ENCRYPTED_DATA), tagged(0, sequence(integer(0), sequence(oidValue(DATA), ...safe)))),
   ];
   if (keys.length > 0) parts.unshift(dataOf(sequence(...keys)));
   const contents = sequence(...parts);
-  return sequence(integer(3), dataOf(contents), sealOf(contents, password));
+  return sequence(integer(3), dataOf(contents), sealOf(contents, password, iterations));
 }
 
 function dataOf(bytes: Buffer): Buffer {
@@ -64,11 +68,16 @@ function certificateBag(certificate: Buffer, ...attributes: Buffer[]): Buffer {
 }
 
 /** Returns the algorithm identifier and the encrypted data. */
-function encrypted(data: Buffer, password: string, wrap: (bytes: Buffer) => Buffer): [Buffer, Buffer] {
+function encrypted(
+  data: Buffer,
+  password: string,
+  iterations: number,
+  wrap: (bytes: Buffer) => Buffer,
+): [Buffer, Buffer] {
   const [salt, iv] = [randomBytes(SALT_BYTES), randomBytes(16)];
-  const cipher = createCipheriv("aes-256-cbc", pbkdf2Sync(password, salt, ITERATIONS, 32, "sha256"), iv);
+  const cipher = createCipheriv("aes-256-cbc", pbkdf2Sync(password, salt, iterations, 32, "sha256"), iv);
   const hash = sequence(oidValue("1.2.840.113549.2.9"), NULL);
-  const stretching = sequence(octetString(salt), integer(ITERATIONS), integer(32), hash);
+  const stretching = sequence(octetString(salt), integer(iterations), integer(32), hash);
   const algorithm = sequence(
     oidValue("1.2.840.113549.1.5.13"),
     sequence(
@@ -79,10 +88,10 @@ function encrypted(data: Buffer, password: string, wrap: (bytes: Buffer) => Buff
   return [algorithm, wrap(Buffer.concat([cipher.update(data), cipher.final()]))];
 }
 
-function sealOf(contents: Buffer, password: string): Buffer {
+function sealOf(contents: Buffer, password: string, iterations: number): Buffer {
   const salt = randomBytes(SALT_BYTES);
-  const key = pkcs12Key({ hash: "sha256", password, salt, iterations: ITERATIONS, purpose: 3, bytes: 32 });
+  const key = pkcs12Key({ hash: "sha256", password, salt, iterations, purpose: 3, bytes: 32 });
   const seal = createHmac("sha256", key).update(contents).digest();
   const info = sequence(sequence(oidValue(SHA256), NULL), octetString(seal));
-  return sequence(info, octetString(salt), integer(ITERATIONS));
+  return sequence(info, octetString(salt), integer(iterations));
 }
