@@ -10,6 +10,7 @@ import { decodeNotification, encodeNotification, type Notification } from "./not
 import { type ElectionReply, ElectionReplyLimit } from "./reply-limit.ts";
 import { describeSearch } from "./search-report.ts";
 import { beats, type Candidate, type ElectionVote, type PeerState } from "./vote.ts";
+import { VoteRecord } from "./vote-record.ts";
 
 export interface ElectionOptions {
   readonly sid: number;
@@ -86,6 +87,8 @@ export class FastLeaderElection {
   readonly #received = new Map<number, ElectionVote>();
   /** The result of the last search, until the leader serves. */
   #result: ElectionVote | undefined;
+  #record = new VoteRecord(new Set());
+  #explanation = "";
   /** Apache's logical clock. It keeps its value from one search to the next. */
   #round = 0;
   #intervalMs = 0;
@@ -115,6 +118,7 @@ export class FastLeaderElection {
     this.#intervalMs = this.#options.minIntervalMs;
     this.#gone.clear();
     this.#received.clear();
+    this.#record = new VoteRecord(this.#search.voters);
     this.#broadcast(this.#search, nowMs);
     this.#watchForQuorum(this.#search, nowMs);
   }
@@ -199,6 +203,11 @@ export class FastLeaderElection {
     return this.#search === null ? undefined : describeSearch(this.#search, this.#received);
   }
 
+  /** Why the winner of the last search won, with the votes that this server saw. */
+  get explanation(): string {
+    return this.#explanation;
+  }
+
   /** The newest history that a voter has reported of itself since this server last served. */
   historyOf(sid: number): Candidate | undefined {
     return this.#histories.get(sid);
@@ -206,7 +215,9 @@ export class FastLeaderElection {
 
   /** Ends the search with this server as the leader, because the oracle substitutes for the missing vote. */
   electSelf(): void {
-    if (this.#search !== null) this.#decide(this.#search, this.#search.finishAlone());
+    if (this.#search === null) return;
+    this.#decide(this.#search, this.#search.finishAlone());
+    this.#explanation = this.#record.explain(this.#options.sid, "the oracle lets it lead alone");
   }
 
   /** When `tick` has to be called; Infinity while nothing is waited for. */
@@ -233,6 +244,7 @@ export class FastLeaderElection {
     this.#received.set(fromSid, notification);
     if (search !== null) {
       if (notification.leader === fromSid) this.#noteHistory(notification);
+      this.#record.add(fromSid, notification);
       this.#count(search, fromSid, notification, nowMs);
     } else if (this.#serving !== undefined && notification.state === "looking") {
       if (this.#serving.state === "leading") this.#disloyalVoters.add(fromSid);
@@ -387,6 +399,7 @@ export class FastLeaderElection {
     this.#round = search.round;
     this.setServing(vote.state, vote);
     this.#result = vote;
+    this.#explanation = this.#record.explain(vote.leader);
     this.#decided = { state: vote.state, vote };
     const waiting = new Set(unsentTo.filter((to) => this.#lookingPeers.has(to)));
     this.#send = [];
@@ -394,6 +407,7 @@ export class FastLeaderElection {
   }
 
   #broadcast(search: ElectionRound, nowMs: number): void {
+    this.#record.add(search.self.sid, search.vote);
     this.#repeatAtMs = nowMs + this.#intervalMs;
     this.#notify(search, search.voters);
   }

@@ -615,3 +615,34 @@ it("a single voter elects itself after the wait", () => {
   passTime(200);
   expect(machine.take().decided).toMatchObject({ state: "leading", vote: { leader: 3 } });
 });
+
+describe("the explanation of a result", () => {
+  it.each([
+    ["it has a later epoch than server 3", 1, { peerEpoch: 2, zxid: 5 as Zxid }],
+    ["it has a later zxid than server 3", 1, { zxid: 11 as Zxid }],
+    ["it has the same epoch and zxid as server 3, and a higher id", 4, {}],
+  ])("says that %s", (reason, winner, history) => {
+    start(3);
+    receive(2, looking(2));
+    for (const from of [winner, 2]) receive(from, looking(winner, history));
+    passTime(200);
+    expect(machine.explanation).toContain(`Server ${winner} won because ${reason}. `);
+    expect(machine.explanation).toContain(`server 3 voted for 3, then voted for ${winner}; `);
+    expect(machine.explanation).toContain("server 5 was not heard");
+    expect(machine.explanation).toContain("server 2 (epoch 1, zxid 0xa)");
+  });
+
+  it("compares no histories when this server joins a working ensemble", () => {
+    start(5);
+    for (const from of [1, 2, 3]) receive(from, looking(1, { state: from === 1 ? "leading" : "following" }));
+    expect(machine.explanation).toContain("Server 1 won because a quorum had already chosen it");
+  });
+
+  it("stays short however often the votes change", () => {
+    start(3);
+    for (let turn = 0; turn < 1000; turn++) receive(1, looking(1 + (turn % 2)));
+    for (const from of [1, 2]) receive(from, looking(3));
+    passTime(200);
+    expect(machine.explanation).toMatch(/^Server 3 won.{100,500}$/);
+  });
+});
