@@ -17,6 +17,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "barrier-queue": ["barrier-queue.ts"],
   "load-balancing": ["load-balancing.ts"],
   "distributed-notification": ["distributed-notification.ts"],
+  "write-path": ["write-path.ts"],
 };
 
 /** Runs an example against a server, and resolves with its output. */
