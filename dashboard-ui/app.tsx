@@ -88,12 +88,13 @@ function Account() {
       : operator?.isAnonymous
         ? "No password"
         : "Password not confirmed";
+  const visitorState = about.value?.isReadOnly ? "Editing is disabled" : "Sign in to edit";
   return (
     <div class="account">
       <p>
         <strong>{operator ? <Text>{operator.user}</Text> : "Visitor"}</strong>
         <span class="muted">
-          {operator ? state : about.value?.hasCertificate ? "Sign in to use your certificate" : "Read-only"}
+          {operator ? state : about.value?.hasCertificate ? "Sign in to use your certificate" : visitorState}
         </span>
       </p>
       <button type="button" onClick={operator ? signOut : () => (isSigningIn.value = true)}>

@@ -99,12 +99,28 @@ function headlinesOf({ findings, members, time }: Overview, isOld: boolean): rea
 function Verdict({ overview, isOld }: { overview: Overview; isOld: boolean }) {
   return (
     <section class="card verdict" aria-label="Health" aria-live="polite">
-      {headlinesOf(overview, isOld).map(({ level, title, advice }) => (
+      {headlinesOf(overview, isOld).map(({ level, title, advice, parts }) => (
         <div key={title} class={level}>
           <Icon name={level} />
           <div>
             <h2>{title}</h2>
-            <p>{advice}</p>
+            {parts === undefined ? (
+              <p>{advice}</p>
+            ) : (
+              <>
+                {parts.details && <p>{parts.details}</p>}
+                {parts.meaning && (
+                  <p>
+                    <strong>Why it matters:</strong> {parts.meaning}
+                  </p>
+                )}
+                {parts.fix && (
+                  <p>
+                    <strong>What to do:</strong> {parts.fix}
+                  </p>
+                )}
+              </>
+            )}
           </div>
         </div>
       ))}

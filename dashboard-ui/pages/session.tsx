@@ -16,7 +16,7 @@ import { EndSessionDialog } from "./dialogs/end-session.tsx";
 export function SessionPage({ id }: { id: string }) {
   const polled = usePoll(() => call("session", { id }), 2000);
   const summary = polled.value?.summary;
-  const connection = summary?.connection;
+  const connection = summary?.connection ?? summary?.lastConnection;
   const ending = useSignal<SessionSummary | undefined>(undefined);
   return (
     <Page
@@ -69,7 +69,8 @@ export function SessionPage({ id }: { id: string }) {
 
 function Detail({ detail }: { detail: SessionDetail }) {
   const { summary } = detail;
-  const { connection } = summary;
+  const { connection, lastConnection } = summary;
+  const expiry = lastConnection ? `, about ${duration(lastConnection.timeoutMs)} after its last packet` : "";
   const waits = (list: readonly Wait[]) =>
     list.map(({ session, address, path }) => (
       <>
@@ -93,7 +94,7 @@ function Detail({ detail }: { detail: SessionDetail }) {
       ) : (
         <Notice tone={summary.isDisconnected ? "warn" : "info"}>
           {summary.isDisconnected
-            ? "This session is disconnected. Its ephemerals remain until it expires."
+            ? `This session is disconnected. Its ephemerals remain until it expires${expiry}.`
             : "This session may be connected to a server whose connections cannot be listed."}
         </Notice>
       )}

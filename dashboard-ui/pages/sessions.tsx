@@ -132,7 +132,7 @@ function Row({ session }: { session: SessionSummary }) {
         <State session={session} />
       </td>
       <td class="id" data-label="From">
-        {connection?.address ?? DASH}
+        {(connection ?? session.lastConnection)?.address ?? DASH}
       </td>
       <td data-label="On">{connection?.member ?? DASH}</td>
       {Object.entries(numbers).map(([label, text]) => (

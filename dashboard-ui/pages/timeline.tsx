@@ -20,7 +20,9 @@ const ROLE_LABELS: Partial<Record<MemberRole, string>> = {
 };
 
 /** Servers chain the causes of an event with colons. From the second one on they go into parentheses. */
-function textOf({ text }: EnsembleEvent): string {
+function textOf({ kind, text }: EnsembleEvent): string {
+  // The colons of a role's event introduce the votes.
+  if (kind === "role") return visible(text);
   return visible(text)
     .replace(/\.$/, "")
     .replace(/^(.+?: .+?): (.+)$/, "$1 ($2)");

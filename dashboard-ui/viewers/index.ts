@@ -6,6 +6,7 @@ import { hbaseValue } from "./hbase-value.ts";
 import { kafkaBrokers } from "./kafka-brokers.ts";
 import { kafkaTopics } from "./kafka-topics.ts";
 import { lock } from "./lock.ts";
+import { deadLetters, queue } from "./queue.ts";
 import { solrCollections } from "./solr-collections.ts";
 import type { ZnodeViewer } from "./viewer.ts";
 
@@ -13,6 +14,8 @@ import type { ZnodeViewer } from "./viewer.ts";
 export const VIEWERS: readonly ZnodeViewer[] = [
   lock,
   election,
+  queue,
+  deadLetters,
   kafkaBrokers,
   kafkaTopics,
   solrCollections,

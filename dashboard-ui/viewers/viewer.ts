@@ -61,3 +61,25 @@ export const ROWS_MAX = 50;
 export function first<T>(items: readonly T[]): T[] {
   return items.slice(0, ROWS_MAX);
 }
+
+const PREVIEW_LENGTH_MAX = 80;
+
+/** The start of a znode's text, for a cell. */
+export function previewOf(text: string): string {
+  return text.length > PREVIEW_LENGTH_MAX ? `${text.slice(0, PREVIEW_LENGTH_MAX)}…` : text;
+}
+
+/** The session that a cell links to, if any. */
+export function sessionOf(cell: Cell): string | null {
+  return typeof cell === "object" && "session" in cell ? cell.session : null;
+}
+
+/** An ephemeral znode outlasts its dead client until the session expires, so its row must not look healthy. */
+export function markDisconnected(row: readonly Cell[], disconnected: readonly string[]): readonly Cell[] {
+  if (!row.some((cell) => disconnected.includes(sessionOf(cell) ?? ""))) return row;
+  return row.map((cell) =>
+    typeof cell === "object" && "tone" in cell && cell.tone === "good"
+      ? { text: `${cell.text}, disconnected`, tone: "bad" }
+      : cell,
+  );
+}

@@ -34,6 +34,8 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Responses | keyof P
   "sessions",
   "session",
   "addresses",
+  "disconnected",
+  "watchers",
   "traffic",
   "rules",
   "changes",
@@ -86,6 +88,9 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
     sessions.detail(validate(ARGUMENTS.session).id, readableBy(client), () => viewOf(site, client)),
   addresses: ({ sessions, validate, client }) =>
     sessions.addresses(validate(ARGUMENTS.addresses).ids, readableBy(client)),
+  disconnected: ({ sessions, validate }) => sessions.disconnected(validate(ARGUMENTS.addresses).ids),
+  watchers: ({ sessions, validate, client }) =>
+    sessions.watchers(validate(ARGUMENTS.path).path, readableBy(client)),
   traffic: readNamedTraffic,
   endSession: async ({ caller, client, validate }) =>
     endSession(caller, await client(), validate(ARGUMENTS.session).id),

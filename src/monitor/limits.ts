@@ -4,6 +4,8 @@ export const MONITOR_LIMITS = {
   listedPathsMax: 100_000,
   /** Sessions in a list, and paths in each list of one session. */
   rowsMax: 500,
+  /** Sessions in the list of one znode's watchers. */
+  watchersMax: 50,
   /** The sessions of one list whose names are checked against the ACLs. Further ones have no name. */
   namedMax: 1_000,
   /** A longer list of members is not followed. */

@@ -81,6 +81,8 @@ export interface HealthFinding {
   readonly status?: string;
   readonly title: string;
   readonly advice: string;
+  /** The parts of `advice`, for a page that shows them apart. */
+  readonly parts?: { readonly details: string; readonly meaning: string; readonly fix: string };
 }
 
 /** A period in which a server had one role. */
@@ -167,6 +169,8 @@ export interface SessionSummary {
   readonly connection: ConnectionSummary | null;
   /** True if it has no connection although all servers have listed theirs. */
   readonly isDisconnected: boolean;
+  /** For a session without a connection: the last one that the monitor saw, if any. */
+  readonly lastConnection?: Pick<ConnectionSummary, "address" | "member" | "timeoutMs"> | undefined;
   readonly isDashboard: boolean;
   readonly ephemerals: number | null;
   readonly watches: number | null;
@@ -208,6 +212,23 @@ export interface SessionDetail {
   readonly waitsFor: readonly Wait[];
   readonly holdsUp: readonly Wait[];
   readonly elections: readonly { readonly path: string; readonly isLeader: boolean }[];
+}
+
+/** What a watch covers. `subtree` is a recursive watch on the znode or on an ancestor. */
+export type WatchScope = "data" | "children" | "subtree";
+
+/** The sessions that watch one znode. */
+export interface WatcherList {
+  readonly watchers: readonly {
+    readonly session: string;
+    /** The client's name and address, if they are known. */
+    readonly label: string | undefined;
+    readonly member: string;
+    readonly scopes: readonly WatchScope[];
+  }[];
+  readonly total: number;
+  /** What is missing from the list, and why. */
+  readonly notes: readonly string[];
 }
 
 /** The sessions that match a filter. */

@@ -1,15 +1,23 @@
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
+import { PATHS_MAX } from "../../../src/dashboard/shared/api.ts";
 import { Badge, Card } from "../../components/layout.tsx";
 import { SessionLink, Text } from "../../components/links.tsx";
 import { SortedTable, sortedBy, type TableSort } from "../../components/sorted-table.tsx";
 import { Notice } from "../../components/states.tsx";
+import { call } from "../../state/api.ts";
 import { hrefOf } from "../../state/route.ts";
 import { useAddresses } from "../../state/use-addresses.ts";
 import { usePoll } from "../../state/use-poll.ts";
 import { DASH, duration } from "../../values/format.ts";
 import { VIEWERS } from "../../viewers/index.ts";
-import type { Cell, ViewedZnode, ZnodeViewer } from "../../viewers/viewer.ts";
+import {
+  type Cell,
+  markDisconnected,
+  sessionOf,
+  type ViewedZnode,
+  type ZnodeViewer,
+} from "../../viewers/viewer.ts";
 import { viewerReader } from "./viewer-reader.ts";
 
 /** A card for each viewer that recognises this znode. */
@@ -32,17 +40,19 @@ function ViewerCard({ viewer, place }: { viewer: ZnodeViewer; place: ViewedZnode
     [place],
   );
   const sort = useSignal<TableSort | undefined>(undefined);
-  const addresses = useAddresses(
-    table?.rows.flat().map((cell) => (typeof cell === "object" && "session" in cell ? cell.session : null)) ??
-      [],
-  );
+  const ids = [...new Set(table?.rows.flat().flatMap((cell) => sessionOf(cell) ?? []))].slice(0, PATHS_MAX);
+  const addresses = useAddresses(ids);
+  const disconnected = usePoll(async () => (ids.length === 0 ? [] : call("disconnected", { ids })), 2000, [
+    ids.length > 0,
+  ]);
   if (failure && !["OFFLINE", "UNAVAILABLE"].includes(failure.code))
     return <Notice tone="info">{`Cannot show "${viewer.title}": ${failure.message}`}</Notice>;
   if (!table?.rows.length) return null;
+  const rows = table.rows.map((row) => markDisconnected(row, disconnected.value ?? []));
   return (
     <Card title={viewer.title} note={table.summary}>
       <SortedTable label={viewer.title} columns={table.columns} sort={sort}>
-        {sortedBy(table.rows, sort.value, (row, column) =>
+        {sortedBy(rows, sort.value, (row, column) =>
           sortKeyOf(row[table.columns.indexOf(column)] ?? "", addresses),
         ).map((row, index) => (
           <tr key={index} class="viewer">

@@ -23,6 +23,7 @@ import { DataCard } from "./data-card.tsx";
 import type { Listing } from "./tree-model.ts";
 import { UsageCard } from "./usage-card.tsx";
 import { ViewerCards } from "./viewer-cards.tsx";
+import { WatchersCard } from "./watchers-card.tsx";
 import { AclCard, QuotaCard, StatCard } from "./znode-cards.tsx";
 
 const loadTools = () => import("./tools.ts");
@@ -105,6 +106,7 @@ export function ZnodeView({ path, listing }: { path: string; listing: Listing | 
             {znode.stat.numChildren > 0 && <ChildrenCard path={path} stat={znode.stat} />}
             {znode.stat.numChildren > 0 && <UsageCard key={path} path={path} />}
             <StatCard path={path} stat={znode.stat} />
+            <WatchersCard path={path} />
             <AclCard acl={znode.acl} action={opener("Edit ACL", "acl", isWritable.value)} />
             {quota && (
               <QuotaCard quota={quota} action={quota.path === path && opener("Edit quota", "quota")} />

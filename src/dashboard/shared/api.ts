@@ -15,6 +15,7 @@ import type {
   Overview,
   SessionDetail,
   SessionList,
+  WatcherList,
 } from "../../monitor/types.ts";
 import type { ChangeLine, HistoryLine, StepLine } from "../../protocol/history.ts";
 import type { RuleStatus, Suggestion } from "../../protocol/rules.ts";
@@ -138,6 +139,9 @@ export interface Responses {
   sessions: SessionList;
   session: SessionDetail | null;
   addresses: Readonly<Record<string, string>>;
+  disconnected: readonly string[];
+  /** Null if the visitor may not know. */
+  watchers: WatcherList | null;
   traffic: EnsembleTraffic & { readonly names: Readonly<Record<string, string>> };
   endSession: null;
   rules: {

@@ -23,6 +23,7 @@ export function headlinesOf(findings: readonly Finding[], members: readonly Memb
         ...(status !== undefined && { status }),
         title: title ?? first + more,
         advice: [...details, meaning, fix].join(" ").trim(),
+        parts: { details: details.join(" ").trim(), meaning, fix },
       };
     });
   const rank = ({ level, status }: HealthFinding): number =>

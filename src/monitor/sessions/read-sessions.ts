@@ -4,6 +4,7 @@
 import { forEachPaced } from "../../base/pacing.ts";
 import { hexOf, pairsOf, queryCommand, queryFourLetterWord } from "../commands.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
+import type { WatchScope } from "../types.ts";
 
 /** A connection, with the field names of the admin command `connections`. */
 export interface ConnectionRow {
@@ -50,6 +51,17 @@ export function readEphemerals(monitor: MemberMonitor): Promise<PathsBySession |
 /** The data watches of the member's own clients. ZooKeeper does not list child watches. */
 export function readWatches(monitor: MemberMonitor): Promise<PathsBySession | undefined> {
   return readPaths(monitor, "wchc", "session_id_to_watched_paths");
+}
+
+/** The member's clients that watch a znode in any way. Apache and releases up to 0.5.0 ignore the parameter. */
+export async function readWatchers(
+  monitor: MemberMonitor,
+  path: string,
+): Promise<Map<string, WatchScope[]> | undefined> {
+  type Response = { readonly watchers?: Record<string, WatchScope[]> };
+  const command = `watch_summary?path=${encodeURIComponent(path)}`;
+  const watchers = (await queryCommand<Response>(monitor.member, command).catch(() => undefined))?.watchers;
+  return watchers && new Map(Object.entries(watchers).map(([id, scopes]) => [hexOf(id), scopes]));
 }
 
 function rowOf(address: string, fields: ReadonlyMap<string, string>): ConnectionRow {

@@ -1,6 +1,6 @@
 import { type ClientLabel, TOP_ENTRIES_MAX, type TrafficView } from "../../admin/top-traffic.ts";
 import { forEachPaced, shared } from "../../base/pacing.ts";
-import { wallMs } from "../../base/real-time.ts";
+import { sleep, wallMs } from "../../base/real-time.ts";
 import { parentOf } from "../../protocol/path.ts";
 import {
   nameFromEphemerals,
@@ -10,18 +10,28 @@ import {
 } from "../applications/session-names.ts";
 import { hexOf } from "../commands.ts";
 import type { EnsembleMonitor } from "../ensemble-monitor.ts";
+import { reportedRoleOf } from "../health-rules.ts";
 import { MONITOR_LIMITS } from "../limits.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
 import { readTraffic } from "../read-traffic.ts";
 import type {
   ConnectionSummary,
+  MemberStatus,
   SessionColumn,
   SessionDetail,
   SessionList,
   SessionSummary,
   Wait,
+  WatcherList,
+  WatchScope,
 } from "../types.ts";
-import { type PathsBySession, readConnections, readEphemerals, readWatches } from "./read-sessions.ts";
+import {
+  type PathsBySession,
+  readConnections,
+  readEphemerals,
+  readWatchers,
+  readWatches,
+} from "./read-sessions.ts";
 import { type WaitQueue, type Waits, waitsOf } from "./waits.ts";
 
 const KEYS: Readonly<Record<SessionColumn, (session: SessionSummary) => string | number | null | undefined>> =
@@ -45,9 +55,23 @@ const NAMES_FRESH_MS = 10_000;
 /** Gives the viewer's permissions for identities and paths. Only a dashboard inside a server needs them. */
 export type ViewSource = () => Promise<TrafficView | undefined>;
 
+/** Which watches of a znode a member reports. */
+type WatcherExtent = "all" | "data" | "none";
+
+/** The connections of all members, by session. */
+interface ConnectionList {
+  readonly connections: ReadonlyMap<string, ConnectionSummary>;
+  readonly notes: readonly string[];
+  readonly isListed: boolean;
+  /** Whether every member that serves clients has listed its connections. */
+  readonly coversServing: boolean;
+}
+
 /** What the members have reported about all sessions. */
 interface SessionInventory extends Waits {
   readonly connections: ReadonlyMap<string, ConnectionSummary>;
+  /** Also has the last known connection of each disconnected session. */
+  readonly lastConnections: ReadonlyMap<string, ConnectionSummary>;
   /** Whether every member has listed its connections. */
   readonly isComplete: boolean;
   readonly isListed: boolean;
@@ -66,8 +90,10 @@ export class SessionDirectory {
   readonly #connections = shared(FRESH_MS, () => this.#readConnections());
   readonly #inventory = shared(FRESH_MS, () => this.#listSessions());
   readonly #recentInventory = shared(NAMES_FRESH_MS, () => this.#inventory());
-  /** Servers report identities only with the busiest sessions, so each is kept while its session is connected. */
+  /** Servers report identities only with the busiest sessions, so each is kept while its session is listed. */
   #identities = new Map<string, ClientLabel>();
+  /** Servers forget a client's name and address with its connection, just when an operator needs them. */
+  #lastConnections = new Map<string, ConnectionSummary>();
   /** Servers count pings as activity. So idle time is measured here, as the time for which a cxid has not changed. */
   #activity = new Map<
     string,
@@ -89,7 +115,7 @@ export class SessionDirectory {
   ): Promise<SessionList> {
     const inventory = await this.#inventory();
     const matches = (id: string, name: string | null | undefined): boolean => {
-      const connection = inventory.connections.get(id);
+      const connection = inventory.lastConnections.get(id);
       return [id, name, connection?.address, connection?.member]
         .join(" ")
         .toLowerCase()
@@ -146,16 +172,77 @@ export class SessionDirectory {
     };
   }
 
-  /** A label for those of these sessions that are connected: the client's address, after its name if it has one. */
+  /** Who watches a znode. Null unless the visitor may read it and, as for {@link detail}, may list its parent. */
+  async watchers(path: string, readable: ReadableFilter): Promise<WatcherList | null> {
+    const required = [path, parentOf(path) ?? "/"];
+    const allowed = await readable(required);
+    if (!required.every((each) => allowed.has(each))) return null;
+    const monitors = await this.#ensemble.monitors();
+    const lists = await Promise.all(monitors.map((monitor) => this.#watchersOn(monitor, path)));
+    const all = lists.flatMap(({ member, found }) =>
+      [...found].map(([session, scopes]) => ({ session, member, scopes })),
+    );
+    const shown = all.slice(0, MONITOR_LIMITS.watchersMax);
+    const labels = await this.addresses(
+      shown.map(({ session }) => session),
+      readable,
+    );
+    const noteOn = (extent: WatcherExtent, text: string): string[] => {
+      const members = lists.filter((list) => list.extent === extent).map(({ member }) => member);
+      return members.length === 0 ? [] : [`${text} ${members.join(", ")}.`];
+    };
+    return {
+      watchers: shown.map((watcher) => ({ ...watcher, label: labels[watcher.session] })),
+      total: all.length,
+      notes: [
+        ...noteOn("data", "Watches of children and of enclosing subtrees are not reported by"),
+        ...noteOn("none", "No watches could be read from"),
+      ],
+    };
+  }
+
+  async #watchersOn(
+    monitor: MemberMonitor,
+    path: string,
+  ): Promise<{ member: string; extent: WatcherExtent; found: Map<string, WatchScope[]> }> {
+    const member = monitor.member.name;
+    const { zxid, version } = monitor.status;
+    const exact =
+      zxid !== undefined && version?.includes("menagerie") ? await readWatchers(monitor, path) : undefined;
+    if (exact !== undefined) return { member, extent: "all", found: exact };
+    const watches = (await this.#recentInventory()).watchesByMember.get(member);
+    const found = new Map<string, WatchScope[]>();
+    for (const [id, paths] of watches ?? []) if (paths.includes(path)) found.set(id, ["data"]);
+    return { member, extent: watches === undefined ? "none" : "data", found };
+  }
+
+  /**
+   * Those of these sessions that no server has a connection for. A server that is down has none, but one that serves
+   * without listing its connections may have any.
+   */
+  async disconnected(ids: readonly string[]): Promise<string[]> {
+    const isAbsent = ({ connections, coversServing }: ConnectionList, id: string): boolean =>
+      coversServing && !connections.has(id);
+    const cached = await this.#connections();
+    if (!ids.some((id) => isAbsent(cached, id))) return [];
+    // A session that is younger than the cached list is missing from it too, so wait for the next list.
+    let current = cached;
+    while (current === cached) current = await sleep(FRESH_MS / 8).then(this.#connections);
+    return ids.filter((id) => isAbsent(current, id));
+  }
+
+  /** A label for those of these sessions whose client is known: its address, after its name if it has one. */
   async addresses(ids: readonly string[], readable: ReadableFilter): Promise<Record<string, string>> {
     const { connections } = await this.#connections();
-    const connected = ids.filter((id) => connections.has(id));
-    const names = await this.names(connected, readable);
-    return Object.fromEntries(
-      connected.map((id) => {
-        const { address } = connections.get(id)!;
-        return [id, names.has(id) ? `${names.get(id)} (${address})` : address];
+    const known = new Map(
+      ids.flatMap((id) => {
+        const connection = connections.get(id) ?? this.#lastConnections.get(id);
+        return connection === undefined ? [] : [[id, connection] as const];
       }),
+    );
+    const names = await this.names([...known.keys()], readable);
+    return Object.fromEntries(
+      [...known].map(([id, { address }]) => [id, names.has(id) ? `${names.get(id)} (${address})` : address]),
     );
   }
 
@@ -165,17 +252,13 @@ export class SessionDirectory {
     const names = await namesOf(await this.#recentInventory(), ids, readable);
     const { connections } = await this.#connections();
     for (const id of ids) {
-      const name = connections.get(id)?.clientName;
+      const name = (connections.get(id) ?? this.#lastConnections.get(id))?.clientName;
       if (name) names.set(id, name);
     }
     return names;
   }
 
-  async #readConnections(): Promise<{
-    connections: Map<string, ConnectionSummary>;
-    notes: string[];
-    isListed: boolean;
-  }> {
+  async #readConnections(): Promise<ConnectionList> {
     const monitors = await this.#ensemble.monitors();
     const lists = await Promise.all(monitors.map(readConnections));
     const [now, before] = [wallMs(), this.#activity];
@@ -202,9 +285,13 @@ export class SessionDirectory {
         });
       });
     }
+    const statuses = monitors.map(({ status }) => status);
     return {
       connections,
       isListed: lists.some(Boolean),
+      coversServing:
+        lists.some(Boolean) &&
+        statuses.every((status, index) => lists[index] !== undefined || isDown(status, statuses)),
       notes: missing(
         "connections",
         "cons",
@@ -255,9 +342,12 @@ export class SessionDirectory {
     for (const row of busiest)
       if (row.identity !== "" && (row.private_paths?.length !== 0 || !this.#identities.has(row.session)))
         this.#identities.set(row.session, row);
-    this.#identities = new Map([...this.#identities].filter(([id]) => connections.has(id)));
+    const lingering = [...this.#lastConnections].filter(([id]) => ephemerals?.has(id));
+    this.#lastConnections = new Map([...lingering, ...connections]);
+    this.#identities = new Map([...this.#identities].filter(([id]) => this.#lastConnections.has(id)));
     return {
       connections,
+      lastConnections: this.#lastConnections,
       isListed,
       isComplete: connectionNotes.length === 0,
       names,
@@ -269,6 +359,10 @@ export class SessionDirectory {
       ...(await waitsOf(ephemerals ?? new Map())),
     };
   }
+}
+
+function isDown(status: MemberStatus, all: readonly MemberStatus[]): boolean {
+  return status.role === "unreachable" && reportedRoleOf(status, all) === undefined;
 }
 
 async function visibleIdentities(
@@ -316,7 +410,7 @@ function othersIn(
     queue[side].map((session) => ({
       path: queue.path,
       session,
-      address: inventory.connections.get(session)?.address ?? null,
+      address: inventory.lastConnections.get(session)?.address ?? null,
     })),
   );
 }
@@ -330,10 +424,15 @@ function summaryOf(
   const ephemerals = inventory.ephemerals === undefined ? null : (inventory.ephemerals.get(id)?.length ?? 0);
   if (connection === null && !ephemerals) return undefined;
   const elections = inventory.elections.get(id) ?? [];
+  const last = inventory.lastConnections.get(id);
   return {
     id,
-    name: connection?.clientName || (derivedName ?? null),
+    name: last?.clientName || (derivedName ?? null),
     connection,
+    lastConnection:
+      connection === null && last
+        ? { address: last.address, member: last.member, timeoutMs: last.timeoutMs }
+        : undefined,
     isDisconnected: connection === null && inventory.isComplete,
     leads: elections.filter(({ isLeader }) => isLeader).length,
     standsBy: elections.filter(({ isLeader }) => !isLeader).length,

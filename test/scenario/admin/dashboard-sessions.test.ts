@@ -160,3 +160,34 @@ test("the open ACL of the root lets only a local browser move the leader", async
   await secret.setAcl("/", [...CREATOR_ACL, ...READ_ACL]);
   await expect(transfer(remote)).rejects.toThrow("NOTTRANSFERRED");
 });
+
+test("a disconnected session is reported, and keeps its name and address", async () => {
+  const { api, client, ids } = await start();
+  await until("the server is read", async () => (await api.call("overview")).members[0]!.zxid, 30_000);
+  const dying = await client({ name: "web-1" });
+  const id = String(dying.session!.id);
+  await dying.create("/web-1", { mode: "ephemeral" });
+  const before = await api.call("addresses", { ids: [id] });
+  await dying.close({ session: "keep" });
+  const newcomer = String((await client()).session!.id);
+  expect(await api.call("disconnected", { ids: [...ids, newcomer, id] })).toEqual([id]);
+  const summary = async () => (await api.call("session", { id }))?.summary;
+  await until("the list is read again", async () => (await summary())?.isDisconnected, 30_000);
+  expect(await summary()).toMatchObject({ name: "web-1", lastConnection: { address: expect.any(String) } });
+  expect(await api.call("addresses", { ids: [id] })).toEqual(before);
+});
+
+test("a znode's watchers are shown only to a visitor who may read it and its parent", async () => {
+  const { api, secret, ids } = await start();
+  await until("the server is read", async () => (await api.call("overview")).members[0]!.zxid, 30_000);
+  await secret.create("/vault", { acl: CREATOR_ACL });
+  await secret.create("/vault/open");
+  const paths = ["/vault", "/vault/open"];
+  for (const path of paths) await secret.get(path, { watch: () => {} });
+  for (const path of paths) expect(await api.call("watchers", { path })).toBeNull();
+  await api.signIn(ANN);
+  for (const path of paths)
+    expect((await api.call("watchers", { path }))?.watchers).toMatchObject([
+      { session: ids[1], scopes: ["data"] },
+    ]);
+});
