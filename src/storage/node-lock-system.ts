@@ -123,8 +123,7 @@ async function withSocketPath(
   }
   if (process.platform !== "linux") {
     const path = `${directory}/${name}`;
-    if (Buffer.byteLength(path) > SOCKET_PATH_MAX) throw new Error(`${path} is too long for a socket`);
-    await use(path);
+    await (Buffer.byteLength(path) > SOCKET_PATH_MAX ? withShortLink(directory, name, use) : use(path));
     return;
   }
   const handle = await fs.promises.open(directory, "r");
@@ -132,6 +131,21 @@ async function withSocketPath(
     await use(`/proc/self/fd/${handle.fd}/${name}`);
   } finally {
     await handle.close();
+  }
+}
+
+/** Reaches a socket through a temporary link to its directory. The link is in /tmp, because macOS's TMPDIR is long. */
+async function withShortLink(
+  directory: string,
+  name: string,
+  use: (path: string) => Promise<unknown>,
+): Promise<void> {
+  const link = `/tmp/menagerie-${randomBytes(8).toString("hex")}`;
+  await fs.promises.symlink(await fs.promises.realpath(directory), link);
+  try {
+    await use(`${link}/${name}`);
+  } finally {
+    await remove(link);
   }
 }
 

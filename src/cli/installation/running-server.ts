@@ -16,21 +16,33 @@ export interface DirectoryHolder {
 /**
  * Finds the server that is using the data directories of `configFile`. It checks the directory lock, which lasts as
  * long as the server. A pid file covers only servers started by `zkServer.sh start`, and may be damaged or missing.
+ * @throws DiskError if a directory exists but cannot be examined
  */
-export async function runningServerOf(configFile: string): Promise<DirectoryHolder | undefined> {
-  try {
-    const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
-    const system = createNodeLockSystem();
-    for (const directory of [dataDir, dataLogDir]) {
-      const holder = directory === null ? undefined : await holderOf(system, directory);
-      if (directory === null || holder === undefined) continue;
-      const isHere = holder.scope === system.self.scope && holder.host === system.self.host;
-      const name = isHere ? `process ${holder.pid}` : `process ${holder.pid} on host ${holder.host}`;
-      return { directory, name, pid: isHere ? holder.pid : undefined };
-    }
-  } catch (error) {
-    // Without a configuration or a data directory, no server can be using it.
-    if (!(error instanceof ConfigError) && !(error instanceof DiskError)) throw error;
+export async function runningServerOf(
+  configFile: string,
+  findHolder = holderOf,
+): Promise<DirectoryHolder | undefined> {
+  const system = createNodeLockSystem();
+  for (const directory of directoriesOf(configFile)) {
+    const holder = await findHolder(system, directory).catch((error: unknown) => {
+      if (error instanceof DiskError && ["ENOENT", "ENOTDIR"].includes(error.code)) return undefined;
+      throw error;
+    });
+    if (holder === undefined) continue;
+    if (holder.pid === undefined) return { directory, name: "another process", pid: undefined };
+    const isHere = holder.scope === system.self.scope && holder.host === system.self.host;
+    const name = isHere ? `process ${holder.pid}` : `process ${holder.pid} on host ${holder.host}`;
+    return { directory, name, pid: isHere ? holder.pid : undefined };
   }
   return undefined;
+}
+
+function directoriesOf(configFile: string): string[] {
+  try {
+    const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
+    return [dataDir, dataLogDir].filter((directory) => directory !== null);
+  } catch (error) {
+    if (error instanceof ConfigError) return [];
+    throw error;
+  }
 }

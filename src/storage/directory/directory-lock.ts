@@ -120,11 +120,17 @@ export async function lockDirectory(
 }
 
 /**
- * Returns the server that has locked `directory`, or undefined if no lock file's socket accepts a connection. It
- * neither waits for heartbeats nor changes anything, so commands can use it to detect and report a running server.
+ * Returns what the lock file of a live process says about it, or undefined if `directory` is free. It changes nothing.
+ * It judges a lock file as {@link lockDirectory} does, so it may wait for a heartbeat: a socket that cannot be reached
+ * does not prove that its server has stopped.
  */
-export async function holderOf(
-  system: Pick<LockSystem, "list" | "read" | "isListening">,
+export function holderOf(system: LockSystem, directory: string): Promise<Partial<LockHolder> | undefined> {
+  return new Contenders(system, directory, "", { info: () => {} }).findHolder();
+}
+
+/** Like {@link holderOf} without waiting, so it can miss a holder. It suits only callers that go on to take the lock. */
+export async function respondingHolderOf(
+  system: LockSystem,
   directory: string,
 ): Promise<LockHolder | undefined> {
   for (const name of (await system.list(directory)).filter(isLockFile)) {
@@ -164,6 +170,14 @@ class Contenders {
         this.#report(alive, `waiting up to ${STEP_BACK_MS / 1000} s for it to release its lock`);
       await this.#system.sleep(POLL_MS);
     }
+  }
+
+  async findHolder(): Promise<Partial<LockHolder> | undefined> {
+    for (const name of (await this.#system.list(this.#directory)).filter(isLockFile)) {
+      const holder = holderIn((await this.#system.read(this.#path(name))) ?? "");
+      if (await this.#isAlive({ name, holder })) return holder ?? {};
+    }
+    return undefined;
   }
 
   /** Deletes all dead lock files. Resolves with one live one, if there is any. */

@@ -1,5 +1,7 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync } from "node:fs";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { lockDirectory } from "../../../src/storage/directory/directory-lock.ts";
+import { createNodeLockSystem } from "../../../src/storage/node-lock-system.ts";
 import { Checkout, type CommandResult, freePort } from "../../support/repository/checkout.ts";
 
 let checkout: Checkout;
@@ -57,6 +59,19 @@ describe("zkServer-initialize.sh", () => {
     expect(forced.stdout).toContain("Force enabled, data/txnlog directories will be re-initialized\n");
     expect(readdirSync(checkout.path("log/version-2"))).toEqual([]);
     expect(readdirSync(checkout.path("data/version-2"))).toEqual([]);
+  });
+
+  test.each(["data", "log"])("keeps the %s directory of a server whose lock has no socket", async (name) => {
+    configure(`dataLogDir=${checkout.path("log")}\n`);
+    checkout.write(`${name}/version-2/log.1`, "precious");
+    const system = { ...createNodeLockSystem(), listen: async () => undefined };
+    const lock = await lockDirectory(system, checkout.path(name), { info: () => {} });
+    const result = await initialize("--force").finally(() => lock.release());
+    expect(result).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining(`in use by process ${process.pid}`),
+    });
+    expect(checkout.read(`${name}/version-2/log.1`)).toBe("precious");
   });
 
   test("never deletes the data of a running server", async () => {

@@ -8,6 +8,7 @@ import { startServer } from "../../../src/server/start-server.ts";
 import { ExitCode, ServerFailure } from "../../../src/server/startup/exit-code.ts";
 import { startFailure } from "../../../src/server/startup/start-failure.ts";
 import { WireClient } from "../../support/clients/wire-client.ts";
+import { lacks } from "../../support/machine.ts";
 import {
   RecordedLog,
   startInProcessServer,
@@ -76,7 +77,7 @@ describe("startServer", () => {
     expect(values.get("sync_processor_request_queued")).toBe(1);
     expect(values.get("cnt_fsynctime")).toBe(1);
     expect(values.get("cnt_dbinittime")).toBe(1);
-    expect(values.get("open_file_descriptor_count")).toBeGreaterThan(3);
+    if (!lacks("/proc")) expect(values.get("open_file_descriptor_count")).toBeGreaterThan(3);
     expect(server.unfedMetrics).toEqual([]);
   });
 

@@ -13,7 +13,7 @@ import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { DiskError } from "../../../src/base/ports.ts";
-import { holderOf } from "../../../src/storage/directory/directory-lock.ts";
+import { holderOf, lockDirectory } from "../../../src/storage/directory/directory-lock.ts";
 import { TxnLog } from "../../../src/storage/log/txn-log.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { diskError } from "../../../src/storage/node-errors.ts";
@@ -239,11 +239,35 @@ function targetOf(fd: string): string | undefined {
 
 it("the holder of a directory is the process that responds, and not the one that left a lock file", async () => {
   const system = createNodeLockSystem();
-  const lock = await disk.lock(dir);
+  const lock = await lockDirectory(system, dir, new RecordedLog());
   const holder = await holderOf(system, dir);
   const silent = await holderOf({ ...system, isListening: async () => false }, dir);
   await lock.release();
   expect([holder?.pid, silent]).toEqual([process.pid, undefined]);
+});
+
+it.each([true, false])(
+  "a holder without a socket is judged by its heartbeat (beating: %s)",
+  async (isBeating) => {
+    writeFileSync(join(dir, "menagerie.lock.17.x"), JSON.stringify({ pid: 17, host: "elsewhere" }));
+    let beats = 0;
+    const system = {
+      ...createNodeLockSystem(),
+      sleep: async () => {},
+      modifiedAt: async () => (isBeating ? beats++ : 0),
+    };
+    expect((await holderOf(system, dir))?.pid).toBe(isBeating ? 17 : undefined);
+    expect(readdirSync(dir)).toEqual(["menagerie.lock.17.x"]);
+  },
+);
+
+it("a directory with a long path gets a socket", async () => {
+  const long = mkdtempSync(join(dir, "x".repeat(120)));
+  const system = createNodeLockSystem();
+  const stop = await system.listen(long, "socket");
+  expect(await system.isListening(long, "socket")).toBe(true);
+  await stop!();
+  expect(readdirSync(long)).toEqual([]);
 });
 
 it.skipIf(lacks("Linux's socket errors"))(

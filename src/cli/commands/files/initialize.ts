@@ -1,5 +1,9 @@
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { DiskError, type DiskLock } from "../../../base/ports.ts";
+import { lockDirectory, respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
+import { isOutOfSpace } from "../../../storage/disk-errors.ts";
 import { makeDirectory } from "../../../storage/node-directory.ts";
+import { createNodeLockSystem } from "../../../storage/node-lock-system.ts";
 import { reportFileProblems } from "../../installation/file-problems.ts";
 import { isZooKeeper, readPid } from "../../installation/pid-file.ts";
 import { runningServerOf } from "../../installation/running-server.ts";
@@ -36,10 +40,39 @@ export async function initialize(
       output.out(`${rejection}\n`);
       return 1;
     }
-    if (options.isForced) output.out("Force enabled, data/txnlog directories will be re-initialized\n");
-    output.out(`${makeDirectories(options)}\n`);
-    return 0;
+    return whileLocked(options.configFile, output, () => {
+      if (options.isForced) output.out("Force enabled, data/txnlog directories will be re-initialized\n");
+      output.out(`${makeDirectories(options)}\n`);
+    });
   });
+}
+
+/** Runs `work` under the locks that a server takes, so that it cannot delete a running server's data. */
+async function whileLocked(configFile: string, output: Output, work: () => void): Promise<number> {
+  const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
+  const existing = [dataDir, dataLogDir].flatMap((path) =>
+    path !== null && existsSync(path) ? realpathSync(path) : [],
+  );
+  const log = { info: (_: unknown, text: string): void => output.err(`${text}\n`) };
+  const locks: DiskLock[] = [];
+  try {
+    for (const directory of new Set(existing)) {
+      try {
+        locks.push(await lockDirectory(createNodeLockSystem(), directory, log));
+      } catch (error) {
+        // A full disk is reported only if nobody holds the lock, and emptying it may be the purpose of this run.
+        if (!isOutOfSpace(error)) throw error;
+      }
+    }
+    work();
+    return 0;
+  } catch (error) {
+    if (!(error instanceof DiskError) || error.code !== "EBUSY") throw error;
+    output.out(`${error.message}; stop it first\n`);
+    return 1;
+  } finally {
+    for (const lock of locks) await lock.release();
+  }
 }
 
 /** Returns the parsed options, or the first argument that is none. */
@@ -82,7 +115,7 @@ async function reject({ configFile, isForced }: InitializeOptions): Promise<stri
   const running = readPid(`${dataDir}/zookeeper_server.pid`);
   if (running !== undefined && isZooKeeper(running))
     return `Process ${running} is serving ${dataDir}; stop it first`;
-  const other = await runningServerOf(configFile);
+  const other = await runningServerOf(configFile, respondingHolderOf);
   if (other !== undefined) return `${other.directory} is in use by ${other.name}; stop it first`;
   if (isForced) return undefined;
   const present = (kind: string, directory: string): string =>

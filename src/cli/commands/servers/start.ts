@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, readFileSync } from "node:fs";
 import type { Readable } from "node:stream";
+import { respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
 import { isOutOfSpace } from "../../../storage/disk-errors.ts";
 import { fileProblem } from "../../installation/file-problems.ts";
 import { isZooKeeper, pidFileOf, readPid, removePidFile, writePid } from "../../installation/pid-file.ts";
@@ -33,7 +34,8 @@ export const start: ServerVerb = async ({ environment, output }) => {
     output.out(`already running as process ${running}.\n`);
     return 1;
   }
-  const other = await runningServerOf(environment.configFile);
+  // The server takes the lock itself, and reports a holder or an unreadable directory that this check misses.
+  const other = await runningServerOf(environment.configFile, respondingHolderOf).catch(() => undefined);
   if (other !== undefined) {
     output.out(`already running as ${other.name}.\n`);
     output.err(`It uses ${other.directory}. If it is another server, give this one a dataDir of its own.\n`);

@@ -1,5 +1,6 @@
 import { NOT_SERVING } from "../../../admin/not-serving.ts";
 import { fieldsInSrvr, NEXT_STEPS, safetyIn, safetyText } from "../../../admin/safety-report.ts";
+import { DiskError } from "../../../base/ports.ts";
 import { ConfigError } from "../../../config/config-error.ts";
 import { condition } from "../../../monitor/health/conditions.ts";
 import { printable } from "../../../tools/printable.ts";
@@ -75,7 +76,7 @@ async function runningServer(environment: ScriptEnvironment): Promise<string | u
     const running = await runningServerOf(environment.configFile);
     return running && `${running.name[0]!.toUpperCase()}${running.name.slice(1)}`;
   } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
+    if (!(error instanceof ConfigError) && !(error instanceof DiskError)) throw error;
     return undefined;
   }
 }
