@@ -80,7 +80,10 @@ export class DirectoryExport {
     return new DirectoryExport(client, root, state, rules, await state.readManifest(rules), options);
   }
 
-  /** The znodes whose sequence counters an import would not restore. A folder of ordinary names does not use its own. */
+  /**
+   * The znodes whose sequence counters an import would not restore. Every parent has a counter, so to avoid false alarms
+   * this lists only those that have sequential children, or have been emptied.
+   */
   get lostCounters(): string[] {
     const { znodes } = this.#mirror;
     const numbering = new Set(
@@ -94,14 +97,14 @@ export class DirectoryExport {
     );
   }
 
-  /** Like {@link update}, but it also waits for the deletions that are held back. */
+  /** Like {@link update}, but it waits for the deletions that are held back, and so has no delay to warn of. */
   async updateCompletely(): Promise<DirectoryUpdate | undefined> {
-    let total = await this.update();
+    let total = await this.update({ reportsDelay: false });
     // The loop ends, because each round needs a new deletion, and deletions must outnumber creations.
     while (this.#guard.held.size > 0) {
       await this.#pause();
       this.#guard.releaseAtMs = 0;
-      const more = await this.update();
+      const more = await this.update({ reportsDelay: false });
       if (more !== undefined)
         total = {
           written: more.written + (total?.written ?? 0),
@@ -117,7 +120,7 @@ export class DirectoryExport {
    * undefined if it is as the last successful update left it.
    * @throws ActionError if the root is missing or unreadable. The files stay then.
    */
-  async update(): Promise<DirectoryUpdate | undefined> {
+  async update({ reportsDelay } = { reportsDelay: true }): Promise<DirectoryUpdate | undefined> {
     const [guard, mirror, { onWarning }] = [this.#guard, this.#mirror, this.#options];
     const isFullCheck = performance.now() >= this.#fullCheckAtMs;
     if (isFullCheck) this.watch.hasGap = true;
@@ -131,7 +134,7 @@ export class DirectoryExport {
       return undefined;
     }
     const lostBefore = this.lost.length;
-    const layout = await this.#guardedLayout();
+    const layout = await this.#guardedLayout(reportsDelay);
     for (const text of layout.omissions) if (!this.omissions.has(text)) onWarning(text);
     this.omissions = new Set(layout.omissions);
     if (this.lost.length > (isFullCheck ? 0 : lostBefore))
@@ -143,7 +146,7 @@ export class DirectoryExport {
     const update = await this.#writer.update(layout, isFullCheck || isUncertain);
     [this.#published, this.#shown] = [this.#version, layout.entries];
     mirror.txns.forget(mirror.readEvents);
-    // The next update reports a missing root.
+    // Without a root, this update has only removed the files of ephemerals. Another follows at once, to report the failure.
     this.watch.dueAtMs = this.#hasRoot ? guard.releaseAtMs : 0;
     return isUncertain || update.written + update.deleted > 0 ? update : undefined;
   }
@@ -178,7 +181,8 @@ export class DirectoryExport {
       throw this.#missingRoot();
     }
     const policies = await inspect(client, "policies", root);
-    // A server without inspections does not tell what its rules restrict.
+    // A server without inspections does not tell what its rules restrict. If it has any, all files become private,
+    // so that no secret is exported as world-readable.
     this.#restricted =
       policies?.flatMap(({ top, restrictsReads }) => (restrictsReads ? top : [])) ??
       ((await hasRules(client)) ? ["/"] : []);
@@ -189,16 +193,17 @@ export class DirectoryExport {
     this.#options.signal.throwIfAborted();
   }
 
-  async #guardedLayout(): Promise<FileLayout> {
+  /** The layout of the mirror, with the files whose deletion is held back. */
+  async #guardedLayout(reportsDelay: boolean): Promise<FileLayout> {
     const [layout, guard] = [await this.#layout(), this.#guard];
     const [obsolete, heldBefore] = [this.#writer.obsoletePaths(layout), guard.held.size];
     const changes = this.#pendingChanges(layout, obsolete);
-    const isSeparable = guard.review(changes);
-    if (!isSeparable || guard.held.size > heldBefore)
+    const verdict = guard.review(changes);
+    if (reportsDelay && (verdict === "wait" || guard.held.size > heldBefore))
       this.#options.onWarning(
         `Delaying the deletion of the files of ${counted(changes.deleted.size, "znode")}, in case ${this.#root} is being deleted recursively.`,
       );
-    if (!isSeparable) {
+    if (verdict === "wait") {
       await this.#pause();
       await this.#read();
       return this.#layout();
@@ -233,7 +238,10 @@ export class DirectoryExport {
     return absolutePath(this.#root, nameOf(path) === DATA_FILE ? path.slice(0, path.lastIndexOf("/")) : path);
   }
 
-  /** The layout of the mirror, with the files of a lost tree. It records those before it records the new tree. */
+  /**
+   * The layout of the mirror, with the files of a lost tree. Those are recorded before the new tree is: after a crash in
+   * the other order, the next run would take them for ordinary deletions.
+   */
   async #layout(): Promise<FileLayout> {
     if (!this.#hasRoot)
       return { entries: new Map(), retained: [], kept: new Set(this.#persistentPaths), omissions: [] };

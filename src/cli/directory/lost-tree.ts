@@ -1,4 +1,5 @@
-// A root that was created again, for example in a rebuilt ensemble, says nothing about the files of the earlier one.
+// In a rebuilt ensemble, the root is created again without its descendants. Their files stay, because deleting them
+// would take the configuration from every machine at once.
 import type { MirroredZnode } from "../../actions/follow/subtree-mirror.ts";
 import { parentOf, pathAndAncestors } from "../../protocol/path.ts";
 import type { DirectoryWriter } from "./directory-writer.ts";
@@ -17,7 +18,10 @@ export function treeIdentity(root: string, znodes: ReadonlyMap<string, MirroredZ
   return stats.map(({ czxid, ctime }) => [czxid, ctime]);
 }
 
-/** Whether the manifest describes another tree. One that records no identity cannot describe a younger tree. */
+/**
+ * Whether the manifest describes another tree. Manifests of earlier releases record no identity. For those, a tree is
+ * new if it was created after the manifest was written.
+ */
 export function isNewTree({ tree, writtenAtMs }: Manifest, identity: readonly ZnodeIdentity[]): boolean {
   if (tree?.length === 0) return false;
   const recorded = new Set(tree?.map(String));

@@ -107,7 +107,7 @@ test("only what the export has written is deleted, also after a restart", async 
   const { warnings } = await exported(root, { dir });
   expect(filesIn(dir)).toEqual({ foreign: "f", edited: "f", "d/foreign": "f", old: null });
   expect(warnings).toEqual(
-    ["Delaying", "edited is not deleted", "d is not deleted"].map((text) => expect.stringContaining(text)),
+    ["edited is not deleted", "d is not deleted"].map((text) => expect.stringContaining(text)),
   );
 });
 
@@ -134,7 +134,7 @@ test.each([1, 2, 3, 4])(
     await world.zk.set(`${root}/a`, "/a");
     writeFileSync(join(dir, `.menagerie-export-${crypto.randomUUID()}`), "of a killed process");
     const { warnings } = await exported(root, { dir });
-    expect(warnings.filter((text) => !text.startsWith("Delaying"))).toEqual([]);
+    expect(warnings).toEqual([]);
     expect([filesIn(dir), readdirSync(state.path)]).toEqual([{ a: "/a" }, ["manifest.json"]]);
   },
 );
