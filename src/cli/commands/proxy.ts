@@ -18,7 +18,7 @@ import type { Invocation } from "../frame/definition.ts";
 import type { ProxyFlags } from "../frame/proxy-flags.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { processOutput } from "../print/output.ts";
-import { stopSignals } from "../process/end-on-signal.ts";
+import { serverStopSignals } from "../process/end-on-signal.ts";
 import { LogOutput, standardStream } from "../process/log-output.ts";
 import { SystemdNotifier } from "../process/systemd-notifier.ts";
 import { tuneV8ForSize } from "../process/v8-flags.ts";
@@ -50,7 +50,7 @@ export async function proxy({ flags, variables, output }: Invocation<ProxyFlags>
   const processLog = new ProcessLog({ level: "info", format: flags.logFormat, serverId: null, write });
   const { log } = processLog;
   const signalled = new Promise<string>((resolve) => {
-    for (const signal of stopSignals(process.env)) process.once(signal, resolve);
+    for (const signal of serverStopSignals(process.env)) process.once(signal, resolve);
   });
   try {
     const running = await startProxy(flags, variables, log);

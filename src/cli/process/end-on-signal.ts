@@ -9,21 +9,41 @@ export const HANGUP_VARIABLE = "MENAGERIE_SIGHUP";
 
 const STOP_SIGNALS: readonly NodeJS.Signals[] = ["SIGTERM", "SIGINT", "SIGHUP"];
 
+const writesToTerminal = (): boolean => isatty(1) || isatty(2);
+
+/**
+ * Whether a stream that `nohup` would have redirected is still a terminal. On Linux that includes the input, which
+ * tells `command 2>&1 | tee log` from `nohup command`. BSD's `nohup` leaves the input alone.
+ */
+const usesTerminal = (): boolean => writesToTerminal() || (process.platform === "linux" && isatty(0));
+
 /**
  * Whether SIGHUP must be ignored, as under `nohup`. Node.js resets inherited signal dispositions before any program
- * runs. If no script has seen them, the output decides: `nohup` never leaves it on a terminal.
+ * runs, so the standard streams decide unless a script has seen the disposition.
  */
-export function ignoresHangup(variables: Variables, hasTerminal = isatty(1) || isatty(2)): boolean {
+export function ignoresHangup(variables: Variables, hasTerminal: boolean): boolean {
   const inherited = variables[HANGUP_VARIABLE];
   return inherited === undefined ? !hasTerminal : inherited === "ignore";
 }
 
 /** Returns the signals that stop this process. If SIGHUP is not among them, `ignored` is called for it from now on. */
-export function stopSignals(variables: Variables, ignored: () => void = ignoreHangup): NodeJS.Signals[] {
+export function stopSignals(
+  variables: Variables,
+  ignored: () => void = ignoreHangup,
+  hasTerminal = usesTerminal(),
+): NodeJS.Signals[] {
   // On Windows, SIGHUP announces that the system is about to end the process.
-  if (process.platform === "win32" || !ignoresHangup(variables)) return [...STOP_SIGNALS];
+  if (process.platform === "win32" || !ignoresHangup(variables, hasTerminal)) return [...STOP_SIGNALS];
   process.off("SIGHUP", ignored).on("SIGHUP", ignored);
   return STOP_SIGNALS.filter((signal) => signal !== "SIGHUP");
+}
+
+/** Like {@link stopSignals}, for a process that serves clients. With its output redirected, it outlasts its terminal. */
+export function serverStopSignals(
+  variables: Variables,
+  ignored: () => void = ignoreHangup,
+): NodeJS.Signals[] {
+  return stopSignals(variables, ignored, writesToTerminal());
 }
 
 /** The part of Node's `process` that this module uses. */

@@ -8,7 +8,7 @@ import type { Invocation } from "../../frame/definition.ts";
 import type { AdminFlags } from "../../frame/flags.ts";
 import { adminListOf, portOf, remoteServers, serversOf } from "../../frame/members.ts";
 import type { Variables } from "../../installation/script-environment.ts";
-import { stopSignals } from "../../process/end-on-signal.ts";
+import { serverStopSignals } from "../../process/end-on-signal.ts";
 
 /** The flags of `menagerie dashboard`. */
 export interface DashboardFlags extends AdminFlags {
@@ -64,7 +64,7 @@ export async function dashboard({
     return 2;
   }
   const signalled = new Promise((resolve) => {
-    for (const signal of stopSignals(process.env)) process.once(signal, resolve);
+    for (const signal of serverStopSignals(process.env)) process.once(signal, resolve);
   });
   const host = ["0.0.0.0", "::"].includes(flags.address) ? "localhost" : flags.address;
   output.out(`The dashboard for ${servers} is at http://${formatAddress({ host, port: running.port })}/\n`);

@@ -14,7 +14,7 @@ import { RELAUNCHED_VARIABLE } from "../../installation/enter-environment.ts";
 import type { Output } from "../../print/output.ts";
 import { prepareExit, prepareImmediateExit } from "../../process/bounded-exit.ts";
 import { diagnosticReport } from "../../process/diagnostic-report.ts";
-import { endOnSignal, stopSignals } from "../../process/end-on-signal.ts";
+import { endOnSignal, serverStopSignals } from "../../process/end-on-signal.ts";
 import { FileLogOutput } from "../../process/file-log-output.ts";
 import { listInJps } from "../../process/jps-entry.ts";
 import { LogOutput, standardStream } from "../../process/log-output.ts";
@@ -112,7 +112,7 @@ export async function serve(
       log.info({ signal }, "the server is shutting down");
     },
     process,
-    stopSignals(process.env, () =>
+    serverStopSignals(process.env, () =>
       log.info({ signal: "SIGHUP" }, "the signal is ignored; SIGTERM stops the server"),
     ),
   );

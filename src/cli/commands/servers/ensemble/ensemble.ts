@@ -5,7 +5,7 @@ import { CliError, CliExit } from "../../../frame/cli-error.ts";
 import type { Invocation } from "../../../frame/definition.ts";
 import { addressesOf } from "../../../frame/members.ts";
 import type { Output } from "../../../print/output.ts";
-import { stopSignals } from "../../../process/end-on-signal.ts";
+import { serverStopSignals } from "../../../process/end-on-signal.ts";
 import { serverVariableHint } from "../local-settings.ts";
 import { SERVER_MAIN, serverProgram, serverScript } from "../server-command.ts";
 import { chooseAdminPort, choosePorts, requireFree } from "./choose-ports.ts";
@@ -119,7 +119,7 @@ async function run(
   output.out("Ctrl-C stops all of them.\n");
   const end = { isRequested: false, hasEnded: false };
   const stopped = new Promise<void>((resolve) => {
-    for (const signal of stopSignals(process.env)) {
+    for (const signal of serverStopSignals(process.env)) {
       process.on(signal, () => {
         end.isRequested = true;
         resolve();
