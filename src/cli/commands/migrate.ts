@@ -6,7 +6,6 @@ import { memberAt } from "../../monitor/remote-member.ts";
 import { isApache } from "../../monitor/server-state.ts";
 import { acceptError } from "../../tools/differences/find-differences.ts";
 import { readSetup } from "../../tools/differences/read-setup.ts";
-import { inheritingHangup } from "../../tools/hangup.ts";
 import { rejectedClients } from "../../tools/migrate/admission.ts";
 import { isComparedKey, readEffectiveSettings } from "../../tools/migrate/effective-settings.ts";
 import { makePlan } from "../../tools/migrate/make-plan.ts";
@@ -17,13 +16,13 @@ import { planLines } from "../../tools/migrate/plan-text.ts";
 import { printable } from "../../tools/printable.ts";
 import { RolloutStoppedError } from "../../tools/rollout/rolling-change.ts";
 import { RolloutLock } from "../../tools/rollout/rollout-lock.ts";
-import { runCommand } from "../../tools/rollout/run-command.ts";
 import { serverPoolOf } from "../../tools/rollout/server-pool.ts";
 import { CliError } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { namedServers, reportBadInput, serversOf } from "../frame/members.ts";
 import { printResult } from "../print/output.ts";
+import { OperatorCommands } from "../process/operator-commands.ts";
 
 /** The flags of `menagerie migrate plan`. */
 export interface PlanFlags extends AdminFlags, Partial<Commands> {
@@ -98,8 +97,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
     const migration = new Migration(plan, options, {
       ...serverPoolOf(members, client),
       print: (line) => print(line),
-      // The output of the operator's commands is not JSON.
-      execute: (command) => runCommand(inheritingHangup(command), options.timeoutMs, flags.json ? 2 : 1),
+      execute: (command) => commands.run(command),
       rejectedClients: (address) => rejectedClients(address, client),
       readSettings: (address) =>
         readEffectiveSettings(members[plan.servers.findIndex((each) => each.address === address)]!),
@@ -110,6 +108,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       sleep,
     });
     const lock = await directory.lock();
+    const commands = new OperatorCommands(invocation, options.timeoutMs);
     try {
       const left = await migration.run();
       const { target } = options;
@@ -126,6 +125,7 @@ export function migrateRun(invocation: Invocation<RunFlags>): Promise<number> {
       const lines = [`Stopped. ${error.message}`, ...nextSteps(path, plan, await directory.readStep())];
       throw new CliError(lines.map(printable).join("\n"), 1, "STOPPED");
     } finally {
+      commands.close();
       await ensembleLock.release();
       await lock.release();
     }

@@ -1,11 +1,9 @@
 import { performance, sleep } from "../../base/real-time.ts";
 import { shellWords } from "../../base/shell-words.ts";
-import { inheritingHangup } from "../../tools/hangup.ts";
 import { printable } from "../../tools/printable.ts";
 import { RolloutStoppedError } from "../../tools/rollout/rolling-change.ts";
 import { Rollout } from "../../tools/rollout/rollout.ts";
 import { RolloutLock } from "../../tools/rollout/rollout-lock.ts";
-import { runCommand } from "../../tools/rollout/run-command.ts";
 import { serverPoolOf } from "../../tools/rollout/server-pool.ts";
 import { NOT_EXAMINED } from "../definitions/monitor.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
@@ -14,7 +12,7 @@ import type { Invocation } from "../frame/definition.ts";
 import type { AdminFlags } from "../frame/flags.ts";
 import { accessEnsemble, reportBadInput } from "../frame/members.ts";
 import { printResult } from "../print/output.ts";
-import { endBySignal, stopSignals } from "../process/end-on-signal.ts";
+import { OperatorCommands } from "../process/operator-commands.ts";
 
 /** The flags of `menagerie rollout`. Times are in seconds. */
 export interface RolloutFlags extends AdminFlags {
@@ -47,8 +45,7 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
       { template, skippedIds, timeoutMs, settleMs: flags.settle * 1000 },
       {
         ...serverPoolOf(await ensemble.all(), client),
-        // The output of the operator's command is not JSON.
-        execute: (command) => runCommand(inheritingHangup(command), timeoutMs, flags.json ? 2 : 1),
+        execute: (command) => commands.run(command),
         lock: (addresses) => lock.acquire(addresses),
         elapsedMs: performance.now,
         sleep,
@@ -57,12 +54,9 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
     );
     const report = (reason: string): string =>
       [reason, ...nextSteps(change, skippedIds)].map(printable).join("\n");
-    const interrupted = (signal: NodeJS.Signals): void => {
-      output.err(`${report("Interrupted.")}\n`);
-      endBySignal(signal);
-    };
-    const signals = stopSignals(variables);
-    for (const signal of signals) process.once(signal, interrupted);
+    const commands = new OperatorCommands(invocation, timeoutMs, () =>
+      output.err(`${report("Interrupted.")}\n`),
+    );
     try {
       if (flags.dryRun) {
         for (const step of (await change.plan()).steps)
@@ -82,7 +76,7 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
       if (!(error instanceof RolloutStoppedError)) throw error;
       throw new CliError(report(`Stopped. ${error.message}`), CliExit.failed, "STOPPED");
     } finally {
-      for (const signal of signals) process.off(signal, interrupted);
+      commands.close();
       await lock.release();
     }
   });

@@ -11,8 +11,11 @@ const COMMAND: ArgumentDefinition = {
 const DETAILS =
   "Your command receives MENAGERIE_FENCING_TOKEN, and its exit code is returned. " +
   "If the connection is lost or the znode is deleted, your command is stopped, and the exit code is 76. " +
-  "SIGINT, SIGTERM, SIGHUP, SIGQUIT and SIGUSR2 are forwarded to its process group, and Ctrl-Z is ignored. " +
-  "If no output goes to a terminal, as under nohup, SIGHUP is ignored, unless MENAGERIE_SIGHUP=stop is set or this is the main process of a container or a systemd unit. " +
+  "SIGINT, SIGTERM and SIGQUIT are forwarded to it and to the processes that it has started, and the lock passes on when all have ended. " +
+  "On Linux, the lock also waits for the background jobs of a command that exits by itself. " +
+  "It does not wait for those that use setsid or nohup or have redirected both outputs, so end your script with wait if they need the lock. " +
+  "SIGHUP and SIGUSR2 are forwarded to the command's process group, and Ctrl-Z is ignored. " +
+  "If no standard stream is a terminal, as under nohup, SIGHUP is ignored, unless MENAGERIE_SIGHUP=stop is set or this is the main process of a container or a systemd unit. On macOS, only the outputs count. " +
   "On Linux without a controlling terminal, as under a supervisor, it is also forwarded to a command that handles it. " +
   "Your command inherits the standard streams but has no controlling terminal, so sudo and ssh cannot prompt for a password.";
 

@@ -1,4 +1,6 @@
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
+import { clearTimeout, setTimeout } from "../../base/real-time.ts";
+import { listProcesses, sendSignal, sharesOutput, withDescendants } from "../process-tree.ts";
 
 /**
  * Runs an operator's command. Resolves with the reason if it fails or takes too long.
@@ -16,9 +18,9 @@ export function runCommand(
     const child = spawn(program!, args, {
       shell: typeof command === "string",
       stdio: ["inherit", stdout, "inherit"],
-      timeout: timeoutMs,
-      killSignal: "SIGKILL",
     });
+    const timer = setTimeout(() => killCommand(child), timeoutMs);
+    child.once("close", () => clearTimeout(timer));
     child.once("error", (error) => resolve(`could not be run: ${error.message}`));
     child.once("exit", (code, signal) => {
       if (child.killed)
@@ -26,4 +28,15 @@ export function runCommand(
       else resolve(code === 0 ? undefined : `ended with ${signal ?? `exit code ${code}`}`);
     });
   });
+}
+
+/**
+ * Kills a command with its descendants, which could otherwise restart a server after the ensemble's lock has passed on.
+ * A server that the command has started must keep serving. It is recognised by its own session or its redirected output.
+ */
+export function killCommand(child: ChildProcess): void {
+  const tree = withDescendants(listProcesses() ?? [], ({ pid }) => pid === child.pid);
+  const steps = tree.filter(({ pid, session }) => session === tree[0]!.session && sharesOutput(pid));
+  child.kill("SIGKILL");
+  for (const { pid } of steps) sendSignal(pid, "SIGKILL");
 }

@@ -1,10 +1,13 @@
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { isAlive } from "../../../src/cli/installation/pid-file.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { Lock } from "../../../src/recipes/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { lacks } from "../../support/machine.ts";
 
 let server: TestServer;
 let zk: Client;
@@ -30,14 +33,15 @@ async function start(...args: string[]) {
 
 async function startWith(env: NodeJS.ProcessEnv, args: string[]) {
   const child = spawn(process.execPath, ["dist/bin/menagerie.js", ...args], {
-    env: { ...variables(), ...env },
+    env: { ...variables(), NODE_OPTIONS: process.env.NODE_OPTIONS, ...env },
     // Leaves the controlling terminal of the test run.
     detached: true,
   });
   onTestFinished(() => void child.kill("SIGKILL"));
   const closed = once(child, "close").then(([code]) => code);
-  await once(child.stdout, "data");
-  return { child, closed };
+  const exited = once(child, "exit").then(([code]) => code);
+  const first = String(await once(child.stdout, "data"));
+  return { child, closed, exited, first };
 }
 
 test("lock passes on the exit code and the fencing token, and releases the lock", async () => {
@@ -118,3 +122,78 @@ test("elect leads until a signal arrives, and --list names the leader", async ()
   expect(await closed).toBe(0);
   expect(await run("elect", "/leader", "--list")).toMatchObject({ code: 1, out: "" });
 });
+
+/** Jobs that leave the command's process group. The `true` keeps the shell from replacing itself. */
+const ESCAPING = ["timeout 600", "setsid -w"].map(
+  (launcher) => `${launcher} sh -c "trap '' TERM; echo held; exec sleep 600"; true`,
+);
+
+describe.skipIf(lacks("/proc"))("the processes that a command has started", () => {
+  const newPath = (): string => `/${crypto.randomUUID()}`;
+
+  test.each(ESCAPING)("end when the lock is lost: %s", async (script) => {
+    const path = newPath();
+    const { closed } = await start("lock", path, "--kill-after", "50ms", "--", "sh", "-c", script);
+    await zk.deleteAll(path);
+    expect(await closed).toBe(76);
+  });
+
+  test.each(ESCAPING)("end when menagerie is killed: %s", async (script) => {
+    const prefix = "trap 'signalled=1' USR2; echo ready; until [ $signalled ]; do sleep 0.01; done";
+    const { child, closed } = await start("lock", newPath(), "--", "sh", "-c", `${prefix}; ${script}`);
+    child.kill("SIGUSR2");
+    await once(child.stdout, "data");
+    child.kill("SIGKILL");
+    expect(await closed).toBeNull();
+  });
+
+  test("end when watch is stopped", async () => {
+    const { child, closed } = await start(
+      "watch",
+      "/",
+      "--",
+      "sh",
+      "-c",
+      "timeout 600 sh -c 'echo on; exec sleep 600'; true",
+    );
+    child.kill("SIGTERM");
+    expect(await closed).toBe(0);
+  });
+
+  test.each([
+    ["after SIGTERM", `sh -c "trap '' TERM; echo held; read line"; true`, 143],
+    ["in the background", "exec 3<&0; (echo held; read line <&3) & exit 7", 7],
+  ])("keep the lock while they work %s", async (when, script, code) => {
+    const path = newPath();
+    const { child, closed } = await start("lock", path, "--", "sh", "-c", script);
+    if (when === "after SIGTERM") child.kill("SIGTERM");
+    expect(String(await once(child.stderr, "data"))).toContain("Waiting for what it has started");
+    expect((await run("lock", path, "--wait", "0", "--", "true")).code).toBe(75);
+    child.stdin.end();
+    expect(await closed).toBe(code);
+  });
+
+  test.each(["nohup sleep 600", "setsid sleep 600", "sleep 600 >/dev/null 2>&1"])(
+    "may be a service: %s",
+    async (service) => {
+      const { exited, first } = await start("lock", newPath(), "--", "sh", "-c", `${service} & echo $!`);
+      onTestFinished(() => void process.kill(Number(first)));
+      expect(await exited).toBe(0);
+      expect(isAlive(Number(first))).toBe(true);
+    },
+  );
+});
+
+test.skipIf(lacks("/proc")).each([
+  ["", "", "129"],
+  ["nohup", "kill -TERM $PPID;", "143"],
+])(
+  "on a terminal with redirected output, SIGHUP ends lock unless it runs under nohup (%j)",
+  async (launcher, ending, code) => {
+    const job = `sh -c 'kill -HUP $PPID; ${ending} exec sleep 600'`;
+    const line = `${launcher} "$NODE" dist/bin/menagerie.js lock /terminal -- ${job} >/dev/null 2>&1; echo $?`;
+    const env = { ...variables(), NODE: process.execPath };
+    const { stdout } = await promisify(execFile)("script", ["-qec", line, "/dev/null"], { env });
+    expect(stdout.trim()).toBe(code);
+  },
+);

@@ -1,11 +1,12 @@
 import { EventEmitter } from "node:events";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import {
   endOnSignal,
   ignoresHangup,
   type SignalledProcess,
   stopSignals,
 } from "../../../src/cli/process/end-on-signal.ts";
+import { OperatorCommands } from "../../../src/cli/process/operator-commands.ts";
 import { ignoreHangup, inheritingHangup } from "../../../src/tools/hangup.ts";
 import { runCommand } from "../../../src/tools/rollout/run-command.ts";
 
@@ -72,3 +73,20 @@ it.each([["kill -HUP $$"], [["sh", "-c", "kill -HUP $$"]]])(
     expect(await runCommand(inheritingHangup(command), 60_000)).toBe("ended with SIGHUP");
   },
 );
+
+it("a signal ends a rollout only after its running command", async () => {
+  const events: string[] = [];
+  const kill = vi.spyOn(process, "kill").mockImplementation((_, signal) => {
+    events.push(`${signal}`);
+    return true;
+  });
+  onTestFinished(() => kill.mockRestore());
+  const output = { out: () => {}, err: () => void events.push("waiting") };
+  const invocation = { flags: {}, variables: { MENAGERIE_SIGHUP: "stop" }, output };
+  const commands = new OperatorCommands(invocation, 60_000, () => void events.push("report"));
+  const running = commands.run("true");
+  process.listeners("SIGTERM").at(-1)!("SIGTERM");
+  expect(events).toEqual(["waiting"]);
+  await running;
+  expect(events).toEqual(["waiting", "report", "SIGTERM"]);
+});

@@ -1,7 +1,14 @@
-import { expect, it } from "vitest";
+import { spawn } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { isAlive, readPid } from "../../../src/cli/installation/pid-file.ts";
 import type { ServerReport } from "../../../src/monitor/server-state.ts";
-import { runCommand } from "../../../src/tools/rollout/run-command.ts";
+import { killCommand, runCommand } from "../../../src/tools/rollout/run-command.ts";
+import { lacks } from "../../support/machine.ts";
 import { fromCiTier } from "../../support/suites/tiers.ts";
+import { until } from "../../support/until.ts";
 import { ModelEnsemble } from "./model-ensemble.ts";
 
 const stopped = ({ commands }: ModelEnsemble): string =>
@@ -128,3 +135,25 @@ it("needs a session on every member but the leader, which may have leaderServes=
   expect(await rollOut(({ leader }) => leader)).toBe("4132");
   await expect(rollOut(() => 3)).rejects.toThrow("zk3:2181 accepts no session");
 });
+
+it.skipIf(lacks("/proc"))(
+  "a command that takes too long is killed with its steps, but not with its server",
+  async () => {
+    const dir = mkdtempSync(join(tmpdir(), "menagerie-steps-"));
+    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const job = (name: string): string =>
+      `sh -c 'echo $$ >${name}.new; mv ${name}.new ${name}; exec sleep 600'`;
+    const line = `cd "${dir}"; ${job("server")} >log 2>&1 & ${job("step")}; true`;
+    const child = spawn(line, { shell: true, stdio: ["ignore", "inherit", "inherit"] });
+    await until(
+      "both jobs run",
+      () => existsSync(join(dir, "server")) && existsSync(join(dir, "step")),
+      50_000,
+    );
+    const server = readPid(join(dir, "server"))!;
+    onTestFinished(() => void process.kill(server));
+    killCommand(child);
+    await until("the step has ended", () => !isAlive(readPid(join(dir, "step"))!), 50_000);
+    expect(isAlive(server)).toBe(true);
+  },
+);

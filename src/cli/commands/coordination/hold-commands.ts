@@ -96,7 +96,11 @@ function contend(invocation: Invocation<HoldFlags>, what: string): Promise<numbe
         await Promise.race([lost, abortOf(interrupt.signal)]);
         if (hold.isHeld) return CliExit.ok;
       } else if (hold.isHeld) {
-        command = new SupervisedCommand(trailing, { ...variables, MENAGERIE_FENCING_TOKEN: fencingToken });
+        command = new SupervisedCommand(
+          trailing,
+          { ...variables, MENAGERIE_FENCING_TOKEN: fencingToken },
+          { onWarning: (text) => invocation.output.err(`${printable(text)}\n`) },
+        );
         const exitCode = await Promise.race([command.exitCode, lost]);
         if (exitCode !== undefined && hold.isHeld) return exitCode;
         // The client notices a silent server after two thirds of the timeout, and the session outlives that by a third.

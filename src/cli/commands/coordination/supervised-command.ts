@@ -1,14 +1,27 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync, openSync } from "node:fs";
 import { constants } from "node:os";
-import type { Writable } from "node:stream";
-import { performance, sleep } from "../../../base/real-time.ts";
+import { clearTimeout, performance, setTimeout, sleep } from "../../../base/real-time.ts";
+import {
+  hangupDisposition,
+  listProcesses,
+  type RunningProcess,
+  sendSignal,
+  sharesOutput,
+  withDescendants,
+} from "../../../tools/process-tree.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import type { Variables } from "../../installation/script-environment.ts";
 import { HANGUP_VARIABLE, stopSignals } from "../../process/end-on-signal.ts";
+import { startWatchdog } from "./watchdog.ts";
 
 const IS_WINDOWS = process.platform === "win32";
 const POLL_MS = 20;
+/** After this long, a wait for processes is reported, and they are listed less often. */
+const LONG_WAIT_MS = 1000;
+const SLOW_POLL_MS = 200;
+/** The signals that ask the command to end. Others, such as SIGHUP, may ask it to reload. */
+const ENDING_SIGNALS: readonly NodeJS.Signals[] = ["SIGTERM", "SIGINT", "SIGQUIT", "SIGKILL"];
 
 /** The signals that are passed on to the command. Node.js keeps SIGUSR1 for its debugger. */
 export function forwardedSignals(variables: Variables): NodeJS.Signals[] {
@@ -37,75 +50,142 @@ export function exitCodeOfSignal(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
 
-/**
- * Starts a helper that kills the process group if this process dies, for example by SIGKILL, because its lock then
- * expires. It reads the group's id from the returned stream, and a second line dismisses it.
- */
-function startWatchdog(): Writable | undefined {
-  if (IS_WINDOWS) return undefined;
-  const script = 'read group && { read done || kill -s KILL -- "-$group"; }';
-  const helper = spawn("/bin/sh", ["-c", script], { stdio: ["pipe", "ignore", "ignore"], detached: true });
-  // An image without a shell has no watchdog.
-  return helper.on("error", () => {}).stdin.on("error", () => {});
+export interface SupervisionOptions {
+  /** Is told of processes that outlive the program. */
+  readonly onWarning?: (text: string) => void;
+  /** Whether a program that exits by itself may leave any process running, because no lock has to cover it. */
+  readonly allowsBackground?: boolean;
 }
 
-/** A command in a process group of its own, so that stopping it also stops the processes that it has started. */
+/**
+ * A program and the processes that it starts. The program leads a session of its own, by which those are found even if
+ * their parent has died, or if they have formed another process group, as `timeout` does.
+ */
 export class SupervisedCommand {
-  /** Rejects with a CliError if the program cannot be started. */
+  /**
+   * Resolves with the program's exit code once its other processes have ended too, so that a lock can pass on. Rejects
+   * with a CliError if the program cannot be started.
+   */
   readonly exitCode: Promise<number>;
   readonly #child: ChildProcess;
+  readonly #options: SupervisionOptions;
+  /** The program's session, and those that its descendants have been seen to create. */
+  #sessions: ReadonlySet<number>;
+  /** The ending signals that have been sent. */
+  readonly #sent = new Set<NodeJS.Signals>();
+  #hasEnded = false;
 
-  constructor([program = "", ...args]: readonly string[], env: Variables) {
+  constructor([program = "", ...args]: readonly string[], env: Variables, options: SupervisionOptions = {}) {
     const watchdog = startWatchdog();
+    this.#options = options;
     this.#child = spawn(program, args, { env, stdio: "inherit", detached: !IS_WINDOWS });
-    if (this.#child.pid === undefined) watchdog?.end();
-    else watchdog?.write(`${this.#child.pid}\n`);
-    this.#child.once("exit", () => watchdog?.end("\n"));
-    this.exitCode = new Promise((resolve, reject) => {
-      this.#child.once("exit", (code, signal) => resolve(code ?? exitCodeOfSignal(signal!)));
-      this.#child.once("error", ({ code }: NodeJS.ErrnoException) =>
-        reject(
-          new CliError(
-            `Cannot run ${program}: ${code === "ENOENT" ? "not found" : code}`,
-            code === "ENOENT" ? 127 : 126,
-          ),
-        ),
-      );
+    const { pid } = this.#child;
+    this.#sessions = new Set(pid === undefined ? [] : [pid]);
+    if (pid === undefined) watchdog?.end();
+    else watchdog?.write(`${pid}\n`);
+    this.exitCode = exitCodeOf(this.#child).then(async (code) => {
+      if (!IS_WINDOWS) await this.#awaitRemaining();
+      this.#hasEnded = true;
+      watchdog?.end("\n");
+      return code;
     });
   }
 
-  /** Whether the command catches or ignores SIGHUP, which is the lowest bit of each mask. Only Linux tells. */
+  /** Whether the program catches or ignores SIGHUP. */
   get handlesHangup(): boolean {
-    try {
-      return /^Sig(Cgt|Ign):.*[13579bdf]$/m.test(readFileSync(`/proc/${this.#child.pid}/status`, "utf8"));
-    } catch {
-      return false;
-    }
+    return this.#child.pid !== undefined && hangupDisposition(this.#child.pid) !== "default";
   }
 
-  /** Sends SIGTERM, and SIGKILL to whatever is left after `graceMs`. Resolves when the command has exited. */
+  /** Sends SIGTERM, and SIGKILL to whatever is left after `graceMs`. Resolves when all processes have ended. */
   async stop(graceMs: number): Promise<void> {
-    const deadline = performance.now() + graceMs;
     this.signal("SIGTERM");
-    while (this.signal(0) && performance.now() < deadline) await sleep(POLL_MS);
-    this.signal("SIGKILL");
-    await this.exitCode;
+    const timer = setTimeout(() => this.signal("SIGKILL"), graceMs);
+    await this.exitCode.finally(() => clearTimeout(timer));
   }
 
-  /** Sends a signal to all its processes, and returns whether one was there to receive it. */
-  signal(signal: NodeJS.Signals | 0): boolean {
+  /** Sends an ending signal to all processes, and any other to the program's process group. */
+  signal(signal: NodeJS.Signals): void {
     const { pid, exitCode } = this.#child;
-    if (pid === undefined) return false;
+    if (pid === undefined || this.#hasEnded) return;
     if (IS_WINDOWS) {
       // Windows has no signals, and its console passes Ctrl-C to the command itself.
-      if (exitCode === null && signal !== 0 && signal !== "SIGINT")
-        spawnSync("taskkill", ["/pid", `${pid}`, "/t", "/f"]);
-      return false;
+      if (exitCode === null && signal !== "SIGINT") spawnSync("taskkill", ["/pid", `${pid}`, "/t", "/f"]);
+      return;
     }
-    try {
-      return process.kill(-pid, signal);
-    } catch {
-      return false;
-    }
+    // List first: if the signal ends a parent, nothing links its children in other sessions to the command any more.
+    const groups = new Set([pid, ...this.#processes().map(({ group }) => group)]);
+    const isEnding = ENDING_SIGNALS.includes(signal);
+    if (isEnding) this.#sent.add(signal);
+    for (const group of isEnding ? groups : [pid]) sendSignal(-group, signal);
   }
+
+  async #awaitRemaining(): Promise<void> {
+    const { onWarning, allowsBackground } = this.#options;
+    const { signalCode, spawnfile } = this.#child;
+    const wasInterrupted = this.#sent.size > 0 || signalCode !== null;
+    if (!wasInterrupted && allowsBackground) return;
+    // The background jobs of a shell ignore SIGINT and SIGQUIT, so they have not been asked to end yet.
+    if (wasInterrupted && !this.#sent.has("SIGTERM")) this.signal("SIGTERM");
+    const beganMs = performance.now();
+    let isReported = false;
+    for (let awaited = this.#awaited(); awaited.length > 0; awaited = this.#awaited()) {
+      if (this.#sent.has("SIGKILL")) this.signal("SIGKILL");
+      if (!isReported && performance.now() - beganMs >= LONG_WAIT_MS) {
+        onWarning?.(`${spawnfile} has exited. Waiting for what it has started: ${describe(awaited)}.`);
+        isReported = true;
+      }
+      await sleep(isReported ? SLOW_POLL_MS : POLL_MS);
+    }
+    const services = this.#processes().filter(({ session }) => session === this.#child.pid);
+    if (services.length > 0)
+      onWarning?.(
+        `${spawnfile} has left ${describe(services)} running in the background, which the lock no longer covers.`,
+      );
+  }
+
+  /** The processes that must end before the command counts as ended. After an ending signal, that is all of them. */
+  #awaited(): RunningProcess[] {
+    const list = (): RunningProcess[] =>
+      this.#processes().filter((each) => this.#sent.size > 0 || !this.#isService(each));
+    const awaited = list();
+    // A listing is not atomic, and misses a process that forks and exits meanwhile. The next one has its child.
+    return awaited.length > 0 ? awaited : list();
+  }
+
+  /**
+   * A deployment script may start a service, and waiting for that would hold the lock for ever. A service is a process
+   * that was detached in one of the usual ways: by `setsid`, by `nohup`, or by redirecting both outputs.
+   */
+  #isService({ pid, session }: RunningProcess): boolean {
+    return session !== this.#child.pid || hangupDisposition(pid) === "ignored" || !sharesOutput(pid);
+  }
+
+  #processes(): RunningProcess[] {
+    const pid = this.#child.pid!;
+    const all = listProcesses();
+    if (all === undefined)
+      return sendSignal(-pid, 0) ? [{ pid, parent: process.pid, group: pid, session: pid }] : [];
+    const found = withDescendants(all, ({ session }) => this.#sessions.has(session));
+    // Other sessions are forgotten once they are empty, because an unrelated process may get their number.
+    this.#sessions = new Set([pid, ...found.map(({ session }) => session)]);
+    return found;
+  }
+}
+
+function exitCodeOf(child: ChildProcess): Promise<number> {
+  return new Promise((resolve, reject) => {
+    child.once("exit", (code, signal) => resolve(code ?? exitCodeOfSignal(signal!)));
+    child.once("error", ({ code }: NodeJS.ErrnoException) =>
+      reject(
+        new CliError(
+          `Cannot run ${child.spawnfile}: ${code === "ENOENT" ? "not found" : code}`,
+          code === "ENOENT" ? 127 : 126,
+        ),
+      ),
+    );
+  });
+}
+
+function describe(processes: readonly RunningProcess[]): string {
+  return `${processes.length === 1 ? "process" : "processes"} ${processes.map(({ pid }) => pid).join(", ")}`;
 }

@@ -86,7 +86,10 @@ async function runCommand(
   const { trailing, variables } = invocation;
   if (trailing.length === 0) return;
   if (trailing[0] === "") throw new CliError("Cannot run a command with an empty name.");
-  const command = new SupervisedCommand(trailing, variables);
+  const command = new SupervisedCommand(trailing, variables, {
+    allowsBackground: true,
+    onWarning: (text) => warn(invocation, text),
+  });
   let stopping: Promise<void> | undefined;
   const stop = (): void => {
     stopping = command.stop(GRACE_MS).catch(() => {});
