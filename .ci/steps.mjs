@@ -54,8 +54,15 @@ export const STEPS = {
   newest: { ...suite("newest", ["releases"]), job: "releases" },
   threads: { ...suite("newest", ["newest"], "--variant=io-threads"), job: "releases" },
   streams: { ...suite("newest", ["threads"], "--variant=plain-streams"), job: "releases" },
+  macos: {
+    command: ["node", ".ci/macos.mjs"],
+    report: vitestReport,
+    needs: ["build"],
+    after: ["streams"],
+    job: "releases",
+  },
   interop: {
-    ...suite("interop", ["streams"]),
+    ...suite("interop", ["macos"]),
     report: scriptReport,
     needs: ["build", "peers"],
     isPrivileged: true,

@@ -47,20 +47,21 @@ if (IS_FULL_TIER)
 describe("a standalone server", () => {
   const deployments = defineSeededRun(1);
 
-  test("an injected difference is found and shrunk", async () => {
-    const ours = new Deployment();
-    onTestFinished(() => ours.dispose());
-    await ours.start("menagerie", 1, PLANTED_SETTING);
-    const { finding } = await search(
-      { ...deployments, ours },
-      { seed: 1, requests: 10_000 },
-      () => undefined,
-    );
-    // Without ACL checks, a watcher gets events for a znode that it may not read.
-    expect(finding?.difference.ours).toMatch(/^event /);
-    expect(formatStream(finding!.stream)).toContain(" acl=");
-    expect(finding?.stream.flatMap(({ requests }) => requests).length).toBeLessThanOrEqual(4);
-  });
+  if (IS_FULL_TIER)
+    test("an injected difference is found and shrunk", async () => {
+      const ours = new Deployment();
+      onTestFinished(() => ours.dispose());
+      await ours.start("menagerie", 1, PLANTED_SETTING);
+      const { finding } = await search(
+        { ...deployments, ours },
+        { seed: 1, requests: 10_000 },
+        () => undefined,
+      );
+      // Without ACL checks, a watcher gets events for a znode that it may not read.
+      expect(finding?.difference.ours).toMatch(/^event /);
+      expect(formatStream(finding!.stream)).toContain(" acl=");
+      expect(finding?.stream.flatMap(({ requests }) => requests).length).toBeLessThanOrEqual(4);
+    });
 
   test("any changed byte, and any lost, repeated or swapped frame, is a difference", async () => {
     const requests = [

@@ -77,7 +77,6 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "unit/core/zab/oracle-random",
     "unit/doctor",
     "unit/history",
-    "unit/reliability/fuzz",
     "unit/testing",
     "unit/transport/tls/scrypt-key",
     "unit/transport/tls/tls-endpoint",
@@ -100,6 +99,11 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "interop/reliability/linearizability", // the checkers of the simulator and of interop/ensemble
     "interop/reliability/memory-cap", // scenario/ensemble/memory-limit
     "package/git-url", // package/packed, package/checkout
+    // These test the checkers, the fuzzer and the mutation tool, and not the product.
+    "simulation/planted-bugs",
+    "unit/reliability/fuzz",
+    "unit/reliability/mutation",
+    "unit/reliability/mutation-changes",
     // `ci` does not cover these: exhausted file descriptors, the single executable, Bun and Deno, the built site.
     "interop/reliability/limits",
     "interop/tools/executable",
