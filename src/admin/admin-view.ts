@@ -247,6 +247,8 @@ export interface AdminView {
   /** One entry per connection that has watches; the session id names it. */
   watchesBySession(caller?: readonly AdminCredential[]): Iterable<SessionPaths>;
   watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions>;
+  /** The sessions that watch one znode in any way, each with what it watches: `data`, `children` or `subtree`. */
+  watchersOf?(path: string, caller?: readonly AdminCredential[]): ReadonlyMap<SessionId, readonly string[]>;
 
   /** Signed 64-bit trace mask; 306 at start. */
   traceMask(): Int64;

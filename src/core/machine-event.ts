@@ -152,6 +152,8 @@ export type PeerEvent =
       readonly leader: number | undefined;
       /** Why the previous role ended. Empty at startup. */
       readonly reason: string;
+      /** Why the leader won, with the votes. Undefined while looking, and for a leader that needed no election. */
+      readonly election?: string | undefined;
       /**
        * `zxid` and `epoch` come from this server's own vote while it is looking, and from the winning vote otherwise.
        * They are the candidate's last zxid and current epoch.

@@ -128,7 +128,7 @@ export const ADMIN_COMMANDS: Readonly<Record<string, AdminCommand>> = {
   transfer_leadership: transferLeadership,
   /** The voting members. */
   voting_view: votingView,
-  /** The number of watching connections, watched paths and watches. */
+  /** The number of watching connections, watched paths and watches. With `path`, the sessions that watch that znode. */
   watch_summary: watchSummary,
   /** The paths that each session watches. */
   watches,

@@ -176,6 +176,22 @@ export class WatchManager implements ChangeSink, WatchedPaths {
     return this.#table.byPath(DATA_MODES);
   }
 
+  /** The connections that watch a znode's data, its children, or a subtree that contains it. */
+  watchersOf(path: string): Record<"data" | "children" | "subtree", Set<ConnectionId>> {
+    const watchersIn = (modes: number): Set<ConnectionId> => {
+      const watchers = new Set<ConnectionId>();
+      this.#table.collect(path, modes, watchers);
+      return watchers;
+    };
+    const subtree = watchersIn(WatchMode.recursive);
+    this.#collectFromAncestors(path, subtree);
+    return {
+      data: watchersIn(DATA_MODES & ~WatchMode.recursive),
+      children: watchersIn(CHILD_MODES),
+      subtree,
+    };
+  }
+
   #add(connection: ConnectionId, path: string, modes: number): void {
     if ((modes & DATA_MODES) !== 0) this.#listed.add(connection);
     this.deferred.catchUp(connection);

@@ -343,7 +343,8 @@ export class Roles {
     this.#lookingSinceMs = undefined;
     this.#vote = { ...vote, state };
     const { leader, zxid, peerEpoch: epoch } = vote;
-    context.event({ kind: "roleChanged", state, leader, reason: "", zxid, epoch });
+    const election = isNamed ? undefined : this.#election.explanation;
+    context.event({ kind: "roleChanged", state, leader, reason: "", election, zxid, epoch });
     this.#takeover?.roleBegins();
     this.#joinMonitor.roleBegins(isNamed);
     const role = this.#makeRole(state, leader);

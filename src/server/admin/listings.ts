@@ -110,3 +110,18 @@ export function* watchesByPathOf(
       yield { path, sessionIds: watchers.map((connection) => connection.sessionId) };
   }
 }
+
+export function watchersOf(
+  watches: WatchManager,
+  connections: ConnectionTable,
+  path: string,
+): Map<Connection["sessionId"], string[]> {
+  const scopes = new Map<Connection["sessionId"], string[]>();
+  for (const [scope, ids] of Object.entries(watches.watchersOf(path))) {
+    for (const id of ids) {
+      const sessionId = connections.get(id)?.sessionId;
+      if (sessionId !== undefined) scopes.set(sessionId, [...(scopes.get(sessionId) ?? []), scope]);
+    }
+  }
+  return scopes;
+}

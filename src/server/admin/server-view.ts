@@ -45,6 +45,7 @@ import {
   ephemeralsOf,
   type PathFilter,
   sessionsOf,
+  watchersOf,
   watchesByPathOf,
   watchesBySessionOf,
 } from "./listings.ts";
@@ -227,6 +228,11 @@ export class ServerView implements AdminView {
   watchesByPath(caller?: readonly AdminCredential[]): Iterable<PathSessions> {
     const machine = this.#machine;
     return watchesByPathOf(machine.watches, machine.connections, this.#filterOf(caller));
+  }
+
+  watchersOf(path: string, caller?: readonly AdminCredential[]): ReturnType<typeof watchersOf> {
+    const { watches, connections } = this.#machine;
+    return this.#filterOf(caller)(path) ? watchersOf(watches, connections, path) : new Map();
   }
 
   /** As in Apache, ACLs hide nothing from the listings. Rules do. */

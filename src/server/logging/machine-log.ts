@@ -129,6 +129,7 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
       return;
     case "roleChanged": {
       const { state, leader, reason, epoch } = event;
+      if (event.election !== undefined) log.info({}, event.election);
       const detail = reason === "" ? "" : `: ${reason}`;
       log.info({ leader, zxid: zxidText(event.zxid), epoch }, `${state.toUpperCase()}${detail}`);
       return;

@@ -40,9 +40,10 @@ export class Timeline {
       this.add("serving", level, `Serving clients in epoch ${epoch} (${state})`, { epoch, state });
     }
     if (event.kind !== "roleChanged") return;
-    const { state, leader, reason } = event;
+    const { state, leader, reason, election } = event;
+    const votes = election === undefined ? "" : `. ${election}`;
     if (state !== "looking")
-      this.add("role", "info", `Server ${leader} is the leader; this server is ${state}`);
+      this.add("role", "info", `Server ${leader} is the leader; this server is ${state}${votes}`);
     else if (reason !== "") this.add("election", "warn", `Looking for a leader: ${reason}`);
     else {
       const why = this.#byKind.has("election") ? "" : ": this server has just started";

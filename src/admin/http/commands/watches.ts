@@ -18,7 +18,14 @@ export const watchesByPath = getCommand(["wchp"], async ({ view, viewer }) => {
   return respond({ path_to_session_ids: new JsonMap(entries()) });
 });
 
-export const watchSummary = getCommand(["wchs"], ({ view }) => {
+export const watchSummary = getCommand(["wchs"], async ({ view, viewer, parameters }) => {
+  // Servers that do not know the parameter send the totals, whereas `watches_by_path` would send every watch.
+  const path = parameters.get("path");
+  if (path !== undefined && view.watchersOf !== undefined) {
+    const watchers = [...view.watchersOf(path, credentialsOfViewer(await viewer()))];
+    const entries = watchers.map(([id, scopes]) => [String(id.toBigInt()), new JsonList(scopes)] as const);
+    return respond({ watchers: new JsonMap(entries) });
+  }
   const summary = view.watchSummary();
   return respond({
     num_connections: summary.connectionCount,
