@@ -6,7 +6,7 @@ import type { GapEvent, WatchEvent, WatchEventType } from "../types.ts";
 import { Call } from "./call.ts";
 import { reRegistration, reRegistrationOf } from "./re-registration.ts";
 import type { Delivery } from "./ready.ts";
-import { type Watcher, WatchRegistry, type WatchTableName } from "./watch-registry.ts";
+import { WatchRegistry, type WatchTableName } from "./watch-registry.ts";
 
 /** Event types by their numbers (client-protocol 5.3). */
 const TYPES: readonly (WatchEventType | undefined)[] = [
@@ -141,18 +141,13 @@ export class ClientWatchManager {
     return out;
   }
 
-  /**
-   * Removes a watcher. If nothing else needs the server's watch, returns the request that removes it. `isReliedOn`
-   * means that a call in flight still depends on that watch.
-   */
-  unwatch(table: WatchTableName, path: string, watcher: Watcher, isReliedOn: boolean): Call | undefined {
-    const wasLast = this.registry.remove(table, path, watcher);
-    if (!wasLast) return undefined;
-    if (table !== "persistent" && table !== "recursive")
-      return isReliedOn ? undefined : this.#oneShotRemoval(table, path);
+  /** Returns the request that removes a watch from the server, unless a registered watcher needs that watch. */
+  removalOf(table: WatchTableName, path: string): Call | undefined {
+    if (this.registry.has(table, path)) return undefined;
+    if (table !== "persistent" && table !== "recursive") return this.#oneShotRemoval(table, path);
     // If one-shot watchers rely on the persistent watch, leave it on the server until the connection closes. Events
     // that match no watcher are ignored.
-    if (isReliedOn || this.registry.hasOneShot(path)) return undefined;
+    if (this.registry.hasOneShot(path)) return undefined;
     const isAlone = !this.registry.has(table === "persistent" ? "recursive" : "persistent", path);
     // Servers before 3.9 do not know the persistent watcher types. `any` is equivalent if this is the only watch.
     const type = isAlone ? WatcherType.any : WatcherType[table];

@@ -155,18 +155,20 @@ export class RequestFlow {
   }
 
   unwatch(table: WatchTableName, path: string, watcher: Watcher, canSend: boolean, nowMs: number): void {
-    const isPersistent = table === "persistent" || table === "recursive";
-    let isReliedOn = false;
+    if (!isPersistent(table))
+      for (const calls of [this.calls.sent, this.calls.waiting])
+        for (const call of calls) if (call.path === path && call.watcher === watcher) call.watcher = null;
+    if (this.watches.registry.remove(table, path, watcher) && canSend) this.#removeUnused(table, path, nowMs);
+  }
+
+  /** Removes a watch from the server. The removal would follow the calls in flight, so none of them may need the watch. */
+  #removeUnused(table: WatchTableName, path: string, nowMs: number): void {
     for (const call of this.calls.sent) {
-      if (call.path !== path || call.watcher === null) continue;
-      if (!isPersistent && call.watcher === watcher) call.watcher = null;
-      else isReliedOn ||= call.number === 0 || !isPersistent;
+      if (call.op === OpCode.closeSession) return;
+      if (call.path === path && !isAbandoned(call) && sharesServerWatch(table, call.watchTable!)) return;
     }
-    if (!isPersistent)
-      for (const call of this.calls.waiting)
-        if (call.path === path && call.watcher === watcher) call.watcher = null;
-    const removal = this.watches.unwatch(table, path, watcher, isReliedOn);
-    if (removal !== undefined && canSend) this.request(removal, nowMs);
+    const removal = this.watches.removalOf(table, path);
+    if (removal !== undefined) this.request(removal, nowMs);
   }
 
   /**
@@ -194,8 +196,11 @@ export class RequestFlow {
       this.watches.replyReceived(call);
       // Dequeue the call only after decoding. If decoding throws, the connection closes and fails every queued call,
       // which must include this one.
+      const unused =
+        call.watchTable !== null && isAbandoned(call) && setsWatch(call, err) ? call.watchTable : null;
       this.#settle(call, zxid, err);
       this.calls.replyReceived();
+      if (unused !== null) this.#removeUnused(unused, call.path!, this.lastSentMs);
       return call.op === OpCode.closeSession ? "closed" : isAuthRequired(err) ? "authRequired" : "handled";
     }
     return this.#otherReply(xid, zxid, err);
@@ -297,6 +302,24 @@ export class RequestFlow {
     this.#xid = this.#xid === XID_MAX ? 1 : this.#xid + 1;
     return this.#xid;
   }
+}
+
+/** Whether nobody expects events from the call: it has no watcher any more, was aborted or has timed out. */
+function isAbandoned(call: Call): boolean {
+  return call.watcher === null || call.state === CallState.settled;
+}
+
+function setsWatch({ op }: Call, err: number): boolean {
+  return err === ErrorCode.OK || (err === ErrorCode.NONODE && op === OpCode.exists);
+}
+
+function isPersistent(table: WatchTableName): boolean {
+  return table === "persistent" || table === "recursive";
+}
+
+/** Whether removing one kind of watch can affect the other. Only data and child watches are always independent. */
+function sharesServerWatch(one: WatchTableName, other: WatchTableName): boolean {
+  return isPersistent(one) || isPersistent(other) || (one === "child") === (other === "child");
 }
 
 /**
