@@ -17,6 +17,7 @@ import { formatAddress, type ServerAddress, serverAddresses } from "./connect-st
 import type { EnsembleConfig } from "./ensemble-config.ts";
 import { type ConnectionError, MisuseError } from "./errors.ts";
 import { Call } from "./machine/call.ts";
+import type { ClientLog } from "./options.ts";
 import type { ClientScope, SharedConnection } from "./shared-connection.ts";
 import type { ClientState, Identity, Session } from "./types.ts";
 
@@ -48,6 +49,11 @@ export abstract class SessionMethods {
    */
   get isSessionSure(): boolean {
     return this.#shared.ports.clock.now().elapsedMs < this.#shared.machine.sessionEndsMs;
+  }
+
+  /** The `log` option, for the warnings of recipes. @internal */
+  get log(): ClientLog | undefined {
+    return this.#shared.options.log;
   }
 
   /** The highest zxid seen in any reply. */

@@ -3,10 +3,12 @@ import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { ignoreCode } from "../protocol/is-code.ts";
 import { checkClientAndPath, checkNoOptions } from "./internal/argument-schemas.ts";
+import { inTurn } from "./internal/conflicts.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { retryAcrossSessions } from "./internal/retry.ts";
+import { deleteCurrent } from "./internal/deletion.ts";
 import { waitUntil } from "./internal/wakeup.ts";
-import { deleteIfExists, readIfExists } from "./internal/znode-calls.ts";
+import { retryWrite, sendWrite } from "./internal/writes.ts";
+import { readIfExists } from "./internal/znode-calls.ts";
 
 export const BARRIER_CLOSE = options({
   /** The data to store in the barrier's znode. Default: empty. */
@@ -43,14 +45,19 @@ export class Barrier {
   async close(options: BarrierCloseOptions = {}): Promise<void> {
     const { data, ...wait } = BARRIER_CLOSE.read(options, "Barrier.close");
     const deadline = new Deadline(`closing the barrier ${this.path}`, wait);
-    const create = () => this.#client.createAll(this.path, { data, ...deadline.options });
-    await retryAcrossSessions(this.#client, create).catch(ignoreCode("NODEEXISTS"));
+    const client = this.#client;
+    const create = () =>
+      sendWrite(client, deadline, (call) => client.createAll(this.path, { data, ...call }));
+    await inTurn(client, this.path, deadline, () => retryWrite(client, deadline, create)).catch(
+      ignoreCode("NODEEXISTS"),
+    );
   }
 
   /** Opens the barrier by deleting its znode. Does nothing if it is already open. */
   async open(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`opening the barrier ${this.path}`, options, "Barrier.open");
-    await deleteIfExists(this.#client, this.path, deadline);
+    // Opening takes two requests, and a later `close` must not come between them.
+    await inTurn(this.#client, this.path, deadline, () => deleteCurrent(this.#client, this.path, deadline));
   }
 
   /** Resolves once the barrier is open. */

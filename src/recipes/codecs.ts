@@ -6,7 +6,7 @@ import { utf8 } from "./internal/znode-path.ts";
 export interface ValueCodec<T> {
   /** Encodes a value. If it throws, the call rejects with that error and nothing is written. */
   readonly encode: (value: T) => Uint8Array;
-  /** Decodes a value. A cache, a shared value or a configuration does not call it for an empty znode. */
+  /** Decodes a value. A cache or a configuration does not call it for an empty znode. */
   readonly decode: (data: Uint8Array) => T;
 }
 

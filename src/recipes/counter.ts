@@ -32,7 +32,8 @@ const DECIMAL: ValueCodec<number> = {
   decode: (data) => {
     const text = textOf(data);
     const value = Number(text);
-    if (text.trim() === "" || !Number.isFinite(value))
+    // Earlier releases could store an infinite sum, which `set` must be able to replace.
+    if (text.trim() === "" || Number.isNaN(value))
       throw new MisuseError(
         `${JSON.stringify(text)} is not a decimal counter: was it written with the other layout?`,
       );
@@ -62,6 +63,14 @@ export const INT64: ValueCodec<bigint> = {
   },
   decode: (data) => view(data, 8).getBigInt64(0),
 };
+
+/** @throws MisuseError if the sum overflows, or if that of two integers would be rounded */
+function sumOf(value: number, step: number): number {
+  const sum = value + step;
+  const areIntegers = Number.isInteger(value) && Number.isInteger(step);
+  if (Number.isFinite(sum) && (!areIntegers || BigInt(sum) === BigInt(value) + BigInt(step))) return sum;
+  throw new MisuseError(`the counter cannot hold ${value} + ${step} exactly: use AtomicLong beyond 2^53`);
+}
 
 function view(data: Uint8Array, length: number): DataView {
   if (data.length !== length)
@@ -107,7 +116,7 @@ export class Counter {
   async add(step: number, options: WaitOptions = {}): Promise<Counted> {
     number.check(step, "Counter.add", "step");
     const provided = WAIT.validate(options, "Counter.add");
-    const { before, after } = await this.#value.update((value) => value + step, provided);
+    const { before, after } = await this.#value.update((value) => sumOf(value, step), provided);
     return { before: before.value, after: after.value };
   }
 

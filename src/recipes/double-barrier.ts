@@ -1,21 +1,14 @@
 import { type Complete, type OptionsOf, options } from "../base/arguments/index.ts";
-import { type Client, MisuseError, type WatchCallback, type WatchEvent } from "../client/index.ts";
+import { type Client, MisuseError } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
-import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, layout } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { resumeAfterDenial } from "./internal/denials.ts";
-import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
-import {
-  deleteEphemeral,
-  deleteOnce,
-  isSession,
-  isSessionRenewed,
-  retryAcrossSessions,
-} from "./internal/retry.ts";
-import { Wakeup, waitUntil } from "./internal/wakeup.ts";
-import { childrenIfExists, readIfExists } from "./internal/znode-calls.ts";
+import { deleteZnode, releaseOwned } from "./internal/deletion.ts";
+import type { OwnedZnode, OwnedZnodeOptions } from "./internal/owned-znode.ts";
+import { Rendezvous } from "./internal/rendezvous.ts";
+import { waitUntil } from "./internal/wakeup.ts";
+import { readIfExists, readStat } from "./internal/znode-calls.ts";
 import { hexGuid } from "./internal/znode-path.ts";
 
 export const DOUBLE_BARRIER = options({
@@ -28,8 +21,6 @@ export const DOUBLE_BARRIER = options({
 });
 /** Options for {@link DoubleBarrier}. */
 export interface DoubleBarrierOptions extends OptionsOf<typeof DOUBLE_BARRIER> {}
-
-const READY = "ready";
 
 /**
  * A barrier that lets a group of processes start a computation together and finish it together.
@@ -46,6 +37,8 @@ export class DoubleBarrier {
   readonly path: string;
   readonly #client: Client;
   readonly #options: Complete<typeof DOUBLE_BARRIER.fields>;
+  readonly #rendezvous: Rendezvous;
+  #isEntering = false;
   #own: OwnedZnode | undefined;
 
   constructor(client: Client, path: string, options: DoubleBarrierOptions) {
@@ -53,6 +46,8 @@ export class DoubleBarrier {
     this.path = path;
     this.#client = client;
     this.#options = DOUBLE_BARRIER.read(options, "DoubleBarrier");
+    const { members } = this.#options;
+    this.#rendezvous = new Rendezvous(client, path, { members, flag: "ready", endsWithMembers: true });
   }
 
   /**
@@ -61,79 +56,26 @@ export class DoubleBarrier {
    */
   async enter(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`entering ${this.path}`, options, "DoubleBarrier.enter");
-    if (this.#own !== undefined) throw new MisuseError(`this member has entered ${this.path} already`);
-    // A waiting member holds nothing yet, so after a session expiry it can simply enter again.
-    while (this.#own === undefined) {
-      try {
-        this.#own = await resumeAfterDenial(this.#client, deadline, () => this.#enterOnce(deadline));
-      } catch (error) {
-        if (!isSessionRenewed(this.#client, error)) throw error;
-      }
-    }
-  }
-
-  /** Makes one attempt to enter. Resolves with undefined if our znode was deleted, with the session or otherwise. */
-  async #enterOnce(deadline: Deadline): Promise<OwnedZnode | undefined> {
-    const { layout, data } = this.#options;
-    const create =
-      layout === "curator"
-        ? ({ prefix: crypto.randomUUID(), mode: "ephemeral", data } as const)
-        : ({ prefix: hexGuid(), mode: "ephemeral", data, parentMode: "persistent" } as const);
-    const wakeup = new Wakeup();
-    let isOpen = false;
-    const watch = (event: WatchEvent): void => {
-      // The first kazoo member to leave deletes `ready` immediately, so remember that it was created.
-      if (event.type === "created") isOpen = true;
-      wakeup.notify();
-    };
-    try {
-      // Set the watch before creating our znode, so that we cannot miss `ready` when our znode completes the group.
-      await this.#isReady(watch, deadline);
-      const own = await createOwned(this.#client, this.path, create, deadline);
-      const stop = wakeup.notifyOnEnd(this.#client);
-      try {
-        while (!isOpen && !(await this.#isReady(watch, deadline))) {
-          const found = await readIfExists(this.#client, own.path, deadline, wakeup);
-          if (found === undefined && !isOpen) return undefined;
-          if (isOpen || (await this.#complete(deadline, () => isOpen))) break;
-          await wakeup.wait(deadline);
-          if (!isOpen && !isSession(this.#client, own.stat.ephemeralOwner)) return undefined;
-        }
-      } catch (error) {
-        void deleteEphemeral(this.#client, own.path, own.stat.ephemeralOwner).catch(() => {});
-        throw error;
-      } finally {
-        stop();
-      }
-      return own;
-    } finally {
-      this.#client.unwatch(childOf(this.path, READY), watch);
-    }
-  }
-
-  async #isReady(watch: WatchCallback, deadline: Deadline): Promise<boolean> {
-    const ready = childOf(this.path, READY);
-    const probe = () => this.#client.exists(ready, { watch, ...deadline.options });
-    return (await retryAcrossSessions(this.#client, probe)) !== null;
-  }
-
-  /** If enough members have entered, creates `ready` to notify the others and returns true. */
-  async #complete(deadline: Deadline, isOpen: () => boolean): Promise<boolean> {
-    if ((await this.#members(deadline)).length < this.#options.members) return false;
-    if (isOpen()) return true;
-    try {
-      await retryAcrossSessions(this.#client, () =>
-        this.#client.create(childOf(this.path, READY), deadline.options),
+    if (this.#isEntering || this.#own !== undefined)
+      throw new MisuseError(
+        `this member has entered ${this.path} already: each member needs its own DoubleBarrier`,
       );
-    } catch (error) {
-      if (isCode(error, "NONODE")) return false;
-      if (!isCode(error, "NODEEXISTS")) throw error;
+    const { layout, data } = this.#options;
+    const newMember = (): OwnedZnodeOptions =>
+      layout === "curator"
+        ? { prefix: crypto.randomUUID(), mode: "ephemeral", data }
+        : { prefix: hexGuid(), mode: "ephemeral", data, parentMode: "persistent" };
+    this.#isEntering = true;
+    try {
+      this.#own = await this.#rendezvous.join(newMember, deadline);
+    } finally {
+      this.#isEntering = false;
     }
-    return true;
   }
 
   /**
-   * Leaves the barrier and resolves once all members have left.
+   * Leaves the barrier and resolves once all members have left. After a timeout or abort, this member has still left,
+   * and another call continues the wait.
    * @throws MisuseError if this member has not entered
    */
   async leave(options: WaitOptions = {}): Promise<void> {
@@ -141,32 +83,32 @@ export class DoubleBarrier {
     const own = this.#own;
     if (own === undefined) throw new MisuseError(`this member has not entered ${this.path}`);
     const deadline = new Deadline(`leaving ${this.path}`, provided);
-    const ready = childOf(this.path, READY);
-    let isPresent = true;
-    await waitUntil(this.#client, deadline, async (wakeup) => {
-      const members = await this.#members(deadline);
-      if (members.length === 0) return true;
-      const lowest = members[0]!;
-      const isLast = members.length === 1 && lowest === own.name;
-      if (isLast || (isPresent && lowest !== own.name)) {
-        await deleteEphemeral(this.#client, own.path, own.stat.ephemeralOwner);
-        isPresent = false;
-        if (isLast) return true;
-      }
-      const other = lowest === own.name ? members.at(-1)! : lowest;
-      // If that member has already left, check again without waiting.
-      if ((await readIfExists(this.#client, childOf(this.path, other), deadline, wakeup)) === undefined)
-        wakeup.notify();
-      return false;
-    });
-    // Delete `ready` last, even though kazoo deletes it first: a kazoo member that is still entering includes it in its
-    // count of the children.
-    await deleteOnce(this.#client, ready, () => deadline.options);
+    try {
+      const path = this.#rendezvous.flagPath;
+      const stat = await readStat(this.#client, path, deadline);
+      await this.#waitForOthers(own, deadline);
+      // Delete `ready` last, even though kazoo deletes it first: a kazoo member that is still entering includes it in
+      // its count of the children.
+      if (stat !== null) await deleteZnode(this.#client, { path, stat }, { isCurrent: false }, deadline);
+    } catch (error) {
+      this.#rendezvous.withdraw(own);
+      throw error;
+    }
     this.#own = undefined;
   }
 
-  async #members(deadline: Deadline): Promise<string[]> {
-    const children = (await childrenIfExists(this.#client, this.path, deadline)) ?? [];
-    return children.filter((name) => name !== READY).sort();
+  #waitForOthers(own: OwnedZnode, deadline: Deadline): Promise<void> {
+    return waitUntil(this.#client, deadline, async (wakeup) => {
+      const members = await this.#rendezvous.members(deadline);
+      const others = members.filter((name) => name !== own.name);
+      const staysLast = members[0] === own.name && others.length > 0;
+      if (!staysLast && members.includes(own.name)) await deadline.until(releaseOwned(this.#client, own));
+      const awaited = staysLast ? others.at(-1) : others[0];
+      if (awaited === undefined) return true;
+      // If that member has already left, check again without waiting.
+      if ((await readIfExists(this.#client, childOf(this.path, awaited), deadline, wakeup)) === undefined)
+        wakeup.notify();
+      return false;
+    });
   }
 }

@@ -1,9 +1,11 @@
 import { aFunction, nonEmptyString, oneOf, type Schema } from "../base/arguments/index.ts";
+import { queueMicrotask } from "../base/real-time.ts";
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { ChildrenCache } from "./children-cache.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
-import { WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { OPEN } from "./internal/lifecycle.ts";
 import { ERRORS, type ErrorOptions } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
 
@@ -44,10 +46,12 @@ export class DubboRegistry {
     const directory = this.#directory("DubboRegistry.register", service, kind);
     nonEmptyString.check(url, "DubboRegistry.register", "url");
     const path = childOf(directory, encodeURIComponent(url));
-    return new PersistentNode(this.#client, path, {
+    const node = new PersistentNode(this.#client, path, {
       onForeign: "replace",
       onError: this.#options.onError,
-    }).start(provided);
+    });
+    await node[OPEN](new Deadline(`creating ${path}`, provided));
+    return node;
   }
 
   /**
@@ -64,8 +68,10 @@ export class DubboRegistry {
     aFunction.check(listener, "DubboRegistry.follow", "listener");
     const cache = new ChildrenCache(this.#client, this.#directory("DubboRegistry.follow", service, kind));
     const urls = (): string[] => cache.names().map(urlOf);
-    cache.on(() => listener(urls()));
     await cache.start(provided);
+    const notify = (): void => listener(urls());
+    cache.on(notify);
+    if (cache.names().length > 0) queueMicrotask(notify);
     return { urls, [Symbol.asyncDispose]: () => cache.close() };
   }
 

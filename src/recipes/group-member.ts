@@ -6,13 +6,17 @@ import type { CacheEvent } from "./cached-node.ts";
 import { ChildrenCache } from "./children-cache.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { OPEN, RESET } from "./internal/lifecycle.ts";
 import { ERRORS } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
 
 export const GROUP_MEMBER = options({
   /** The data that other members see for this member. Default: empty. */
   payload: znodeData.default("", "empty"),
-  /** What to do if another session uses this id: "wait" until its znode is gone, or "replace" it. Default: "wait". */
+  /**
+   * What to do if another session uses this id: "wait" until its znode is gone, or "replace" it at the start. A wait is
+   * reported to `onError`. Default: "wait".
+   */
   onForeign: oneOf("wait", "replace").default("wait"),
   ...ERRORS.fields,
 });
@@ -57,8 +61,13 @@ export class GroupMember implements AsyncDisposable {
   /** Joins the group. Resolves once this process is a member and has loaded the member list. */
   async start(options: WaitOptions = {}): Promise<this> {
     const deadline = startDeadline(`joining ${this.path}`, options, "GroupMember.start");
-    if (this.#isMember) await this.#node.start(deadline.options);
-    await this.#cache.start(deadline.options);
+    if (this.#isMember) await this.#node[OPEN](deadline);
+    try {
+      await this.#cache.start(deadline.options);
+    } catch (error) {
+      this.#node[RESET]();
+      throw error;
+    }
     return this;
   }
 
@@ -89,8 +98,7 @@ export class GroupMember implements AsyncDisposable {
 
   /** Leaves the group and stops watching it. */
   async close(): Promise<void> {
-    await this.#cache.close();
-    if (this.#isMember) await this.#node.close();
+    await Promise.all([this.#cache.close(), this.#node.close()]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

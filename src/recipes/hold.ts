@@ -1,9 +1,10 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { shareIdentity } from "../base/share-identity.ts";
-import type { Client, ClientState, Int64, Zxid } from "../client/index.ts";
+import type { Client, ClientState, Zxid } from "../client/index.ts";
+import { releaseOwned } from "./internal/deletion.ts";
 import { DeletionWatch } from "./internal/deletion-watch.ts";
 import type { OwnedZnode } from "./internal/owned-znode.ts";
-import { deleteEphemeral, isSession } from "./internal/retry.ts";
+import { isSession } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { type LossReason, LostError } from "./lost-error.ts";
 
@@ -42,16 +43,19 @@ export class Hold implements AsyncDisposable {
    */
   readonly fencingToken: Zxid;
   readonly #client: Client;
-  readonly #owner: Int64;
+  /** @internal */
+  readonly znode: OwnedZnode;
   readonly #controller = new AbortController();
   #signal: AbortSignal | undefined;
   #loss: LossReason | undefined;
   readonly #options: HoldOptions;
   readonly #removeListener: () => void;
   readonly #deletion: DeletionWatch;
-  /** @internal Called when the last reentrant holder releases the hold. */
+  /** @internal Called before the last release gives up the znode. */
   onReleased: () => void = () => {};
   #depth = 1;
+  /** The holds on this znode that have not been released. There are several after {@link renew}. */
+  #sharing = { count: 1 };
   #released: Promise<void> | undefined;
 
   /** @internal */
@@ -64,14 +68,14 @@ export class Hold implements AsyncDisposable {
     this.path = znode.path;
     this.fencingToken = fencingToken;
     this.#client = client;
-    this.#owner = znode.stat.ephemeralOwner;
+    this.znode = znode;
     this.#options = options;
     this.#deletion = new DeletionWatch(client, znode, (reason) => this.#watchEnded(reason));
     this.#removeListener = client.on("state", (state) => this.#stateChanged(state));
     this.#probe();
   }
 
-  /** Aborted with a {@link LostError} when the hold may have been lost. Releasing the hold does not abort it. */
+  /** Aborted with a {@link LostError} when the hold may have been lost. A release aborts it only in a `LeaderLatch`. */
   get signal(): AbortSignal {
     // Node.js is slow to create an AbortSignal, and many holders never read it. Together with the early list in
     // contention.ts, this saves about a fifth of the CPU time of a lock.
@@ -91,7 +95,7 @@ export class Hold implements AsyncDisposable {
    * or fails.
    */
   get isOurSession(): boolean {
-    return isSession(this.#client, this.#owner);
+    return isSession(this.#client, this.znode.stat.ephemeralOwner);
   }
 
   /** @internal Whether the znode is known to be deleted. Its name may belong to another client by now. */
@@ -99,12 +103,26 @@ export class Hold implements AsyncDisposable {
     return this.#loss === "deleted";
   }
 
+  /** @internal Whether every hold on the znode has been released. */
+  get isReleased(): boolean {
+    return this.#sharing.count === 0;
+  }
+
+  /** @internal Returns a new hold on the same znode, which is deleted once both are released. */
+  renew(): Hold {
+    const hold = new Hold(this.#client, this.znode, this.#options, this.fencingToken);
+    hold.#sharing = this.#sharing;
+    hold.onReleased = this.onReleased;
+    this.#sharing.count++;
+    return hold;
+  }
+
   /**
    * Acquires the hold once more, so that it takes one more {@link release} to give it up. Returns this hold.
    * @throws LostError if the hold was lost or released
    */
   reenter(): this {
-    if (!this.isHeld) throw new LostError(this.path, "deleted");
+    if (!this.isHeld) throw new LostError(this.path, this.#loss ?? "deleted");
     this.#depth++;
     return this;
   }
@@ -120,23 +138,29 @@ export class Hold implements AsyncDisposable {
       this.#depth--;
       return;
     }
-    this.#depth = 0;
-    this.#stopListening();
-    this.onReleased();
-    if (this.isDeleted) return;
-    this.#released ??= deleteEphemeral(this.#client, this.path, this.#owner);
+    const isWatched = this.#deletion.isConfirmed && this.#loss === undefined;
+    if (this.#end() && !this.isDeleted) this.#released = releaseOwned(this.#client, this.znode, isWatched);
     await this.#released;
   }
 
-  /** @internal Releases a hold whose znode the holder has deleted in a txn of its own. */
-  releaseDeleted(): void {
-    this.#released ??= Promise.resolve();
-    this.abandon();
+  /** @internal Ends the hold without deleting the znode, which is gone already or is now up to the caller. */
+  detach(): void {
+    this.#end();
+  }
+
+  /** Returns whether this call has ended the last hold on the znode. */
+  #end(): boolean {
+    if (this.#depth === 0) return false;
+    this.#depth = 0;
+    this.#stopListening();
+    if (--this.#sharing.count > 0) return false;
+    this.onReleased();
+    return true;
   }
 
   /** @internal Releases the hold if `deletion` succeeds, a txn of the holder that deletes the znode. */
   releaseBy(deletion: Promise<unknown>): Promise<void> {
-    const released = deletion.then(() => this.releaseDeleted());
+    const released = deletion.then(() => this.detach());
     this.#deletion.ownDeletion = released.catch(() => {});
     return released;
   }
@@ -157,7 +181,12 @@ export class Hold implements AsyncDisposable {
 
   /** @internal */
   lose(reason: LossReason): void {
-    if (this.#loss !== undefined || this.#depth === 0) return;
+    if (this.#depth > 0) this.abort(reason);
+  }
+
+  /** @internal Aborts the signal, even after a release. */
+  abort(reason: LossReason): void {
+    if (this.#loss !== undefined) return;
     this.#loss = reason;
     // A loss is final. Remove the listener now, or an election loop would leak one per term.
     this.#stopListening();
@@ -184,6 +213,7 @@ export class Hold implements AsyncDisposable {
   #stateChanged(state: ClientState): void {
     const { onSuspended = "stop" } = this.#options;
     const reason = LOSSES[state];
+    if (reason !== undefined) this.#deletion.isConfirmed = false;
     if (reason === undefined || (reason === "suspended" && onSuspended === "keep")) return;
     this.lose(reason);
   }

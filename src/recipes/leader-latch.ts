@@ -1,13 +1,12 @@
 import { type OptionsOf, options, string } from "../base/arguments/index.ts";
 import { Emitter } from "../base/emitter.ts";
-import { type Client, MisuseError, type Zxid } from "../client/index.ts";
+import { type Client, ClosedError, MisuseError, type Zxid } from "../client/index.ts";
 import { HOLD, type Hold } from "./hold.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Campaign } from "./internal/campaign.ts";
-import { nextLower } from "./internal/contention.ts";
 import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { Lifecycle } from "./internal/lifecycle.ts";
 import { ERRORS } from "./internal/report.ts";
-import { Waiters } from "./internal/waiters.ts";
 
 export const LEADER_LATCH = options({
   /** The id under which this candidate appears in {@link LeaderLatch.participants}. Default: a random UUID. */
@@ -23,8 +22,6 @@ export interface LeaderLatchOptions extends OptionsOf<typeof LEADER_LATCH> {}
  * `hold.signal.reason` gives the cause of a loss.
  */
 export type LeaderEvent = { readonly type: "lead" | "loss"; readonly hold: Hold };
-
-const CANDIDATE = /latch-\d{10}$/;
 
 /**
  * Elects one leader among all processes that start a latch on the same path. The others take over in the order in which
@@ -46,31 +43,17 @@ export class LeaderLatch implements AsyncDisposable {
   readonly path: string;
   /** The id that other candidates see for this one. */
   readonly id: string;
-  readonly #options: LeaderLatchOptions;
+  readonly #lifecycle: Lifecycle;
   readonly #campaign: Campaign;
   readonly #events = new Emitter<LeaderEvent>();
-  readonly #waiters = new Waiters();
-  #hold: Hold | undefined;
-  #running: Promise<void> | undefined;
 
   constructor(client: Client, path: string, options: LeaderLatchOptions = {}) {
     checkClientAndPath("LeaderLatch", client, path);
-    const { id = crypto.randomUUID(), onSuspended, onError } = LEADER_LATCH.read(options, "LeaderLatch");
+    const { id, onSuspended, onError } = LEADER_LATCH.read(options, "LeaderLatch");
+    this.#lifecycle = new Lifecycle(client, `the leader latch of ${path}`, { onError });
+    this.#campaign = new Campaign(client, path, this.#lifecycle, { id, onSuspended, kind: "latch" });
     this.path = path;
-    this.id = id;
-    this.#options = options;
-    this.#campaign = new Campaign(client, path, {
-      onSuspended,
-      onError,
-      isAwaited: () => this.#waiters.isAwaited,
-      id,
-      rules: {
-        layout: "curator",
-        marker: "latch-",
-        blockerOf: nextLower,
-        isContender: (name) => CANDIDATE.test(name),
-      },
-    });
+    this.id = this.#campaign.id;
   }
 
   /**
@@ -78,25 +61,18 @@ export class LeaderLatch implements AsyncDisposable {
    * @throws MisuseError if the latch was already started
    */
   start(): this {
-    if (this.#running !== undefined)
-      throw new MisuseError("a leader latch can be started only once: create a new one");
-    this.#running = this.#campaign
-      .run((hold) => this.#serve(hold))
-      .catch((error) =>
-        this.#waiters.fail(`the election ${this.path} goes on without ${this.id}`, error, this.#options),
-      )
-      .finally(() => this.#waiters.notify());
+    this.#lifecycle.start((deadline) => this.#campaign.run((hold) => this.#serve(hold), deadline));
     return this;
   }
 
   /** Whether this process is the leader now, as far as it can know. */
   get isLeader(): boolean {
-    return this.#hold?.isHeld === true;
+    return this.#campaign.hold !== undefined;
   }
 
   /** The fencing token of the current term, or undefined if this process is not the leader. */
   get fencingToken(): Zxid | undefined {
-    return this.isLeader ? this.#hold?.fencingToken : undefined;
+    return this.#campaign.hold?.fencingToken;
   }
 
   /** Calls `listener` when leadership is gained or lost. Returns a function that removes the listener. */
@@ -106,16 +82,16 @@ export class LeaderLatch implements AsyncDisposable {
 
   /**
    * Resolves with the {@link Hold} once this process is the leader. If the election fails or the client ends, rejects
-   * with that error.
+   * with that error. Releasing the hold resigns: the latch rejoins at the end of the queue.
    * @throws MisuseError if the latch was closed
    */
   async lead(options: WaitOptions = {}): Promise<Hold> {
     const deadline = startDeadline("the leadership", options, "LeaderLatch.lead");
-    for (;;) {
-      if (this.#hold?.isHeld === true) return this.#hold;
-      if (this.#campaign.isStopped && !this.#waiters.hasFailed)
-        throw new MisuseError("the leader latch was closed");
-      await this.#waiters.wait(deadline);
+    try {
+      return await this.#lifecycle.waitFor(() => this.#campaign.hold, deadline);
+    } catch (error) {
+      const isClosed = error instanceof ClosedError && this.#lifecycle.state === "closed";
+      throw isClosed ? new MisuseError("the leader latch was closed") : error;
     }
   }
 
@@ -125,31 +101,21 @@ export class LeaderLatch implements AsyncDisposable {
   }
 
   /** Gives up leadership and leaves the election. Resolves once the candidate's znode is deleted. */
-  async close(): Promise<void> {
-    this.#campaign.stop();
-    // The leader's work must be notified before the next candidate takes over.
-    this.#hold?.lose("closed");
-    await this.#running;
-    this.#waiters.notify();
+  close(): Promise<void> {
+    return this.#campaign.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  async #serve(hold: Hold): Promise<"again" | "end"> {
-    if (this.#campaign.isStopped) return "end";
-    if (hold.isHeld) {
-      this.#hold = hold;
-      this.#events.emit({ type: "lead", hold });
-      this.#waiters.notify();
-      await new Promise<void>((resolve) => {
-        hold.signal.addEventListener("abort", () => resolve(), { once: true });
-        if (hold.signal.aborted) resolve();
-      });
-      this.#hold = undefined;
-      this.#events.emit({ type: "loss", hold });
-    }
-    return this.#campaign.isStopped ? "end" : "again";
+  async #serve(hold: Hold): Promise<"continue"> {
+    // All callers of `lead` and all listeners share the hold, so the others must stop when one of them releases it.
+    hold.onReleased = () => hold.abort("closed");
+    this.#events.emit({ type: "lead", hold });
+    this.#lifecycle.notify();
+    if (!hold.signal.aborted) await new Promise((resolve) => hold.signal.addEventListener("abort", resolve));
+    this.#events.emit({ type: "loss", hold });
+    return "continue";
   }
 }

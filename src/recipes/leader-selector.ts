@@ -1,10 +1,20 @@
-import { aFunction, isNumber, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
-import { type Client, MisuseError } from "../client/index.ts";
+import {
+  aFunction,
+  isNumber,
+  lenient,
+  type OptionsOf,
+  options,
+  string,
+  typed,
+} from "../base/arguments/index.ts";
+import type { Client } from "../client/index.ts";
 import { HOLD, type Hold } from "./hold.ts";
 import { checkClientAndPath, layout } from "./internal/argument-schemas.ts";
 import { Campaign } from "./internal/campaign.ts";
-import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
-import { exclusiveRules } from "./lock.ts";
+import { Deadline } from "./internal/deadline.ts";
+import { Lifecycle } from "./internal/lifecycle.ts";
+import { ERRORS } from "./internal/report.ts";
+import { isEnded, isSessionExpired } from "./internal/retry.ts";
 
 export const LEADER_SELECTOR = options({
   /** The id under which this candidate appears in {@link LeaderSelector.participants}. Default: a random UUID. */
@@ -12,6 +22,8 @@ export const LEADER_SELECTOR = options({
   /** "curator" interoperates with Curator's LeaderSelector, and "kazoo" with kazoo's Election. Default: "curator". */
   layout,
   ...HOLD.fields,
+  /** Called with problems that do not end `run`, such as a mixture of elections. Default: logs a warning. */
+  onError: lenient(ERRORS.fields.onError),
 });
 /** Options for {@link LeaderSelector}. */
 export interface LeaderSelectorOptions extends OptionsOf<typeof LEADER_SELECTOR> {}
@@ -44,26 +56,20 @@ export class LeaderSelector implements AsyncDisposable {
   /** The id that other candidates see for this one. */
   readonly id: string;
   readonly #campaign: Campaign;
-  #running: Promise<void> | undefined;
-  #hold: Hold | undefined;
-  #closing = new AbortController();
+  readonly #lifecycle: Lifecycle;
 
   constructor(client: Client, path: string, options: LeaderSelectorOptions = {}) {
     checkClientAndPath("LeaderSelector", client, path);
-    const { id = crypto.randomUUID(), layout, onSuspended } = LEADER_SELECTOR.read(options, "LeaderSelector");
+    const { id, layout, onSuspended, onError } = LEADER_SELECTOR.read(options, "LeaderSelector");
+    this.#lifecycle = new Lifecycle(client, `the leader selector of ${path}`, { onError });
+    this.#campaign = new Campaign(client, path, this.#lifecycle, { id, onSuspended, kind: layout });
     this.path = path;
-    this.id = id;
-    this.#campaign = new Campaign(client, path, {
-      onSuspended,
-      id,
-      isAwaited: () => true,
-      rules: exclusiveRules(layout),
-    });
+    this.id = this.#campaign.id;
   }
 
   /** True while the callback is running and leadership has not been lost. */
   get isLeader(): boolean {
-    return this.#hold?.isHeld === true;
+    return this.#campaign.hold !== undefined;
   }
 
   /**
@@ -75,38 +81,32 @@ export class LeaderSelector implements AsyncDisposable {
    * @throws MisuseError if `run` was already called
    */
   async run(
-    lead: (hold: Hold, signal: AbortSignal) => Promise<void>,
+    lead: (hold: Hold, signal: AbortSignal) => Promise<void> | void,
     options: LeaderSelectorRunOptions = {},
   ): Promise<void> {
     aFunction.check(lead, "LeaderSelector.run", "lead");
     const provided = LEADER_SELECTOR_RUN.validate(options, "LeaderSelector.run");
-    if (this.#running !== undefined)
-      throw new MisuseError("a leader selector can be run only once: create a new one");
     let termsLeft = provided.terms ?? Number.POSITIVE_INFINITY;
-    this.#running = this.#campaign.run(async (hold) => {
-      if (!hold.isHeld) return "again";
-      await this.#term(hold, lead);
-      return --termsLeft > 0 && !this.#campaign.isStopped ? "resign" : "end";
-    });
-    return this.#running;
-  }
-
-  async #term(hold: Hold, lead: (hold: Hold, signal: AbortSignal) => Promise<void>): Promise<void> {
-    this.#hold = hold;
-    try {
-      const signal = AbortSignal.any([hold.signal, this.#closing.signal]);
-      await lead(
-        hold,
-        selfCheckingSignal(signal, () => void hold.isHeld),
-      );
-    } catch (error) {
-      const hasEnded = hold.signal.aborted || this.#closing.signal.aborted;
-      if (!hasEnded) {
-        await hold.release();
-        throw error;
+    let isComplete = false;
+    const serve = async (hold: Hold): Promise<"continue" | "end"> => {
+      try {
+        await lead(hold, hold.signal);
+      } catch (error) {
+        if (!hold.signal.aborted) throw error;
       }
-    } finally {
-      this.#hold = undefined;
+      isComplete = !(--termsLeft > 0);
+      return isComplete ? "end" : "continue";
+    };
+    const lifecycle = this.#lifecycle;
+    lifecycle.start((deadline) => this.#campaign.run(serve, deadline).then(() => lifecycle.notify()));
+    try {
+      await lifecycle.waitFor(() => isComplete || undefined, new Deadline(`the election ${this.path}`));
+      await lifecycle.close();
+    } catch (error) {
+      const hasFailed = lifecycle.state === "failed";
+      // `run` never settles while the callback is running.
+      await lifecycle.close();
+      if (hasFailed && !(isComplete && (isEnded(error) || isSessionExpired(error)))) throw error;
     }
   }
 
@@ -116,10 +116,8 @@ export class LeaderSelector implements AsyncDisposable {
   }
 
   /** Aborts the callback's signal, waits for the callback to finish, and leaves the election. */
-  async close(): Promise<void> {
-    this.#campaign.stop();
-    this.#closing.abort();
-    await this.#running?.catch(() => {});
+  close(): Promise<void> {
+    return this.#campaign.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -4,10 +4,10 @@ import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, number } from "./internal/argument-schemas.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { isInterrupted, retry } from "./internal/retry.ts";
+import { retry, retryAcrossSessions } from "./internal/retry.ts";
+import { retryWrite, sendWrite } from "./internal/writes.ts";
 import { textOf } from "./internal/znode-path.ts";
 import { Lock } from "./lock.ts";
-import { LostError } from "./lost-error.ts";
 
 const duration = typed<number>(
   "a number of ms from 1000",
@@ -74,42 +74,33 @@ export class Lease {
   async obtain(options: WaitOptions = {}): Promise<number | undefined> {
     const deadline = startDeadline(`the lease ${this.path}`, options, "Lease.obtain");
     const lock = new Lock(this.#client, this.path, { layout: "kazoo", data: this.#options.holder });
-    for (;;) {
+    // Retrying is safe even if the lost write succeeded, because the same holder just renews the lease.
+    return retryWrite(this.#client, deadline, async () => {
+      const hold = await lock.acquire(deadline.options);
       try {
-        return await lock.run((hold) => {
-          hold.signal.throwIfAborted();
-          return this.#obtainLocked(deadline);
-        }, deadline.options);
-      } catch (error) {
-        // Retrying is safe even if the lost write succeeded, because the same holder just renews the lease.
-        if (!this.#isLoss(error)) throw error;
+        return await this.#obtainLocked(deadline);
+      } finally {
+        // The result stands, even if the deadline passes and the release has to finish in the background.
+        await deadline.until(hold.release()).catch(() => {});
       }
-    }
-  }
-
-  #isLoss(error: unknown): boolean {
-    if (error instanceof LostError) return error.reason !== "closed";
-    return isInterrupted(this.#client, error);
+    });
   }
 
   async #obtainLocked(deadline: Deadline): Promise<number | undefined> {
-    const { holder, durationMs, wallClock = Date.now } = this.#options;
+    const { holder, durationMs } = this.#options;
     const path = childOf(this.path, HOLDER);
-    const now = wallClock();
-    number.check(now, "Lease", "what `wallClock` returns");
     const found = await retry(() => this.#client.get(path, deadline.options)).catch(ignoreCode("NONODE"));
-    if (found !== undefined) {
-      const record = JSON.parse(textOf(found.data)) as HolderRecord;
-      // An unknown format version was written by a newer program that may be using the lease, so treat it as taken.
-      if (record.version !== FORMAT_VERSION) return undefined;
-      if (record.holder !== holder && now < Date.parse(`${record.end}Z`)) return undefined;
-    }
+    const now = timeOf(this.#options);
+    if (found !== undefined && statusOf(found.data, holder, now) === "taken") return undefined;
     const end = new Date(now + durationMs).toISOString().slice(0, 19);
     const text = `{"version": ${FORMAT_VERSION}, "holder": ${JSON.stringify(holder)}, "end": "${end}"}`;
     try {
       // Both writes are conditional, so if we have lost the lock in the meantime we cannot overwrite a newer holder.
-      if (found === undefined) await this.#client.create(path, { data: text, ...deadline.options });
-      else await this.#client.set(path, text, { version: found.stat.version, ...deadline.options });
+      await sendWrite<unknown>(this.#client, deadline, (call) =>
+        found === undefined
+          ? this.#client.create(path, { data: text, ...call })
+          : this.#client.set(path, text, { version: found.stat.version, ...call }),
+      );
     } catch (error) {
       if (isCode(error, "NODEEXISTS", "BADVERSION", "NONODE")) return undefined;
       throw error;
@@ -118,17 +109,35 @@ export class Lease {
   }
 }
 
+function timeOf({ wallClock = Date.now }: LeaseOptions): number {
+  const now = wallClock();
+  number.check(now, "Lease", "what `wallClock` returns");
+  return now;
+}
+
+function statusOf(data: Uint8Array | null, holder: string, now: number): "free" | "ours" | "taken" {
+  const record = JSON.parse(textOf(data)) as HolderRecord;
+  // An unknown format version was written by a newer program that may be using the lease, so treat it as taken.
+  if (record.version !== FORMAT_VERSION) return "taken";
+  if (now < Date.parse(`${record.end}Z`)) return record.holder === holder ? "ours" : "taken";
+  return "free";
+}
+
 /**
  * A pool of `count` leases, of which a caller obtains the first available one.
  *
  * Layout (kazoo's MultiNonBlockingLease): one {@link Lease} at each of `<path>/<0 … count-1>`.
  */
 export class MultiLease {
+  readonly #client: Client;
+  readonly #options: LeaseOptions;
   readonly #leases: readonly Lease[];
 
   constructor(client: Client, path: string, options: MultiLeaseOptions) {
     checkClientAndPath("MultiLease", client, path);
     const { count, ...lease } = MULTI_LEASE.read(options, "MultiLease");
+    this.#client = client;
+    this.#options = lease;
     this.#leases = Array.from(
       { length: count },
       (_, i) => new Lease(client, childOf(path, String(i)), lease),
@@ -140,10 +149,27 @@ export class MultiLease {
     options: WaitOptions = {},
   ): Promise<{ readonly path: string; readonly endMs: number } | undefined> {
     const deadline = startDeadline("one of several leases", options, "MultiLease.obtain");
-    for (const lease of this.#leases) {
+    for (const lease of await this.#candidates(deadline)) {
       const endMs = await lease.obtain(deadline.options);
       if (endMs !== undefined) return { path: lease.path, endMs };
     }
     return undefined;
+  }
+
+  /** The leases to try. Our own comes first, or a renewal would take a second lease that has become free. */
+  async #candidates(deadline: Deadline): Promise<Lease[]> {
+    const paths = this.#leases.map(({ path }) => childOf(path, HOLDER));
+    const read = () => this.#client.getMany(paths, deadline.options);
+    const records = await retryAcrossSessions(this.#client, read);
+    const now = timeOf(this.#options);
+    const statuses = records.map((record) => {
+      try {
+        return record.isOk ? statusOf(record.data, this.#options.holder, now) : "free";
+      } catch {
+        // A damaged record fails only the call that gets as far as its lease.
+        return "free";
+      }
+    });
+    return ["ours", "free"].flatMap((status) => this.#leases.filter((_, at) => statuses[at] === status));
   }
 }

@@ -7,7 +7,7 @@ import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { readCacheFile, writeCacheFile } from "./internal/cache-file.ts";
 import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { Denials } from "./internal/denials.ts";
-import { report } from "./internal/report.ts";
+import { type ErrorSink, report } from "./internal/report.ts";
 import { VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { NodeCache } from "./node-cache.ts";
 
@@ -80,11 +80,10 @@ export async function liveConfig<T = unknown>(
 export class LiveConfig<T> implements AsyncDisposable {
   /** The path of the znode. */
   readonly path: string;
-  readonly #client: Client;
-  #cache: NodeCache;
+  readonly #cache: NodeCache;
   readonly #format: ValueFormat<T>;
   readonly #file: string | undefined;
-  readonly #options: LiveConfigOptions<T>;
+  readonly #options: LiveConfigOptions<T> & ErrorSink;
   readonly #closed = new AbortController();
   readonly #changes = new Emitter<readonly [value: T, previous: T]>();
   /** The value and the data that it came from, which is empty for the default. */
@@ -97,11 +96,10 @@ export class LiveConfig<T> implements AsyncDisposable {
   /** @internal */
   constructor(client: Client, path: string, options: LiveConfigOptions<T>) {
     this.path = path;
-    this.#client = client;
     this.#cache = new NodeCache(client, path);
     this.#format = new ValueFormat(options);
     this.#file = options.cacheFile ? resolve(options.cacheFile) : undefined;
-    this.#options = options;
+    this.#options = { ...options, client };
   }
 
   /** @internal */
@@ -138,9 +136,6 @@ export class LiveConfig<T> implements AsyncDisposable {
   }
 
   async #follow(deadline: Deadline): Promise<void> {
-    // A cache whose start was denied cannot be started again.
-    void this.#cache.close();
-    this.#cache = new NodeCache(this.#client, this.path);
     await this.#cache.start(deadline.options);
     const apply = (data: Uint8Array | null | undefined): Promise<void> =>
       (this.#work = this.#work.then(() => this.#apply(data ?? NO_DATA)));

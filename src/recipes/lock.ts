@@ -2,10 +2,12 @@ import { aFunction, anything, type OptionsOf, options } from "../base/arguments/
 import type { Client } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
-import { checkClientAndPath, type Layout, layout } from "./internal/argument-schemas.ts";
-import { Contention, type ContentionRules, nextLower } from "./internal/contention.ts";
+import { checkClientAndPath, layout } from "./internal/argument-schemas.ts";
+import { Contention } from "./internal/contention.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { resumeAfterDenial } from "./internal/denials.ts";
+import { electionRules, exclusiveRules } from "./internal/election-rules.ts";
+import { readStat } from "./internal/znode-calls.ts";
 
 export const LOCK = options({
   /** Whether to name the znodes as Curator or as kazoo does, to interoperate with that library. Default: "curator". */
@@ -27,18 +29,6 @@ export const ACQUIRE = options({
 });
 /** Options for {@link Lock.acquire} and {@link Lock.run}. */
 export interface AcquireOptions extends OptionsOf<typeof ACQUIRE> {}
-
-const CONTENDER = /(?:__lock__|lock-)-?\d{10}$/;
-
-/** Returns the contention rules that allow one holder at a time. @internal */
-export function exclusiveRules(layout: Layout): ContentionRules {
-  return {
-    layout,
-    marker: layout === "curator" ? "lock-" : "__lock__",
-    blockerOf: nextLower,
-    isContender: (name) => CONTENDER.test(name),
-  };
-}
 
 /**
  * A distributed exclusive lock, granted in the order of the requests. Two tasks in one process exclude each other just
@@ -62,9 +52,9 @@ export class Lock {
   /** The parent path of the lock's znodes. */
   readonly path: string;
   readonly #client: Client;
-  readonly #contention: Contention;
+  #contention: Contention;
   readonly #hold: HoldOptions;
-  readonly #owned = new Map<unknown, Promise<Hold>>();
+  readonly #owned = new Map<unknown, { hold: Promise<Hold> }>();
 
   constructor(client: Client, path: string, options: LockOptions = {}) {
     checkClientAndPath("Lock", client, path);
@@ -73,6 +63,13 @@ export class Lock {
     this.#client = client;
     this.#hold = { onSuspended };
     this.#contention = new Contention(client, path, exclusiveRules(layout), data);
+  }
+
+  /** @internal Returns a lock that takes part in an election, so that it also waits for a `LeaderLatch`. */
+  static forElection(client: Client, path: string, id: string, onMixture: (error: Error) => void): Lock {
+    const lock = new Lock(client, path);
+    lock.#contention = new Contention(client, path, electionRules("curator", onMixture), id);
+    return lock;
   }
 
   /**
@@ -86,27 +83,35 @@ export class Lock {
   }
 
   async #reenter(owner: unknown, deadline: Deadline): Promise<Hold> {
-    for (;;) {
-      const before = this.#owned.get(owner);
-      if (before === undefined) break;
-      const hold = await deadline.until(before.catch(() => undefined));
-      if (hold?.isHeld === true) return hold.reenter();
-      if (this.#owned.get(owner) === before) this.#owned.delete(owner);
+    for (let entry = this.#owned.get(owner); entry !== undefined; entry = this.#owned.get(owner)) {
+      const hold = await deadline.until(entry.hold.catch(() => undefined));
+      if (hold?.isHeld) return hold.reenter();
+      // A broken connection ends the hold, but not its znode. A new contender would wait for that znode for ever.
+      if (hold !== undefined && (await this.#hasSurvived(hold, deadline)) && !hold.isReleased) {
+        const renewed = hold.renew();
+        entry.hold = Promise.resolve(renewed);
+        return renewed;
+      }
+      if (this.#owned.get(owner) === entry) this.#owned.delete(owner);
     }
-    const pending = this.#acquire(deadline);
-    this.#owned.set(owner, pending);
+    const entry = { hold: this.#acquire(deadline) };
+    this.#owned.set(owner, entry);
     // There may be a new owner for every task, so remove the entry on release to avoid a memory leak.
     const forget = (): void => {
-      if (this.#owned.get(owner) === pending) this.#owned.delete(owner);
+      if (this.#owned.get(owner) === entry) this.#owned.delete(owner);
     };
     try {
-      const hold = await pending;
+      const hold = await entry.hold;
       hold.onReleased = forget;
       return hold;
     } catch (error) {
       forget();
       throw error;
     }
+  }
+
+  async #hasSurvived(hold: Hold, deadline: Deadline): Promise<boolean> {
+    return (await readStat(this.#client, hold.path, deadline)) !== null && hold.isOurSession;
   }
 
   async #acquire(deadline: Deadline): Promise<Hold> {
@@ -125,7 +130,7 @@ export class Lock {
    * Acquires the lock, calls `work`, and releases the lock even if `work` throws. Resolves with the result of `work`,
    * which must stop when `hold.signal` is aborted.
    */
-  async run<T>(work: (hold: Hold) => Promise<T>, options: AcquireOptions = {}): Promise<T> {
+  async run<T>(work: (hold: Hold) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
     aFunction.check(work, "Lock.run", "work");
     const hold = await this.acquire(ACQUIRE.validate(options, "Lock.run"));
     try {

@@ -7,7 +7,12 @@ import { type Item, ItemValues } from "./internal/item-values.ts";
 import { type ItemLocking, lockItem, lockingPaths } from "./internal/lock-item.ts";
 import { QueueConsumer } from "./internal/queue-consumer.ts";
 import { KAZOO_PRIORITY, kazooPriorities, kazooQueue } from "./internal/queue-layout.ts";
-import { OPTIONAL_VALUES, type Storable, type ValueOptions } from "./internal/value-format.ts";
+import {
+  OPTIONAL_VALUES,
+  type Storable,
+  type Uninferred,
+  type ValueOptions,
+} from "./internal/value-format.ts";
 import { waitFor } from "./internal/wakeup.ts";
 import type { TakenItem } from "./taken-item.ts";
 
@@ -26,7 +31,7 @@ export interface LockingQueuePutOptions extends OptionsOf<typeof LOCKING_QUEUE_P
  * Layout (kazoo's LockingQueue): items are persistent sequential znodes `<path>/entries/entry-<ppp>-<seq>`. Locks are
  * ephemeral znodes `<path>/taken/<entry>`, with the consumer's id (32 hex digits) as data.
  */
-export class LockingQueue<T = Uint8Array, Input = NoInfer<T>> {
+export class LockingQueue<T = Uint8Array, Input = Uninferred<T>> {
   /** The parent path of the queue's znodes. */
   readonly path: string;
   readonly #client: Client;
@@ -36,7 +41,7 @@ export class LockingQueue<T = Uint8Array, Input = NoInfer<T>> {
 
   constructor(client: Client, path: string, options: ValueOptions<T, Input> = {}) {
     checkClientAndPath("LockingQueue", client, path);
-    const values = new ItemValues<T>(path, OPTIONAL_VALUES.validate(options, "LockingQueue"));
+    const values = new ItemValues<T>(path, { ...OPTIONAL_VALUES.read(options, "LockingQueue"), client });
     this.path = path;
     this.#client = client;
     const paths = lockingPaths(path);

@@ -7,7 +7,7 @@ import { ZooKeeperError } from "../client/index.ts";
  * - `suspended`: the connection broke, and the session may or may not be alive. Or a rule denies watching the znode.
  * - `expired`: the session has expired.
  * - `deleted`: another client deleted the znode.
- * - `closed`: the client or the leader latch was closed.
+ * - `closed`: the client or the recipe was closed, or the leader of a latch has resigned.
  */
 export type LossReason = "suspended" | "expired" | "deleted" | "closed";
 

@@ -2,7 +2,8 @@ import { type OptionsOf, oneOf, options, string } from "../base/arguments/index.
 import type { Client } from "../client/index.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
-import { startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { OPEN } from "./internal/lifecycle.ts";
 import { ERRORS } from "./internal/report.ts";
 import { childrenIfExists, mapCalls, readIfExists } from "./internal/znode-calls.ts";
 import { hexGuid, textOf } from "./internal/znode-path.ts";
@@ -56,7 +57,7 @@ export class Party implements AsyncDisposable {
 
   /** Joins the party and resolves once this member is listed. It rejoins automatically after a session expiry. */
   async join(options: WaitOptions = {}): Promise<this> {
-    await this.#node.start(WAIT.validate(options, "Party.join"));
+    await this.#node[OPEN](startDeadline(`joining ${this.path}`, options, "Party.join"));
     return this;
   }
 

@@ -6,16 +6,20 @@ import {
   options,
   type Schema,
 } from "../base/arguments/index.ts";
-import type { Client } from "../client/index.ts";
+import type { Client, Stat } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { TTL_MS_MAX } from "../protocol/ephemeral-owner.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { ERRORS, report } from "./internal/report.ts";
+import { deleteSubtree, withinSession } from "./internal/deletion.ts";
+import { Lifecycle } from "./internal/lifecycle.ts";
+import { ERRORS, twinError } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
-import { ensureContainer } from "./internal/znode-calls.ts";
+import { Wakeup } from "./internal/wakeup.ts";
+import { identify, type KnownZnode } from "./internal/writes.ts";
+import { ensureContainer, readStat, readZnode } from "./internal/znode-calls.ts";
 
 export const PERSISTENT_TTL_NODE = options({
   /** How long the znode survives after its last refresh. It is refreshed every `ttlMs / 2`. */
@@ -44,76 +48,134 @@ export class PersistentTtlNode implements AsyncDisposable {
   readonly path: string;
   readonly #client: Client;
   readonly #options: Complete<typeof PERSISTENT_TTL_NODE.fields>;
-  #timer: ReturnType<typeof setTimeout> | undefined;
-  #touching: Promise<void> | undefined;
-  #isClosed = false;
+  readonly #lifecycle: Lifecycle;
+  /** The container, once it has been refreshed. */
+  #znode: KnownZnode | undefined;
+  /** The child after our last refresh, unless a later one may have been applied too. */
+  #touched: Stat | undefined;
+  #starting: Promise<void> | undefined;
+  #mayHaveCreated = false;
+  #needsData = true;
+  #isTwinReported = false;
 
   constructor(client: Client, path: string, options: PersistentTtlNodeOptions) {
     checkClientAndPath("PersistentTtlNode", client, path);
     this.path = path;
     this.#client = client;
     this.#options = PERSISTENT_TTL_NODE.read(options, "PersistentTtlNode");
+    this.#lifecycle = new Lifecycle(client, `the TTL node ${path}`, this.#options);
   }
 
   /**
-   * Creates the znode and starts refreshing it.
+   * Creates the znode and starts refreshing it. A second call only waits for the first.
    * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers
    */
   async start(options: WaitOptions = {}): Promise<this> {
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentTtlNode.start");
-    await this.#touch(deadline);
-    await retryAcrossSessions(this.#client, () =>
-      this.#client.set(this.path, this.#options.data, deadline.options),
-    );
-    this.#plan();
+    if (this.#lifecycle.state === "running") await deadline.until(this.#starting!);
+    else {
+      this.#starting = this.#lifecycle.open(
+        (limit) => this.#run(limit),
+        () => this.#znode !== undefined,
+        deadline,
+      );
+      await this.#starting;
+    }
     return this;
   }
 
   /** Stops refreshing the znode. "now" (the default) deletes it immediately, and "byTtl" lets it expire. */
   async close(removal: "byTtl" | "now" = "now"): Promise<void> {
     REMOVAL.check(removal, "PersistentTtlNode.close", "removal");
-    this.#isClosed = true;
-    clearTimeout(this.#timer);
-    await this.#touching;
-    if (removal === "byTtl") return;
-    await retryAcrossSessions(this.#client, () => this.#client.deleteAll(this.path)).catch(
-      ignoreCode("NONODE"),
-    );
+    const remove = async (): Promise<void> => {
+      await this.#lifecycle.close();
+      if (removal === "now") await this.#remove();
+    };
+    await withinSession(this.#client, remove());
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  #plan(): void {
-    if (this.#isClosed) return;
+  async #run(deadline: Deadline): Promise<void> {
     const { ttlMs } = this.#options;
-    this.#timer = setTimeout(() => {
-      const deadline = new Deadline(`touching ${this.path}`, { deadlineMs: ttlMs });
-      // A failed refresh is not fatal: it is reported and retried after another half TTL.
-      this.#touching = this.#touch(deadline)
-        .catch((error) => report(`${this.path} could not be refreshed`, error, this.#options))
-        .finally(() => this.#plan());
-    }, ttlMs / 2);
+    const changed = new Wakeup();
+    const stop = changed.notifyOnEnd(this.#client);
+    const refresh = (limit: Deadline) =>
+      retryAcrossSessions(this.#client, () => this.#refresh(changed, limit));
+    this.#needsData = true;
+    try {
+      await refresh(deadline);
+      this.#lifecycle.notify();
+      for (;;) {
+        await changed.waitAtMost(ttlMs / 2, deadline);
+        // A failed refresh is not fatal: it is reported and retried after another half TTL.
+        await refresh(
+          new Deadline(`refreshing ${this.path}`, { ...deadline.options, deadlineMs: ttlMs }),
+        ).catch((error) => {
+          deadline.check();
+          this.#lifecycle.report(error);
+        });
+      }
+    } finally {
+      stop();
+      // The server never deletes a container that has had no child, so a failed start must.
+      if (this.#znode === undefined) await this.#remove();
+    }
+  }
+
+  async #refresh(changed: Wakeup, deadline: Deadline): Promise<void> {
+    const client = this.#client;
+    const { path } = this;
+    for (;;) {
+      try {
+        await this.#touch(deadline);
+        if (this.#needsData) await client.set(path, this.#options.data, deadline.options);
+        this.#needsData = false;
+        if (changed.isUnchanged(path) && this.#znode !== undefined) return;
+        const { stat } = await readZnode(client, path, deadline, changed);
+        deadline.check();
+        this.#znode = { path, stat };
+        this.#mayHaveCreated = false;
+        return;
+      } catch (error) {
+        if (!isCode(error, "NONODE")) throw error;
+      }
+      await this.#create(deadline);
+    }
   }
 
   async #touch(deadline: Deadline): Promise<void> {
-    const touch = childOf(this.path, TOUCH);
-    const write = () => this.#client.set(touch, "", deadline.options);
-    while ((await retryAcrossSessions(this.#client, write).catch(ignoreCode("NONODE"))) === undefined)
-      await this.#create(touch, deadline);
+    const before = this.#touched;
+    this.#touched = undefined;
+    const stat = await this.#client.set(childOf(this.path, TOUCH), "", deadline.options);
+    this.#touched = stat;
+    if (this.#isTwinReported || before?.czxid !== stat.czxid || stat.version === before.version + 1) return;
+    this.#isTwinReported = true;
+    this.#lifecycle.report(
+      twinError(`the name ${this.path}`, "It has the data of the one that started last"),
+    );
   }
 
-  async #create(touch: string, deadline: Deadline): Promise<void> {
-    const { ttlMs, data } = this.#options;
-    await ensureContainer(this.#client, this.path, deadline);
-    try {
-      await retryAcrossSessions(this.#client, () =>
-        this.#client.create(touch, { mode: "persistent-ttl", ttlMs, ...deadline.options }),
-      );
-      await retryAcrossSessions(this.#client, () => this.#client.set(this.path, data, deadline.options));
-    } catch (error) {
-      if (!isCode(error, "NODEEXISTS", "NONODE")) throw error;
+  async #create(deadline: Deadline): Promise<void> {
+    const { ttlMs } = this.#options;
+    this.#needsData = true;
+    if ((await readStat(this.#client, this.path, deadline)) === null) {
+      this.#mayHaveCreated = true;
+      await ensureContainer(this.#client, this.path, deadline);
     }
+    await this.#client
+      .create(childOf(this.path, TOUCH), { mode: "persistent-ttl", ttlMs, ...deadline.options })
+      .catch(ignoreCode("NODEEXISTS", "NONODE"));
+  }
+
+  async #remove(): Promise<void> {
+    if (this.#znode === undefined && !this.#mayHaveCreated) return;
+    const deadline = new Deadline(`removing ${this.path}`);
+    const found = await identify(this.#client, this.path, deadline);
+    if (found !== undefined && (this.#mayHaveCreated || found.stat.czxid === this.#znode?.stat.czxid))
+      await deleteSubtree(this.#client, found, deadline);
+    this.#mayHaveCreated = false;
   }
 }

@@ -16,7 +16,7 @@ import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.t
 import { isSuspect, recordFailure, recordStart } from "./internal/interruptions.ts";
 import { type AttemptKind, Isolation } from "./internal/isolation.ts";
 import { JobSource, type TakenJob } from "./internal/job-source.ts";
-import { report } from "./internal/report.ts";
+import { type ErrorSink, report } from "./internal/report.ts";
 import { isEnded, isSessionExpired, isSessionRenewed } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import type { ValueOptions } from "./internal/value-format.ts";
@@ -102,7 +102,7 @@ interface WorkerContext<T> {
   readonly client: Client;
   readonly path: string;
   readonly deadLetters: DeadLetters<T>;
-  readonly options: ValueOptions<T>;
+  readonly options: ValueOptions<T> & ErrorSink;
 }
 
 interface Failure {

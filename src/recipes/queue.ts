@@ -12,7 +12,12 @@ import {
   kazooQueue,
   zookeeperQueue,
 } from "./internal/queue-layout.ts";
-import { OPTIONAL_VALUES, type Storable, type ValueOptions } from "./internal/value-format.ts";
+import {
+  OPTIONAL_VALUES,
+  type Storable,
+  type Uninferred,
+  type ValueOptions,
+} from "./internal/value-format.ts";
 
 const FIFO_LAYOUTS = { zookeeper: zookeeperQueue, kazoo: kazooQueue, curator: curatorQueue } as const;
 const PRIORITY_LAYOUTS = { kazoo: kazooQueue, curator: curatorPriorityQueue } as const;
@@ -26,7 +31,7 @@ export const QUEUE = options({
   ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link Queue}. */
-export interface QueueOptions<T = Uint8Array, Input = NoInfer<T>>
+export interface QueueOptions<T = Uint8Array, Input = Uninferred<T>>
   extends Pick<OptionsOf<typeof QUEUE>, "layout">,
     ValueOptions<T, Input> {}
 
@@ -42,7 +47,7 @@ export interface QueueOptions<T = Uint8Array, Input = NoInfer<T>>
  * console.log(await jobs.take());
  * ```
  */
-export class Queue<T = Uint8Array, Input = NoInfer<T>> {
+export class Queue<T = Uint8Array, Input = Uninferred<T>> {
   /** The parent path of the items' znodes. */
   readonly path: string;
   readonly #items: ItemStore<T>;
@@ -51,7 +56,12 @@ export class Queue<T = Uint8Array, Input = NoInfer<T>> {
     checkClientAndPath("Queue", client, path);
     this.path = path;
     const { layout, ...values } = QUEUE.read(options, "Queue");
-    this.#items = new ItemStore(client, path, FIFO_LAYOUTS[layout], new ItemValues(path, values));
+    this.#items = new ItemStore(
+      client,
+      path,
+      FIFO_LAYOUTS[layout],
+      new ItemValues(path, { ...values, client }),
+    );
   }
 
   /** Appends an item; resolves with its path. */
@@ -84,7 +94,7 @@ export const PRIORITY_QUEUE = options({
   ...OPTIONAL_VALUES.fields,
 });
 /** Options for {@link PriorityQueue}. */
-export interface PriorityQueueOptions<T = Uint8Array, Input = NoInfer<T>>
+export interface PriorityQueueOptions<T = Uint8Array, Input = Uninferred<T>>
   extends Pick<OptionsOf<typeof PRIORITY_QUEUE>, "layout">,
     ValueOptions<T, Input> {}
 
@@ -98,7 +108,7 @@ const PRIORITIES = {
  *
  * Layout: persistent sequential znodes `<path>/entry-<ppp>-<seq>` (kazoo) or `<path>/queue-<s><8 hex><seq>` (Curator).
  */
-export class PriorityQueue<T = Uint8Array, Input = NoInfer<T>> {
+export class PriorityQueue<T = Uint8Array, Input = Uninferred<T>> {
   /** The parent path of the items' znodes. */
   readonly path: string;
   readonly #priorities: Schema<number>;
@@ -109,7 +119,12 @@ export class PriorityQueue<T = Uint8Array, Input = NoInfer<T>> {
     const { layout, ...values } = PRIORITY_QUEUE.read(options, "PriorityQueue");
     this.path = path;
     this.#priorities = PRIORITIES[layout];
-    this.#items = new ItemStore(client, path, PRIORITY_LAYOUTS[layout], new ItemValues(path, values));
+    this.#items = new ItemStore(
+      client,
+      path,
+      PRIORITY_LAYOUTS[layout],
+      new ItemValues(path, { ...values, client }),
+    );
   }
 
   /**

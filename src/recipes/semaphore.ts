@@ -5,9 +5,10 @@ import { childOf } from "../protocol/path.ts";
 import { Hold } from "./hold.ts";
 import { checkClientAndPath, count } from "./internal/argument-schemas.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { abandonOwned, releaseOwned } from "./internal/deletion.ts";
 import { resumeAfterDenial } from "./internal/denials.ts";
 import { createOwned, type OwnedZnode } from "./internal/owned-znode.ts";
-import { deleteEphemeral, isSessionExpired, retryAcrossSessions } from "./internal/retry.ts";
+import { isSession, isSessionExpired, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
 import { type Wakeup, waitFor } from "./internal/wakeup.ts";
 import { childrenIfExists, ensurePersistent, readZnode } from "./internal/znode-calls.ts";
 import { hexGuid, textOf } from "./internal/znode-path.ts";
@@ -61,7 +62,9 @@ export class Semaphore {
       layout === "curator"
         ? { guard: childOf(path, "locks"), leases: childOf(path, "leases") }
         : { guard: `${path}-__lock__`, leases: path };
-    this.#guard = new Lock(client, this.#places.guard, lock);
+    // The guard is the waiter's position, so it must outlast a broken connection. That is safe, because it protects
+    // only requests of its own session.
+    this.#guard = new Lock(client, this.#places.guard, { ...lock, onSuspended: "keep" });
   }
 
   /** Waits for a free lease and resolves with a {@link Hold}, which the caller must release. */
@@ -81,23 +84,31 @@ export class Semaphore {
         // NONODE means that the semaphore's znode was deleted while it was being checked.
         if (!isSessionExpired(error) && !isCode(error, "NONODE")) throw error;
       }
-      await deadline.until(this.#client.when("connected"));
+      await this.#client.when("connected", deadline.options);
     }
   }
 
   /** Acquires a lease if one is free and no other process is waiting. Otherwise resolves with undefined. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
     const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.tryAcquire");
-    await this.#check(deadline);
-    const guard = await this.#guard.tryAcquire(deadline.options);
-    if (guard === undefined) return undefined;
-    const lease = await this.#under(guard, deadline, async () =>
-      (await this.#count(deadline)) < this.#options.maxLeases ? this.#create(deadline) : undefined,
-    );
-    return lease === undefined ? undefined : new Hold(this.#client, lease, this.#options);
+    for (let isFull = false; !isFull; ) {
+      try {
+        await this.#check(deadline);
+        const guard = await this.#guard.tryAcquire(deadline.options);
+        if (guard === undefined) break;
+        const lease = await this.#under(guard, deadline, async () => {
+          isFull = (await this.#count(deadline)) >= this.#options.maxLeases;
+          return isFull ? undefined : this.#create(deadline);
+        });
+        if (lease !== undefined) return new Hold(this.#client, lease, this.#options);
+      } catch (error) {
+        if (!isSessionRenewed(this.#client, error) && !isCode(error, "NONODE")) throw error;
+      }
+    }
+    return undefined;
   }
 
-  /** Calls `take` and then releases the guard lock. If either step fails, both the guard and the lease are released. */
+  /** Calls `take` and then releases the guard lock. The lease is given up if either step fails or the guard was lost. */
   async #under(
     guard: Hold,
     deadline: Deadline,
@@ -106,11 +117,16 @@ export class Semaphore {
     let lease: OwnedZnode | undefined;
     try {
       lease = await take();
+      // Without the guard, another process may have taken the same free slot.
+      if (lease !== undefined && !guard.isHeld) {
+        await deadline.until(releaseOwned(this.#client, lease));
+        lease = undefined;
+      }
       await deadline.until(guard.release());
-      return lease;
+      return lease !== undefined && isSession(this.#client, lease.stat.ephemeralOwner) ? lease : undefined;
     } catch (error) {
       guard.abandon();
-      if (lease !== undefined) new Hold(this.#client, lease).abandon();
+      if (lease !== undefined) abandonOwned(this.#client, lease);
       throw error;
     }
   }
@@ -126,12 +142,7 @@ export class Semaphore {
       if (!guard.isHeld) return false;
       return (await this.#count(deadline, wakeup)) < this.#options.maxLeases || undefined;
     });
-    if (!hasSlot) return undefined;
-    const lease = await this.#create(deadline);
-    if (guard.isHeld) return lease;
-    // We lost the guard, so another process may have taken the same free slot. Give our lease back.
-    await deleteEphemeral(this.#client, lease.path, lease.stat.ephemeralOwner);
-    return undefined;
+    return hasSlot ? this.#create(deadline) : undefined;
   }
 
   async #count(deadline: Deadline, wakeup?: Wakeup): Promise<number> {

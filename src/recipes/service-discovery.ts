@@ -7,7 +7,7 @@ import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { DECODE_WITH } from "./internal/node-decoder.ts";
 import { ERRORS, type ErrorOptions } from "./internal/report.ts";
-import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
+import { OPTIONAL_VALUES, type Uninferred, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { textOf, utf8 } from "./internal/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
 import {
@@ -46,7 +46,7 @@ type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<stri
  * console.log(services.pick("web")?.address);
  * ```
  */
-export class ServiceDiscovery<T = unknown, Input = NoInfer<T>> implements AsyncDisposable {
+export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements AsyncDisposable {
   /** The base path of the registry. */
   readonly path: string;
   readonly #client: Client;

@@ -11,20 +11,19 @@ import {
 } from "../base/arguments/index.ts";
 import { Emitter } from "../base/emitter.ts";
 import { type Client, MisuseError } from "../client/index.ts";
-import { isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import type { Hold } from "./hold.ts";
 import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { Denials, isDenied } from "./internal/denials.ts";
-import { ERRORS, report } from "./internal/report.ts";
-import { BUSY_PAUSE_MS, isSessionExpired, isTransient, retry } from "./internal/retry.ts";
+import { isDenied } from "./internal/denials.ts";
+import { Lifecycle, OPEN, RESET } from "./internal/lifecycle.ts";
+import { ERRORS, twinError } from "./internal/report.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
-import { Waiters } from "./internal/waiters.ts";
 import { Wakeup } from "./internal/wakeup.ts";
-import { ensurePersistent } from "./internal/znode-calls.ts";
+import { childrenEnsured } from "./internal/znode-calls.ts";
+import { hexGuid } from "./internal/znode-path.ts";
 import { Lock } from "./lock.ts";
-import { Party } from "./party.ts";
+import { PersistentNode } from "./persistent-node.ts";
 
 /** A function that returns the items assigned to the member `identifier`. */
 export type PartitionRule = (
@@ -67,8 +66,15 @@ export function partition(
   strings.check(items, "partition", "items");
   const sorted = [...members].sort();
   const place = sorted.indexOf(identifier);
-  if (place < 0) return [];
-  return [...items].sort().filter((_, i) => i % sorted.length === place);
+  return deal(items, place, sorted.length);
+}
+
+function deal(items: readonly string[], place: number, places: number): string[] {
+  return [...items].sort().filter((_, at) => at % places === place);
+}
+
+function identifierOf(name: string): string {
+  return name.slice(name.indexOf("-") + 1);
 }
 
 /** The items assigned to this process until the next rebalance. */
@@ -93,14 +99,14 @@ export class SetPartitioner implements AsyncDisposable {
   readonly identifier: string;
   readonly #client: Client;
   readonly #options: Complete<typeof SET_PARTITIONER.fields>;
-  readonly #party: Party;
   readonly #partyPath: string;
-  readonly #stop = new AbortController();
+  /** The name of this member's znode, which is unique even if the identifier is not. */
+  readonly #name: string;
+  readonly #lifecycle: Lifecycle;
   readonly #partitions = new Emitter<Partition>();
   readonly #changed = new Wakeup();
-  readonly #waiters = new Waiters();
+  readonly #member: PersistentNode;
   #current: Partition | undefined;
-  #running: Promise<void> | undefined;
 
   constructor(client: Client, path: string, options: SetPartitionerOptions) {
     checkClientAndPath("SetPartitioner", client, path);
@@ -109,11 +115,14 @@ export class SetPartitioner implements AsyncDisposable {
     this.#options = SET_PARTITIONER.read(options, "SetPartitioner");
     this.identifier = this.#options.identifier ?? crypto.randomUUID();
     this.#partyPath = childOf(path, "party");
-    this.#party = new Party(client, this.#partyPath, {
-      identifier: this.identifier,
-      kind: "shallow",
+    this.#name = `${hexGuid()}-${this.identifier}`;
+    this.#lifecycle = new Lifecycle(client, `the partitioner of ${path}`, this.#options);
+    this.#member = new PersistentNode(client, childOf(this.#partyPath, this.#name), {
+      data: this.identifier,
       onError: (error) =>
-        isDenied(error) ? report(`rejoining ${path}`, error, this.#options) : this.#fail(error),
+        isDenied(error) || error instanceof MisuseError
+          ? this.#lifecycle.report(error)
+          : this.#lifecycle.fail(error),
     });
   }
 
@@ -122,12 +131,7 @@ export class SetPartitioner implements AsyncDisposable {
    * @throws MisuseError if it was already started
    */
   start(): this {
-    if (this.#running !== undefined)
-      throw new MisuseError(`${this.path} is partitioned by this object already`);
-    this.#running = this.#run().catch((error) => {
-      if (!this.#stop.signal.aborted) this.#fail(error);
-    });
-    void this.#running.finally(() => this.#waiters.notify());
+    this.#lifecycle.start((deadline) => this.#run(deadline));
     return this;
   }
 
@@ -144,70 +148,68 @@ export class SetPartitioner implements AsyncDisposable {
   /** Resolves with this member's partition, which may be empty, once all its items are locked. */
   async acquired(options: WaitOptions = {}): Promise<Partition> {
     const deadline = startDeadline(`the partition of ${this.path}`, options, "SetPartitioner.acquired");
-    for (;;) {
-      const { current } = this;
-      if (current !== undefined) return current;
-      await this.#waiters.wait(deadline);
-    }
+    return this.#lifecycle.waitFor(() => this.current, deadline);
   }
 
   /** Releases all items and leaves the group. */
   async close(): Promise<void> {
-    this.#stop.abort();
-    await Promise.all([this.#running, this.#party.leave()]);
+    await Promise.all([this.#lifecycle.close(), this.#member.close()]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  async #run(): Promise<void> {
-    const deadline = new Deadline(`partitioning ${this.path}`, { signal: this.#stop.signal });
-    const denials = new Denials(`partitioning ${this.path}`, this.#options);
-    const prepare = () => ensurePersistent(this.#client, this.#partyPath, deadline);
-    await denials.retry(prepare, deadline, () => this.#waiters.isAwaited);
-    await this.#party.join(deadline.options);
+  async #run(deadline: Deadline): Promise<void> {
+    const lifecycle = this.#lifecycle;
     // Wake up on every state change, not only on final ones: a suspended connection also invalidates the partition.
-    const off = this.#client.on("state", () => this.#changed.notify());
+    const off = this.#client.on("state", this.#changed.notify);
     const stop = this.#changed.notifyOnEnd(this.#client);
     try {
-      while (!this.#stop.signal.aborted) {
-        try {
-          await denials.retry(
-            () => this.#round(deadline),
-            deadline,
-            (error) => this.#waiters.isAwaited && denials.isFromAcl(this.#client, error, deadline),
-          );
-        } catch (error) {
-          if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
-          else if (!isSessionExpired(error)) throw error;
-          await deadline.until(this.#client.when("connected"));
-        }
-      }
+      await lifecycle.retry(
+        () => this.#member[OPEN](deadline),
+        deadline,
+        () => lifecycle.isAwaited,
+      );
+      for (;;) await lifecycle.retry(() => this.#round(deadline), deadline);
     } finally {
       off();
       stop();
+      // A member that has failed must leave, or its share would have no owner.
+      this.#member[RESET]();
     }
   }
 
-  #fail(error: unknown): void {
-    this.#waiters.fail(`${this.path} is partitioned without ${this.identifier}`, error, this.#options);
-    this.#stop.abort();
+  /** Returns our items. `names` are the members' znodes, sorted. */
+  #shareAmong(names: readonly string[]): string[] {
+    const { identifier } = this;
+    const { partition: rule, items } = this.#options;
+    const members = names.map(identifierOf);
+    const twins = names.filter((name) => identifierOf(name) === identifier);
+    const rank = twins.indexOf(this.#name);
+    if (twins.length > 1)
+      this.#lifecycle.report(
+        twinError(`the identifier ${JSON.stringify(identifier)}`, "Each item still has one owner"),
+      );
+    // kazoo deals a share to each znode, so twins take one each. Another rule cannot tell them apart, so one stands by.
+    if (rule === partition) return deal(items, members.sort().indexOf(identifier) + rank, members.length);
+    const share = rank === 0 ? rule(identifier, [...new Set(members)], items) : [];
+    strings.check(share, "SetPartitioner", "what `partition` returns");
+    return share;
   }
 
   /** Runs one round: waits for a stable membership, locks our items, and holds them until the membership changes. */
   async #round(deadline: Deadline): Promise<void> {
     const members = await this.#settled(deadline);
     const controller = new AbortController();
-    const share = this.#options.partition(this.identifier, members, this.#options.items);
-    strings.check(share, "SetPartitioner", "what `partition` returns");
-    const signal = AbortSignal.any([controller.signal, this.#stop.signal]);
+    const share = this.#shareAmong(members);
+    const signal = AbortSignal.any([controller.signal, deadline.options.signal!]);
     // This wait uses the round's signal, because a lost lock ends the round even if the membership is unchanged.
     const isStale = this.#whenStale(members, new Deadline(`a round of ${this.path}`, { signal }));
     void isStale.catch(() => {}).finally(() => controller.abort());
     const holds: Hold[] = [];
     try {
-      for (const item of share) {
+      for (const item of new Set(share)) {
         const lock = new Lock(this.#client, childOf(this.path, `locks/${item}`), { layout: "kazoo" });
         const hold = await lock.acquire({ signal });
         holds.push(hold);
@@ -221,7 +223,7 @@ export class SetPartitioner implements AsyncDisposable {
         signal: selfCheckingSignal(signal, () => void holds.every((hold) => hold.isHeld)),
       };
       this.#partitions.emit(this.#current);
-      this.#waiters.notify();
+      this.#lifecycle.notify();
       await isStale;
     } catch (error) {
       if (!controller.signal.aborted) throw error;
@@ -237,39 +239,21 @@ export class SetPartitioner implements AsyncDisposable {
     const { settleMs } = this.#options;
     for (;;) {
       const members = await this.#members(deadline);
-      if (!members.includes(this.identifier)) {
-        await this.#changed.wait(deadline);
-        continue;
-      }
-      try {
-        await this.#changed.wait(
-          new Deadline("settling", { signal: this.#stop.signal, deadlineMs: settleMs }),
-        );
-      } catch (error) {
-        if ((error as Error).name !== "DeadlineError") throw error;
-        return members;
-      }
+      if (!members.includes(this.#name)) await this.#changed.wait(deadline);
+      else if (!(await this.#changed.waitAtMost(settleMs, deadline))) return members;
     }
   }
 
   async #whenStale(members: readonly string[], deadline: Deadline): Promise<void> {
-    const before = [...members].sort().join("/");
     for (;;) {
       await this.#changed.wait(deadline);
       if (this.#client.state !== "connected") return;
-      if ((await this.#members(deadline)).sort().join("/") !== before) return;
+      if ((await this.#members(deadline)).join("/") !== members.join("/")) return;
     }
   }
 
+  /** Resolves with the names of the members' znodes, sorted. */
   async #members(deadline: Deadline): Promise<string[]> {
-    const call = { watch: this.#changed.at(this.#partyPath), ...deadline.options };
-    try {
-      const { children } = await retry(() => this.#client.children(this.#partyPath, call));
-      return children.map((name) => name.slice(name.indexOf("-") + 1));
-    } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-      await ensurePersistent(this.#client, this.#partyPath, deadline);
-      return this.#members(deadline);
-    }
+    return (await childrenEnsured(this.#client, this.#partyPath, deadline, this.#changed)).sort();
   }
 }

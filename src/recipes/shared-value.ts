@@ -1,25 +1,27 @@
 import { aFunction, bytes, isText, type Schema } from "../base/arguments/index.ts";
 import { queueMicrotask } from "../base/real-time.ts";
-import {
-  type Client,
-  type Data,
-  type GetResult,
-  MisuseError,
-  type Stat,
-  type Watch,
-  ZooKeeperError,
-} from "../client/index.ts";
+import { type Client, type Data, type GetResult, MisuseError, type Stat } from "../client/index.ts";
 import { version, znodeData } from "../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import type { ValueCodec } from "./codecs.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
+import { retryConflicts } from "./internal/conflicts.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { Denials } from "./internal/denials.ts";
-import { ERRORS, type ErrorOptions, report } from "./internal/report.ts";
+import { Lifecycle, type Work } from "./internal/lifecycle.ts";
+import { ERRORS, type ErrorOptions } from "./internal/report.ts";
 import { isInterrupted, isSessionRenewed, outcomeOf, retryAcrossSessions } from "./internal/retry.ts";
 import { isSameWrite } from "./internal/same-write.ts";
-import { aCodec, type Storable, VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
-import { readIfExists, readStat } from "./internal/znode-calls.ts";
+import {
+  aCodec,
+  type Storable,
+  type Uninferred,
+  VALUES,
+  ValueFormat,
+  type ValueOptions,
+} from "./internal/value-format.ts";
+import { Wakeup } from "./internal/wakeup.ts";
+import { keepOutcomeOf, latestStat, sendWrite } from "./internal/writes.ts";
+import { readIfExists } from "./internal/znode-calls.ts";
 
 /** A value together with its version. */
 export interface Versioned<T> {
@@ -33,18 +35,18 @@ export interface Versioned<T> {
 const encoded: Schema<Uint8Array> = bytes.tolerating((value) => value === null || isText(value));
 
 /** Computes a new value from the current one. After a conflicting write it is called again with the newer value. */
-export type Change<T, Input = NoInfer<T>> = (value: T) => T | Input;
+export type Change<T, Input = Uninferred<T>> = (value: T) => T | Input;
 
 /**
  * A value that several processes share through a znode. Updates use the znode's version for optimistic locking, so none
  * is lost.
  *
- * `initial` is the value while the znode is missing or empty. The last argument is a codec, or options with a
+ * `initial` is the value while the znode is missing or has no value. The last argument is a codec, or options with a
  * `schema` or a `codec`. Without it, values are bytes.
  *
  * Layout (Curator's SharedValue): the persistent znode `<path>` stores the value. It is created with the initial value.
  */
-export class SharedValue<T = Uint8Array, Input = NoInfer<T>> implements AsyncDisposable {
+export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements AsyncDisposable {
   /** The path of the znode that stores the value. */
   readonly path: string;
   readonly #client: Client;
@@ -53,7 +55,7 @@ export class SharedValue<T = Uint8Array, Input = NoInfer<T>> implements AsyncDis
   readonly #format: ValueFormat<T> | undefined;
   readonly #errors: ErrorOptions = {};
   readonly #initial: T;
-  readonly #watches = new Set<Watch>();
+  readonly #watches = new Set<Lifecycle>();
 
   // This overload is first, because the compiler infers the type of an argument such as `jsonCodec()` only once.
   constructor(
@@ -128,7 +130,7 @@ export class SharedValue<T = Uint8Array, Input = NoInfer<T>> implements AsyncDis
     change: Change<T, Input>,
     deadline: Deadline,
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
-    for (;;) {
+    return retryConflicts(this.#client, this.path, deadline, async () => {
       const before = await this.#read(deadline);
       const value = change(before.value);
       if (typeof (value as Partial<PromiseLike<T>> | null | undefined)?.then === "function")
@@ -137,8 +139,8 @@ export class SharedValue<T = Uint8Array, Input = NoInfer<T>> implements AsyncDis
         );
       const [data, output] = await Promise.all([this.#encoded(value), this.#outputOf(value)]);
       const stat = await this.#write(data, before.version, deadline);
-      if (stat !== undefined) return { before, after: { value: output, version: stat.version } };
-    }
+      return stat && { before, after: { value: output, version: stat.version } };
+    });
   }
 
   /**
@@ -151,53 +153,54 @@ export class SharedValue<T = Uint8Array, Input = NoInfer<T>> implements AsyncDis
     options: ErrorOptions = {},
   ): Promise<() => Promise<void>> {
     aFunction.check(listener, "SharedValue.watch", "listener");
-    const provided = {
-      onError: ERRORS.validate(options, "SharedValue.watch").onError ?? this.#errors.onError,
-    };
-    let seen: Stat | undefined;
-    const probe = async (): Promise<void> => {
-      const { data, stat } = await this.#load(new Deadline(`watching ${this.path}`));
-      if (isSameWrite(stat, seen) || watch.isClosed) return;
-      seen = stat;
-      const value = await this.#decoded(data, stat);
+    const onError = ERRORS.validate(options, "SharedValue.watch").onError ?? this.#errors.onError;
+    const what = `watching ${this.path}`;
+    const lifecycle = new Lifecycle(this.#client, what, { onError });
+    let isLoaded = false;
+    const deliver = (value: Versioned<T>): void => {
+      if (lifecycle.hasEnded) return;
       queueMicrotask(() => listener(value));
+      isLoaded = true;
+      lifecycle.notify();
     };
-    const watch = await this.#client.watch(this.path, { mode: "persistent" });
-    this.#watches.add(watch);
-    const stop = (): Promise<void> => {
-      this.#watches.delete(watch);
-      return watch.close();
-    };
-    const first = probe();
-    let work = first;
-    let isRequested = false;
-    watch.on((event) => {
-      if (isRequested || event.type === "childrenChanged" || event.type === "deleted") return;
-      isRequested = true;
-      const again = (): Promise<void> => {
-        isRequested = false;
-        const what = `watching ${this.path}`;
-        return new Denials(what, provided).retry(
-          async () => (watch.isClosed ? undefined : probe()),
-          new Deadline(what),
-        );
-      };
-      work = work.then(again, again);
-      work.catch((error) => report(`watching ${this.path}`, error, provided));
+    this.#watches.add(lifecycle);
+    const work: Work = (deadline) =>
+      this.#follow(lifecycle, deliver, deadline).finally(() => this.#watches.delete(lifecycle));
+    await lifecycle.open(work, () => isLoaded, new Deadline(what));
+    return () => lifecycle.close();
+  }
+
+  async #follow(
+    lifecycle: Lifecycle,
+    deliver: (value: Versioned<T>) => void,
+    deadline: Deadline,
+  ): Promise<void> {
+    const changed = new Wakeup();
+    // The signal of the deadline closes the watch.
+    const add = () => this.#client.watch(this.path, { mode: "persistent", ...deadline.options });
+    (await retryAcrossSessions(this.#client, add)).on(({ type }) => {
+      if (type !== "childrenChanged" && type !== "deleted") changed.notify();
     });
-    try {
-      await first;
-    } catch (error) {
-      await stop();
-      throw error;
+    let seen: Stat | undefined;
+    const refresh = async (): Promise<void> => {
+      const { data, stat } = await this.#load(deadline);
+      if (isSameWrite(stat, seen)) return;
+      seen = stat;
+      deliver(await deadline.until(this.#decoded(data, stat)));
+    };
+    await refresh();
+    for (;;) {
+      await changed.wait(deadline);
+      await lifecycle.retry(refresh, deadline).catch((error) => {
+        deadline.check();
+        lifecycle.report(error);
+      });
     }
-    return stop;
   }
 
   /** Stops all watches started with {@link watch}. */
   async close(): Promise<void> {
     await Promise.all([...this.#watches].map((watch) => watch.close()));
-    this.#watches.clear();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -210,11 +213,21 @@ export class SharedValue<T = Uint8Array, Input = NoInfer<T>> implements AsyncDis
   }
 
   async #decoded(data: Uint8Array | null, { version }: Stat): Promise<Versioned<T>> {
-    // kazoo creates the path without data, so an empty znode stands for the initial value.
-    if (data === null || data.length === 0)
-      return { value: await this.#outputOf(this.#initial).catch(() => this.#initial), version };
-    if (this.#format === undefined) return { value: this.#codec.decode(data), version };
-    return { value: await this.#format.decode(this.path, data), version };
+    if (data?.length) return { value: await this.#decode(data), version };
+    // kazoo creates the path without data, so an empty znode stands for the initial value. The exception is a value
+    // that was written and has an empty encoding, such as "".
+    const written = version === 0 || data === null ? undefined : await this.#emptyValue(data).catch(() => {});
+    if (written !== undefined) return { value: written, version };
+    return { value: await this.#outputOf(this.#initial).catch(() => this.#initial), version };
+  }
+
+  async #emptyValue(empty: Uint8Array): Promise<T | undefined> {
+    const value = await this.#decode(empty);
+    return (await this.#encoded(value))?.length === 0 ? value : undefined;
+  }
+
+  #decode(data: Uint8Array): T | Promise<T> {
+    return this.#format === undefined ? this.#codec.decode(data) : this.#format.decode(this.path, data);
   }
 
   async #outputOf(value: unknown): Promise<T> {
@@ -246,24 +259,18 @@ export class SharedValue<T = Uint8Array, Input = NoInfer<T>> implements AsyncDis
   /** Writes if the version matches. Resolves with undefined if the write certainly did not happen. */
   async #write(data: Data, version: number, deadline: Deadline): Promise<Stat | undefined> {
     try {
-      return await this.#client.set(this.path, data, { version, ...deadline.options });
+      return await sendWrite(this.#client, deadline, (call) =>
+        this.#client.set(this.path, data, { version, ...call }),
+      );
     } catch (error) {
       if (isCode(error, "BADVERSION", "NONODE")) return undefined;
       if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return undefined;
       if (!isInterrupted(this.#client, error)) throw error;
-      if ((await this.#versionNow(deadline)) === version) return undefined;
+      const read = () => latestStat(this.#client, this.path, deadline);
+      const stat = await retryAcrossSessions(this.#client, read).catch(keepOutcomeOf(error));
+      if (stat?.version === version) return undefined;
       // The version has changed, but we cannot tell whether our write or another client's changed it.
       throw error;
-    }
-  }
-
-  /** Reads the version after a lost reply. If this read fails too, the outcome of the write remains unknown. */
-  async #versionNow(deadline: Deadline): Promise<number | undefined> {
-    try {
-      await retryAcrossSessions(this.#client, () => this.#client.sync(this.path, deadline.options));
-      return (await readStat(this.#client, this.path, deadline))?.version;
-    } catch (error) {
-      throw error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
   }
 }

@@ -1,10 +1,18 @@
-import { type Client, type KeeperError, op, type Stat, type WriteOp, type Zxid } from "../client/index.ts";
+import {
+  type CallOptions,
+  type Client,
+  type KeeperError,
+  op,
+  type Stat,
+  type WriteOp,
+  type Zxid,
+} from "../client/index.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { Hold } from "./hold.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import type { OwnedZnode } from "./internal/owned-znode.ts";
 import { isInterrupted, outcomeOf } from "./internal/retry.ts";
-import { readStat } from "./internal/znode-calls.ts";
+import { identify, keepOutcomeOf, writeTo } from "./internal/writes.ts";
 
 /** An item as it was read after locking it. */
 interface Entry<T> {
@@ -54,7 +62,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
 
   /**
    * Marks the item as processed by removing it from the queue, and resolves with true. Resolves with false if the lock
-   * was deleted or lost with the session, in which case another consumer may process the item or have done so already.
+   * was released, deleted or lost with the session. Another consumer may then process the item, or have done so.
    * @throws ConnectionError with `outcome: "unknown"` if the reply was lost, the session has ended and the item is
    *   gone. Either this call or another consumer removed it.
    */
@@ -64,39 +72,38 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
 
   /** @internal Like {@link consume}, with further operations in the same txn. */
   async consumeWith(operations: readonly WriteOp[], deadline: Deadline): Promise<boolean> {
-    if (this.#hold.isDeleted) {
-      await this.#hold.release();
+    const hold = this.#hold;
+    if (hold.isDeleted || hold.isReleased) {
+      hold.detach();
       return false;
     }
-    let unsure: unknown;
-    for (;;) {
-      // Our lock ended with its session. A lock znode with the same name now belongs to another consumer.
-      if (!this.#hold.isOurSession) {
-        if (unsure === undefined || (await this.#exists(deadline))) return false;
-        throw unsure;
-      }
-      try {
-        const deletion = this.#client.multi(
-          [
-            op.delete(this.#hold.path, { version: 0 }),
-            op.delete(this.path, { version: this.#version }),
-            ...operations,
-          ],
-          deadline.options,
-        );
-        await this.#hold.releaseBy(deletion);
-        return true;
-      } catch (error) {
-        const isReplaced = isCode(error, "BADVERSION") && (error as KeeperError).index === 1;
-        if (isReplaced || (isCode(error, "NONODE") && (error as KeeperError).index !== undefined)) {
-          await this.#hold.release();
-          // If an earlier reply was lost and the item is gone too, that earlier attempt succeeded.
-          return unsure !== undefined && !(await this.#exists(deadline));
-        }
-        if (!isInterrupted(this.#client, error)) throw error;
-        if (outcomeOf(error) === "unknown") unsure = error;
-      }
+    const txn = [
+      op.delete(hold.path, { version: 0 }),
+      op.delete(this.path, { version: this.#version }),
+      ...operations,
+    ];
+    /** The error of an attempt that may have been applied. */
+    let unanswered: unknown;
+    const send = (call: CallOptions): Promise<void> =>
+      hold.releaseBy(this.#client.multi(txn, call)).catch((error) => {
+        if (outcomeOf(error) === "unknown") unanswered = error;
+        throw error;
+      });
+    const guard = { isCurrent: hold.isHeld, session: hold.znode.stat.ephemeralOwner };
+    try {
+      if ((await writeTo(this.#client, hold.znode, guard, deadline, send)) === "written") return true;
+    } catch (error) {
+      const isReplaced = isCode(error, "BADVERSION") && (error as KeeperError).index === 1;
+      if (!isReplaced) throw error;
     }
+    const hadSession = hold.isOurSession;
+    if (hadSession) await deadline.until(hold.release()).catch(() => {});
+    if (unanswered === undefined) return false;
+    const found = await identify(this.#client, this.path, deadline).catch(keepOutcomeOf(unanswered));
+    if (found?.stat.czxid === this.stat.czxid) return false;
+    // The item is gone. While our session and its lock lasted, no other consumer can have removed it.
+    if (hadSession) return true;
+    throw unanswered;
   }
 
   /** @internal Increments the version of the item's znode. Resolves with false if the item is no longer ours. */
@@ -115,10 +122,6 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
       if (isCode(error, "NONODE", "BADVERSION") || isInterrupted(this.#client, error)) return false;
       throw error;
     }
-  }
-
-  async #exists(deadline: Deadline): Promise<boolean> {
-    return (await readStat(this.#client, this.path, deadline)) !== null;
   }
 
   /** Unlocks the item without removing it, so that another consumer can take it. */

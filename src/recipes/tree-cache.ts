@@ -1,20 +1,21 @@
 import { isNumber, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
 import { batches } from "../base/batches.ts";
-import { inParallel, readAhead } from "../base/concurrency.ts";
 import { Emitter } from "../base/emitter.ts";
-import { type Client, type GapEvent, MisuseError, type Watch, type WatchEvent } from "../client/index.ts";
-import { ignoreCode, isCode } from "../protocol/is-code.ts";
-import { childOf } from "../protocol/path.ts";
+import type { Client, GapEvent, WatchEvent } from "../client/index.ts";
+import { childOf, nameOf, parentOf } from "../protocol/path.ts";
 import type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
-import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { Denials, isDenied } from "./internal/denials.ts";
+import { listChildren, loadChildren, STEP_ZNODES } from "./internal/cache-reads.ts";
+import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { isDenied } from "./internal/denials.ts";
+import { Lifecycle, type Work } from "./internal/lifecycle.ts";
 import { DECODE_WITH, typedNode } from "./internal/node-decoder.ts";
-import type { ErrorOptions } from "./internal/report.ts";
+import { RefreshQueue } from "./internal/refresh-queue.ts";
+import type { ErrorSink } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
 import { isSameWrite } from "./internal/same-write.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
-import { mapCalls } from "./internal/znode-calls.ts";
+import { mapCalls, readIfExists, readStat } from "./internal/znode-calls.ts";
 
 const levels = typed<number>("a number of levels from 0", isNumber);
 
@@ -35,7 +36,7 @@ export interface TreeCacheOptions<T = never>
  * each cached znode always shows a state that it really had.
  *
  * After a reconnect or a new session, the cache compares each znode's Stat instead of reloading everything. It reads
- * the data only if mzxid has changed, and the children only if pzxid has changed.
+ * the data only if mzxid has changed, and lists each parent once.
  *
  * The cache creates no znodes. It requires ZooKeeper 3.6 or later.
  * @example
@@ -51,18 +52,14 @@ export class TreeCache<T = never> implements AsyncDisposable {
   readonly #client: Client;
   readonly #depth: number;
   readonly #nodes = new Map<string, CachedNode>();
+  /** The paths of the cached znodes by their parent, so that `children` does not depend on the size of the cache. */
+  readonly #children = new Map<string | undefined, Set<string>>();
   readonly #events = new Emitter<CacheEvent>();
-  readonly #options: ErrorOptions;
+  readonly #errors: ErrorSink;
   /** How znodes are decoded, and from which level on. Undefined if the cache holds only bytes. */
   #decoding: { readonly format: Pick<ValueFormat<T>, "decode">; readonly fromDepth: number } | undefined;
-  #watch: Watch | undefined;
-  readonly #closed = new AbortController();
-  /** The refreshes and repairs that were denied, each under a key that identifies it. */
-  readonly #denied = new Map<string, () => Promise<void>>();
-  #retrying: Promise<void> | undefined;
-  #isClosed = false;
-  /** Refreshes happen one after the other, in the order of the events. */
-  #work: Promise<void> = Promise.resolve();
+  readonly #lifecycle: Lifecycle;
+  readonly #refreshes = new RefreshQueue((error) => this.#events.emit({ type: "failed", error }));
 
   constructor(client: Client, path: string, options: TreeCacheOptions<T> = {}) {
     checkClientAndPath("TreeCache", client, path);
@@ -70,7 +67,8 @@ export class TreeCache<T = never> implements AsyncDisposable {
     this.#client = client;
     const { depth, ...values } = TREE_CACHE.read(options, "TreeCache");
     this.#depth = depth;
-    this.#options = values;
+    this.#errors = { client, onError: values.onError };
+    this.#lifecycle = new Lifecycle(client, `the cache of ${path}`, values);
     this[DECODE_WITH](ValueFormat.ifGiven(values), 0);
   }
 
@@ -80,30 +78,27 @@ export class TreeCache<T = never> implements AsyncDisposable {
   }
 
   /**
-   * Starts the cache and resolves with it once the initial load is complete.
+   * Starts the cache and resolves with it once the initial load is complete. If it rejects, it can be called again.
    * @throws MisuseError if the cache was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
-    if (this.#watch !== undefined)
-      throw new MisuseError(`the cache of ${this.path} has been started already`);
     const deadline = startDeadline(`filling the cache of ${this.path}`, options, "start");
-    // Add the watch before reading, so that no change during the initial load is missed.
-    const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
-    // Do not pass the caller's signal: aborting it later would close the watch of a running cache.
-    const watching = retryAcrossSessions(this.#client, () =>
-      this.#client.watch(this.path, { mode, ...FOR_EVER }),
-    );
-    try {
-      this.#watch = await deadline.until(watching);
-    } catch (error) {
-      void watching.then((watch) => watch.close()).catch(() => {});
-      throw error;
-    }
-    this.#watch.on((event) => this.#onEvent(event));
-    this.#work = this.#work.then(() => this.#walk(this.path, 0));
-    const first = this.#work;
-    this.#work = first.catch(() => {});
-    await deadline.until(first);
+    let isLoaded = false;
+    const load = async (limit: Deadline): Promise<void> => {
+      // A start that rejected may have loaded znodes that have been deleted since.
+      for (const path of this.#nodes.keys()) this.#forget(path);
+      await this.#walk(this.path, limit);
+      isLoaded = true;
+      this.#lifecycle.notify();
+    };
+    const work: Work = async (limit) => {
+      // Add the watch before reading, so that no change during the initial load is missed. The signal closes it.
+      const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
+      const add = () => this.#client.watch(this.path, { mode, ...limit.options });
+      (await retryAcrossSessions(this.#client, add)).on((event) => this.#onEvent(event));
+      await this.#refreshes.run(load, limit);
+    };
+    await this.#lifecycle.open(work, () => isLoaded, deadline);
     return this;
   }
 
@@ -116,13 +111,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
   /** Names of the cached children, sorted. */
   children(path: string = this.path): string[] {
     string.check(path, "TreeCache.children", "path");
-    const prefix = childOf(path, "");
-    const names: string[] = [];
-    for (const at of this.#nodes.keys()) {
-      if (at.length > prefix.length && at.startsWith(prefix) && !at.includes("/", prefix.length))
-        names.push(at.slice(prefix.length));
-    }
-    return names.sort();
+    return Array.from(this.#children.get(path || "/") ?? [], nameOf).sort();
   }
 
   /** All cached znodes. */
@@ -142,14 +131,12 @@ export class TreeCache<T = never> implements AsyncDisposable {
 
   /** Resolves once every watch event received so far has been applied to the cache. */
   async settled(): Promise<void> {
-    for (let work: Promise<void> | undefined; work !== this.#work; ) await (work = this.#work);
+    await this.#refreshes.settled();
   }
 
   /** Stops watching. The cached data stays readable but is no longer updated. */
   async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#closed.abort();
-    await this.#watch?.close();
+    await this.#lifecycle.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -157,42 +144,9 @@ export class TreeCache<T = never> implements AsyncDisposable {
   }
 
   #onEvent(event: WatchEvent | GapEvent): void {
-    if (event.type === "gap") this.#queue("repair", () => this.#repair());
+    if (event.type === "gap") this.#refreshes.add("repair", (deadline) => this.#repair(deadline));
     else if (event.type !== "childrenChanged" && this.#depthOf(event.path) <= this.#depth)
-      this.#queue(event.path, () => this.#refresh(event.path));
-  }
-
-  #queue(key: string, work: () => Promise<void>): void {
-    this.#work = this.#work.then(async () => {
-      try {
-        if (!this.#isClosed) await work();
-        this.#denied.delete(key);
-      } catch (error) {
-        if (this.#isClosed || (isDenied(error) && this.#denied.has(key))) return;
-        this.#events.emit({ type: "failed", error });
-        if (!isDenied(error)) this.#denied.delete(key);
-        else {
-          this.#denied.set(key, work);
-          // It rejects only when the cache is closed.
-          this.#retrying ??= this.#retryDenied(error).catch(() => {});
-        }
-      }
-    });
-  }
-
-  /** Retries in turn and pauses after each denial, so that znodes which stay unreadable cost little and delay no others. */
-  async #retryDenied(error: unknown): Promise<void> {
-    const deadline = new Deadline(`caching ${this.path}`, { signal: this.#closed.signal });
-    // The `failed` event has reported the error.
-    const denials = new Denials(`caching ${this.path}`, { onError() {} });
-    while (this.#denied.size > 0) {
-      for (const [key, work] of this.#denied) {
-        this.#queue(key, work);
-        await this.#work;
-        if (this.#denied.has(key)) await denials.pause(error, deadline);
-      }
-    }
-    this.#retrying = undefined;
+      this.#refreshes.add(event.path, (deadline) => this.#refresh(event.path, deadline));
   }
 
   #depthOf(path: string): number {
@@ -201,162 +155,110 @@ export class TreeCache<T = never> implements AsyncDisposable {
   }
 
   /** Reloads one znode. Its descendants are refreshed by their own events. */
-  async #refresh(path: string): Promise<void> {
-    try {
-      const { data, stat } = await retryAcrossSessions(this.#client, () => this.#client.get(path, FOR_EVER));
-      const node = { path, data, stat };
-      this.#keep(this.#decoding === undefined ? node : await this.#decoded(node));
-    } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-      this.#forget(path);
-    }
+  async #refresh(path: string, deadline: Deadline): Promise<void> {
+    const found = await readIfExists(this.#client, path, deadline);
+    if (found === undefined) this.#forget(path);
+    else await this.#store([{ path, data: found.data, stat: found.stat }], deadline);
   }
 
   /**
    * Reads a znode and everything below it, level by level. A znode whose Stat shows no children is not listed, because
    * the watch reports any that it gets later.
    */
-  async #walk(path: string, depth: number): Promise<void> {
-    await this.#refresh(path);
+  async #walk(path: string, deadline: Deadline): Promise<void> {
+    await this.#refresh(path, deadline);
     const top = this.#nodes.get(path);
     let level = top === undefined || top.stat.numChildren === 0 ? [] : [top];
-    for (let at = depth; at < this.#depth && level.length > 0 && !this.#isClosed; at++) {
+    for (let at = this.#depthOf(path); at < this.#depth && level.length > 0; at++) {
       const parents: CachedNode[] = [];
-      const keep = async (nodes: readonly CachedNode[]): Promise<void> => {
-        for (const node of nodes) {
-          this.#keep(this.#decoding === undefined ? node : await this.#decoded(node));
-          if (node.stat.numChildren > 0) parents.push(node);
-        }
+      const keep = (nodes: readonly CachedNode[]): Promise<void> => {
+        for (const node of nodes) if (node.stat.numChildren > 0) parents.push(node);
+        return this.#store(nodes, deadline);
       };
       for (const batch of batches(level, {
         count: STEP_ZNODES,
         bytes: STEP_ZNODES,
         bytesOf: ({ stat }) => stat.numChildren,
       }))
-        await mapCalls(batch, (parent) => this.#loadChildren(parent, keep));
+        await mapCalls(batch, (parent) => loadChildren(this.#client, parent, keep, deadline));
       level = parents;
     }
   }
 
-  async #loadChildren(
-    { path, stat }: CachedNode,
-    keep: (nodes: readonly CachedNode[]) => Promise<void>,
-  ): Promise<void> {
-    const client = this.#client;
-    try {
-      if (stat.numChildren <= STEP_ZNODES) {
-        const { children } = await retryAcrossSessions(client, () => client.childrenWithData(path, FOR_EVER));
-        await keep(children.map(({ name, data, stat }) => ({ path: childOf(path, name), data, stat })));
-        return;
-      }
-      const read = async (names: string[]): Promise<void> => {
-        if (this.#isClosed) return;
-        const paths = names.map((name) => childOf(path, name));
-        const results = await retryAcrossSessions(client, () => client.getMany(paths, FOR_EVER));
-        const nodes: CachedNode[] = [];
-        for (const [at, result] of results.entries()) {
-          if (result.isOk) nodes.push({ path: paths[at]!, data: result.data, stat: result.stat });
-          else if (result.error.code !== "NONODE") throw result.error;
-        }
-        await keep(nodes);
-      };
-      let cursor: string | undefined;
-      await retryAcrossSessions(client, async () => {
-        for await (const page of readAhead(client.childrenPages(path, { ...LARGE_PAGES, cursor }))) {
-          if (this.#isClosed) return;
-          // With two requests in flight, the server reads one part while the other is decoded here.
-          await inParallel(batches(page.children, HALF_STEPS), read, 2);
-          cursor = page.cursor;
-        }
-      });
-    } catch (error) {
-      if (!isCode(error, "NONODE")) throw error;
-    }
-  }
-
-  async #list(path: string): Promise<string[]> {
-    const list = async (): Promise<string[]> => {
-      const pages: string[][] = [];
-      for await (const { children } of this.#client.childrenPages(path, LARGE_PAGES)) pages.push(children);
-      return pages.flat();
-    };
-    return (await retryAcrossSessions(this.#client, list).catch(ignoreCode("NONODE"))) ?? [];
-  }
-
-  async #repair(): Promise<void> {
-    const before = [...this.#nodes.values()];
+  async #repair(deadline: Deadline): Promise<void> {
+    const before = [...this.#nodes.keys()];
     let read = 0;
-    const repair = async (node: CachedNode): Promise<void> => {
-      const stat = await retryAcrossSessions(this.#client, () => this.#client.exists(node.path, FOR_EVER));
-      if (stat === null) {
-        this.#forget(node.path);
-        return;
+    /** `isPartial` means that a cached child may lack its descendants, because a walk was denied midway. */
+    const repair = async (path: string, isPartial = false): Promise<void> => {
+      const cached = this.#nodes.get(path);
+      const stat = cached && (await readStat(this.#client, path, deadline));
+      if (stat === null) return this.#forget(path);
+      if (cached !== undefined && isSameWrite(cached.stat, stat)) this.#keep({ ...cached, stat: stat! });
+      else {
+        await this.#refresh(path, deadline);
+        if (this.#nodes.has(path)) read++;
       }
-      const isSameNode = stat.czxid === node.stat.czxid && stat.ctime === node.stat.ctime;
-      if (!isSameWrite(stat, node.stat) || !isSameNode) {
+      // An unchanged pzxid proves nothing: a read that was repeated after the outage has stored the new one already.
+      if (!this.#nodes.get(path)?.stat.numChildren || this.#depthOf(path) >= this.#depth) return;
+      const children = (await listChildren(this.#client, path, deadline)).map((name) => childOf(path, name));
+      for (const child of children.filter((each) => isPartial || !this.#nodes.has(each))) {
         read++;
-        await this.#refresh(node.path);
-      } else this.#keep({ ...node, stat });
-      if (stat.pzxid !== node.stat.pzxid || !isSameNode) read += await this.#adopt(node.path);
+        await this.#walk(child, deadline).catch(retryAlone(child));
+      }
     };
-    const defer = (node: CachedNode, error: unknown): void => {
+    const retryAlone = (path: string) => (error: unknown) => {
       if (!isDenied(error)) throw error;
-      this.#queue(`repair ${node.path}`, () => repair(node));
+      this.#refreshes.add(`repair ${path}`, () => repair(path, true));
     };
     // While the root is denied, the whole repair waits. Any other znode is retried alone.
-    const root = this.#nodes.get(this.path);
-    if (root !== undefined)
-      await repair(root).catch((error) =>
-        error.path === this.path ? Promise.reject(error) : defer(root, error),
-      );
+    await (before.length === 0 ? this.#walk(this.path, deadline) : repair(this.path));
     await mapCalls(
-      before.filter((node) => node !== root),
-      (node) => repair(node).catch((error) => defer(node, error)),
+      before.filter((path) => path !== this.path),
+      (path) => repair(path).catch(retryAlone(path)),
     );
-    if (before.length === 0) await this.#walk(this.path, 0);
     this.#events.emit({ type: "repaired", read, kept: before.length - Math.min(read, before.length) });
   }
 
-  /** Loads the children of `path` that are not cached yet, and returns how many there were. */
-  async #adopt(path: string): Promise<number> {
-    const depth = this.#depthOf(path);
-    if (depth >= this.#depth) return 0;
-    const paths = (await this.#list(path)).map((name) => childOf(path, name));
-    const unknown = paths.filter((child) => !this.#nodes.has(child));
-    for (const child of unknown) await this.#walk(child, depth + 1);
-    return unknown.length;
+  /** Decodes and keeps znodes that have just been read. */
+  async #store(nodes: readonly CachedNode[], deadline: Deadline): Promise<void> {
+    const store = async (): Promise<void> => {
+      for (const node of nodes) {
+        const decoded = this.#decoding === undefined ? node : await this.#decoded(node);
+        if (signal!.aborted) return;
+        this.#keep(decoded);
+      }
+    };
+    const { signal } = deadline.options;
+    // A schema may be asynchronous, and must not delay `close`.
+    await (this.#decoding === undefined ? store() : deadline.until(store()));
   }
 
   async #decoded(node: CachedNode): Promise<CachedNode> {
     const { format, fromDepth } = this.#decoding!;
     if (this.#depthOf(node.path) < fromDepth) return node;
-    return typedNode(node, this.#nodes.get(node.path) as TypedNode<T> | undefined, format, this.#options);
+    return typedNode(node, this.#nodes.get(node.path) as TypedNode<T> | undefined, format, this.#errors);
   }
 
   #keep(node: CachedNode): void {
-    if (this.#isClosed) return;
-    const isObserved = this.#events.hasListeners;
-    const before = isObserved ? this.#nodes.get(node.path) : undefined;
+    const before = this.#nodes.get(node.path);
     // Reads within a session never go back in time, so overwriting is safe. A repair and an event can both load the
     // same state, so "changed" is emitted only for a new mzxid.
     this.#nodes.set(node.path, node);
-    if (!isObserved) return;
+    if (before === undefined) {
+      const parent = parentOf(node.path);
+      this.#children.set(parent, (this.#children.get(parent) ?? new Set<string>()).add(node.path));
+    }
+    if (!this.#events.hasListeners) return;
     if (before === undefined) this.#events.emit({ type: "added", node });
     else if (!isSameWrite(before.stat, node.stat)) this.#events.emit({ type: "changed", node, before });
   }
 
   #forget(path: string): void {
     const before = this.#nodes.get(path);
-    if (before === undefined || this.#isClosed) return;
+    if (before === undefined || this.#lifecycle.hasEnded) return;
     this.#nodes.delete(path);
+    const siblings = this.#children.get(parentOf(path))!;
+    if (siblings.delete(path) && siblings.size === 0) this.#children.delete(parentOf(path));
     this.#events.emit({ type: "removed", before });
   }
 }
-
-/** The cache's reads have no deadline. While they wait for a connection, it keeps serving the data that it has. */
-const FOR_EVER = { deadlineMs: Number.POSITIVE_INFINITY } as const;
-const LARGE_PAGES = { ...FOR_EVER, pageSize: 10_000 } as const;
-
-/** The most znodes that a load reads at a time. On Apache each is a request, so this stays below `pendingCallsMax`. */
-const STEP_ZNODES = 1000;
-const HALF_STEPS = { count: STEP_ZNODES / 2, bytes: Number.POSITIVE_INFINITY, bytesOf: () => 0 };

@@ -1,14 +1,37 @@
 import { listOf, oneOf, type Schema } from "../base/arguments/index.ts";
-import { AbortedError, type Client, type Data, DeadlineError, MisuseError, op } from "../client/index.ts";
+import {
+  AbortedError,
+  type CallOptions,
+  type Client,
+  type Data,
+  DeadlineError,
+  ErrorCode,
+  KeeperError,
+  MisuseError,
+  op,
+  type ZooKeeperError,
+} from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, checkNoOptions, znodeName } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { deleteSubtree } from "./internal/deletion.ts";
 import { resumeAfterDenial } from "./internal/denials.ts";
-import { isInterrupted, retryAcrossSessions } from "./internal/retry.ts";
+import { report } from "./internal/report.ts";
+import { retryAcrossSessions } from "./internal/retry.ts";
+import { SITE_PREFIX, VoteCount } from "./internal/vote-count.ts";
 import { waitFor } from "./internal/wakeup.ts";
-import { mapCalls, readIfExists, readStat, readZnode } from "./internal/znode-calls.ts";
+import {
+  identify,
+  type KnownZnode,
+  keepOutcomeOf,
+  REPLY_GRACE_MS,
+  sendWrite,
+  settlesSoon,
+  writeTo,
+} from "./internal/writes.ts";
+import { ensurePersistent, readStat, readZnode } from "./internal/znode-calls.ts";
 import { textOf } from "./internal/znode-path.ts";
 
 /** A site's vote, or the final decision. */
@@ -53,10 +76,8 @@ export class TwoPhaseCommit {
     const parent = this.path.slice(0, this.path.lastIndexOf("/"));
     if (parent !== "")
       await retryAcrossSessions(this.#client, () => this.#client.ensurePath(parent, deadline.options));
-    await this.#client.multi(
-      [op.create(this.path, { data }), ...sites.map((site) => op.create(this.#siteOf(site)))],
-      deadline.options,
-    );
+    const creates = [op.create(this.path, { data }), ...sites.map((site) => op.create(this.#siteOf(site)))];
+    await sendWrite(this.#client, deadline, (call) => this.#client.multi(creates, call));
   }
 
   /** Resolves with the proposal that the coordinator passed to {@link begin}. A site calls this before voting. */
@@ -74,35 +95,44 @@ export class TwoPhaseCommit {
     aVote.check(vote, "TwoPhaseCommit.vote", "vote");
     const deadline = startDeadline(`voting in ${this.path}`, options, "TwoPhaseCommit.vote");
     const path = this.#siteOf(site);
-    for (;;) {
-      try {
-        await this.#client.set(path, vote, { version: 0, ...deadline.options });
-        return;
-      } catch (error) {
-        if (isInterrupted(this.#client, error)) continue;
-        if (!isCode(error, "BADVERSION")) throw error;
-      }
-      const found = textOf((await readZnode(this.#client, path, deadline)).data);
-      if (found === vote) return;
-      throw new MisuseError(`${site} has voted ${found} already`);
+    const ballot = await identify(this.#client, path, deadline);
+    try {
+      await this.#writeTo(ballot, path, deadline, (call) =>
+        this.#client.set(path, vote, { version: 0, ...call }),
+      );
+    } catch (error) {
+      if (!isCode(error, "BADVERSION")) throw error;
+      const found = textOf((await readZnode(this.#client, path, deadline).catch(keepOutcomeOf(error))).data);
+      if (found !== vote) throw new MisuseError(`${site} has voted ${found} already`);
     }
   }
 
   /**
    * Waits for the votes, stores the decision and resolves with it. The coordinator calls this. If the wait times out or
    * its signal is aborted, the decision is `abort`. A vote whose znode was deleted counts as not yet cast.
+   * @throws DeadlineError or AbortedError with `outcome: "unknown"` if an outage prevents storing `abort` in time. It is
+   *   then stored in the background, and {@link outcome} has the result.
+   * @throws MisuseError if the path has no sites
    */
   async decide(options: WaitOptions = {}): Promise<Vote> {
     const deadline = startDeadline(`the votes of ${this.path}`, options, "TwoPhaseCommit.decide");
+    const client = this.#client;
+    const count = new VoteCount(client, this.path);
+    const counted = resumeAfterDenial(client, deadline, () => count.result(deadline)).catch((error): Vote => {
+      if (error instanceof DeadlineError || error instanceof AbortedError) return "abort";
+      throw error;
+    });
+    // The sites wait for the decision, so storing it has no deadline.
+    const decided = counted.then((vote) => this.#store(vote, count.transaction));
     try {
-      return await this.#write(
-        await resumeAfterDenial(this.#client, deadline, () => this.#count(deadline)),
-        deadline,
-      );
-    } catch (error) {
-      if (!(error instanceof DeadlineError || error instanceof AbortedError)) throw error;
-      return this.#write("abort", new Deadline(`aborting ${this.path}`, { deadlineMs: ABORT_DEADLINE_MS }));
+      await deadline.until(Promise.allSettled([decided]));
+    } catch (limit) {
+      if (!(await settlesSoon(client, decided, 2 * REPLY_GRACE_MS))) {
+        decided.catch((error) => report(`the decision of ${this.path} was not stored`, error, { client }));
+        throw (limit as ZooKeeperError).withOutcome("unknown");
+      }
     }
+    return decided;
   }
 
   /** Waits for the coordinator's decision and resolves with it. A site calls this after voting. */
@@ -117,12 +147,12 @@ export class TwoPhaseCommit {
   /** Deletes the transaction's znodes. Call it after all sites have acted on the decision. */
   async forget(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`forgetting ${this.path}`, options, "TwoPhaseCommit.forget");
-    const remove = () => this.#client.deleteAll(this.path, deadline.options);
-    await retryAcrossSessions(this.#client, remove).catch(ignoreCode("NONODE"));
+    const transaction = await identify(this.#client, this.path, deadline);
+    if (transaction !== undefined) await deleteSubtree(this.#client, transaction, deadline);
   }
 
   #siteOf(site: string): string {
-    return childOf(this.path, `s_${site}`);
+    return childOf(this.path, SITE_PREFIX + site);
   }
 
   async #read(deadline: Deadline): Promise<Vote> {
@@ -133,48 +163,44 @@ export class TwoPhaseCommit {
   }
 
   /** Stores the decision and returns it. If a decision already exists, returns that one instead. */
-  async #write(vote: Vote, deadline: Deadline): Promise<Vote> {
+  async #store(vote: Vote, transaction: KnownZnode | undefined): Promise<Vote> {
+    const deadline = new Deadline(`deciding ${this.path}`);
+    const path = childOf(this.path, DECISION);
+    // The sites of a deleted transaction are still waiting, so `abort` creates its znode again.
+    while (transaction === undefined) {
+      transaction = await identify(this.#client, this.path, deadline);
+      if (transaction === undefined) await ensurePersistent(this.#client, this.path, deadline);
+    }
     try {
-      await retryAcrossSessions(this.#client, () =>
-        this.#client.createAll(childOf(this.path, DECISION), { data: vote, ...deadline.options }),
+      await this.#writeTo(transaction, this.path, deadline, (call) =>
+        this.#client.create(path, { data: vote, ...call }),
       );
       return vote;
     } catch (error) {
       if (!isCode(error, "NODEEXISTS")) throw error;
-      return this.#read(deadline);
+      return this.#read(deadline).catch(keepOutcomeOf(error));
     }
   }
 
-  async #count(deadline: Deadline): Promise<Vote> {
-    const list = async (): Promise<string[]> => {
-      const { children } = await retryAcrossSessions(this.#client, () =>
-        this.#client.children(this.path, deadline.options),
-      );
-      return children.filter((name) => name.startsWith("s_")).map((name) => name.slice(2));
-    };
-    // A site is never removed from this set, or deleting its znode would make the other votes unanimous.
-    const sites = new Set(await list());
-    return waitFor(this.#client, deadline, async (wakeup) => {
-      const read = async (site: string): Promise<string> => {
-        const path = this.#siteOf(site);
-        const found = await readIfExists(this.#client, path, deadline, wakeup);
-        if (found !== undefined) return textOf(found.data);
-        if ((await readStat(this.#client, path, deadline, wakeup)) !== null) wakeup.notify();
-        return "";
-      };
-      const votes = await mapCalls([...sites], read);
-      // The transaction may have been deleted and begun again with more sites.
-      for (const site of (await list().catch(ignoreCode("NONODE"))) ?? []) sites.add(site);
-      if (sites.size > votes.length) {
-        wakeup.notify();
-        return undefined;
-      }
-      if (votes.includes("abort")) return "abort";
-      return votes.every((vote) => vote === "commit") ? "commit" : undefined;
+  /** A vote or a decision must not reach a later transaction with the same path, so it fails if its own is gone. */
+  async #writeTo(
+    znode: KnownZnode | undefined,
+    path: string,
+    deadline: Deadline,
+    send: (options: CallOptions) => Promise<unknown>,
+  ): Promise<void> {
+    const result = znode && (await writeTo(this.#client, znode, { isCurrent: true }, deadline, send));
+    if (result === "written") return;
+    throw new KeeperError({
+      code: "NONODE",
+      codeNumber: ErrorCode.NONODE,
+      path,
+      op: "exists",
+      zxid: this.#client.lastZxid,
+      hint: "the transaction or the site does not exist, or was deleted meanwhile",
+      outcome: result === "uncertain" ? "unknown" : "not-applied",
     });
   }
 }
 
 const DECISION = "decision";
-/** The time allowed for storing `abort` after the coordinator's own deadline has passed or its signal has fired. */
-const ABORT_DEADLINE_MS = 60_000;

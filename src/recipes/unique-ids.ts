@@ -5,9 +5,10 @@ import { childOf } from "../protocol/path.ts";
 import { INT64 } from "./counter.ts";
 import { HOLD, Hold, type HoldOptions } from "./hold.ts";
 import { checkClientAndPath, count, znodeName } from "./internal/argument-schemas.ts";
+import { retryConflicts } from "./internal/conflicts.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned, tryCreateOwned } from "./internal/owned-znode.ts";
-import { isInterrupted } from "./internal/retry.ts";
+import { isInterrupted, retryAcrossSessions } from "./internal/retry.ts";
 import { childrenEnsured } from "./internal/znode-calls.ts";
 import { hexGuid } from "./internal/znode-path.ts";
 import { SharedValue } from "./shared-value.ts";
@@ -115,20 +116,19 @@ export class WorkerIds {
    */
   async claim(options: WaitOptions = {}): Promise<{ readonly id: number; readonly hold: Hold }> {
     const deadline = startDeadline(`a worker id of ${this.path}`, options, "WorkerIds.claim");
-    for (;;) {
-      // NONODE means that the parent was deleted after it had been listed.
-      const claimed = await this.#claim(deadline).catch(ignoreCode("NONODE"));
-      if (claimed !== undefined) return claimed;
-    }
+    // NONODE means that the parent was deleted after it had been listed.
+    const attempt = () =>
+      retryAcrossSessions(this.#client, () => this.#claim(deadline)).catch(ignoreCode("NONODE"));
+    return retryConflicts(this.#client, this.path, deadline, attempt);
   }
 
-  async #claim(deadline: Deadline): Promise<{ readonly id: number; readonly hold: Hold }> {
-    const guid = hexGuid();
+  /** Resolves with undefined if another process was faster. */
+  async #claim(deadline: Deadline): Promise<{ readonly id: number; readonly hold: Hold } | undefined> {
     const taken = new Set(await childrenEnsured(this.#client, this.path, deadline));
     for (let id = 0; id < this.#count; id++) {
       if (taken.has(String(id))) continue;
-      const znode = await tryCreateOwned(this.#client, childOf(this.path, String(id)), guid, deadline);
-      if (znode !== undefined) return { id, hold: new Hold(this.#client, znode, this.#hold) };
+      const znode = await tryCreateOwned(this.#client, childOf(this.path, String(id)), hexGuid(), deadline);
+      return znode && { id, hold: new Hold(this.#client, znode, this.#hold) };
     }
     throw new MisuseError(`all ${this.#count} worker ids of ${this.path} are taken`);
   }
@@ -147,6 +147,12 @@ export async function uniqueName(
   checkClientAndPath("uniqueName", client, path);
   if (prefix !== "") znodeName.check(prefix, "uniqueName", "prefix");
   const deadline = startDeadline(`a unique name in ${path}`, options, "uniqueName");
-  const create = { prefix: `${prefix}${hexGuid()}-`, mode: "ephemeral-sequential", data: "" } as const;
-  return new Hold(client, await createOwned(client, path, create, deadline));
+  const create = () =>
+    createOwned(
+      client,
+      path,
+      { prefix: `${prefix}${hexGuid()}-`, mode: "ephemeral-sequential", data: "" },
+      deadline,
+    );
+  return new Hold(client, await retryAcrossSessions(client, create));
 }

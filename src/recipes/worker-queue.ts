@@ -17,7 +17,14 @@ import { ItemStore } from "./internal/item-store.ts";
 import { ItemValues } from "./internal/item-values.ts";
 import { lockingPaths } from "./internal/lock-item.ts";
 import { kazooQueue } from "./internal/queue-layout.ts";
-import { type Storable, VALUES, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
+import type { ErrorSink } from "./internal/report.ts";
+import {
+  type Storable,
+  type Uninferred,
+  VALUES,
+  ValueFormat,
+  type ValueOptions,
+} from "./internal/value-format.ts";
 import { LOCKING_QUEUE_PUT } from "./locking-queue.ts";
 import { type JobHandler, QueueWorker, type WorkOptions } from "./queue-worker.ts";
 
@@ -53,24 +60,29 @@ export interface WorkerQueuePutOptions extends OptionsOf<typeof WORKER_QUEUE_PUT
  * await mails.drained();
  * ```
  */
-export class WorkerQueue<T = unknown, Input = NoInfer<T>> {
+export class WorkerQueue<T = unknown, Input = Uninferred<T>> {
   /** The parent path of the queue's znodes. */
   readonly path: string;
   readonly #client: Client;
   readonly #items: ItemStore<Uint8Array>;
   readonly #format: ValueFormat<T>;
   readonly #deadLetters: DeadLetters<T>;
-  readonly #options: ValueOptions<T>;
+  readonly #options: ValueOptions<T> & ErrorSink;
 
   constructor(client: Client, path: string, options: ValueOptions<T, Input> = {}) {
     checkClientAndPath("WorkerQueue", client, path);
     const provided = VALUES.validate(options, "WorkerQueue");
     this.path = path;
     this.#client = client;
-    this.#items = new ItemStore(client, lockingPaths(path).items, kazooQueue, new ItemValues(path, {}));
+    this.#items = new ItemStore(
+      client,
+      lockingPaths(path).items,
+      kazooQueue,
+      new ItemValues(path, { client }),
+    );
     this.#format = new ValueFormat(provided);
     this.#deadLetters = new DeadLetters(client, path, this.#format);
-    this.#options = { ...provided } as ValueOptions<T>;
+    this.#options = { ...(provided as ValueOptions<T>), client };
   }
 
   /**
@@ -143,6 +155,11 @@ export class WorkerQueue<T = unknown, Input = NoInfer<T>> {
 
   #delayed(dueMs?: number): ItemStore<Uint8Array> {
     const { items } = lockingPaths(childOf(this.path, "delayed"));
-    return new ItemStore(this.#client, items, delayedLayout(dueMs), new ItemValues(this.path, {}));
+    return new ItemStore(
+      this.#client,
+      items,
+      delayedLayout(dueMs),
+      new ItemValues(this.path, { client: this.#client }),
+    );
   }
 }

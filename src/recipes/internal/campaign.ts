@@ -1,100 +1,92 @@
-import type { Client, KeeperError } from "../../client/index.ts";
+import type { Client } from "../../client/index.ts";
+import { ignoreCode } from "../../protocol/is-code.ts";
 import { Hold, type HoldOptions } from "../hold.ts";
-import { Contention, type ContentionRules, PositionLostError } from "./contention.ts";
+import type { Layout } from "./argument-schemas.ts";
+import { Contention } from "./contention.ts";
 import { Deadline } from "./deadline.ts";
-import { Denials, isDenied } from "./denials.ts";
+import { abandonOwned, releaseOwned } from "./deletion.ts";
+import { isDenied } from "./denials.ts";
+import { electionRules } from "./election-rules.ts";
+import type { Lifecycle } from "./lifecycle.ts";
 import type { OwnedZnode } from "./owned-znode.ts";
-import type { ErrorOptions } from "./report.ts";
-import { BUSY_PAUSE_MS, isSession, isSessionExpired, isTransient, retry } from "./retry.ts";
+import { twinError } from "./report.ts";
+import { type Wakeup, waitFor } from "./wakeup.ts";
 
-export interface CampaignOptions extends HoldOptions, ErrorOptions {
-  /** Whether a call is waiting for leadership. It gets the error if an ACL denies a request, or the first join is denied. */
-  readonly isAwaited: () => boolean;
-  readonly id: string;
-  readonly rules: ContentionRules;
+export interface CampaignOptions extends HoldOptions {
+  /** The id that the program chose, or undefined for a random one. */
+  readonly id: string | undefined;
+  readonly kind: Layout | "latch";
 }
 
+/** How many candidates a new one compares its id with. Comparing with all would make the cost quadratic. */
+const COMPARED_MAX = 10;
+
 /**
- * The election loop that `LeaderLatch` and `LeaderSelector` share. It competes for leadership until it is stopped. Each
- * term as leader is one {@link Hold}. After losing a term it competes again, with the same znode if that still exists.
+ * The election loop that `LeaderLatch` and `LeaderSelector` share. Each term as leader is one {@link Hold}. After a lost
+ * term, the candidate keeps its position if its znode still exists. After any other term, it rejoins at the end.
  */
 export class Campaign {
+  readonly id: string;
   readonly #client: Client;
   readonly #base: string;
+  readonly #lifecycle: Lifecycle;
   readonly #options: CampaignOptions;
   readonly #contention: Contention;
-  readonly #stop = new AbortController();
+  /** The current term, or the last one. */
+  #hold: Hold | undefined;
+  /** The term that `serve` is running for. The program may have released it already. */
+  #serving: Hold | undefined;
+  #place: OwnedZnode | undefined;
+  #hasJoined = false;
 
-  constructor(client: Client, base: string, options: CampaignOptions) {
+  constructor(client: Client, base: string, lifecycle: Lifecycle, options: CampaignOptions) {
+    this.id = options.id ?? crypto.randomUUID();
     this.#client = client;
     this.#base = base;
+    this.#lifecycle = lifecycle;
     this.#options = options;
-    this.#contention = new Contention(client, base, options.rules, options.id);
+    const rules = electionRules(options.kind, (error) => lifecycle.report(error));
+    this.#contention = new Contention(client, base, rules, this.id);
   }
 
-  get isStopped(): boolean {
-    return this.#stop.signal.aborted;
+  /** The hold of the current term, or undefined if this process is not the leader. */
+  get hold(): Hold | undefined {
+    return this.#hold?.isHeld ? this.#hold : undefined;
   }
 
-  stop(): void {
-    this.#stop.abort();
-  }
-
-  /**
-   * Calls `serve` for each term as leader. Its result decides what happens next:
-   *
-   * - "again": leadership was lost, so compete again, keeping the place in the queue if possible.
-   * - "resign": release leadership and rejoin at the end of the queue.
-   * - "end": release leadership and stop.
-   */
-  async run(serve: (hold: Hold) => Promise<"again" | "resign" | "end">): Promise<void> {
-    const deadline = new Deadline(`the election ${this.#base}`, { signal: this.#stop.signal });
-    let place: OwnedZnode | undefined;
+  /** Calls `serve` for each term as leader, until it resolves with "end" or the lifecycle ends. */
+  async run(serve: (hold: Hold) => Promise<"continue" | "end">, deadline: Deadline): Promise<void> {
+    const lifecycle = this.#lifecycle;
     try {
-      while (!this.isStopped) {
-        place = await this.#elected(place, deadline);
-        const hold = new Hold(this.#client, place, this.#options);
-        hold.watchNow();
-        const verdict = await serve(hold);
-        if (verdict !== "again" || hold.signal.reason?.reason === "expired") {
-          await hold.release();
-          place = undefined;
+      for (;;) {
+        const place = await lifecycle.retry(
+          () => this.#elected(deadline),
+          deadline,
+          (isFromAcl) => lifecycle.isAwaited && (!this.#hasJoined || isFromAcl()),
+        );
+        deadline.check();
+        const hold = this.#beginTerm(place);
+        if (!hold?.isHeld) continue;
+        const stopObserving = this.#observeCandidates();
+        this.#serving = hold;
+        try {
+          if ((await serve(hold)) === "end") return;
+        } finally {
+          this.#serving = undefined;
+          stopObserving();
         }
-        if (verdict === "end") return;
+        if (hold.isHeld || hold.isReleased) await this.#leave();
       }
-    } catch (error) {
-      if (!this.isStopped) throw error;
     } finally {
-      if (place !== undefined) await this.#contention.leave(place);
+      await this.#leave();
     }
   }
 
-  /** Waits until this process is elected. Reuses the previous term's znode if it is still in the queue. */
-  async #elected(before: OwnedZnode | undefined, deadline: Deadline): Promise<OwnedZnode> {
-    const denials = new Denials(`the election ${this.#base}`, this.#options);
-    const isFinal = (error: KeeperError) =>
-      this.#options.isAwaited() &&
-      (!this.#contention.hasJoined || denials.isFromAcl(this.#client, error, deadline));
-    for (;;) {
-      try {
-        await deadline.until(connectedAgain(this.#client));
-        if (before !== undefined && (await this.#isStillOurs(before, deadline)))
-          return await this.#contention.waitTurn(before, deadline);
-        return await this.#contention.acquire(deadline);
-      } catch (error) {
-        if (error instanceof CampaignEndedError) throw error.cause;
-        if (this.isStopped) throw error;
-        if (isDenied(error) && !(await isFinal(error as KeeperError))) await denials.pause(error, deadline);
-        else if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
-        else if (isSessionExpired(error) || error instanceof PositionLostError) before = undefined;
-        else throw error;
-      }
-    }
-  }
-
-  async #isStillOurs(place: OwnedZnode, deadline: Deadline): Promise<boolean> {
-    const stat = await retry(() => this.#client.exists(place.path, deadline.options));
-    return stat?.czxid === place.stat.czxid && isSession(this.#client, stat.ephemeralOwner);
+  /** Leaves the election. The leader's signal aborts first, so that its work stops before the next leader starts. */
+  close(): Promise<void> {
+    const closed = this.#lifecycle.close();
+    this.#serving?.abort("closed");
+    return closed;
   }
 
   /** Resolves with the ids of all candidates, the leader first. */
@@ -102,18 +94,66 @@ export class Campaign {
     const deadline = new Deadline(`the participants of ${this.#base}`, { deadlineMs: 60_000 });
     return this.#contention.contenderTexts(deadline);
   }
-}
 
-/**
- * Wraps the error that ended the client. This distinguishes a final session expiry (`afterExpiry: "end"`) from one that
- * is followed by a new session.
- */
-class CampaignEndedError extends Error {}
+  /** Returns undefined if the program has meanwhile released the previous term, which deletes the znode. */
+  #beginTerm(place: OwnedZnode): Hold | undefined {
+    if (this.#hold?.path === place.path && this.#hold.isReleased) {
+      this.#place = undefined;
+      return undefined;
+    }
+    // The program may release the lost term at any time. That must not delete the znode under the new term.
+    this.#hold?.detach();
+    this.#hold = new Hold(this.#client, place, this.#options);
+    this.#hold.watchNow();
+    return this.#hold;
+  }
 
-async function connectedAgain(client: Client): Promise<void> {
-  try {
-    await client.when("connected");
-  } catch (cause) {
-    throw new CampaignEndedError("the client has ended", { cause });
+  async #leave(): Promise<void> {
+    const place = this.#place;
+    this.#place = undefined;
+    this.#hold?.detach();
+    if (place === undefined) return;
+    // Only a leader waits through an outage, because the next leader depends on its deletion.
+    if (this.#hold?.path === place.path || this.#client.state === "connected")
+      await releaseOwned(this.#client, place);
+    else abandonOwned(this.#client, place);
+  }
+
+  async #elected(deadline: Deadline): Promise<OwnedZnode> {
+    for (;;) {
+      await this.#client.when("connected", deadline.options);
+      this.#place ??= await this.#contention.join(deadline);
+      if (!this.#hasJoined) {
+        this.#hasJoined = true;
+        if (this.#options.id !== undefined) await this.#reportTwin(deadline);
+      }
+      try {
+        if (await this.#contention.waitTurn(this.#place, deadline)) return this.#place;
+        this.#place = undefined;
+      } catch (error) {
+        // A candidate that is denied its reads cannot notice its turn, and would block those behind it.
+        if (isDenied(error)) await this.#leave();
+        throw error;
+      }
+    }
+  }
+
+  async #reportTwin(deadline: Deadline): Promise<void> {
+    const ids = await this.#contention.contenderTexts(deadline, COMPARED_MAX).catch(ignoreCode("NOAUTH"));
+    if ((ids ?? []).filter((id) => id === this.id).length > 1)
+      this.#lifecycle.report(twinError(`the id ${JSON.stringify(this.id)}`, "Only one of them leads"));
+  }
+
+  /**
+   * A candidate of the other kind from Curator or an earlier release ignores this leader, so only the leader can report
+   * that mixture. It lists the candidates whenever they change. Returns a function that ends this.
+   */
+  #observeCandidates(): () => void {
+    const stop = new AbortController();
+    const deadline = new Deadline(`observing ${this.#base}`, { signal: stop.signal });
+    const list = async (wakeup: Wakeup) => void (await this.#contention.contenders(deadline, wakeup));
+    // The hold reports whatever else ends these reads.
+    waitFor(this.#client, deadline, list).catch(() => {});
+    return () => stop.abort();
   }
 }

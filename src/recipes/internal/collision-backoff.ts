@@ -1,4 +1,4 @@
-import { performance, setTimeout } from "../../base/real-time.ts";
+import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import type { Deadline } from "./deadline.ts";
 
 const DELAY_MS_MAX = 500;
@@ -7,7 +7,7 @@ const GROWTH = 3;
 const DECAY = 0.8;
 
 /**
- * Delays a consumer that has lost a race for an item, because otherwise every consumer would try to claim every item.
+ * Delays a client that has lost a race for an item or an update, because otherwise all clients would race for each one.
  * It uses real time, so that tests with fake timers need not know about it.
  */
 export class CollisionBackoff {
@@ -18,7 +18,10 @@ export class CollisionBackoff {
   async wait(deadline: Deadline): Promise<void> {
     // The delay must not make a call with a short deadline fail.
     const leftMs = Math.min(this.#resumeMs - performance.now(), deadline.options.deadlineMs! / 4);
-    if (leftMs >= 1) await deadline.until(new Promise((resolve) => setTimeout(resolve, leftMs)));
+    if (leftMs < 1) return;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const elapsed = new Promise((resolve) => (timer = setTimeout(resolve, leftMs)));
+    await deadline.until(elapsed).finally(() => clearTimeout(timer));
   }
 
   started(): void {

@@ -3,8 +3,9 @@ import { ignoreCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Layout } from "./argument-schemas.ts";
 import type { Deadline } from "./deadline.ts";
+import { abandonOwned, releaseOwned } from "./deletion.ts";
 import { createOwned, type OwnedZnode } from "./owned-znode.ts";
-import { deleteEphemeral, isSessionExpired, retry } from "./retry.ts";
+import { isSession, isSessionExpired, retry, retryAcrossSessions } from "./retry.ts";
 import { isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { Wakeup } from "./wakeup.ts";
 import { mapCalls } from "./znode-calls.ts";
@@ -19,6 +20,8 @@ export interface ContentionRules {
   readonly blockerOf: (own: string, sorted: readonly string[]) => string | undefined;
   /** Whether a child with this name is a contender. Other children are ignored. */
   readonly isContender: (name: string) => boolean;
+  /** Called with each list of the contenders. */
+  readonly onListed?: (names: readonly string[]) => void;
 }
 
 /** Returns the contender just ahead of `own`. Each contender watches only that one, so a release wakes only one. */
@@ -32,7 +35,7 @@ export function contenderPrefix(layout: Layout, marker: string): string {
 }
 
 /** Our znode has vanished from the queue: the session expired, or somebody deleted it. */
-export class PositionLostError extends Error {}
+const LOST = Symbol("lost");
 
 /** A queue of ephemeral sequential znodes, on which locks, read/write locks and elections are built. */
 export class Contention {
@@ -40,8 +43,6 @@ export class Contention {
   readonly #base: string;
   readonly #rules: ContentionRules;
   readonly #data: Data;
-  /** Whether this object has ever joined the queue. */
-  hasJoined = false;
 
   constructor(client: Client, base: string, rules: ContentionRules, data: Data) {
     this.#client = client;
@@ -54,32 +55,41 @@ export class Contention {
    * Joins the queue and waits for our turn. Nothing is held while waiting, so if the session expires or our znode is
    * deleted, it simply joins again.
    */
-  async acquire(deadline: Deadline): Promise<OwnedZnode> {
-    for (;;) {
-      try {
-        const joined = this.join(deadline);
-        const listed = this.#listEarly(deadline);
-        return await this.waitTurn(await joined, deadline, listed);
-      } catch (error) {
-        if (!isSessionExpired(error) && !(error instanceof PositionLostError)) throw error;
-        await deadline.until(this.#client.when("connected"));
-      }
-    }
+  acquire(deadline: Deadline): Promise<OwnedZnode> {
+    return this.#contend(deadline, async (place, listed) =>
+      (await this.waitTurn(place, deadline, listed)) ? place : LOST,
+    );
   }
 
   /** Joins the queue. If another contender blocks us, leaves again and resolves with undefined. */
-  async tryAcquire(deadline: Deadline): Promise<OwnedZnode | undefined> {
-    const joined = this.join(deadline);
-    const listed = this.#listEarly(deadline);
-    const place = await joined;
-    try {
-      if ((await this.#blocker(place, deadline, listed)) === undefined) return place;
-    } catch (error) {
-      void this.leave(place).catch(() => {});
-      throw error;
+  tryAcquire(deadline: Deadline): Promise<OwnedZnode | undefined> {
+    return this.#contend(deadline, async (place, listed) => {
+      const blocker = await this.#blocker(place, deadline, listed);
+      if (typeof blocker !== "string") return blocker ?? place;
+      await deadline.until(releaseOwned(this.#client, place));
+      return undefined;
+    });
+  }
+
+  /** Joins the queue and calls `decide`, until the position is not lost. Leaves in the background if that fails. */
+  async #contend<T>(
+    deadline: Deadline,
+    decide: (place: OwnedZnode, listed: Promise<string[]>) => Promise<T | typeof LOST>,
+  ): Promise<T> {
+    for (;;) {
+      let place: OwnedZnode | undefined;
+      try {
+        const joined = this.join(deadline);
+        const listed = this.#listEarly(deadline);
+        place = await joined;
+        const result = await decide(place, listed);
+        if (result !== LOST) return result;
+      } catch (error) {
+        if (place !== undefined) abandonOwned(this.#client, place);
+        if (!isSessionExpired(error)) throw error;
+      }
+      await this.#client.when("connected", deadline.options);
     }
-    await this.leave(place);
-    return undefined;
   }
 
   /**
@@ -92,9 +102,8 @@ export class Contention {
     const parentMode = layout === "kazoo" ? "persistent" : "container";
     const options = { prefix, mode: "ephemeral-sequential", data: this.#data, parentMode } as const;
     const place = await createOwned(this.#client, this.#base, options, deadline);
-    this.hasJoined = true;
     if (!isEndSuffix(place.name.slice(prefix.length))) return place;
-    await deadline.until(this.leave(place));
+    await deadline.until(releaseOwned(this.#client, place));
     throw sequenceEndError(this.#base);
   }
 
@@ -108,54 +117,53 @@ export class Contention {
   }
 
   /**
-   * Waits until no contender blocks `place`. Leaves the queue if the wait fails, times out or is aborted.
+   * Waits until no contender blocks `place`, and resolves with true. Resolves with false if `place` has been deleted.
    * @param listed a list of the contenders that was requested together with the create
    */
-  async waitTurn(place: OwnedZnode, deadline: Deadline, listed?: Promise<string[]>): Promise<OwnedZnode> {
+  async waitTurn(place: OwnedZnode, deadline: Deadline, listed?: Promise<string[]>): Promise<boolean> {
     const wakeup = new Wakeup();
     const stop = wakeup.notifyOnEnd(this.#client);
     try {
       let blocker = await this.#blocker(place, deadline, listed);
-      while (blocker !== undefined) {
+      while (typeof blocker === "string") {
         if ((await this.#read(blocker, deadline, wakeup)) !== undefined) await wakeup.wait(deadline);
         blocker = await this.#blocker(place, deadline);
       }
-      return place;
-    } catch (error) {
-      // Delete the znode in the background, so that a timeout or abort reaches the caller immediately.
-      if (!(error instanceof PositionLostError)) void this.leave(place).catch(() => {});
-      throw error;
+      return blocker !== LOST;
     } finally {
       stop();
     }
   }
 
-  leave(place: OwnedZnode): Promise<void> {
-    return deleteEphemeral(this.#client, place.path, place.stat.ephemeralOwner);
-  }
-
   /** Resolves with the names of all contenders in queue order. */
-  async contenders(deadline: Deadline): Promise<string[]> {
-    const list = () => this.#client.children(this.#base, deadline.options);
+  async contenders(deadline: Deadline, wakeup?: Wakeup): Promise<string[]> {
+    const list = () =>
+      this.#client.children(this.#base, { watch: wakeup?.at(this.#base), ...deadline.options });
     const listed = await retry(list).catch(ignoreCode("NONODE"));
-    return bySequence(listed?.children.filter(this.#rules.isContender) ?? []);
+    const names = bySequence(listed?.children.filter(this.#rules.isContender) ?? []);
+    this.#rules.onListed?.(names);
+    return names;
   }
 
-  /** Resolves with the data of all contenders as text, in queue order. */
-  async contenderTexts(deadline: Deadline): Promise<string[]> {
-    const found = await mapCalls(await this.contenders(deadline), (name) => this.#read(name, deadline));
-    return found.filter((each) => each !== undefined).map(({ data }) => textOf(data));
+  /** Resolves with the data of the last `count` contenders as text, in queue order. */
+  contenderTexts(deadline: Deadline, count = Number.POSITIVE_INFINITY): Promise<string[]> {
+    return retryAcrossSessions(this.#client, async () => {
+      const names = (await this.contenders(deadline)).slice(-count);
+      const found = await mapCalls(names, (name) => this.#read(name, deadline));
+      return found.filter((each) => each !== undefined).map(({ data }) => textOf(data));
+    });
   }
 
   async #blocker(
     place: OwnedZnode,
     deadline: Deadline,
     listed?: Promise<string[]>,
-  ): Promise<string | undefined> {
+  ): Promise<string | undefined | typeof LOST> {
     // An early list without our znode was made before a repeated create, so it may also miss contenders ahead of us.
     const early = await listed;
     const sorted = early?.includes(place.name) ? early : await this.contenders(deadline);
-    if (!sorted.includes(place.name)) throw new PositionLostError(`${place.path} is gone`);
+    // A client can give up its session before the servers expire it, so the znode may outlast the session.
+    if (!sorted.includes(place.name) || !isSession(this.#client, place.stat.ephemeralOwner)) return LOST;
     return this.#rules.blockerOf(place.name, sorted);
   }
 

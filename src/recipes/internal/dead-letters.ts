@@ -3,8 +3,8 @@ import { isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { TakenItem } from "../taken-item.ts";
 import type { Deadline } from "./deadline.ts";
-import { isInterrupted, outcomeOf } from "./retry.ts";
 import type { ValueFormat } from "./value-format.ts";
+import { retryWrite, sendWrite } from "./writes.ts";
 import { childrenIfExists, ensurePersistent, mapCalls, readIfExists } from "./znode-calls.ts";
 import { textOf } from "./znode-path.ts";
 
@@ -86,17 +86,19 @@ export class DeadLetters<T> {
     });
     const failure = stored.stat.numChildren > 0 ? [op.delete(childOf(path, FAILURE))] : [];
     const deletions = [...failure, op.delete(path)];
-    for (let isUncertain = false; ; ) {
-      try {
-        await this.#client.multi(isRetried ? [...deletions, entry] : deletions, deadline.options);
-        return true;
-      } catch (error) {
-        if (isCode(error, "NONODE") && (error as KeeperError).index! < deletions.length) return isUncertain;
-        if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.#entries, deadline);
-        else if (!isInterrupted(this.#client, error)) throw error;
-        isUncertain ||= outcomeOf(error) === "unknown";
+    const operations = isRetried ? [...deletions, entry] : deletions;
+    return retryWrite(this.#client, deadline, async (mayBeApplied) => {
+      for (;;) {
+        try {
+          await sendWrite(this.#client, deadline, (call) => this.#client.multi(operations, call));
+          return true;
+        } catch (error) {
+          if (!isCode(error, "NONODE")) throw error;
+          if ((error as KeeperError).index! < deletions.length) return mayBeApplied;
+          await ensurePersistent(this.#client, this.#entries, deadline);
+        }
       }
-    }
+    });
   }
 
   /** Resolves with the id of a job's dead letter, or with "" if it has none. */

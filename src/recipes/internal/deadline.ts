@@ -43,7 +43,12 @@ export class Deadline {
    * @throws DeadlineError if the deadline has passed, or AbortedError if the signal was aborted
    */
   get options(): CallOptions {
-    return { signal: this.#signal, deadlineMs: this.#check() };
+    return { signal: this.#signal, deadlineMs: this.check() };
+  }
+
+  /** Whether the operation has a time limit or a signal. */
+  get isLimited(): boolean {
+    return this.#signal !== undefined || this.#untilMs !== Number.POSITIVE_INFINITY;
   }
 
   get #leftMs(): number {
@@ -51,7 +56,7 @@ export class Deadline {
   }
 
   /** Returns the remaining milliseconds. Throws if the deadline has passed or the signal was aborted. */
-  #check(): number {
+  check(): number {
     if (this.#signal?.aborted === true) throw this.#aborted();
     const leftMs = this.#leftMs;
     if (leftMs <= 0) throw this.#late();
@@ -60,7 +65,10 @@ export class Deadline {
 
   /** Waits for `promise`, but rejects if the deadline passes or the signal is aborted first. */
   async until<T>(promise: Promise<T>): Promise<T> {
-    this.#check();
+    if (!this.isLimited) return promise;
+    // If the check throws, nothing else handles a later rejection.
+    promise.catch(() => {});
+    this.check();
     let timer: ReturnType<typeof setTimeout> | undefined;
     let abort = (): void => {};
     const provided = new Promise<never>((_, reject) => {
@@ -83,7 +91,7 @@ export class Deadline {
     try {
       await this.until(
         new Promise<void>((resolve) => {
-          timer = setTimeout(resolve, ms);
+          timer = setTimeout(resolve, Math.min(ms, TIMEOUT_MS_MAX));
         }),
       );
     } finally {

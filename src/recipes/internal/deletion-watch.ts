@@ -16,6 +16,8 @@ export class DeletionWatch {
   readonly #timer: ReturnType<typeof setTimeout>;
   /** A request of the holder that deletes the znode. Its reply follows the event, and makes a read unnecessary. */
   ownDeletion: Promise<unknown> | undefined;
+  /** Whether the last read found the znode, and no event has arrived since. */
+  isConfirmed = false;
   #state: "waiting" | "watching" | "stopped" = "waiting";
 
   constructor(client: Client, znode: OwnedZnode, onLost: (reason: Loss) => void) {
@@ -43,7 +45,9 @@ export class DeletionWatch {
 
   /** Reads the znode even after a deletion event, because the end of the session causes that event too. */
   readonly #check = (event?: WatchEvent): void => {
+    this.isConfirmed = false;
     void this.#loss(event).then((loss) => {
+      this.isConfirmed = loss === undefined;
       if (loss !== undefined && this.#state === "watching") this.#onLost(loss);
     });
   };

@@ -1,12 +1,17 @@
 import { type Client, KeeperError } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { Deadline } from "./deadline.ts";
-import { type ErrorOptions, report } from "./report.ts";
+import { type ErrorSink, report } from "./report.ts";
 import { retryAcrossSessions } from "./retry.ts";
 import { hexGuid } from "./znode-path.ts";
 
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 2000;
+
+/** The pause before the next attempt, after this many earlier pauses. */
+export function retryPauseMs(count: number): number {
+  return Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** count);
+}
 
 /** Whether a rule, an ACL, a quota or the memory limit rejected the call. An operator can lift each of them. */
 export function isDenied(error: unknown): boolean {
@@ -37,13 +42,13 @@ async function isDeniedByRule(
 /** Paces background work that the servers deny, and reports each series of denials once. No event marks their end. */
 export class Denials {
   readonly #what: string;
-  readonly #options: ErrorOptions;
+  readonly #options: ErrorSink;
   #count = 0;
   /** Whether no rule explained the last denial. The rule may have just ended, so the work gets one more attempt. */
   #suspectsAcl = false;
   #skipsPause = false;
 
-  constructor(what: string, options: ErrorOptions) {
+  constructor(what: string, options: ErrorSink) {
     this.#what = what;
     this.#options = options;
   }
@@ -66,7 +71,7 @@ export class Denials {
     }
     if (this.#count === 0)
       report(`${this.#what} is paused until the servers permit it`, error, this.#options);
-    return deadline.pause(Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** this.#count++));
+    return deadline.pause(retryPauseMs(this.#count++));
   }
 
   /** Records that the work has succeeded. */
@@ -98,7 +103,7 @@ export function resumeAfterDenial<T>(
   deadline: Deadline,
   operation: () => Promise<T>,
 ): Promise<T> {
-  const denials = new Denials(deadline.what, {});
+  const denials = new Denials(deadline.what, { client });
   const isFinal = (error: KeeperError) => !deadline.hasWaited || denials.isFromAcl(client, error, deadline);
   return denials.retry(operation, deadline, isFinal);
 }

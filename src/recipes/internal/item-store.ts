@@ -1,17 +1,20 @@
 import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
-import type { Client } from "../../client/index.ts";
+import type { CallOptions, Client } from "../../client/index.ts";
 import type { Data } from "../../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ownData } from "./argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "./deadline.ts";
+import { deleteCurrent } from "./deletion.ts";
+import { readItem, removeItem } from "./item-removal.ts";
 import type { ItemValues } from "./item-values.ts";
 import { type Claim, QueueConsumer } from "./queue-consumer.ts";
 import { itemBytes, itemsOf, itemsToTake, type QueueLayout } from "./queue-layout.ts";
-import { deleteOnce, isInterrupted, isSessionRenewed, outcomeOf } from "./retry.ts";
+import { isSessionRenewed, outcomeOf } from "./retry.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { type Wakeup, waitFor, waitUntil } from "./wakeup.ts";
-import { childrenIfExists, ensurePersistent, readStat, readZnode } from "./znode-calls.ts";
+import { retryWrite, sendWrite } from "./writes.ts";
+import { childrenIfExists, ensurePersistent, readStat } from "./znode-calls.ts";
 
 export const PUT = options({
   /**
@@ -41,7 +44,7 @@ export class ItemStore<T> {
   readonly path: string;
   readonly #client: Client;
   readonly #layout: QueueLayout;
-  /** Items not delivered yet from a znode that contained several. */
+  /** Items not delivered yet from a znode that contained several, or that could not be put back. */
   readonly #rest: T[] = [];
   readonly #values: ItemValues<T>;
   #consumer: QueueConsumer | undefined;
@@ -65,22 +68,26 @@ export class ItemStore<T> {
     const deadline = new Deadline(`putting into ${this.path}`, options);
     const path = childOf(this.path, this.#layout.prefixOf(priority));
     const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));
-    const created = await this.#create(path, bytes, deadline, options);
+    const create = () => this.#create(path, bytes, deadline);
+    const created = await (options.onLoss === "again"
+      ? retryWrite(this.#client, deadline, create)
+      : create());
     if (!isEndSuffix(created.slice(path.length))) return created;
-    await deleteOnce(this.#client, created, () => deadline.options);
+    await deleteCurrent(this.#client, created, deadline);
     throw sequenceEndError(this.path);
   }
 
-  async #create(path: string, bytes: Uint8Array, deadline: Deadline, options: PutOptions): Promise<string> {
+  async #create(path: string, bytes: Uint8Array, deadline: Deadline): Promise<string> {
     for (;;) {
       try {
-        const create = { data: bytes, mode: "persistent-sequential", ...deadline.options } as const;
-        return (await this.#client.create(path, create)).path;
+        const create = (call: CallOptions) =>
+          this.#client.create(path, { data: bytes, mode: "persistent-sequential", ...call });
+        return (await sendWrite(this.#client, deadline, create)).path;
       } catch (error) {
         if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.path, deadline);
         else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(deadline)))
           throw sequenceEndError(this.path);
-        else if (!this.#mayRetry(error, options)) throw error;
+        else if (!isSessionRenewed(this.#client, error) || outcomeOf(error) === "unknown") throw error;
       }
     }
   }
@@ -88,12 +95,6 @@ export class ItemStore<T> {
   async #isAtEnd(deadline: Deadline): Promise<boolean> {
     const stat = await readStat(this.#client, this.path, deadline);
     return stat !== null && isCounterAtEnd(stat);
-  }
-
-  /** Whether a failed put may be retried: either it was certainly not applied, or the caller accepts duplicates. */
-  #mayRetry(error: unknown, { onLoss }: PutOptions): boolean {
-    if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return true;
-    return onLoss === "again" && isInterrupted(this.#client, error);
   }
 
   /** Removes and returns the first item, waiting for one if the queue is empty. */
@@ -147,27 +148,19 @@ export class ItemStore<T> {
 
   /** Reads and deletes a znode. */
   async #remove(path: string, deadline: Deadline, options: TakeOptions): Promise<Claim<T[]>> {
-    let isUncertain = false;
-    try {
-      const { data, stat } = await readZnode(this.#client, path, deadline);
-      const items = (): Uint8Array[] => this.#layout.decode(data ?? new Uint8Array(0));
-      // A typed item is decoded before its znode is deleted, so an invalid one is not lost.
-      const values = this.#values.isTyped ? await this.#values.read(path, stat.mzxid, items) : undefined;
-      if (this.#values.isTyped && values === undefined) return "skipped";
-      for (;;) {
-        try {
-          await this.#client.delete(path, deadline.options);
-          break;
-        } catch (error) {
-          if (isCode(error, "NONODE") && isUncertain && options.onLoss !== "drop") break;
-          if (!isInterrupted(this.#client, error)) throw error;
-          isUncertain ||= outcomeOf(error) === "unknown";
-        }
-      }
-      return { item: values ?? (items() as T[]) };
-    } catch (error) {
-      if (isCode(error, "NONODE")) return "missed";
-      throw error;
-    }
+    const item = await readItem(this.#client, path, deadline).catch(ignoreCode("NONODE"));
+    if (item === undefined) return "missed";
+    const items = (): Uint8Array[] => this.#layout.decode(item.data ?? new Uint8Array(0));
+    // A typed item is decoded before its znode is deleted, so an invalid one is not lost.
+    const values = this.#values.isTyped
+      ? await deadline.until(this.#values.read(path, item.stat.mzxid, items))
+      : undefined;
+    if (this.#values.isTyped && values === undefined) return "skipped";
+    const taken = (): T[] => values ?? (items() as T[]);
+    const removal = {
+      acceptsDuplicate: options.onLoss !== "drop",
+      keep: () => void this.#rest.push(...taken()),
+    };
+    return (await removeItem(this.#client, item, removal, deadline)) ? { item: taken() } : "missed";
   }
 }

@@ -1,7 +1,6 @@
 import type { Zxid } from "../../client/index.ts";
-import type { Data } from "../../protocol/argument-schemas.ts";
-import { znodeData } from "../../protocol/argument-schemas.ts";
-import { type ErrorOptions, report } from "./report.ts";
+import { type Data, znodeData } from "../../protocol/argument-schemas.ts";
+import { type ErrorSink, report } from "./report.ts";
 import { ValueFormat } from "./value-format.ts";
 
 /** What a queue of `T` accepts. A queue of bytes also accepts strings. */
@@ -13,10 +12,10 @@ const REPORTED_MAX = 10_000;
 /** Reports each item that a consumer skips once. */
 export class InvalidItems {
   readonly #what: string;
-  readonly #options: ErrorOptions;
+  readonly #options: ErrorSink;
   readonly #reported = new Set<string>();
 
-  constructor(what: string, options: ErrorOptions) {
+  constructor(what: string, options: ErrorSink) {
     this.#what = what;
     this.#options = options;
   }
@@ -35,7 +34,7 @@ export class ItemValues<T> {
   readonly #format: ValueFormat<T> | undefined;
   readonly #invalid: InvalidItems;
 
-  constructor(path: string, options: ConstructorParameters<typeof ValueFormat>[0] & ErrorOptions) {
+  constructor(path: string, options: ConstructorParameters<typeof ValueFormat>[0] & ErrorSink) {
     this.#path = path;
     this.#format = ValueFormat.ifGiven(options);
     this.#invalid = new InvalidItems("an invalid item stays in its queue", options);

@@ -1,13 +1,20 @@
-import { type Client, type GetResult, InvalidDataError, type KeeperError } from "../../client/index.ts";
+import {
+  type Client,
+  type GetResult,
+  InvalidDataError,
+  type KeeperError,
+  type Zxid,
+} from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
-import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import { ZXID_ZERO } from "../../protocol/zxid.ts";
 import type { TakenItem } from "../taken-item.ts";
 import type { Deadline } from "./deadline.ts";
 import { InvalidItems } from "./item-values.ts";
 import { JobIndex } from "./job-index.ts";
 import { lockItem, lockingPaths } from "./lock-item.ts";
 import type { Claimer } from "./queue-consumer.ts";
+import type { ErrorSink } from "./report.ts";
 import { ValueFormat, type ValueOptions } from "./value-format.ts";
 import { Wakeup } from "./wakeup.ts";
 import { readStat, readZnode } from "./znode-calls.ts";
@@ -34,7 +41,12 @@ export class JobSource<T> {
   /** Rejected jobs up to this mzxid become dead letters. */
   #abandonedZxid: Zxid = ZXID_ZERO;
 
-  constructor(client: Client, path: string, options: ValueOptions<T>, onInvalid: InvalidJobPolicy) {
+  constructor(
+    client: Client,
+    path: string,
+    options: ValueOptions<T> & ErrorSink,
+    onInvalid: InvalidJobPolicy,
+  ) {
     this.#client = client;
     this.#path = path;
     this.#format = new ValueFormat(options);

@@ -3,9 +3,10 @@ import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { TakenItem } from "../taken-item.ts";
 import type { Deadline } from "./deadline.ts";
+import { releaseOwned } from "./deletion.ts";
 import { type OwnedZnode, tryCreateOwned } from "./owned-znode.ts";
 import type { Claim } from "./queue-consumer.ts";
-import { deleteEphemeral, isSessionRenewed, retry } from "./retry.ts";
+import { isSessionRenewed, retry } from "./retry.ts";
 import { hexGuid } from "./znode-path.ts";
 
 /** The parents of the items and locks of a locking queue. */
@@ -32,6 +33,8 @@ export async function lockItem<T>(
 ): Promise<Claim<TakenItem<T>>> {
   const path = childOf(items, name);
   const read = (): Promise<GetResult> => retry(() => client.get(path, deadline.options));
+  // If the deadline passes, the deletion continues in the background.
+  const unlock = (own: OwnedZnode) => deadline.until(releaseOwned(client, own));
   let lock: OwnedZnode | undefined;
   try {
     const early = decodesFirst ? await read() : undefined;
@@ -45,10 +48,10 @@ export async function lockItem<T>(
       const entry = { path, data: stored.data ?? new Uint8Array(0), value: values[0]!, stat: stored.stat };
       return { item: new TakenItem(client, entry, lock) };
     }
-    await deleteEphemeral(client, lock.path, lock.stat.ephemeralOwner);
+    await unlock(lock);
     return "skipped";
   } catch (error) {
-    if (lock !== undefined) await deleteEphemeral(client, lock.path, lock.stat.ephemeralOwner);
+    if (lock !== undefined) await unlock(lock);
     // Another consumer finished the item after we listed it, or our session expired and took the lock with it.
     if (isCode(error, "NONODE") || isSessionRenewed(client, error)) return "missed";
     throw error;

@@ -1,6 +1,6 @@
 import type { InvalidDataError } from "../../client/index.ts";
 import type { CachedNode, TypedNode } from "../cached-node.ts";
-import { type ErrorOptions, report } from "./report.ts";
+import { type ErrorSink, report } from "./report.ts";
 import { isSameWrite } from "./same-write.ts";
 import type { ValueFormat } from "./value-format.ts";
 
@@ -12,7 +12,7 @@ export async function typedNode<T>(
   node: CachedNode,
   before: TypedNode<T> | undefined,
   format: Pick<ValueFormat<T>, "decode">,
-  options: ErrorOptions,
+  options: ErrorSink,
 ): Promise<TypedNode<T>> {
   if (before !== undefined && isSameWrite(before.stat, node.stat)) return { ...before, ...node };
   // Parents that were created on the way have no data.

@@ -8,10 +8,10 @@ import {
 } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
-import { Deadline } from "./deadline.ts";
-import { Denials } from "./denials.ts";
-import { deleteEphemeral, deleteOnce, isConnectionLost, isEnded, isSessionExpired, retry } from "./retry.ts";
-import { ensureContainer, ensurePersistent, mapCalls } from "./znode-calls.ts";
+import type { Deadline } from "./deadline.ts";
+import { cleanUp, deleteOwned, deleteZnode } from "./deletion.ts";
+import { isConnectionLost, isEnded, isSessionExpired, retry } from "./retry.ts";
+import { ensureContainer, ensurePersistent } from "./znode-calls.ts";
 import { textOf } from "./znode-path.ts";
 
 /** A znode that this process created and can recognise by a GUID. */
@@ -19,6 +19,8 @@ export interface OwnedZnode {
   readonly path: string;
   readonly name: string;
   readonly stat: Stat;
+  /** Whether other clients compete for the name, so that it may lead to another znode later. */
+  readonly isNameReused?: boolean;
 }
 
 export interface OwnedZnodeOptions {
@@ -58,13 +60,13 @@ export async function createOwned(
         else if (!isConnectionLost(error) && !isCode(error, "NODEEXISTS")) throw error;
         else wasReplyLost = true;
       }
-      const found = await findOwned(client, parent, prefix, deadline);
+      const found = wasReplyLost ? await findOwned(client, parent, prefix, deadline) : undefined;
       if (found !== undefined) return found;
     }
   } catch (error) {
     const mayExist = !isSessionExpired(error) && !isEnded(error) && error instanceof ZooKeeperError;
     if (mayExist && (wasReplyLost || error.outcome === "unknown"))
-      cleanUp(path, () => abandon(client, parent, prefix));
+      cleanUp(client, path, (unlimited) => abandon(client, parent, prefix, unlimited));
     throw error;
   }
 }
@@ -86,13 +88,9 @@ async function findOwned(
   return stat === null ? undefined : { path, name, stat };
 }
 
-async function abandon(client: Client, parent: string, prefix: string): Promise<void> {
-  // A znode left in a queue would block the other contenders, so the cleanup has no deadline.
-  const call = { deadlineMs: Number.POSITIVE_INFINITY };
-  await retry(() => client.sync(parent, call));
-  const { children } = await retry(() => client.children(parent, call));
-  const names = children.filter((child) => child.startsWith(prefix));
-  await mapCalls(names, (name) => deleteOnce(client, childOf(parent, name), () => call));
+async function abandon(client: Client, parent: string, prefix: string, deadline: Deadline): Promise<void> {
+  const znode = await findOwned(client, parent, prefix, deadline);
+  if (znode !== undefined) await deleteOwned(client, znode);
 }
 
 /**
@@ -110,7 +108,7 @@ export async function tryCreateOwned(
     for (;;) {
       try {
         const { stat } = await client.create(path, { data: id, mode: "ephemeral", ...deadline.options });
-        return { path, name: nameOf(path), stat };
+        return { path, name: nameOf(path), stat, isNameReused: true };
       } catch (error) {
         if (isCode(error, "NODEEXISTS"))
           return wasReplyLost ? await readOwned(client, path, id, deadline) : undefined;
@@ -120,7 +118,7 @@ export async function tryCreateOwned(
     }
   } catch (error) {
     if (wasReplyLost || (error instanceof ZooKeeperError && error.outcome === "unknown"))
-      cleanUp(path, () => abandonClaim(client, path, id));
+      cleanUp(client, path, (unlimited) => abandonClaim(client, path, id, unlimited));
     throw error;
   }
 }
@@ -133,19 +131,12 @@ async function readOwned(
 ): Promise<OwnedZnode | undefined> {
   const found = await retry(() => client.get(path, deadline.options)).catch(ignoreCode("NONODE"));
   if (found === undefined || textOf(found.data) !== id) return undefined;
-  return { path, name: nameOf(path), stat: found.stat };
+  return { path, name: nameOf(path), stat: found.stat, isNameReused: true };
 }
 
 /** Cleans up after a claim with an unknown outcome, whose znode would otherwise remain until the session ends. */
-async function abandonClaim(client: Client, path: string, id: string): Promise<void> {
-  const deadline = new Deadline(`giving ${path} back`);
+async function abandonClaim(client: Client, path: string, id: string, deadline: Deadline): Promise<void> {
   await retry(() => client.sync(path, deadline.options));
   const znode = await readOwned(client, path, id, deadline);
-  if (znode !== undefined) await deleteEphemeral(client, path, znode.stat.ephemeralOwner);
-}
-
-/** Runs a cleanup in the background. If it fails, an ephemeral znode is still deleted when the session ends. */
-function cleanUp(path: string, work: () => Promise<void>): void {
-  const what = `removing ${path}`;
-  new Denials(what, {}).retry(work, new Deadline(what)).catch(() => {});
+  if (znode !== undefined) await deleteZnode(client, znode, { isCurrent: true }, deadline);
 }

@@ -1,6 +1,5 @@
 import {
   AuthFailedError,
-  type CallOptions,
   type Client,
   ClosedError,
   ConnectionError,
@@ -10,7 +9,7 @@ import {
   SessionExpiredError,
   ZooKeeperError,
 } from "../../client/index.ts";
-import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { isCode } from "../../protocol/is-code.ts";
 
 /** Whether the connection broke while the call was in flight, so that it may or may not have been executed. */
 export function isConnectionLost(error: unknown): boolean {
@@ -74,52 +73,6 @@ export async function retryAcrossSessions<T>(client: Client, call: () => Promise
     } catch (error) {
       if (!isSessionRenewed(client, error)) throw error;
     }
-  }
-}
-
-/**
- * Deletes a znode, with retries, and succeeds if it is already gone. This is safe for names that are not reused. `call`
- * returns the options for each attempt.
- */
-export async function deleteOnce(client: Client, path: string, call: () => CallOptions): Promise<void> {
-  await retry(() => client.delete(path, call())).catch(ignoreCode("NONODE"));
-}
-
-/**
- * Waits for `work`, the deletion of an ephemeral znode, for at most one session timeout. After that the session has
- * normally expired. `work` continues in the background, because sessions survive an outage of the whole ensemble.
- */
-export function withinSession(client: Client, work: Promise<void>): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(resolve, client.session?.timeoutMs ?? 0);
-    const cancel = (): void => {
-      // Node.js drops its list of timers of this duration with the last referenced one, and builds it again for the
-      // next. Avoiding that and `Promise.race` saves about 7 % of the CPU time of a lock. A fake timer may be a number.
-      timer.unref?.();
-      clearTimeout(timer);
-    };
-    work.then(cancel, cancel);
-    work.then(resolve, reject);
-  });
-}
-
-/**
- * Deletes an ephemeral znode of session `owner`, waiting for at most one session timeout. Once that session has ended,
- * the name may belong to another client, so nothing is deleted. A call is never carried over to a new session, so it is
- * enough to check before each attempt.
- */
-export function deleteEphemeral(client: Client, path: string, owner: Int64): Promise<void> {
-  return withinSession(client, deletedWithSession(client, path, owner));
-}
-
-async function deletedWithSession(client: Client, path: string, owner: Int64): Promise<void> {
-  try {
-    await retry(async () => {
-      if (!isSession(client, owner)) return;
-      await client.delete(path, { deadlineMs: Number.POSITIVE_INFINITY });
-    });
-  } catch (error) {
-    if (!isCode(error, "NONODE") && !isSessionExpired(error) && !isEnded(error)) throw error;
   }
 }
 

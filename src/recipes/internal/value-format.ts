@@ -32,7 +32,7 @@ export const OPTIONAL_VALUES = options({
   schema: lenient(aStandardSchema),
   /** Converts between values and bytes: `jsonCodec()`, `textCodec` or your own. */
   codec: lenient(aCodec),
-  /** Called with an `InvalidDataError` for a stored value that is invalid. Default: emits a process warning. */
+  /** Called with an `InvalidDataError` for a stored value that is invalid. Default: logs a warning. */
   onError: lenient(ERRORS.fields.onError),
 });
 
@@ -44,15 +44,21 @@ interface WithInput<Input> {
   };
 }
 
+/** `T`, but not a source of inference. `NoInfer` would stay wrapped around object types, which breaks `Extract`. */
+export type Uninferred<T> = [T][T extends unknown ? 0 : never];
+
 /**
  * What a recipe can store: the schema's input, or its output, which a codec or `toJSON` may turn into valid input.
  * The last member adds no value. It makes the compiler compare recipes by structure, so that a `Queue<Date, string>` is
- * also a `Queue<Date>`. `NoInfer`, here and in the defaults of `Input`, keeps the input out of an inferred `T`.
+ * also a `Queue<Date>`. `Uninferred`, here and in the defaults of `Input`, keeps the input out of an inferred `T`.
  */
-export type Storable<T, Input> = NoInfer<T> | Input | (Required<T | Input> extends unknown ? never : never);
+export type Storable<T, Input> =
+  | Uninferred<T>
+  | Input
+  | (Required<T | Input> extends unknown ? never : never);
 
 /** Options that give a recipe typed values. It reads values of type `T`, and writes those of the schema's `Input`. */
-export interface ValueOptions<T, Input = NoInfer<T>> extends ErrorOptions {
+export interface ValueOptions<T, Input = Uninferred<T>> extends ErrorOptions {
   /** Validates values and gives them their type, as in `getJson`. They are stored as JSON unless there is a `codec`. */
   readonly schema?: (StandardSchema<T> & WithInput<Input>) | undefined;
   /** Converts between values and bytes: `jsonCodec()`, `textCodec` or your own. */

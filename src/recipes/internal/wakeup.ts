@@ -1,4 +1,5 @@
-import type { Client, Watch } from "../../client/index.ts";
+import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
+import type { Client, Watch, WatchEvent } from "../../client/index.ts";
 import type { Deadline } from "./deadline.ts";
 import { resumeAfterDenial } from "./denials.ts";
 import { retryAcrossSessions } from "./retry.ts";
@@ -10,6 +11,8 @@ import { retryAcrossSessions } from "./retry.ts";
 export class Wakeup {
   /** The paths passed to {@link at}, whose watches have to be removed at the end. */
   readonly #paths = new Set<string>();
+  /** The paths whose watches have neither fired nor ended with the session. */
+  readonly #unchanged = new Set<string>();
   readonly #watches: Watch[] = [];
   readonly #onNotified: (() => void) | undefined;
   #isNotified = false;
@@ -33,10 +36,21 @@ export class Wakeup {
   }
 
   /** Returns a watch callback that notifies, and records `path` for the cleanup function of {@link notifyOnEnd}. */
-  at(path: string): () => void {
+  at(path: string): (event: WatchEvent) => void {
     this.#paths.add(path);
-    return this.notify;
+    this.#unchanged.add(path);
+    return this.#onEvent;
   }
+
+  /** Whether the result of the last successful read with {@link at} still holds. */
+  isUnchanged(path: string): boolean {
+    return this.#unchanged.has(path);
+  }
+
+  readonly #onEvent = ({ path }: WatchEvent): void => {
+    this.#unchanged.delete(path);
+    this.notify();
+  };
 
   readonly notify = (): void => {
     this.#isNotified = true;
@@ -61,17 +75,32 @@ export class Wakeup {
     this.#isNotified = false;
   }
 
+  /** Like {@link wait}, for at most `timeoutMs` or the longest delay of a timer. Resolves with whether it was notified. */
+  async waitAtMost(timeoutMs: number, deadline: Deadline): Promise<boolean> {
+    if (timeoutMs <= 0 && !this.#isNotified) return false;
+    let isLate = false;
+    const timeOut = (): void => {
+      isLate = true;
+      this.#resolve?.();
+    };
+    const timer = setTimeout(timeOut, Math.max(0, Math.min(timeoutMs, TIMEOUT_MS_MAX)));
+    await this.wait(deadline).finally(() => clearTimeout(timer));
+    return !isLate;
+  }
+
   /**
    * Also notifies when the session or the client ends, because the awaited event may then never arrive. Returns a
    * cleanup function that removes this listener and all watches that have not fired.
    */
   notifyOnEnd(client: Client): () => void {
     const off = client.on("state", (state) => {
-      if (state === "expired" || state === "closed" || state === "authFailed") this.notify();
+      if (state !== "expired" && state !== "closed" && state !== "authFailed") return;
+      this.#unchanged.clear();
+      this.notify();
     });
     return () => {
       off();
-      for (const path of this.#paths) client.unwatch(path, this.notify);
+      for (const path of this.#paths) client.unwatch(path, this.#onEvent);
       this.#paths.clear();
       for (const watch of this.#watches.splice(0)) void watch.close();
     };

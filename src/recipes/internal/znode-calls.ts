@@ -1,4 +1,4 @@
-// The calls that recipes share. Those that read or delete are repeated after a lost connection and in a new session.
+// The calls that recipes share. Reads are repeated after a lost connection and in a new session.
 // With `wakeup`, a read also sets a watch.
 import { inParallel } from "../../base/concurrency.ts";
 import type { Client, CreateMode, GetResult, Stat } from "../../client/index.ts";
@@ -71,10 +71,6 @@ export async function childrenEnsured(
     if (children !== undefined) return children;
     await ensurePersistent(client, path, deadline);
   }
-}
-
-export function deleteIfExists(client: Client, path: string, deadline: Deadline): Promise<void> {
-  return retryAcrossSessions(client, () => client.delete(path, deadline.options)).catch(ignoreCode("NONODE"));
 }
 
 /**

@@ -11,11 +11,11 @@ const errorOf = (code: string): KeeperError =>
 function paced(probeCode: string) {
   const [deadline, onError, pauses] = [new Deadline("take"), vi.fn(), [] as number[]];
   deadline.pause = async (ms) => void pauses.push(ms);
-  const denials = new Denials("take", { onError });
   const client = {
     exists: async () => null,
     set: () => Promise.reject(errorOf(probeCode)),
   } as unknown as Client;
+  const denials = new Denials("take", { client, onError });
   const isFromAcl = () => denials.isFromAcl(client, errorOf("NOAUTH"), deadline);
   return { denials, onError, pauses, isFromAcl, pause: () => denials.pause(new Error("denied"), deadline) };
 }

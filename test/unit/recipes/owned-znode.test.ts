@@ -10,6 +10,7 @@ test.each([
 ])("a claim with an unknown outcome finds the id %j and deletes %j", async (found, deleted) => {
   const id = new Int64(1, 1);
   const client = {
+    state: "connected",
     session: { id, timeoutMs: 4000 },
     create: () => Promise.reject(new DeadlineError("late", "unknown")),
     sync: async () => {},

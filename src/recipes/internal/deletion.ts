@@ -1,0 +1,82 @@
+// How recipes delete znodes. No retry deletes a znode that another client has created since: see `writeTo`.
+
+import type { CallOptions, Client } from "../../client/index.ts";
+import { ignoreCode } from "../../protocol/is-code.ts";
+import { Deadline } from "./deadline.ts";
+import { Denials } from "./denials.ts";
+import type { OwnedZnode } from "./owned-znode.ts";
+import { report } from "./report.ts";
+import { isEnded, isSessionExpired } from "./retry.ts";
+import { identify, type KnownZnode, type WriteGuard, type WriteResult, writeTo } from "./writes.ts";
+
+export function deleteZnode(
+  client: Client,
+  znode: KnownZnode,
+  guard: WriteGuard,
+  deadline: Deadline,
+): Promise<WriteResult> {
+  return writeTo(client, znode, guard, deadline, (options) => client.delete(znode.path, options));
+}
+
+/** Deletes the znode that has this path now, if there is one. */
+export async function deleteCurrent(client: Client, path: string, deadline: Deadline): Promise<void> {
+  const znode = await identify(client, path, deadline);
+  if (znode !== undefined) await deleteZnode(client, znode, { isCurrent: true }, deadline);
+}
+
+/** Deletes a znode that the caller has just read, with its descendants. */
+export async function deleteSubtree(client: Client, znode: KnownZnode, deadline: Deadline): Promise<void> {
+  // The client's own retries would not compare the czxid.
+  const send = (options: CallOptions) => client.deleteAll(znode.path, { ...options, retry: false });
+  await writeTo(client, znode, { isCurrent: true }, deadline, send);
+}
+
+/** Deletes an ephemeral znode of this client, however long that takes. The end of its session deletes it too. */
+export async function deleteOwned(client: Client, znode: OwnedZnode, isCurrent = false): Promise<void> {
+  const guard = { isCurrent: isCurrent || !znode.isNameReused, session: znode.stat.ephemeralOwner };
+  try {
+    await deleteZnode(client, znode, guard, new Deadline(`removing ${znode.path}`));
+  } catch (error) {
+    if (!isSessionExpired(error) && !isEnded(error)) throw error;
+  }
+}
+
+/** Starts {@link deleteOwned}, and waits for it for at most one session timeout. */
+export function releaseOwned(client: Client, znode: OwnedZnode, isCurrent = false): Promise<void> {
+  return withinSession(client, deleteOwned(client, znode, isCurrent));
+}
+
+/** Runs {@link deleteOwned} in the background. */
+export function abandonOwned(client: Client, znode: OwnedZnode): void {
+  cleanUp(client, znode.path, () => deleteOwned(client, znode));
+}
+
+/**
+ * Undoes a rejected call in the background, so that the call keeps its deadline. The cleanup has no deadline of its
+ * own, because a znode that is left in a queue blocks other clients for as long as the session lives.
+ */
+export function cleanUp(client: Client, path: string, work: (deadline: Deadline) => Promise<unknown>): void {
+  const deadline = new Deadline(`removing ${path}`);
+  const attempt = () => work(deadline).catch(ignoreCode("NONODE"));
+  new Denials(deadline.what, { client })
+    .retry(attempt, deadline)
+    .catch((error) => report(`${deadline.what} has failed`, error, { client }));
+}
+
+/**
+ * Waits for `work`, the deletion of an ephemeral znode, for at most one session timeout. After that the session has
+ * normally expired. `work` continues in the background, because sessions survive an outage of the whole ensemble.
+ */
+export function withinSession(client: Client, work: Promise<void>): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, client.session?.timeoutMs ?? 0);
+    const cancel = (): void => {
+      // Node.js drops its list of timers of this duration with the last referenced one, and builds it again for the
+      // next. Avoiding that and `Promise.race` saves about 7 % of the CPU time of a lock. A fake timer may be a number.
+      timer.unref?.();
+      clearTimeout(timer);
+    };
+    work.then(cancel, cancel);
+    work.then(resolve, reject);
+  });
+}

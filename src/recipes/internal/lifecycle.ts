@@ -1,0 +1,216 @@
+import { setMaxListeners } from "node:events";
+import {
+  AbortedError,
+  type Client,
+  ClosedError,
+  type KeeperError,
+  MisuseError,
+  type Outcome,
+} from "../../client/index.ts";
+import { Deadline } from "./deadline.ts";
+import { Denials, isDenied } from "./denials.ts";
+import { type ErrorOptions, type ErrorSink, report } from "./report.ts";
+import { BUSY_PAUSE_MS, isInterrupted, isTransient } from "./retry.ts";
+
+/** Name the methods with which a recipe starts a `PersistentNode`, and undoes that. Subclasses cannot collide with them. */
+export const OPEN: unique symbol = Symbol("open");
+export const RESET: unique symbol = Symbol("reset");
+
+/** The background work of a recipe. It ends when `deadline` is aborted, and removes its znodes and watches first. */
+export type Work = (deadline: Deadline) => Promise<void>;
+
+/**
+ * - `new`: no work runs, and the recipe can be started. A start that rejects leads back here.
+ * - `running`: the work runs, or has ended by itself.
+ * - `failed`: a fatal error or the end of the client has stopped the work. Calls reject with that error.
+ * - `closed`: `close` has stopped the work. Calls reject with a ClosedError.
+ */
+export type LifecycleState = "new" | "running" | "failed" | "closed";
+
+/** Starts, retries and stops the background work of a recipe, and settles the calls that depend on that work. */
+export class Lifecycle {
+  readonly #client: Client;
+  readonly #name: string;
+  readonly #errors: ErrorSink;
+  /** Each function wakes a call in {@link waitFor}. */
+  readonly #waiting = new Set<() => void>();
+  #state: LifecycleState = "new";
+  #wasStarted = false;
+  #failure: unknown;
+  #stop = new AbortController();
+  #ended: Promise<void> | undefined;
+  /** The controllers of the pending calls in {@link call}. */
+  readonly #calls = new Set<AbortController>();
+
+  /** @param name names the recipe in messages, such as "the cache of /config" */
+  constructor(client: Client, name: string, { onError }: ErrorOptions) {
+    this.#client = client;
+    this.#name = name;
+    this.#errors = { client, onError };
+  }
+
+  get state(): LifecycleState {
+    return this.#state;
+  }
+
+  get hasEnded(): boolean {
+    return this.#state === "failed" || this.#state === "closed";
+  }
+
+  /** Whether a call is waiting for the work, and would receive its error. */
+  get isAwaited(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  /**
+   * Runs `work` in the background, unless the recipe was closed first. An error of `work` is fatal.
+   * @throws MisuseError if the recipe was already started
+   */
+  start(work: Work): void {
+    if (this.#wasStarted)
+      throw new MisuseError(`${this.#name} has been started already, and can be started only once`);
+    this.#wasStarted = true;
+    if (this.hasEnded) return;
+    this.#state = "running";
+    this.#stop = new AbortController();
+    const { signal } = this.#stop;
+    // Each request of the work listens to this signal.
+    setMaxListeners(0, signal);
+    const fail = (error: unknown): void => {
+      if (!signal.aborted) this.fail(error);
+    };
+    rejectAtEnd(this.#client, signal).catch(fail);
+    const run = (): Promise<void> => work(new Deadline(this.#name, { signal }));
+    // The cleanup after a rejected start must not delete what the next start creates.
+    this.#ended = (this.#ended?.then(run) ?? run()).catch(fail);
+  }
+
+  /**
+   * Starts `work`, and resolves when `isReady` returns true after a {@link notify}. If the call rejects, the work stops
+   * and cleans up in the background, and the recipe can be started again.
+   */
+  async open(work: Work, isReady: () => boolean, deadline: Deadline): Promise<void> {
+    this.start(work);
+    try {
+      await this.waitFor(() => isReady() || undefined, deadline);
+    } catch (error) {
+      this.reset();
+      throw error;
+    }
+  }
+
+  /** Undoes a start: the work stops and cleans up in the background, and the recipe can be started again. */
+  reset(): void {
+    if (this.#state === "closed") return;
+    this.#state = "new";
+    this.#wasStarted = false;
+    this.#stop.abort();
+  }
+
+  /**
+   * Calls `step` until it succeeds, through lost connections, new sessions, overload and denials.
+   * @param isFinal whether a denial ends the attempts. By default, a call must be waiting and an ACL must be the cause.
+   */
+  async retry<T>(
+    step: () => Promise<T>,
+    deadline: Deadline,
+    isFinal: (isFromAcl: () => Promise<boolean>) => boolean | Promise<boolean> = (isFromAcl) =>
+      this.isAwaited && isFromAcl(),
+  ): Promise<T> {
+    const client = this.#client;
+    const denials = new Denials(this.#name, this.#errors);
+    for (;;) {
+      try {
+        return await step();
+      } catch (error) {
+        const isFromAcl = () => denials.isFromAcl(client, error as KeeperError, deadline);
+        if (isDenied(error) && !(await isFinal(isFromAcl))) await denials.pause(error, deadline);
+        else if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
+        else if (!isInterrupted(client, error)) throw error;
+      }
+    }
+  }
+
+  /** Resolves with the result of `probe`, which runs again at each {@link notify}. Rejects once the recipe has ended. */
+  async waitFor<T>(probe: () => T | undefined, deadline: Deadline): Promise<T> {
+    for (;;) {
+      if (this.hasEnded) throw this.#endError("not-applied");
+      const result = probe();
+      if (result !== undefined) return result;
+      let wake = (): void => {};
+      const woken = new Promise<void>((resolve, reject) => {
+        // The error is taken now, because a failed start resets the state before the other calls continue.
+        wake = () => (this.hasEnded ? reject(this.#endError("not-applied")) : resolve());
+      });
+      this.#waiting.add(wake);
+      try {
+        await deadline.until(woken);
+      } finally {
+        this.#waiting.delete(wake);
+      }
+    }
+  }
+
+  /** Wakes the calls in {@link waitFor}. */
+  notify(): void {
+    for (const wake of this.#waiting) wake();
+  }
+
+  /** Runs a public call that makes requests of its own, with a deadline that the end of the recipe aborts too. */
+  async call<T>(deadline: Deadline, work: (deadline: Deadline) => Promise<T>): Promise<T> {
+    if (this.hasEnded) throw this.#endError("not-applied");
+    const { signal, deadlineMs } = deadline.options;
+    const controller = new AbortController();
+    const abort = (): void => controller.abort(signal?.reason);
+    signal?.addEventListener("abort", abort);
+    this.#calls.add(controller);
+    try {
+      return await work(new Deadline(deadline.what, { signal: controller.signal, deadlineMs }));
+    } catch (error) {
+      throw error instanceof AbortedError && !signal?.aborted ? this.#endError(error.outcome) : error;
+    } finally {
+      signal?.removeEventListener("abort", abort);
+      this.#calls.delete(controller);
+    }
+  }
+
+  /** Reports a problem after which the work continues. */
+  report(error: unknown): void {
+    report(this.#name, error, this.#errors);
+  }
+
+  /** Stops the work for good. The waiting calls and all later ones get the error, or `onError` if none is waiting. */
+  fail(error: unknown): void {
+    if (this.hasEnded) return;
+    this.#failure = error;
+    if (!this.isAwaited) report(`${this.#name} has stopped`, error, this.#errors);
+    this.#end("failed");
+  }
+
+  /** Stops the work and rejects the pending calls. Resolves when the work has cleaned up. */
+  async close(): Promise<void> {
+    this.#end("closed");
+    await this.#ended;
+  }
+
+  #end(state: "failed" | "closed"): void {
+    this.#state = state;
+    this.notify();
+    this.#stop.abort();
+    for (const call of this.#calls) call.abort();
+  }
+
+  #endError(outcome: Outcome): unknown {
+    if (this.#state === "closed") return new ClosedError(`${this.#name} was closed`, outcome);
+    const failure = this.#failure;
+    return outcome === "unknown" && failure instanceof ClosedError
+      ? new ClosedError(failure.message, outcome)
+      : failure;
+  }
+}
+
+/** Rejects with the error that ends the client. */
+async function rejectAtEnd(client: Client, signal: AbortSignal): Promise<void> {
+  await client.when("closed", { signal });
+  await client.when("connected");
+}

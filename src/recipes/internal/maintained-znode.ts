@@ -1,0 +1,292 @@
+import { Buffer } from "node:buffer";
+import {
+  type ACL,
+  type CallOptions,
+  type Client,
+  type Data,
+  KeeperError,
+  MisuseError,
+  op,
+  type Stat,
+  type Zxid,
+} from "../../client/index.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { inTurn } from "./conflicts.ts";
+import { Deadline } from "./deadline.ts";
+import { deleteZnode } from "./deletion.ts";
+import type { Lifecycle } from "./lifecycle.ts";
+import { itemBytes } from "./queue-layout.ts";
+import { twinError } from "./report.ts";
+import { isEnded, isSession, isSessionExpired, outcomeOf, retryAcrossSessions } from "./retry.ts";
+import { Wakeup } from "./wakeup.ts";
+import { type KnownZnode, writeTo } from "./writes.ts";
+import { readStat } from "./znode-calls.ts";
+
+export interface MaintainedZnodeOptions {
+  readonly mode: "ephemeral" | "persistent";
+  readonly data: Data;
+  /** Whether the program gave the data. The default must not erase what an existing znode holds. */
+  readonly hasData: boolean;
+  readonly acl: readonly ACL[] | undefined;
+  readonly onForeign: "wait" | "replace";
+  readonly onClose: "delete" | "leave";
+}
+
+/** What the objects of one client that maintain the same path have in common. The server cannot tell them apart. */
+interface SharedPath {
+  /** The running objects, oldest first. The newest one decides the data, and the last to stop deletes the znode. */
+  readonly users: MaintainedZnode[];
+  /** The znode that they last had. */
+  znode?: KnownZnode | undefined;
+  /** The data of a create whose znode has not been read yet. */
+  created?: { readonly data: Data } | undefined;
+}
+
+const sharedPaths = new WeakMap<Client, Map<string, SharedPath>>();
+
+/** The background work of a `PersistentNode`: creates the znode whenever it is missing, and removes it at the end. */
+export class MaintainedZnode {
+  /** Whether the start may have replaced another znode or its data, which cannot be undone. */
+  mayHaveReplaced = false;
+  /** The removal at the end of the last run. */
+  removed: Promise<void> | undefined;
+  readonly #client: Client;
+  readonly #path: string;
+  readonly #lifecycle: Lifecycle;
+  readonly #options: MaintainedZnodeOptions;
+  readonly #wakeup = new Wakeup();
+  /** The confirmed data, followed by that of the pending calls of {@link setData}. */
+  readonly #versions: { readonly data: Data }[];
+  /** Our znode, while it is known to exist. */
+  #znode: KnownZnode | undefined;
+  /** Whether the connection has lasted since the znode was read, so that the watch would have reported a deletion. */
+  #isCurrent = false;
+  #hasExisted = false;
+  #needsData = false;
+  /** The first znode of another session that this run found, and the last one that it reported. */
+  #firstForeign: Zxid | undefined;
+  #reportedForeign: Zxid | undefined;
+
+  constructor(client: Client, path: string, lifecycle: Lifecycle, options: MaintainedZnodeOptions) {
+    this.#client = client;
+    this.#path = path;
+    this.#lifecycle = lifecycle;
+    this.#options = options;
+    this.#versions = [{ data: options.data }];
+  }
+
+  get exists(): boolean {
+    return this.#znode !== undefined;
+  }
+
+  /** Whether the recipe was closed, and has left its znode. */
+  get isLeft(): boolean {
+    return this.#lifecycle.state === "closed" && this.#outlastsClose && this.exists;
+  }
+
+  /** Returns whether a run would wait for this znode. That wait is then not reported, because the caller knows of it. */
+  waitsSilentlyFor(stat: Stat): boolean {
+    this.#reportedForeign = stat.czxid;
+    return this.#isForeign(stat) && this.#options.onForeign === "wait";
+  }
+
+  async run(deadline: Deadline): Promise<void> {
+    const client = this.#client;
+    const shared = this.#share();
+    const stopWatching = this.#wakeup.notifyOnEnd(client);
+    const stopListening = client.on("state", (state) => {
+      this.#isCurrent = false;
+      if (state === "expired" && this.#options.mode === "ephemeral") this.#znode = undefined;
+      this.#wakeup.notify();
+    });
+    this.#hasExisted = false;
+    this.#firstForeign = undefined;
+    this.#needsData = this.#options.hasData;
+    this.mayHaveReplaced = false;
+    try {
+      for (;;) {
+        // Taking turns keeps an earlier object's removal from deleting the znode after this one has adopted it.
+        const ensure = () => inTurn(client, this.#path, deadline, () => this.#ensure(shared, deadline));
+        // Until the znode has existed, a denial is the result of `start`.
+        await this.#lifecycle.retry(ensure, deadline, () => !this.#hasExisted);
+        await this.#wakeup.wait(deadline);
+      }
+    } finally {
+      stopListening();
+      stopWatching();
+      this.#stop(shared);
+    }
+  }
+
+  async setData(data: Data, deadline: Deadline): Promise<void> {
+    const version = { data };
+    const versions = this.#versions;
+    versions.push(version);
+    try {
+      // A retry sends the newest data, so that it cannot undo a later call.
+      const send = (options: CallOptions) => this.#client.set(this.#path, this.#data, options);
+      for (;;) {
+        const znode = this.#znode ?? (await this.#lifecycle.waitFor(() => this.#znode, deadline));
+        const isCurrent = this.#isCurrent && this.#wakeup.isUnchanged(this.#path);
+        if ((await writeTo(this.#client, znode, { isCurrent }, deadline, send)) === "written") break;
+        if (this.#znode === znode) this.#znode = undefined;
+        this.#wakeup.notify();
+      }
+      versions.splice(0, Math.max(0, versions.indexOf(version)));
+    } catch (error) {
+      if (versions.includes(version)) versions.splice(versions.indexOf(version), 1);
+      // Unless the server rejected it, the data may have reached the znode.
+      if (this.#hasExisted && !(error instanceof KeeperError)) this.#requestData();
+      throw error;
+    }
+  }
+
+  get #data(): Data {
+    return this.#versions.at(-1)!.data;
+  }
+
+  get #outlastsClose(): boolean {
+    return this.#options.mode === "persistent" && this.#options.onClose === "leave";
+  }
+
+  #isForeign(stat: Stat): boolean {
+    return this.#options.mode === "ephemeral" && !isSession(this.#client, stat.ephemeralOwner);
+  }
+
+  #requestData(): void {
+    this.#needsData = true;
+    this.#wakeup.notify();
+  }
+
+  #share(): SharedPath {
+    const byPath = sharedPaths.get(this.#client) ?? new Map<string, SharedPath>();
+    const shared = byPath.get(this.#path) ?? { users: [] };
+    sharedPaths.set(this.#client, byPath.set(this.#path, shared));
+    if (shared.users.push(this) > 1)
+      this.#lifecycle.report(
+        new MisuseError(`this client maintains ${this.#path} twice: the later data applies`),
+      );
+    return shared;
+  }
+
+  /** Creates the znode if needed and watches it. Ends without a znode if another session owns the path. */
+  async #ensure(shared: SharedPath, deadline: Deadline): Promise<void> {
+    const path = this.#path;
+    for (;;) {
+      this.#isCurrent = false;
+      const stat = await readStat(this.#client, path, deadline, this.#wakeup);
+      if (stat !== null && !this.#isForeign(stat)) {
+        if (this.#needsData && shared.users.at(-1) === this && !(await this.#writeData(stat, deadline)))
+          continue;
+        deadline.check();
+        shared.created = undefined;
+        shared.znode = { path, stat };
+        this.#znode = shared.znode;
+        this.#isCurrent = true;
+        this.#hasExisted = true;
+        return this.#lifecycle.notify();
+      }
+      this.#znode = undefined;
+      if (stat !== null && !this.#mayReplace(stat, shared)) return;
+      await this.#create(shared, stat, deadline);
+    }
+  }
+
+  /**
+   * Only the znode found at the start is replaced, or our own from an earlier session. Two processes that always
+   * replaced each other would write without end.
+   */
+  #mayReplace({ czxid }: Stat, shared: SharedPath): boolean {
+    const wasOurs = czxid === shared.znode?.stat.czxid;
+    if (!this.#hasExisted) this.#firstForeign ??= czxid;
+    if (this.#options.onForeign === "replace" && (wasOurs || czxid === this.#firstForeign)) return true;
+    if (!wasOurs && czxid !== this.#reportedForeign)
+      this.#lifecycle.report(twinError(`the name ${this.#path}`, "This one waits until that znode is gone"));
+    this.#reportedForeign = czxid;
+    return false;
+  }
+
+  /** The caller reads the path again afterwards, which also shows what a lost reply or another client has done. */
+  async #create(shared: SharedPath, replaced: Stat | null, deadline: Deadline): Promise<void> {
+    const path = this.#path;
+    const { options } = deadline;
+    const znode = { data: shared.users.at(-1)!.#data, mode: this.#options.mode, acl: this.#options.acl };
+    const { created } = shared;
+    shared.created = znode;
+    this.mayHaveReplaced ||= replaced !== null;
+    try {
+      // One txn replaces the znode, so that its owner cannot create it again in between.
+      if (replaced === null) await this.#client.createAll(path, { ...znode, ...options });
+      else await this.#client.multi([op.delete(path), op.create(path, znode)], options);
+      this.#needsData = znode.data !== this.#data;
+    } catch (error) {
+      if (outcomeOf(error) === "not-applied") shared.created = created;
+      if (!isCode(error, "NODEEXISTS", "NONODE")) throw error;
+    }
+  }
+
+  /** Gives an existing znode our data. Resolves with false if the znode has changed meanwhile. */
+  async #writeData({ version }: Stat, deadline: Deadline): Promise<boolean> {
+    const data = this.#data;
+    try {
+      const found = await this.#client.get(this.#path, {
+        ...deadline.options,
+        linearizable: true,
+        retry: false,
+      });
+      if (!isSameData(found.data, data)) {
+        this.mayHaveReplaced = true;
+        await this.#client.set(this.#path, data, { version, ...deadline.options });
+      }
+    } catch (error) {
+      if (isCode(error, "NONODE", "BADVERSION")) return false;
+      // The znode exists, which is all that its ACL may allow us to ensure.
+      if (!isCode(error, "NOAUTH")) throw error;
+      this.#lifecycle.report(error);
+    }
+    this.#needsData = data !== this.#data;
+    return !this.#needsData;
+  }
+
+  #stop(shared: SharedPath): void {
+    shared.users.splice(shared.users.indexOf(this), 1);
+    const successor = shared.users.at(-1);
+    const isLeft = this.#outlastsClose && shared.znode !== undefined;
+    this.#isCurrent = false;
+    if (!isLeft) this.#znode = undefined;
+    if (successor !== undefined) {
+      if (successor.#options.hasData) successor.#requestData();
+      return;
+    }
+    sharedPaths.get(this.#client)!.delete(this.#path);
+    if (isLeft || (shared.znode === undefined && shared.created === undefined)) return;
+    const deadline = new Deadline(`removing ${this.#path}`);
+    this.removed = inTurn(this.#client, this.#path, deadline, () => this.#remove(shared, deadline)).catch(
+      (error) => {
+        // If the session has ended, the server deletes an ephemeral znode.
+        if (this.#options.mode === "persistent" || !(isEnded(error) || isSessionExpired(error))) throw error;
+      },
+    );
+    this.removed.catch((error) => this.#lifecycle.report(error));
+  }
+
+  /** A persistent znode that a rejected start has only found is kept, because it holds somebody's data. */
+  async #remove({ znode, created }: SharedPath, deadline: Deadline): Promise<void> {
+    const client = this.#client;
+    const path = this.#path;
+    if (created === undefined)
+      return void (await deleteZnode(client, znode!, { isCurrent: false }, deadline));
+    const read = () => client.get(path, { ...deadline.options, linearizable: true });
+    const found = await retryAcrossSessions(client, read).catch(ignoreCode("NONODE"));
+    if (found === undefined || this.#isForeign(found.stat)) return;
+    if (
+      this.#options.mode === "ephemeral" ||
+      (found.stat.version === 0 && isSameData(found.data, created.data))
+    )
+      await deleteZnode(client, { path, stat: found.stat }, { isCurrent: true }, deadline);
+  }
+}
+
+function isSameData(one: Data, other: Data): boolean {
+  return Buffer.compare(itemBytes(one ?? ""), itemBytes(other ?? "")) === 0;
+}

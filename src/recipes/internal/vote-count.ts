@@ -1,0 +1,76 @@
+import { type Client, MisuseError } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { childOf } from "../../protocol/path.ts";
+import type { Deadline } from "./deadline.ts";
+import { retryAcrossSessions } from "./retry.ts";
+import { type Wakeup, waitFor } from "./wakeup.ts";
+import type { KnownZnode } from "./writes.ts";
+import { mapCalls, readIfExists, readStat } from "./znode-calls.ts";
+import { textOf } from "./znode-path.ts";
+
+export const SITE_PREFIX = "s_";
+
+/** Counts the votes of a two-phase commit. It reads a vote again only when its watch fires, so the cost is linear. */
+export class VoteCount {
+  /** The transaction whose votes were counted last, unless it has been deleted. */
+  transaction: KnownZnode | undefined;
+  readonly #client: Client;
+  readonly #path: string;
+  /** The votes by path. A site is never removed, or deleting its znode would make the other votes unanimous. */
+  readonly #votes = new Map<string, string | undefined>();
+  #isListed = false;
+
+  constructor(client: Client, path: string) {
+    this.#client = client;
+    this.#path = path;
+  }
+
+  result(deadline: Deadline): Promise<"commit" | "abort"> {
+    return waitFor(this.#client, deadline, async (wakeup) => {
+      if (!this.#isListed || !wakeup.isUnchanged(this.#path)) {
+        const children = await this.#list(deadline, wakeup);
+        // An earlier call has aborted a deleted transaction. Storing this result reads that decision.
+        if (this.#votes.size === 0 && children.includes("decision")) return "abort";
+        if (this.#votes.size === 0) throw new MisuseError(`${this.#path} has no sites: call begin first`);
+      }
+      const paths = [...this.#votes.keys()];
+      const isOutdated = (path: string) => this.#votes.get(path) === undefined || !wakeup.isUnchanged(path);
+      await mapCalls(paths.filter(isOutdated), (path) => this.#read(path, deadline, wakeup));
+      // The transaction may have been deleted and begun again during these reads. The event has notified `wakeup`.
+      if (!this.#isListed || !wakeup.isUnchanged(this.#path)) return undefined;
+      const votes = [...this.#votes.values()];
+      if (votes.includes("abort")) return "abort";
+      return votes.every((vote) => vote === "commit") ? "commit" : undefined;
+    });
+  }
+
+  async #list(deadline: Deadline, wakeup: Wakeup): Promise<string[]> {
+    const path = this.#path;
+    const list = () => this.#client.children(path, { ...deadline.options, watch: wakeup.at(path) });
+    this.#isListed = false;
+    try {
+      const { children, stat } = await retryAcrossSessions(this.#client, list);
+      this.transaction = { path, stat };
+      this.#isListed = true;
+      for (const name of children)
+        if (name.startsWith(SITE_PREFIX)) this.#votes.set(childOf(path, name), undefined);
+      return children;
+    } catch (error) {
+      if (!isCode(error, "NONODE") || this.#votes.size === 0) throw error;
+      this.transaction = undefined;
+      await this.#watchCreation(path, deadline, wakeup);
+      return [];
+    }
+  }
+
+  async #read(path: string, deadline: Deadline, wakeup: Wakeup): Promise<void> {
+    this.#votes.set(path, undefined);
+    const found = await readIfExists(this.#client, path, deadline, wakeup);
+    if (found === undefined) await this.#watchCreation(path, deadline, wakeup);
+    else this.#votes.set(path, textOf(found.data));
+  }
+
+  async #watchCreation(path: string, deadline: Deadline, wakeup: Wakeup): Promise<void> {
+    if ((await readStat(this.#client, path, deadline, wakeup)) !== null) wakeup.notify();
+  }
+}
