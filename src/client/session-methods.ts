@@ -52,7 +52,7 @@ export abstract class SessionMethods {
   }
 
   /** The `log` option, for the warnings of recipes. @internal */
-  get log(): ClientLog | undefined {
+  get recipeLog(): ClientLog | undefined {
     return this.#shared.options.log;
   }
 

@@ -143,8 +143,13 @@ export class Hold implements AsyncDisposable {
     await this.#released;
   }
 
-  /** @internal Ends the hold without deleting the znode, which is gone already or is now up to the caller. */
+  /** @internal Ends the hold without deleting the znode, which is now up to the caller. */
   detach(): void {
+    this.#end();
+  }
+
+  /** @internal Releases a hold whose znode the holder has deleted in a txn of its own. */
+  releaseDeleted(): void {
     this.#end();
   }
 
@@ -160,7 +165,7 @@ export class Hold implements AsyncDisposable {
 
   /** @internal Releases the hold if `deletion` succeeds, a txn of the holder that deletes the znode. */
   releaseBy(deletion: Promise<unknown>): Promise<void> {
-    const released = deletion.then(() => this.detach());
+    const released = deletion.then(() => this.releaseDeleted());
     this.#deletion.ownDeletion = released.catch(() => {});
     return released;
   }

@@ -123,7 +123,7 @@ export class TwoPhaseCommit {
       throw error;
     });
     // The sites wait for the decision, so storing it has no deadline.
-    const decided = counted.then((vote) => this.#store(vote, count.transaction));
+    const decided = counted.then((vote) => this.#store(vote, count));
     try {
       await deadline.until(Promise.allSettled([decided]));
     } catch (limit) {
@@ -163,7 +163,7 @@ export class TwoPhaseCommit {
   }
 
   /** Stores the decision and returns it. If a decision already exists, returns that one instead. */
-  async #store(vote: Vote, transaction: KnownZnode | undefined): Promise<Vote> {
+  async #store(vote: Vote, { transaction, versions }: VoteCount): Promise<Vote> {
     const deadline = new Deadline(`deciding ${this.path}`);
     const path = childOf(this.path, DECISION);
     // The sites of a deleted transaction are still waiting, so `abort` creates its znode again.
@@ -171,9 +171,12 @@ export class TwoPhaseCommit {
       transaction = await identify(this.#client, this.path, deadline);
       if (transaction === undefined) await ensurePersistent(this.#client, this.path, deadline);
     }
+    // A request that the network delays must not commit a transaction that was begun again meanwhile.
+    const checks =
+      vote === "commit" ? [...versions].map(([site, version]) => op.check(site, { version })) : [];
     try {
       await this.#writeTo(transaction, this.path, deadline, (call) =>
-        this.#client.create(path, { data: vote, ...call }),
+        this.#client.multi([op.create(path, { data: vote }), ...checks], call),
       );
       return vote;
     } catch (error) {

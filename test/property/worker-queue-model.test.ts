@@ -1,4 +1,4 @@
-// SEED replays one run, SEEDS sets their number, and QUEUE_CHECKOUT tests the queue of another checkout.
+// SEED replays one run, SEEDS sets their number, and RECIPES_CHECKOUT tests the queue of another checkout.
 import { expect, it } from "vitest";
 import { VirtualClock } from "../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../src/base/prng.ts";

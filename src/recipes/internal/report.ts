@@ -26,7 +26,7 @@ export function report(what: string, error: unknown, { client, onError }: ErrorS
   if (isEnded(error) || isSessionExpired(error)) return;
   const message = (): string => `${what}: ${error instanceof Error ? error.message : String(error)}`;
   if (onError !== undefined) queueMicrotask(() => onError(error));
-  else if (client.log !== undefined) client.log.warn({ err: error }, message());
+  else if (client.recipeLog !== undefined) client.recipeLog.warn({ err: error }, message());
   else process.emitWarning(message());
 }
 

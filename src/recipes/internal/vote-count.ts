@@ -18,6 +18,8 @@ export class VoteCount {
   readonly #path: string;
   /** The votes by path. A site is never removed, or deleting its znode would make the other votes unanimous. */
   readonly #votes = new Map<string, string | undefined>();
+  /** The version of each vote when it was read. */
+  readonly versions = new Map<string, number>();
   #isListed = false;
 
   constructor(client: Client, path: string) {
@@ -66,8 +68,9 @@ export class VoteCount {
   async #read(path: string, deadline: Deadline, wakeup: Wakeup): Promise<void> {
     this.#votes.set(path, undefined);
     const found = await readIfExists(this.#client, path, deadline, wakeup);
-    if (found === undefined) await this.#watchCreation(path, deadline, wakeup);
-    else this.#votes.set(path, textOf(found.data));
+    if (found === undefined) return this.#watchCreation(path, deadline, wakeup);
+    this.versions.set(path, found.stat.version);
+    this.#votes.set(path, textOf(found.data));
   }
 
   async #watchCreation(path: string, deadline: Deadline, wakeup: Wakeup): Promise<void> {

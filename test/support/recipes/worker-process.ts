@@ -1,45 +1,14 @@
-import { join, resolve } from "node:path";
-import { compileFunction } from "node:vm";
-import { build, type Plugin } from "esbuild";
 import type { Rng } from "../../../src/base/ports.ts";
+import { createPrng } from "../../../src/base/prng.ts";
 import type { ClientLink, ClientLinkHandler } from "../../../src/client/client-ports.ts";
 import type { Client } from "../../../src/client/index.ts";
 import type { WorkerQueue } from "../../../src/recipes/index.ts";
 import type { SimulatedServer } from "../core/simulated-server.ts";
-import { REPOSITORY } from "../repository/root.ts";
+import { loadRecipes } from "./load-recipes.ts";
 
 export const SESSION_TIMEOUT_MS = 4000;
-
-/** Compiles the queue into a function that evaluates it anew, so that each process has its own module state and timers. */
-async function compileQueue(root: string): Promise<(globals: object) => typeof WorkerQueue> {
-  const shared = new Map<string, unknown>();
-  const shareOtherLayers: Plugin = {
-    name: "share-other-layers",
-    setup: (bundler) =>
-      bundler.onResolve({ filter: /\.\.\/(base|client|protocol)\// }, async (imported) => {
-        if (imported.path.endsWith("real-time.ts")) return undefined;
-        const path = join(REPOSITORY, resolve(imported.resolveDir, imported.path).slice(root.length));
-        shared.set(path, await import(path));
-        return { path, external: true };
-      }),
-  };
-  const { outputFiles } = await build({
-    entryPoints: [join(root, "src/recipes/worker-queue.ts")],
-    bundle: true,
-    write: false,
-    format: "cjs",
-    platform: "node",
-    plugins: [shareOtherLayers],
-  });
-  const evaluate = compileFunction(
-    `const { setTimeout, clearTimeout, performance, Date, Math } = globalThis;
-    return (() => { ${outputFiles[0]!.text}; return module.exports.WorkerQueue; })();`,
-    ["globalThis", "module", "require"],
-  );
-  return (globals) => evaluate(globals, {}, (path: string) => shared.get(path));
-}
-
-const loadQueue = await compileQueue(resolve(process.env.QUEUE_CHECKOUT ?? REPOSITORY));
+/** GUIDs do not affect a run, so they do not draw from its seed. */
+const IDS = createPrng(1);
 
 /** A process on virtual time, with a production client and its own copy of the queue's code. */
 export class WorkerProcess {
@@ -53,15 +22,11 @@ export class WorkerProcess {
   constructor(server: SimulatedServer, rng: Rng) {
     const { clock } = server;
     this.#server = server;
-    this.WorkerQueue = loadQueue({
-      setTimeout: (callback: (value: unknown) => void, ms: number, value: unknown) =>
-        this.after(Math.max(1, ms), () => callback(value)),
-      clearTimeout: (cancel?: () => void) => cancel?.(),
-      performance: { now: () => clock.now().elapsedMs },
-      Date: { now: () => clock.now().wallMs },
-      Math: Object.create(Math, { random: { value: () => rng.below(1000) / 1000 } }),
-      ...{ setInterval, clearInterval, setImmediate, queueMicrotask },
-    });
+    const time = {
+      now: () => clock.now(),
+      after: (ms: number, callback: () => void) => this.after(ms, callback),
+    };
+    this.WorkerQueue = loadRecipes(time, rng, IDS).WorkerQueue;
     const options = {
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       backoff: { maxMs: 200 },

@@ -1,0 +1,92 @@
+// Counts the requests of 10, 100 and 1,000 participants. A quadratic recipe exceeds its budget at 100.
+import { describe, expect, it } from "vitest";
+import type { Client } from "../../../src/client/index.ts";
+import { type Actor, runScript } from "../../support/recipes/actor.ts";
+import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
+import { fromCiTier, inFullTier } from "../../support/suites/tiers.ts";
+
+const PATH = "/recipe";
+
+interface Cost {
+  /** The most requests for each participant. */
+  readonly budget: number;
+  /** Whether separate sessions conflict. Ten times as many sessions then cost each one up to three more attempts. */
+  readonly backsOff?: boolean;
+  /** Whether each participant lists all others, which makes the largest size slow. */
+  readonly listsAll?: boolean;
+  run(actor: Actor, clients: readonly Client[]): Promise<unknown>;
+}
+
+const each =
+  (act: (actor: Actor, zk: Client, count: number) => Promise<unknown>): Cost["run"] =>
+  (actor, clients) =>
+    Promise.all(clients.map((zk) => act(actor, zk, clients.length)));
+
+const COSTS: Readonly<Record<string, Cost>> = {
+  "Counter.add": {
+    budget: 2,
+    backsOff: true,
+    async run({ recipes }, clients) {
+      const sums = await Promise.all(clients.map((zk) => new recipes.Counter(zk, PATH).add(1)));
+      expect(new Set(sums.map(({ before }) => before))).toEqual(new Set(clients.keys()));
+    },
+  },
+  "WorkerIds.claim": {
+    budget: 3,
+    backsOff: true,
+    async run({ recipes }, clients) {
+      const claims = await Promise.all(clients.map((zk) => new recipes.WorkerIds(zk, PATH).claim()));
+      expect(new Set(claims.map(({ id }) => id))).toEqual(new Set(clients.keys()));
+    },
+  },
+  "TwoPhaseCommit.decide": {
+    budget: 7,
+    async run({ recipes, zk }, clients) {
+      const open = (client: Client) => new recipes.TwoPhaseCommit(client, `${PATH}/1`);
+      await open(zk).begin([...clients.keys()].map(String));
+      const decided = open(zk).decide();
+      for (const [site, client] of clients.entries()) await open(client).vote(String(site), "commit");
+      expect(await decided).toBe("commit");
+    },
+  },
+  "Lock.run": {
+    budget: 5,
+    listsAll: true,
+    run: each(({ recipes }, zk) => new recipes.Lock(zk, PATH).run(async () => {})),
+  },
+  "LeaderSelector.run": {
+    budget: 20,
+    listsAll: true,
+    run: each(({ recipes, rng }, zk) =>
+      new recipes.LeaderSelector(zk, PATH, { id: String(rng.uint32()) }).run(async () => {}, { terms: 1 }),
+    ),
+  },
+  "a burst of writes to a cached znode": {
+    budget: 1.5,
+    async run({ recipes, zk }, clients) {
+      await using cache = await new recipes.NodeCache(zk, PATH).start();
+      await Promise.all(clients.map((client) => client.set(PATH, "x")));
+      await cache.settled();
+    },
+  },
+};
+
+describe.each(Object.entries(COSTS))("%s", (_, { budget, backsOff, listsAll, run }) => {
+  const sizes = [10, 100, ...(listsAll ? inFullTier : fromCiTier)(1000)].flatMap(
+    (count) =>
+      [
+        [count, 1],
+        [count, count],
+      ] as const,
+  );
+
+  it.each(sizes)("with %i participants in %i sessions", async (count, sessions) => {
+    const server = new TappedServer();
+    const actors = Array.from({ length: sessions }, () => server.connect("a"));
+    await runScript(server.clock, 10_000, actors[0]!.zk.create(PATH));
+    const clients = Array.from({ length: count }, (_, at) => actors[at % sessions]!.zk);
+    await runScript(server.clock, 600_000, run(actors[0]!, clients));
+    const requests = actors.reduce((sum, { route }) => sum + route.requests, -1);
+    expect(requests / count).toBeLessThanOrEqual(budget + (backsOff ? 6 * Math.log10(sessions) : 0));
+  });
+});

@@ -1,0 +1,149 @@
+import { expect } from "vitest";
+import type { WaitOptions } from "../../../../../src/recipes/index.ts";
+import type { Actor } from "../../actor.ts";
+import { type CallCase, type CallCases, PATH, prepared } from "../call-case.ts";
+
+const ITEMS = 3;
+const queue = ({ recipes, zk }: Actor) => new recipes.Queue(zk, PATH);
+const priority = ({ recipes, zk }: Actor) =>
+  new recipes.PriorityQueue(zk, PATH, { codec: recipes.textCodec });
+const locking = ({ recipes, zk }: Actor) => new recipes.LockingQueue(zk, PATH);
+const jobs = ({ recipes, zk }: Actor) => new recipes.WorkerQueue(zk, PATH);
+
+type Open<Q> = (actor: Actor) => Q & { size(wait?: WaitOptions): Promise<number> };
+type Call<Q> = (queue: Q, wait?: WaitOptions) => Promise<unknown>;
+
+const calling = <Q>(open: Open<Q>, call: Call<Q>): CallCase => ({
+  prepare: (actor) => ({ call: (wait) => call(open(actor), wait) }),
+});
+const putting = <Q>(open: Open<Q>, put: Call<Q>): CallCase => ({
+  ...calling(open, put),
+  effects: (observer) => open(observer).size(),
+});
+const filled = <Q>(open: Open<Q>, put: Call<Q>) => ({
+  setUp: (observer: Actor) => Promise.all(Array.from({ length: ITEMS }, () => put(open(observer)))),
+  effects: async (observer: Actor) => ITEMS - (await open(observer).size()),
+});
+/** After a lost request, the default of `onLoss` lets two consumers deliver one item. */
+const taking = <Q>(open: Open<Q>, put: Call<Q>, take: Call<Q>): CallCase => ({
+  ...calling(open, take),
+  ...filled(open, put),
+  undoesEffect: true,
+  sharesEffect: true,
+  mayStarve: true,
+  // The new items have the names of the old ones.
+  async rival(rival) {
+    await rival.zk.deleteAll(PATH);
+    await filled(open, put).setUp(rival);
+  },
+});
+const lockedItems = filled(locking, (items) => items.put("x"));
+
+async function addDeadLetter(observer: Actor): Promise<void> {
+  await jobs(observer).put(1);
+  const worker = jobs(observer).work(() => Promise.reject(new Error("failed")), { attemptsMax: 1 });
+  await jobs(observer).drained();
+  await worker.stop();
+}
+const removingDeadLetter = (method: "retry" | "discard"): CallCase => ({
+  ...calling(jobs, (items, wait) => items[method]("entry-100-0000000000", wait)),
+  setUp: addDeadLetter,
+  effects: async (observer) =>
+    method === "retry" ? jobs(observer).size() : 1 - (await jobs(observer).deadLetters()).length,
+  sharesEffect: true,
+});
+
+export const CASES: CallCases = {
+  "Queue.put": putting(queue, (items, wait) => items.put("x", wait)),
+  "Queue.take": taking(
+    queue,
+    (items) => items.put("x"),
+    (items, wait) => items.take(wait),
+  ),
+  "Queue.take: empty": {
+    ...calling(queue, (items, wait) => items.take(wait)),
+    setUp: async (observer) => () => Promise.all([queue(observer).put("x"), queue(observer).put("y")]),
+    mayStarve: true,
+  },
+  "Queue.poll": taking(
+    queue,
+    (items) => items.put("x"),
+    (items, wait) => items.poll(wait),
+  ),
+  "Queue.size": calling(queue, (items, wait) => items.size(wait)),
+  "PriorityQueue.put": putting(priority, (items, wait) => items.put("x", 1, wait)),
+  "PriorityQueue.take": taking(
+    priority,
+    (items) => items.put("x", 1),
+    (items, wait) => items.take(wait),
+  ),
+  "PriorityQueue.poll": taking(
+    priority,
+    (items) => items.put("x", 1),
+    (items, wait) => items.poll(wait),
+  ),
+  "PriorityQueue.size": calling(priority, (items, wait) => items.size(wait)),
+  "LockingQueue.put": putting(locking, (items, wait) => items.put("x", wait)),
+  "LockingQueue.take": {
+    setUp: lockedItems.setUp,
+    prepare: (actor) =>
+      prepared({ call: (wait) => locking(actor).take(wait), end: (item) => item.release() }),
+    mayStarve: true,
+  },
+  "LockingQueue.size": calling(locking, (items, wait) => items.size(wait)),
+  "LockingQueue.drained": {
+    ...calling(locking, (items, wait) => items.drained(wait)),
+    async setUp(observer) {
+      const path = await locking(observer).put("x");
+      return () => observer.zk.delete(path);
+    },
+  },
+  "TakenItem.consume": {
+    ...lockedItems,
+    async prepare(actor) {
+      const item = await locking(actor).take();
+      return { call: (wait) => item.consume(wait), close: () => item.release(), isRunning: true };
+    },
+  },
+  "TakenItem.release": {
+    setUp: lockedItems.setUp,
+    isUnlimited: true,
+    async prepare(actor) {
+      const item = await locking(actor).take();
+      return {
+        call: () => item.release(),
+        verify: async () => expect(await item.consume()).toBe(false),
+        isRunning: true,
+      };
+    },
+    rival: (rival) => locking(rival).take({ deadlineMs: 1000 }),
+  },
+  "WorkerQueue.put": putting(jobs, (items, wait) => items.put(1, wait)),
+  "WorkerQueue.put: delayed": putting(jobs, (items, wait) => items.put(1, { ...wait, delayMs: 100 })),
+  "WorkerQueue.size": calling(jobs, (items, wait) => items.size(wait)),
+  "WorkerQueue.drained": calling(jobs, (items, wait) => items.drained(wait)),
+  "WorkerQueue.work": {
+    setUp: (observer) => jobs(observer).put(1),
+    prepare: (actor) => ({
+      call(wait) {
+        const worker = jobs(actor).work(() => {}, { backoff: { initialMs: 10 } });
+        return jobs(actor)
+          .drained(wait)
+          .finally(() => void worker.stop());
+      },
+    }),
+  },
+  "QueueWorker.stop": {
+    setUp: (observer) => Promise.all([jobs(observer).put(1), jobs(observer).put(2, { delayMs: 900_000 })]),
+    prepare(actor) {
+      const worker = jobs(actor).work(() => actor.sleep(100), { concurrency: 2 });
+      return { call: (wait) => worker.stop(wait), isRunning: true };
+    },
+  },
+  "WorkerQueue.deadLetters": {
+    ...calling(jobs, (items, wait) => items.deadLetters(wait)),
+    setUp: addDeadLetter,
+  },
+  "WorkerQueue.retry": removingDeadLetter("retry"),
+  "WorkerQueue.discard": removingDeadLetter("discard"),
+};
