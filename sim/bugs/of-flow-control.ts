@@ -35,7 +35,7 @@ const ignoresDelayedClients = (): Undo =>
       "heard",
       (heard) =>
         function (this: Liveness, connection, isPing) {
-          if (!connection.isOutputFull) heard.call(this, connection, isPing);
+          if (!connection.flow.awaitsHost) heard.call(this, connection, isPing);
         },
     ),
     replace(Liveness.prototype, "outputChecked", () => () => {}),

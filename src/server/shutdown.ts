@@ -95,7 +95,7 @@ class LastRelease implements ReleasePlan {
   get delaysTransfer(): boolean {
     if (this.#waitedMs >= STEP_MAX_MS) return false;
     return [...this.#context.machine().connections.values()].some(
-      (each) => hasPendingRequests(each) && !each.isOutputFull,
+      (each) => hasPendingRequests(each) && !each.flow.awaitsHost,
     );
   }
 

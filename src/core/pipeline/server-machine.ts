@@ -18,6 +18,7 @@ import type { Connection } from "./connections/connection.ts";
 import { ConnectionThrottle } from "./connections/connection-throttle.ts";
 import type { Connections } from "./connections/connections.ts";
 import { Context } from "./context.ts";
+import { checkFlowInvariants } from "./flow/flow-invariants.ts";
 import { Intake } from "./flow/intake.ts";
 import { Liveness } from "./flow/liveness.ts";
 import { exportClients, type KeptClients } from "./hold/client-state.ts";
@@ -168,8 +169,7 @@ export class ServerMachine {
         if (connection.phase !== "closed") this.#turns.outputTaken(connection);
         break;
       case "outputBlocked":
-        pressure.awaitOutput(connection, "served");
-        connection.isOutputBlocked = true;
+        pressure.outputBlocked(connection);
         break;
       case "outputTaken":
         this.#intake.releaseEarly(connection);
@@ -378,6 +378,11 @@ export class ServerMachine {
   /** The estimated empty containers and expired TTL znodes, or 0 while their deletion keeps up. */
   get containerBacklog(): number {
     return this.#housekeeping.containerBacklog;
+  }
+
+  /** For the simulator and tests. @throws InvariantError */
+  checkInvariants(): void {
+    checkFlowInvariants(this.#context, this.#intake);
   }
 
   /**

@@ -325,5 +325,6 @@ export class Peer {
     this.#context.checkInvariants();
     this.#roles.checkInvariants();
     hold.checkInvariants();
+    server?.checkInvariants();
   }
 }

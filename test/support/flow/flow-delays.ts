@@ -95,7 +95,7 @@ export const DELAYS: Readonly<Record<string, Delay>> = {
     applies: ({ connection }) => connection.backlog !== undefined,
     end: ({ server, connection }) => server.gateway.setLeaving(connection.id, false),
   },
-  Output: { begin: congest, applies: ({ connection }) => connection.isOutputBlocked },
+  Output: { begin: congest, applies: ({ connection }) => connection.flow.wait === "client" },
   "Fair share": {
     limits: { sliceMicros: 1 },
     begin({ server, client }) {

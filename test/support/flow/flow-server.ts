@@ -114,6 +114,7 @@ export class FlowServer implements Machine {
   step(input: Input): void {
     this.#held?.at(this.#clock.now());
     (this.#held ?? this.machine).step(input, this.#clock.now());
+    (this.#held ?? this.machine).checkInvariants();
   }
 
   takeReady(): Ready {

@@ -26,7 +26,9 @@ function stop(role: string, clients: Client[], resignMs = 0, links = {}) {
   const steps = new Map<string, number>();
   const step = (name: string) => () => void (steps.has(name) || steps.set(name, Date.now()));
   const idle = { outstanding: 0, silenceLimitMs: 6000 };
-  const connections = new Map(clients.map((client, id) => [id, { ...idle, ...client }]));
+  const connections = new Map(
+    clients.map((client, id) => [id, { ...idle, ...client, flow: { awaitsHost: client.isOutputFull } }]),
+  );
   const sockets = clients.map(({ isOutputFull }, id) => ({
     id,
     isOpen: true,

@@ -23,6 +23,7 @@ import type { TxnResult } from "../../tree/tree-types.ts";
 import { ConnectionStats } from "../accounting/connection-stats.ts";
 import { Share } from "../fairness/share.ts";
 import type { Backlog } from "../flow/backlog.ts";
+import { FlowState } from "../flow/flow-state.ts";
 import { RequestLoad } from "../flow/request-load.ts";
 import type { MoveState } from "../move/move-state.ts";
 
@@ -44,6 +45,7 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   readonly establishedWallMs: number;
   readonly stats = new ConnectionStats();
   readonly share = new Share();
+  readonly flow = new FlowState();
 
   phase: ConnectionPhase = "handshake";
   /** Whether its ConnectRequest had the readOnly byte, so that the response has it too. */
@@ -61,14 +63,10 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   /** The xid of the SASL request whose Kerberos ticket the host is verifying. */
   ticketXid = 0;
   /** The frames that wait for their execution. It is never empty. */
-  backlog: Backlog | undefined = undefined;
+  backlog: Backlog<Request> | undefined = undefined;
   /** The turn and the time of the reply to its handshake. */
   openedTurn = -1;
   openedMs = 0;
-  /** Whether the socket has closed, and only the writes in the backlog remain. */
-  hasEnded = false;
-  /** Whether it executes no further requests, because the server is about to release it. */
-  isLeaving = false;
   /** When its last request arrived, and whether that was a ping. */
   heardMs = 0;
   isPinging = false;
@@ -93,14 +91,6 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   /** See `ConnectionOutput.graceMs`. */
   graceMs: number | undefined = undefined;
   closingClient: ClosingClient | undefined = undefined;
-  /** Whether its requests wait for `outputTaken`: much output is unsent, or others have their turn first. */
-  isOutputFull = false;
-  /** Whether the reason is that its client takes the output too slowly. */
-  isOutputBlocked = false;
-  /** Whether its backlog waits for a client limit. */
-  isLimited = false;
-  /** The first frame of that backlog, so that a large multi is decoded only once. */
-  limitedRequest: Request | undefined = undefined;
   /** What the rules mean for it. This and the next two fields are caches of their modules. */
   access: ClientAccess | undefined = undefined;
   membership: object | undefined = undefined;
@@ -126,6 +116,11 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
 
   get sessionId(): SessionId {
     return this.session === null ? NO_SESSION : this.session.id;
+  }
+
+  /** Whether a client limit governs its backlog, even if it waits for something else at the moment. */
+  get isLimited(): boolean {
+    return this.backlog?.kind === "limited";
   }
 
   /** The negotiated timeout, or 0 without a session. */

@@ -52,7 +52,7 @@ export interface FairShareDeps {
  * of cost in each turn of the host. One that has used more waits until later turns have paid that off, or until nobody
  * else has work. Between turns the host reads all sockets, so pings and quorum packets wait for at most one turn.
  *
- * Only `sliced-reads.ts` splits a request. A connection waits exactly as if its output were full: its reads stay in its
+ * Only `sliced-reads.ts` splits a request. A connection waits in the state `turn`: its reads stay in its
  * queue, its further frames join its backlog, and the host reports `outputTaken` after the turn.
  */
 export class FairShare {
@@ -144,7 +144,7 @@ export class FairShare {
     if (
       connection.share.debt >= this.#slice * WRITE_DEBT &&
       connection.phase === "open" &&
-      !connection.isOutputFull
+      !connection.flow.awaitsHost
     )
       this.wait(connection);
   }
@@ -162,9 +162,9 @@ export class FairShare {
    * Whether the client will time out unless its read runs, because no ping can be expected in time. Java's client does
    * not ping while it sends other requests, and the C client does not while it waits.
    */
-  #isUrgent({ hasEnded, heardMs, queue, sessionTimeoutMs, share }: Connection): boolean {
+  #isUrgent({ flow, heardMs, queue, sessionTimeoutMs, share }: Connection): boolean {
     const first = queue.peek();
-    if (first === undefined || hasEnded) return false;
+    if (first === undefined || flow.service === "ended") return false;
     const quietSinceMs = Math.max(first.receivedAtMs, share.servedAtMs);
     const pingDueMs = Math.max(heardMs, quietSinceMs) + sessionTimeoutMs * CHECKED_SILENCE;
     return (
@@ -178,7 +178,7 @@ export class FairShare {
    * watchers read a large value, the last ones would otherwise time out, and add their reconnects to the load.
    */
   isOverdue(connection: Connection): boolean {
-    const first = connection.isOutputFull ? connection.queue.peek() : undefined;
+    const first = connection.flow.awaitsHost ? connection.queue.peek() : undefined;
     if (first === undefined || first.isPending) return false;
     return this.#deps.turn.elapsedMs - first.receivedAtMs >= connection.sessionTimeoutMs * WAIT_MAX;
   }

@@ -111,7 +111,7 @@ export class BackPressure {
     if (connection !== null) {
       const largeBytes = this.#largeBytesOf(request);
       connection.load.add(request.frame.length, largeBytes);
-      if (connection.isOutputFull) this.#untaken.add(request.frame.length, largeBytes);
+      if (connection.flow.awaitsHost) this.#untaken.add(request.frame.length, largeBytes);
     }
     this.#add(request);
   }
@@ -126,14 +126,14 @@ export class BackPressure {
     if (connection !== null) {
       const largeBytes = this.#largeBytesOf(request);
       connection.load.remove(request.frame.length, largeBytes);
-      if (connection.isOutputFull) this.#untaken.remove(request.frame.length, largeBytes);
+      if (connection.flow.awaitsHost) this.#untaken.remove(request.frame.length, largeBytes);
     }
     this.#remove(request);
   }
 
   /** Whether a read may run now. If not, the host will report `outputTaken` for the connection. */
   admitsRead(connection: Connection): boolean {
-    if (connection.isOutputFull) return false;
+    if (connection.flow.awaitsHost) return false;
     if (this.#outbox.largeBytes < TURN_OUTPUT_BYTES_FULL || connection.phase !== "open") return true;
     this.awaitOutput(connection);
     return false;
@@ -152,16 +152,22 @@ export class BackPressure {
 
   /** Delays the connection's requests until the host reports `outputTaken`, at the earliest after this turn. */
   awaitOutput(connection: Connection, rank: WaitRank = "postponed"): void {
-    if (connection.isOutputFull) return;
+    if (connection.flow.awaitsHost) return;
     this.#outbox.postpone(connection, rank);
-    connection.isOutputFull = true;
+    connection.flow.awaitHost();
     this.#untaken.include(connection.load);
+  }
+
+  /** Records that the connection's client takes its output too slowly. */
+  outputBlocked(connection: Connection): void {
+    this.awaitOutput(connection, "served");
+    connection.flow.outputBlocked();
   }
 
   /** Records that the connection's output has drained. */
   outputTaken(connection: Connection): void {
-    if (!connection.isOutputFull) return;
-    connection.isOutputFull = connection.isOutputBlocked = false;
+    if (!connection.flow.awaitsHost) return;
+    connection.flow.outputTaken();
     this.#untaken.exclude(connection.load);
   }
 

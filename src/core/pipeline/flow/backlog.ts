@@ -15,13 +15,21 @@ interface Chunk {
   end: number;
 }
 
+/**
+ * - `early`: the client has sent the frames before it could have the reply to its handshake, so a close drops them
+ * - `limited`: a client limit has delayed a frame, and governs the backlog until it is empty
+ */
+export type BacklogKind = "early" | "ordinary" | "limited";
+
 /** The frames of one connection that have been read and wait for their execution, in order. */
-export class Backlog {
+export class Backlog<Decoded = unknown> {
   length = 0;
   /** The memory that it takes. */
   bytes = 0;
-  /** Whether the client has sent these frames before it could have the reply to its handshake. */
-  isEarly: boolean;
+  /** Only `Backlogs` changes it. */
+  kind: BacklogKind;
+  /** While it is `limited`: the first frame, so that a large multi is not decoded again for each attempt. */
+  firstRequest: Decoded | undefined = undefined;
   /** The last turn in which a frame has arrived. */
   arrivalTurn = 0;
   /** Since when the first frame has been the first. */
@@ -36,8 +44,8 @@ export class Backlog {
   /** Frames are packed, because an object for each would take several times their size. */
   readonly #chunks = new Fifo<Chunk>();
 
-  constructor(isEarly: boolean, nowMs: number) {
-    this.isEarly = isEarly;
+  constructor(kind: BacklogKind, nowMs: number) {
+    this.kind = kind;
     this.firstSinceMs = this.fullSinceMs = nowMs;
   }
 
@@ -74,6 +82,7 @@ export class Backlog {
     chunk.start += HEADER_BYTES + chunk.bytes.readInt32LE(chunk.start);
     if (chunk.start === chunk.end) this.bytes -= this.#chunks.shift()!.bytes.length;
     this.length--;
+    this.firstRequest = undefined;
     if (this.urgent > 0) this.urgent--;
     if (this.accepted > 0) this.accepted--;
     this.firstSinceMs = nowMs;

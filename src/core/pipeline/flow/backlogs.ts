@@ -1,3 +1,4 @@
+import { invariant } from "../../../base/invariant.ts";
 import { BACKLOG_BYTES_MIN } from "../../../protocol/flow-control.ts";
 import type { Connection } from "../connections/connection.ts";
 import type { Outbox } from "../replies/outbox.ts";
@@ -31,22 +32,38 @@ export class Backlogs {
     this.#bytesMax = Math.min(bufferBytesMax, BACKLOGS_BYTES_MAX);
   }
 
+  /** The memory that all backlogs take. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Whether the connection's next frame has to wait, whatever it is. */
   delays(connection: Connection): boolean {
-    if (connection.isLeaving && !connection.backlog?.accepted) return true;
-    if (connection.phase !== "open") return connection.phase !== "handshake";
-    return connection.isOutputFull || this.isEarly(connection) || !this.#pressure.hasRoom(connection);
+    if (this.#obstacle(connection) !== undefined) return true;
+    return connection.phase === "open" && (connection.flow.awaitsHost || this.isEarly(connection));
+  }
+
+  #obstacle(connection: Connection): "stop" | "handshake" | "window" | undefined {
+    const { backlog, flow, phase } = connection;
+    if (flow.service === "leaving" && !backlog?.accepted) return "stop";
+    if (phase === "open") return this.#pressure.hasRoom(connection) ? undefined : "window";
+    // The first frame is the handshake itself.
+    return phase === "handshake" ? undefined : "handshake";
   }
 
   /** Whether the connection's next frame was sent before the client had the reply to its handshake. */
   isEarly({ backlog, phase, openedTurn }: Connection): boolean {
-    return backlog?.isEarly ?? (phase !== "open" || openedTurn === this.#outbox.turn);
+    if (backlog !== undefined) return backlog.kind === "early";
+    return phase !== "open" || openedTurn === this.#outbox.turn;
   }
 
   /** Appends a frame to the connection's backlog. */
   add(connection: Connection, frame: Uint8Array): Backlog {
     const nowMs = this.#turn.elapsedMs;
-    const backlog = (connection.backlog ??= new Backlog(this.isEarly(connection), nowMs));
+    const backlog = (connection.backlog ??= new Backlog(
+      this.isEarly(connection) ? "early" : "ordinary",
+      nowMs,
+    ));
     const before = backlog.bytes;
     backlog.push(frame, nowMs);
     backlog.arrivalTurn = this.#outbox.turn;
@@ -68,7 +85,6 @@ export class Backlogs {
     // The frame may have closed the connection.
     if (backlog === undefined) return;
     const before = backlog.bytes;
-    connection.limitedRequest = undefined;
     backlog.shift(this.#turn.elapsedMs);
     this.#bytes += backlog.bytes - before;
     if (backlog.length === 0) this.drop(connection);
@@ -76,23 +92,38 @@ export class Backlogs {
 
   drop(connection: Connection): void {
     this.#bytes -= connection.backlog?.bytes ?? 0;
-    connection.backlog = connection.limitedRequest = undefined;
-    connection.isLimited = false;
+    connection.backlog = undefined;
+    if (!connection.flow.awaitsHost) connection.flow.waitFor("none");
+  }
+
+  /** The client has stayed for the reply to its handshake, so the frames behind that may run. */
+  confirmEarly(backlog: Backlog): void {
+    invariant(backlog.kind === "early", "the backlog is not early");
+    backlog.kind = "ordinary";
+  }
+
+  /** A client limit has refused the first frame. */
+  limit(backlog: Backlog): void {
+    invariant(backlog.kind === "ordinary", "the backlog cannot become limited");
+    backlog.kind = "limited";
   }
 
   /** A leaving connection completes the requests that wait for its handshake, an election or a client limit. */
   setLeaving(connection: Connection, isLeaving: boolean, isHeld = false): void {
-    const { backlog, isLimited } = connection;
-    if (backlog !== undefined && isLeaving !== connection.isLeaving)
-      backlog.accepted = isLeaving && (isHeld || isLimited || backlog.isEarly) ? backlog.length : 0;
-    connection.isLeaving = isLeaving;
+    const { backlog, flow } = connection;
+    if (flow.service === "ended") return;
+    if (backlog !== undefined && isLeaving !== (flow.service === "leaving"))
+      backlog.accepted = isLeaving && (isHeld || backlog.kind !== "ordinary") ? backlog.length : 0;
+    flow.setLeaving(isLeaving);
     this.update(connection);
   }
 
-  /** Takes over the backlog of a connection from the member's previous role. */
-  adopt(connection: Connection): void {
-    this.#bytes += connection.backlog?.bytes ?? 0;
-    connection.isLimited = false;
+  /** Takes over the backlog of a connection from the member's previous role, whose allowances have ended with it. */
+  adopt({ backlog }: Connection): void {
+    this.#bytes += backlog?.bytes ?? 0;
+    if (backlog?.kind !== "limited") return;
+    backlog.kind = "ordinary";
+    backlog.firstRequest = undefined;
   }
 
   /** For how long more has been arriving than the connection's backlog can hold, or 0. */
@@ -102,11 +133,13 @@ export class Backlogs {
 
   /** Pauses or resumes the socket, and schedules the backlog. Call it whenever a reason to wait may have changed. */
   update(connection: Connection): void {
-    const { backlog } = connection;
+    const { backlog, flow } = connection;
     if (this.#isFull(connection) !== connection.isReadingPaused) this.#toggleReading(connection);
-    if (backlog === undefined || connection.isOutputFull) return;
-    if (backlog.isEarly && connection.phase === "open") this.#pressure.awaitOutput(connection);
-    else if (!connection.isLimited && !this.delays(connection)) {
+    if (backlog === undefined || flow.awaitsHost) return;
+    // The host's report reveals a client that has given its handshake up, whose early frames must not run.
+    if (backlog.kind === "early" && connection.phase === "open") this.#pressure.awaitOutput(connection);
+    else flow.waitFor(this.#obstacle(connection) ?? (backlog.kind === "limited" ? "limit" : "ready"));
+    if (flow.wait === "ready") {
       this.ready.add(connection);
       this.#outbox.wantsTurn = true;
     }

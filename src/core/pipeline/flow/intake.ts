@@ -53,34 +53,39 @@ export class Intake {
     if (connection.isLimited) this.#noteLimited(connection, backlog, bytes, backlog.length);
     else if (mayRun) this.#beginLimit(connection, backlog);
     else return;
+    // A lock release must not wait for the limit, so the frames before it run now, or fail to make room for it.
     while ((backlog.urgent > 0 || this.#limit.isShedding(connection)) && this.#runFirst(connection));
   }
 
   /** A ping overtakes where no other reply would tell the client in time that its server is alive. */
   #pingOvertakes(connection: Connection): boolean {
     const { backlogs, fairShare, pressure } = this.#context;
-    if (connection.isOutputBlocked || backlogs.isEarly(connection)) return false;
-    if (connection.isOutputFull) return fairShare.isOverdue(connection);
-    return (connection.isLimited || connection.isLeaving) && pressure.hasRoom(connection);
+    if (connection.flow.wait === "client" || backlogs.isEarly(connection)) return false;
+    if (connection.flow.wait === "turn") return fairShare.isOverdue(connection);
+    return (connection.isLimited || connection.flow.service === "leaving") && pressure.hasRoom(connection);
   }
 
   /** The connection is gone. The writes in its backlog still run if the client sent them on an established session. */
   closed(connection: Connection): void {
     const { backlogs, connections } = this.#context;
-    if (connection.backlog === undefined || backlogs.isEarly(connection) || connection.isLeaving)
+    if (
+      connection.backlog === undefined ||
+      backlogs.isEarly(connection) ||
+      connection.flow.service === "leaving"
+    )
       connections.forget(connection);
-    else connection.hasEnded = true;
+    else connection.flow.socketClosed();
   }
 
   /** The host has sent the reply to the handshake, and has found the connection open. */
   releaseEarly(connection: Connection): void {
     const { backlogs, connections, outbox, turn } = this.#context;
     const { backlog } = connection;
-    if (backlog?.isEarly !== true || connection.phase !== "open") return;
+    if (backlog?.kind !== "early" || connection.phase !== "open") return;
     if (backlogs.overflowMs(connection) > EARLY_OVERFLOW_MS)
       connections.expire(connection, "it has filled its backlog while its handshake was delayed");
     else if (backlog.arrivalTurn < outbox.turn - 1 || turn.elapsedMs >= connection.openedMs + EARLY_WAIT_MS)
-      backlog.isEarly = false;
+      backlogs.confirmEarly(backlog);
   }
 
   /** Runs a part of each backlog that no longer has to wait. */
@@ -112,10 +117,16 @@ export class Intake {
     this.nextDeadline = this.#limited.size === 0 ? NEVER : nowMs + pauseMs;
   }
 
+  /** Whether a tick is due that retries the connection. */
+  retries(connection: Connection): boolean {
+    return this.#limited.has(connection) && this.nextDeadline !== NEVER;
+  }
+
   /** Returns whether a frame has left the backlog. */
   #runFirst(connection: Connection): boolean {
     const { backlogs, connections, turn } = this.#context;
-    const { backlog, hasEnded, isLimited } = connection;
+    const { backlog, isLimited } = connection;
+    const hasEnded = connection.flow.service === "ended";
     if (backlog === undefined || backlogs.delays(connection)) return false;
     const frame = backlog.first;
     // Latencies count from the execution, as Apache's count from the read, unless the operator has asked for the delay.
@@ -132,7 +143,7 @@ export class Intake {
   }
 
   #beginLimit(connection: Connection, backlog: Backlog): void {
-    connection.isLimited = true;
+    this.#context.backlogs.limit(backlog);
     this.#limited.add(connection);
     this.nextDeadline = Math.min(this.nextDeadline, this.#context.turn.elapsedMs + RETRY_MS);
     let position = 0;

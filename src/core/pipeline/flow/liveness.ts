@@ -72,7 +72,7 @@ export class Liveness {
     if (nowMs < this.nextDeadline) return;
     let nextMs = NEVER;
     for (const connection of connections.byId.values()) {
-      if (connection.phase !== "open" || connection.hasEnded) continue;
+      if (connection.phase !== "open" || connection.flow.service === "ended") continue;
       const { aliveMs, backlog, heardMs, silenceLimitMs, uncheckedBytes } = connection;
       const silence = checkedSilence(expectsPings(connection), uncheckedBytes, isDelayed(connection));
       const checkMs = heardMs + silenceLimitMs * silence;
@@ -148,6 +148,6 @@ function expectsPings({ isPinging, isReadingPaused }: Connection): boolean {
 }
 
 /** Whether flow control delays a request. Those that count in `requestBytes` but not in `load` are in the throttle. */
-function isDelayed({ backlog, isOutputFull, isReadingPaused, load, requestBytes }: Connection): boolean {
-  return backlog !== undefined || isOutputFull || isReadingPaused || requestBytes > load.bytes;
+function isDelayed({ flow, isReadingPaused, load, requestBytes }: Connection): boolean {
+  return flow.wait !== "none" || isReadingPaused || requestBytes > load.bytes;
 }

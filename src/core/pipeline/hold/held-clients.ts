@@ -87,7 +87,7 @@ export class HeldClients {
     if (session === null) return;
     const waitedMs = this.#pipeline.context.turn.elapsedMs - (queue.peek()?.receivedAtMs ?? NEVER);
     if (waitedMs > session.timeoutMs * WAITED_MAX) this.#unrenewed.add(connection.id);
-    if (connection.hasEnded) this.#pipeline.context.connections.forget(connection);
+    if (connection.flow.service === "ended") this.#pipeline.context.connections.forget(connection);
     else if (session.hasWrittenElsewhere) this.#close(connection, MOVED);
     else if ([...queue].some(isExpiry)) this.#close(connection, "its session has expired");
     else this.#limitSession(connection, session);

@@ -229,10 +229,10 @@ export class SessionMoves {
     if (zxid === this.#told.zxid) return;
     let clients = 0;
     for (const connection of connections.byId.values()) {
-      const { move, repliedZxid, isOutputFull } = connection;
+      const { move, repliedZxid, flow } = connection;
       if (move === null) continue;
       clients++;
-      const isBehind = !move.isMovable || (zxid > move.toldZxid && zxid > repliedZxid && !isOutputFull);
+      const isBehind = !move.isMovable || (zxid > move.toldZxid && zxid > repliedZxid && !flow.awaitsHost);
       if (isBehind && this.#isReady(connection, move)) this.#tell(connection, move, MoveNotice.position, 0);
     }
     this.#hasClients = clients > 0 || this.#fenced.length > 0;

@@ -144,7 +144,8 @@ export class Reads implements ReadContext {
     this.#xid = isPing ? Xid.ping : request.xid;
     // A ping may overtake a setWatches. A client that reconnected with a newer zxid would lose the events in between.
     const overtakes =
-      isPing && (connection.isLimited || connection.isLeaving || fairShare.isOverdue(connection));
+      isPing &&
+      (connection.isLimited || connection.flow.service === "leaving" || fairShare.isOverdue(connection));
     const zxid = overtakes ? connection.repliedZxid : database.lastProcessedZxid;
     this.#body = replies.begin(connection, this.#xid, zxid);
     const { collected } = request;

@@ -136,7 +136,7 @@ export class Housekeeping {
     // Otherwise, the reads queued for a client that is not reading its replies would all run before the closeSession,
     // to no purpose.
     const connection = connections.byId.get(session.connection);
-    if (connection?.isOutputFull) connections.close(connection);
+    if (connection?.flow.awaitsHost) connections.close(connection);
     if (session.isLocal) this.#context.endSession(session);
     else this.#next.take(ownRequest(turn, closeSession, session));
   }

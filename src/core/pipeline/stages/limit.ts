@@ -73,8 +73,9 @@ export class Limit implements Stage {
       const membership = this.#limits.join(connection);
       if (connection.isLimited || !this.#limits.admitsAtOnce(request, membership)) {
         const isExempt = isSentByLibrary(request);
-        const isRetry = connection.isLimited && !isExempt;
-        request = isRetry ? (connection.limitedRequest ??= request.keep()) : request.keep();
+        const { backlog } = connection;
+        const isRetry = backlog?.kind === "limited" && !isExempt;
+        request = isRetry ? (backlog.firstRequest ??= request.keep()) : request.keep();
         if (!isExempt && this.#hasToWait(request, connection)) return false;
       }
     }
@@ -113,14 +114,14 @@ export class Limit implements Stage {
   }
 
   #hasToWait(request: Request, connection: Connection): boolean {
-    const { backlog, isLimited } = connection;
-    if (!isLimited) return this.#limits.admit(request, connection, false) !== undefined;
+    const { backlog } = connection;
+    if (backlog?.kind !== "limited") return this.#limits.admit(request, connection, false) !== undefined;
     const nowMs = this.#context.turn.elapsedMs;
     const waitMaxMs = connection.sessionTimeoutMs * WAIT_MAX;
     // The ephemeral of a delete may not have existed yet when the delete arrived.
     const isUrgent =
-      backlog!.urgent > 0 || (request.operation.type === OpCode.delete && this.isRelease(request));
-    const ignoresRates = isUrgent || nowMs - backlog!.firstSinceMs >= waitMaxMs;
+      backlog.urgent > 0 || (request.operation.type === OpCode.delete && this.isRelease(request));
+    const ignoresRates = isUrgent || nowMs - backlog.firstSinceMs >= waitMaxMs;
     const shortage = this.#limits.admit(request, connection, ignoresRates);
     if (shortage === undefined) return false;
     const isCount = shortage.resource === "watches" || shortage.resource === "ephemerals";

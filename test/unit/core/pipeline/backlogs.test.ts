@@ -11,7 +11,7 @@ it("a backlog returns copies of its frames in order, in little more than their s
   const sizes = fc.oneof(fc.nat(100), fc.nat(40 * KIB), fc.constant(-1));
   fc.assert(
     fc.property(fc.array(sizes, { maxLength: 60, size: "max" }), (steps) => {
-      const [backlog, model] = [new Backlog(false, 0), [] as Buffer[]];
+      const [backlog, model] = [new Backlog("ordinary", 0), [] as Buffer[]];
       for (const [at, size] of steps.entries()) {
         if (size >= 0) {
           const frame = Buffer.alloc(size, at);

@@ -323,7 +323,7 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     const { harness, send } = start();
     const client = harness.connect(6000);
     send(client, OpCode.setData, set("/huge", 1));
-    harness.machine.connections.get(client.id)!.isOutputFull = true;
+    harness.machine.connections.get(client.id)!.flow.awaitHost();
     harness.drift(1000);
     send(client, OpCode.ping, new Uint8Array(0), 1, Xid.ping);
     harness.collect();

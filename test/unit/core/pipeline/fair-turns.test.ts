@@ -15,6 +15,7 @@ import {
   partsOfRequest,
 } from "../../../../src/core/pipeline/fairness/request-paths.ts";
 import { Share } from "../../../../src/core/pipeline/fairness/share.ts";
+import { FlowState } from "../../../../src/core/pipeline/flow/flow-state.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest } from "../../../../src/protocol/records/proto.ts";
 import { bulkMulti, createOp } from "../../../support/core/bulk-requests.ts";
@@ -59,7 +60,14 @@ function start(slice = SLICE) {
   };
   const fair = new FairShare(deps as unknown as FairShareDeps);
   const connection = (id: number) =>
-    ({ id, share: new Share(), queue: new Fifo(), phase: "open", outstanding: 0 }) as Connection;
+    ({
+      id,
+      flow: new FlowState(),
+      share: new Share(),
+      queue: new Fifo(),
+      phase: "open",
+      outstanding: 0,
+    }) as Connection;
   const [a, b, other] = [connection(1), connection(2), connection(3)];
   /** Begins a turn in which the server has work. */
   const nextTurn = (ms = 0) => {

@@ -1,0 +1,88 @@
+import { invariant } from "../../../base/invariant.ts";
+
+/**
+ * Why a connection waits. Each state names the one event that makes the server look at the connection again, so a
+ * connection whose state does not hold would wait for ever. `flow-invariants.ts` checks them.
+ */
+export type Wait =
+  /** It has no backlog. Its next frame runs on arrival, or begins a backlog. */
+  | "none"
+  /** It has a backlog and is in `Backlogs.ready`, so a part of the backlog runs at the next `nextTurn`. */
+  | "ready"
+  /** It has a backlog and is `connecting`. The reply to its handshake ends the wait. */
+  | "handshake"
+  /** It has a backlog and is `leaving`. The host closes it, or serves it again. */
+  | "stop"
+  /** It has a backlog and a request in flight, whose completion may make room for the next one. */
+  | "window"
+  /** It has a `limited` backlog, which a tick retries. */
+  | "limit"
+  | HostWait;
+
+/**
+ * In these states the host owes one `outputTaken`, and nothing else ends the wait. The connection need not have a
+ * backlog. The reads in its session's queue wait too, and its requests in flight count towards no limit of the server.
+ */
+type HostWait =
+  /** It has had its share of this turn. */
+  | "turn"
+  /** The host has found that its client takes the output too slowly. */
+  | "client";
+
+/** Which requests of a connection still run. */
+export type Service =
+  | "serving"
+  /** The server is about to release it. Only pings run, and the frames that `Backlog.accepted` counts. */
+  | "leaving"
+  /** Its socket has closed. It has a backlog, whose writes still run, and is forgotten with the last of them. */
+  | "ended";
+
+/** The state of one connection in flow control (docs/internals/flow-control.md). Only these transitions change it. */
+export class FlowState {
+  #wait: Wait = "none";
+  #service: Service = "serving";
+
+  get wait(): Wait {
+    return this.#wait;
+  }
+
+  get service(): Service {
+    return this.#service;
+  }
+
+  get awaitsHost(): boolean {
+    return this.#wait === "turn" || this.#wait === "client";
+  }
+
+  /** Records what the backlog waits for. */
+  waitFor(reason: Exclude<Wait, HostWait>): void {
+    invariant(!this.awaitsHost, "only the host ends a wait for the host");
+    this.#wait = reason;
+  }
+
+  awaitHost(): void {
+    invariant(!this.awaitsHost, "the host would report the same output twice");
+    this.#wait = "turn";
+  }
+
+  outputBlocked(): void {
+    invariant(this.awaitsHost, "the host would not report the end of the wait");
+    this.#wait = "client";
+  }
+
+  /** `Backlogs.update` must follow in the same step, to find the next reason to wait. */
+  outputTaken(): void {
+    invariant(this.awaitsHost, "the connection does not wait for the host");
+    this.#wait = "none";
+  }
+
+  setLeaving(isLeaving: boolean): void {
+    invariant(this.#service !== "ended", "a closed socket cannot be served again");
+    this.#service = isLeaving ? "leaving" : "serving";
+  }
+
+  socketClosed(): void {
+    invariant(this.#service !== "leaving", "the backlog of a leaving connection would never run");
+    this.#service = "ended";
+  }
+}
