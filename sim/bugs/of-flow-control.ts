@@ -34,8 +34,8 @@ const ignoresDelayedClients = (): Undo =>
       Liveness.prototype,
       "heard",
       (heard) =>
-        function (this: Liveness, connection, isPing) {
-          if (!connection.flow.awaitsHost) heard.call(this, connection, isPing);
+        function (this: Liveness, connection, frame) {
+          if (!connection.flow.awaitsHost) heard.call(this, connection, frame);
         },
     ),
     replace(Liveness.prototype, "outputChecked", () => () => {}),

@@ -13,6 +13,8 @@ import type { TransferResult } from "./zab/transfer/transfer-result.ts";
 export type MachineEvent =
   /** The host answers with the input `outputChecked`. */
   | { readonly kind: "outputQueried"; readonly connection: ConnectionId }
+  /** The connection's requests must not wait for its client, so the host buffers as much output as it can afford. */
+  | { readonly kind: "outputExtended"; readonly connection: ConnectionId }
   | SessionEvent
   | ConnectionEvent
   | AuthEvent

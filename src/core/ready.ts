@@ -56,7 +56,7 @@ export interface OutputTaken {
   readonly connection: ConnectionId;
 }
 
-/** More than `OUTPUT_BYTES_FULL` waits for the client. */
+/** The client has to take some of its output before it may get further replies. */
 export interface OutputBlocked {
   readonly kind: "outputBlocked";
   readonly connection: ConnectionId;
@@ -162,6 +162,8 @@ export interface ConnectionOutput {
   readonly isClosing: boolean;
   /** When closing: output that has not arrived after this time must be discarded, because the session may expire. */
   readonly graceMs?: number | undefined;
+  /** When its client has closed the session: the output is delivered unless it stands still for this long. */
+  readonly lingerMs?: number | undefined;
   /** When closing: whose connection it was. */
   readonly client?: ClosingClient | undefined;
 }

@@ -17,25 +17,26 @@ export const EARLY_OVERFLOW_MS = 500;
 /** Marks a ping that a proxy sends for a silent client. Every server answers it like any other ping. */
 export const PROXY_PING_XID = -800;
 
-// These are fractions of the session's timeout.
-/** Clients ping after a third. The output of a client that is silent for longer is checked. */
-export const CHECKED_SILENCE: number = 2 / 5;
+// These are all the fractions of a session's timeout that flow control uses. The manual has them in one table.
+/** The time between two checks of a silent client's output. Progress shows only when two checks are compared. */
+export const CHECK_INTERVAL: number = 1 / 16;
 /**
- * Two checks fit between this and a third. A client times out 2/3 after its last reply, so a later reply must count as a
- * sign of life, or the session of a client that is then cut off would expire first.
+ * The longest that a client limit or the fair share leaves a connection without a reply. A client may have been silent
+ * for a third when it sends a request, and gives up after two thirds without a reply.
+ */
+export const WAIT_MAX: number = 1 / 6;
+/**
+ * The output of a client that waits without pinging is checked after this silence, so that two checks end before a
+ * third. A client times out 2/3 after its last reply. If a reply after a third were no sign of life, the session of a
+ * client that is then cut off would expire first.
  */
 export const WAITING_SILENCE: number = 1 / 5;
-/** The time between two checks of a silent client's output. */
-export const CHECK_INTERVAL: number = 1 / 16;
+/** Clients ping after a third. The output of any client that is silent for longer is checked. */
+export const CHECKED_SILENCE: number = 2 / 5;
 /** The protocol requires a client to consider itself disconnected after this much silence. */
 export const CLIENT_SILENCE_MAX: number = 2 / 3;
 /** How long a client may receive output after its last sign of life. The rest is for it to notice the close. */
 export const LEASE: number = 5 / 6;
-
-/** After which fraction of the timeout the output of a silent client is checked. */
-export function checkedSilence(isPinging: boolean, uncheckedBytes: number, isDelayed: boolean): number {
-  return !isPinging && (isDelayed || uncheckedBytes > OUTPUT_BYTES_SLOW) ? WAITING_SILENCE : CHECKED_SILENCE;
-}
 
 /** What has become of a connection's output. */
 export interface OutputStatus {
@@ -45,10 +46,48 @@ export interface OutputStatus {
   readonly isMoving: boolean;
 }
 
+/** What a server or a proxy knows about a client that sends nothing. */
+export interface SilentClient {
+  /** Whether its last frame was a ping, and its next ping would be read. */
+  readonly isPinging: boolean;
+  /** Whether flow control delays one of its requests, so that it may have nothing to take. */
+  readonly isDelayed: boolean;
+  /** Whether a request other than a ping has had its reply since the last sign of life. */
+  readonly hasNewReply: boolean;
+  /** The bytes of the watch events behind its last reply. */
+  readonly eventBytes: number;
+}
+
 /**
- * Whether a client that sends nothing is taking its replies. The C client sends no pings while it waits for replies.
- * @param isDelayed whether flow control delays its requests, so that it may have nothing to take
+ * Whether only pings keep the client alive. The machine of a frozen client goes on acknowledging, so that holds once a
+ * client has pinged. But kazoo 2.8 pings only while it receives nothing, so it stops when its delayed requests resume.
+ * If it keeps up with their replies, it waits for the server alone, and must not be closed for that.
  */
-export function isTakingReplies({ pendingBytes, isMoving }: OutputStatus, isDelayed: boolean): boolean {
-  return isDelayed ? isMoving || pendingBytes === 0 : isMoving && pendingBytes > OUTPUT_BYTES_SMALL;
+export function expectsPings(client: SilentClient, pendingBytes: number): boolean {
+  const isKeepingUp = client.isDelayed && client.hasNewReply && pendingBytes <= OUTPUT_BYTES_SLOW;
+  return client.isPinging && !isKeepingUp;
+}
+
+/** After which fraction of the timeout the output of a silent client is checked. */
+export function checkedSilence(client: SilentClient, uncheckedBytes: number): number {
+  // Until a check shows otherwise, the client may have taken all its output.
+  if (expectsPings(client, 0)) return CHECKED_SILENCE;
+  return client.isDelayed || uncheckedBytes > OUTPUT_BYTES_SLOW ? WAITING_SILENCE : CHECKED_SILENCE;
+}
+
+/**
+ * Whether a silent client is taking its replies. The C client sends no pings while it waits for them. Watch events alone
+ * do not count: a client that has all its replies pings, and a frozen one would keep its locks until its buffer is full.
+ */
+export function isTakingReplies(client: SilentClient, { pendingBytes, isMoving }: OutputStatus): boolean {
+  if (client.isDelayed) return isMoving || pendingBytes === 0;
+  return isMoving && pendingBytes > Math.max(OUTPUT_BYTES_SMALL, client.eventBytes);
+}
+
+/**
+ * Whether a connection that is blocked in both directions has stood still for two checks. kazoo reads nothing while its
+ * write blocks, so each side would wait for the other until the session is lost.
+ */
+export function isDeadlocked(silentMs: number, timeoutMs: number): boolean {
+  return silentMs >= 2 * CHECK_INTERVAL * timeoutMs;
 }

@@ -27,6 +27,7 @@ const REQUEST_OVERHEAD_BYTES = 200;
 /** A session whose watched paths take more than this can no longer move. */
 const WATCH_BYTES_MAX = 64 * 1024 * 1024;
 
+const LENGTH_BYTES = 4;
 const REQUEST_HEADER_BYTES = 8;
 const LAST_ZXID_AT = 4;
 const SESSION_ID_AT = 16;
@@ -215,9 +216,18 @@ export class ProxiedSession {
       this.#hasRequested ||= type !== OpCode.ping && type !== OpCode.sasl;
       this.#mayPing ||= type !== OpCode.sasl && type !== OpCode.auth;
       if (hidesClientAddresses) this.#config.requested(frame);
-      if (type === OpCode.closeSession && this.#phase === "connected") this.#phase = "closing";
+      if (type === OpCode.closeSession && this.#phase === "connected") {
+        this.#phase = "closing";
+        // The proxy no longer pings for this client, so the server must not have to wait for it.
+        this.#client.extendOutput();
+      }
     }
     requests.add(this.#toServer, frame);
+    // After a client's own ping, the server would take the proxy's acknowledgements of further replies for the client's.
+    if (isPing && this.#pending > 0 && this.#phase === "connected") {
+      this.#ownPings++;
+      requests.add(this.#toServer, PING.subarray(LENGTH_BYTES));
+    }
   }
 
   /** A connection can have only one SASL login. If the client begins its own, its session gets a new connection. */
@@ -307,7 +317,10 @@ export class ProxiedSession {
       const xid = frame.readInt32BE(0);
       // Only a rejection repeats the xid of a ping.
       const mayBeOwnPing = xid === PROXY_PING_XID || (xid === Xid.ping && !this.#awaitsPing);
-      if (xid >= 0) this.#pending--;
+      if (xid >= 0) {
+        this.#pending--;
+        this.#slowClient.replied();
+      } else if (xid === Xid.notification) this.#slowClient.notified(LENGTH_BYTES + frame.length);
       else if (mayBeOwnPing && this.#ownPings > 0) {
         this.#ownPings--;
         return false;
@@ -395,13 +408,15 @@ export class ProxiedSession {
   #end(graceMs: number = this.#slowClient.graceMs(this.#context.clock.now().elapsedMs)): void {
     if (this.#phase === "ended") return;
     if (this.#phase === "connected" && !this.#hasRequested && !this.#isDraining) this.#adviseOnKerberos();
+    const isSessionClosed = this.#phase === "closing" && this.#pending <= 0;
     this.#phase = "ended";
     this.#setRequestBytes(0);
     this.#link.close();
     this.#sasl?.close();
     this.#leaveServer();
     this.#context.replies.flush();
-    this.#client.release(graceMs);
+    if (isSessionClosed) this.#client.linger(this.#slowClient.timeoutMs);
+    else this.#client.release(graceMs);
   }
 
   /** A client that gets no ticket from the KDC just disconnects, so this is all that the proxy can see. */

@@ -90,7 +90,7 @@ export class SessionProxy {
       hidesClientAddresses: options.hidesClientAddresses,
       login: ownLoginOf({}, ports.rng),
       requestBytesLeft: options.requestBytesMax ?? Number.POSITIVE_INFINITY,
-      isMemoryShort: () => this.#backlogs.bytes > backlogBytesMax / 2,
+      isMemoryShort: () => this.#backlogs.isShort,
       shutdowns: Promise.resolve(),
       hasAdvised: false,
     };

@@ -3,11 +3,14 @@ import {
   CHECKED_SILENCE,
   CLIENT_SILENCE_MAX,
   checkedSilence,
+  expectsPings,
+  isDeadlocked,
   isTakingReplies,
   LEASE,
   OUTPUT_BYTES_FULL,
   OUTPUT_BYTES_SMALL,
   type OutputStatus,
+  type SilentClient,
 } from "../protocol/flow-control.ts";
 import { UNCOUNTED_BYTES_MAX } from "../transport/client-port/backlog-budget.ts";
 import type { ClientConnection } from "../transport/client-port/client-connection.ts";
@@ -45,6 +48,9 @@ export class SlowClient {
   #isPinging = false;
   /** Whether the proxy has sent the last ping. */
   #hasPinged = false;
+  /** See {@link SilentClient} for these two. */
+  #hasNewReply = false;
+  #eventBytes = 0;
   #heardMs = 0;
   #aliveMs = 0;
   #hasServerSent = true;
@@ -58,7 +64,17 @@ export class SlowClient {
   heard(isPing: boolean): void {
     this.#hasHeard = true;
     this.#isPinging = isPing;
-    this.#hasPinged = false;
+    this.#hasPinged = this.#hasNewReply = false;
+  }
+
+  /** Records the reply to a request other than a ping. */
+  replied(): void {
+    this.#hasNewReply = true;
+    this.#eventBytes = 0;
+  }
+
+  notified(eventBytes: number): void {
+    this.#eventBytes += eventBytes;
   }
 
   serverSent(): void {
@@ -70,8 +86,9 @@ export class SlowClient {
     const { client, server } = this.#host;
     this.#uncheckedBytes += bytes;
     const isProbing = this.#reachability?.needsInput === true;
+    const fullBytes = this.#host.isMemoryShort() ? UNCOUNTED_BYTES_MAX : OUTPUT_BYTES_FULL;
     if (this.#full !== undefined) this.#full.creditBytes -= isProbing ? 0 : bytes;
-    else if (client.outputBytes > (this.#host.isMemoryShort() ? UNCOUNTED_BYTES_MAX : OUTPUT_BYTES_FULL)) {
+    else if (client.outputBytes > fullBytes && client.isBehind) {
       this.#full = { kernelBytes: 0, creditBytes: 0 };
       client.whenTaken(() => {
         this.#full = undefined;
@@ -101,10 +118,20 @@ export class SlowClient {
     const isUnannounced = !this.#isPinging && !this.#hasPinged && this.#host.hasPendingRequests();
     if (isUnannounced && nowMs - this.#heardMs >= this.timeoutMs * CHECK_INTERVAL) this.#ping();
     const isWaiting = this.#uncheckedBytes > OUTPUT_BYTES_SMALL || this.#host.hasPendingRequests();
-    const silence = checkedSilence(this.#isPinging, this.#uncheckedBytes, this.#host.hasPendingRequests());
+    const silence = checkedSilence(this.#silentClient, this.#uncheckedBytes);
     const isDue = nowMs - this.#heardMs >= this.timeoutMs * silence;
     if (isFull || (isWaiting && (isDue || this.#isServerSilent(nowMs))))
       this.#host.client.checkOutput((status) => this.#clientChecked(status, nowMs));
+  }
+
+  get #silentClient(): SilentClient {
+    return {
+      isPinging: this.#isPinging && this.#host.client.isReading,
+      // The server may delay any request.
+      isDelayed: this.#host.hasPendingRequests(),
+      hasNewReply: this.#hasNewReply,
+      eventBytes: this.#eventBytes,
+    };
   }
 
   #ping(): void {
@@ -128,16 +155,20 @@ export class SlowClient {
     const host = this.#host;
     this.#uncheckedBytes = status.pendingBytes;
     const isBehind = status.pendingBytes > OUTPUT_BYTES_SMALL;
-    const expectsPings = this.#isPinging && host.client.isReading;
+    const client = this.#silentClient;
     // Only a write reveals that a server which is not read has closed the connection.
     const probesServer = this.#full !== undefined && !this.#isSilent(nowMs);
+    const isBlockedBothWays = this.#full !== undefined && !host.client.isReading;
     if (isBehind && this.#isServerSilent(nowMs)) host.expire("its server has stopped responding");
-    // The server may delay any request.
-    else if ((!expectsPings || probesServer) && isTakingReplies(status, host.hasPendingRequests())) {
-      if (!expectsPings) this.#aliveMs = nowMs;
+    else if (!expectsPings(client, status.pendingBytes) && isTakingReplies(client, status)) {
+      this.#aliveMs = nowMs;
+      this.#hasNewReply = false;
       this.#ping();
-    } else if (this.graceMs(nowMs) === 0 && (isBehind || host.hasPendingRequests()))
+    } else if (probesServer && status.isMoving) this.#ping();
+    else if (this.graceMs(nowMs) === 0 && (isBehind || client.isDelayed))
       host.expire("it has not taken all its replies, and shows no sign of life");
+    else if (isBlockedBothWays && isDeadlocked(nowMs - this.#aliveMs, this.timeoutMs))
+      host.client.extendOutput();
     this.#passProgressOn(status.pendingBytes - host.client.outputBytes);
   }
 

@@ -44,6 +44,7 @@ export function createReplica<In, Out extends Ready>(
     reportTaken: (connection) => gateway.reportTaken(connection),
     report(event) {
       if (event.kind === "outputQueried") gateway.checkOutput(event.connection);
+      if (event.kind === "outputExtended") gateway.extendOutput(event.connection);
       if (event.kind === "ticketPresented") tickets.check(event);
       if (event.kind === "feedRequested") serve("the change feed", feed, event);
       if (event.kind === "historyRequested") serve("history", history, event);

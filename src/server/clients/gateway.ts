@@ -106,12 +106,12 @@ export class Gateway implements ClientHandler {
   }
 
   /** Sends the output. Returns whether its memory may be reused. */
-  send({ connection: id, bytes, isClosing, graceMs, client }: ConnectionOutput): boolean {
+  send({ connection: id, bytes, isClosing, graceMs, lingerMs, client }: ConnectionOutput): boolean {
     const connection = this.#connections.get(id);
     if (connection === undefined) return true;
     if (client !== undefined) this.#closing.set(connection, client);
-    const isReusable = connection.send(bytes, isClosing, graceMs);
-    if (connection.outputBytes > OUTPUT_BYTES_FULL)
+    const isReusable = connection.send(bytes, isClosing, graceMs, lingerMs);
+    if (connection.outputBytes > OUTPUT_BYTES_FULL && !connection.hasExtendedRoom)
       this.#options.step({ kind: "outputBlocked", connection: id });
     return isReusable;
   }
@@ -129,8 +129,15 @@ export class Gateway implements ClientHandler {
     const connection = this.#connections.get(id);
     const report = (): void =>
       this.#options.step({ kind: connection?.isOpen ? "outputTaken" : "connectionClosed", connection: id });
+    if (connection?.isOpen && connection.isBehind)
+      this.#options.step({ kind: "outputBlocked", connection: id });
     if (connection?.isOpen) connection.whenTaken(report);
     else report();
+  }
+
+  extendOutput(id: number): void {
+    // The connections of an embedder's own `listen` port may lack this method.
+    this.#connections.get(id)?.extendOutput?.();
   }
 
   /** Tells the machine whether the client is taking its output. */

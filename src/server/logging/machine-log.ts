@@ -82,6 +82,7 @@ export function reportEvent(event: MachineEvent, log: Log, audit: AuditLog): voi
       );
       return;
     case "outputQueried":
+    case "outputExtended":
     case "feedRequested":
     case "historyRequested":
       return;

@@ -52,6 +52,11 @@ export class BacklogBudget {
     return this.#bytes - this.copies.savedBytes - this.sharedBytes;
   }
 
+  /** Whether half of the budget is used. Output that can wait then has to, so that no connection is closed for it. */
+  get isShort(): boolean {
+    return this.bytes > this.#bytesMax / 2;
+  }
+
   /** Records the size of a connection's backlog, where 0 ends it. That may close this or other connections. */
   set(holder: BacklogHolder, bytes: number): void {
     const growth = bytes - (this.#backlogs.get(holder) ?? 0);

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { CertificateNames } from "../../base/certificate-names.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Log, Timer } from "../../base/ports.ts";
-import type { OutputStatus } from "../../protocol/flow-control.ts";
+import { CHECK_INTERVAL, type OutputStatus } from "../../protocol/flow-control.ts";
 import { FrameLengthError, FrameReader } from "../../protocol/frame.ts";
 import type { ConnectionAdmission } from "../admission/connection-admission.ts";
 import { SETUP_READS } from "../admission/read-round.ts";
@@ -23,6 +23,9 @@ const FRAMES_PER_TURN_MAX = 64;
  */
 const FULL_READ_BYTES = 64 * 1024;
 const FULL_READ_FRAMES = 16;
+
+/** Extended output may use this share of the hard limit. The rest is for the output that cannot wait. */
+const EXTENDED_OUTPUT_SHARE = 3 / 4;
 
 /** How long a closing connection may take to accept its last bytes. */
 const CLOSE_GRACE_MS = 5_000;
@@ -111,6 +114,9 @@ export class ClientConnection implements BacklogHolder {
   #isEndPending = false;
   /** Whether the budget counts bytes of this connection. */
   #hasBacklog = false;
+  #isOutputExtended = false;
+  /** The callbacks of {@link whenTaken} that wait for the client. */
+  #awaitingTaken: (() => void)[] | undefined;
   #cancelGrace: (() => void) | undefined;
 
   constructor(
@@ -164,18 +170,42 @@ export class ClientConnection implements BacklogHolder {
     return this.#socket.writableLength;
   }
 
+  /** Whether {@link extendOutput} lets further replies be produced, however many the client has yet to take. */
+  get hasExtendedRoom(): boolean {
+    if (!this.#isOutputExtended || this.#context.backlogs?.isShort === true) return false;
+    return this.outputBytes < this.#context.outputBytesMax * EXTENDED_OUTPUT_SHARE;
+  }
+
+  /** Whether {@link whenTaken} would wait for the client. */
+  get isBehind(): boolean {
+    return this.outputBytes > UNCOUNTED_BYTES_MAX && !this.hasExtendedRoom;
+  }
+
+  /** Lets the output count as taken until it approaches the hard limits, for requests that must not wait for the client. */
+  extendOutput(): void {
+    this.#isOutputExtended = true;
+    if (this.hasExtendedRoom) this.#reportTaken();
+  }
+
   /**
    * Sends `bytes`, and closes the connection after them if `isLast`. Does nothing unless the connection is open.
    *
    * @param graceMs see {@link release}
+   * @param lingerMs see {@link linger}
    * @returns whether the caller may reuse the memory of `bytes` at once. That is nearly always so, because the bytes
    * have been written, encrypted into other memory, or copied to wait after earlier output.
    */
-  send(bytes: Uint8Array, isLast = false, graceMs: number = Number.POSITIVE_INFINITY): boolean {
+  send(
+    bytes: Uint8Array,
+    isLast = false,
+    graceMs: number = Number.POSITIVE_INFINITY,
+    lingerMs?: number,
+  ): boolean {
     if (!this.isOpen) return true;
     const isReusable = this.#output.write(bytes);
     const waiting = this.#socket.writableLength;
-    if (isLast && this.#output.mayLag && Number.isFinite(graceMs)) this.release(graceMs);
+    if (isLast && this.#output.mayLag && lingerMs !== undefined) this.linger(lingerMs);
+    else if (isLast && this.#output.mayLag && Number.isFinite(graceMs)) this.release(graceMs);
     else if (isLast) this.close();
     else if (waiting > this.#context.outputBytesMax) this.#giveUp(waiting);
     if (waiting > UNCOUNTED_BYTES_MAX) this.#countBacklog();
@@ -191,16 +221,22 @@ export class ClientConnection implements BacklogHolder {
 
   /** Reports whether the client has taken output since the previous call, unless the connection ends first. */
   checkOutput(report: (status: OutputStatus) => void): void {
-    const checked = (kernelBytes: number): void => {
+    this.#readKernel((kernelBytes) => {
       if (this.isOpen) report(this.#output.check(kernelBytes));
-    };
+    });
+  }
+
+  #readKernel(checked: (kernelBytes: number) => void): void {
     if (this.#context.unacknowledged === undefined) checked(0);
     else this.#context.unacknowledged(this, checked);
   }
 
   /** Calls back once the pending output is small, which may be now. It never does if the connection ends first. */
   whenTaken(callback: () => void): void {
-    if (this.#socket.writableLength > UNCOUNTED_BYTES_MAX) this.#socket.once("drain", callback);
+    if (this.isBehind) {
+      this.#isOutputExtended = false;
+      (this.#awaitingTaken ??= []).push(callback);
+    }
     // Requests that have waited for the handshake run next, so a close must not be on its way from a thread.
     else if (this.#output.isAtStart && this.#socket.afterReads !== undefined)
       this.#socket.afterReads(callback);
@@ -227,6 +263,36 @@ export class ClientConnection implements BacklogHolder {
    */
   release(graceMs: number = CLOSE_GRACE_MS): void {
     if (!this.isOpen) return;
+    this.#endOutput();
+    const delayMs = Math.min(Math.max(graceMs, CLOSE_GRACE_MS_MIN), CLOSE_GRACE_MS);
+    this.#cancelGrace = this.#context.timer.after(delayMs, () => this.destroy());
+  }
+
+  /**
+   * Like {@link release}, for a client that has closed its session. Late replies cannot mislead it, and they tell it
+   * which writes were applied, so they are discarded only if it takes none for `stallMs`.
+   */
+  linger(stallMs: number): void {
+    if (!this.isOpen) return;
+    this.#endOutput();
+    const { timer } = this.#context;
+    const intervalMs = Math.ceil(stallMs * CHECK_INTERVAL);
+    let stalledMs = 0;
+    const checked = (kernelBytes: number): void => {
+      if (this.#state === "closed") return;
+      const { isMoving, pendingBytes } = this.#output.check(kernelBytes);
+      stalledMs = isMoving ? 0 : stalledMs + intervalMs;
+      if (stalledMs < stallMs) this.#cancelGrace = timer.after(intervalMs, () => this.#readKernel(checked));
+      else if (pendingBytes > 0) this.destroy();
+      // Outside Linux the kernel may still hold output, which a reset would discard.
+      else this.#socket.destroy();
+    };
+    // Most clients close their side at once, and need no check.
+    this.#cancelGrace = timer.after(CLOSE_GRACE_MS, () => this.#readKernel(checked));
+  }
+
+  /** Sends a FIN behind the output, and discards the input until the client's own. */
+  #endOutput(): void {
     this.#wasClosedHere = true;
     this.#state = "closing";
     this.#pauses = 0;
@@ -234,13 +300,18 @@ export class ClientConnection implements BacklogHolder {
     this.#socket.resume();
     if (this.#isEndPending) this.#socket.destroySoon();
     else this.#socket.end();
-    const delayMs = Math.min(Math.max(graceMs, CLOSE_GRACE_MS_MIN), CLOSE_GRACE_MS);
-    this.#cancelGrace = this.#context.timer.after(delayMs, () => this.destroy());
   }
 
   #drained(): void {
     this.#output.drained();
     if (this.#hasBacklog) this.#countBacklog();
+    this.#reportTaken();
+  }
+
+  #reportTaken(): void {
+    const callbacks = this.#awaitingTaken ?? [];
+    this.#awaitingTaken = undefined;
+    for (const callback of callbacks) callback();
   }
 
   #countBacklog(): void {

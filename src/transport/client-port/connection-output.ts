@@ -96,10 +96,19 @@ export class ConnectionOutput {
       before !== undefined &&
       (kernelBytes < before.kernelBytes ||
         this.#hasBlockedWriteContinued(before, now) ||
-        hasQueueAdvanced(before, now) ||
+        (this.#wasQueueBlocked(before) && hasQueueAdvanced(before, now)) ||
         this.#isOlderOutputAcknowledged(before, now));
     if (isMoving || before === undefined) this.#acknowledgedBytesMax = acknowledgedBytesMax(now);
     return { pendingBytes: kernelBytes + queuedBytes, isMoving };
+  }
+
+  /**
+   * Whether the queue waited for the kernel. A short queue of an I/O thread waits only for the thread's report, and
+   * the kernel may have it already, so its end would pass for a dead client's acknowledgement.
+   */
+  #wasQueueBlocked({ queuedBytes }: Sample): boolean {
+    const isOnThread = this.#socket.afterReads !== undefined;
+    return queuedBytes > (isOnThread ? UNCOUNTED_BYTES_MAX : OUTPUT_BYTES_SMALL);
   }
 
   /** A write that has filled the buffer continues only after acknowledgements, which the samples can miss. */
@@ -128,9 +137,8 @@ function isSameWrite(before: Sample, now: Sample): boolean {
   return isUnchanged && now.queuedBytes > OUTPUT_BYTES_SMALL;
 }
 
-/** Whether more has left a long queue than the kernel's buffer has gained. */
+/** Whether more has left the queue than the kernel's buffer has gained. */
 function hasQueueAdvanced(before: Sample, now: Sample): boolean {
-  if (before.queuedBytes <= OUTPUT_BYTES_SMALL) return false;
   // The queue of an I/O thread omits the latest small writes, so those look written although it is stuck.
   const uncertainBytes = now.queuedBytes === before.queuedBytes ? UNCOUNTED_BYTES_MAX : 0;
   return acknowledgedBytesMax(now) - acknowledgedBytesMax(before) > uncertainBytes;

@@ -59,10 +59,12 @@ class RelayedSocket {
   readonly #admission: Pick<ConnectionAdmission, "round"> | undefined;
   #untakenBytes = 0;
   #setupReadsLeft = SETUP_READS;
+  /** False after a large read, because the next small one may be the end of the same request. */
   #wasRequest = true;
   #awaitsRound = false;
   #isPaused = false;
   #isClosed = false;
+  /** The bytes given to the socket, those for which the main thread wants a report, and those that have had it. */
   #sentBytes = 0;
   #markedBytes = 0;
   #reportedBytes = 0;
@@ -116,7 +118,7 @@ class RelayedSocket {
     else socket.writeUnframed(Buffer.from(bytes));
   }
 
-  /** No `drain` may follow a small rest, so that counts as written. */
+  /** A socket emits no `drain` for a small rest. That counts as written, or the main thread would wait for it for ever. */
   #reportWritten(): void {
     const { writableLength } = this.#socket;
     const pendingBytes = writableLength > UNCOUNTED_BYTES_MAX ? writableLength : 0;
@@ -131,8 +133,12 @@ class RelayedSocket {
     this.#untakenBytes += bytes.length;
     const isRequest = bytes.length >= REQUEST_BYTES.min && bytes.length <= REQUEST_BYTES.max;
     const round = this.#admission?.round;
-    if (this.#setupReadsLeft > 0) this.#setupReadsLeft -= Math.sign(this.#sentBytes);
-    else if (round !== undefined && isRequest && this.#wasRequest && !this.#awaitsRound) {
+    if (this.#setupReadsLeft > 0) {
+      // A new client's first reads wait for no round, so that it can log in and restore its watches. Reads before the
+      // reply to its handshake are not counted, because a pause would hide the close of a client that gives it up.
+      if (this.#sentBytes > 0) this.#setupReadsLeft--;
+    } else if (round !== undefined && isRequest && this.#wasRequest && !this.#awaitsRound) {
+      // While many clients connect, the others get one request in each round, or they would starve the handshakes.
       this.#awaitsRound = true;
       round.atEnd(() => {
         this.#awaitsRound = false;

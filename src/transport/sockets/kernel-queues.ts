@@ -3,9 +3,10 @@ import { open } from "node:fs/promises";
 import { endianness } from "node:os";
 import { peerAddressText } from "./peer-address.ts";
 
-const TABLES = { ipv4: "/proc/net/tcp", ipv6: "/proc/net/tcp6" };
-/** A connection in ESTABLISHED or CLOSE_WAIT with a send queue: its local port, its peer, and both queues. */
-const ROW = /:(\w{4}) (\w+):(\w{4}) 0[18] (?!0{8})(\w{8}):(\w{8})/g;
+/** systemd's `ProcSubset=pid` hides `/proc/net`, but not these. */
+const TABLES = { ipv4: "/proc/self/net/tcp", ipv6: "/proc/self/net/tcp6" };
+/** A connection in ESTABLISHED, FIN_WAIT1 or CLOSE_WAIT with a send queue: its local port, its peer, and both queues. */
+const ROW = /:(\w{4}) (\w+):(\w{4}) 0[148] (?!0{8})(\w{8}):(\w{8})/g;
 const PART_BYTES = 2048;
 const PARTS_PER_READ = 128;
 /** One buffer for each table, because garbage outside the heap causes full collections. */

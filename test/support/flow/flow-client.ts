@@ -35,6 +35,12 @@ export class FlowClient implements NetLinkHandler {
     this.socket.write(Buffer.concat(frames));
   }
 
+  /** Like kazoo, reads nothing until the kernel has taken the requests that were sent so far. */
+  blockOnWrite(): void {
+    this.socket.pause();
+    this.socket.whenDrained(() => this.socket.resume());
+  }
+
   ping(): void {
     this.pings++;
     this.socket.write(frame(encode(int, Xid.ping, int, ping.op)));

@@ -8,7 +8,7 @@ import { FlowScene, type Route } from "./flow-scene.ts";
 import { BACKLOG_BYTES, TICK_MS } from "./flow-server.ts";
 
 export const SMALL_READ = exists("/");
-const LARGE_READ = getData("/lock");
+export const LARGE_READ = getData("/lock");
 export const WRITE = setData("/");
 export const LARGE_WRITE = setData("/", "x".repeat(BACKLOG_BYTES / 2));
 /** The time from the last sign of life to the expiry, including one check of the output. */

@@ -57,6 +57,7 @@ export class FlowScene {
   };
   readonly server: FlowServer;
   proxyBacklogBytesMax: number = Number.POSITIVE_INFINITY;
+  outputBytesMax: number = OUTPUT_BYTES_MAX;
   proxy!: SessionProxy;
   /** How long a batch takes to or from the I/O thread. */
   channelMs = 1;
@@ -144,7 +145,7 @@ export class FlowScene {
       timer,
       log: LOG,
       frameBytesMax: FRAME_BYTES_MAX,
-      outputBytesMax: OUTPUT_BYTES_MAX,
+      outputBytesMax: this.outputBytesMax,
       words: WORDS,
       backlogs,
       admission: this.admission as never,

@@ -84,7 +84,10 @@ export class FlowServer implements Machine {
         pauseReading: (id) => gateway.pauseReading(id),
         resumeReading: (id) => gateway.resumeReading(id),
         reportTaken: (id) => gateway.reportTaken(id),
-        report: (event) => event.kind === "outputQueried" && gateway.checkOutput(event.connection),
+        report(event) {
+          if (event.kind === "outputQueried") gateway.checkOutput(event.connection);
+          if (event.kind === "outputExtended") gateway.extendOutput(event.connection);
+        },
       },
     });
     this.#replica.start();

@@ -18,6 +18,7 @@ it.each([
   ["an IPv4 peer", "0a010203", "01", "10.1.2.3"],
   ["an IPv4 peer of an IPv6 port", "00000000000000000000ffff0a010203", "01", "10.1.2.3"],
   ["an IPv6 peer", "20010db80000000000000000000000ab", "01", "2001:db8::ab"],
+  ["a peer that has yet to take the last replies", "0a010203", "04", "10.1.2.3"],
   ["a peer that has closed its side", "0a010203", "08", "10.1.2.3"],
 ])("finds the queues of %s", (_, address, state, text) => {
   const queues = parseQueues(row(address, state, "0001F400:00000007"));
@@ -26,8 +27,8 @@ it.each([
   ]);
 });
 
-it("ignores empty queues, and connections that this side has closed", () => {
-  const rows = [row("0a010203", "01", "00000000:00000007"), row("0a010203", "04", "00000100:00000000")];
+it("ignores empty queues, and connections that both sides have closed", () => {
+  const rows = [row("0a010203", "01", "00000000:00000007"), row("0a010203", "09", "00000100:00000000")];
   expect(parseQueues(rows.join("\n")).size).toBe(0);
 });
 

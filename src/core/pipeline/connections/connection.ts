@@ -23,6 +23,7 @@ import type { TxnResult } from "../../tree/tree-types.ts";
 import { ConnectionStats } from "../accounting/connection-stats.ts";
 import { Share } from "../fairness/share.ts";
 import type { Backlog } from "../flow/backlog.ts";
+import { ClientActivity } from "../flow/client-activity.ts";
 import { FlowState } from "../flow/flow-state.ts";
 import { RequestLoad } from "../flow/request-load.ts";
 import type { MoveState } from "../move/move-state.ts";
@@ -46,6 +47,7 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   readonly stats = new ConnectionStats();
   readonly share = new Share();
   readonly flow = new FlowState();
+  readonly activity = new ClientActivity();
 
   phase: ConnectionPhase = "handshake";
   /** Whether its ConnectRequest had the readOnly byte, so that the response has it too. */
@@ -67,13 +69,6 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   /** The turn and the time of the reply to its handshake. */
   openedTurn = -1;
   openedMs = 0;
-  /** When its last request arrived, and whether that was a ping. */
-  heardMs = 0;
-  isPinging = false;
-  /** The time of its client's last sign of life. */
-  aliveMs = 0;
-  /** The output that its client may not have received yet. */
-  uncheckedBytes = 0;
   /** The number of accepted requests without a reply, not counting those with special xids. */
   outstanding = 0;
   /** Bytes of all requests accepted and not completed. */
@@ -88,7 +83,8 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   /** Takes the place of `output` while that is only watch events, whose bytes many connections share. */
   sharedOutput: Uint8Array | null = null;
   isClosing = false;
-  /** See `ConnectionOutput.graceMs`. */
+  /** See `ConnectionOutput` for these three. */
+  lingerMs: number | undefined = undefined;
   graceMs: number | undefined = undefined;
   closingClient: ClosingClient | undefined = undefined;
   /** What the rules mean for it. This and the next two fields are caches of their modules. */

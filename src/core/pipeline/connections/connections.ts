@@ -88,11 +88,11 @@ export class Connections {
   close(connection: Connection): void {
     if (connection.phase === "closed") return;
     connection.graceMs ??= this.graceOf(connection);
-    const { session, sessionId, aliveMs } = connection;
+    const { session, sessionId, activity } = connection;
     if (session?.isClosing === false)
       connection.closingClient = {
         sessionId,
-        aliveMs,
+        aliveMs: activity.aliveMs,
         closeByMs: this.closeDeadlineOf(session, this.#parts.turn.elapsedMs),
       };
     this.#parts.outbox.close(connection);
@@ -105,10 +105,10 @@ export class Connections {
   }
 
   /** For how long the client may still receive output, each byte of which tells it that its session is alive. */
-  graceOf({ session, aliveMs }: Connection): number {
+  graceOf({ session, activity }: Connection): number {
     const { leaseEndOf, turn } = this.#parts;
     if (session === null) return Number.POSITIVE_INFINITY;
-    const endMs = Math.min(aliveMs + session.timeoutMs * LEASE, leaseEndOf(session));
+    const endMs = Math.min(activity.aliveMs + session.timeoutMs * LEASE, leaseEndOf(session));
     return session.isClosing ? 0 : Math.max(0, Math.floor(endMs - turn.elapsedMs));
   }
 

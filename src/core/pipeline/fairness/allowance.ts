@@ -1,13 +1,9 @@
+import { WAIT_MAX } from "../../../protocol/flow-control.ts";
 import type { Rule } from "../../access/rules/rule.ts";
 import type { ActiveRule } from "../../access/rules/rule-set.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Connection } from "../connections/connection.ts";
 
-/**
- * The longest that a limit leaves a connection without a reply, as a fraction of the session's timeout. A client may
- * have been silent for a third when it sends a request, and gives up after two thirds without a reply.
- */
-export const WAIT_MAX: number = 1 / 6;
 /** The time in which the largest shared debt is paid off. */
 const DEBT_MS = 1000;
 

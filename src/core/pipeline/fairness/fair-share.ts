@@ -1,5 +1,5 @@
 import { ErrorCode } from "../../../protocol/error-code.ts";
-import { CHECKED_SILENCE, CLIENT_SILENCE_MAX } from "../../../protocol/flow-control.ts";
+import { CHECKED_SILENCE, CLIENT_SILENCE_MAX, WAIT_MAX } from "../../../protocol/flow-control.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
@@ -7,7 +7,6 @@ import type { Connection, Request } from "../connections/connection.ts";
 import type { BackPressure } from "../flow/back-pressure.ts";
 import type { Outbox } from "../replies/outbox.ts";
 import type { Turn } from "../turn.ts";
-import { WAIT_MAX } from "./allowance.ts";
 import { expectedCost } from "./request-cost.ts";
 import type { Share } from "./share.ts";
 
@@ -162,11 +161,11 @@ export class FairShare {
    * Whether the client will time out unless its read runs, because no ping can be expected in time. Java's client does
    * not ping while it sends other requests, and the C client does not while it waits.
    */
-  #isUrgent({ flow, heardMs, queue, sessionTimeoutMs, share }: Connection): boolean {
+  #isUrgent({ activity, flow, queue, sessionTimeoutMs, share }: Connection): boolean {
     const first = queue.peek();
     if (first === undefined || flow.service === "ended") return false;
     const quietSinceMs = Math.max(first.receivedAtMs, share.servedAtMs);
-    const pingDueMs = Math.max(heardMs, quietSinceMs) + sessionTimeoutMs * CHECKED_SILENCE;
+    const pingDueMs = Math.max(activity.heardMs, quietSinceMs) + sessionTimeoutMs * CHECKED_SILENCE;
     return (
       pingDueMs < this.#deps.turn.elapsedMs ||
       pingDueMs > quietSinceMs + sessionTimeoutMs * CLIENT_SILENCE_MAX

@@ -39,17 +39,20 @@ export class Intake {
   }
 
   frame(connection: Connection, bytes: Uint8Array): void {
-    const { backlogs, connections, turn } = this.#context;
+    const { backlogs, connections, outbox, turn } = this.#context;
     const type = typeOf(bytes);
     const isPing = type === OpCode.ping;
     connections.received(connection, bytes);
     if (isPing) this.#liveness.pinged(connection, intAt(bytes, 0));
     // As in Apache, a login keeps only the connection alive.
-    else if (type !== OpCode.auth && type !== OpCode.sasl) this.#liveness.heard(connection, false);
+    else if (type !== OpCode.auth && type !== OpCode.sasl) this.#liveness.heard(connection, "request");
     const isNext = connection.backlog === undefined && !backlogs.delays(connection);
     const mayRun = isNext || (isPing && this.#pingOvertakes(connection));
     if (mayRun && this.#admission.execute(connection, bytes, turn.elapsedMs)) return;
     const backlog = backlogs.add(connection, bytes);
+    if (connection.isReadingPaused) this.#liveness.paused(connection);
+    // Otherwise a client on a slow link would keep its locks until it has taken the replies before its close.
+    if (type === OpCode.closeSession) outbox.event({ kind: "outputExtended", connection: connection.id });
     if (connection.isLimited) this.#noteLimited(connection, backlog, bytes, backlog.length);
     else if (mayRun) this.#beginLimit(connection, backlog);
     else return;

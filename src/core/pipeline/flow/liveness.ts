@@ -3,11 +3,14 @@ import {
   CHECKED_SILENCE,
   CLIENT_SILENCE_MAX,
   checkedSilence,
+  expectsPings,
+  isDeadlocked,
   isTakingReplies,
   LEASE,
   OUTPUT_BYTES_SMALL,
   type OutputStatus,
   PROXY_PING_XID,
+  type SilentClient,
   WAITING_SILENCE,
 } from "../../../protocol/flow-control.ts";
 import type { InputUnread } from "../../ready.ts";
@@ -15,13 +18,6 @@ import type { Connection } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
-/** For this many timeouts, the wait of a silent owner of ephemerals for a client limit is a sign of life. */
-const LIMITED_SILENCE = 9 / 8;
-/**
- * An overdue backlog runs this fraction of the timeout after the last sign of life. With the wait for a check, that is
- * less than a third, so a client that is cut off after its last reply times out before its session expires.
- */
-const CREDIT_DELAY = 1 / 4;
 
 /**
  * Decides what keeps a session alive: the arrival of a request, and for a client whose pings cannot be expected, the
@@ -35,34 +31,48 @@ export class Liveness {
     this.#context = context;
   }
 
-  /** Records the arrival of a request. */
-  heard(connection: Connection, isPing: boolean): void {
+  /** Records the arrival of a client's frame. */
+  heard(connection: Connection, frame: "request" | "ping"): void {
+    const { activity, silenceLimitMs } = connection;
     const nowMs = this.#context.turn.elapsedMs;
-    connection.heardMs = nowMs;
-    connection.isPinging = isPing;
+    activity.lastFrame = frame;
+    // A dead client looks deadlocked too. The first frames after that have waited in the socket, and would prolong
+    // its locks. A live client goes on sending, or takes its replies.
+    if (nowMs < activity.deadlockedMs + silenceLimitMs * CHECK_INTERVAL) return;
+    activity.heardMs = nowMs;
     this.#keepAlive(connection);
-    const checkMs = nowMs + connection.silenceLimitMs * (isPing ? CHECKED_SILENCE : WAITING_SILENCE);
-    if (checkMs < this.nextDeadline) this.nextDeadline = Math.ceil(checkMs);
+    this.#tickBy(nowMs + silenceLimitMs * earliestCheck(connection));
   }
 
-  /** Records the arrival of a ping. After a proxy's own, the acknowledgements are known not to be the client's. */
+  /** Records the arrival of a ping. */
   pinged(connection: Connection, xid: number): void {
-    connection.isPinging = true;
-    if (xid !== PROXY_PING_XID) this.heard(connection, true);
-    else if (!this.#isLimitOverdue(connection)) this.#keepAlive(connection);
+    if (xid !== PROXY_PING_XID) this.heard(connection, "ping");
+    else {
+      connection.activity.lastFrame = "proxyPing";
+      this.#keepAlive(connection);
+    }
+  }
+
+  /** The connection's backlog is full, which may be the beginning of a deadlock. */
+  paused({ silenceLimitMs }: Connection): void {
+    this.#tickBy(this.#context.turn.elapsedMs + silenceLimitMs * CHECK_INTERVAL);
   }
 
   /** Takes over a connection that was held during an election, which has restarted the timeout of its session. */
   adopt(connection: Connection): void {
-    this.nextDeadline = connection.aliveMs = this.#context.turn.elapsedMs;
-    if (connection.backlog !== undefined) this.heard(connection, false);
+    this.nextDeadline = connection.activity.aliveMs = this.#context.turn.elapsedMs;
+    if (connection.backlog !== undefined) this.heard(connection, "request");
   }
 
-  #keepAlive(connection: Connection): void {
+  #keepAlive({ activity, session }: Connection): void {
     const { leases, sessions, turn } = this.#context;
-    const { session } = connection;
-    connection.aliveMs = turn.elapsedMs;
+    activity.aliveMs = turn.elapsedMs;
+    activity.hasNewReply = false;
     if (session !== null && sessions.touch(session, turn.elapsedMs)) leases?.active(session);
+  }
+
+  #tickBy(deadlineMs: number): void {
+    if (deadlineMs < this.nextDeadline) this.nextDeadline = Math.ceil(deadlineMs);
   }
 
   /** Asks the host about the output of the silent clients. */
@@ -70,39 +80,25 @@ export class Liveness {
     const { connections, outbox, turn } = this.#context;
     const nowMs = turn.elapsedMs;
     if (nowMs < this.nextDeadline) return;
-    let nextMs = NEVER;
+    this.nextDeadline = NEVER;
     for (const connection of connections.byId.values()) {
-      if (connection.phase !== "open" || connection.flow.service === "ended") continue;
-      const { aliveMs, backlog, heardMs, silenceLimitMs, uncheckedBytes } = connection;
-      const silence = checkedSilence(expectsPings(connection), uncheckedBytes, isDelayed(connection));
-      const checkMs = heardMs + silenceLimitMs * silence;
-      if (this.#isLimitOverdue(connection)) {
-        // The backlog runs on credit, in time for a healthy client to take its replies and ping.
-        if (nowMs - aliveMs >= silenceLimitMs * CREDIT_DELAY) backlog!.urgent = backlog!.length;
-      } else if (checkMs <= nowMs && (uncheckedBytes > OUTPUT_BYTES_SMALL || isDelayed(connection)))
-        outbox.event({ kind: "outputQueried", connection: connection.id });
-      // The reply to a request may still be to come.
-      const dueMs = expectsPings(connection) ? checkMs : heardMs + silenceLimitMs * WAITING_SILENCE;
-      nextMs = Math.min(nextMs, Math.max(dueMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
+      const { activity, flow, id, phase, silenceLimitMs } = connection;
+      if (phase !== "open" || flow.service === "ended") continue;
+      const earliestMs = activity.heardMs + silenceLimitMs * earliestCheck(connection);
+      if (earliestMs <= nowMs && needsCheck(connection, nowMs))
+        outbox.event({ kind: "outputQueried", connection: id });
+      this.#tickBy(Math.max(earliestMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
     }
-    this.nextDeadline = Math.ceil(nextMs);
   }
 
   /**
-   * Whether a client limit has kept a silent owner of ephemerals waiting for too long. The client may be frozen,
-   * so the wait no longer counts as a sign of life.
+   * A stalled I/O thread reads no pings, while the kernel goes on delivering replies. The session is kept, or a lock
+   * could have two holders. A client that had timed out before the stall relies on it no longer, and is not kept.
    */
-  #isLimitOverdue({ backlog, heardMs, isLimited, sessionId, silenceLimitMs }: Connection): boolean {
-    const { database, turn } = this.#context;
-    if (!isLimited || backlog!.urgent > 0 || turn.elapsedMs - heardMs < silenceLimitMs * LIMITED_SILENCE)
-      return false;
-    return database.tree.ephemeralCountOf(sessionId) > 0;
-  }
-
-  /** A ping may be unread, unless the client had been silent for too long before. That keeps expiry bounded. */
   inputUnread(connection: Connection, unreadMs: number): void {
     const { connections, turn } = this.#context;
-    const { aliveMs, heardMs, silenceLimitMs } = connection;
+    const { aliveMs, heardMs } = connection.activity;
+    const { silenceLimitMs } = connection;
     if (turn.elapsedMs - aliveMs < silenceLimitMs * CHECKED_SILENCE) return;
     if (turn.elapsedMs - unreadMs - heardMs > silenceLimitMs * CLIENT_SILENCE_MAX) return;
     connections.touch(connection);
@@ -126,28 +122,63 @@ export class Liveness {
   }
 
   outputChecked(connection: Connection, status: OutputStatus): void {
-    const { connections, turn } = this.#context;
-    connection.uncheckedBytes = status.pendingBytes;
-    const silentMs = Math.round(turn.elapsedMs - connection.aliveMs);
-    if (!expectsPings(connection) && isTakingReplies(status, isDelayed(connection))) {
+    const { connections, outbox, turn } = this.#context;
+    const { activity, id, silenceLimitMs } = connection;
+    const { pendingBytes } = status;
+    const client = silentClientOf(connection);
+    const silentMs = Math.round(turn.elapsedMs - activity.aliveMs);
+    activity.uncheckedBytes = pendingBytes;
+    if (!expectsPings(client, pendingBytes) && isTakingReplies(client, status)) {
       connections.touch(connection);
       this.#keepAlive(connection);
     } else if (
-      silentMs >= connection.silenceLimitMs * LEASE &&
-      (status.pendingBytes > OUTPUT_BYTES_SMALL || isDelayed(connection))
+      silentMs >= silenceLimitMs * LEASE &&
+      (pendingBytes > OUTPUT_BYTES_SMALL || client.isDelayed)
     ) {
+      // Output that arrived after the expiry would tell the client that it still has its locks.
       const reason = `its client has not taken all its replies, and has shown no sign of life for ${silentMs} ms`;
       connections.expire(connection, reason);
+    } else if (isBlockedBothWays(connection) && isDeadlocked(silentMs, silenceLimitMs)) {
+      if (activity.deadlockedMs < activity.aliveMs) activity.deadlockedMs = turn.elapsedMs;
+      outbox.event({ kind: "outputExtended", connection: id });
     }
   }
 }
 
-/** The machine of a frozen client goes on acknowledging, so a client that pings is judged by its pings alone. */
-function expectsPings({ isPinging, isReadingPaused }: Connection): boolean {
-  return isPinging && !isReadingPaused;
+/** The shortest silence after which the connection can need a check, whichever replies it gets until then. */
+function earliestCheck(connection: Connection): number {
+  if (connection.isReadingPaused) return CHECK_INTERVAL;
+  return connection.activity.lastFrame === "request" || isDelayed(connection)
+    ? WAITING_SILENCE
+    : CHECKED_SILENCE;
 }
 
-/** Whether flow control delays a request. Those that count in `requestBytes` but not in `load` are in the throttle. */
-function isDelayed({ flow, isReadingPaused, load, requestBytes }: Connection): boolean {
-  return flow.wait !== "none" || isReadingPaused || requestBytes > load.bytes;
+function needsCheck(connection: Connection, nowMs: number): boolean {
+  if (isBlockedBothWays(connection)) return true;
+  const { heardMs, uncheckedBytes } = connection.activity;
+  if (uncheckedBytes <= OUTPUT_BYTES_SMALL && !isDelayed(connection)) return false;
+  return (
+    heardMs + connection.silenceLimitMs * checkedSilence(silentClientOf(connection), uncheckedBytes) <= nowMs
+  );
+}
+
+function isBlockedBothWays({ flow, isReadingPaused }: Connection): boolean {
+  return isReadingPaused && flow.wait === "client";
+}
+
+function silentClientOf(connection: Connection): SilentClient {
+  const { eventBytes, hasNewReply, lastFrame } = connection.activity;
+  return {
+    isPinging: lastFrame !== "request" && !connection.isReadingPaused,
+    isDelayed: isDelayed(connection),
+    // A proxy takes replies even if its client is dead.
+    hasNewReply: hasNewReply && lastFrame !== "proxyPing",
+    eventBytes,
+  };
+}
+
+/** Whether flow control delays a request. Watch events alone can block the output, and then no request waits. */
+function isDelayed({ backlog, flow, isReadingPaused, load, queue, requestBytes }: Connection): boolean {
+  const isThrottled = requestBytes > load.bytes;
+  return backlog !== undefined || isReadingPaused || isThrottled || (flow.awaitsHost && queue.length > 0);
 }

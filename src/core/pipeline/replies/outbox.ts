@@ -279,9 +279,9 @@ export class Outbox {
       const writer = connection.output;
       const bytes = writer === null ? (connection.sharedOutput ?? EMPTY) : writer.bytes();
       connection.output = connection.sharedOutput = null;
-      connection.uncheckedBytes += bytes.length;
-      const { id, isClosing, graceMs, closingClient: client } = connection;
-      outputs.push({ connection: id, bytes, isClosing, graceMs, client, writer });
+      connection.activity.uncheckedBytes += bytes.length;
+      const { id, isClosing, graceMs, lingerMs, closingClient: client } = connection;
+      outputs.push({ connection: id, bytes, isClosing, graceMs, lingerMs, client, writer });
     }
     return outputs;
   }

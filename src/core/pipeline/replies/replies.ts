@@ -90,6 +90,7 @@ export class Replies {
   /** Sends a frame encoded by {@link writeNotification}. The same frame can be sent to many connections. */
   notify(connection: Connection, frame: Uint8Array): void {
     this.#outbox.notify(connection, frame);
+    connection.activity.eventBytes += frame.length;
     this.#countPacket(connection);
     this.#stats.counters.watch_bytes += frame.length - LENGTH_BYTES;
     this.#stats.countResponse(frame.length - LENGTH_BYTES);

@@ -3,13 +3,13 @@
 // to fail if waiting cannot help. So are those that `fairness/rule-gate.ts` rejects.
 
 import { ErrorCode } from "../../../protocol/error-code.ts";
+import { WAIT_MAX } from "../../../protocol/flow-control.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { ruleChanges } from "../../access/rules/rule-changes.ts";
 import type { RulePolicy } from "../../access/rules/rule-policy.ts";
 import type { RuleSet } from "../../access/rules/rule-set.ts";
 import type { Connection, Request } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
-import { WAIT_MAX } from "../fairness/allowance.ts";
 import { type ClientLimits, membershipOf, type Shortage } from "../fairness/client-limits.ts";
 import { releasesEphemerals } from "../fairness/lock-release.ts";
 import { isSentByLibrary } from "../fairness/request-paths.ts";
@@ -119,8 +119,8 @@ export class Limit implements Stage {
     const nowMs = this.#context.turn.elapsedMs;
     const waitMaxMs = connection.sessionTimeoutMs * WAIT_MAX;
     // The ephemeral of a delete may not have existed yet when the delete arrived.
-    const isUrgent =
-      backlog.urgent > 0 || (request.operation.type === OpCode.delete && this.isRelease(request));
+    const isRelease = request.operation.type === OpCode.delete && this.isRelease(request);
+    const isUrgent = backlog.urgent > 0 || isRelease || this.#mayBeFrozenOwner(connection);
     const ignoresRates = isUrgent || nowMs - backlog.firstSinceMs >= waitMaxMs;
     const shortage = this.#limits.admit(request, connection, ignoresRates);
     if (shortage === undefined) return false;
@@ -129,6 +129,17 @@ export class Limit implements Stage {
     if (!isUrgent && !isOverdue && !this.isShedding(connection)) return true;
     this.#reject(request, connection, shortage);
     return false;
+  }
+
+  /**
+   * A client's wait for a limit keeps its session alive, and a frozen client looks the same as one that waits. So the
+   * limit yields when an owner of ephemerals has been silent for a timeout, or it would prolong its locks without bound.
+   */
+  #mayBeFrozenOwner({ activity, sessionId, sessionTimeoutMs }: Connection): boolean {
+    const { database, turn } = this.#context;
+    return (
+      turn.elapsedMs - activity.heardMs >= sessionTimeoutMs && database.tree.ephemeralCountOf(sessionId) > 0
+    );
   }
 
   /** Whether requests must fail to make room, because a lock release may be stuck in the socket. */

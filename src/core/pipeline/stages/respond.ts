@@ -31,7 +31,10 @@ export class Respond implements Stage {
     const isRejected = rejection !== ErrorCode.OK || txn?.body.type === OpCode.error;
     if (!isRejected) stats.countOperation(operation);
     // A client that closes its session relies on it no longer, and gets all its replies.
-    if (operation.type === OpCode.closeSession) connection.graceMs ??= Number.POSITIVE_INFINITY;
+    if (operation.type === OpCode.closeSession && connection.graceMs === undefined) {
+      connection.graceMs = Number.POSITIVE_INFINITY;
+      connection.lingerMs = connection.sessionTimeoutMs;
+    }
     const isClosed = connection.phase === "closed";
     if (isClosed) stats.counters.stale_replies++;
     else if (txn !== null) this.#replyToWrite(request, connection, txn, isRejected);
@@ -41,6 +44,7 @@ export class Respond implements Stage {
       this.#context.replyCounts.completed(request, connection, false);
       if (this.#context.outbox.isFull(connection)) this.#context.pressure.awaitOutput(connection, "served");
     } else this.#closeLocal(request, connection);
+    if (operation.type !== OpCode.ping) connection.activity.replied();
     const replyBytes = isClosed ? 0 : Math.max(0, stats.lastResponseBytes);
     const cost =
       txn === null

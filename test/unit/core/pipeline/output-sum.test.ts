@@ -84,7 +84,7 @@ it.each([
   /** Sends outputs of these sizes in one turn, and returns the memory of the last. */
   const turn = (sizes: number[]) => {
     for (const size of sizes)
-      outbox.writer({ output: null, sharedOutput: null } as Connection).writeRaw(new Uint8Array(size));
+      outbox.writer({ output: null, sharedOutput: null, activity: {} } as Connection).writeRaw(new Uint8Array(size));
     const { output } = outbox.take();
     for (const each of output) outbox.reuse(each);
     return output.at(-1)!.bytes.buffer;
@@ -98,7 +98,7 @@ it.each([
   ["a writer above its size", [100, 13 * MIB], 1],
 ])("keeps the first writers in the pool when it is offered %s", (_, sizes: number[], kept) => {
   const outbox = new Outbox();
-  const borrow = () => outbox.writer({ output: null, sharedOutput: null } as Connection);
+  const borrow = () => outbox.writer({ output: null, sharedOutput: null, activity: {} } as Connection);
   const writers = sizes.map(borrow);
   for (const [at, writer] of writers.entries()) writer.writeRaw(new Uint8Array(sizes[at]!));
   for (const output of outbox.take().output) outbox.reuse(output);

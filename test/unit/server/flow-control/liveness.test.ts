@@ -90,12 +90,14 @@ describe.each(ROUTES)("%s", (route) => {
       await expectExpiry(scene, TIMEOUT_MS + EXPIRY_MS);
     });
 
-    it("times out before it expires if it is cut off after a limited backlog has run on credit", async () => {
+    it("times out before it expires if it is cut off after a limit has yielded to its silence", async () => {
       const { client, clock, connection } = await delayed(route, DELAYS["Client limit"]!);
       while (connection.isLimited) await clock.advance(20);
       await clock.advance(20);
       expect(client.replies).toEqual(client.requests);
-      expect(client.heardMs + TIMEOUT_MS * CLIENT_SILENCE_MAX).toBeLessThan(connection.aliveMs + TIMEOUT_MS);
+      expect(client.heardMs + TIMEOUT_MS * CLIENT_SILENCE_MAX).toBeLessThan(
+        connection.activity.aliveMs + TIMEOUT_MS,
+      );
     });
 
     it.each([0.3, 0.35, 0.4, 0.45, 0.6])(
@@ -104,7 +106,7 @@ describe.each(ROUTES)("%s", (route) => {
         const { client, clock, connection } = await delayed(route, DELAYS.Output!);
         await clock.advance(share * TIMEOUT_MS);
         expect(client.heardMs + TIMEOUT_MS * CLIENT_SILENCE_MAX).toBeLessThan(
-          connection.aliveMs + TIMEOUT_MS,
+          connection.activity.aliveMs + TIMEOUT_MS,
         );
       },
     );

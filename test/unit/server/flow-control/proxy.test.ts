@@ -26,7 +26,8 @@ it.each([39, 400])(
 
 describe("when a server's full backlog leaves the proxy's pings unacknowledged", () => {
   async function blocked(): Promise<FlowScene> {
-    const scene = await new FlowScene("proxy").lock();
+    // With room for all replies, the server would empty the backlog when the proxy pauses between two reads.
+    const scene = await Object.assign(new FlowScene("proxy"), { outputBytesMax: 8_000_000 }).lock();
     await congest(scene, 6000);
     scene.client.keepPinging();
     await scene.clock.advance(3 * TIMEOUT_MS);

@@ -37,7 +37,7 @@ it.each([false, true])(
     server.hasQuorum = false;
     if (isElection) server.beginElection();
     while (thread.check(scene.nowMs, 100) && scene.nowMs < 2 * TIMEOUT_MS) await clock.advance(100);
-    expect(scene.nowMs - scene.connection.heardMs).toBeGreaterThan(TIMEOUT_MS * LEASE);
-    expect(scene.nowMs - scene.connection.heardMs).toBeLessThan(TIMEOUT_MS);
+    expect(scene.nowMs - scene.connection.activity.heardMs).toBeGreaterThan(TIMEOUT_MS * LEASE);
+    expect(scene.nowMs - scene.connection.activity.heardMs).toBeLessThan(TIMEOUT_MS);
   },
 );

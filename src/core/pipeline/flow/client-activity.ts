@@ -1,0 +1,22 @@
+/** What has passed between the server and one client. `liveness.ts` decides from it whether the client is alive. */
+export class ClientActivity {
+  /** When the client's last request or ping arrived. */
+  heardMs = 0;
+  /** A `proxyPing` is one that a proxy has sent for its silent client. */
+  lastFrame: "request" | "ping" | "proxyPing" = "request";
+  /** The time of the last sign of life, which is a frame or the progress of the output. */
+  aliveMs = 0;
+  /** When the connection was first found deadlocked after a sign of life. */
+  deadlockedMs: number = Number.NEGATIVE_INFINITY;
+  /** The output that the client may not have received yet. */
+  uncheckedBytes = 0;
+  /** See `SilentClient` for these two. */
+  hasNewReply = false;
+  eventBytes = 0;
+
+  /** Records the reply to a request other than a ping. */
+  replied(): void {
+    this.hasNewReply = true;
+    this.eventBytes = 0;
+  }
+}

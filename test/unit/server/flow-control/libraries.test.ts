@@ -1,0 +1,139 @@
+// Habits of real client libraries that must cost them neither a connection nor a reply, and must not prolong a lock.
+import { describe, expect, it } from "vitest";
+import { OUTPUT_BYTES_MAX } from "../../../../src/protocol/flow-control.ts";
+import { TIMEOUT_MS } from "../../../support/flow/flow-client.ts";
+import {
+  congest,
+  EXPIRY_MS,
+  expectAllReplies,
+  expectExpiry,
+  LARGE_READ,
+  LARGE_WRITE,
+  WRITE,
+} from "../../../support/flow/flow-delays.ts";
+import { FlowScene, ROUTES } from "../../../support/flow/flow-scene.ts";
+import { addWatch, closeSession, create, setData } from "../../../support/wire/requests.ts";
+
+describe.each(ROUTES)("%s", (route) => {
+  describe("a client that reads nothing while its write blocks", () => {
+    async function blocked(reads: number): Promise<FlowScene> {
+      const scene = await new FlowScene(route).lock();
+      scene.client.send(LARGE_READ, reads);
+      scene.client.send(LARGE_WRITE, 200);
+      scene.client.blockOnWrite();
+      return scene;
+    }
+
+    it("can write on within a third of the timeout, and gets all replies", async () => {
+      const scene = await blocked(600);
+      await scene.clock.advance(TIMEOUT_MS / 3);
+      expect(scene.client.socket.writableLength).toBe(0);
+      await expectAllReplies(scene);
+    });
+
+    it("loses its session on time if it is dead", async () => {
+      const scene = await blocked(600);
+      await scene.clock.advance(100);
+      scene.killClient();
+      // A proxy cannot tell the server that the requests which it reads after the deadlock are old.
+      await expectExpiry(scene, EXPIRY_MS + (route === "proxy" ? TIMEOUT_MS / 5 : 0));
+    });
+  });
+
+  it.each([
+    ["few", 1],
+    ["more than its link carries", 40],
+  ])("a frozen watcher loses its lock on time, although its machine accepts events: %s", async (_, count) => {
+    const scene = await new FlowScene(route).lock();
+    const { client: watcher, connection, clock, link } = scene;
+    const path = `/${"x".repeat(6000)}`;
+    watcher.send(create(path));
+    watcher.send(addWatch(path, 0));
+    scene.network.machine("client").tcpLimits = { ...link };
+    await scene.addClient();
+    const writer = scene.client;
+    Object.assign(scene, { client: watcher, connection });
+    Object.assign(link, { bytesPerMs: 50, receiveBufferBytes: 3_000_000 });
+    watcher.socket.pause();
+    // A proxy whose output is full pings for 2/5 of the timeout after the last request, to probe its server.
+    const endMs = scene.nowMs + EXPIRY_MS + (route === "proxy" && count > 1 ? TIMEOUT_MS * 0.4 : 0);
+    for (; scene.nowMs < endMs; await clock.advance(100 / count)) writer.send(setData(path));
+    expect(connection.activity.eventBytes).toBeGreaterThan(100_000);
+    expect(scene.has("/lock")).toBe(false);
+  });
+
+  describe("a client that has pinged once during a long pipeline of writes", () => {
+    async function pinged(): Promise<FlowScene> {
+      const scene = await new FlowScene(route, { outstandingMax: 1 }).lock();
+      scene.server.isDiskStalled = true;
+      scene.client.send(WRITE, 400);
+      await scene.clock.advance(TIMEOUT_MS / 3);
+      scene.client.ping();
+      await scene.clock.advance(5);
+      return scene;
+    }
+
+    async function flushSlowly({ clock, server }: FlowScene, forMs: number): Promise<void> {
+      for (let ms = 0; ms < forMs; ms += 100, await clock.advance(100)) {
+        server.resumeDisk();
+        server.isDiskStalled = true;
+      }
+    }
+
+    it("stays connected while it takes the replies", async () => {
+      const scene = await pinged();
+      await flushSlowly(scene, 2 * TIMEOUT_MS);
+      expect(scene.connection.backlog).toBeDefined();
+      await expectAllReplies(scene);
+    });
+
+    it("loses its session on time if it is dead, although its writes run", async () => {
+      const scene = await pinged();
+      await flushSlowly(scene, TIMEOUT_MS);
+      scene.killClient();
+      await flushSlowly(scene, EXPIRY_MS);
+      expect(scene.hasSession).toBe(false);
+    });
+  });
+
+  describe("a client that closes its session on a slow link", () => {
+    async function closing(): Promise<FlowScene> {
+      const scene = await new FlowScene(route).lock();
+      await congest(scene, 300);
+      scene.client.send(WRITE, 10);
+      scene.client.send(closeSession);
+      scene.client.keepPinging();
+      await scene.clock.advance(TIMEOUT_MS / 3);
+      return scene;
+    }
+
+    it("releases its lock at once, and gets all replies", async () => {
+      const scene = await closing();
+      expect(scene.has("/lock")).toBe(false);
+      await scene.clock.advance(70_000);
+      expect(scene.client.replies).toEqual(scene.client.requests);
+      expect([scene.client.isClosed, scene.server.gateway.size]).toEqual([true, 0]);
+    });
+
+    it("is reset when it stops taking them", async () => {
+      const { client, clock } = await closing();
+      await clock.advance(10_000);
+      client.socket.pause();
+      expect(client.socket.peer.destroyed).toBe(false);
+      await clock.advance(1.5 * TIMEOUT_MS);
+      expect(client.socket.peer.destroyed).toBe(true);
+    });
+  });
+});
+
+it("a pause behind a full backlog costs no connection, even if the replies exceed the hard limit", async () => {
+  const scene = await new FlowScene("plain").lock();
+  scene.client.socket.pause();
+  scene.client.send(LARGE_READ, 15_000);
+  await scene.clock.advance(TIMEOUT_MS / 2);
+  expect(scene.server.gateway.get(scene.connection.id)!.outputBytes).toBeGreaterThan(OUTPUT_BYTES_MAX / 2);
+  scene.client.socket.resume();
+  scene.client.keepPinging();
+  await scene.clock.advance(2 * TIMEOUT_MS + 100);
+  await expectAllReplies(scene);
+});
