@@ -1,7 +1,9 @@
 import { Connections } from "../../src/core/pipeline/connections/connections.ts";
 import { Backlogs } from "../../src/core/pipeline/flow/backlogs.ts";
+import type { ClientActivity } from "../../src/core/pipeline/flow/client-activity.ts";
 import { Liveness } from "../../src/core/pipeline/flow/liveness.ts";
 import { Respond } from "../../src/core/pipeline/stages/respond.ts";
+import { ClientConnection } from "../../src/transport/client-port/client-connection.ts";
 import type { KnownBug } from "./known-bug.ts";
 
 type Undo = () => void;
@@ -64,6 +66,18 @@ const takesOutputForLife = (): Undo =>
       },
   );
 
+/** The checks of a client's output do not see this part of its activity. */
+const overlooks = (activity: Partial<ClientActivity>): Undo =>
+  replace(
+    Liveness.prototype,
+    "outputChecked",
+    (checked) =>
+      function (this: Liveness, connection, status) {
+        Object.assign(connection.activity, activity);
+        checked.call(this, connection, status);
+      },
+  );
+
 const COMMON = { source: "flow control", mode: "congested" } as const;
 
 /** Bugs that need a delayed connection. */
@@ -97,5 +111,33 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     detectedBy: ["late-expiry"],
     seed: 6,
     patch: takesOutputForLife,
+  },
+  {
+    ...COMMON,
+    name: "both-directions-block",
+    detectedBy: ["steady"],
+    seed: 1,
+    patch: () => replace(ClientConnection.prototype, "extendOutput", () => () => {}),
+  },
+  {
+    ...COMMON,
+    name: "events-keep-frozen-watcher",
+    detectedBy: ["late-expiry"],
+    seed: 1,
+    patch: () => overlooks({ eventBytes: 0 }),
+  },
+  {
+    ...COMMON,
+    name: "one-ping-ends-pipeline",
+    detectedBy: ["steady"],
+    seed: 1,
+    patch: () => overlooks({ hasNewReply: false }),
+  },
+  {
+    ...COMMON,
+    name: "close-drops-replies",
+    detectedBy: ["liveness"],
+    seed: 1,
+    patch: () => replace(ClientConnection.prototype, "linger", () => ClientConnection.prototype.close),
   },
 ];

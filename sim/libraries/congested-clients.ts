@@ -5,6 +5,7 @@ import { TICK_MS } from "../shapes/zoo-cfg.ts";
 import type { TcpLimits } from "../virtual/tcp/tcp-endpoint.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
 import { Application } from "./application.ts";
+import { ClientHabits } from "./client-habits.ts";
 import { C, JAVA, KAZOO, type Library } from "./library.ts";
 import { LibraryClient, RECONNECT_DELAY_MS_MAX } from "./library-client.ts";
 
@@ -76,6 +77,7 @@ export class CongestedClients implements Feature {
     await advance(TIMEOUT_MS_MAX * 1.5);
     // On a slow link, the kernel of a dead process may go on sending or accepting bytes for minutes.
     for (const name of this.#names) this.#context.network.powerFailed(name);
+    if (world.violation === undefined) await new ClientHabits(this.#context).runOne();
   }
 
   #start(library: Library): Application {

@@ -88,10 +88,20 @@ export class LibraryClient {
     return hosts[this.#attempts % hosts.length]!;
   }
 
-  call<T>(type: number, codec: RecordCodec<T>, body: T, replied: OnReply = () => {}): void {
+  call<T>(type: number, codec: Pick<RecordCodec<T>, "write">, body: T, replied: OnReply = () => {}): void {
     const xid = ++this.#xid;
     const frame = requestFrame(xid, type, (writer) => codec.write(writer, body));
     if (this.#queued.push({ xid, frame, replied }) === 1) this.process.soon(() => this.#sendQueued());
+  }
+
+  /** Closes the session behind the pending calls, whose replies it still expects. */
+  close(closed: () => void): void {
+    this.#context.world.see({ kind: "state", client: this.options.name, state: "closed" });
+    this.call(OpCode.closeSession, { write() {} }, undefined, () => {
+      this.socket!.destroy();
+      this.process.kill();
+      closed();
+    });
   }
 
   /** Closes the connection, fails all calls, and tries the next server. */
@@ -145,6 +155,7 @@ export class LibraryClient {
     return {
       received: (bytes) => {
         this.#heardAtMs = this.#context.world.nowMs;
+        if (library.pingsAfter === "noTraffic" && this.isConnected) this.#pingLater();
         frames.push(bytes);
         for (let frame = frames.next(); frame && socket === this.socket; frame = frames.next()) {
           if (library.givesUpAfter === "silence") this.#expectWithin(Math.floor((timeOut * 2) / 3));
@@ -202,6 +213,19 @@ export class LibraryClient {
     this.#outstanding.push(...calls);
     this.socket.write(Buffer.concat(calls.map(({ frame }) => frame)));
     if (this.isConnected) this.#pingLater();
+    if (this.options.library.blocksOnWrite && this.socket.writableNeedDrain) this.#blockOnWrite(this.socket);
+  }
+
+  /** The client's only thread neither reads nor pings, and gives up if the write does not end. */
+  #blockOnWrite(socket: TcpSocket): void {
+    this.#context.count("writes that block their client");
+    socket.pause();
+    this.#cancelPing();
+    this.#expectWithin(Math.floor((this.options.timeoutMs * 2) / 3));
+    socket.whenDrained(() => {
+      socket.resume();
+      this.#pingLater();
+    });
   }
 
   #replied(reader: JuteReader): void {

@@ -84,7 +84,9 @@ it.each([
   /** Sends outputs of these sizes in one turn, and returns the memory of the last. */
   const turn = (sizes: number[]) => {
     for (const size of sizes)
-      outbox.writer({ output: null, sharedOutput: null, activity: {} } as Connection).writeRaw(new Uint8Array(size));
+      outbox
+        .writer({ output: null, sharedOutput: null, activity: {} } as Connection)
+        .writeRaw(new Uint8Array(size));
     const { output } = outbox.take();
     for (const each of output) outbox.reuse(each);
     return output.at(-1)!.bytes.buffer;

@@ -15,7 +15,9 @@ import { ROUTES } from "../../../support/flow/flow-scene.ts";
 import { readDocs } from "../../../support/repository/generated-section.ts";
 
 it("the table has every delay of the manual", () => {
-  const steps = readDocs("internals/flow-control.md").match(/(?<=^\| \[?)(?!Step)\w[\w ]*\w/gm)!;
+  const steps = readDocs("internals/flow-control.md")
+    .split("\n## ")[1]!
+    .match(/(?<=^\| \[?)(?!Step)\w[\w ]*\w/gm)!;
   expect(Object.keys(DELAYS)).toEqual([...steps, "Full backlog"]);
 });
 
