@@ -1,6 +1,6 @@
 import { Connections } from "../../src/core/pipeline/connections/connections.ts";
-import { Backlogs } from "../../src/core/pipeline/flow/backlogs.ts";
 import type { ClientActivity } from "../../src/core/pipeline/flow/client-activity.ts";
+import { Inboxes } from "../../src/core/pipeline/flow/inboxes.ts";
 import { Liveness } from "../../src/core/pipeline/flow/liveness.ts";
 import { Respond } from "../../src/core/pipeline/stages/respond.ts";
 import { ClientConnection } from "../../src/transport/client-port/client-connection.ts";
@@ -27,7 +27,7 @@ function all(...undos: Undo[]): Undo {
 }
 
 /** Requests behind a handshake outlive their connection, like those of an established session. */
-const runsAbandoned = (): Undo => replace(Backlogs.prototype, "isEarly", () => () => false);
+const runsAbandoned = (): Undo => replace(Inboxes.prototype, "isEarly", () => () => false);
 
 /** Nothing keeps a session alive while its output is full. */
 const ignoresDelayedClients = (): Undo =>

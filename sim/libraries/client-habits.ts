@@ -42,7 +42,7 @@ export class ClientHabits {
     }
   }
 
-  /** The replies fill the output, and the requests behind them the backlog of a server with small buffers. */
+  /** The replies fill the output, and the requests behind them the inbox of a server with small buffers. */
   async #copy(): Promise<void> {
     const client = await this.#connect(BLOCKING_KAZOO, FAST_BYTES_PER_MS);
     read(client, LONG_PATH, 400 + this.#context.rng.below(100));

@@ -176,7 +176,7 @@ export interface Ready {
   readonly mustSync: boolean;
   /** Replies and watch events. They may be sent immediately, because the state that they report is already durable. */
   readonly output: readonly ConnectionOutput[];
-  /** Stop reading from these connections, whose backlogs are full. Frames already read may still be passed in. */
+  /** Stop reading from these connections, whose inboxes are full. Frames already read may still be passed in. */
   readonly pauseReading: readonly ConnectionId[];
   readonly resumeReading: readonly ConnectionId[];
   /**
@@ -184,7 +184,7 @@ export interface Ready {
    * or a {@link ConnectionClosed} if the connection has closed by then, even if it has reported that before.
    */
   readonly reportTaken: readonly ConnectionId[];
-  /** Whether backlogs can run. The host then sends a {@link NextTurn} after it has performed all this. */
+  /** Whether inboxes can run. The host then sends a {@link NextTurn} after it has performed all this. */
   readonly wantsTurn: boolean;
   /** For the log, the audit log and counters. */
   readonly events: readonly MachineEvent[];

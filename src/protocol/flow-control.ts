@@ -10,8 +10,8 @@ export const OUTPUT_BYTES_SMALL: number = 4 * 1024;
 const OUTPUT_BYTES_SLOW = 64 * 1024;
 
 /** A connection's requests may always take this much, so that others cannot crowd out its pings. */
-export const BACKLOG_BYTES_MIN: number = 16 * 1024;
-/** A full backlog hides a close. If it has done so for this long during a handshake, the client may have given up. */
+export const INBOX_BYTES_MIN: number = 16 * 1024;
+/** A full inbox hides a close. If it has done so for this long during a handshake, the client may have given up. */
 export const EARLY_OVERFLOW_MS = 500;
 
 /** Marks a ping that a proxy sends for a silent client. Every server answers it like any other ping. */

@@ -6,7 +6,7 @@ import type { LinkFailure } from "../client/machine/ready.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 import { MovingLink } from "../client/move/moving-link.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
-import { BACKLOG_BYTES_MIN, EARLY_OVERFLOW_MS, PROXY_PING_XID } from "../protocol/flow-control.ts";
+import { EARLY_OVERFLOW_MS, INBOX_BYTES_MIN, PROXY_PING_XID } from "../protocol/flow-control.ts";
 import { FrameLengthError, FrameReader } from "../protocol/frame.ts";
 import { decodeConnectResponse, encodeConnectRequest } from "../protocol/handshake.ts";
 import { JuteWriter } from "../protocol/jute-writer.ts";
@@ -264,7 +264,7 @@ export class ProxiedSession {
     const bytes = this.#link.bufferedBytes + unsentBytes + this.#pending * REQUEST_OVERHEAD_BYTES;
     this.#setRequestBytes(bytes + this.#earlyBytes);
     const isShort = this.#context.requestBytesLeft < 0;
-    const isFull = this.#requestBytes > (isShort ? BACKLOG_BYTES_MIN : REQUEST_BYTES_TO_PAUSE);
+    const isFull = this.#requestBytes > (isShort ? INBOX_BYTES_MIN : REQUEST_BYTES_TO_PAUSE);
     if (isFull) this.#client.pauseReading();
     else this.#client.resumeReading();
     if (isFull && this.#phase === "connecting")

@@ -9,7 +9,7 @@ const STREAM_BYTES_MAX = 256 * 1024;
 
 /**
  * Decides whether a server that the proxy does not read is still reachable. Replies that have waited in the kernel prove
- * nothing, so its machine must acknowledge the pings. A server whose backlog is full cannot, and must send new bytes.
+ * nothing, so its machine must acknowledge the pings. A server whose inbox is full cannot, and must send new bytes.
  */
 export class ServerReachability {
   readonly server: ServerLink;

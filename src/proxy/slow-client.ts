@@ -172,7 +172,7 @@ export class SlowClient {
     this.#passProgressOn(status.pendingBytes - host.client.outputBytes);
   }
 
-  /** A server whose backlog is full hears no pings, so the proxy reads as much as the client has acknowledged. */
+  /** A server whose inbox is full hears no pings, so the proxy reads as much as the client has acknowledged. */
   #passProgressOn(kernelBytes: number): void {
     const full = this.#full;
     if (full === undefined) return;

@@ -56,7 +56,7 @@ export type JoinStep =
   | { readonly kind: "edit"; readonly edit: MemberEdit; readonly summary: string };
 
 /** The step of a server that has not started yet. `done` lets it start. */
-export function admissionStep(own: ServerSpec, members: Members): JoinStep {
+export function entryStep(own: ServerSpec, members: Members): JoinStep {
   const listed = memberOf(members, own.id);
   if (listed === undefined) return editStep(members, enter(own, "observer"), "joining as an observer");
   if (sameQuorumAddresses(listed, own)) return { kind: "done" };
@@ -101,9 +101,9 @@ export function joinStep(own: ServerSpec, members: Members, progress: JoinProgre
         enter(own, own.peerType),
         `joining as ${own.peerType === "observer" ? "an observer" : "a voter"}`,
       );
-    return progress.isShutOut ? admissionStep(own, members) : catchUp;
+    return progress.isShutOut ? entryStep(own, members) : catchUp;
   }
-  if (!sameQuorumAddresses(listed, own)) return admissionStep(own, members);
+  if (!sameQuorumAddresses(listed, own)) return entryStep(own, members);
   if (listed.peerType === "participant" || own.peerType === "observer") return { kind: "done" };
   return progress.isCaughtUp ? editStep(members, promotionOf(members, own)[0]!, "becoming a voter") : catchUp;
 }

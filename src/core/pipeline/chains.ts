@@ -16,14 +16,14 @@ import { Throttle } from "./stages/throttle.ts";
 import { UpgradeSession } from "./stages/upgrade-session.ts";
 
 /*
- * The path of a request. A request starts in `sources/`: a client sent it (`admission.ts`), another server forwarded
+ * The path of a request. A request starts in `sources/`: a client sent it (`dispatcher.ts`), another server forwarded
  * it, or this server created it, for example to expire a session. It then passes through the stages of the server's
  * role, in order. Every request passes through all of them. A stage that has nothing to do passes it on at once.
  */
 
 /** Followers and observers process their clients' requests in the same way. */
 const LEARNER: readonly StageClass[] = [
-  Limit, //          stays in the backlog while its client is above an operator's limit
+  Limit, //          stays in the inbox while its client is above an operator's limit
   Throttle, //       waits while too much is in process
   CheckSession, //   drops the request if the session has ended
   CheckLeader, //    a bulk write is rejected unless the leader knows it

@@ -14,7 +14,7 @@ import { SessionQueues } from "./connections/session-queues.ts";
 import { ClientLimits } from "./fairness/client-limits.ts";
 import { FairShare } from "./fairness/fair-share.ts";
 import { BackPressure } from "./flow/back-pressure.ts";
-import { Backlogs } from "./flow/backlogs.ts";
+import { Inboxes } from "./flow/inboxes.ts";
 import { OutstandingLimit } from "./flow/outstanding-limit.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
 import { ConnectResponder } from "./replies/connect-responder.ts";
@@ -58,7 +58,7 @@ export class Context {
   readonly outstandingLimit: OutstandingLimit;
   /** Counts the requests in process, and delays connections when there are too many. */
   readonly pressure: BackPressure;
-  readonly backlogs: Backlogs;
+  readonly inboxes: Inboxes;
   readonly fairShare: FairShare;
   readonly clientLimits: ClientLimits;
 
@@ -120,9 +120,9 @@ export class Context {
     );
     const { tree } = database;
     const { pressure, watchEvents } = this;
-    const backlogs = new Backlogs(outbox, pressure, turn, database.budget.bufferBytesMax);
-    this.backlogs = backlogs;
-    pressure.changed = (connection) => backlogs.update(connection);
+    const inboxes = new Inboxes(outbox, pressure, turn, database.budget.bufferBytesMax);
+    this.inboxes = inboxes;
+    pressure.changed = (connection) => inboxes.update(connection);
     this.fairShare = new FairShare({ slice: server.limits.sliceMicros, tree, outbox, pressure, stats, turn });
     this.clientLimits = new ClientLimits({
       tree,
@@ -140,7 +140,7 @@ export class Context {
       watches: this.watchEvents.watches,
       queues: this.queues,
       pressure,
-      backlogs,
+      inboxes,
       leaseEndOf: (session) =>
         hasLeases ? leaseEndOf(session, provided.extension) : Number.POSITIVE_INFINITY,
       outbox,
@@ -152,7 +152,7 @@ export class Context {
     this.replyCounts = new ReplyCounts(database, stats, turn);
     this.connectResponder = new ConnectResponder({
       replies: this.replies,
-      backlogs,
+      inboxes,
       outbox,
       turn,
       isReadOnly: role === "read-only",

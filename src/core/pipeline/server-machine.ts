@@ -25,7 +25,7 @@ import { exportClients, type KeptClients } from "./hold/client-state.ts";
 import { resubmit } from "./hold/resubmit.ts";
 import type { MachineOptions, ServerRole } from "./machine-options.ts";
 import { SessionMoves } from "./move/session-moves.ts";
-import { Admission } from "./sources/admission.ts";
+import { Dispatcher } from "./sources/dispatcher.ts";
 import { Handshakes } from "./sources/handshakes.ts";
 import { Housekeeping } from "./sources/housekeeping.ts";
 import { LeaderCommits } from "./sources/leader-commits.ts";
@@ -58,7 +58,7 @@ export class ServerMachine {
   /** The stage after `CheckSession`. */
   readonly #checked: Stage;
   readonly #epochs: AwaitEpoch | undefined;
-  readonly #admission: Admission;
+  readonly #dispatcher: Dispatcher;
   readonly #intake: Intake;
   readonly #liveness: Liveness;
   readonly #handshakes: Handshakes;
@@ -91,9 +91,9 @@ export class ServerMachine {
     this.connectionThrottle = new ConnectionThrottle(server.connectionThrottle, rng, startedAt.elapsedMs);
     this.moves = new SessionMoves(context);
     this.#handshakes = new Handshakes(context, this.connectionThrottle, this.moves, first);
-    this.#admission = new Admission(context, this.#handshakes, this.moves, first);
+    this.#dispatcher = new Dispatcher(context, this.#handshakes, this.moves, first);
     this.#liveness = new Liveness(context);
-    this.#intake = new Intake(context, this.#admission, first, this.#liveness);
+    this.#intake = new Intake(context, this.#dispatcher, first, this.#liveness);
     this.#housekeeping = new Housekeeping(context, first);
     this.learnerClients = new LearnerClients(context, first);
     this.#leaderCommits = new LeaderCommits(context, turns);
@@ -142,7 +142,7 @@ export class ServerMachine {
         this.#housekeeping.end(input.session);
         break;
       case "ticketChecked":
-        this.#admission.ticketChecked(input);
+        this.#dispatcher.ticketChecked(input);
         break;
       case "tick":
         this.#limit.tick();
@@ -162,7 +162,7 @@ export class ServerMachine {
   }
 
   #stepConnection(input: ConnectionInput, connection: Connection): void {
-    const { backlogs, connections, pressure } = this.#context;
+    const { inboxes, connections, pressure } = this.#context;
     switch (input.kind) {
       case "connectionClosed":
         this.#intake.closed(connection);
@@ -182,7 +182,7 @@ export class ServerMachine {
         this.#liveness.inputUnread(connection, input.unreadMs);
         break;
       case "leaving":
-        backlogs.setLeaving(connection, input.isLeaving);
+        inboxes.setLeaving(connection, input.isLeaving);
         break;
       case "closeConnection":
         connections.disconnect(connection);
@@ -351,7 +351,7 @@ export class ServerMachine {
     return this.#context.stats;
   }
 
-  /** Whether the connection's next frames should wait for the end of the turn: its backlog or its turn is full. */
+  /** Whether the connection's next frames should wait for the end of the turn: its inbox or its turn is full. */
   isPausing(id: ConnectionId): boolean {
     const { connections, fairShare, outbox, pressure } = this.#context;
     const isBusy = pressure.inProcess > BUSY_REQUESTS || outbox.changesReading;
@@ -361,7 +361,7 @@ export class ServerMachine {
 
   /** Whether the connection's next request would have to wait. */
   delays(connection: Connection): boolean {
-    return this.#context.backlogs.delays(connection);
+    return this.#context.inboxes.delays(connection);
   }
 
   /** See `ConnectionOutput.graceMs`. */
@@ -376,8 +376,8 @@ export class ServerMachine {
   }
 
   /** The estimated empty containers and expired TTL znodes, or 0 while their deletion keeps up. */
-  get containerBacklog(): number {
-    return this.#housekeeping.containerBacklog;
+  get overdueContainers(): number {
+    return this.#housekeeping.overdueContainers;
   }
 
   /** For the simulator and tests. @throws InvariantError */

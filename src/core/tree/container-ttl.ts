@@ -6,8 +6,8 @@ import type { NodeRef } from "./tree-types.ts";
 const SLICE_ZNODES = 1000;
 /** The most deletions that one step proposes, even if it runs late. */
 const DELETIONS_PER_STEP_MAX = 100;
-/** A shorter round is no backlog, however short the check interval is. */
-const BACKLOG_MS_MIN = 10_000;
+/** In a shorter round nothing is overdue, however short the check interval is. */
+const OVERDUE_MS_MIN = 10_000;
 const MINUTE_MS = 60_000;
 
 /** The default of `znode.container.maxPerMinute`, with which deletions are not spaced. */
@@ -115,14 +115,14 @@ export class ContainerReaper {
   }
 
   /** Estimates the deletable znodes if the current round outlasts the check interval. Otherwise it returns 0. */
-  backlog(nowMs: number): number {
+  overdue(nowMs: number): number {
     const { containers, ttlZnodes } = this.#tree;
     const waiting = this.#found.length - this.#handled;
     const unexamined =
       this.#scan === undefined ? 0 : containers.size + ttlZnodes.size - this.#scan.kept - waiting;
     const count = waiting + Math.round((Math.max(0, unexamined) * this.#found.length) / SLICE_ZNODES);
     const roundMs = nowMs - this.#roundStartMs + count * this.#spacingMs;
-    return roundMs > Math.max(BACKLOG_MS_MIN, this.#options.containerCheckIntervalMs) ? count : 0;
+    return roundMs > Math.max(OVERDUE_MS_MIN, this.#options.containerCheckIntervalMs) ? count : 0;
   }
 
   /** Advances the scan and returns the paths to delete now, usually none. */

@@ -57,6 +57,6 @@ export async function releaseClients(
 /** Whether a request of a leaving connection can still take effect. */
 export function hasPendingRequests(connection: Connection | undefined): boolean {
   if (connection === undefined) return false;
-  const { outstanding, queue, backlog } = connection;
-  return outstanding > 0 || queue.length > 0 || (backlog?.accepted ?? 0) > 0;
+  const { outstanding, queue, inbox } = connection;
+  return outstanding > 0 || queue.length > 0 || (inbox?.accepted ?? 0) > 0;
 }

@@ -2,12 +2,7 @@ import { scaleTimeout } from "../../base/scale-timeout.ts";
 import type { Client } from "../../client/client.ts";
 import type { Config } from "../../config/config.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
-import {
-  admissionStep,
-  bootstrapBlocker,
-  copiedIdentity,
-  showsEnsemble,
-} from "../../core/members/join-rules.ts";
+import { bootstrapBlocker, copiedIdentity, entryStep, showsEnsemble } from "../../core/members/join-rules.ts";
 import {
   isServingMember,
   type MemberProbe,
@@ -55,10 +50,10 @@ export async function awaitMembership(config: Config, ports: MembershipPorts): P
     if (copy !== undefined) {
       const moved = atOwnPorts(config);
       const movedFiles = new JoinFiles(moved, ports.disk, directory);
-      return await new Admission(moved, ports, movedFiles, contents, copy).run();
+      return await new MembershipWait(moved, ports, movedFiles, contents, copy).run();
     }
     if (contents !== "data" || membersFrom === "none")
-      return await new Admission(config, ports, files, contents).run();
+      return await new MembershipWait(config, ports, files, contents).run();
     if (membersFrom === "members.cfg") return config;
     return await files.storeMembers({ committed: membership!, lastSeen: lastSeenMembership });
   } finally {
@@ -75,7 +70,7 @@ function atOwnPorts(config: Config): Config {
   return { ...config, clients: { ...config.clients, ...plain, ...secure } };
 }
 
-class Admission {
+class MembershipWait {
   readonly #context: JoinContext;
   readonly #ports: MembershipPorts;
   readonly #files: JoinFiles;
@@ -159,7 +154,7 @@ class Admission {
   /** Resolves with a configuration that lists this server, or undefined if it has to wait. */
   async #register(client: Client): Promise<CurrentMembers | undefined> {
     const current = await readCurrentMembers(client);
-    const step = admissionStep(this.#context.joining.own, current.membership);
+    const step = entryStep(this.#context.joining.own, current.membership);
     if (step.kind === "wait") return void this.#context.explain(step.reason);
     if (step.kind !== "edit") return current;
     if (this.#copy !== undefined) return undefined;

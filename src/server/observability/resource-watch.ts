@@ -67,7 +67,7 @@ export class ResourceWatch {
         quotaUsages(machine().database.tree).reduce((most, each) => Math.max(most, percentOf(each)), 0),
       child_list_limit_percent: () => Math.max(0, ...this.#childLists().map(([, percent]) => percent)),
       high_sequence_counter: () => machine().database.tree.highSequenceCounter,
-      container_backlog: () => machine().containerBacklog,
+      container_backlog: () => machine().overdueContainers,
       memory_shortage: () => Number(ports.workingMemory?.isShort === true),
     });
   }

@@ -77,8 +77,8 @@ export interface Encryption {
   readonly certificate: CertificateNames | undefined;
 }
 
-/** Why frames are not delivered, as bits. Only a full backlog stops reading for longer than a round of admission. */
-const Pause = { turn: 1, backlog: 2, burst: 4 } as const;
+/** Why frames are not delivered, as bits. Only a full inbox stops reading for longer than a round of admission. */
+const Pause = { turn: 1, inbox: 2, burst: 4 } as const;
 
 /**
  * How incoming bytes are treated. In `greeting` it is not yet known whether `frames` or a four-letter `command` follow.
@@ -330,11 +330,11 @@ export class ClientConnection implements BacklogHolder {
 
   /** Delivers no more frames until {@link resumeReading}. Frames that were already read are kept. */
   pauseReading(): void {
-    if (this.isOpen) this.#pause(Pause.backlog);
+    if (this.isOpen) this.#pause(Pause.inbox);
   }
 
   resumeReading(): void {
-    this.#resume(Pause.backlog);
+    this.#resume(Pause.inbox);
   }
 
   /** @deprecated Use {@link pauseReading} and {@link resumeReading}. */

@@ -133,7 +133,7 @@ function accept(
 ): void {
   context.admission?.accepted();
   const { remoteAddress } = socket;
-  // The peer may have gone while the connection waited in the backlog.
+  // The peer may have gone while the connection waited in the listen queue.
   if (remoteAddress === undefined) return void socket.destroy();
   const peerAddress = peerAddressText(remoteAddress);
   const rejection = counts.admit(peerAddress);

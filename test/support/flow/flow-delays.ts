@@ -5,12 +5,12 @@ import { ADMISSION_MS_MAX, SETUP_READS } from "../../../src/transport/admission/
 import { create, exists, getData, setData } from "../wire/requests.ts";
 import { TIMEOUT_MS } from "./flow-client.ts";
 import { FlowScene, type Route } from "./flow-scene.ts";
-import { BACKLOG_BYTES, TICK_MS } from "./flow-server.ts";
+import { INBOX_BYTES, TICK_MS } from "./flow-server.ts";
 
 export const SMALL_READ = exists("/");
 export const LARGE_READ = getData("/lock");
 export const WRITE = setData("/");
-export const LARGE_WRITE = setData("/", "x".repeat(BACKLOG_BYTES / 2));
+export const LARGE_WRITE = setData("/", "x".repeat(INBOX_BYTES / 2));
 /** The time from the last sign of life to the expiry, including one check of the output. */
 export const EXPIRY_MS = TIMEOUT_MS + TICK_MS + 250;
 
@@ -85,14 +85,14 @@ export const DELAYS: Readonly<Record<string, Delay>> = {
     lastsMs: TIMEOUT_MS / 4,
     dropsWrites: true,
     begin: ({ server }) => server.beginElection(),
-    applies: ({ connection }) => connection.backlog !== undefined,
+    applies: ({ connection }) => connection.inbox !== undefined,
     end: ({ server }) => server.endElection(),
   },
   Stop: {
     dropsWrites: true,
     answersPings: true,
     begin: ({ server, connection }) => server.gateway.setLeaving(connection.id, true),
-    applies: ({ connection }) => connection.backlog !== undefined,
+    applies: ({ connection }) => connection.inbox !== undefined,
     end: ({ server, connection }) => server.gateway.setLeaving(connection.id, false),
   },
   Output: { begin: congest, applies: ({ connection }) => connection.flow.wait === "client" },
@@ -107,7 +107,7 @@ export const DELAYS: Readonly<Record<string, Delay>> = {
   Window: {
     limits: { outstandingMax: 1 },
     begin: stallWrites,
-    applies: ({ connection }) => connection.backlog?.length === 2,
+    applies: ({ connection }) => connection.inbox?.length === 2,
   },
   "Client limit": {
     dropsWrites: true,
@@ -124,7 +124,7 @@ export const DELAYS: Readonly<Record<string, Delay>> = {
     applies: ({ connection }) => connection.outstanding === 4 && connection.queue.length === 1,
   },
   "Session order": { begin: stallWrites, applies: ({ connection }) => connection.queue.length === 4 },
-  "Full backlog": {
+  "Full inbox": {
     async begin(scene) {
       await congest(scene);
       scene.client.send(LARGE_WRITE, 2);

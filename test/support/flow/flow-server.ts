@@ -13,8 +13,8 @@ import { type Machine, Replica } from "../../../src/server/replica.ts";
 import { serverOptions } from "../core/server-options.ts";
 
 export const TICK_MS = 200;
-/** The size at which one connection's backlog is full. */
-export const BACKLOG_BYTES: number = 64 * 1024;
+/** The size at which one connection's inbox is full. */
+export const INBOX_BYTES: number = 64 * 1024;
 
 /** The production machine, host loop and gateway. The test controls the disk, the quorum and the length of a turn. */
 export class FlowServer implements Machine {
@@ -39,7 +39,7 @@ export class FlowServer implements Machine {
       throw error;
     };
     const server = serverOptions({ tickTimeMs: TICK_MS, limits });
-    const budget = { ...fixedBudget(Number.POSITIVE_INFINITY), bufferBytesMax: 4 * BACKLOG_BYTES };
+    const budget = { ...fixedBudget(Number.POSITIVE_INFINITY), bufferBytesMax: 4 * INBOX_BYTES };
     this.#clock = clock;
     this.timer = { after: clock.after.bind(clock), soon: (callback) => clock.after(this.turnMs, callback) };
     this.#options = {

@@ -102,7 +102,7 @@ it("asks a movable session to leave, instead of closing its connection", async (
   expect([told, clients[90]]).toMatchObject([[90], { isOpen: true, isLeaving: false }]);
 });
 
-it.each([{ queue: [1] }, { outstanding: 1 }, { backlog: { accepted: 1 } }])(
+it.each([{ queue: [1] }, { outstanding: 1 }, { inbox: { accepted: 1 } }])(
   "keeps a client whose request waits: %j",
   async (waiting) => {
     const { clock, clients, drain } = member(100);

@@ -22,15 +22,15 @@ import { OWNER_THIS_SERVER, type SessionOwner, type TrackedSession } from "../..
 import type { TxnResult } from "../../tree/tree-types.ts";
 import { ConnectionStats } from "../accounting/connection-stats.ts";
 import { Share } from "../fairness/share.ts";
-import type { Backlog } from "../flow/backlog.ts";
 import { ClientActivity } from "../flow/client-activity.ts";
 import { FlowState } from "../flow/flow-state.ts";
+import type { Inbox } from "../flow/inbox.ts";
 import { RequestLoad } from "../flow/request-load.ts";
 import type { MoveState } from "../move/move-state.ts";
 
 /**
  * - `handshake`: the ConnectRequest has not arrived yet
- * - `connecting`: the session is being created or revalidated by the leader; frames wait in the backlog
+ * - `connecting`: the session is being created or revalidated by the leader; frames wait in the inbox
  * - `open`: the connection has a session
  * - `closed`: requests that still refer to the connection get no reply
  */
@@ -65,7 +65,7 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   /** The xid of the SASL request whose Kerberos ticket the host is verifying. */
   ticketXid = 0;
   /** The frames that wait for their execution. It is never empty. */
-  backlog: Backlog<Request> | undefined = undefined;
+  inbox: Inbox<Request> | undefined = undefined;
   /** The turn and the time of the reply to its handshake. */
   openedTurn = -1;
   openedMs = 0;
@@ -75,7 +75,7 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
   requestBytes = 0;
   /** The part of those requests that is in the pipeline. */
   load = new RequestLoad();
-  /** Whether its backlog is full. `isPausedByHost` is the value last sent to the host. */
+  /** Whether its inbox is full. `isPausedByHost` is the value last sent to the host. */
   isReadingPaused = false;
   isPausedByHost = false;
   /** The output of this turn, or null if there is none yet. */
@@ -114,9 +114,9 @@ export class Connection implements Expiring, AuthPeer, SaslSlot {
     return this.session === null ? NO_SESSION : this.session.id;
   }
 
-  /** Whether a client limit governs its backlog, even if it waits for something else at the moment. */
+  /** Whether a client limit governs its inbox, even if it waits for something else at the moment. */
   get isLimited(): boolean {
-    return this.backlog?.kind === "limited";
+    return this.inbox?.kind === "limited";
   }
 
   /** The negotiated timeout, or 0 without a session. */
@@ -135,7 +135,7 @@ export interface CollectedReply {
   readonly err: ErrorCode;
 }
 
-/** A request in the pipeline. Admission reuses one instance for all requests that can complete immediately. */
+/** A request in the pipeline. The dispatcher reuses one instance for all requests that can complete immediately. */
 export class Request {
   operation: QueuedOperation;
   /** The connection that gets the reply. It is null for the server's own requests and for forwarded ones. */

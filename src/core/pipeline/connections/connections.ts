@@ -10,7 +10,7 @@ import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { WatchManager } from "../../watch/watch-manager.ts";
 import type { ServerStats } from "../accounting/server-stats.ts";
 import type { BackPressure } from "../flow/back-pressure.ts";
-import type { Backlogs } from "../flow/backlogs.ts";
+import type { Inboxes } from "../flow/inboxes.ts";
 import { RequestLoad } from "../flow/request-load.ts";
 import { forbidMove } from "../move/forbid-move.ts";
 import type { Outbox } from "../replies/outbox.ts";
@@ -27,7 +27,7 @@ export interface ConnectionsDeps {
   readonly watches: WatchManager;
   readonly queues: SessionQueues;
   readonly pressure: BackPressure;
-  readonly backlogs: Backlogs;
+  readonly inboxes: Inboxes;
   /** The time until which this server may serve the session without a further confirmation. */
   readonly leaseEndOf: (session: TrackedSession) => number;
   readonly outbox: Outbox;
@@ -65,7 +65,7 @@ export class Connections {
     connection.outstanding = 0;
     connection.requestBytes = 0;
     connection.load = new RequestLoad();
-    this.#parts.backlogs.adopt(connection);
+    this.#parts.inboxes.adopt(connection);
     this.#parts.byId.set(connection.id, connection);
     this.touch(connection);
   }
@@ -144,7 +144,7 @@ export class Connections {
     if (connection.phase === "closed") return;
     const { byId, watches, queues } = this.#parts;
     connection.phase = "closed";
-    this.#parts.backlogs.drop(connection);
+    this.#parts.inboxes.drop(connection);
     byId.delete(connection.id);
     this.silent.remove(connection);
     watches.removeConnection(connection.id);

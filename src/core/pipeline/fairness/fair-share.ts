@@ -52,7 +52,7 @@ export interface FairShareDeps {
  * else has work. Between turns the host reads all sockets, so pings and quorum packets wait for at most one turn.
  *
  * Only `sliced-reads.ts` splits a request. A connection waits in the state `turn`: its reads stay in its
- * queue, its further frames join its backlog, and the host reports `outputTaken` after the turn.
+ * queue, its further frames join its inbox, and the host reports `outputTaken` after the turn.
  */
 export class FairShare {
   readonly #deps: FairShareDeps;
@@ -132,7 +132,7 @@ export class FairShare {
       this.#lastServed = connection.id;
       this.#contendedUntilMs = share.servedAtMs + CONTENTION_MS;
     }
-    // A write cannot wait once it has been accepted, so further ones stay in the backlog.
+    // A write cannot wait once it has been accepted, so further ones stay in the inbox.
     if (txn !== null) this.pauseIfInDebt(connection);
     else if (cost >= this.#longRead) this.#longReadsCost += cost;
   }

@@ -5,23 +5,23 @@ import { invariant } from "../../../base/invariant.ts";
  * connection whose state does not hold would wait for ever. `flow-invariants.ts` checks them.
  */
 export type Wait =
-  /** It has no backlog. Its next frame runs on arrival, or begins a backlog. */
+  /** It has no inbox. Its next frame runs on arrival, or begins an inbox. */
   | "none"
-  /** It has a backlog and is in `Backlogs.ready`, so a part of the backlog runs at the next `nextTurn`. */
+  /** It has an inbox and is in `Inboxes.ready`, so a part of the inbox runs at the next `nextTurn`. */
   | "ready"
-  /** It has a backlog and is `connecting`. The reply to its handshake ends the wait. */
+  /** It has an inbox and is `connecting`. The reply to its handshake ends the wait. */
   | "handshake"
-  /** It has a backlog and is `leaving`. The host closes it, or serves it again. */
+  /** It has an inbox and is `leaving`. The host closes it, or serves it again. */
   | "stop"
-  /** It has a backlog and a request in flight, whose completion may make room for the next one. */
+  /** It has an inbox and a request in flight, whose completion may make room for the next one. */
   | "window"
-  /** It has a `limited` backlog, which a tick retries. */
+  /** It has a `limited` inbox, which a tick retries. */
   | "limit"
   | HostWait;
 
 /**
  * In these states the host owes one `outputTaken`, and nothing else ends the wait. The connection need not have a
- * backlog. The reads in its session's queue wait too, and its requests in flight count towards no limit of the server.
+ * inbox. The reads in its session's queue wait too, and its requests in flight count towards no limit of the server.
  */
 type HostWait =
   /** It has had its share of this turn. */
@@ -32,9 +32,9 @@ type HostWait =
 /** Which requests of a connection still run. */
 export type Service =
   | "serving"
-  /** The server is about to release it. Only pings run, and the frames that `Backlog.accepted` counts. */
+  /** The server is about to release it. Only pings run, and the frames that `Inbox.accepted` counts. */
   | "leaving"
-  /** Its socket has closed. It has a backlog, whose writes still run, and is forgotten with the last of them. */
+  /** Its socket has closed. It has an inbox, whose writes still run, and is forgotten with the last of them. */
   | "ended";
 
 /** The state of one connection in flow control (docs/internals/flow-control.md). Only these transitions change it. */
@@ -54,7 +54,7 @@ export class FlowState {
     return this.#wait === "turn" || this.#wait === "client";
   }
 
-  /** Records what the backlog waits for. */
+  /** Records what the inbox waits for. */
   waitFor(reason: Exclude<Wait, HostWait>): void {
     invariant(!this.awaitsHost, "only the host ends a wait for the host");
     this.#wait = reason;
@@ -70,7 +70,7 @@ export class FlowState {
     this.#wait = "client";
   }
 
-  /** `Backlogs.update` must follow in the same step, to find the next reason to wait. */
+  /** `Inboxes.update` must follow in the same step, to find the next reason to wait. */
   outputTaken(): void {
     invariant(this.awaitsHost, "the connection does not wait for the host");
     this.#wait = "none";
@@ -82,7 +82,7 @@ export class FlowState {
   }
 
   socketClosed(): void {
-    invariant(this.#service !== "leaving", "the backlog of a leaving connection would never run");
+    invariant(this.#service !== "leaving", "the inbox of a leaving connection would never run");
     this.#service = "ended";
   }
 }

@@ -1,5 +1,5 @@
 // Input: the frames and the closes of client connections, passed in by the host.
-// Output: frames go to `sources/admission.ts`, at once or from their connection's backlog. Only pings overtake.
+// Output: frames go to `sources/dispatcher.ts`, at once or from their connection's inbox. Only pings overtake.
 
 import { EARLY_OVERFLOW_MS } from "../../../protocol/flow-control.ts";
 import { intAt } from "../../../protocol/move-wire.ts";
@@ -7,12 +7,12 @@ import { OpCode } from "../../../protocol/opcode.ts";
 import { operationOf } from "../../operations/index.ts";
 import { type Connection, REQUEST_HEADER_BYTES } from "../connections/connection.ts";
 import type { Context } from "../context.ts";
-import type { Admission } from "../sources/admission.ts";
+import type { Dispatcher } from "../sources/dispatcher.ts";
 import type { Limit } from "../stages/limit.ts";
-import type { Backlog } from "./backlog.ts";
+import type { Inbox } from "./inbox.ts";
 import type { Liveness } from "./liveness.ts";
 
-/** A backlog runs at the pace at which the transport reads a socket. */
+/** An inbox runs at the pace at which the transport reads a socket. */
 const FRAMES_PER_TURN = 64;
 /** The time between two attempts for a limited client, and the pause after a pass that made progress. */
 const RETRY_MS = 10;
@@ -25,55 +25,55 @@ const NEVER = Number.POSITIVE_INFINITY;
 export class Intake {
   nextDeadline: number = NEVER;
   readonly #context: Context;
-  readonly #admission: Admission;
+  readonly #dispatcher: Dispatcher;
   readonly #limit: Limit;
   readonly #liveness: Liveness;
   /** The connections that wait for a client limit. The one served last comes last, so that they take turns. */
   readonly #limited = new Set<Connection>();
 
-  constructor(context: Context, admission: Admission, limit: Limit, liveness: Liveness) {
+  constructor(context: Context, dispatcher: Dispatcher, limit: Limit, liveness: Liveness) {
     this.#context = context;
-    this.#admission = admission;
+    this.#dispatcher = dispatcher;
     this.#limit = limit;
     this.#liveness = liveness;
   }
 
   frame(connection: Connection, bytes: Uint8Array): void {
-    const { backlogs, connections, outbox, turn } = this.#context;
+    const { inboxes, connections, outbox, turn } = this.#context;
     const type = typeOf(bytes);
     const isPing = type === OpCode.ping;
     connections.received(connection, bytes);
     if (isPing) this.#liveness.pinged(connection, intAt(bytes, 0));
     // As in Apache, a login keeps only the connection alive.
     else if (type !== OpCode.auth && type !== OpCode.sasl) this.#liveness.heard(connection, "request");
-    const isNext = connection.backlog === undefined && !backlogs.delays(connection);
+    const isNext = connection.inbox === undefined && !inboxes.delays(connection);
     const mayRun = isNext || (isPing && this.#pingOvertakes(connection));
-    if (mayRun && this.#admission.execute(connection, bytes, turn.elapsedMs)) return;
-    const backlog = backlogs.add(connection, bytes);
+    if (mayRun && this.#dispatcher.execute(connection, bytes, turn.elapsedMs)) return;
+    const inbox = inboxes.add(connection, bytes);
     if (connection.isReadingPaused) this.#liveness.paused(connection);
     // Otherwise a client on a slow link would keep its locks until it has taken the replies before its close.
     if (type === OpCode.closeSession) outbox.event({ kind: "outputExtended", connection: connection.id });
-    if (connection.isLimited) this.#noteLimited(connection, backlog, bytes, backlog.length);
-    else if (mayRun) this.#beginLimit(connection, backlog);
+    if (connection.isLimited) this.#noteLimited(connection, inbox, bytes, inbox.length);
+    else if (mayRun) this.#beginLimit(connection, inbox);
     else return;
     // A lock release must not wait for the limit, so the frames before it run now, or fail to make room for it.
-    while ((backlog.urgent > 0 || this.#limit.isShedding(connection)) && this.#runFirst(connection));
+    while ((inbox.urgent > 0 || this.#limit.isShedding(connection)) && this.#runFirst(connection));
   }
 
   /** A ping overtakes where no other reply would tell the client in time that its server is alive. */
   #pingOvertakes(connection: Connection): boolean {
-    const { backlogs, fairShare, pressure } = this.#context;
-    if (connection.flow.wait === "client" || backlogs.isEarly(connection)) return false;
+    const { inboxes, fairShare, pressure } = this.#context;
+    if (connection.flow.wait === "client" || inboxes.isEarly(connection)) return false;
     if (connection.flow.wait === "turn") return fairShare.isOverdue(connection);
     return (connection.isLimited || connection.flow.service === "leaving") && pressure.hasRoom(connection);
   }
 
-  /** The connection is gone. The writes in its backlog still run if the client sent them on an established session. */
+  /** The connection is gone. The writes in its inbox still run if the client sent them on an established session. */
   closed(connection: Connection): void {
-    const { backlogs, connections } = this.#context;
+    const { inboxes, connections } = this.#context;
     if (
-      connection.backlog === undefined ||
-      backlogs.isEarly(connection) ||
+      connection.inbox === undefined ||
+      inboxes.isEarly(connection) ||
       connection.flow.service === "leaving"
     )
       connections.forget(connection);
@@ -82,24 +82,24 @@ export class Intake {
 
   /** The host has sent the reply to the handshake, and has found the connection open. */
   releaseEarly(connection: Connection): void {
-    const { backlogs, connections, outbox, turn } = this.#context;
-    const { backlog } = connection;
-    if (backlog?.kind !== "early" || connection.phase !== "open") return;
-    if (backlogs.overflowMs(connection) > EARLY_OVERFLOW_MS)
-      connections.expire(connection, "it has filled its backlog while its handshake was delayed");
-    else if (backlog.arrivalTurn < outbox.turn - 1 || turn.elapsedMs >= connection.openedMs + EARLY_WAIT_MS)
-      backlogs.confirmEarly(backlog);
+    const { inboxes, connections, outbox, turn } = this.#context;
+    const { inbox } = connection;
+    if (inbox?.kind !== "early" || connection.phase !== "open") return;
+    if (inboxes.overflowMs(connection) > EARLY_OVERFLOW_MS)
+      connections.expire(connection, "it has filled its inbox while its handshake was delayed");
+    else if (inbox.arrivalTurn < outbox.turn - 1 || turn.elapsedMs >= connection.openedMs + EARLY_WAIT_MS)
+      inboxes.confirmEarly(inbox);
   }
 
-  /** Runs a part of each backlog that no longer has to wait. */
+  /** Runs a part of each inbox that no longer has to wait. */
   beginTurn(): void {
-    const { backlogs, fairShare, outbox } = this.#context;
+    const { inboxes, fairShare, outbox } = this.#context;
     outbox.wantsTurn = false;
-    for (const connection of [...backlogs.ready]) {
+    for (const connection of [...inboxes.ready]) {
       for (let left = FRAMES_PER_TURN; left > 0 && this.#runFirst(connection); left--)
         if (fairShare.hasFilledTurn(connection)) break;
-      backlogs.ready.delete(connection);
-      backlogs.update(connection);
+      inboxes.ready.delete(connection);
+      inboxes.update(connection);
     }
   }
 
@@ -115,7 +115,7 @@ export class Intake {
         pauseMs = CONTINUE_MS;
         this.#limited.delete(connection);
         this.#limited.add(connection);
-      } else this.#context.backlogs.update(connection);
+      } else this.#context.inboxes.update(connection);
     }
     this.nextDeadline = this.#limited.size === 0 ? NEVER : nowMs + pauseMs;
   }
@@ -125,38 +125,38 @@ export class Intake {
     return this.#limited.has(connection) && this.nextDeadline !== NEVER;
   }
 
-  /** Returns whether a frame has left the backlog. */
+  /** Returns whether a frame has left the inbox. */
   #runFirst(connection: Connection): boolean {
-    const { backlogs, connections, turn } = this.#context;
-    const { backlog, isLimited } = connection;
+    const { inboxes, connections, turn } = this.#context;
+    const { inbox, isLimited } = connection;
     const hasEnded = connection.flow.service === "ended";
-    if (backlog === undefined || backlogs.delays(connection)) return false;
-    const frame = backlog.first;
+    if (inbox === undefined || inboxes.delays(connection)) return false;
+    const frame = inbox.first;
     // Latencies count from the execution, as Apache's count from the read, unless the operator has asked for the delay.
-    const receivedAtMs = isLimited ? backlog.firstArrivedMs : turn.elapsedMs;
+    const receivedAtMs = isLimited ? inbox.firstArrivedMs : turn.elapsedMs;
     const isDropped = hasEnded && !outlivesConnection(typeOf(frame), isLimited);
-    if (!isDropped && !this.#admission.execute(connection, frame, receivedAtMs)) {
-      if (!isLimited) this.#beginLimit(connection, backlog);
+    if (!isDropped && !this.#dispatcher.execute(connection, frame, receivedAtMs)) {
+      if (!isLimited) this.#beginLimit(connection, inbox);
       return false;
     }
-    backlogs.shift(connection);
-    if (hasEnded && connection.backlog === undefined) connections.forget(connection);
-    else if (connection.isReadingPaused) backlogs.update(connection);
+    inboxes.shift(connection);
+    if (hasEnded && connection.inbox === undefined) connections.forget(connection);
+    else if (connection.isReadingPaused) inboxes.update(connection);
     return true;
   }
 
-  #beginLimit(connection: Connection, backlog: Backlog): void {
-    this.#context.backlogs.limit(backlog);
+  #beginLimit(connection: Connection, inbox: Inbox): void {
+    this.#context.inboxes.limit(inbox);
     this.#limited.add(connection);
     this.nextDeadline = Math.min(this.nextDeadline, this.#context.turn.elapsedMs + RETRY_MS);
     let position = 0;
-    for (const frame of backlog) this.#noteLimited(connection, backlog, frame, ++position);
+    for (const frame of inbox) this.#noteLimited(connection, inbox, frame, ++position);
   }
 
-  #noteLimited(connection: Connection, backlog: Backlog, frame: Uint8Array, position: number): void {
-    const request = this.#admission.peek(connection, frame);
+  #noteLimited(connection: Connection, inbox: Inbox, frame: Uint8Array, position: number): void {
+    const request = this.#dispatcher.peek(connection, frame);
     if (request === undefined) return;
-    if (this.#limit.isRelease(request)) backlog.urgent = position;
+    if (this.#limit.isRelease(request)) inbox.urgent = position;
     else this.#limit.delayed(request, connection);
   }
 }

@@ -53,7 +53,7 @@ export class Liveness {
     }
   }
 
-  /** The connection's backlog is full, which may be the beginning of a deadlock. */
+  /** The connection's inbox is full, which may be the beginning of a deadlock. */
   paused({ silenceLimitMs }: Connection): void {
     this.#tickBy(this.#context.turn.elapsedMs + silenceLimitMs * CHECK_INTERVAL);
   }
@@ -61,7 +61,7 @@ export class Liveness {
   /** Takes over a connection that was held during an election, which has restarted the timeout of its session. */
   adopt(connection: Connection): void {
     this.nextDeadline = connection.activity.aliveMs = this.#context.turn.elapsedMs;
-    if (connection.backlog !== undefined) this.heard(connection, "request");
+    if (connection.inbox !== undefined) this.heard(connection, "request");
   }
 
   #keepAlive({ activity, session }: Connection): void {
@@ -178,7 +178,7 @@ function silentClientOf(connection: Connection): SilentClient {
 }
 
 /** Whether flow control delays a request. Watch events alone can block the output, and then no request waits. */
-function isDelayed({ backlog, flow, isReadingPaused, load, queue, requestBytes }: Connection): boolean {
+function isDelayed({ inbox, flow, isReadingPaused, load, queue, requestBytes }: Connection): boolean {
   const isThrottled = requestBytes > load.bytes;
-  return backlog !== undefined || isReadingPaused || isThrottled || (flow.awaitsHost && queue.length > 0);
+  return inbox !== undefined || isReadingPaused || isThrottled || (flow.awaitsHost && queue.length > 0);
 }

@@ -6,7 +6,7 @@ import type { Context } from "../context.ts";
 
 /** The clients of a member, as they pass from one role to the next (decision 45). */
 export interface KeptClients {
-  /** Each has its identities, its queue of pending requests and its backlog. */
+  /** Each has its identities, its queue of pending requests and its inbox. */
   readonly connections: readonly Connection[];
   /** The sessions of those connections, and all local ones. */
   readonly sessions: readonly TrackedSession[];

@@ -82,8 +82,8 @@ export class HeldClients {
   }
 
   #keep(connection: Connection): void {
-    const { backlog, phase, session, queue } = connection;
-    if (phase === "handshake" && backlog !== undefined) this.#limitHandshake(connection, backlog.first);
+    const { inbox, phase, session, queue } = connection;
+    if (phase === "handshake" && inbox !== undefined) this.#limitHandshake(connection, inbox.first);
     if (session === null) return;
     const waitedMs = this.#pipeline.context.turn.elapsedMs - (queue.peek()?.receivedAtMs ?? NEVER);
     if (waitedMs > session.timeoutMs * WAITED_MAX) this.#unrenewed.add(connection.id);
@@ -115,7 +115,7 @@ export class HeldClients {
 
   /** Takes an input that concerns clients. Whatever could lead to a reply waits for the next role. */
   step(input: Input): void {
-    const { backlogs, connections, turn } = this.#pipeline.context;
+    const { inboxes, connections, turn } = this.#pipeline.context;
     if (input.kind === "connectionOpened") connections.open(input);
     else if (input.kind === "tick") {
       if (turn.elapsedMs >= this.#nextDeadline) this.#closeOverdue();
@@ -125,7 +125,7 @@ export class HeldClients {
       if (input.kind === "frame") this.#frame(connection, input.bytes);
       else if (input.kind === "connectionClosed") connections.forget(connection);
       else if (input.kind === "closeConnection") connections.close(connection);
-      else if (input.kind === "leaving") backlogs.setLeaving(connection, input.isLeaving, true);
+      else if (input.kind === "leaving") inboxes.setLeaving(connection, input.isLeaving, true);
       else if (input.kind !== "outputChecked" && input.kind !== "inputUnread") this.#inputs.push(input);
     }
   }
@@ -136,11 +136,11 @@ export class HeldClients {
   }
 
   #frame(connection: Connection, bytes: Uint8Array): void {
-    const { backlogs, connections } = this.#pipeline.context;
+    const { inboxes, connections } = this.#pipeline.context;
     connections.received(connection, bytes);
-    if (connection.phase === "handshake" && connection.backlog === undefined)
+    if (connection.phase === "handshake" && connection.inbox === undefined)
       this.#limitHandshake(connection, bytes);
-    if (connection.phase !== "closed") backlogs.add(connection, bytes);
+    if (connection.phase !== "closed") inboxes.add(connection, bytes);
   }
 
   #limitHandshake(connection: Connection, bytes: Uint8Array): void {

@@ -11,7 +11,7 @@ import { importClients, type KeptClients } from "./client-state.ts";
  * @returns the number of writes among them
  */
 export function resubmit(context: Context, state: KeptClients, next: Stage): number {
-  const { backlogs, connections, leases } = context;
+  const { inboxes, connections, leases } = context;
   importClients(context, state);
   let writes = 0;
   for (const connection of state.connections) {
@@ -29,7 +29,7 @@ export function resubmit(context: Context, state: KeptClients, next: Stage): num
       request.queue = null;
       next.take(request);
     }
-    backlogs.update(connection);
+    inboxes.update(connection);
   }
   return writes;
 }

@@ -46,6 +46,6 @@ export class Heartbeats {
   }
 }
 
-function isWaiting({ requestBytes, backlog }: Connection): boolean {
-  return requestBytes > 0 || backlog !== undefined;
+function isWaiting({ requestBytes, inbox }: Connection): boolean {
+  return requestBytes > 0 || inbox !== undefined;
 }

@@ -113,7 +113,7 @@ export class SessionMoves {
   reclaim(id: SessionId, by?: Connection): void {
     const { connections, sessions } = this.#context;
     const previous = connections.byId.get(sessions.get(id)?.connection ?? 0);
-    if (previous === undefined || (previous.move === null && previous.backlog === undefined)) return;
+    if (previous === undefined || (previous.move === null && previous.inbox === undefined)) return;
     // An ordinary handshake may be another program's, from which this one must not take the session back unnoticed.
     if (by === undefined || by.move?.intent === MoveIntent.move) connections.close(previous);
     else connections.disconnect(previous);

@@ -3,7 +3,7 @@ import { writeMoveTrailer } from "../../../protocol/move-wire.ts";
 import { sessionPassword } from "../../session/session-password.ts";
 import type { TrackedSession } from "../../session/session-tracker.ts";
 import type { Connection } from "../connections/connection.ts";
-import type { Backlogs } from "../flow/backlogs.ts";
+import type { Inboxes } from "../flow/inboxes.ts";
 import type { Turn } from "../turn.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Replies } from "./replies.ts";
@@ -11,7 +11,7 @@ import type { Replies } from "./replies.ts";
 /** The dependencies of {@link ConnectResponder}. */
 export interface ConnectResponderDeps {
   readonly replies: Replies;
-  readonly backlogs: Backlogs;
+  readonly inboxes: Inboxes;
   readonly turn: Turn;
   readonly outbox: Outbox;
   readonly isReadOnly: boolean;
@@ -28,11 +28,11 @@ export class ConnectResponder {
 
   /** Marks the connection as open and notifies the client that its session is established. */
   opened(connection: Connection, session: TrackedSession, kind: "sessionCreated" | "sessionRenewed"): void {
-    const { backlogs, outbox, isReadOnly, turn } = this.#parts;
+    const { inboxes, outbox, isReadOnly, turn } = this.#parts;
     connection.phase = "open";
     connection.openedTurn = outbox.turn;
     connection.openedMs = turn.elapsedMs;
-    backlogs.update(connection);
+    inboxes.update(connection);
     this.#respond(connection, {
       protocolVersion: 0,
       timeOut: session.timeoutMs,

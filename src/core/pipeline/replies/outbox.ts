@@ -205,7 +205,7 @@ export class Outbox {
   take(): Ready {
     this.turn++;
     const isAnyWaiting = this.#largeBytes > 0 || this.#waiting !== undefined;
-    // A connection whose output is taken at once continues with its backlog.
+    // A connection whose output is taken at once continues with its inbox.
     const wantsTurn = this.wantsTurn || this.#waiting !== undefined;
     this.wantsTurn = false;
     const append = this.#append;

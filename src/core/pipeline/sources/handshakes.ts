@@ -1,4 +1,4 @@
-// Input: the ConnectRequest, a connection's first frame, from `admission.ts`.
+// Input: the ConnectRequest, a connection's first frame, from `dispatcher.ts`.
 // Output: a new global session enters the stages as a createSession request. A resumed session gets its reply here; a
 // learner first asks the leader whether it is still valid.
 import { Buffer } from "node:buffer";
@@ -201,12 +201,12 @@ export class Handshakes {
     else waiting.push(revalidation);
   }
 
-  /** Returns the handshakes that wait for a leader to their backlogs, when the role has ended. */
+  /** Returns the handshakes that wait for a leader to their inboxes, when the role has ended. */
   withdraw(): void {
     for (const { connection, frame } of [...this.#revalidations.values()].flat()) {
       if (connection.phase !== "connecting") continue;
       connection.phase = "handshake";
-      this.#context.backlogs.putBack(connection, [frame]);
+      this.#context.inboxes.putBack(connection, [frame]);
     }
     this.#revalidations.clear();
   }

@@ -89,9 +89,9 @@ export class Housekeeping {
     }
   }
 
-  /** See {@link ContainerReaper.backlog}. */
-  get containerBacklog(): number {
-    return this.#reaper?.backlog(this.#context.turn.elapsedMs) ?? 0;
+  /** See {@link ContainerReaper.overdue}. */
+  get overdueContainers(): number {
+    return this.#reaper?.overdue(this.#context.turn.elapsedMs) ?? 0;
   }
 
   #reapAtMs(): number {

@@ -90,11 +90,11 @@ export class AwaitTurn implements Stage {
 
   /** Resumes a connection's waiting reads after its output has drained. */
   outputTaken(connection: Connection): void {
-    const { backlogs, fairShare, pressure } = this.#context;
+    const { inboxes, fairShare, pressure } = this.#context;
     pressure.outputTaken(connection);
     this.#runReady(connection.queue);
     fairShare.pauseIfInDebt(connection);
-    backlogs.update(connection);
+    inboxes.update(connection);
   }
 
   /** Runs requests from the head of `queue`, stopping at one that is pending or whose connection's output is full. */

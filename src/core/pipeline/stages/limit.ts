@@ -1,5 +1,5 @@
 // Input: requests from `sources/`.
-// Output: requests go to `Throttle`. One above a limit is refused, and waits in its connection's backlog, or is marked
+// Output: requests go to `Throttle`. One above a limit is refused, and waits in its connection's inbox, or is marked
 // to fail if waiting cannot help. So are those that `fairness/rule-gate.ts` rejects.
 
 import { ErrorCode } from "../../../protocol/error-code.ts";
@@ -73,9 +73,9 @@ export class Limit implements Stage {
       const membership = this.#limits.join(connection);
       if (connection.isLimited || !this.#limits.admitsAtOnce(request, membership)) {
         const isExempt = isSentByLibrary(request);
-        const { backlog } = connection;
-        const isRetry = backlog?.kind === "limited" && !isExempt;
-        request = isRetry ? (backlog.firstRequest ??= request.keep()) : request.keep();
+        const { inbox } = connection;
+        const isRetry = inbox?.kind === "limited" && !isExempt;
+        request = isRetry ? (inbox.firstRequest ??= request.keep()) : request.keep();
         if (!isExempt && this.#hasToWait(request, connection)) return false;
       }
     }
@@ -114,14 +114,14 @@ export class Limit implements Stage {
   }
 
   #hasToWait(request: Request, connection: Connection): boolean {
-    const { backlog } = connection;
-    if (backlog?.kind !== "limited") return this.#limits.admit(request, connection, false) !== undefined;
+    const { inbox } = connection;
+    if (inbox?.kind !== "limited") return this.#limits.admit(request, connection, false) !== undefined;
     const nowMs = this.#context.turn.elapsedMs;
     const waitMaxMs = connection.sessionTimeoutMs * WAIT_MAX;
     // The ephemeral of a delete may not have existed yet when the delete arrived.
     const isRelease = request.operation.type === OpCode.delete && this.isRelease(request);
-    const isUrgent = backlog.urgent > 0 || isRelease || this.#mayBeFrozenOwner(connection);
-    const ignoresRates = isUrgent || nowMs - backlog.firstSinceMs >= waitMaxMs;
+    const isUrgent = inbox.urgent > 0 || isRelease || this.#mayBeFrozenOwner(connection);
+    const ignoresRates = isUrgent || nowMs - inbox.firstSinceMs >= waitMaxMs;
     const shortage = this.#limits.admit(request, connection, ignoresRates);
     if (shortage === undefined) return false;
     const isCount = shortage.resource === "watches" || shortage.resource === "ephemerals";
@@ -144,9 +144,9 @@ export class Limit implements Stage {
 
   /** Whether requests must fail to make room, because a lock release may be stuck in the socket. */
   isShedding(connection: Connection): boolean {
-    const { backlogs, database } = this.#context;
+    const { inboxes, database } = this.#context;
     return (
-      backlogs.overflowMs(connection) > connection.sessionTimeoutMs * WAIT_MAX &&
+      inboxes.overflowMs(connection) > connection.sessionTimeoutMs * WAIT_MAX &&
       database.tree.ephemeralCountOf(connection.sessionId) > 0
     );
   }

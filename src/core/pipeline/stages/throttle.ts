@@ -66,7 +66,7 @@ export class Throttle implements Stage {
     }
   }
 
-  /** Returns the waiting requests to their backlogs, when the role has ended. */
+  /** Returns the waiting requests to their inboxes, when the role has ended. */
   withdraw(): void {
     const frames = new Map<Connection, Uint8Array[]>();
     for (const { connection, frame } of this.#queue.drain()) {
@@ -74,7 +74,7 @@ export class Throttle implements Stage {
       if (!frames.has(connection)) frames.set(connection, []);
       frames.get(connection)!.push(frame);
     }
-    for (const [connection, waiting] of frames) this.#context.backlogs.putBack(connection, waiting);
+    for (const [connection, waiting] of frames) this.#context.inboxes.putBack(connection, waiting);
   }
 
   #takeFirst(request: Request): void {

@@ -36,7 +36,7 @@ export class Leader implements Role {
   readonly #learners: ServedLearners;
   readonly #roll: EpochRoll;
   readonly #epochChoice: EpochChoice;
-  readonly #admission: LearnerActivation;
+  readonly #activation: LearnerActivation;
   readonly #contact: QuorumContact;
   readonly #expiryPause: ExpiryPause;
   readonly #leases: LeaseRounds | undefined;
@@ -72,12 +72,12 @@ export class Leader implements Role {
         end.established(epoch);
       },
     });
-    this.#admission = new LearnerActivation(context, leadership, learners, () => this.#establish());
+    this.#activation = new LearnerActivation(context, leadership, learners, () => this.#establish());
     this.#epochChoice = new EpochChoice(context, {
       leadership,
       learners,
       roll: this.#roll,
-      epochAgreed: (learner) => this.#admission.start(learner),
+      epochAgreed: (learner) => this.#activation.start(learner),
     });
     this.#contact = new QuorumContact(context, leadership, learners);
     this.#expiryPause = new ExpiryPause(context, learners);
@@ -102,7 +102,7 @@ export class Leader implements Role {
       leadership,
       learners,
       epochChoice: this.#epochChoice,
-      admission: this.#admission,
+      activation: this.#activation,
       roll: this.#roll,
       requests: this.#requests,
       syncs: this.#syncs,
@@ -237,7 +237,7 @@ export class Leader implements Role {
   }
 
   snapshotSent(link: LinkId): void {
-    this.#admission.snapshotSent(link);
+    this.#activation.snapshotSent(link);
   }
 
   // Packets of learners
@@ -298,7 +298,7 @@ export class Leader implements Role {
       this.#advance();
     } else {
       this.#epochChoice.recount();
-      this.#admission.count();
+      this.#activation.count();
     }
   }
 
@@ -306,7 +306,7 @@ export class Leader implements Role {
 
   epochsStored(current: number | undefined): void {
     this.#roll.epochsStored(current);
-    this.#admission.epochsStored(current);
+    this.#activation.epochsStored(current);
   }
 
   /** More of the log is durable. The server has counted that acknowledgement already; this handles the consequences. */
@@ -316,7 +316,7 @@ export class Leader implements Role {
   }
 
   logInspected(inspection: LogInspected): void {
-    this.#admission.logInspected(inspection);
+    this.#activation.logInspected(inspection);
   }
 
   /** Starts serving, now that a quorum has this leader's history (quorum-protocol 3.9). */
@@ -350,7 +350,7 @@ export class Leader implements Role {
     context.event({ kind: "serving", state: "leading", epoch });
     if (context.server!.sessions.globalCount > 0) reportExpiryWait(context, "election");
     this.#end.established(epoch);
-    this.#admission.admitSynced();
+    this.#activation.admitSynced();
     this.#leases?.joined();
     context.resumeClients(context.sid, true);
   }

@@ -27,7 +27,7 @@ interface LeaderParts {
   readonly leadership: Leadership;
   readonly learners: ServedLearners;
   readonly epochChoice: EpochChoice;
-  readonly admission: LearnerActivation;
+  readonly activation: LearnerActivation;
   readonly roll: EpochRoll;
   readonly requests: LearnerRequests;
   readonly syncs: SyncRounds;
@@ -119,10 +119,10 @@ export class LearnerPackets {
   }
 
   #acked(learner: ServedLearner, zxid: Zxid): void {
-    const { admission, advance, leadership, learners, leases, roll } = this.#leader;
+    const { activation, advance, leadership, learners, leases, roll } = this.#leader;
     if (counterOf(zxid) === 0) {
       if (roll.newLeaderAcknowledged(learner, zxid)) advance();
-      else if (admission.acknowledged(learner, zxid)) {
+      else if (activation.acknowledged(learner, zxid)) {
         leases?.joined();
         advance();
       }

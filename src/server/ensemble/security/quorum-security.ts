@@ -30,7 +30,7 @@ type Ports = HostPorts & { readonly network: Network };
 export class QuorumSecurity {
   readonly #config: Config;
   readonly #credentials: QuorumCredentials;
-  readonly #admission: PeerAuthorizer;
+  readonly #authorizer: PeerAuthorizer;
   readonly #shared: Pick<GuardedNetworkOptions, "network" | "timer" | "rejections">;
   readonly #principalHosts: PrincipalHosts | undefined;
   #view: QuorumView;
@@ -57,7 +57,7 @@ export class QuorumSecurity {
     this.#shared = { network, timer, rejections };
     const { isEnabled, canonicalizesHosts } = config.ensemble.sasl;
     this.#principalHosts = isEnabled && canonicalizesHosts ? new PrincipalHosts(canonicalHost) : undefined;
-    this.#admission = new PeerAuthorizer({
+    this.#authorizer = new PeerAuthorizer({
       ensemble: config.ensemble,
       timer,
       tickMs: config.sessions.tickTimeMs,
@@ -73,7 +73,7 @@ export class QuorumSecurity {
     return new GuardedNetwork({
       ...this.#shared,
       timeoutMs: this.#config.ensemble.electionReadTimeoutMs,
-      admit: (held) => this.#admission.admitVoter(held),
+      admit: (held) => this.#authorizer.admitVoter(held),
       introduce: (held, host) => this.#logIn(held, host, initialMessage()),
     });
   }
@@ -84,7 +84,7 @@ export class QuorumSecurity {
     return new GuardedNetwork({
       ...this.#shared,
       timeoutMs: ensemble.initLimitTicks * sessions.tickTimeMs,
-      admit: (held) => this.#admission.admitLearner(held),
+      admit: (held) => this.#authorizer.admitLearner(held),
       introduce: (held, host) => this.#logIn(held, host),
     });
   }
@@ -92,7 +92,7 @@ export class QuorumSecurity {
   /** Identities are compared with these configurations from now on. */
   setView(view: QuorumView): void {
     this.#view = view;
-    this.#admission.review((held, reason) => {
+    this.#authorizer.review((held, reason) => {
       this.#shared.rejections.rejected(held.link.remote, reason);
       held.abort(reason);
     });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import {
-  admissionStep,
   bootstrapBlocker,
   copiedIdentity,
+  entryStep,
   joinStep,
   showsEnsemble,
 } from "../../../../src/core/members/join-rules.ts";
@@ -65,7 +65,7 @@ it("an ensemble with groups is left to reconfig", () => {
     rejection: expect.stringContaining("groups or weights"),
   });
   expect(failuresTolerated(states, states.membership)).toBeUndefined();
-  expect(admissionStep(server(4), states.membership)).toEqual({
+  expect(entryStep(server(4), states.membership)).toEqual({
     kind: "wait",
     reason: expect.stringContaining("groups or weights"),
   });
@@ -108,8 +108,8 @@ describe("a server that joins", () => {
   const CAUGHT_UP = { isCaughtUp: true, isShutOut: false, wasListed: false };
 
   it("starts if it is listed, and otherwise enters as an observer", () => {
-    expect(admissionStep(server(2), members)).toEqual({ kind: "done" });
-    expect(admissionStep(server(5), members)).toMatchObject({
+    expect(entryStep(server(2), members)).toEqual({ kind: "done" });
+    expect(entryStep(server(5), members)).toMatchObject({
       edit: { joining: [{ id: 5, peerType: "observer" }] },
       summary: "joining as an observer",
     });
@@ -117,10 +117,7 @@ describe("a server that joins", () => {
 
   it("does not take over an id that is listed at another address", () => {
     const waits = { kind: "wait", reason: expect.stringContaining("which is not member.address") };
-    expect([admissionStep(moved(4), members), joinStep(moved(4), members, CAUGHT_UP)]).toEqual([
-      waits,
-      waits,
-    ]);
+    expect([entryStep(moved(4), members), joinStep(moved(4), members, CAUGHT_UP)]).toEqual([waits, waits]);
   });
 
   it("stays out with a copy of another machine's data directory", () => {

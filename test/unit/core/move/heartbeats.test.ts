@@ -30,7 +30,7 @@ test("idle connections get a heartbeat each second, and fewer if there are thous
   expect(timesOf({}, 2200)).toEqual([0, 1100]);
 });
 
-test.each([{ requestBytes: 1 }, { backlog: {} }])("%j gets four a second", (state) => {
+test.each([{ requestBytes: 1 }, { inbox: {} }])("%j gets four a second", (state) => {
   expect(timesOf(state).slice(0, 5)).toEqual([0, 250, 500, 750, 1000]);
 });
 

@@ -103,7 +103,7 @@ it("the create of a connection that has broken does not keep its reservation", (
 it.each<[string, string[]]>([
   ["deletes nothing", []],
   ["deletes one ephemeral twice", ["/lock", "/lock"]],
-])("a multi that %s is no release, and does not hurry the backlog", (_, paths) => {
+])("a multi that %s is no release, and does not hurry the inbox", (_, paths) => {
   const { harness } = start("address * requests=1");
   const client = harness.connect();
   zk.create(client, "/lock", EPHEMERAL);

@@ -213,7 +213,7 @@ describe("a limited client", () => {
     return { ...world, client, isHeld };
   }
 
-  it("has its pings answered ahead of its backlog", () => {
+  it("has its pings answered ahead of its inbox", () => {
     const { harness, client } = holder("address * requests=1");
     read(client, "/", 1000);
     ping(client);
@@ -272,7 +272,7 @@ describe("a limited client", () => {
     expect(errors(client)).toEqual([OK]);
   });
 
-  it("is sent a release's large backlog only as fast as it reads it", () => {
+  it("is sent a release's large inbox only as fast as it reads it", () => {
     const { harness, client, isHeld } = holder("address * requests=1");
     harness.autoTake = false;
     read(client, "/app", 1000);
@@ -295,7 +295,7 @@ describe("a limited client", () => {
     return sent;
   }
 
-  it("is paused without an error when its backlog is full", () => {
+  it("is paused without an error when its inbox is full", () => {
     const { harness, from } = start("address * bytes=500000");
     const client = from();
     expect(flood(harness, client)).toBeLessThan(40);
@@ -303,7 +303,7 @@ describe("a limited client", () => {
     expect(new Set(errors(client))).toEqual(new Set([OK]));
   });
 
-  it("has the overflow of its backlog rejected if it owns ephemerals, so that its release gets through", () => {
+  it("has the overflow of its inbox rejected if it owns ephemerals, so that its release gets through", () => {
     const { harness, client, isHeld } = holder("address * bytes=500000");
     expect(flood(harness, client)).toBe(40);
     expect([...harness.paused]).toEqual([]);

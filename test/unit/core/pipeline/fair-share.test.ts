@@ -303,7 +303,7 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     expect([harness.delayed.size, harness.machine.stats.counters.client_limit_delays]).toEqual([0, 0]);
   });
 
-  it("stays ahead of a request that arrives before its backlog has been resumed", () => {
+  it("stays ahead of a request that arrives before its inbox has been resumed", () => {
     const { send, endTurn, last, xids, finish } = fanOut(1000);
     send(last, OpCode.getData, get("/"), 1, 2);
     while (xids().length === 0) endTurn();
@@ -332,7 +332,7 @@ describe("a read that has waited for a sixth of its session timeout", () => {
 
   it.each([
     ["queue", false],
-    ["backlog", true],
+    ["inbox", true],
   ])("keeps a ping from reporting new txns while its %s may hold watches to restore", (_, isServed) => {
     const { harness, send, endTurn, last, ping, xids } = fanOut(1000);
     if (isServed) harness.step({ kind: "leaving", connection: last.id, isLeaving: true });
@@ -380,13 +380,13 @@ describe("a read that has waited for a sixth of its session timeout", () => {
     expect(xids()).toEqual([]);
   });
 
-  it("passes its backlog to the next role, in order", () => {
+  it("passes its inbox to the next role, in order", () => {
     const { harness, send, last } = fanOut(1000);
     send(last, OpCode.setData, set("/huge", 1), 1, 2);
     send(last, OpCode.getData, get("/huge"), 1, 3);
     const { connections } = harness.machine.detachClients();
     const xidOf = (bytes: Uint8Array) => Buffer.from(bytes).readInt32BE(0);
-    expect([...connections.at(-1)!.backlog!].map(xidOf)).toEqual([2, 3]);
+    expect([...connections.at(-1)!.inbox!].map(xidOf)).toEqual([2, 3]);
     expect(connections.at(-1)).toMatchObject({ isLimited: false, queue: { length: 1 } });
   });
 });

@@ -22,7 +22,7 @@ function stepsFor(
     offersBulkWrites,
     connections: { adopt() {}, close: note("close") },
     leases: { kept: note("lease") },
-    backlogs: { update: note("backlog") },
+    inboxes: { update: note("inbox") },
   };
   const take = (request: object): void => {
     steps.push("take");
@@ -33,8 +33,8 @@ function stepsFor(
 }
 
 test.each<[string, object, string[]]>([
-  ["that is idle", {}, ["lease", "backlog"]],
-  ["without a session", { session: null }, ["backlog"]],
+  ["that is idle", {}, ["lease", "inbox"]],
+  ["without a session", { session: null }, ["inbox"]],
 ])("a connection %s continues where it was", (_, fields, steps) => {
   expect(stepsFor(fields).steps).toEqual(steps);
 });

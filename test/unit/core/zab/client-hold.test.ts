@@ -83,8 +83,8 @@ describe.each([
 
   test.each([
     ["at the leader", {}, 6],
-    ["in the backlog", { outstandingMax: 2 }, 1],
-    ["in the throttle and the backlog", { throttleMax: 1, outstandingMax: 6 }, 1],
+    ["in the inbox", { outstandingMax: 2 }, 1],
+    ["in the throttle and the inbox", { throttleMax: 1, outstandingMax: 6 }, 1],
     ["behind a handshake", {}, 0],
   ])("has the requests that wait %s run once and in order", (where, limits, resubmitted) => {
     const cluster = servingCluster(3, 1, { server: { limits } });

@@ -161,7 +161,7 @@ describe("during the hold", () => {
     expect(greedy.isClosed).toBe(true);
   });
 
-  test("a sender is paused when its backlog is full, and is read again by the next role", () => {
+  test("a sender is paused when its inbox is full, and is read again by the next role", () => {
     const { client, paused, loseQuorum, regainQuorum } = start();
     loseQuorum();
     for (let at = 0; at < 9; at++) {

@@ -18,13 +18,13 @@ it("the table has every delay of the manual", () => {
   const steps = readDocs("internals/flow-control.md")
     .split("\n## ")[1]!
     .match(/(?<=^\| \[?)(?!Step)\w[\w ]*\w/gm)!;
-  expect(Object.keys(DELAYS)).toEqual([...steps, "Full backlog"]);
+  expect(Object.keys(DELAYS)).toEqual([...steps, "Full inbox"]);
 });
 
 describe.each(ROUTES)("%s", (route) => {
   describe.each(Object.keys(DELAYS))("%s", (name) => {
     const delay = DELAYS[name]!;
-    const isFull = name === "Full backlog";
+    const isFull = name === "Full inbox";
 
     it("a client that pings keeps its session, and gets each reply once and in order", async () => {
       const scene = await delayed(route, delay);

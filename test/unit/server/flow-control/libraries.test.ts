@@ -83,7 +83,7 @@ describe.each(ROUTES)("%s", (route) => {
     it("stays connected while it takes the replies", async () => {
       const scene = await pinged();
       await flushSlowly(scene, 2 * TIMEOUT_MS);
-      expect(scene.connection.backlog).toBeDefined();
+      expect(scene.connection.inbox).toBeDefined();
       await expectAllReplies(scene);
     });
 
@@ -126,7 +126,7 @@ describe.each(ROUTES)("%s", (route) => {
   });
 });
 
-it("a pause behind a full backlog costs no connection, even if the replies exceed the hard limit", async () => {
+it("a pause behind a full inbox costs no connection, even if the replies exceed the hard limit", async () => {
   const scene = await new FlowScene("plain").lock();
   scene.client.socket.pause();
   scene.client.send(LARGE_READ, 15_000);

@@ -18,7 +18,7 @@ describe.each(ROUTES)("%s", (route) => {
   describe("a client that sends no pings while it waits for replies", () => {
     it.each([
       ["in the kernel", 39],
-      ["in the backlog", 400],
+      ["in the inbox", 400],
     ])("keeps its session while it takes those that wait %s", async (_, reads) => {
       const scene = await new FlowScene(route).lock();
       await congest(scene, reads);
@@ -44,7 +44,7 @@ describe.each(ROUTES)("%s", (route) => {
       await expectAllReplies(scene);
     });
 
-    it.each(["Fair share", "Window", "Client limit", "Throttle", "Full backlog"])(
+    it.each(["Fair share", "Window", "Client limit", "Throttle", "Full inbox"])(
       "keeps its session: %s",
       async (name) => {
         const scene = await delayed(route, DELAYS[name]!);
@@ -54,16 +54,13 @@ describe.each(ROUTES)("%s", (route) => {
       },
     );
 
-    it.each(["Output", "Client limit", "Full backlog"])(
-      "loses its session when it dies: %s",
-      async (name) => {
-        const scene = await delayed(route, DELAYS[name]!);
-        await scene.clock.advance(TIMEOUT_MS);
-        scene.killClient();
-        // Its death shows with the next reply.
-        await expectExpiry(scene, EXPIRY_MS + TIMEOUT_MS / 6);
-      },
-    );
+    it.each(["Output", "Client limit", "Full inbox"])("loses its session when it dies: %s", async (name) => {
+      const scene = await delayed(route, DELAYS[name]!);
+      await scene.clock.advance(TIMEOUT_MS);
+      scene.killClient();
+      // Its death shows with the next reply.
+      await expectExpiry(scene, EXPIRY_MS + TIMEOUT_MS / 6);
+    });
 
     it("loses its session when it dies, although small replies are still written behind a full buffer", async () => {
       const scene = await new FlowScene(route).lock();
@@ -130,7 +127,7 @@ describe.each(ROUTES)("%s", (route) => {
     },
   );
 
-  it("a client keeps its session when its own pings have filled its backlog", async () => {
+  it("a client keeps its session when its own pings have filled its inbox", async () => {
     const scene = await new FlowScene(route).lock();
     await congest(scene);
     scene.client.send(LARGE_WRITE);

@@ -24,9 +24,9 @@ it.each([39, 400])(
   },
 );
 
-describe("when a server's full backlog leaves the proxy's pings unacknowledged", () => {
+describe("when a server's full inbox leaves the proxy's pings unacknowledged", () => {
   async function blocked(): Promise<FlowScene> {
-    // With room for all replies, the server would empty the backlog when the proxy pauses between two reads.
+    // With room for all replies, the server would empty the inbox when the proxy pauses between two reads.
     const scene = await Object.assign(new FlowScene("proxy"), { outputBytesMax: 8_000_000 }).lock();
     await congest(scene, 6000);
     scene.client.keepPinging();

@@ -1,59 +1,59 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { Connection } from "../../../../src/core/pipeline/connections/connection.ts";
-import { Backlog } from "../../../../src/core/pipeline/flow/backlog.ts";
-import { Backlogs } from "../../../../src/core/pipeline/flow/backlogs.ts";
+import { Inbox } from "../../../../src/core/pipeline/flow/inbox.ts";
+import { Inboxes } from "../../../../src/core/pipeline/flow/inboxes.ts";
 import { Outbox } from "../../../../src/core/pipeline/replies/outbox.ts";
 
 const KIB = 1024;
 
-it("a backlog returns copies of its frames in order, in little more than their size", () => {
+it("an inbox returns copies of its frames in order, in little more than their size", () => {
   const sizes = fc.oneof(fc.nat(100), fc.nat(40 * KIB), fc.constant(-1));
   fc.assert(
     fc.property(fc.array(sizes, { maxLength: 60, size: "max" }), (steps) => {
-      const [backlog, model] = [new Backlog("ordinary", 0), [] as Buffer[]];
+      const [inbox, model] = [new Inbox("ordinary", 0), [] as Buffer[]];
       for (const [at, size] of steps.entries()) {
         if (size >= 0) {
           const frame = Buffer.alloc(size, at);
           model.push(Buffer.from(frame));
-          backlog.push(frame, at);
+          inbox.push(frame, at);
           frame.fill(0xff);
         } else if (model.length > 0) {
-          expect(backlog.first.equals(model.shift()!)).toBe(true);
-          backlog.shift(at);
+          expect(inbox.first.equals(model.shift()!)).toBe(true);
+          inbox.shift(at);
         }
       }
       const all = Buffer.concat(model);
-      expect([backlog.length, Buffer.concat([...backlog]).equals(all)]).toEqual([model.length, true]);
-      expect(backlog.bytes).toBeGreaterThanOrEqual(all.length);
-      expect(backlog.bytes).toBeLessThanOrEqual(model.length && 2 * all.length + 66 * KIB);
+      expect([inbox.length, Buffer.concat([...inbox]).equals(all)]).toEqual([model.length, true]);
+      expect(inbox.bytes).toBeGreaterThanOrEqual(all.length);
+      expect(inbox.bytes).toBeLessThanOrEqual(model.length && 2 * all.length + 66 * KIB);
     }),
   );
 });
 
 function start(bytesMax = 400 * KIB) {
   const turn = { elapsedMs: 1000 };
-  const backlogs = new Backlogs(new Outbox(), { isOutOfMemory: false } as never, turn as never, bytesMax);
+  const inboxes = new Inboxes(new Outbox(), { isOutOfMemory: false } as never, turn as never, bytesMax);
   const add = (bytes: number, connection = new Connection({} as never, 0, 0)) => {
-    backlogs.add(connection, new Uint8Array(bytes - 12));
+    inboxes.add(connection, new Uint8Array(bytes - 12));
     return connection;
   };
-  return { backlogs, turn, add };
+  return { inboxes, turn, add };
 }
 
-it("a backlog is full at a quarter of the shared memory, which is at most 32 MiB", () => {
+it("an inbox is full at a quarter of the shared memory, which is at most 32 MiB", () => {
   const isFull = (bytes: number, max: number) => start(max).add(bytes).isReadingPaused;
   expect([isFull(100 * KIB - 1, 400 * KIB), isFull(100 * KIB, 400 * KIB)]).toEqual([false, true]);
   expect([isFull(8192 * KIB - 1, Infinity), isFull(8192 * KIB, Infinity)]).toEqual([false, true]);
 });
 
 it.each(["shift", "drop"] as const)(
-  "a backlog may hold 16 KiB while others use all memory, until a %s",
+  "an inbox may hold 16 KiB while others use all memory, until a %s",
   (free) => {
-    const { backlogs, add } = start();
+    const { inboxes, add } = start();
     const greedy = add(400 * KIB);
     expect([add(16 * KIB).isReadingPaused, add(17 * KIB).isReadingPaused]).toEqual([false, true]);
-    backlogs[free](greedy);
+    inboxes[free](greedy);
     expect(add(17 * KIB).isReadingPaused).toBe(false);
   },
 );
@@ -61,14 +61,14 @@ it.each(["shift", "drop"] as const)(
 it.each([
   [500, 2000],
   [501, 0],
-])("a backlog that fills up again after %i ms has overflowed for %i ms", (roomMs, overflowMs) => {
-  const { backlogs, turn, add } = start();
+])("an inbox that fills up again after %i ms has overflowed for %i ms", (roomMs, overflowMs) => {
+  const { inboxes, turn, add } = start();
   const connection = add(KIB, add(100 * KIB));
   turn.elapsedMs = 2500;
-  expect(backlogs.overflowMs(connection)).toBe(1500);
-  backlogs.shift(connection);
-  backlogs.update(connection);
-  expect(backlogs.overflowMs(connection)).toBe(0);
+  expect(inboxes.overflowMs(connection)).toBe(1500);
+  inboxes.shift(connection);
+  inboxes.update(connection);
+  expect(inboxes.overflowMs(connection)).toBe(0);
   turn.elapsedMs += roomMs;
-  expect(backlogs.overflowMs(add(100 * KIB, connection))).toBe(overflowMs);
+  expect(inboxes.overflowMs(add(100 * KIB, connection))).toBe(overflowMs);
 });

@@ -25,7 +25,7 @@ import type { Limit } from "../stages/limit.ts";
 import type { Handshakes } from "./handshakes.ts";
 
 /** Classifies the frames of clients, and rejects invalid ones before they enter the pipeline. */
-export class Admission {
+export class Dispatcher {
   readonly #context: Context;
   readonly #handshakes: Handshakes;
   readonly #moves: SessionMoves;

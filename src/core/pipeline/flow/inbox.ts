@@ -17,17 +17,17 @@ interface Chunk {
 
 /**
  * - `early`: the client has sent the frames before it could have the reply to its handshake, so a close drops them
- * - `limited`: a client limit has delayed a frame, and governs the backlog until it is empty
+ * - `limited`: a client limit has delayed a frame, and governs the inbox until it is empty
  */
-export type BacklogKind = "early" | "ordinary" | "limited";
+export type InboxKind = "early" | "ordinary" | "limited";
 
 /** The frames of one connection that have been read and wait for their execution, in order. */
-export class Backlog<Decoded = unknown> {
+export class Inbox<Decoded = unknown> {
   length = 0;
   /** The memory that it takes. */
   bytes = 0;
-  /** Only `Backlogs` changes it. */
-  kind: BacklogKind;
+  /** Only `Inboxes` changes it. */
+  kind: InboxKind;
   /** While it is `limited`: the first frame, so that a large multi is not decoded again for each attempt. */
   firstRequest: Decoded | undefined = undefined;
   /** The last turn in which a frame has arrived. */
@@ -44,7 +44,7 @@ export class Backlog<Decoded = unknown> {
   /** Frames are packed, because an object for each would take several times their size. */
   readonly #chunks = new Fifo<Chunk>();
 
-  constructor(kind: BacklogKind, nowMs: number) {
+  constructor(kind: InboxKind, nowMs: number) {
     this.kind = kind;
     this.firstSinceMs = this.fullSinceMs = nowMs;
   }

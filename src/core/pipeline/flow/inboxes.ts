@@ -1,0 +1,162 @@
+import { invariant } from "../../../base/invariant.ts";
+import { INBOX_BYTES_MIN } from "../../../protocol/flow-control.ts";
+import type { Connection } from "../connections/connection.ts";
+import type { Outbox } from "../replies/outbox.ts";
+import type { Turn } from "../turn.ts";
+import type { BackPressure } from "./back-pressure.ts";
+import { Inbox } from "./inbox.ts";
+
+/** The most that all inboxes hold together. One connection may use a quarter of it. */
+export const INBOXES_BYTES_MAX: number = 32 * 1024 * 1024;
+/** An inbox that fills up again within this time has not caught up with its socket. */
+const REFILL_MS = 500;
+
+/**
+ * Owns the inboxes of a server (docs/internals/flow-control.md). Whatever delays a connection, its socket is read
+ * until its inbox is full, so that its pings and its close are seen.
+ */
+export class Inboxes {
+  /** The connections whose inbox may run in the next turn. */
+  readonly ready = new Set<Connection>();
+  readonly #outbox: Outbox;
+  readonly #pressure: BackPressure;
+  readonly #turn: Turn;
+  readonly #bytesMax: number;
+  #bytes = 0;
+
+  /** @param bufferBytesMax lowers the limit on a machine with little memory */
+  constructor(outbox: Outbox, pressure: BackPressure, turn: Turn, bufferBytesMax: number) {
+    this.#outbox = outbox;
+    this.#pressure = pressure;
+    this.#turn = turn;
+    this.#bytesMax = Math.min(bufferBytesMax, INBOXES_BYTES_MAX);
+  }
+
+  /** The memory that all inboxes take. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Whether the connection's next frame has to wait, whatever it is. */
+  delays(connection: Connection): boolean {
+    if (this.#obstacle(connection) !== undefined) return true;
+    return connection.phase === "open" && (connection.flow.awaitsHost || this.isEarly(connection));
+  }
+
+  #obstacle(connection: Connection): "stop" | "handshake" | "window" | undefined {
+    const { inbox, flow, phase } = connection;
+    if (flow.service === "leaving" && !inbox?.accepted) return "stop";
+    if (phase === "open") return this.#pressure.hasRoom(connection) ? undefined : "window";
+    // The first frame is the handshake itself.
+    return phase === "handshake" ? undefined : "handshake";
+  }
+
+  /** Whether the connection's next frame was sent before the client had the reply to its handshake. */
+  isEarly({ inbox, phase, openedTurn }: Connection): boolean {
+    if (inbox !== undefined) return inbox.kind === "early";
+    return phase !== "open" || openedTurn === this.#outbox.turn;
+  }
+
+  /** Appends a frame to the connection's inbox. */
+  add(connection: Connection, frame: Uint8Array): Inbox {
+    const nowMs = this.#turn.elapsedMs;
+    const inbox = (connection.inbox ??= new Inbox(this.isEarly(connection) ? "early" : "ordinary", nowMs));
+    const before = inbox.bytes;
+    inbox.push(frame, nowMs);
+    inbox.arrivalTurn = this.#outbox.turn;
+    this.#bytes += inbox.bytes - before;
+    this.update(connection);
+    return inbox;
+  }
+
+  /** Returns frames to the front of the inbox, when the role that has taken them ends. */
+  putBack(connection: Connection, frames: readonly Uint8Array[]): void {
+    const later = connection.inbox;
+    this.drop(connection);
+    for (const frame of [...frames, ...(later ?? [])]) this.add(connection, frame);
+  }
+
+  /** Removes the first frame. Call {@link update} after the last one. */
+  shift(connection: Connection): void {
+    const { inbox } = connection;
+    // The frame may have closed the connection.
+    if (inbox === undefined) return;
+    const before = inbox.bytes;
+    inbox.shift(this.#turn.elapsedMs);
+    this.#bytes += inbox.bytes - before;
+    if (inbox.length === 0) this.drop(connection);
+  }
+
+  drop(connection: Connection): void {
+    this.#bytes -= connection.inbox?.bytes ?? 0;
+    connection.inbox = undefined;
+    if (!connection.flow.awaitsHost) connection.flow.waitFor("none");
+  }
+
+  /** The client has stayed for the reply to its handshake, so the frames behind that may run. */
+  confirmEarly(inbox: Inbox): void {
+    invariant(inbox.kind === "early", "the inbox is not early");
+    inbox.kind = "ordinary";
+  }
+
+  /** A client limit has refused the first frame. */
+  limit(inbox: Inbox): void {
+    invariant(inbox.kind === "ordinary", "the inbox cannot become limited");
+    inbox.kind = "limited";
+  }
+
+  /** A leaving connection completes the requests that wait for its handshake, an election or a client limit. */
+  setLeaving(connection: Connection, isLeaving: boolean, isHeld = false): void {
+    const { inbox, flow } = connection;
+    if (flow.service === "ended") return;
+    if (inbox !== undefined && isLeaving !== (flow.service === "leaving"))
+      inbox.accepted = isLeaving && (isHeld || inbox.kind !== "ordinary") ? inbox.length : 0;
+    flow.setLeaving(isLeaving);
+    this.update(connection);
+  }
+
+  /** Takes over the inbox of a connection from the member's previous role, whose allowances have ended with it. */
+  adopt({ inbox }: Connection): void {
+    this.#bytes += inbox?.bytes ?? 0;
+    if (inbox?.kind !== "limited") return;
+    inbox.kind = "ordinary";
+    inbox.firstRequest = undefined;
+  }
+
+  /** For how long more has been arriving than the connection's inbox can hold, or 0. */
+  overflowMs({ inbox, isReadingPaused }: Connection): number {
+    return isReadingPaused && inbox !== undefined ? this.#turn.elapsedMs - inbox.fullSinceMs : 0;
+  }
+
+  /** Pauses or resumes the socket, and schedules the inbox. Call it whenever a reason to wait may have changed. */
+  update(connection: Connection): void {
+    const { inbox, flow } = connection;
+    if (this.#isFull(connection) !== connection.isReadingPaused) this.#toggleReading(connection);
+    if (inbox === undefined || flow.awaitsHost) return;
+    // The host's report reveals a client that has given its handshake up, whose early frames must not run.
+    if (inbox.kind === "early" && connection.phase === "open") this.#pressure.awaitOutput(connection);
+    else flow.waitFor(this.#obstacle(connection) ?? (inbox.kind === "limited" ? "limit" : "ready"));
+    if (flow.wait === "ready") {
+      this.ready.add(connection);
+      this.#outbox.wantsTurn = true;
+    }
+  }
+
+  /** Requests in flight count when memory is short, or each of thousands of writers could add a megabyte to its own. */
+  #isFull(connection: Connection): boolean {
+    const bytes = connection.inbox?.bytes ?? 0;
+    if (bytes + connection.requestBytes <= INBOX_BYTES_MIN) return false;
+    if (bytes >= this.#bytesMax / 4) return true;
+    const isShort = this.#bytes >= this.#bytesMax || this.#pressure.isOutOfMemory;
+    return isShort && (bytes > 0 || this.delays(connection));
+  }
+
+  #toggleReading(connection: Connection): void {
+    const { inbox, isReadingPaused } = connection;
+    const nowMs = this.#turn.elapsedMs;
+    this.#outbox.setReading(connection, !isReadingPaused);
+    if (inbox === undefined) return;
+    if (isReadingPaused) inbox.roomSinceMs = nowMs;
+    else if (nowMs - inbox.roomSinceMs > REFILL_MS) inbox.fullSinceMs = nowMs;
+  }
+}
