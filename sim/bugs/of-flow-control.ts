@@ -116,7 +116,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "both-directions-block",
     detectedBy: ["steady"],
-    seed: 1,
+    seed: 2,
     patch: () => replace(ClientConnection.prototype, "extendOutput", () => () => {}),
   },
   {
@@ -137,7 +137,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "close-drops-replies",
     detectedBy: ["liveness"],
-    seed: 1,
+    seed: 11,
     patch: () => replace(ClientConnection.prototype, "linger", () => ClientConnection.prototype.close),
   },
 ];
