@@ -130,7 +130,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "one-ping-ends-pipeline",
     detectedBy: ["steady"],
-    seed: 1,
+    seed: 2,
     patch: () => overlooks({ hasNewReply: false }),
   },
   {

@@ -77,7 +77,8 @@ export class ClientHabits {
     const client = await this.#connect(OLD_KAZOO, FAST_BYTES_PER_MS);
     const flushedMs = world.nowMs + TIMEOUT_MS / 3 + 20;
     for (const member of members) {
-      member.diskLatencyMs = (operation) => (operation === "sync" ? Math.max(0, flushedMs - world.nowMs) : 0);
+      member.diskLatencyMs = (operation) =>
+        operation === "write" ? Math.max(0, flushedMs - world.nowMs) : 0;
       // A limit makes the pipeline long with few writes.
       if (member.peer) member.peer.stats.limitRules = parseLimitRules(`subtree ${SHORT_PATH} requests=20`);
     }
