@@ -49,7 +49,7 @@ export class MeasuredMember implements AsyncDisposable {
       servers: 3,
       znodes: settings.znodes,
       init: "tls",
-      ...(hasThreads && { settings: { ioThreads } }),
+      ...(side === "menagerie" && { settings: { ioThreads } }),
     } as const;
     const member = await context.keep(
       side,
@@ -59,7 +59,7 @@ export class MeasuredMember implements AsyncDisposable {
     await member.replaceFleet(settings, [member.server]);
     if (hasThreads && member.#ioThreads !== ioThreads)
       throw new Error(
-        `the server has ${member.#ioThreads} of ${ioThreads} I/O threads, which need Node.js 26`,
+        `the server has ${member.#ioThreads} of ${ioThreads} I/O threads, which need Node.js 24 or 26`,
       );
     await member.#warm(side, context.options.warmup);
     return member;

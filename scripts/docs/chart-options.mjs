@@ -24,7 +24,8 @@ function rowOf({ key, type, isNamed }) {
       const inside = Array.from({ length: 31 }, (_, bit) => 2 ** bit).find(accepts);
       const [min, max] = [-1, 1].map((sign) => boundOf(accepts, inside, sign * Number.MAX_SAFE_INTEGER));
       const allowed = `a whole number${type.range === "" ? "" : ` (${type.range.trim()})`}`;
-      return { pattern: orEmpty(isNamed ? DECIMAL : DECODED), min, max, allowed };
+      const digits = isNamed ? DECIMAL : DECODED;
+      return { pattern: orEmpty(accepts("auto") ? `${digits}|[aA][uU][tT][oO]` : digits), min, max, allowed };
     }
     case "bool":
       if (!isNamed || key.startsWith("metricsProvider.")) return {};

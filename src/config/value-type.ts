@@ -70,6 +70,20 @@ export function integer(unit: string, limits: IntegerLimits = {}): ValueType<num
   };
 }
 
+/** The value of an {@link integerOrAuto} that is `auto`. It is a number, because released programs read such fields. */
+export const AUTOMATIC = -1;
+
+/** A count from 0, or the word `auto`. */
+export function integerOrAuto(unit: string, max: number): ValueType<number> {
+  const count = integer(unit, { min: 0, max });
+  return {
+    ...count,
+    range: `${count.range}, or auto`,
+    parse: (text, syntax) =>
+      text.toLowerCase() === "auto" ? { ok: true, value: AUTOMATIC } : count.parse(text, syntax),
+  };
+}
+
 function describeRange({ min, max, raiseTo, floor }: IntegerLimits): string {
   const low = min ?? raiseTo ?? floor;
   if (low === undefined && max === undefined) return "";

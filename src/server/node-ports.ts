@@ -31,9 +31,19 @@ export function nodeProcessorMs(): number {
 }
 
 /** The processor time of the main thread. Every runtime with I/O threads can tell it. */
-export function mainThreadProcessorMs(): number {
+function mainThreadProcessorMs(): number {
   const { user, system } = (process as unknown as { threadCpuUsage(): NodeJS.CpuUsage }).threadCpuUsage();
   return (user + system) / 1000;
+}
+
+/** The processor time of the process, which leaves out all other threads once there are I/O threads. */
+export function servingProcessorMs(hasIoThreads: () => boolean): () => number {
+  let earlierMs: number | undefined;
+  return () => {
+    // Busy I/O threads would hide that the main thread is starved. A step back in time would feign that it is.
+    if (hasIoThreads()) earlierMs ??= nodeProcessorMs() - mainThreadProcessorMs();
+    return earlierMs === undefined ? nodeProcessorMs() : earlierMs + mainThreadProcessorMs();
+  };
 }
 
 export const nodeTimer: Timer = {

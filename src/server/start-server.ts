@@ -4,13 +4,14 @@ import { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
 import { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
 import { listenForClients } from "../transport/client-port/client-listener.ts";
-import type { IoThreads } from "../transport/io-threads/io-threads.ts";
 import { createNodeNetwork } from "../transport/server-links/node-network.ts";
 import { SERVER_ADDRESSES } from "../transport/sockets/address-cache.ts";
 import type { AssembledServer } from "./assembled-server.ts";
+import type { ClientThreads } from "./clients/client-threads.ts";
+import { planThreads } from "./clients/thread-plan.ts";
 import { optionalDisksOf } from "./disk/optional-disks.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
-import { mainThreadProcessorMs, nodeClock, nodeProcessorMs, nodeRng, nodeTimer } from "./node-ports.ts";
+import { nodeClock, nodeRng, nodeTimer, servingProcessorMs } from "./node-ports.ts";
 import { watchThreadLoads } from "./observability/thread-loads.ts";
 import type { RunningServer } from "./running-server.ts";
 import { ServerRun, type ServerSystem } from "./server-run.ts";
@@ -69,7 +70,8 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
   let server: ServerRun | undefined;
   const memory = processMemory();
   const budget = new ProcessBudget(config.tree.memoryBytesMax, memory);
-  let threads: IoThreads | undefined;
+  let threads: ClientThreads | undefined;
+  const runningThreads = (): ClientThreads["threads"] => threads?.threads ?? [];
   let assembled: AssembledServer | undefined;
   let stopWatchingLoads: (() => void) | undefined;
   const release = (): void => {
@@ -78,7 +80,9 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     stopWatchingLoads?.();
   };
   try {
-    const sockets = budget.sockets(fileDescriptors()?.max ?? -1, config.clients.ioThreads);
+    // The few descriptors of automatic threads fit into the reserve.
+    const explicitThreads = Math.max(0, config.clients.ioThreads);
+    const sockets = budget.sockets(fileDescriptors()?.max ?? -1, explicitThreads);
     const backlogs = budget.backlogs(config.clients.backlogBytesMax);
     const oversizeMetrics = new OversizeMetrics();
     const oversize = {
@@ -98,7 +102,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
       disk,
       optionalDisks: optionalDisksOf(disk, admission),
       clock,
-      processorMs: clock === nodeClock ? nodeProcessorMs : undefined,
+      processorMs: clock === nodeClock ? servingProcessorMs(() => runningThreads().length > 0) : undefined,
       timer: admission.pacedTimer,
       rng,
       log,
@@ -116,18 +120,23 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const { signal, waiting } = ports;
     const admit = async () => join?.awaitMembership(config, { ...joinPorts!, clientTls, signal, waiting });
     const admitted = (await withRoom(config, system, admit)) ?? config;
-    if (clientTls !== undefined && config.clients.ioThreads > 0)
-      threads = await (await import("./clients/start-io-threads.ts")).startIoThreads(config, {
+    // Threads would bypass an embedder's own port or clock, so that needs an explicit value.
+    const hasOwnPorts = ports.listen !== undefined || clock !== nodeClock;
+    const plan = clientTls && planThreads(hasOwnPorts ? explicitThreads : config.clients.ioThreads, memory);
+    if (clientTls !== undefined && plan !== undefined)
+      threads = new (await import("./clients/client-threads.ts")).ClientThreads({
+        plan,
+        timer: nodeTimer,
+        timeoutMinMs: config.sessions.timeoutMinMs,
         endpoint: clientTls,
         budget: backlogs,
         log,
         waited: (...wait) => admission.observe(...wait),
       });
-    budget.ioThreads = threads?.threads.length ?? 0;
+    if (plan?.isAutomatic === false) await threads?.start();
+    budget.ioThreads = runningThreads().length;
     const serverSystem: ServerSystem = {
       ...system,
-      // Busy I/O threads would hide that the main thread is starved.
-      processorMs: system.processorMs && (threads ? mainThreadProcessorMs : system.processorMs),
       budget,
       workingMemory: memory.arbiter,
       assembled(parts) {
@@ -140,8 +149,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     server = await withRoom(config, system, () => ServerRun.recover(admitted, serverSystem));
     void server.ended.then(release);
     const { failed, metrics } = assembled!;
-    if (clientTls !== undefined)
-      stopWatchingLoads = watchThreadLoads(metrics.registry, threads?.threads ?? []);
+    if (clientTls !== undefined) stopWatchingLoads = watchThreadLoads(metrics.registry, runningThreads);
     await server.listen(clientTls);
     void threads?.failure.then((error) => failed(ExitCode.unexpected, "an I/O thread has failed", error));
     void join?.completeJoin(admitted, joinPorts!, server);

@@ -1,6 +1,6 @@
 import { named, type OptionSection, passThrough } from "../option.ts";
 import { bindAddress, ratio } from "../text-type.ts";
-import { bool, integer, port } from "../value-type.ts";
+import { AUTOMATIC, bool, integer, integerOrAuto, port } from "../value-type.ts";
 
 /** The client ports and their connection limits. */
 export const clientsOptions = {
@@ -72,11 +72,12 @@ export const clientsOptions = {
     defaultText: "a quarter of the memory",
     since: "Menagerie 0.2",
   }),
-  /** Threads for the handshakes, encryption and sockets of TLS clients. Requires Node.js 26; 0 uses the main thread. */
+  /** Threads for the handshakes, encryption and sockets of TLS clients. `auto` starts up to 4 for many clients. */
   ioThreads: passThrough({
     key: "ioThreads",
-    type: integer("threads", { min: 0, max: 64 }),
-    default: 0,
+    type: integerOrAuto("threads", 64),
+    default: AUTOMATIC,
+    defaultText: "auto",
     since: "Menagerie 0.5",
   }),
   /** Reject a request larger than `jute.maxbuffer` with BADARGUMENTS instead of closing the connection. */

@@ -2,6 +2,7 @@ import type { SettingInfo } from "../../admin/insights.ts";
 import type { Config, GivenSetting } from "../../config/config.ts";
 import type { Option, OptionSection } from "../../config/option.ts";
 import { schema } from "../../config/schema.ts";
+import { AUTOMATIC } from "../../config/value-type.ts";
 import type { Rule } from "../../core/access/rules/rule.ts";
 import { parseLimitRules } from "../../core/pipeline/fairness/limit-rules.ts";
 
@@ -81,6 +82,7 @@ function written({ type }: Option<unknown>, value: unknown): string | null {
     });
     return spelling ?? String(value);
   }
+  if (value === AUTOMATIC && type.parse("auto", "property").ok) return "auto";
   if (typeof value !== "number" || value <= 0) return String(value);
   // Some options are written in KiB or hours but kept in bytes or milliseconds. Parsing two numbers gives the factor.
   const [low, high] = [type.parse("100", "named"), type.parse("101", "named")];

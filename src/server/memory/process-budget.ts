@@ -51,6 +51,7 @@ export function defaultTreeBytes(memoryBytes: number, ioThreads = 0): number {
 /** One server's share of the memory of its process. */
 export class ProcessBudget implements MemoryBudget {
   readonly bufferBytesMax: number;
+  /** The threads of an explicit `ioThreads`. Automatic ones leave the limit of the tree as it is. */
   ioThreads = 0;
   readonly #memory: ProcessMemory;
   readonly #limitBytes: number | null;

@@ -3,6 +3,7 @@ import { performance as loop } from "node:perf_hooks";
 import { clearInterval, performance, setInterval } from "../../base/real-time.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
 import { readText } from "../memory/machine-memory.ts";
+import { usableProcessors } from "../usable-processors.ts";
 
 const SAMPLE_MS = 5_000;
 
@@ -31,7 +32,7 @@ export function loadsBetween(before: LoadSample, after: LoadSample, processors: 
   const unused = processors - share(after.processMs - before.processMs, processors);
   return {
     main: share(after.mainMs - before.mainMs, 1),
-    threads: after.threadsMs.map((ms, at) => share(ms - before.threadsMs[at]!, 1)),
+    threads: after.threadsMs.map((ms, at) => share(ms - (before.threadsMs[at] ?? 0), 1)),
     idleProcessors: share(after.idleMs - before.idleMs, unused),
   };
 }
@@ -39,27 +40,28 @@ export function loadsBetween(before: LoadSample, after: LoadSample, processors: 
 /** Publishes the load of each thread until the returned function is called. */
 export function watchThreadLoads(
   registry: MetricsRegistry,
-  threads: readonly { readonly busyMs: number }[],
+  threads: () => readonly { readonly busyMs: number }[],
 ): () => void {
   const sample = (): LoadSample => {
     const { user, system } = process.cpuUsage();
     return {
       atMs: performance.now(),
       mainMs: loop.eventLoopUtilization?.().active ?? 0,
-      threadsMs: threads.map(({ busyMs }) => busyMs),
+      threadsMs: threads().map(({ busyMs }) => busyMs),
       processMs: (user + system) / 1000,
       idleMs: machineIdleMs() ?? performance.now() * availableParallelism(),
     };
   };
-  let loads: Loads = { main: 0, threads: threads.map(() => 0), idleProcessors: 0 };
+  let loads: Loads = { main: 0, threads: threads().map(() => 0), idleProcessors: 0 };
+  const processors = usableProcessors();
   let before = sample();
   const interval = setInterval(() => {
     const after = sample();
-    loads = loadsBetween(before, after, availableParallelism());
+    loads = loadsBetween(before, after, processors);
     before = after;
   }, SAMPLE_MS).unref();
   registry.registerGauges({
-    io_threads: () => threads.length,
+    io_threads: () => threads().length,
     main_thread_load: () => loads.main,
     idle_processors: () => loads.idleProcessors,
   });

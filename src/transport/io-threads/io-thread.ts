@@ -3,7 +3,6 @@ import type { Socket } from "node:net";
 import { Worker } from "node:worker_threads";
 import { Fifo } from "../../base/fifo.ts";
 import { invariant } from "../../base/invariant.ts";
-import { ownFile } from "../../base/own-file.ts";
 import type { Log } from "../../base/ports.ts";
 import { nextTick } from "../../base/real-time.ts";
 import { RUNNING_THREADS, STALLED_THREADS } from "../../base/running-threads.ts";
@@ -16,6 +15,7 @@ import { Command, decode, type RecordHandler, Report, readBatch } from "./channe
 import type { RemoteContext } from "./remote-socket.ts";
 import { ThreadLink } from "./thread-link.ts";
 import type { FromThread, Opened, ThreadStart, ToThread } from "./thread-messages.ts";
+import { threadProgram } from "./thread-support.ts";
 
 /** A thread keeps few objects, and V8 would let their garbage grow to several times this size. */
 const YOUNG_GENERATION_MIB = 12;
@@ -53,8 +53,16 @@ export class IoThread {
     this.name = name;
     this.#options = options;
     const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB };
-    // The flags of an embedding program, such as `--eval` or a loader, are not meant for this thread.
-    const worker = new Worker(programUrl(), { name, workerData: start, resourceLimits, execArgv: [] });
+    // The flags of an embedding program, such as `--eval`, are not meant for this thread. Nor is a file that NODE_OPTIONS
+    // preloads: if it listens on a port, its second run would end the thread.
+    const env = { ...process.env, NODE_OPTIONS: "" };
+    const worker = new Worker(threadProgram(), {
+      name,
+      workerData: start,
+      resourceLimits,
+      execArgv: [],
+      env,
+    });
     this.#worker = worker;
     RUNNING_THREADS.add(worker);
     this.link = new ThreadLink(
@@ -156,14 +164,9 @@ export class IoThread {
     for (const { reject } of this.#loads.drain()) reject(error);
     for (const socket of this.link.sockets.values()) socket.closed("");
     this.link.sockets.clear();
+    const reason = error.message;
+    for (const { observer } of this.#handshakes.values())
+      observer.failed(reason, { code: "NOT_TRANSFERRED", reason });
+    this.#handshakes.clear();
   }
-}
-
-/** The build makes a program of `thread-main.ts`. Sources that are compiled file by file keep it in its place. */
-function programUrl(): URL {
-  const own = ownFile();
-  return new URL(
-    own.endsWith("/base/own-file.js") ? "../transport/io-threads/thread-main.js" : "../bin/io-thread.js",
-    own,
-  );
 }

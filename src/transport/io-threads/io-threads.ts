@@ -1,6 +1,6 @@
-import { Socket } from "node:net";
+import type { Socket } from "node:net";
 import { clearInterval, performance, setInterval } from "../../base/real-time.ts";
-import type { AcceptingThreads, ThreadObserver } from "../tls/tls-acceptor.ts";
+import type { ThreadObserver } from "../tls/tls-acceptor.ts";
 import type { DecodedStores } from "../tls/tls-material.ts";
 import { Command } from "./channel.ts";
 import { IoThread, type IoThreadOptions } from "./io-thread.ts";
@@ -10,52 +10,52 @@ export const STALL_MS_MAX = 20_000;
 /** After this many missed checks, a thread gets new connections only if all others lag too. */
 const LAGGING_CHECKS = 2;
 
-/** Returns why this runtime cannot pass a socket to a thread, or undefined if it can. */
-export function obstacleToThreads(): string | undefined {
-  if (process.platform === "win32") return "they are not supported on Windows";
-  const socket = new Socket();
-  try {
-    structuredClone(socket, { transfer: [socket as never] });
-  } catch (error) {
-    // A runtime that can transfer sockets objects only that this one is not connected.
-    if ((error as NodeJS.ErrnoException).code === "ERR_WORKER_HANDLE_NOT_TRANSFERABLE") return undefined;
-  }
-  return `Node.js ${process.versions.node} cannot pass a socket to a thread; use the latest Node.js 26`;
+export interface ThreadsObserver {
+  /** A thread has ended by itself, which has closed its connections. */
+  ended(error: Error): void;
+  /** A thread has stalled for {@link STALL_MS_MAX} or beyond a lease. Only an exit closes its connections. */
+  stalled(error: Error): void;
 }
 
 /** The threads that perform the handshakes, encryption and socket calls of TLS clients (docs/internals/io-threads.md). */
-export class IoThreads implements AcceptingThreads {
-  readonly threads: readonly IoThread[];
-  /** Resolves when a thread has ended by itself, or has stalled for {@link STALL_MS_MAX} or beyond a lease. */
-  readonly failure: Promise<Error>;
-  #fail: ((error: Error) => void) | undefined;
+export class IoThreads {
+  /** The threads that have not ended. */
+  threads: readonly IoThread[] = [];
+  #observer: ThreadsObserver | undefined;
   #checks: NodeJS.Timeout | undefined;
 
   /**
-   * Starts the threads, and makes the endpoint use them.
+   * Starts the threads. If one of them cannot start, it ends the others and rejects.
    * @param checkMs the interval at which they are probed
    */
-  static async start(count: number, checkMs: number, options: IoThreadOptions): Promise<IoThreads> {
-    const pool = new IoThreads(count, options);
-    await Promise.all(pool.threads.map(({ started }) => started)).catch((error) => {
-      pool.stop();
+  async start(
+    count: number,
+    checkMs: number,
+    options: IoThreadOptions,
+    observer: ThreadsObserver,
+  ): Promise<void> {
+    try {
+      await Promise.all(Array.from({ length: count }, (_, at) => this.#add(`io-${at + 1}`, options)));
+      if (this.threads.length < count) throw new Error("a thread has ended while the others started");
+    } catch (error) {
+      this.stop();
       throw error;
-    });
+    }
+    this.#observer = observer;
     // Threads stall in real time, even if the server has a virtual clock.
-    pool.#checks = setInterval(() => pool.#check(checkMs), checkMs).unref();
-    options.endpoint.useThreads(pool, (stores) => pool.#load(stores));
-    return pool;
+    this.#checks = setInterval(() => this.#check(checkMs), checkMs).unref();
   }
 
-  private constructor(count: number, options: IoThreadOptions) {
-    this.failure = new Promise((resolve) => void (this.#fail = resolve));
-    const start = options.endpoint.forThreads();
-    this.threads = Array.from(
-      { length: count },
-      (_, at) => new IoThread(`io-${at + 1}`, start, options, (error) => this.#fail?.(error)),
-    );
+  async #add(name: string, options: IoThreadOptions): Promise<void> {
+    const thread = new IoThread(name, options.endpoint.forThreads(), options, (error) => {
+      this.threads = this.threads.filter((each) => each !== thread);
+      this.#observer?.ended(error);
+    });
+    this.threads = [...this.threads, thread];
+    await thread.started;
   }
 
+  /** There must be a thread. */
   accept(socket: Socket, observer: ThreadObserver): void {
     const current = this.threads.filter(({ link }) => link.missedChecks < LAGGING_CHECKS);
     (current.length > 0 ? current : this.threads)
@@ -68,21 +68,25 @@ export class IoThreads implements AcceptingThreads {
   }
 
   stop(): void {
-    this.#fail = undefined;
+    this.#observer = undefined;
     clearInterval(this.#checks);
     for (const thread of this.threads) thread.stop();
+    this.threads = [];
   }
 
-  async #load(stores: DecodedStores): Promise<void> {
+  /** Resolves when every thread uses these stores, including a thread that is still starting. */
+  async load(stores: DecodedStores): Promise<void> {
     await Promise.all(this.threads.map((thread) => thread.load(stores)));
   }
 
   #check(checkMs: number): void {
     for (const { link, name } of this.threads) {
       if (!link.check(performance.now(), checkMs))
-        this.#fail?.(new Error(`${name} has stalled, and keeps connections open whose sessions may expire`));
+        this.#observer?.stalled(
+          new Error(`${name} has stalled, and keeps connections open whose sessions may expire`),
+        );
       else if (link.missedChecks === Math.ceil(STALL_MS_MAX / checkMs))
-        this.#fail?.(new Error(`${name} has not responded for ${STALL_MS_MAX} ms`));
+        this.#observer?.stalled(new Error(`${name} has not responded for ${STALL_MS_MAX} ms`));
     }
   }
 }

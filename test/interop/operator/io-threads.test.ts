@@ -8,6 +8,10 @@ import { join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connect } from "../../../src/client/index.ts";
+import { MAIN_THREAD_CLIENTS } from "../../../src/server/clients/client-threads.ts";
+import { automaticThreads } from "../../../src/server/clients/thread-plan.ts";
+import { machineMemoryBytes } from "../../../src/server/memory/machine-memory.ts";
+import { usableProcessors } from "../../../src/server/usable-processors.ts";
 import { freePort } from "../../support/free-port.ts";
 import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { ServerProcess } from "../../support/servers/server-process.ts";
@@ -93,7 +97,7 @@ test("the threads end with their server", async () => {
   expect([workers.length, await server.ended]).toEqual([2, undefined]);
 });
 
-/** @param preload runs on every thread, in the server's directory */
+/** @param preload is loaded through NODE_OPTIONS, in the server's directory */
 async function startProcess(ioThreads: number, preload = ""): Promise<ServerProcess> {
   const config = {
     ioThreads,
@@ -110,12 +114,58 @@ async function startProcess(ioThreads: number, preload = ""): Promise<ServerProc
   return server;
 }
 
+test("a preloaded file does not run again in the threads", async () => {
+  const server = await startProcess(
+    2,
+    `if (!require("node:worker_threads").isMainThread) throw new Error("again");`,
+  );
+  await until("the log names the threads", () => server.log().includes("I/O threads"), 30_000);
+  expect(server.log()).toContain("TLS clients are served on I/O threads");
+});
+
+test("by default, threads start for many clients, leave the tree's limit alone, and may die", async () => {
+  const workers: Worker[] = [];
+  const note = (worker: Worker) => workers.push(worker);
+  process.on("worker", note);
+  onTestFinished(() => void process.off("worker", note));
+  const { secure, expectMetric, sendCommand } = await secureServer({ maxClientCnxns: "0" });
+  const tls = tlsAs(pemOf("alice"));
+  const open = async (count: number) => {
+    const clients = await Promise.all(Array.from({ length: count }, () => connect(secure, { tls })));
+    onTestFinished(async () => void (await Promise.all(clients.map((zk) => zk.close()))));
+    return clients;
+  };
+  const treeLimit = async () => /^zk_tree_memory_limit\w*\t\d+/m.exec(await sendCommand("mntr"))![0];
+  const limit = await treeLimit();
+  // Clients that have left do not count.
+  await Promise.all((await open(MAIN_THREAD_CLIENTS / 2)).map((zk) => zk.close()));
+  await open(MAIN_THREAD_CLIENTS * 0.75);
+  expect(workers).toEqual([]);
+  await open(MAIN_THREAD_CLIENTS / 4);
+  const late = await open(8);
+  await expectMetric("io_threads", automaticThreads(usableProcessors(), machineMemoryBytes()));
+  expect(workers.length, "this test needs two processors and 1 GiB").toBeGreaterThan(1);
+  expect(await treeLimit()).toBe(limit);
+  await late[0]!.create("/lock", { mode: "ephemeral" });
+  await Promise.all(workers.map((worker) => worker.terminate()));
+  await expectMetric("io_threads", 0);
+  for (const zk of late)
+    await until("the session continues", () => zk.exists("/lock").then(Boolean, () => false), 30_000);
+});
+
 test("the process exits although a thread hangs in a native call", async () => {
   const server = await startProcess(
     1,
     `const fs = require("node:fs");
-    if (!require("node:worker_threads").isMainThread)
-      setInterval(() => fs.existsSync("pipe") && fs.readSync(fs.openSync("pipe", "r+"), Buffer.alloc(1)), 10);`,
+    const threads = require("node:worker_threads");
+    if (threads.isMainThread) {
+      threads.Worker = class extends threads.Worker {
+        constructor(program, options) {
+          super(program, { ...options, execArgv: ["--require", __filename] });
+        }
+      };
+      require("node:module").syncBuiltinESMExports();
+    } else setInterval(() => fs.existsSync("pipe") && fs.readSync(fs.openSync("pipe", "r+"), Buffer.alloc(1)), 10);`,
   );
   // The writer returns when the thread has opened the pipe.
   execFileSync("sh", ["-c", "mkfifo pipe && : > pipe"], { cwd: server.directory, timeout: 30_000 });

@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from "vitest";
 import { status } from "../../../src/cli/commands/servers/status.ts";
 import { parseCall, scriptEnvironment } from "../../../src/cli/installation/script-environment.ts";
 import { connect, Perms } from "../../../src/client/index.ts";
-import { obstacleToThreads } from "../../../src/transport/io-threads/io-threads.ts";
+import { obstacleToThreads } from "../../../src/transport/io-threads/thread-support.ts";
 import { writeJks } from "../../../src/transport/tls/stores/jks.ts";
 import { firstFailure, secureServer, testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { badKeyStores, TestCa } from "../../support/security/test-ca.ts";

@@ -3,7 +3,7 @@ export {};
 
 if (process.env.TEST_IO_THREADS !== undefined) {
   const { schema } = await import("../../../src/config/schema.ts");
-  const { obstacleToThreads } = await import("../../../src/transport/io-threads/io-threads.ts");
+  const { obstacleToThreads } = await import("../../../src/transport/io-threads/thread-support.ts");
   if (obstacleToThreads() !== undefined) throw new Error(obstacleToThreads());
   Object.assign(schema.clients.ioThreads, { default: Number(process.env.TEST_IO_THREADS) });
 }

@@ -1,0 +1,123 @@
+import type { Socket } from "node:net";
+import { Fifo } from "../../base/fifo.ts";
+import type { Timer } from "../../base/ports.ts";
+import type { IoThread, IoThreadOptions } from "../../transport/io-threads/io-thread.ts";
+import { IoThreads } from "../../transport/io-threads/io-threads.ts";
+import type { AcceptingThreads, AcceptObserver, ThreadObserver } from "../../transport/tls/tls-acceptor.ts";
+import type { ThreadPlan } from "./thread-plan.ts";
+
+/** Threads are probed at this interval, and at least this often within the shortest session timeout. */
+const CHECK_MS_MAX = 250;
+const CHECKS_PER_TIMEOUT = 8;
+/** `minSessionTimeout` can be 0. */
+const CHECK_MS_MIN = 10;
+
+/** With `ioThreads=auto`, the main thread serves this many TLS clients itself. For so few, a thread only adds work. */
+export const MAIN_THREAD_CLIENTS = 64;
+/**
+ * A socket cannot move once it has been read, so new ones wait while the threads start. Otherwise the main thread would
+ * keep all clients of a failed member. They wait at most this long, because clients give a handshake up.
+ */
+export const START_WAIT_MS = 1000;
+
+type Observer = AcceptObserver & ThreadObserver;
+
+export interface ClientThreadsOptions extends IoThreadOptions {
+  readonly plan: ThreadPlan;
+  readonly timeoutMinMs: number;
+  readonly timer: Timer;
+}
+
+/** Starts the I/O threads of a server, and decides which thread gets a new TLS client (docs/internals/io-threads.md). */
+export class ClientThreads implements AcceptingThreads {
+  /** Resolves when the server has to exit because of a thread. */
+  readonly failure: Promise<Error>;
+  readonly #options: ClientThreadsOptions;
+  readonly #pool: IoThreads;
+  readonly #waiting = new Fifo<{ readonly socket: Socket; readonly observer: Observer }>();
+  /** A `late` start has exceeded {@link START_WAIT_MS}. After one that has failed, the pool is `started` but empty. */
+  #state: "unstarted" | "starting" | "late" | "started" | "stopped" = "unstarted";
+  #mainThreadClients = 0;
+  #fail: (error: Error) => void = () => {};
+
+  constructor(options: ClientThreadsOptions, pool: IoThreads = new IoThreads()) {
+    this.#options = options;
+    this.#pool = pool;
+    this.failure = new Promise((resolve) => void (this.#fail = resolve));
+    options.endpoint.useThreads(this, (stores) => pool.load(stores));
+  }
+
+  get threads(): readonly IoThread[] {
+    return this.#pool.threads;
+  }
+
+  /** Starts the threads. If they cannot run, this logs why, and the main thread serves all clients. */
+  async start(): Promise<void> {
+    const { log, plan, timeoutMinMs, timer } = this.#options;
+    const checkMs = Math.max(
+      CHECK_MS_MIN,
+      Math.min(CHECK_MS_MAX, Math.ceil(timeoutMinMs / CHECKS_PER_TIMEOUT)),
+    );
+    const fields = { ioThreads: plan.count };
+    this.#state = "starting";
+    const cancelWait = timer.after(START_WAIT_MS, () => this.#endWait("late"));
+    try {
+      const obstacle = plan.obstacle();
+      if (obstacle !== undefined) throw new Error(obstacle);
+      const observer = { ended: (error: Error) => this.#ended(error), stalled: this.#fail };
+      await this.#pool.start(plan.count, checkMs, this.#options, observer);
+      log.info(fields, "TLS clients are served on I/O threads");
+    } catch (error) {
+      if (!this.#isStopped) log.warn(fields, `the server uses no I/O threads: ${(error as Error).message}`);
+    }
+    cancelWait();
+    this.#endWait("started");
+  }
+
+  get #isStopped(): boolean {
+    return this.#state === "stopped";
+  }
+
+  #endWait(state: "late" | "started"): void {
+    if (this.#isStopped) return;
+    this.#state = state;
+    for (const { socket, observer } of this.#waiting.drain()) this.accept(socket, observer);
+  }
+
+  /** Nobody has asked for an automatic thread, so its end must not be the server's. */
+  #ended(error: Error): void {
+    const { log, plan } = this.#options;
+    if (!plan.isAutomatic) this.#fail(error);
+    else log.error({}, `an I/O thread has failed, and its clients have to reconnect: ${error.message}`);
+  }
+
+  accept(socket: Socket, observer: Observer): void {
+    const needsThread = !this.#options.plan.isAutomatic || this.#mainThreadClients >= MAIN_THREAD_CLIENTS;
+    if (needsThread && this.#state === "unstarted") void this.start();
+    if (needsThread && this.#state === "starting") this.#waiting.push({ socket, observer });
+    else if (needsThread && this.#state === "started" && this.threads.length > 0)
+      this.#pool.accept(socket, observer);
+    else this.#acceptOnMainThread(socket, observer);
+  }
+
+  /** A client counts from its first TLS byte, so the plaintext clients of a unified port start no thread. */
+  #acceptOnMainThread(socket: Socket, observer: Observer): void {
+    const admit: AcceptObserver["admit"] = () => {
+      this.#mainThreadClients++;
+      socket.once("close", () => this.#mainThreadClients--);
+      return observer.admit?.();
+    };
+    this.#options.endpoint.accept(socket, { ...observer, admit });
+  }
+
+  stopAccepting(): void {
+    this.#state = "stopped";
+    for (const { socket } of this.#waiting.drain()) socket.destroy();
+    this.#pool.stopAccepting();
+  }
+
+  stop(): void {
+    this.stopAccepting();
+    this.#pool.stop();
+  }
+}

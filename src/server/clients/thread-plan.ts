@@ -1,0 +1,57 @@
+import { statSync } from "node:fs";
+import { AUTOMATIC } from "../../config/value-type.ts";
+import { obstacleToThreads, threadProgram } from "../../transport/io-threads/thread-support.ts";
+import { readText } from "../memory/machine-memory.ts";
+import { IO_THREAD_BYTES, type ProcessMemory } from "../memory/process-budget.ts";
+import { usableProcessors } from "../usable-processors.ts";
+
+/** A single thread only moves the work, and four take about as long for a request as the main thread does. */
+const THREADS_MIN = 2;
+const THREADS_MAX = 4;
+/**
+ * Automatic threads may take this share of the memory. It comes from the part that the tree leaves to clients, because
+ * a lower limit for the tree could reject the writes of a server that has only been upgraded.
+ */
+const MEMORY_SHARE = 1 / 16;
+
+/** Which I/O threads a server with client TLS gets. */
+export interface ThreadPlan {
+  readonly count: number;
+  /** Whether they start only when there are many clients. */
+  readonly isAutomatic: boolean;
+  /** Returns why they must not start now, if there is a reason. */
+  obstacle(): string | undefined;
+}
+
+/** The number of threads that `ioThreads=auto` starts for many clients. */
+export function automaticThreads(processors: number, memoryBytes: number): number {
+  const count = Math.floor(Math.min(THREADS_MAX, processors, (memoryBytes * MEMORY_SHARE) / IO_THREAD_BYTES));
+  return count < THREADS_MIN ? 0 : count;
+}
+
+/** Returns undefined if the main thread serves all clients. */
+export function planThreads(ioThreads: number, { arbiter, bytes }: ProcessMemory): ThreadPlan | undefined {
+  if (ioThreads === 0) return undefined;
+  if (ioThreads !== AUTOMATIC) return { count: ioThreads, isAutomatic: false, obstacle: obstacleToThreads };
+  const count = obstacleToThreads() === undefined ? automaticThreads(usableProcessors(), bytes) : 0;
+  if (count === 0) return undefined;
+  const program = programIdentity();
+  const obstacle = (): string | undefined => {
+    // A thread of another release could misread the main thread's commands.
+    if (programIdentity() !== program) return "its program files have changed since it started";
+    if (arbiter.freeBytes() < count * IO_THREAD_BYTES) return "it has too little free memory";
+    // V8 aborts the process if it cannot reserve the address space for a thread.
+    const isLimited = /^Max address space +\d/m.test(readText("/proc/self/limits") ?? "");
+    return isLimited ? "its address space is limited (ulimit -v)" : undefined;
+  };
+  return { count, isAutomatic: true, obstacle };
+}
+
+/** npm may give the files of all releases the same time of modification, but not the same time of change. */
+function programIdentity(): number | undefined {
+  try {
+    return statSync(threadProgram()).ctimeMs;
+  } catch {
+    return undefined;
+  }
+}

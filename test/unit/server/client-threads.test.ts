@@ -1,0 +1,110 @@
+import { EventEmitter } from "node:events";
+import { expect, it, vi } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import {
+  ClientThreads,
+  MAIN_THREAD_CLIENTS,
+  START_WAIT_MS,
+} from "../../../src/server/clients/client-threads.ts";
+import { automaticThreads } from "../../../src/server/clients/thread-plan.ts";
+import { usableProcessors } from "../../../src/server/usable-processors.ts";
+import type { AcceptObserver } from "../../../src/transport/tls/tls-acceptor.ts";
+
+const GIB = 2 ** 30;
+
+it.each([
+  [1, 64, 0],
+  [1.9, 64, 0],
+  [2, 1, 2],
+  [8, 0.99, 0],
+  [8, 1.5, 3],
+  [64, 64, 4],
+])("%f processors and %f GiB allow %i automatic threads", (processors, gib, threads) => {
+  expect(automaticThreads(processors, gib * GIB)).toBe(threads);
+});
+
+it.each<[string, Record<string, string>, number]>([
+  ["0::/pod/app", { "pod/app/cpu.max": "max 100000\n" }, 8],
+  ["0::/pod/app", { "pod/app/cpu.max": "400000 100000\n", "pod/cpu.max": "150000 100000\n" }, 1.5],
+  ["0::/", { "cpu.max": "1600000 100000\n" }, 8],
+  ["3:cpu,cpuacct:/app", { "cpu/cpu.cfs_quota_us": "200000\n", "cpu/cpu.cfs_period_us": "100000\n" }, 2],
+  ["3:cpu,cpuacct:/app", { "cpu/cpu.cfs_quota_us": "-1\n", "cpu/cpu.cfs_period_us": "100000\n" }, 8],
+])("the cgroup %s with %j can use %f of 8 processors", (cgroup, files, processors) => {
+  const read = (path: string) =>
+    path === "/proc/self/cgroup" ? cgroup : files[path.replace("/sys/fs/cgroup/", "")];
+  expect(usableProcessors(read, 8)).toBe(processors);
+});
+
+/** Automatic threads that take `startMs` to start. Each client records where it is served. */
+function start(startMs: number, obstacle?: string) {
+  const clock = new VirtualClock();
+  const newClient = (isTls: boolean) =>
+    Object.assign(new EventEmitter(), { isTls, place: "none", destroy: vi.fn() });
+  type Client = ReturnType<typeof newClient>;
+  const endpoint = {
+    useThreads() {},
+    accept(client: Client, observer: AcceptObserver) {
+      client.place = "main";
+      if (client.isTls) observer.admit?.();
+    },
+  };
+  const pool = {
+    threads: [] as string[],
+    start() {
+      pool.threads.push("io-1");
+      return new Promise<void>((resolve) => clock.after(startMs, resolve));
+    },
+    accept: (client: Client) => void (client.place = "thread"),
+    stopAccepting() {},
+  };
+  const log = { info() {}, warn: vi.fn() };
+  const plan = { count: 2, isAutomatic: true, obstacle: () => obstacle };
+  const threads = new ClientThreads(
+    { endpoint, log, plan, timer: clock, timeoutMinMs: 4000 } as never,
+    pool as never,
+  );
+  const connect = (isTls = true): Client => {
+    const client = newClient(isTls);
+    threads.accept(client as never, {} as never);
+    return client;
+  };
+  const fill = (isTls = true): Client[] => Array.from({ length: MAIN_THREAD_CLIENTS }, () => connect(isTls));
+  return { clock, connect, fill, log, threads };
+}
+
+it("threads start when the main thread has its share of TLS clients, which it keeps filled", async () => {
+  const { clock, connect, fill, threads } = start(100);
+  fill(false);
+  const [first] = fill();
+  expect(threads.threads).toEqual([]);
+  const waiting = connect();
+  await clock.advance(200);
+  first!.emit("close");
+  expect([waiting.place, connect().place, connect().place]).toEqual(["thread", "main", "thread"]);
+});
+
+it("the main thread serves the clients while the threads are late", async () => {
+  const { clock, connect, fill } = start(2 * START_WAIT_MS);
+  fill();
+  const waiting = connect();
+  await clock.advance(START_WAIT_MS + 1);
+  expect([waiting.place, connect().place]).toEqual(["main", "main"]);
+  await clock.advance(START_WAIT_MS + 1);
+  expect(connect().place).toBe("thread");
+});
+
+it("the main thread serves all clients if the threads cannot start, and the log says so once", () => {
+  const { connect, fill, log } = start(100, "no memory");
+  fill();
+  expect([connect().place, connect().place]).toEqual(["main", "main"]);
+  expect(log.warn.mock.calls).toEqual([[{ ioThreads: 2 }, expect.stringContaining("no memory")]]);
+});
+
+it("a stop closes the connections that wait for the threads", async () => {
+  const { clock, connect, fill, threads } = start(100);
+  fill();
+  const waiting = connect();
+  threads.stopAccepting();
+  await clock.advance(200);
+  expect([waiting.place, waiting.destroy.mock.calls.length]).toEqual(["none", 1]);
+});
