@@ -20,6 +20,7 @@ export const MAIN_THREAD_CLIENTS = 64;
  */
 export const START_WAIT_MS = 1000;
 
+/** A client port passes an observer that suits both kinds of thread. */
 type Observer = AcceptObserver & ThreadObserver;
 
 export interface ClientThreadsOptions extends IoThreadOptions {

@@ -46,7 +46,7 @@ export interface ThreadObserver extends Pick<AcceptObserver, "admit" | "failed">
 /** The I/O threads of an acceptor. */
 export interface AcceptingThreads {
   /** Takes over a socket from which nothing has been read. */
-  accept(socket: Socket, observer: AcceptObserver & ThreadObserver): void;
+  accept(socket: Socket, observer: ThreadObserver): void;
   /** Ends the unfinished handshakes. */
   stopAccepting(): void;
 }

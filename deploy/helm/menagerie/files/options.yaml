@@ -111,7 +111,7 @@ history.keep: {}
 history.recordClients: {}
 initLimit: {"pattern":"^([+-]?[0-9]+)$","min":0,"max":2147483647,"allowed":"a whole number (0 or more ticks)"}
 intBufferStartingSizeBytes: {}
-ioThreads: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":0,"max":64,"allowed":"a whole number (0..64 threads)"}
+ioThreads: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+)|[aA][uU][tT][oO])?$","min":0,"max":64,"allowed":"a whole number (0..64 threads, or auto)"}
 jaasLoginRenew: {}
 java.security.auth.login.config: {}
 java.security.krb5.conf: {}
