@@ -35,10 +35,11 @@ export class Liveness {
   heard(connection: Connection, frame: "request" | "ping"): void {
     const { activity, silenceLimitMs } = connection;
     const nowMs = this.#context.turn.elapsedMs;
-    activity.lastFrame = frame;
     // A dead client looks deadlocked too. The first frames after that have waited in the socket, and would prolong
-    // its locks. A live client goes on sending, or takes its replies.
-    if (nowMs < activity.deadlockedMs + silenceLimitMs * CHECK_INTERVAL) return;
+    // its locks. A live client goes on sending, or takes its replies, which must count even after an old ping.
+    const isOld = nowMs < activity.deadlockedMs + silenceLimitMs * CHECK_INTERVAL;
+    activity.lastFrame = isOld ? "request" : frame;
+    if (isOld) return;
     activity.heardMs = nowMs;
     this.#keepAlive(connection);
     this.#tickBy(nowMs + silenceLimitMs * earliestCheck(connection));

@@ -137,3 +137,19 @@ it("a pause behind a full inbox costs no connection, even if the replies exceed 
   await scene.clock.advance(2 * TIMEOUT_MS + 100);
   await expectAllReplies(scene);
 });
+
+it("a ping that has waited through a deadlock does not keep the replies after it from counting", async () => {
+  const scene = await new FlowScene("plain").lock();
+  const { client, clock, connection, link } = scene;
+  client.socket.pause();
+  client.send(LARGE_READ, 400);
+  client.send(LARGE_WRITE, 5);
+  client.ping();
+  await clock.advance(TIMEOUT_MS / 4);
+  expect(connection.inbox).toBeUndefined();
+  link.bytesPerMs = 50;
+  client.socket.resume();
+  await clock.advance(TIMEOUT_MS / 4);
+  // If the client were cut off now, it would time out before its session expires.
+  expect(client.heardMs - connection.activity.aliveMs).toBeLessThan(TIMEOUT_MS / 3);
+});
