@@ -1,13 +1,14 @@
 import type { Clock, Disk, Log, Network, Rng, Timer } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
+import { threadEnvironment } from "../config/environment/thread-environment.ts";
 import { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import { createNodeDisk, diskSpace, fileDescriptors } from "../storage/node-disk.ts";
 import { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
 import { listenForClients } from "../transport/client-port/client-listener.ts";
+import type { ClientThreads } from "../transport/io-threads/client-threads.ts";
 import { createNodeNetwork } from "../transport/server-links/node-network.ts";
 import { SERVER_ADDRESSES } from "../transport/sockets/address-cache.ts";
 import type { AssembledServer } from "./assembled-server.ts";
-import type { ClientThreads } from "./clients/client-threads.ts";
 import { planThreads } from "./clients/thread-plan.ts";
 import { optionalDisksOf } from "./disk/optional-disks.ts";
 import { ProcessBudget, processMemory } from "./memory/process-budget.ts";
@@ -124,8 +125,9 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const hasOwnPorts = ports.listen !== undefined || clock !== nodeClock;
     const plan = clientTls && planThreads(hasOwnPorts ? explicitThreads : config.clients.ioThreads, memory);
     if (clientTls !== undefined && plan !== undefined)
-      threads = new (await import("./clients/client-threads.ts")).ClientThreads({
+      threads = new (await import("../transport/io-threads/client-threads.ts")).ClientThreads({
         plan,
+        env: threadEnvironment(),
         timer: nodeTimer,
         timeoutMinMs: config.sessions.timeoutMinMs,
         endpoint: clientTls,

@@ -244,3 +244,12 @@ export async function diskSpace(
     return null;
   }
 }
+
+/** When the file or its attributes last changed, or undefined if that cannot be read. */
+export function changedAtMs(file: URL): number | undefined {
+  try {
+    return fs.statSync(file).ctimeMs;
+  } catch {
+    return undefined;
+  }
+}

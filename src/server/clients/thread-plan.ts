@@ -1,5 +1,6 @@
-import { statSync } from "node:fs";
 import { AUTOMATIC } from "../../config/value-type.ts";
+import { changedAtMs } from "../../storage/node-disk.ts";
+import type { ThreadPlan } from "../../transport/io-threads/client-threads.ts";
 import { obstacleToThreads, threadProgram } from "../../transport/io-threads/thread-support.ts";
 import { readText } from "../memory/machine-memory.ts";
 import { IO_THREAD_BYTES, type ProcessMemory } from "../memory/process-budget.ts";
@@ -14,15 +15,6 @@ const THREADS_MAX = 4;
  */
 const MEMORY_SHARE = 1 / 16;
 
-/** Which I/O threads a server with client TLS gets. */
-export interface ThreadPlan {
-  readonly count: number;
-  /** Whether they start only when there are many clients. */
-  readonly isAutomatic: boolean;
-  /** Returns why they must not start now, if there is a reason. */
-  obstacle(): string | undefined;
-}
-
 /** The number of threads that `ioThreads=auto` starts for many clients. */
 export function automaticThreads(processors: number, memoryBytes: number): number {
   const count = Math.floor(Math.min(THREADS_MAX, processors, (memoryBytes * MEMORY_SHARE) / IO_THREAD_BYTES));
@@ -35,23 +27,16 @@ export function planThreads(ioThreads: number, { arbiter, bytes }: ProcessMemory
   if (ioThreads !== AUTOMATIC) return { count: ioThreads, isAutomatic: false, obstacle: obstacleToThreads };
   const count = obstacleToThreads() === undefined ? automaticThreads(usableProcessors(), bytes) : 0;
   if (count === 0) return undefined;
-  const program = programIdentity();
+  // npm may give the files of all releases the same time of modification, but not the same time of change.
+  const installedMs = changedAtMs(threadProgram());
   const obstacle = (): string | undefined => {
     // A thread of another release could misread the main thread's commands.
-    if (programIdentity() !== program) return "its program files have changed since it started";
+    if (changedAtMs(threadProgram()) !== installedMs)
+      return "its program files have changed since it started";
     if (arbiter.freeBytes() < count * IO_THREAD_BYTES) return "it has too little free memory";
     // V8 aborts the process if it cannot reserve the address space for a thread.
     const isLimited = /^Max address space +\d/m.test(readText("/proc/self/limits") ?? "");
     return isLimited ? "its address space is limited (ulimit -v)" : undefined;
   };
   return { count, isAutomatic: true, obstacle };
-}
-
-/** npm may give the files of all releases the same time of modification, but not the same time of change. */
-function programIdentity(): number | undefined {
-  try {
-    return statSync(threadProgram()).ctimeMs;
-  } catch {
-    return undefined;
-  }
 }

@@ -25,6 +25,7 @@ const ID_MAX = 2 ** 30;
 export interface IoThreadOptions {
   readonly endpoint: TlsEndpoint;
   readonly budget: RemoteContext["budget"];
+  readonly env: NodeJS.ProcessEnv;
   readonly log: Log;
   readonly waited: WaitObserver;
 }
@@ -53,9 +54,8 @@ export class IoThread {
     this.name = name;
     this.#options = options;
     const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB };
-    // The flags of an embedding program, such as `--eval`, are not meant for this thread. Nor is a file that NODE_OPTIONS
-    // preloads: if it listens on a port, its second run would end the thread.
-    const env = { ...process.env, NODE_OPTIONS: "" };
+    // The flags of an embedding program, such as `--eval`, are not meant for this thread.
+    const { env } = options;
     const worker = new Worker(threadProgram(), {
       name,
       workerData: start,

@@ -1,13 +1,13 @@
 import { EventEmitter } from "node:events";
 import { expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { automaticThreads } from "../../../src/server/clients/thread-plan.ts";
+import { usableProcessors } from "../../../src/server/usable-processors.ts";
 import {
   ClientThreads,
   MAIN_THREAD_CLIENTS,
   START_WAIT_MS,
-} from "../../../src/server/clients/client-threads.ts";
-import { automaticThreads } from "../../../src/server/clients/thread-plan.ts";
-import { usableProcessors } from "../../../src/server/usable-processors.ts";
+} from "../../../src/transport/io-threads/client-threads.ts";
 import type { AcceptObserver } from "../../../src/transport/tls/tls-acceptor.ts";
 
 const GIB = 2 ** 30;

@@ -1,10 +1,9 @@
 import type { Socket } from "node:net";
 import { Fifo } from "../../base/fifo.ts";
 import type { Timer } from "../../base/ports.ts";
-import type { IoThread, IoThreadOptions } from "../../transport/io-threads/io-thread.ts";
-import { IoThreads } from "../../transport/io-threads/io-threads.ts";
-import type { AcceptingThreads, AcceptObserver, ThreadObserver } from "../../transport/tls/tls-acceptor.ts";
-import type { ThreadPlan } from "./thread-plan.ts";
+import type { AcceptingThreads, AcceptObserver, ThreadObserver } from "../tls/tls-acceptor.ts";
+import type { IoThread, IoThreadOptions } from "./io-thread.ts";
+import { IoThreads } from "./io-threads.ts";
 
 /** Threads are probed at this interval, and at least this often within the shortest session timeout. */
 const CHECK_MS_MAX = 250;
@@ -22,6 +21,15 @@ export const START_WAIT_MS = 1000;
 
 /** A client port passes an observer that suits both kinds of thread. */
 type Observer = AcceptObserver & ThreadObserver;
+
+/** Which I/O threads a server with client TLS gets. */
+export interface ThreadPlan {
+  readonly count: number;
+  /** Whether they start only when there are many clients. */
+  readonly isAutomatic: boolean;
+  /** Returns why they must not start now, if there is a reason. */
+  obstacle(): string | undefined;
+}
 
 export interface ClientThreadsOptions extends IoThreadOptions {
   readonly plan: ThreadPlan;
