@@ -11,7 +11,10 @@ export type Fields = Readonly<Record<string, Schema<unknown, Presence>>>;
 type TypeOf<K> = K extends Schema<infer T, Presence> ? T : never;
 
 /** The type of the options object that a caller passes. */
-export type OptionsOf<D> = D extends Options<infer F> ? Provided<F> : never;
+export type OptionsOf<D> = D extends Options<infer F> ? Flattened<Provided<F>> : never;
+
+/** The same properties, which the compiler lists in its messages instead of the schemas that they come from. */
+type Flattened<T> = T extends unknown ? { [K in keyof T]: T[K] } : never;
 
 type Provided<F> = {
   readonly [K in keyof F as F[K] extends Schema<unknown, "required"> ? K : never]: TypeOf<F[K]>;

@@ -22,13 +22,13 @@ export function exclusiveRules(layout: Layout): ContentionRules {
  */
 export function electionRules(kind: Layout | "latch", onMixture: (error: Error) => void): ContentionRules {
   const own = kind === "latch" ? { ...exclusiveRules("curator"), marker: "latch-" } : exclusiveRules(kind);
-  const otherKind = kind === "latch" ? LOCK_NAME : LATCH_NAME;
   let isReported = false;
   return {
     ...own,
     isContender: (name) => LOCK_NAME.test(name) || LATCH_NAME.test(name),
     onListed(names) {
-      if (isReported || !names.some((name) => otherKind.test(name))) return;
+      const latches = names.filter((name) => LATCH_NAME.test(name)).length;
+      if (isReported || latches === 0 || latches === names.length) return;
       isReported = true;
       onMixture(new MisuseError(MIXTURE));
     },

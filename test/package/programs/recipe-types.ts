@@ -126,3 +126,18 @@ export function otherValuesAreRejected(): void {
   // @ts-expect-error: not the type of the initial value
   new SharedValue(zk, "/a", 1, jsonCodec()).set("1");
 }
+
+declare const messages: WorkerQueue<{ kind: "mail"; to: string } | { kind: "sms"; number: number }>;
+declare const mails: Queue<Mail>;
+type Message = Parameters<typeof messages.put>[0];
+type QueuedMail = Parameters<typeof mails.put>[0];
+
+export interface UrgentMail extends QueuedMail {
+  byMs: number;
+}
+
+export function typesAreDerivedFromPut(
+  sms: Exclude<Message, { kind: "mail" }>,
+): Extract<Message, { kind: "mail" }> {
+  return { kind: "mail", to: String(sms.number) };
+}

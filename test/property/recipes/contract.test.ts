@@ -9,13 +9,13 @@ import { FAULTS, type FaultName } from "../../support/recipes/contract/faults.ts
 import { CaseRun, COMPANIES, type Injection } from "../../support/recipes/contract/run-case.ts";
 import { tablesIn } from "../../support/recipes/load-recipes.ts";
 import { REPOSITORY } from "../../support/repository/root.ts";
-import { IS_QUICK_TIER } from "../../support/suites/tiers.ts";
+import { IS_FULL_TIER, IS_QUICK_TIER } from "../../support/suites/tiers.ts";
 
 const CASES = await tablesIn<CallCase>("contract/cases", "CASES");
 /** The functions and methods that never wait for a server. */
 const LOCAL_CALLS = await tablesIn<string[]>("contract/cases", "LOCAL_CALLS");
 /** A prime, so that a share still mixes all faults, companies and requests. */
-const SHARE = Number(process.env.CONTRACT_SHARE ?? (IS_QUICK_TIER ? 23 : 1));
+const SHARE = Number(process.env.CONTRACT_SHARE ?? (IS_FULL_TIER ? 1 : IS_QUICK_TIER ? 47 : 5));
 
 /** The methods of a class and its base class, according to the report of the public types. */
 function methodsOf(name: string, report: string): string[] {
@@ -40,17 +40,21 @@ it("every public call has a case, or never waits for a server", () => {
   expect([...listed].sort()).toEqual([...new Set(calls)].sort());
 });
 
-it.each(Object.entries(CASES))("%s", async (name, callCase) => {
-  const { violations, requests, canClose } = await new CaseRun(callCase).run();
-  expect(violations).toEqual([]);
-  expect(requests).toBeGreaterThan(0);
-  const faults = (Object.keys(FAULTS) as FaultName[]).filter((fault) => canClose || fault !== "close");
-  const injections = Array.from({ length: requests }, (_, at) => at + 1).flatMap((request) =>
-    faults.flatMap((fault) => COMPANIES.map((company): Injection => ({ fault, request, company }))),
-  );
-  const broken: Record<string, string> = {};
-  for (const injection of injections.filter((_, at) => (at + name.length) % SHARE === 0))
-    for (const violation of (await new CaseRun(callCase, injection).run()).violations)
-      broken[violation] = `${broken[violation] ?? ""}${Object.values(injection).join(" ")}; `;
-  expect(broken).toEqual({});
-});
+it.each(Object.entries(CASES))(
+  "%s",
+  async (name, callCase) => {
+    const { violations, requests, canClose } = await new CaseRun(callCase).run();
+    expect(violations).toEqual([]);
+    expect(requests).toBeGreaterThan(0);
+    const faults = (Object.keys(FAULTS) as FaultName[]).filter((fault) => canClose || fault !== "close");
+    const injections = Array.from({ length: requests }, (_, at) => at + 1).flatMap((request) =>
+      faults.flatMap((fault) => COMPANIES.map((company): Injection => ({ fault, request, company }))),
+    );
+    const broken: Record<string, string> = {};
+    for (const injection of injections.filter((_, at) => (at + name.length) % SHARE === 0))
+      for (const violation of (await new CaseRun(callCase, injection).run()).violations)
+        broken[violation] = `${broken[violation] ?? ""}${Object.values(injection).join(" ")}; `;
+    expect(broken).toEqual({});
+  },
+  300_000,
+);

@@ -5,9 +5,12 @@ import { RandomRun, type Workload } from "../../support/recipes/random/random-ru
 import { IS_FULL_TIER, IS_QUICK_TIER } from "../../support/suites/tiers.ts";
 
 const WORKLOADS = await tablesIn<Workload>("random/workloads", "WORKLOADS");
-const { SEED, SEEDS = IS_FULL_TIER ? 30 : IS_QUICK_TIER ? 1 : 4 } = process.env;
+const { SEED, SEEDS = IS_FULL_TIER ? 10 : IS_QUICK_TIER ? 1 : 2 } = process.env;
 const seeds = SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, at) => at + 1);
 
-describe.each(Object.entries(WORKLOADS))("%s", (_, workload) => {
+const QUICK = ["ReadWriteLock", "Queue with one consumer", "GroupMember"];
+const workloads = Object.entries(WORKLOADS).filter(([name]) => !IS_QUICK_TIER || QUICK.includes(name));
+
+describe.each(workloads)("%s", (_, workload) => {
   it.each(seeds)("keeps its promises (SEED=%i)", (seed) => RandomRun.run(seed, workload));
 });

@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { isAlive } from "../../../src/cli/installation/pid-file.ts";
 import type { Client } from "../../../src/client/index.ts";
-import { Lock } from "../../../src/recipes/index.ts";
+import { LeaderLatch, Lock } from "../../../src/recipes/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { lacks } from "../../support/machine.ts";
@@ -121,6 +121,16 @@ test("elect leads until a signal arrives, and --list names the leader", async ()
   child.kill("SIGTERM");
   expect(await closed).toBe(0);
   expect(await run("elect", "/leader", "--list")).toMatchObject({ code: 1, out: "" });
+});
+
+test("elect lists a LeaderLatch, waits for it and reports the mixture", async () => {
+  await using latch = new LeaderLatch(zk, "/latch", { id: "app", onError() {} }).start();
+  await latch.lead();
+  expect(await run("elect", "/latch", "--list")).toMatchObject({ code: 0, out: "app\n", err: "" });
+  expect(await run("elect", "/latch", "--wait", "0", "--", "true")).toMatchObject({
+    code: 75,
+    err: expect.stringContaining("mixture"),
+  });
 });
 
 /** Jobs that leave the command's process group. The `true` keeps the shell from replacing itself. */

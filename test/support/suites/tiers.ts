@@ -38,6 +38,7 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "scenario/recipes/worker-queue",
     // The cheap files of folders that otherwise begin in `ci`.
     "property/export-rules",
+    "property/recipes",
     "scenario/admin/dashboard-editing",
     "scenario/admin/http-api",
     "scenario/cli/find",

@@ -26,6 +26,8 @@ export interface HoldFlags extends SessionFlags {
   readonly list?: boolean;
 }
 
+type HoldKind = "lock" | "election";
+
 /** From sysexits.h, because commands rarely use these themselves. */
 const HoldExit = { notAcquired: 75, lost: 76 } as const;
 
@@ -33,15 +35,15 @@ const HoldExit = { notAcquired: 75, lost: 76 } as const;
 export function lock(invocation: Invocation<HoldFlags>): Promise<number> {
   if (invocation.trailing.length === 0)
     throw new CliError("Name the command after --, as in: menagerie lock /locks/deploy -- ./deploy.sh");
-  return contend(invocation, "the lock");
+  return contend(invocation, "lock");
 }
 
-/** `menagerie elect`. An election has the znodes of a lock, as in `LeaderSelector`, so programs can take part too. */
+/** `menagerie elect`. It shares its election with `LeaderSelector` and `LeaderLatch`. */
 export function elect(invocation: Invocation<HoldFlags>): Promise<number> {
   const { flags, trailing } = invocation;
-  if (!flags.list) return contend(invocation, "the leadership of");
+  if (!flags.list) return contend(invocation, "election");
   if (trailing.length > 0) throw new CliError("--list takes no command.");
-  return withLock(invocation, async (election) => {
+  return withLock(invocation, "election", async (election) => {
     const candidates = await election.contenders();
     printResult(invocation, { leader: candidates[0] ?? null, candidates }, candidates.map(printable));
     return candidates.length > 0 ? CliExit.ok : CliExit.failed;
@@ -50,6 +52,7 @@ export function elect(invocation: Invocation<HoldFlags>): Promise<number> {
 
 function withLock(
   invocation: Invocation<HoldFlags>,
+  kind: HoldKind,
   work: (lock: Lock, client: Client) => Promise<number>,
 ): Promise<number> {
   const { args, flags } = invocation;
@@ -58,7 +61,10 @@ function withLock(
   // Closing the session releases the lock. Without a connection that does not wait, and the session expires instead.
   return withConnection(invocation, { sessionTimeoutMs }, async (connection) => {
     await connection.ready(sessionTimeoutMs);
-    return work(new Lock(connection.client, path, { data: idOf(flags) }), connection.client);
+    const { client } = connection;
+    if (kind === "lock") return work(new Lock(client, path, { data: idOf(flags) }), client);
+    const warn = ({ message }: Error): void => invocation.output.err(`Warning: ${message}.\n`);
+    return work(Lock.forElection(client, path, idOf(flags), warn), client);
   });
 }
 
@@ -66,9 +72,10 @@ function idOf({ id }: HoldFlags): string {
   return id ?? `${hostname()}:${process.pid}`;
 }
 
-function contend(invocation: Invocation<HoldFlags>, what: string): Promise<number> {
+function contend(invocation: Invocation<HoldFlags>, kind: HoldKind): Promise<number> {
+  const what = kind === "lock" ? "the lock" : "the leadership of";
   const { flags, trailing, variables } = invocation;
-  return withLock(invocation, async (lock, client) => {
+  return withLock(invocation, kind, async (lock, client) => {
     const interrupt = new AbortController();
     let command: SupervisedCommand | undefined;
     const onSignal = (signal: NodeJS.Signals): void =>

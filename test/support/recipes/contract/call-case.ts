@@ -36,6 +36,8 @@ export interface CallCase {
   readonly sharesEffect?: boolean;
   /** Whether the call takes no deadline, and so waits through an outage. */
   readonly isUnlimited?: boolean;
+  /** Whether the call gives something up, and so waits for at most a session timeout. */
+  readonly isRelease?: boolean;
   /** Whether a twin must be reported. */
   readonly hasIdentity?: boolean;
   /** Whether the call reads the znode again after a lost request, and is meant to write to whichever it finds. */

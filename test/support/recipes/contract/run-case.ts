@@ -142,8 +142,9 @@ export class CaseRun {
     cancel();
     this.requests = subject.route.requests;
     this.#results.unshift(result);
+    const limitMs = this.#case.isRelease ? SESSION_TIMEOUT_MS : DEADLINE_MS;
     if (lateMsMax !== undefined && !this.#case.isUnlimited)
-      this.#require(subject.nowMs <= startedMs + DEADLINE_MS + lateMsMax, "it outlasts its deadline");
+      this.#require(subject.nowMs <= startedMs + limitMs + lateMsMax, "it outlasts its deadline");
     const { error } = result;
     if (error !== undefined && !isStarved) {
       const permitted = this.#fault === undefined ? [] : [...errors, ...(this.#case.rejections ?? [])];

@@ -44,7 +44,7 @@ export const CASES: CallCases = {
     },
   },
   "LeaderLatch.close": {
-    isUnlimited: true,
+    isRelease: true,
     async prepare(actor) {
       const latch = latchOf(actor).start();
       await latch.lead();
@@ -63,7 +63,7 @@ export const CASES: CallCases = {
     },
   },
   "LeaderSelector.close": {
-    isUnlimited: true,
+    isRelease: true,
     prepare(actor) {
       const selector = selectorOf(actor);
       const running = selector.run(async (hold) => void (await abortOf(hold.signal))).catch(() => {});
@@ -104,7 +104,7 @@ export const CASES: CallCases = {
     },
   },
   "SetPartitioner.close": {
-    isUnlimited: true,
+    isRelease: true,
     async prepare(actor) {
       const partitioner = partitionerOf(actor).start();
       await partitioner.acquired();

@@ -14,7 +14,7 @@ const acquiring = (acquire: Acquire, block?: Acquire): CallCase => ({
 });
 
 const releasing = (acquire: Acquire): CallCase => ({
-  isUnlimited: true,
+  isRelease: true,
   async prepare(actor) {
     const hold = await acquire(actor);
     return { call: () => hold!.release(), isRunning: true };

@@ -32,7 +32,7 @@ const closing = (create: Create): CallCase => ({
   effects: async (observer) => 1 - (await countMembers(observer)),
   undoesEffect: true,
   sharesEffect: true,
-  isUnlimited: true,
+  isRelease: true,
 });
 
 const updating = <M extends Member>(

@@ -107,7 +107,7 @@ export const CASES: CallCases = {
   },
   "TakenItem.release": {
     setUp: lockedItems.setUp,
-    isUnlimited: true,
+    isRelease: true,
     async prepare(actor) {
       const item = await locking(actor).take();
       return {

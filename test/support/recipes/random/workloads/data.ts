@@ -100,7 +100,7 @@ export const WORKLOADS: Workloads = {
     const caches = run.actors.map(({ recipes, zk, sleep }) => {
       const validate = (value: unknown) => sleep(run.draw(0, 0, 20)).then(() => ({ value }));
       return new recipes.TreeCache(zk, PATH, {
-        schema: { "~standard": { version: 1, vendor: "test", validate } },
+        schema: { "~standard": { version: 1, validate } },
       });
     });
     const starts = caches.map(async (cache, at) => {
