@@ -5,10 +5,11 @@ import { connectLazily } from "../client/connect.ts";
 import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
 import type { EnsembleConfig } from "../client/ensemble-config.ts";
 import type { ConnectOptions } from "../client/options.ts";
+import { ConfirmedMembers } from "./confirmed-members.ts";
 
 /**
  * Returns the client addresses of all members, or none if the configuration cannot replace the given servers: it lacks
- * the address of a member, or has one that means another machine to the servers than to the proxy.
+ * the address of a member, or has the loopback address of another machine. {@link ConfirmedMembers} checks the rest.
  */
 export function memberAddresses(
   { members }: Pick<EnsembleConfig, "members">,
@@ -22,7 +23,7 @@ export function memberAddresses(
   return addresses.length === members.length ? addresses : [];
 }
 
-/** Watches `/zookeeper/config` in a session of its own, and reports each new list of members. Close the result. */
+/** Watches `/zookeeper/config` in a session of its own, and reports the confirmed members. Close the result. */
 export function followMembership(
   provided: readonly ServerAddress[],
   options: ConnectOptions,
@@ -30,6 +31,10 @@ export function followMembership(
   changed: (members: readonly ServerAddress[]) => void,
 ): Client {
   const client = connectLazily(provided.map(formatAddress).join(), options);
+  const confirmed = new ConfirmedMembers(provided, options, log, (members) => {
+    client.updateServerList([...members, ...provided]);
+    changed(members);
+  });
   let listed = "";
   const adopt = (config: EnsembleConfig): void => {
     const members = memberAddresses(config, provided, options.tls !== undefined);
@@ -37,8 +42,7 @@ export function followMembership(
     if (names === listed) return;
     listed = names;
     log.info({ members: names }, "the ensemble's members have been read");
-    client.updateServerList([...members, ...provided]);
-    changed(members);
+    confirmed.list(members);
   };
   const refresh = (): void => {
     client
@@ -53,6 +57,7 @@ export function followMembership(
   };
   client.on("state", (state) => {
     if (state === "connected") refresh();
+    if (state === "closed") confirmed.close();
     if (state === "authFailed")
       log.warn({}, "the ensemble's members cannot be read: a server requires a login, or has refused it");
   });

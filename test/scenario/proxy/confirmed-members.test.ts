@@ -1,0 +1,41 @@
+import { expect, onTestFinished, test } from "vitest";
+import { ConfirmedMembers } from "../../../src/proxy/confirmed-members.ts";
+import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
+import { until } from "../../support/until.ts";
+
+const DEADLINE_MS = 50_000;
+
+async function twoOfThree(entries: Record<string, string> = {}): Promise<InProcessEnsemble> {
+  const ensemble = await InProcessEnsemble.create(3, { forceSync: "no", ...entries });
+  onTestFinished(() => ensemble.end());
+  await ensemble.start(1, 2);
+  await ensemble.untilServing();
+  return ensemble;
+}
+
+test.each([{}, { "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest" }])(
+  "with %j, a listed member is used once it runs, and a server of another ensemble is not",
+  async (entries) => {
+    const ours = await twoOfThree(entries);
+    const other = await twoOfThree();
+    const ports = ours.ids.map((id) => ours.member(id).clientPort);
+    const listed = [...ports, other.member(1).clientPort].map((port) => ({ host: "127.0.0.1", port }));
+    const log = new RecordedLog();
+    const used = new Set<number>();
+    const members = new ConfirmedMembers(listed.slice(0, 1), {}, log, (confirmed) => {
+      for (const { port } of confirmed) used.add(port);
+    });
+    onTestFinished(() => members.close());
+    members.list(listed);
+    await until(
+      "the foreign server is reported",
+      () => log.messages("warn").join().includes("another ensemble"),
+      DEADLINE_MS,
+    );
+    expect(used).not.toContain(ports[2]);
+    await ours.start(3);
+    await until("the members are confirmed", () => used.size >= 3, DEADLINE_MS);
+    expect(used).toEqual(new Set(ports));
+  },
+);
