@@ -133,8 +133,23 @@ export function ruleWarnings(reports: readonly RulesReport[], id?: string): stri
   return [
     ...new Set(reports.flatMap(({ warnings }) => warnings)),
     ...older,
+    ...unmatched(reports, id),
     ...overlaps(reports[0]!.rules, id),
   ];
+}
+
+/** Selectors are compared literally, so a misspelt rule is valid, and leaves open what it was meant to close. */
+function unmatched(reports: readonly RulesReport[], id: string | undefined): string[] {
+  const statuses = reports.flatMap(({ rules }) => rules.filter((rule) => rule.id === id));
+  if (statuses.length === 0 || !statuses.every(({ selectsNothing }) => selectsNothing)) return [];
+  const [scope, name] = statuses[0]!.rule.split(" ");
+  if (scope === "subtree")
+    return [
+      `Rule ${id} matches no znode yet, because ${name} does not exist. A path has no wildcards, and includes its descendants.`,
+    ];
+  const hint =
+    scope === "identity" ? " A name has no wildcards, and a certificate's subject must be complete." : "";
+  return [`Rule ${id} matches no connected client.${hint} Compare ${name} with \`menagerie sessions\`.`];
 }
 
 /** People expect a second restriction to grant access, but rules only take it away. */
@@ -166,7 +181,13 @@ export function mergeReports(reports: readonly RulesReport[]): RuleStatus[] {
       clients.set(key, { ...client, count: client.count + (clients.get(key)?.count ?? 0) });
     }
     const count = all.reduce((sum, each) => sum + each.count, 0);
-    return { ...rule, count, clients: [...clients.values()].sort((a, b) => b.count - a.count) };
+    const selectsNothing = all.every((each) => each.selectsNothing) || undefined;
+    return {
+      ...rule,
+      selectsNothing,
+      count,
+      clients: [...clients.values()].sort((a, b) => b.count - a.count),
+    };
   });
   const local = reports.flatMap(({ rules, serverId }) =>
     rules.filter(({ znode }) => znode === null).map((rule) => ({ ...rule, serverId })),

@@ -23,17 +23,7 @@ export async function readRulesPage(call: PageCall): Promise<Responses["rules"]>
   // This fails unless the visitor is an administrator, so it must come before the other members are asked.
   const report = await currentRules(client);
   const [writers = [], members] = await Promise.all([readWriters(client), call.ensemble.monitors()]);
-  const responses = await Promise.all(
-    members
-      .filter(
-        ({ status }) =>
-          isServing(status) && status.role !== "standalone" && status.serverId !== report.serverId,
-      )
-      .map(({ member }) =>
-        queryCommand<{ rules: string; writers: string }>(member, "rule_reports").catch(ignoreFailure),
-      ),
-  );
-  const others = responses.filter((response) => response !== undefined);
+  const others = await otherReports(call, report);
   const reports = [report, ...others.map(({ rules }): RulesReport => JSON.parse(rules))];
   const allWriters = [
     ...writers,
@@ -63,10 +53,31 @@ export async function addRuleOfPage(call: PageCall): Promise<Responses["addRule"
     expires: expiresInMs === undefined ? undefined : Math.round(wallMs() + expiresInMs),
     comment: comment === "" ? undefined : comment,
   });
+  const report = await currentRules(client);
+  const others = (await otherReports(call, report)).map(({ rules }): RulesReport => JSON.parse(rules));
   return {
     id,
-    warnings: [...(await coverageWarnings(call)), ...ruleWarnings([await currentRules(client)], id)],
+    warnings: [...(await coverageWarnings(call)), ...ruleWarnings([report, ...others], id)],
   };
+}
+
+/** The reports of the other serving members, as JSON text. */
+async function otherReports(
+  { ensemble }: PageCall,
+  report: RulesReport,
+): Promise<{ rules: string; writers: string }[]> {
+  const members = await ensemble.monitors();
+  const responses = await Promise.all(
+    members
+      .filter(
+        ({ status }) =>
+          isServing(status) && status.role !== "standalone" && status.serverId !== report.serverId,
+      )
+      .map(({ member }) =>
+        queryCommand<{ rules: string; writers: string }>(member, "rule_reports").catch(ignoreFailure),
+      ),
+  );
+  return responses.filter((response) => response !== undefined);
 }
 
 async function coverageWarnings({ ensemble }: PageCall): Promise<string[]> {

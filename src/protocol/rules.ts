@@ -69,6 +69,8 @@ export interface RuleStatus extends Omit<StoredRule, "by"> {
   readonly effect?: RuleEffect | undefined;
   /** Why the rule cannot be read. Such a rule has no effect. */
   readonly problem?: string | undefined;
+  /** Whether its subtree does not exist, or it selects no client of this member. Only the newest rules are checked. */
+  readonly selectsNothing?: true | undefined;
   readonly count: number;
   readonly clients: readonly RuleClient[];
 }

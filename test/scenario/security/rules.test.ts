@@ -80,6 +80,14 @@ test("a suggested rule is tried, enforced on every member, kept through a restar
   expect((await rule("remove 1 7")).err).toContain("no rule 7");
   expect((await rule("remove 1")).code).toBe(0);
   expect(await writes()).toEqual(["OK", "OK", "OK"]);
+
+  await clientOf(addresses[2]!, "batch-1");
+  expect(await rule("add identity digest:batch-1 block")).toMatchObject({ code: 0, err: "" });
+  for (const selector of ["subtree /kafka/*", "identity digest:batch-*", "address 192.0.2.1", "session 0x1"])
+    expect(await rule(`add ${selector} block`)).toMatchObject({
+      code: 0,
+      err: expect.stringContaining("matches no"),
+    });
 });
 
 test("the dashboard lets only an administrator see and change the rules", async () => {

@@ -7,12 +7,14 @@ import type { ServerStats } from "../../pipeline/accounting/server-stats.ts";
 import type { ServerOptions } from "../../pipeline/server-options.ts";
 import type { DataTree } from "../../tree/data-tree.ts";
 import { NO_NODE } from "../../tree/tree-types.ts";
-import { isNamed } from "./client-access.ts";
+import { type ClientAccess, isNamed } from "./client-access.ts";
 import type { RuledClient, RulePolicy } from "./rule-policy.ts";
-import type { ActiveRule } from "./rule-set.ts";
+import type { ActiveRule, RuleSet } from "./rule-set.ts";
 
 /** Clients reject replies of about 1 MB. */
 const REPORT_BYTES_MAX = 900_000;
+/** Allows for rules that are added concurrently. */
+const RECENT_RULES = 4;
 
 /** What the reports are made from. */
 interface ReportSources {
@@ -36,11 +38,33 @@ function rulesReport(sources: ReportSources): string {
     stats,
     options,
   } = sources;
+  const clients = [...sources.connections.byId.values()].map(({ ids, sessionId }) =>
+    sources.rules.accessOf({}, ids, sessionId),
+  );
+  // Comparing 200 rules with thousands of connections would stall the server, and only a new rule gets a warning.
+  const recent = set.rules
+    .filter(({ znode }) => znode !== undefined)
+    .sort((a, b) => a.znode!.czxid - b.znode!.czxid)
+    .slice(-RECENT_RULES);
+  const selectsAny = (rule: ActiveRule): boolean =>
+    rule.scope === "subtree"
+      ? tree.lookup(rule.name) !== NO_NODE
+      : rule.name === "*" || clients.some((client) => client.namesUnder(rule).length > 0);
   const active = set.rules.map((rule): RuleStatus => {
     const { id, text, effect, znode } = rule;
     const origin = { znode: znode?.path ?? null, created: znode?.createdMs };
     const source = znode?.stored?.rule === text ? undefined : znode?.stored?.rule;
-    return { id, ...znode?.stored, rule: text, source, effect, ...origin, ...stats.ruleHits.of(rule) };
+    const selectsNothing = recent.includes(rule) && !selectsAny(rule) ? true : undefined;
+    return {
+      id,
+      ...znode?.stored,
+      rule: text,
+      source,
+      effect,
+      selectsNothing,
+      ...origin,
+      ...stats.ruleHits.of(rule),
+    };
   });
   const damaged = set.damaged.map(({ id, path, createdMs, problem }): RuleStatus => {
     return { id, rule: "", znode: path, created: createdMs, problem, count: 0, clients: [] };
@@ -49,7 +73,7 @@ function rulesReport(sources: ReportSources): string {
     serverId: options.serverId,
     expired: set.expired.map(({ path }) => path),
     authorities: set.authorities,
-    warnings: [...warningsOf(tree, options), ...exemptionWarnings(sources)],
+    warnings: [...warningsOf(tree, options), ...exemptionWarnings(set, clients)],
   };
   return fitted(100, (max): RulesReport => {
     const rules = [...active, ...damaged].map((rule) => ({ ...rule, clients: rule.clients.slice(0, max) }));
@@ -101,11 +125,10 @@ function warningsOf(tree: DataTree, options: ServerOptions): string[] {
 }
 
 /** The rules that name an administrator, or the session of one that is connected to this server. */
-function exemptionWarnings({ rules, connections }: ReportSources): string[] {
-  const { authorities, rules: all } = rules.current;
-  const sessions = [...connections.byId.values()]
-    .filter((client) => rules.accessOf({}, client.ids, client.sessionId).isAdministrator)
-    .map(({ sessionId }) => String(sessionId));
+function exemptionWarnings({ authorities, rules: all }: RuleSet, clients: readonly ClientAccess[]): string[] {
+  const sessions = clients
+    .filter(({ isAdministrator }) => isAdministrator)
+    .map(({ session }) => String(session));
   const selectsExempt = ({ scope, name, znode }: ActiveRule): boolean =>
     znode !== undefined &&
     (scope === "session" ? sessions : authorities.exempt).some((each) => isNamed(each, name));
