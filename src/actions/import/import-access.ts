@@ -7,7 +7,7 @@ import type { ExportedZnode } from "../export/export-format.ts";
 
 type Acl = readonly string[];
 
-const OPEN: Acl = ["world:anyone:cdrwa"];
+export const OPEN: Acl = ["world:anyone:cdrwa"];
 
 /**
  * Warns where the default ACL of an import leaves znodes more open than the user can expect.
@@ -21,12 +21,7 @@ export function accessWarnings(
   defaultAcl: Acl | "inherited",
   identities: readonly string[] | undefined,
 ): string[] {
-  const resolved = (acl: Acl): Acl =>
-    acl.flatMap((entry) =>
-      entry.startsWith("auth:")
-        ? (identities ?? []).map((id) => `${id}:${splitAclEntry(entry)!.perms}`)
-        : entry,
-    );
+  const resolved = (acl: Acl): Acl => resolvedAcl(acl, identities);
   const [tooOpen, exposed]: [string[], string[]] = [[], []];
   for (const { path, acl = OPEN } of znodes) {
     const nearest = pathAndAncestors(path).find((each) => stored.has(each));
@@ -49,4 +44,11 @@ export function accessWarnings(
       `The ACL for the new ${listed(exposed)} lets more users read than the ACL of the parent. Unless that is intended, restrict it with: menagerie acl set`,
     );
   return warnings;
+}
+
+/** Replaces the `auth` entries of an ACL by entries for these identities. */
+export function resolvedAcl(acl: Acl, identities: readonly string[] = []): Acl {
+  return acl.flatMap((entry) =>
+    entry.startsWith("auth:") ? identities.map((id) => `${id}:${splitAclEntry(entry)!.perms}`) : entry,
+  );
 }

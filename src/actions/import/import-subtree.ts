@@ -25,6 +25,7 @@ import {
   planImport,
   verifyImport,
 } from "./import-plan.ts";
+import { lostRestrictions } from "./lost-restrictions.ts";
 import { markAsFiles, planPruning, verifyPruned } from "./prune-plan.ts";
 
 export interface ImportSubtreeOptions extends ActionOptions, Omit<ImportOptions, "signal"> {
@@ -73,10 +74,11 @@ export async function importSubtree(
   await client.sync("/");
   const pruning = prunes ? await planPruning(client, exported, root, signal) : undefined;
   const target = clientTarget(client);
+  const identities = await identitiesFor(client, options.defaultAcl);
   const plan = await planImport(target, exported, {
     ...options,
     requiresAll: options.requiresAll || prunes,
-    identities: await identitiesFor(client, options.defaultAcl),
+    identities,
   });
   const raised = await raisedCounters(client, plan);
   if (raised.length > 0)
@@ -89,6 +91,13 @@ export async function importSubtree(
   if (pruning !== undefined && pruning.kept.ephemeral > 0)
     onWarning(`Pruning keeps ${counted(pruning.kept.ephemeral, "ephemeral znode")}, with all ancestors`);
   const deletions = pruning?.levels.flat() ?? [];
+  const replacement = {
+    root,
+    identities,
+    deleted: deletions.map(({ path }) => path),
+    created: plan.writes.filter(({ version }) => version === undefined),
+  };
+  for (const warning of await lostRestrictions(client, replacement)) onWarning(warning);
   const changes = plan.writes.length + deletions.length;
   const isAtomic = prefersAtomic && (changes <= 1 || (await fitsOneMulti(client, plan.writes, deletions)));
   const { unchanged = [] } = plan;

@@ -39,7 +39,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   {
     page: "docs/guides/config-files.md",
     command:
-      "menagerie export /nginx --dir /etc/nginx/conf.d --watch -- menagerie lock /locks/reload -- sh -c 'nginx -s reload && sleep 1'",
+      "menagerie export /nginx --dir /etc/nginx/conf.d --watch -- menagerie lock /locks/reload --wait 0 -- timeout 60 sh -c 'nginx -s reload && sleep 1'",
     why: NGINX,
     instead: "menagerie export /nginx --dir /etc/nginx/conf.d",
   },
@@ -50,7 +50,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: NGINX,
     instead: "menagerie lock /locks/import -- menagerie import site /nginx --overwrite --prune --yes",
   },
-  { page: "docs/guides/config-files.md", command: "curl -s http://127.0.0.1:8080", why: NGINX },
+  { page: "docs/guides/config-files.md", command: "curl -s http://127.0.0.1:8000", why: NGINX },
   {
     page: "docs/guides/config-files.md",
     command:

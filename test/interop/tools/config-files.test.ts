@@ -25,7 +25,7 @@ http {
 /** Runs the guide's example as it is written, with a port and a prefix of its own for nginx. */
 async function runGuide(address: string): Promise<void> {
   const example = readPage("docs/guides/config-files.md").split("\n## ")[1]!;
-  const steps = stepsOf(example.replaceAll("8080", `${await freePort()}`).replaceAll("/etc/nginx/", ""));
+  const steps = stepsOf(example.replaceAll("8000", `${await freePort()}`).replaceAll("/etc/nginx/", ""));
   const cwd = directoryWith({
     "nginx.conf": NGINX_CONF,
     ".gitconfig": "[user]\nname = Test\nemail = test@example.com\n",

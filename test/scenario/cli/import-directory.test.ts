@@ -216,3 +216,38 @@ test("a counter that is going to be raised is a difference", async () => {
   expect(await run()).toMatchObject({ code: 0, err });
   expect(await run("--dry-run", "--exit-code")).toMatchObject({ code: 0, err: "" });
 });
+
+test.each([
+  ["/secret", [], true],
+  ["/secret", ["--acl", "auth::cdrwa"], false],
+  ["", [], false],
+])(
+  "with a restricted ROOT%s and %j, renaming a file warns of its ACL: %s",
+  async (restricted, flags, warns) => {
+    const root = await world.plant("/secret");
+    const login = ["--auth", "ann:s3cr3t"];
+    await menagerie("acl", "set", "-R", root + restricted, "auth::cdrwa", ...login);
+    const { code, err } = await menagerie(
+      "import",
+      directoryWith({ renamed: "x" }),
+      root,
+      "--prune",
+      "--dry-run",
+      ...flags,
+      ...login,
+    );
+    expect(code).toBe(0);
+    expect(err.includes(`${root}/renamed allows more than that of the deleted ${root}/secret`)).toBe(warns);
+  },
+);
+
+test("renaming a file that a rule hides gets a warning", async () => {
+  await using server = await startWithDashboard();
+  const variables = { MENAGERIE_SERVER: server.address };
+  await runMenagerie(["init-admin", "root"], { variables, readInput: async () => Buffer.from("s3cr3t\n") });
+  const asAdmin = (...args: string[]) => runMenagerie([...args, "--auth", "root:s3cr3t"], { variables });
+  await asAdmin("import", directoryWith({ secret: "x" }), "/site");
+  await asAdmin("rule", "add", "subtree /site/secret block");
+  const { err } = await asAdmin("import", directoryWith({ renamed: "x" }), "/site", ...SYNC);
+  expect(err).toContain("does not cover the new /site/renamed");
+});
