@@ -120,7 +120,11 @@ const check = defineCommand<{ strict?: boolean; configDir?: string; accept: stri
       aliases: ["--config"],
       complete: "directory",
     },
-    { syntax: "--strict", description: "also fail if the set-up would not work as on Apache ZooKeeper" },
+    {
+      syntax: "--strict",
+      description:
+        "also fail if the server would log an error, or the set-up would not work as on Apache ZooKeeper",
+    },
     ACCEPT_FLAG,
     JSON_FLAG,
   ],

@@ -65,8 +65,7 @@ function loginOf(
 ): SaslLoginConfig | null {
   let login: SaslLoginConfig | null = null;
   try {
-    const warn = (message: string): void =>
-      reader.warn("java.security.auth.login.config", message, "sasl-without-users");
+    const warn = reader.warn.bind(reader);
     login = resolveLogin(options, readFile, warn, properties);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -3,7 +3,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import { Secret } from "../../base/secret.ts";
 import { digestSecret } from "../../protocol/sasl/digest-md5.ts";
 import type { AuthConfig, SaslLoginConfig } from "../config.ts";
-import { ConfigError, type ConfigProblem, parseFile } from "../config-error.ts";
+import { ConfigError, type ConfigProblem, type NoticeCode, parseFile } from "../config-error.ts";
 import { parseJaas } from "../jaas.ts";
 import { defaultRealmIn } from "../kerberos-realm.ts";
 import { type LoginSection, readLoginSection } from "../login-section.ts";
@@ -16,19 +16,21 @@ export type LoginOptions = Pick<
   "jaasFile" | "saslServerSection" | "saslPasswordFile" | "saslSuperPassword" | "kerberosConfigFile"
 >;
 
+type Warn = (key: string, message: string, code?: NoticeCode) => void;
+
 const SUPER_USER = "super";
 
 /**
  * Reads how clients log in by SASL from the JAAS file and the password file. Returns null if neither provides a login.
  *
- * @param warn is called for login modules that this server cannot use
+ * @param warn is called for login modules and users that this server cannot use
  * @param properties the system properties, to which a JAAS file may refer
  * @throws {@link ConfigError} that names the file, the line and what to do
  */
 export function resolveLogin(
   options: LoginOptions,
   readFile: ReadFile,
-  warn: (message: string) => void,
+  warn: Warn,
   properties: ReadonlyMap<string, string>,
 ): SaslLoginConfig | null {
   const { jaasFile, saslServerSection, saslPasswordFile } = options;
@@ -39,10 +41,12 @@ export function resolveLogin(
   if (section !== undefined && section.foreignModules.length > 0) {
     const place = `${jaasFile}, section ${saslServerSection}`;
     warn(
+      "java.security.auth.login.config",
       `${place}: no user can log in by ${section.foreignModules.join(" or ")}: this server knows DIGEST-MD5 and Kerberos only`,
+      "sasl-without-users",
     );
   }
-  const digestUsers = digestUsersOf(section, options, readFile);
+  const digestUsers = digestUsersOf(section, options, readFile, warn);
   const kerberos = section?.kerberos;
   if (kerberos === undefined) return { digestUsers };
   const defaultRealm =
@@ -54,6 +58,7 @@ function digestUsersOf(
   section: LoginSection | undefined,
   options: LoginOptions,
   readFile: ReadFile,
+  warn: Warn,
 ): Map<string, Secret> {
   const { saslSuperPassword, saslPasswordFile } = options;
   const users = new Map<string, Secret>();
@@ -64,6 +69,12 @@ function digestUsersOf(
   const entries = saslPasswordFile === null ? [] : passwords(saslPasswordFile, readFile);
   for (const { user, realm, secret } of entries)
     if (realm === CLIENT_REALM) users.set(user, new Secret(secret));
+  const ignored = new Set(entries.map(({ user }) => user).filter((user) => !users.has(user)));
+  if (ignored.size > 0)
+    warn(
+      "sasl.passwordFile",
+      `${saslPasswordFile}: ${[...ignored].join(", ")} cannot log in, because the realm must be ${CLIENT_REALM}. Set each password again: menagerie passwd ${saslPasswordFile} NAME`,
+    );
   return users;
 }
 

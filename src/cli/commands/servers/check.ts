@@ -42,7 +42,7 @@ export async function checkAsJson(call: CheckCall, variables: Variables, output:
  * `menagerie check [--config DIR] [cfgfile]`: validates a configuration without starting a server. It prints the
  * notices and errors that a server would, and resolves with the exit code that the server would use. It also
  * fails for TLS settings with which the server would start but not serve. It reports the differences from Apache that
- * affect the set-up, and with `strict` fails if one of them would break it.
+ * affect the set-up, and with `strict` fails if one of them would break it, or if the server would log an error.
  */
 export async function check(call: CheckCall, variables: Variables, output: Output): Promise<number> {
   const { accept = [] } = call;
@@ -69,7 +69,10 @@ export async function check(call: CheckCall, variables: Variables, output: Outpu
     if (environment.fatal !== undefined)
       throw new ServerFailure(ExitCode.invalidInvocation, environment.fatal);
     const config = loadConfig(configFile, jvmFlagsOf(known));
-    for (const { level, message } of config.notices) output.out(`${level}: ${message}\n`);
+    for (const notice of config.notices) output.out(`${levelOf(notice)}: ${notice.message}\n`);
+    const fault = config.notices.find((notice) => levelOf(notice) === "error");
+    if (call.strict && fault !== undefined)
+      throw new ServerFailure(ExitCode.invalidInvocation, `${configFile} has an error: ${fault.message}`);
     const warn = (_fields: object, message: string): void => output.out(`warn: ${message}\n`);
     await checkStart(config, { ...SILENT_LOG, warn });
     for (const { kind, message } of await trustProblems(config, sources.nowMs)) {
@@ -91,6 +94,11 @@ export async function check(call: CheckCall, variables: Variables, output: Outpu
     output.err(`${error.message}\n${blockers.join("")}`);
     return error instanceof ServerFailure ? error.exitCode : ExitCode.invalidInvocation;
   }
+}
+
+/** Like Apache, a server logs a lone `server.N` line as an error. But it is a common way to run one server, and works. */
+function levelOf({ level, code }: Config["notices"][number]): string {
+  return code === "single-server-line" ? "warn" : level;
 }
 
 function summary({ ensemble, files, clients }: Config): string {
