@@ -4,6 +4,8 @@ import { getHeapStatistics } from "node:v8";
 const MEGABYTE = 1024 * 1024;
 /** What Apache prints for a property that does not exist. */
 const NOT_AVAILABLE = "<NA>";
+/** Read once, as Java does, because the directory may be deleted while the server runs. */
+const START_DIRECTORY = orNotAvailable(() => process.cwd());
 
 /**
  * Returns the list for `envi`, with Apache's keys in Apache's order. The keys about Java hold the equivalent for
@@ -25,9 +27,9 @@ export function nodeEnvironment(version: string): readonly (readonly [key: strin
     ["os.name", typeOfSystem()],
     ["os.arch", arch()],
     ["os.version", release()],
-    ["user.name", userName()],
-    ["user.home", homedir()],
-    ["user.dir", process.cwd()],
+    ["user.name", orNotAvailable(() => userInfo().username)],
+    ["user.home", orNotAvailable(homedir)],
+    ["user.dir", START_DIRECTORY],
     ["os.memory.free", megabytes(heap.total_heap_size - heap.used_heap_size)],
     ["os.memory.max", megabytes(heap.heap_size_limit)],
     ["os.memory.total", megabytes(heap.total_heap_size)],
@@ -38,10 +40,10 @@ function megabytes(bytes: number): string {
   return `${Math.floor(bytes / MEGABYTE)}MB`;
 }
 
-/** Returns the account's name. In containers, the user id often has no account. */
-function userName(): string {
+/** In containers, the user id often has no account, and thus neither a name nor a home. */
+function orNotAvailable(read: () => string): string {
   try {
-    return userInfo().username;
+    return read();
   } catch {
     return NOT_AVAILABLE;
   }

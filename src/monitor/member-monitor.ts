@@ -29,7 +29,7 @@ export class MemberMonitor {
   #refresh = shared(FRESH_MS, () => this.#read());
   /** Why the last attempt of each four-letter word has failed. */
   readonly wordFailures = new Map<string, Error>();
-  /** Why the AdminServer could not be read. */
+  /** Why the AdminServer, or one of its commands, could not be read since the last reading began. */
   adminFailure: Error | undefined;
   #metrics: Reading["numbers"] = {};
   #problems: OwnProblems | undefined;
@@ -107,7 +107,11 @@ export class MemberMonitor {
   /** Queries the AdminServer if it works, and otherwise sends a four-letter word. Undefined if neither responds. */
   async either<T>(byCommand: () => Promise<T>, byWord: () => Promise<T>): Promise<T | undefined> {
     if (this.status.role === "unreachable") return undefined;
-    return (this.#hasAdmin ? byCommand().catch(byWord) : byWord()).catch(ignoreFailure);
+    const fallBack = (error: Error): Promise<T> => {
+      this.adminFailure ??= error;
+      return byWord();
+    };
+    return (this.#hasAdmin ? byCommand().catch(fallBack) : byWord()).catch(ignoreFailure);
   }
 
   get #hasAdmin(): boolean {

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { nodeEnvironment } from "../../../src/admin/environment.ts";
 
 describe("environment", () => {
@@ -17,4 +17,10 @@ describe("environment", () => {
     expect(Object.fromEntries(environment)["zookeeper.version"]).toBe("1.2.3-x, built on y");
     expect(Object.fromEntries(environment)["java.version"]).toBe(process.version);
   });
+});
+
+it("still names the start directory after it has been deleted", () => {
+  const directory = process.cwd();
+  using _deleted = vi.spyOn(process, "cwd").mockImplementation(() => expect.unreachable("ENOENT"));
+  expect(new Map(nodeEnvironment("1")).get("user.dir")).toBe(directory);
 });
