@@ -41,7 +41,7 @@ export const rollout = defineCommand<RolloutFlags>({
   details:
     "The command may use {host}, {id} and {port}, and runs without a shell. It runs for a member only if the quorum " +
     "can spare that member, and the next waits until all serve and have caught up. The first failure stops the " +
-    "rollout. Members may run Apache ZooKeeper.",
+    "rollout, and so does a signal, once the running command has ended. Members may run Apache ZooKeeper.",
   usageExitCode: NOT_EXAMINED,
   trailing: { syntax: "<command...>", description: "the program and its arguments" },
   flags: [DRY_RUN_FLAG, SKIP_FLAG, ...PACE_FLAGS, ...SESSION_FLAGS, ADMIN_LIST_FLAG],

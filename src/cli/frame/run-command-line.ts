@@ -53,6 +53,9 @@ export async function runCommandLine(
       if (!isJson || exitCode === CliExit.ok) return exitCode;
       error = new CliError(error.message, exitCode, "USAGE");
     }
+    // Such as a redirected output on a full disk.
+    if (error instanceof Error && "syscall" in error && error.syscall === "write")
+      error = new CliError(error.message);
     // The wording loads the client, which most starts do not need.
     const known = error instanceof CliError ? error : (await import("./wording.ts")).menagerieError(error);
     if (known === undefined) throw error;

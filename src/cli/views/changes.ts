@@ -1,5 +1,6 @@
 import { dataJson } from "../../actions/znode-values.ts";
 import type { GapEvent, WatchEvent } from "../../client/types.ts";
+import { isCode } from "../../protocol/is-code.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { CliError } from "../frame/cli-error.ts";
 import { terminalSafeText } from "../print/data-text.ts";
@@ -18,6 +19,11 @@ export async function showChanges(
   context: ViewContext,
 ): Promise<void> {
   const mode = recursive ? "persistent-recursive" : "persistent";
+  // A server accepts a watch on a znode that the client may not read, and then withholds its events.
+  await context.client.exists(path).catch((error: unknown) => {
+    if (!isCode(error, "NOAUTH")) throw error;
+    context.err(`Warning: you may not read ${path}, so its changes are not shown.`);
+  });
   const found = await context.client.watch(path, { mode, signal: context.signal });
   let seen = 0;
   try {

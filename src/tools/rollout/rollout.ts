@@ -99,11 +99,15 @@ export class Rollout {
       this.lastStep = this.#stepFor(state);
       const { id, role, command } = this.lastStep;
       print(`[${this.doneIds.length + 1}/${steps.length}] Server ${id} (${role}): ${shellWords(...command)}`);
+      const beganMs = this.#ports.elapsedMs();
       const failure = await execute(command);
       if (failure !== undefined) throw new RolloutStoppedError(`The command for server ${id} ${failure}.`);
       const after = (await rolling.awaitHealthy()).find(({ serverId }) => serverId === id)!;
       this.doneIds.push(id);
       print(`  Server ${id} is in sync, and runs ${releaseOf(after)}.`);
+      // A command for the wrong unit or host succeeds too. But not every change needs a restart, so this is no failure.
+      if ((after.numbers.uptime ?? 0) > this.#ports.elapsedMs() - beganMs)
+        print(`  Warning: server ${id} has not restarted. If it should have, check the command.`);
     };
     await rolling.run({ isPending: (state) => this.#isPending(state), change });
   }

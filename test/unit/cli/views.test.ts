@@ -26,7 +26,7 @@ describe("watch", () => {
     const close = vi.fn();
     const watch = vi.fn(async () => Object.assign(events, { close }));
     const get = (path: string) => (path === "/a" ? Promise.resolve({ data: Buffer.from("new") }) : lose());
-    return { close, watch, ...viewOn({ watch, get }, signal) };
+    return { close, watch, ...viewOn({ watch, get, exists: async () => stat }, signal) };
   }
 
   test("prints each event as text and as JSON, with the data that can be read", async () => {

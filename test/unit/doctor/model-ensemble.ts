@@ -30,7 +30,7 @@ export class ModelEnsemble {
     Apache: { values: {}, hasProperties: true },
     Menagerie: { values: {}, hasProperties: true },
   };
-  /** What a migration has printed and saved. */
+  /** What a migration or a rollout has printed and saved. */
   readonly written: string[] = [];
   leader = 2;
   /** Changes what a server reports. */
@@ -92,7 +92,7 @@ export class ModelEnsemble {
         lock: this.lock,
         elapsedMs: () => this.#nowMs,
         sleep: async (ms) => void (this.#nowMs += ms),
-        print: () => {},
+        print: (line) => void this.written.push(line),
       },
     );
   }

@@ -157,3 +157,14 @@ it.skipIf(lacks("/proc"))(
     expect(isAlive(server)).toBe(true);
   },
 );
+
+it("warns of a member that the command has not restarted", async () => {
+  const model = new ModelEnsemble();
+  model.distort = ({ serverId, numbers }) => ({
+    numbers: { ...numbers, uptime: serverId === 3 ? 86_400_000 : 0 },
+  });
+  await model.rollout().run();
+  expect(model.written.filter((line) => line.includes("Warning"))).toEqual([
+    expect.stringContaining("server 3"),
+  ]);
+});

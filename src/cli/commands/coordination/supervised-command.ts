@@ -76,6 +76,7 @@ export class SupervisedCommand {
   #hasEnded = false;
 
   constructor([program = "", ...args]: readonly string[], env: Variables, options: SupervisionOptions = {}) {
+    if (program === "") throw new CliError("Cannot run a command with an empty name.");
     const watchdog = startWatchdog();
     this.#options = options;
     this.#child = spawn(program, args, { env, stdio: "inherit", detached: !IS_WINDOWS });

@@ -1,4 +1,5 @@
 import { existsSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { parseDecimal } from "../../../base/decimal.ts";
 import { DiskError, type DiskLock } from "../../../base/ports.ts";
 import { lockDirectory, respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
 import { isOutOfSpace } from "../../../storage/disk-errors.ts";
@@ -42,6 +43,8 @@ export async function initialize(
     }
     return whileLocked(options.configFile, output, () => {
       if (options.isForced) output.out("Force enabled, data/txnlog directories will be re-initialized\n");
+      if (options.myid !== undefined && parseDecimal(options.myid.trim()) === undefined)
+        output.err("Warning: --myid is not a number, so the server will reject its myid file.\n");
       output.out(`${makeDirectories(options)}\n`);
     });
   });

@@ -85,7 +85,6 @@ async function runCommand(
 ): Promise<void> {
   const { trailing, variables } = invocation;
   if (trailing.length === 0) return;
-  if (trailing[0] === "") throw new CliError("Cannot run a command with an empty name.");
   const command = new SupervisedCommand(trailing, variables, {
     allowsBackground: true,
     onWarning: (text) => warn(invocation, text),

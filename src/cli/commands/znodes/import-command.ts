@@ -4,10 +4,8 @@ import { listed, undoArguments } from "../../../actions/action-error.ts";
 import { absolutePath, ImportError, relativePath } from "../../../actions/export/export-format.ts";
 import type { ImportChange } from "../../../actions/import/import-subtree.ts";
 import { inspect } from "../../../actions/inspect.ts";
-import { checkedAcl } from "../../../actions/set-acl.ts";
 import { aclToEntries } from "../../../actions/znode-values.ts";
 import { counted } from "../../../base/text.ts";
-import { parseAcl } from "../../../client/acl.ts";
 import { FRAME_BYTES_MAX } from "../../../protocol/frame.ts";
 import { pathAndAncestors } from "../../../protocol/path.ts";
 import { ignoredFileWarnings } from "../../directory/git-ignored.ts";
@@ -27,7 +25,7 @@ import { decodeExport } from "../../views/export-input.ts";
 import { type ImportRequest, previewImport, rejection, runImport } from "../../views/import.ts";
 import { viewOutput } from "../../views/view-context.ts";
 import type { ImportFlags } from "./transfer-commands.ts";
-import { readFileOrInput } from "./write-commands.ts";
+import { aclArgument, readFileOrInput } from "./write-commands.ts";
 
 /** The exit code of `--dry-run --exit-code` if there are differences. 1 and 2 are failures. */
 const DRIFT_EXIT_CODE = 3;
@@ -50,6 +48,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
   const root = checkPath("files" in input ? args[1]! : (args[1] ?? input.root));
   const sourceWarnings =
     listing === undefined ? [] : await ignoredFileWarnings(listing, invocation.variables);
+  if (listing?.files.length === 0) sourceWarnings.push(`There is no file in ${args[0]}`);
   let hasDrift = false;
   // Released scripts expect the import of a file to print only its summary.
   const isSummaryOnly = listing === undefined && !flags.prune && !flags.exitCode;
@@ -70,7 +69,7 @@ export async function importCommand(invocation: Invocation<ImportCommandFlags>):
       prefersAtomic: true,
       sourceWarnings,
       ...source.settings,
-      ...(acl !== undefined && { defaultAcl: aclToEntries(checkedAcl(parseAcl(acl), root)) }),
+      ...(acl !== undefined && { defaultAcl: aclToEntries(aclArgument(acl, root, invocation)) }),
       async onPlanned(change) {
         preview = previewImport(change, dryRun, explain);
         hasDrift = Boolean(change.raised?.length);

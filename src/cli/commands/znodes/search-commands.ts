@@ -60,6 +60,7 @@ export async function find(invocation: Invocation<FindFlags>): Promise<number> {
     note(`Warning: no criterion is given, so --delete selects everything below ${args[0]}.`);
   for (const { text } of [...(flags.olderThan ?? []), ...(flags.newerThan ?? [])])
     if (text.endsWith("M")) note(`Warning: ${text} means minutes. Write months as days, such as 180d.`);
+  for (const reason of impossibilities(given)) note(`Warning: nothing can match, because ${reason}.`);
   const criteria = { ...given, nowMs: wallMs() };
   for (const [relation, ageMs] of [
     ["unchanged", given.olderThanMs],
@@ -81,6 +82,21 @@ export async function find(invocation: Invocation<FindFlags>): Promise<number> {
       ? deleteFound(path, criteria, flags, { ...context, onUndated, prompt })
       : showFound(path, criteria, { ...context, onUndated }),
   );
+}
+
+/** An empty result would look like a finding about the tree. */
+function* impossibilities(criteria: FindCriteria): Iterable<string> {
+  const {
+    names = [],
+    olderThanMs = 0,
+    newerThanMs = Infinity,
+    largerThanBytes = -1,
+    smallerThanBytes = Infinity,
+  } = criteria;
+  if (names.some((name) => name.includes("/")))
+    yield "--name applies to the last part of a path, which has no /";
+  if (olderThanMs > newerThanMs) yield "--older-than exceeds --newer-than";
+  if (largerThanBytes + 1 >= smallerThanBytes) yield "no size satisfies --larger-than and --smaller-than";
 }
 
 /** Of a repeated bound, the strictest implies the others. */

@@ -16,6 +16,7 @@ import { withProgressBar } from "../../print/progress-bar.ts";
 import { statJson } from "../../print/stat-text.ts";
 import { CallFailure, nextSteps } from "../../session/failure.ts";
 import { withSession } from "../../session/with-session.ts";
+import { warn } from "./follow-session.ts";
 
 export interface SetFlags extends SessionFlags {
   readonly file?: string;
@@ -50,11 +51,38 @@ export function readFileOrInput(file: string, { readInput }: ProgramContext): Pr
   });
 }
 
-async function dataOf(invocation: Invocation<{ file?: string }>): Promise<string | Uint8Array | undefined> {
+async function dataOf(
+  invocation: Invocation<SetFlags | CreateFlags>,
+): Promise<string | Uint8Array | undefined> {
   const [{ file }, [, text]] = [invocation.flags, invocation.args];
   if (file !== undefined && text !== undefined)
     throw new CliError("Give the data as an argument or with --file, not both.");
-  return file === undefined ? text : readFileOrInput(file, invocation);
+  if (text === "-")
+    warn(invocation, 'Warning: the data is the character "-". To read standard input, use --file -.');
+  if (file === undefined) return text;
+  const data = await readFileOrInput(file, invocation);
+  // A pipeline hides the failure of its first command.
+  if (file === "-" && data.length === 0)
+    warn(invocation, "Warning: standard input is empty, so the data is empty.");
+  return data;
+}
+
+/** Parses the ACL of a command line. Servers accept a password in place of its hash, which locks that user out. */
+export function aclArgument(
+  text: string,
+  path: string,
+  invocation: Invocation<SessionFlags>,
+): ReturnType<typeof parseAcl> {
+  const acl = checkedAcl(parseAcl(text), path);
+  for (const { id } of acl) {
+    const [user, hash = ""] = (id.id ?? "").split(":");
+    if (id.scheme === "digest" && !/^[A-Za-z0-9+/]{22,}=*$/.test(hash))
+      warn(
+        invocation,
+        `Warning: no login can match the entry for digest:${user}, which needs a hash and not the password. Log in as that user, and write auth::PERMISSIONS instead.`,
+      );
+  }
+  return acl;
 }
 
 /** `menagerie set`. */
@@ -78,7 +106,7 @@ export async function create(invocation: Invocation<CreateFlags>): Promise<numbe
   return withSession(invocation, async (context) => {
     const path = args[0]!;
     checkPath(path, flags.sequential ? "sequential" : "path");
-    const acl = flags.acl === undefined ? OPEN_ACL : checkedAcl(parseAcl(flags.acl), path);
+    const acl = flags.acl === undefined ? OPEN_ACL : aclArgument(flags.acl, path, invocation);
     const ttl = flags.ttl === undefined ? {} : { ttlMs: Math.round(flags.ttl * 1000) };
     const options = { data, acl, mode: modeOf(flags), ...ttl };
     const created = await context.client[flags.parents ? "createAll" : "create"](path, options).catch(
@@ -132,7 +160,8 @@ export function remove(invocation: Invocation<DeleteFlags>): Promise<number> {
 export function setAcl(invocation: Invocation<AclFlags>): Promise<number> {
   const { args, flags } = invocation;
   return withSession(invocation, async ({ client, signal, isJson, err, deferTermination }) => {
-    const [path, acl] = [checkPath(args[0]!), checkedAcl(parseAcl(args[1]!), args[0]!)];
+    const path = checkPath(args[0]!);
+    const acl = aclArgument(args[1]!, path, invocation);
     const result = { path, acl: aclToEntries(acl) };
     if (!flags.recursive) {
       await client.setAcl(path, acl, { aversion: flags.ifVersion });

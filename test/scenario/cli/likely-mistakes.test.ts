@@ -1,0 +1,65 @@
+import { writeFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { directoryWith } from "../../support/cli/directories.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { actionWorld } from "../../support/clients/action-world.ts";
+import { RunningProgram } from "../../support/processes/running-program.ts";
+
+const world = actionWorld();
+const variables = () => ({ MENAGERIE_SERVER: world.server.connectString });
+const menagerie = (line: string) => runMenagerie(line.split(" "), { variables: variables() });
+
+test.each([
+  ["set ROOT -", "--file -"],
+  ["set ROOT --file -", "standard input is empty"],
+  ["create ROOT/a --acl digest:bob:s3cr3t:r", "needs a hash"],
+  ["acl set ROOT digest:bob:s3cr3t:r", "needs a hash"],
+  ["import DIR ROOT --acl digest:bob:s3cr3t:r", "needs a hash"],
+  ["import DIR ROOT", "no file in"],
+  ["find ROOT --name a/b", "nothing can match"],
+  ["find ROOT --older-than 2d --newer-than 1d", "nothing can match"],
+  ["find ROOT --larger-than 5 --smaller-than 6", "nothing can match"],
+])("%s succeeds with a warning", async (line, warning) => {
+  const result = await menagerie(line.replace("ROOT", await world.plant()).replace("DIR", directoryWith()));
+  expect(result).toMatchObject({ code: 0, err: expect.stringContaining(warning) });
+  expect(result.err).not.toContain("s3cr3t");
+});
+
+test.each([`acl set ROOT digest:bob:${"A".repeat(27)}=:r`, "find ROOT --larger-than 5 --smaller-than 7"])(
+  "%s gets no warning",
+  async (line) => {
+    expect(await menagerie(line.replace("ROOT", await world.plant()))).toMatchObject({ code: 0, err: "" });
+  },
+);
+
+test("initialize warns of an id that is no number", async () => {
+  const dir = directoryWith();
+  writeFileSync(`${dir}/zoo.cfg`, `dataDir=${dir}/data`);
+  expect((await menagerie(`initialize --configfile ${dir}/zoo.cfg --myid zk1`)).err).toContain(
+    "not a number",
+  );
+});
+
+test("an empty command and a full disk are errors, not crashes", async () => {
+  expect(await menagerie("lock /empty -- ")).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("empty name"),
+  });
+  const out = (): never => {
+    throw Object.assign(new Error("ENOSPC"), { syscall: "write" });
+  };
+  expect((await runMenagerie(["version"], { output: { out, err() {} } })).code).toBe(1);
+});
+
+test("watch warns of an unreadable znode, and fails if it is interrupted before its count", async () => {
+  const root = await world.plant("/a");
+  await menagerie(`acl set ${root} world:anyone:a`);
+  const command = [process.execPath, "dist/bin/menagerie.js", "watch", "-R", root, "--count", "1000000"];
+  const watcher = new RunningProgram(command, { env: variables() });
+  await watcher.prints(/you may not read/);
+  let isWatching = false;
+  const shown = watcher.prints(/zxid/).finally(() => (isWatching = true));
+  while (!isWatching) await world.zk.set(`${root}/a`, "x");
+  await shown;
+  expect(await watcher.end("SIGINT")).toBe(130);
+});
