@@ -95,6 +95,13 @@ export class CallDispatcher {
     return this.submit<T>(call, provided);
   }
 
+  /** Returns a function that gives each attempt of a call its options, with what is left of the caller's deadline. */
+  shareDeadline<O extends CallOptions>(options: O): () => O {
+    if (options.deadlineMs === undefined) return () => options;
+    const endMs = this.#host.nowMs + options.deadlineMs;
+    return () => ({ ...options, deadlineMs: Math.max(1, endMs - this.#host.nowMs) });
+  }
+
   /** Submits a prepared call. Its path, if any, must include the chroot, and `options` must already be validated. */
   submit<T>(call: Call, options: ReadOptions | undefined, input: ClientInput = call): Promise<T> {
     if (input === call && this.retries.applies(options)) return this.#submitWithRetries(call, options ?? {});

@@ -79,7 +79,8 @@ export const CREATE = options({
   ...ZNODE.fields,
   /**
    * Prefixes the name with `_c_<guid>-`, as Curator does. After a connection loss the client uses the prefix to check
-   * whether the znode was created, and retries only if it was not.
+   * whether the znode was created, and retries only if it was not. After a timeout or abort, an ephemeral znode is deleted
+   * in the background.
    */
   protection: oneOf("guid"),
   /** Also creates missing ancestors, as empty persistent znodes with the same ACL. */

@@ -3,7 +3,7 @@ import { OpCode } from "../../protocol/opcode.ts";
 import type { CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { withChroot } from "../client-paths.ts";
-import { type KeeperError, MisuseError } from "../errors.ts";
+import { type KeeperError, MisuseError, ZooKeeperError } from "../errors.ts";
 import { Call } from "../machine/call.ts";
 import type { DeleteAllOptions } from "./bulk-options.ts";
 import { checkDeletion, childPaths, type Subtree } from "./deletion-check.ts";
@@ -41,6 +41,17 @@ export class SubtreeDeletion {
   }
 
   async run(root: string): Promise<void> {
+    try {
+      await this.#run(root);
+    } catch (error) {
+      // The interrupted request may have had no effect, but the earlier ones had.
+      throw this.#deleted > 0 && error instanceof ZooKeeperError && error.name !== "KeeperError"
+        ? error.withOutcome("unknown")
+        : error;
+    }
+  }
+
+  async #run(root: string): Promise<void> {
     if (root === "/") throw new MisuseError('deleteAll("/") is refused: delete the children individually');
     const { dryRun, onProgress } = this.#settings;
     if (!dryRun && !this.#isVersioned && (await this.#removeAtomically(root))) return;

@@ -28,7 +28,12 @@ export function create(
     const provided = creationOptions(path, options, method);
     if (provided.parents === true) return createWithParents(client, method, path, provided);
     if (provided.protection !== undefined)
-      return createProtected(client, randomGuid(ports.rng), path, withOwnData(provided));
+      return createProtected(
+        client,
+        randomGuid(ports.rng),
+        path,
+        dispatcher.shareDeadline(withOwnData(provided)),
+      );
     const call = createCall(serverPathOfCreate(dispatcher.chroot, path, provided.mode), provided);
     call.method = method;
     return dispatcher.submit(call, provided);

@@ -2,8 +2,8 @@ import { Buffer } from "node:buffer";
 import type { Rng } from "../../base/ports.ts";
 import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import type { BasicCalls } from "../call-context.ts";
-import { type CreateOptions, callOptionsOf } from "../call-options.ts";
-import { isConnectionLost, MisuseError, ZooKeeperError } from "../errors.ts";
+import { type CallOptions, type CreateOptions, callOptionsOf } from "../call-options.ts";
+import { AbortedError, DeadlineError, isConnectionLost, MisuseError, ZooKeeperError } from "../errors.ts";
 import type { CreateResult } from "../types.ts";
 
 /** The start of Curator's prefix for protected names, `_c_<guid>-`. */
@@ -28,21 +28,42 @@ export async function createProtected(
   client: BasicCalls,
   guid: string,
   path: string,
-  options: CreateOptions,
+  remaining: () => CreateOptions,
 ): Promise<CreateResult> {
   const parent = parentOf(path);
   if (parent === undefined)
     throw new MisuseError(`${JSON.stringify(path)} cannot be created: it has no parent`);
   const prefix = `${PREFIX}${guid}-`;
-  const { protection: _, ...plain } = options;
-  for (;;) {
+  try {
+    for (;;) {
+      const { protection: _, ...plain } = remaining();
+      try {
+        return await client.create(childOf(parent, prefix + nameOf(path)), plain);
+      } catch (error) {
+        if (!isConnectionLost(error)) throw error;
+      }
+      const found = await findCreated(client, parent, prefix, remaining);
+      if (found !== undefined) return found;
+    }
+  } catch (error) {
+    // The caller never learns the name, so an ephemeral would block a lock or an election until the session ends.
+    const mayExist =
+      (error instanceof AbortedError || error instanceof DeadlineError) && error.outcome === "unknown";
+    if (mayExist && remaining().mode?.startsWith("ephemeral"))
+      removeCreated(client, parent, prefix).catch(() => {});
+    throw error;
+  }
+}
+
+async function removeCreated(client: BasicCalls, parent: string, prefix: string): Promise<void> {
+  const unlimited = { deadlineMs: Number.POSITIVE_INFINITY };
+  const found = await findCreated(client, parent, prefix, () => unlimited);
+  while (found !== undefined) {
     try {
-      return await client.create(childOf(parent, prefix + nameOf(path)), plain);
+      return await client.delete(found.path, unlimited);
     } catch (error) {
       if (!isConnectionLost(error)) throw error;
     }
-    const found = await findCreated(client, parent, prefix, plain);
-    if (found !== undefined) return found;
   }
 }
 
@@ -50,18 +71,18 @@ async function findCreated(
   client: BasicCalls,
   parent: string,
   prefix: string,
-  options: CreateOptions,
+  remaining: () => CallOptions,
 ): Promise<CreateResult | undefined> {
-  const call = callOptionsOf(options);
+  const call = (): CallOptions => callOptionsOf(remaining());
   for (;;) {
     try {
       // Sync first, because the new server may not yet have applied a create that the previous server accepted.
-      await client.sync(parent, call);
-      const { children } = await client.children(parent, call);
+      await client.sync(parent, call());
+      const { children } = await client.children(parent, call());
       const name = children.find((child) => child.startsWith(prefix));
       if (name === undefined) return undefined;
       const path = childOf(parent, name);
-      const stat = await client.exists(path, call);
+      const stat = await client.exists(path, call());
       return stat === null ? undefined : { path, stat, zxid: stat.czxid };
     } catch (error) {
       // The caller needs the outcome of the create, which is still unknown, rather than that of this lookup.

@@ -56,13 +56,14 @@ export class WatchCalls {
     const table = isRecursive ? "recursive" : "persistent";
     const watch = new Watch(path);
     const watcher = this.#dispatcher.watcherFor((event) => watch.deliver(event));
+    const remaining = this.#dispatcher.shareDeadline(provided);
     // addWatch affects only this connection's watches, so it is safe to retry after a connection loss.
     for (;;) {
       try {
         const call = new Call(OpCode.addWatch, withChroot(this.#dispatcher.chroot, path));
         call.number = isRecursive ? 1 : 0;
         call.watch(watcher, table);
-        await this.#dispatcher.submit(call, provided);
+        await this.#dispatcher.submit(call, remaining());
         break;
       } catch (error) {
         if (!isConnectionLost(error)) throw error;

@@ -79,7 +79,7 @@ export async function childrenEnsured(
  */
 export async function ensureContainer(client: Client, path: string, deadline: Deadline): Promise<void> {
   if (path === "/") {
-    await retry(() => client.ensurePath("/", deadline.options));
+    await retry(() => ensurePath(client, "/", deadline));
     return;
   }
   let mode: CreateMode = "container";
@@ -89,7 +89,7 @@ export async function ensureContainer(client: Client, path: string, deadline: De
       return;
     } catch (error) {
       if (isCode(error, "NODEEXISTS")) return;
-      if (isCode(error, "NONODE")) await retry(() => client.ensurePath(parentOf(path)!, deadline.options));
+      if (isCode(error, "NONODE")) await retry(() => ensurePath(client, parentOf(path)!, deadline));
       else if (isCode(error, "UNIMPLEMENTED")) mode = "persistent";
       else if (!isConnectionLost(error)) throw error;
     }
@@ -98,5 +98,10 @@ export async function ensureContainer(client: Client, path: string, deadline: De
 
 /** Creates `path` and its ancestors as persistent znodes if they are missing, as kazoo does. */
 export async function ensurePersistent(client: Client, path: string, deadline: Deadline): Promise<void> {
-  await retryAcrossSessions(client, () => client.ensurePath(path, deadline.options));
+  await retryAcrossSessions(client, () => ensurePath(client, path, deadline));
+}
+
+/** The client gives each level the whole time limit, so the deadline is enforced here too. */
+function ensurePath(client: Client, path: string, deadline: Deadline): Promise<void> {
+  return deadline.until(client.ensurePath(path, deadline.options));
 }
