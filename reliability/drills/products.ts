@@ -14,6 +14,7 @@ export const RELEASED_COMMITS = [
   "3f77f50c",
   "eede5173",
   "4142a6e0",
+  "ae4e6f32",
 ] as const;
 
 const BUILDS = join(REPOSITORY, ".cache/reliability/releases");

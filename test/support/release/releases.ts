@@ -56,6 +56,17 @@ export const RELEASES: readonly Release[] = [
     hasRevocationLists: true,
     hasExportedCounters: true,
   },
+  {
+    commit: "ae4e6f32",
+    recording: recording("ae4e6f32"),
+    hasOperatorFiles: true,
+    hasRecoveryFiles: true,
+    hasFeatureFiles: true,
+    hasStagedFiles: true,
+    hasRecipeFiles: true,
+    hasRevocationLists: true,
+    hasExportedCounters: true,
+  },
 ];
 
 /** The lines of a text file in a release's recording. */
