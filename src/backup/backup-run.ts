@@ -1,5 +1,5 @@
 import type { Rng } from "../base/ports.ts";
-import { type Zxid, zxidText } from "../protocol/zxid.ts";
+import { epochOf, type Zxid, zxidText } from "../protocol/zxid.ts";
 import {
   type BackupArchive,
   type Catalog,
@@ -14,10 +14,9 @@ import { type Checkpoint, type Creation, mismatchOf } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
 import { counted } from "./progress.ts";
+import { lastGapIn, protectedSeries } from "./protected-series.ts";
 import { prune } from "./retention.ts";
 import type { Source } from "./source.ts";
-import { contestedSeries, mayBeRestored } from "./takeovers.ts";
-import { contradicts } from "./verify/last-changes.ts";
 import { NewTxns } from "./verify/new-txns.ts";
 import { type VerifiedSeries, verifySeries } from "./verify/verify-series.ts";
 
@@ -34,6 +33,8 @@ export interface BackupPolicy {
   readonly intervalMs?: number;
   /** How many full backups are kept with their incremental ones. By default all are. */
   readonly keepCount?: number | undefined;
+  /** Also removes the old series of this branch that another ensemble may have written. */
+  readonly forcesPrune?: boolean | undefined;
   /** Stores damaged data as a partial backup instead of rejecting it. */
   readonly allowsPartial?: boolean | undefined;
   /** Begins a new branch for a source that has diverged from its own, instead of rejecting it. */
@@ -99,7 +100,7 @@ export class BackupRun {
     this.#requireRelated(await this.#verifyNewest(now, false), now, now.oldest !== null);
   }
 
-  /** @param acceptsLag stores a source that is behind the backups, unless its tree contradicts them */
+  /** @param acceptsLag stores a source that is behind the backups */
   async take(
     now: Checkpoint,
     { isFull, fullIntervalMs = 0, allowsPartial }: BackupPolicy,
@@ -107,32 +108,21 @@ export class BackupRun {
   ): Promise<Checkpoint> {
     if (now.damage !== undefined) {
       if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
-      return this.#addFull(now, { allowsPartial });
+      return this.#addFull(now, false, allowsPartial);
     }
     // After a partial backup, only a new series can become the newest one.
     const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
     const series = await this.#verifyNewest(now, true);
     this.#requireRelated(series, now, acceptsLag && series !== undefined);
-    if (series === undefined) {
-      // A damaged series cannot prove that newer data continues it.
-      const end = this.#complete.findLast(isReadable)?.to;
-      return this.#addFull(now, { isTakeover: end !== undefined && mismatchOf(end, now) !== undefined });
-    }
-    let isTakeover = false;
+    if (series === undefined) return this.#addFull(now, this.#hasGapTo(now));
     if (isContinued) {
-      if (!(await this.#catchUp(series, now)))
-        return this.#addFull(now, { isTakeover: await this.#hidesTakeover(series, now) });
+      if (!(await this.#catchUp(series, now))) return this.#addFull(now, this.#hasGapTo(now));
       if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
-    } else if (now.zxid < series.chain.at(-1)!.to.zxid) {
-      if (await contradicts(this.#source, this.#archive, series.chain))
-        throw this.#diverged("it has other writes than they do");
-      // A clone that has not written yet looks the same as a lagging member.
-      isTakeover = true;
-    } else {
-      // Once stored, a diverged backup would be the end of the branch, and the next run would prune the rest.
-      isTakeover = !this.#checkContinuation(series, now) && (await this.#hidesTakeover(series, now));
     }
-    const full = await this.#addFull(now, { isTakeover });
+    // The log is checked first. Once stored, a diverged backup would end the branch, and the next run would prune the rest.
+    const isBehind = now.zxid < series.chain.at(-1)!.to.zxid;
+    const isConnected = isContinued || (!isBehind && this.#checkContinuation(series, now));
+    const full = await this.#addFull(now, !isConnected && this.#hasGapTo(now));
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#closeGap(series.chain, full).catch((error) => {
       if (!isRejection(error, "log-gone", "diverged", "foreign", "missing")) throw error;
@@ -148,7 +138,7 @@ export class BackupRun {
 
   /** Removes the old series that cannot belong to another ensemble. */
   async prune(
-    { keepCount, fullIntervalMs = 0, intervalMs = 0 }: BackupPolicy,
+    { keepCount, fullIntervalMs = 0, intervalMs = 0, forcesPrune }: BackupPolicy,
     now: Checkpoint,
     others: readonly Branch[],
   ): Promise<string[]> {
@@ -156,13 +146,10 @@ export class BackupRun {
     const warn = (text: string) => void this.warnings.push(text);
     const shared = new Set(others.flatMap(({ catalog }) => catalog));
     const own = [...this.#catalog.filter((entry) => !shared.has(entry)), ...this.added];
-    const contested = contestedSeries(
-      own,
-      others,
-      now,
-      fullIntervalMs && Math.max(fullIntervalMs, intervalMs),
-    );
-    return prune(this.#archive, own, { keepCount, fullIntervalMs, nowMs: now.timeMs, contested }, warn);
+    const keepsByAge = (keepCount - 1) * fullIntervalMs >= Math.max(intervalMs, 1);
+    const kept = forcesPrune ? new Set<string>() : protectedSeries(own, others, now, keepsByAge);
+    const retention = { keepCount, fullIntervalMs, nowMs: now.timeMs, protectedSeries: kept };
+    return prune(this.#archive, own, retention, warn);
   }
 
   async #verifyNewest(now: Checkpoint, isContinued: boolean): Promise<Series | undefined> {
@@ -211,14 +198,16 @@ export class BackupRun {
   }
 
   /**
-   * Whether a gap in the log may lead to another history. That begins no branch, because a restore of the original
-   * looks the same.
+   * Without a log from the last backup to the source, only the same data or the same running tree proves that both have
+   * one history. Otherwise the source may be a copy. That begins no branch, because a restored original looks the same.
    */
-  async #hidesTakeover({ chain }: Series, now: Checkpoint): Promise<boolean> {
-    return mayBeRestored(chain.at(-1)!.to, now) || contradicts(this.#source, this.#archive, chain);
+  #hasGapTo(now: Checkpoint): boolean {
+    const end = this.#complete.findLast(isReadable)?.to;
+    if (end === undefined || mismatchOf(end, now) === undefined) return false;
+    return now.treeId === undefined || now.treeId !== end.treeId;
   }
 
-  async #addFull(now: Checkpoint, { allowsPartial = false, isTakeover = false } = {}): Promise<Checkpoint> {
+  async #addFull(now: Checkpoint, hasGap: boolean, allowsPartial = false): Promise<Checkpoint> {
     const archive = this.#archive;
     archive.progress("Copying the tree");
     const { checkpoint: to, chunks, close } = await this.#source.snapshot();
@@ -226,13 +215,13 @@ export class BackupRun {
       // A running server can find damage at any time.
       if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
       const name = nextFullName(this.#newestName, this.#rng);
-      const earlier = this.#complete.filter(isReadable).findLast((part) => part.lastTakeover)?.lastTakeover;
+      // The source can be restored between its checkpoint and its snapshot. One without a tree id shows it by its epoch.
+      const isReplaced = to.treeId !== now.treeId || epochOf(to.zxid) !== epochOf(now.zxid);
       const header = {
         name,
         parent: null,
         ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
-        // A running server can also be restored after its checkpoint.
-        lastTakeover: isTakeover || mayBeRestored(now, to) ? name : (earlier ?? null),
+        lastGap: hasGap || isReplaced ? name : lastGapIn(this.#catalog),
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,
       };
@@ -256,6 +245,7 @@ export class BackupRun {
       name: nextIncrementName(parent, this.#rng),
       parent,
       ...(this.#branch && { branch: this.#branch }),
+      lastGap: lastGapIn(chain),
       from: { zxid, timeMs },
       to,
     };

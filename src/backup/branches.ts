@@ -7,8 +7,6 @@ import { seriesOf } from "./format/part-name.ts";
 export const MAIN_BRANCH = "main";
 /** An original that still ran would have written a backup within this time after its copy's first. */
 export const SUCCESSION_MS: number = 24 * 3_600_000;
-/** For this long after its last backup, an ensemble with the source's names is assumed to run. */
-export const RIVALRY_MS: number = 31 * SUCCESSION_MS;
 
 /** The series that one ensemble has written. A restored or copied ensemble gets a branch of its own. */
 export interface Branch {
@@ -47,11 +45,6 @@ export function startOf(catalog: Catalog): string | undefined {
   return first?.branchStart ?? first?.name;
 }
 
-/** Whether the writer of another branch may still run under the names of this source. */
-export function isRival(other: Branch, now: Checkpoint): boolean {
-  return mayBeSame(other, now) && now.timeMs - endMsOf(other) < RIVALRY_MS;
-}
-
 /** Whether nothing was added to a branch since `other` began. */
 export function endsBefore(branch: Branch, other: Branch): boolean {
   return endMsOf(branch) < other.parts[0]!.to.timeMs;
@@ -71,18 +64,21 @@ export function describeBranch({ id, parts, servers }: Branch): string {
 /**
  * The branch to restore.
  * @param wanted the id of a branch, or a host that has written it
+ * @param isPlain whether the newest backup is wanted. Only then does a branch that has superseded the others need no name.
  * @throws BackupRejectedError unless exactly one is left
  */
 export function chooseBranch(
   branches: readonly Branch[],
   wanted: string | undefined,
+  isPlain: boolean,
   location: string,
 ): Branch {
   const isWanted = ({ id, servers = [] }: Branch): boolean =>
     id === wanted ||
     servers.some((server) => [`${wanted}:`, `[${wanted}]:`].some((host) => server.startsWith(host)));
   const named = wanted === undefined ? branches : branches.filter(isWanted);
-  const current = named.filter((branch) => !isSuperseded(branch, named));
+  const current =
+    isPlain && wanted === undefined ? named.filter((branch) => !isSuperseded(branch, named)) : named;
   if (current.length === 1) return current[0]!;
   const problem =
     named.length === 0

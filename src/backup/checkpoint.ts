@@ -29,8 +29,8 @@ export interface Checkpoint extends Position {
   readonly snapshotBytes: number;
   /** A running source's members as `host:quorumPort`, or `host:dataDir` for a standalone server. */
   readonly servers?: readonly string[];
-  /** Changes with each restore into a running standalone server. */
-  readonly restoreId?: string;
+  /** A running source chooses a new random id whenever it loads or replaces its tree, as in a start or a restore. */
+  readonly treeId?: string;
   /** Why the data may lack acknowledged writes, in whole sentences. A backup of such data is partial. */
   readonly damage?: string;
 }

@@ -15,12 +15,12 @@ import {
   type Part,
 } from "./backup-archive.ts";
 import { BackupRejectedError, damaged } from "./backup-rejected-error.ts";
-import { branchesOf, chooseBranch, describeBranch } from "./branches.ts";
+import { type Branch, branchesOf, chooseBranch, describeBranch, mayBeSame } from "./branches.ts";
 import { checkpointOf, mismatchOf, type Position, positionText } from "./checkpoint.ts";
 import { seriesOf } from "./format/part-name.ts";
 import { decodeTxns, type Txns } from "./format/txn-stream.ts";
+import { simultaneousParts } from "./protected-series.ts";
 import { decodeSnapshot, FIELD_BYTES_MAX } from "./snapshot-stream.ts";
-import { isRecent, simultaneousParts, takeoversIn } from "./takeovers.ts";
 
 /** The data at one point in time, in memory. */
 export interface RestoredData {
@@ -47,10 +47,14 @@ export async function restoreBackup(
   { allowsPartial = false, branch }: RestoreOptions = {},
 ): Promise<RestoredData> {
   const all = await archive.filledCatalog();
-  const { catalog, choice } = select(all, at, branch, archive.store.location);
-  const last = at === undefined ? catalog.at(-1)! : partAt(at, catalog, archive.store.location);
+  const { location } = archive.store;
+  const branches = branchesOf(all);
+  const chosen = branches.length > 0 ? chooseBranch(branches, branch, at === undefined, location) : undefined;
+  const catalog = chosen?.catalog ?? all;
+  const last = at === undefined ? catalog.at(-1)! : partAt(at, catalog, location);
   const zxidMax = all.filter(isReadable).reduce((max, { to }) => Math.max(max, to.zxid), 0) as Zxid;
   const chain = archive.chainTo(last, catalog);
+  const choice = alternativesTo(chain.at(-1)!, chosen!, branches).join(" ") || undefined;
   const { damage } = chain[0]!.to;
   if (damage !== undefined && !allowsPartial) throw partial(archive.store.where(last.name), damage, catalog);
   let state = await restoreChain(archive, chain, at);
@@ -67,46 +71,24 @@ export async function restoreBackup(
   return { ...state, zxidMax, damage, choice };
 }
 
-/** The parts of the branch to restore. */
-function select(
-  all: Catalog,
-  at: PointInTime | undefined,
-  wanted: string | undefined,
-  location: string,
-): { catalog: Catalog; choice?: string } {
-  const branches = branchesOf(all);
-  if (branches.length === 0) return { catalog: all };
-  const holding = branches.filter(
-    ({ parts }) => wanted === undefined && at && parts.some((part) => holds(part, at)),
-  );
-  const chosen = chooseBranch(holding.length > 0 ? holding : branches, wanted, location);
-  const { catalog, parts } = chosen;
-  const others = branches.filter((branch) => branch !== chosen).map(describeBranch);
-  const notes = [
+/** Names the other data in the location that the operator may have meant instead of `last`. */
+function alternativesTo(last: Part, branch: Branch, branches: readonly Branch[]): string[] {
+  const others = branches.filter((each) => each !== branch).map(describeBranch);
+  const parts = branch.parts.filter((part) => part.name <= last.name && !isPartial(part));
+  // Earlier releases recorded no gap when they stored a source that was behind its backups.
+  const isEnd = ({ name, to }: Part, next = last): boolean =>
+    name < (next.lastGap ?? "") || !mayBeSame(to, next.to) || to.zxid > next.to.zxid;
+  const ends = parts
+    .filter((part, at) => isEnd(part, parts[at + 1]) && mismatchOf(part.to, last.to) !== undefined)
+    .map(({ to }) => positionText(to));
+  return [
     others.length > 0 &&
-      `This is the branch ${describeBranch(chosen)}. With --branch, you can also restore ${others.join("; or ")}.`,
-    at === undefined && alternativeIn(parts),
-  ].filter(Boolean);
-  return { catalog, ...(notes.length > 0 && { choice: notes.join(" ") }) };
-}
-
-/** Describes the data in a branch that its newest backup may have displaced. */
-function alternativeIn(parts: readonly Part[]): string | undefined {
-  const newest = parts.at(-1)!;
-  if (isPartial(newest)) return undefined;
-  // "backup --full" can store data that is behind its branch.
-  const ahead = parts.findLast(
-    ({ name, to }) => to.zxid > newest.to.zxid && seriesOf(name) !== seriesOf(newest.name),
-  );
-  if (ahead !== undefined)
-    return `The newest series does not continue an earlier one. With --at, you can also restore ${positionText(ahead.to)}.`;
-  if (simultaneousParts(parts).includes(newest))
-    return 'The newest backups were written at the same time, perhaps by an original and its clone. Compare them in "backup list".';
-  const ends = takeoversIn(parts)
-    .filter((takeover) => isRecent(takeover, newest.to.timeMs) && takeover.before.to.zxid !== newest.to.zxid)
-    .map(({ before }) => positionText(before.to));
-  if (ends.length === 0) return undefined;
-  return `The newest backup may be from a restored or copied ensemble. With --at, you can also restore its original at ${ends.join(" or ")}.`;
+      `This is the branch ${describeBranch(branch)}. With --branch, you can also restore ${others.join("; or ")}.`,
+    ends.length > 0 &&
+      `This backup may be from a restored or copied ensemble. With --at, you can also restore its original at ${ends.join(" or ")}.`,
+    simultaneousParts(branch.parts).includes(last) &&
+      'Another backup was written at the same time, perhaps by a clone. Compare them in "backup list".',
+  ].filter((note) => note !== false);
 }
 
 function holds({ from, to }: Part, at: PointInTime): boolean {

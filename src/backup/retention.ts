@@ -1,3 +1,4 @@
+import { shellWords } from "../base/shell-words.ts";
 import {
   type BackupArchive,
   type Catalog,
@@ -16,7 +17,7 @@ export interface Retention {
   readonly fullIntervalMs: number;
   readonly nowMs: number;
   /** The series that another ensemble may need. */
-  readonly contested: ReadonlySet<string>;
+  readonly protectedSeries: ReadonlySet<string>;
 }
 
 /**
@@ -29,7 +30,7 @@ export interface Retention {
 export async function prune(
   archive: BackupArchive,
   catalog: Catalog,
-  { keepCount, fullIntervalMs, nowMs, contested }: Retention,
+  { keepCount, fullIntervalMs, nowMs, protectedSeries }: Retention,
   warn: (text: string) => void,
 ): Promise<string[]> {
   const hasAge = ({ to }: Part, intervals: number) =>
@@ -45,12 +46,14 @@ export async function prune(
     const oldestKept = fulls.slice(keepCount - 1).find((full) => hasAge(full, keepCount - 1));
     if (oldestKept === undefined) return [];
     const replaced = replacedBy(oldestKept);
-    const removable = replaced.filter((name) => !contested.has(seriesOf(name)));
+    const removable = replaced.filter((name) => !protectedSeries.has(seriesOf(name)));
     const next = [...fulls.slice(0, keepCount), oldestKept].find((full) => !checked.has(full));
     if (next === undefined || removable.length === 0) {
-      if (removable.length < replaced.length)
+      const kept = [...new Set(replaced.map(seriesOf))].filter((series) => protectedSeries.has(series));
+      if (kept.length > 0)
         warn(
-          "Older series are kept, because this may be a restored or copied ensemble whose original needs them",
+          `Older series are kept, because another ensemble may have written them: ${kept.join(", ")}. ` +
+            `If none needs them, delete them with: menagerie backup ${shellWords(archive.store.location)} --keep ${keepCount} --force-prune`,
         );
       return removeSeries(archive, removable, warn);
     }

@@ -14,8 +14,8 @@ import {
   mayBeSame,
 } from "./branches.ts";
 import type { Checkpoint } from "./checkpoint.ts";
+import { lastGapIn } from "./protected-series.ts";
 import type { Source } from "./source.ts";
-import { takeoversIn } from "./takeovers.ts";
 
 export type { BackupPolicy };
 
@@ -55,7 +55,8 @@ export async function takeBackup(
     fullIntervalMs = policy.fullIntervalMs ?? 0,
     acceptsLag = false,
   ): Promise<BackupResult> => {
-    const [run, others] = [runIn(branch), branches.filter(({ id }) => id !== branch.id)];
+    const run = runIn(branch);
+    const others = branches.filter(({ id }) => id !== branch.id);
     const checkpoint = await run.take(now, { ...policy, fullIntervalMs }, acceptsLag);
     const removed = await run.prune(policy, checkpoint, others);
     const notes = others
@@ -66,11 +67,10 @@ export async function takeBackup(
       );
     return { checkpoint, added: run.added, removed, warnings: [...run.warnings, ...notes] };
   };
-  /** Whether the source continues its branch as it was before a restored ensemble took it over. */
-  const wasDisplaced = async ({ id, catalog: parts }: Branch): Promise<boolean> => {
-    const end = takeoversIn(parts).findLast(({ cause }) => cause === "restore")?.before.name;
-    if (end === undefined) return false;
-    const earlier = runIn({ id, catalog: parts.filter(({ name }) => name <= end) });
+  /** After a copy has written to its branch, an original still continues the backups before the gap. */
+  const continuesBeforeGap = async ({ id, catalog: parts }: Branch): Promise<boolean> => {
+    const gap = lastGapIn(parts) ?? "";
+    const earlier = runIn({ id, catalog: parts.filter(({ name }) => name < gap) });
     return (await earlier.ancestryOf(now)) === "continues";
   };
   if (branches[0] === undefined) return addTo({ id: MAIN_BRANCH, catalog });
@@ -82,15 +82,16 @@ export async function takeBackup(
     if (!isRejection(error, "diverged")) return false;
     const last = branch.parts.at(-1)!;
     const isFull = policy.isFull || isPartial(last);
-    return policy.mayBranch || (isFull && !mayLag(now, last.to)) || wasDisplaced(branch);
+    return policy.mayBranch || (isFull && !mayLag(now, last.to)) || continuesBeforeGap(branch);
   };
   const own = await ownBranch(branches, now, (branch) => runIn(branch).ancestryOf(now));
   if (own !== undefined) {
-    // Without a new part, an idle original would look as if its copy had succeeded it.
+    // A plain restore passes over a branch that has not grown since another began. An idle original therefore takes
+    // a full backup, or that restore would give it the copy's data.
     const seemsEnded =
       now.zxid === own.parts.at(-1)!.to.zxid &&
       branches.some((other) => other !== own && endsBefore(own, other));
-    // A server that has lost its data is not lagging.
+    // An emptied server is behind its backups too. It must not pass for a slow member, and become the newest backup.
     const acceptsLag = isForced && now.oldest !== null && mayLag(now, own.parts.at(-1)!.to);
     try {
       return await addTo(own, seemsEnded ? 1 : undefined, acceptsLag);
@@ -123,7 +124,8 @@ async function ownBranch(
     if (ancestry === "continues") return branch;
     if (ancestry === "unknown" && named.includes(branch)) undecided.push(branch);
   }
-  return undecided[0] ?? named[0];
+  const sameTree = undecided.find(({ parts }) => now.treeId && parts.at(-1)!.to.treeId === now.treeId);
+  return sameTree ?? undecided[0] ?? named[0];
 }
 
 /** Whether a source can be behind a backup of its own ensemble: as a slow member, or as a data directory. */

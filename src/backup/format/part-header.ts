@@ -10,8 +10,8 @@ export interface PartHeader {
   readonly branch?: string | undefined;
   /** In a branch's full backups: the name of its first part, which may have been pruned. */
   readonly branchStart?: string | undefined;
-  /** In a full backup since 0.5.0: the branch's latest full backup whose source may have been a copy, or null. */
-  readonly lastTakeover?: string | null | undefined;
+  /** The branch's latest full backup that nothing connects to the earlier ones. It is stored as `lastTakeover`. */
+  readonly lastGap?: string | null | undefined;
   /** The end of the parent. A full backup begins where it ends. */
   readonly from: Position;
   /** What the data must look like after this part. */
@@ -23,9 +23,9 @@ export interface PartHeader {
  * rejects this one part instead of restoring it as complete.
  */
 export function formatHeader(header: PartHeader): string {
-  const { name, parent, branch, branchStart, lastTakeover, from, to } = header;
+  const { name, parent, branch, branchStart, lastGap, from, to } = header;
   const end = to.damage === undefined ? "to" : "partial";
-  return JSON.stringify({ name, parent, branch, branchStart, lastTakeover, from, [end]: to });
+  return JSON.stringify({ name, parent, branch, branchStart, lastTakeover: lastGap, from, [end]: to });
 }
 
 /**
@@ -37,15 +37,7 @@ export function formatHeader(header: PartHeader): string {
 export function parseHeader(text: string, where: string): PartHeader {
   try {
     const { name, parent, branch, branchStart, lastTakeover, from, to, partial } = JSON.parse(text);
-    const header: PartHeader = {
-      name,
-      parent,
-      from,
-      to: partial ?? to,
-      ...(branch !== undefined && { branch }),
-      ...(branchStart !== undefined && { branchStart }),
-      ...(lastTakeover !== undefined && { lastTakeover }),
-    };
+    const header = { name, parent, branch, branchStart, lastGap: lastTakeover, from, to: partial ?? to };
     const isMarkValid =
       partial === undefined ? to.damage === undefined : typeof partial.damage === "string" && parent === null;
     if (isMarkValid && isValid(header)) return header;
@@ -60,17 +52,17 @@ function isValid({
   parent,
   branch = "",
   branchStart = "",
-  lastTakeover = null,
+  lastGap = null,
   from,
   to,
 }: PartHeader): boolean {
-  const { servers = [], restoreId = "" } = to;
+  const { servers = [], treeId = "" } = to;
   const numbers = [from.zxid, to.zxid, to.znodes, to.sessions, to.snapshotBytes];
   if (to.oldest !== null) numbers.push(to.oldest.czxid, to.oldest.ctime);
   return (
     Array.isArray(servers) &&
-    [name, branch, branchStart, restoreId, ...servers].every((text) => typeof text === "string") &&
-    [parent, lastTakeover, to.digest].every((text) => text === null || typeof text === "string") &&
+    [name, branch, branchStart, treeId, ...servers].every((text) => typeof text === "string") &&
+    [parent, lastGap, to.digest].every((text) => text === null || typeof text === "string") &&
     numbers.every(Number.isFinite) &&
     [from, to].every(({ timeMs }) => typeof timeMs === "number" && !Number.isNaN(new Date(timeMs).getTime()))
   );

@@ -83,6 +83,11 @@ const backup = backupCommand("backup", {
       parse: wholeNumber(1),
     },
     {
+      syntax: "--force-prune",
+      description:
+        "let --keep also delete the old backups of this branch that another ensemble may have written",
+    },
+    {
       syntax: "--allow-partial",
       description: "if the source is damaged, save what is readable and exit with 3",
     },

@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { BackupError, type BackupQuery, type BackupReply } from "../../admin/backups.ts";
@@ -5,7 +6,6 @@ import { NO_QUORUM } from "../../admin/not-serving.ts";
 import { type Checkpoint, checkpointOf } from "../../backup/checkpoint.ts";
 import { type Chunks, streamedThrough } from "../../backup/format/byte-stream.ts";
 import { encodeTxnsOrGap } from "../../backup/format/txn-stream.ts";
-import { lastRestore } from "../../backup/restore-marker.ts";
 import { encodeSource } from "../../backup/snapshot-stream.ts";
 import { loggedTxns, type Source } from "../../backup/source.ts";
 import type { Timer } from "../../base/ports.ts";
@@ -17,28 +17,30 @@ import { ExactSnapshot } from "./exact-snapshot.ts";
 /** The header of a part has a size limit. */
 const NAMES_MAX = 9;
 const NAME_LENGTH_MAX = 260;
+/** By database, which a restore replaces. No file has the id, so a copy of the disks cannot inherit it. */
+const treeIds = new WeakMap<object, string>();
 
 /** The committed data of this server, as the source of a backup. */
 export function serverSource(context: ServerBackupContext): Source {
   const { ports, view, machine, history } = context;
-  const readMarker = () => lastRestore(ports.disk, context.config.files.dataDir);
-  const checkpoint = (marker: Pick<Checkpoint, "restoreId">): Checkpoint => {
+  const checkpoint = (): Checkpoint => {
     if (!view.isServing() || view.serverState() === "read-only") throw new BackupError(503, NO_QUORUM);
     const { database } = machine();
+    if (!treeIds.has(database)) treeIds.set(database, Buffer.from(ports.rng.bytes(8)).toString("hex"));
     const { mismatches } = database.tree.digests;
     const damage = `the server's tree has differed from the digests in its log (mismatches: ${mismatches}).`;
     return {
       ...checkpointOf(database, ports.clock.now().wallMs),
       servers: serverNames(context),
-      ...marker,
+      treeId: treeIds.get(database)!,
       ...(mismatches > 0 && { damage }),
     };
   };
   return {
     name: "this server",
-    checkpoint: async () => checkpoint(await readMarker()),
+    checkpoint: async () => checkpoint(),
     async snapshot() {
-      const now = checkpoint(await readMarker());
+      const now = checkpoint();
       const snapshot = new ExactSnapshot(machine, ports);
       return {
         checkpoint: now,

@@ -90,9 +90,8 @@ test("encrypted backups round-trip through an S3 server", async () => {
   await expect(run("restore", "--yes", ...admin)).rejects.toThrow("admin.rateLimiterIntervalInMS");
   expect(state.resumed).toBeGreaterThan(0);
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Wrote the full");
-  // The series on both sides of the restore stay, because the source may be a copy.
+  // The series from before the restore stays, because the source may be a copy.
   const stored = () => readdirSync(join(root, "bucket/zk/prod")).sort();
-  expect(await run("backup", "--full", ...admin)).toContain("Wrote the full");
   const kept = stored().slice(0, -1);
   await zk.set("/big0", "later");
   state.isLocked = true;
@@ -100,9 +99,6 @@ test("encrypted backups round-trip through an S3 server", async () => {
   state.archived = stored()[kept.length];
   expect(await run("backup", "list")).toContain(`${state.archived} is archived`);
   state.isLocked = false;
-  // An archived full backup may hide a takeover, so its series stays. An archived increment cannot.
-  expect(await run("backup", "--keep", "1", ...admin)).not.toContain("Old backups removed");
-  state.archived = stored()[kept.length + 1];
   expect(await run("backup", "--keep", "1", ...admin)).toContain("Old backups removed: 2");
   expect(stored()).toEqual([...kept, expect.any(String)]);
   expect(await run("backup", "verify")).toContain(`${kept.length + 1} of ${kept.length + 1}`);

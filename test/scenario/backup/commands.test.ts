@@ -62,6 +62,24 @@ describe("menagerie backup and restore", () => {
     },
   );
 
+  test("tell a running server's own damaged series from one before its restore", async () => {
+    const { run, disk, zk } = await serverWith();
+    await run("backup");
+    await zk.create("/x");
+    await run("backup");
+    await disk.remove(
+      disk
+        .paths()
+        .filter((path) => path.startsWith("/backups/"))
+        .sort()[0]!,
+    );
+    await zk.create("/y");
+    expect(await run("backup", { keep: 1 })).toContain("Old backups removed: 1");
+    await run("restore", { yes: true });
+    expect(await run("backup", { keep: 1 })).toContain("--force-prune");
+    expect(await run("backup", { forcePrune: true })).toMatch(/^exit 1.*needs --keep/s);
+  });
+
   test("copy one data directory to a new one, with every kind of znode", async () => {
     const entries = { extendedTypesEnabled: "true" };
     const { zk, run, disk } = await serverWith(entries);

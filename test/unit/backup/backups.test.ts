@@ -169,25 +169,7 @@ describe("retention keeps the good backups", () => {
       }
       const nowMs = source.written.at(-1)!.timeMs;
       const ages = (await archive.catalog()).filter(isReadable).map(({ to }) => (nowMs - to.timeMs) / 1000);
-      // An election makes a gap a takeover, which delays the pruning.
-      expect(ages).toEqual([
-        ...(hasElections ? [32, 30] : []),
-        28,
-        26,
-        24,
-        22,
-        20,
-        18,
-        16,
-        14,
-        12,
-        10,
-        8,
-        6,
-        4,
-        2,
-        0,
-      ]);
+      expect(ages).toEqual([28, 26, 24, 22, 20, 18, 16, 14, 12, 10, 8, 6, 4, 2, 0]);
     },
   );
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
 import { BackupArchive } from "../../../src/backup/backup-archive.ts";
-import { branchesOf, RIVALRY_MS } from "../../../src/backup/branches.ts";
+import { branchesOf } from "../../../src/backup/branches.ts";
 import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
@@ -64,7 +64,10 @@ test.each([true, false].flatMap((isRestored) => [0, 3].map((days) => [isRestored
     expect((await take(original.write(3))).added).toMatchObject([{ parent: expect.any(String) }]);
     await expect(restored()).rejects.toMatchObject(DIVERGED);
     expect([await restored("zk1"), await restored("stg1")]).toEqual([original, copy].map(dataOf));
-    expect(modelOf((await restoreBackup(archive, { zxid: early.zxid })).database)).toEqual(early.model);
+    for (const { zxid } of [early, copy.written.at(-1)!])
+      await expect(restoreBackup(archive, { zxid })).rejects.toMatchObject(DIVERGED);
+    const { database } = await restoreBackup(archive, { zxid: early.zxid }, { branch: "zk1" });
+    expect(modelOf(database)).toEqual(early.model);
   },
 );
 
@@ -86,32 +89,32 @@ test.each([
   ["is restored where no source has names", undefined, undefined, true],
   ["has the files of a standalone server", "a:/data", "b:/data", false],
   ["has the files of an original without names", undefined, "stg1:2888", false],
-])(
-  "a copy that %s neither prunes the original nor is restored silently",
-  async (_, name, copyName, isRestored) => {
-    const { archive, clock, copy, original, restored, take } = await originalAndCopy(
-      name,
-      copyName,
-      isRestored,
-    );
-    const { zxid, model } = original.written.at(-1)!;
-    await take(copy, KEEP_ONE);
-    for (const isPurged of [false, true, false]) {
-      const last = copy.write(1).written.at(-1)!;
-      if (isPurged) copy.purgedZxid = last.zxid;
-      expect((await take(copy, KEEP_ONE)).warnings.slice(Number(isPurged))).toEqual([
-        expect.stringContaining("are kept"),
-      ]);
-      expect((await restoreBackup(archive)).choice).toContain(`its original at ${zxidText(zxid)}`);
-    }
+])("a copy that %s does not prune the original", async (_, name, copyName, isRestored) => {
+  const { archive, clock, copy, original, restored, take } = await originalAndCopy(
+    name,
+    copyName,
+    isRestored,
+  );
+  const { zxid, model } = original.written.at(-1)!;
+  await take(copy, KEEP_ONE);
+  for (const isPurged of [false, true, false]) {
+    const last = copy.write(1).written.at(-1)!;
+    if (isPurged) copy.purgedZxid = last.zxid;
+    expect((await take(copy, KEEP_ONE)).warnings.slice(Number(isPurged))).toEqual([
+      expect.stringContaining("are kept"),
+    ]);
+    // Names that appear without a gap are those of an ordinary upgrade.
+    if (name === undefined && !isRestored) continue;
+    for (const at of [undefined, { zxid: last.zxid }])
+      expect((await restoreBackup(archive, at)).choice).toContain(`its original at ${zxidText(zxid)}`);
+  }
 
-    await take(original.write(1), { mayBranch: true });
-    clock.nowMs += 2 * DAY_MS;
-    await take(copy.write(1), KEEP_ONE);
-    expect(modelOf((await restoreBackup(archive, { zxid })).database)).toEqual(model);
-    await expect(restored()).rejects.toMatchObject(DIVERGED);
-  },
-);
+  await take(original.write(1), { mayBranch: true });
+  clock.nowMs += 2 * DAY_MS;
+  await take(copy.write(1), KEEP_ONE);
+  expect(modelOf((await restoreBackup(archive, { zxid }, { branch: "main" })).database)).toEqual(model);
+  await expect(restored()).rejects.toMatchObject(DIVERGED);
+});
 
 test.each<BackupPolicy>([{ keepCount: 1 }, { keepCount: 1, fullIntervalMs: 1, mayBranch: true }, KEEP_ONE])(
   "the first backup of a clone that has diverged removes nothing, with %j",
@@ -132,17 +135,18 @@ test.each([
   ["a total loss", "zk1:2888", true],
   ["an upgrade that adds the names", undefined, false],
 ])(
-  "31 days after %s, the old series are pruned and a restore no longer warns",
+  "after %s, the command keeps the old series until it is told to delete them",
   async (_, name, isRestored) => {
     const { archive, clock, copy, disk, take } = await originalAndCopy(name, "zk1:2888", isRestored);
     const [old] = disk.paths();
     await take(copy, KEEP_ONE);
-    // The series that are pruned meanwhile leave gaps with elections, which must not count as takeovers.
-    for (let quarter = 0; quarter < 4; quarter++) {
-      expect(disk.paths()).toContain(old);
-      clock.nowMs += RIVALRY_MS / 4;
-      await take(copy.write(60), KEEP_ONE);
-    }
+    clock.nowMs += 1000 * DAY_MS;
+    expect((await take(copy.write(60), KEEP_ONE)).warnings).toEqual([
+      expect.stringContaining("menagerie backup /b --keep 1 --force-prune"),
+    ]);
+    expect(disk.paths()).toContain(old);
+    expect((await restoreBackup(archive)).choice !== undefined).toBe(isRestored);
+    await take(copy, { keepCount: 1, forcesPrune: true });
     expect((await restoreBackup(archive)).choice).toBeUndefined();
     expect(disk.paths()).toHaveLength(1);
   },
@@ -158,8 +162,13 @@ test("the backups of an earlier release are not lost to a copy that is the first
 test("a copy succeeds an original that has been silent for a day, but not one that is only idle", async () => {
   const { archive, clock, copy, original, restored, take } = await originalAndCopy("zk1:2888", "zk4:2888");
   await take(copy);
-  clock.nowMs += DAY_MS;
+  // Each backup advances the clock by a second.
+  clock.nowMs += DAY_MS - 1001;
   await take(copy.write(1));
+  await expect(restored()).rejects.toMatchObject(DIVERGED);
+  clock.nowMs -= 999;
+  await take(copy.write(1));
+  await expect(restoreBackup(archive, { timeMs: clock.nowMs })).rejects.toMatchObject(DIVERGED);
   expect(await restored()).toEqual(dataOf(copy));
   expect((await restoreBackup(archive)).choice).toContain("from zk1:2888");
   await take(original);

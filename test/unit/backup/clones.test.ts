@@ -1,14 +1,13 @@
 import { expect, test } from "vitest";
 import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
-import { BackupArchive, isReadable } from "../../../src/backup/backup-archive.ts";
+import { BackupArchive } from "../../../src/backup/backup-archive.ts";
 import { BackupRejectedError } from "../../../src/backup/backup-rejected-error.ts";
-import { branchesOf, RIVALRY_MS } from "../../../src/backup/branches.ts";
+import { branchesOf } from "../../../src/backup/branches.ts";
 import { parseHeader } from "../../../src/backup/format/part-header.ts";
 import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
 import { FileStore } from "../../../src/backup/locations/file-store.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
-import { contradicts } from "../../../src/backup/verify/last-changes.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { Bucket } from "../../support/data/bucket.ts";
 import { newDisk } from "../../support/data/storage.ts";
@@ -16,6 +15,8 @@ import { newDisk } from "../../support/data/storage.ts";
 const DIVERGED = { kind: "diverged" };
 const KEEP_ONE = { isFull: true, keepCount: 1 };
 const HOUR_MS = 3_600_000;
+const YEAR_MS = 365 * 24 * HOUR_MS;
+const FORCED = { ...KEEP_ONE, forcesPrune: true };
 const SEEDS = Array.from({ length: 18 }, (_, seed) => seed);
 
 const lastOf = ({ written }: ChangingSource) => written.at(-1)!;
@@ -31,16 +32,21 @@ function clones(seed: number) {
   const stores = [directoryStore(newDisk(), "/b"), new Bucket().store, new FileStore(newDisk(), rng, "/b/z")];
   const archive = new BackupArchive(stores[seed % 3]!);
   const names = [{ servers: ["zk1:2888"] }, { servers: ["zk1:/data"] }, {}][Math.floor(seed / 3) % 3];
-  const newSource = () => {
+  const newSource = (treeId: string) => {
     const source = new ChangingSource(createPrng(1)).write(5);
     const checkpoint = source.checkpoint.bind(source);
-    source.checkpoint = async () => ({ ...(await checkpoint()), ...names, timeMs: clock.nowMs });
+    source.checkpoint = async () => ({
+      ...(await checkpoint()),
+      ...names,
+      ...(names!.servers && { treeId }),
+      timeMs: clock.nowMs,
+    });
     return source;
   };
   const take = (source: ChangingSource, policy: BackupPolicy = KEEP_ONE) =>
     takeBackup(source, archive, rng, policy);
   const ids = async () => branchesOf(await archive.catalog()).map(({ id }) => id);
-  return { archive, clock, ids, rng, take, original: newSource(), clone: newSource() };
+  return { archive, clock, ids, rng, take, newSource, original: newSource("1"), clone: newSource("2") };
 }
 
 test.each(SEEDS)("an original and its clone delete only their own history (seed %i)", async (seed) => {
@@ -53,10 +59,14 @@ test.each(SEEDS)("an original and its clone delete only their own history (seed 
   clone.create("/clone");
   for (let step = 0; step < 14; step++) {
     const source = (rng.below(2) === 0 ? original : clone).write(rng.below(6), rng);
-    // Before both have a backup, a clone without its log cannot be told from the original.
-    if (seed % 2 === 1 && newest.size === 2 && rng.below(3) === 0) purged(source);
+    if (seed % 2 === 1 && rng.below(3) === 0) purged(source);
     clock.nowMs += [1, HOUR_MS, 30 * HOUR_MS][rng.below(3)]!;
-    const kind = [{}, { isFull: true }, { isFull: true }, { mayBranch: true, fullIntervalMs: HOUR_MS }];
+    const kind = [
+      {},
+      { isFull: true },
+      { isFull: true },
+      { mayBranch: true, fullIntervalMs: HOUR_MS, intervalMs: 30 * HOUR_MS },
+    ];
     const policy: BackupPolicy = { ...kind[rng.below(4)], keepCount: [undefined, 1, 1, 2, 3][rng.below(5)] };
     const before = await archive.catalog();
     const result = await take(source, policy).catch(async (error) => {
@@ -77,17 +87,24 @@ test.each(SEEDS)("an original and its clone delete only their own history (seed 
   }
 });
 
-test("both sides go on pruning, and across a gap once the other has long been silent", async () => {
-  const { archive, clock, take, original, clone } = clones(0);
+test("both sides go on pruning, but not across a gap, and never each other's branch", async () => {
+  const { archive, clock, newSource, take, original, clone } = clones(0);
   for (const round of [1, 2, 3]) {
     await take(original.create(`/original${round}`));
     await take(clone.create(`/clone${round}`));
   }
   // The series from before the branch stays, with the increment that closed it.
   expect(await archive.catalog()).toHaveLength(4);
-  expect((await take(purged(clone.create("/a")))).removed).toEqual([]);
-  clock.nowMs += RIVALRY_MS;
-  await take(clone);
+  // Without a log, the id of its tree shows which branch is the clone's.
+  expect((await take(purged(clone.create("/clone4")))).removed).toHaveLength(1);
+  const before = await archive.catalog();
+  const restarted = newSource("3").create("/clone1").create("/clone2").create("/clone3").create("/clone4");
+  for (const path of ["/a", "/b", "/c"]) {
+    clock.nowMs += YEAR_MS;
+    await take(purged(restarted.create(path)), { keepCount: 2, fullIntervalMs: HOUR_MS });
+  }
+  expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
+  await take(restarted, FORCED);
   expect(await archive.catalog()).toHaveLength(4);
 });
 
@@ -100,8 +117,9 @@ test("an ensemble without a clone prunes although its log never reaches back", a
 test("a member that is behind begins a branch only once lag cannot explain it", async () => {
   const { clock, ids, take, original, clone } = clones(0);
   await take(clone.create("/clone"));
+  clock.nowMs += 59_999;
   await expect(take(original)).rejects.toMatchObject(DIVERGED);
-  clock.nowMs += HOUR_MS;
+  clock.nowMs += 1;
   const { added } = await take(original);
   expect((await take(clone.create("/later"))).removed).not.toContain(added[0]!.name);
   expect(await ids()).toHaveLength(2);
@@ -114,7 +132,7 @@ test.each([true, false])("simultaneous backups survive the next ones (full: %s)"
     const sides = [original.create("/original"), clone.create("/clone")];
     const results = await Promise.all(sides.map((side) => take(side, { isFull })));
     expect((await restoreBackup(archive)).choice).toContain("same time");
-    clock.nowMs += 25 * HOUR_MS;
+    clock.nowMs += YEAR_MS;
     for (const path of ["/a", "/b"]) await take(sides[order]!.create(path));
     expect(await archive.catalog()).toContainEqual(results[1 - order]!.added[0]);
   }
@@ -122,29 +140,33 @@ test.each([true, false])("simultaneous backups survive the next ones (full: %s)"
 
 test.each([0, 6])("a lagging member's forced backup stays in its branch (seed %i)", async (seed) => {
   for (const isBeforeSeries of [true, false]) {
-    const { archive, clock, ids, take, original: leader, clone: follower } = clones(seed);
+    const { archive, ids, take, original: leader, clone: follower } = clones(seed);
     await take(leader);
     const { added } = await take(leader.create("/a").create("/b"), { isFull: isBeforeSeries });
     await take(follower.create("/a"), { isFull: true });
     expect(await ids()).toEqual(["main"]);
-    expect((await restoreBackup(archive)).choice).toContain("does not continue");
+    expect((await restoreBackup(archive)).choice).toContain("its original");
     // It could also be a clone that has not written yet.
     expect((await take(follower)).removed).not.toContain(added[0]!.name);
-    clock.nowMs += RIVALRY_MS;
-    await take(leader);
+    await take(leader, FORCED);
     expect(await archive.catalog()).toHaveLength(1);
   }
 });
 
-test.each([true, false])("a clone that is behind does not pass for lagging (full: %s)", async (isFull) => {
-  const { ids, take, original, clone } = clones(0);
+test.each([true, false])("a clone that passes for lagging deletes nothing (full: %s)", async (isFull) => {
+  const { archive, ids, take, original, clone } = clones(0);
   await take(original);
   await take(original.create("/a").create("/b"), { isFull });
+  const before = await archive.catalog();
   await take(clone.create("/clone"), { isFull: true });
+  await take(clone);
+  expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
+  expect((await restoreBackup(archive)).choice).toContain("its original");
+  await take(original, {});
   expect(await ids()).toHaveLength(2);
 });
 
-test.each([true, false])("a clone without its log is detected by its tree (full: %s)", async (isFull) => {
+test.each([true, false])("a clone without its log deletes nothing (full: %s)", async (isFull) => {
   const { archive, clock, take, original, clone } = clones(0);
   await take(original);
   await take(original.create("/original"), { isFull });
@@ -159,37 +181,51 @@ test.each([true, false])("a clone without its log is detected by its tree (full:
   expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
 });
 
-test.each([
-  ["a command", {}, RIVALRY_MS],
-  ["a schedule", { fullIntervalMs: 168 * HOUR_MS }, 168 * HOUR_MS],
-  ["a schedule of only full backups", { fullIntervalMs: HOUR_MS, intervalMs: 48 * HOUR_MS }, 48 * HOUR_MS],
-])(
-  "%s keeps the series before a takeover until their writer's next backup is overdue",
-  async (_, schedule, keepMs) => {
-    for (const isDamaged of [false, true]) {
-      const { archive, clock, take, original, clone } = clones(0);
-      const policy = { ...KEEP_ONE, ...schedule };
-      await take(original);
-      const [intact] = (await take(original.create("/original"), {})).added;
-      const [lost] = (await take(original.create("/lost"), {})).added;
-      await take(original.create("/last"), {});
-      for (const path of ["/a", "/b", "/c", "/d"]) clone.create(path);
-      if (isDamaged) await archive.store.remove([lost!.name]);
-      else purged(clone);
-      clock.nowMs += keepMs;
-      await take(clone, policy);
-      clock.nowMs += keepMs - 1;
-      await take(clone.create("/e"), policy);
-      expect(await archive.catalog()).toContainEqual(intact);
-      expect((await restoreBackup(archive)).choice).toContain("its original");
-      clock.nowMs += 1;
-      expect((await take(clone, policy)).removed).toContain(intact!.name);
-    }
-  },
-);
+test.each<[BackupPolicy, boolean]>([
+  [{ keepCount: 2 }, true],
+  [{ keepCount: 1, fullIntervalMs: HOUR_MS }, true],
+  [{ keepCount: 2, fullIntervalMs: HOUR_MS, intervalMs: HOUR_MS + 1 }, true],
+  [{ keepCount: 2, fullIntervalMs: HOUR_MS, intervalMs: HOUR_MS }, false],
+])("with %j, the series before a gap outlasts its retention: %s", async (policy, isKept) => {
+  for (const isDamaged of [false, true]) {
+    const { archive, clock, take, original, clone } = clones(0);
+    const [intact] = (await take(original)).added;
+    const [lost] = (await take(original.create("/lost"), {})).added;
+    await take(original.create("/last"), {});
+    for (const path of ["/a", "/b", "/c"]) clone.create(path);
+    if (isDamaged) await archive.store.remove([lost!.name]);
+    else purged(clone);
+    const remainsAfter = async (ms: number): Promise<boolean> => {
+      clock.nowMs += ms;
+      await take(clone, { ...policy, isFull: true });
+      return (await archive.catalog()).some(({ name }) => name === intact!.name);
+    };
+    for (const ms of [YEAR_MS, HOUR_MS - 1]) expect(await remainsAfter(ms)).toBe(true);
+    for (const ms of [1, YEAR_MS]) expect(await remainsAfter(ms)).toBe(isKept);
+  }
+});
+
+test("a schedule keeps a series until it is as old as all kept series together", async () => {
+  const { clock, take, original } = clones(0);
+  const policy = { isFull: true, keepCount: 2, fullIntervalMs: HOUR_MS };
+  const [first] = (await take(original, policy)).added;
+  for (const ms of [1, 2 * HOUR_MS - 2]) {
+    clock.nowMs += ms;
+    expect((await take(original, policy)).removed).toEqual([]);
+  }
+  clock.nowMs += 1;
+  expect((await take(original, policy)).removed).toContain(first!.name);
+});
+
+test("a data directory whose log has a gap prunes only when it is told to", async () => {
+  const { take, original } = clones(6);
+  await take(original);
+  expect((await take(purged(original.create("/a")))).removed).toEqual([]);
+  expect((await take(purged(original.create("/b")), FORCED)).removed).toHaveLength(2);
+});
 
 test.each([true, false])(
-  "a takeover outlasts the loss of its full backup (with its increments: %s)",
+  "a gap outlasts the loss of its full backup (with its increments: %s)",
   async (isWhole) => {
     const { archive, take, original, clone } = clones(0);
     const [kept] = (await take(original)).added;
@@ -214,32 +250,24 @@ test("a copy keeps the original's intact series if a later one lost its full bac
   const [lost] = (await take(original.create("/a"), { isFull: true })).added;
   await take(original.create("/b"), {});
   await archive.store.remove([lost!.name]);
-  clock.nowMs += RIVALRY_MS;
+  clock.nowMs += YEAR_MS;
   expect((await take(purged(clone.write(60)))).removed).not.toContain(intact!.name);
-});
-
-test("in the backups of an earlier release, a gap with an election is a takeover", async () => {
-  const { archive, take, original, clone } = clones(0);
-  const add = archive.add.bind(archive);
-  archive.add = (header, ...rest) => add({ ...header, lastTakeover: undefined }, ...rest);
-  await take(original);
-  expect((await take(purged(clone.write(60)))).removed).toEqual([]);
 });
 
 test("pruning goes on although every series loses its full backup", async () => {
   const { archive, clock, take, original } = clones(0);
   const counts: number[] = [];
   for (let round = 0; round < 5; round++) {
-    clock.nowMs += RIVALRY_MS;
+    clock.nowMs += YEAR_MS;
     const [full] = (await take(original.create(`/a${round}`))).added;
     await take(original.create(`/b${round}`), {});
     await archive.store.remove([full!.name]);
     counts.push((await archive.catalog()).length);
   }
-  expect(counts).toEqual([1, 2, 2, 2, 2]);
+  expect(counts).toEqual([1, 1, 1, 1, 1]);
 });
 
-test("a restore during a backup is a takeover", async () => {
+test("a restore during a backup is a gap", async () => {
   const { take, original, clone } = clones(0);
   await take(original);
   const snapshot = clone.snapshot.bind(clone);
@@ -250,34 +278,6 @@ test("a restore during a backup is a takeover", async () => {
   expect((await take(clone)).removed).toEqual([]);
 });
 
-test("pruning resumes after names have appeared across a purge", async () => {
-  const { archive, clock, take, original } = clones(6);
-  await take(original);
-  const { checkpoint } = original;
-  original.checkpoint = async () => ({ ...(await checkpoint()), servers: ["zk1:2888"] });
-  for (let quarter = 0; quarter < 5; quarter++) {
-    await take(purged(original.create(`/quarter${quarter}`)));
-    clock.nowMs += RIVALRY_MS / 4;
-  }
-  expect(await archive.catalog()).toHaveLength(1);
-});
-
-test("the trees of one history never contradict each other, and large ones of two do", async () => {
-  const { archive, take, original, clone } = clones(0);
-  const chain = async () => (await archive.catalog()).filter(isReadable);
-  for (let round = 0; round < 8; round++) {
-    await take(original, {});
-    for (const source of [original, clone]) {
-      for (let count = 0; count < 150; count++) source.create(`/${round}-${count}`);
-      source.write(6);
-    }
-    expect(await contradicts(original, archive, await chain())).toBe(false);
-  }
-  await take(original.create("/original"));
-  expect(await contradicts(clone, archive, await chain())).toBe(false);
-  expect(await contradicts(clone.create("/clone"), archive, await chain())).toBe(true);
-});
-
 test("a header with a field of the wrong type is damaged", async () => {
   const { take, original } = clones(0);
   const part = (await take(original)).added[0]!;
@@ -285,7 +285,7 @@ test("a header with a field of the wrong type is damaged", async () => {
     for (const fields of [
       { branchStart: bad },
       { lastTakeover: bad ?? true },
-      { to: { ...part.to, restoreId: bad } },
+      { to: { ...part.to, treeId: bad } },
     ])
       expect(() => parseHeader(JSON.stringify({ ...part, ...fields }), "x")).toThrow("not valid");
 });
@@ -305,7 +305,7 @@ test.each([1, 2])(
     };
     expect((await take(clone)).removed).not.toContain(full);
     expect((await restoreBackup(archive)).choice).toContain("its original");
-    clock.nowMs += RIVALRY_MS;
-    expect((await take(clone)).removed).toContain(full);
+    clock.nowMs += YEAR_MS;
+    expect((await take(clone, FORCED)).removed).toContain(full);
   },
 );

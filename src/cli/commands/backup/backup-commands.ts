@@ -5,6 +5,7 @@ import {
   isReadable,
   type Part,
 } from "../../../backup/backup-archive.ts";
+import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
 import { branchesOf, describeBranch } from "../../../backup/branches.ts";
 import { positionText } from "../../../backup/checkpoint.ts";
 import { directorySource } from "../../../backup/directory-source.ts";
@@ -21,12 +22,19 @@ import { findServer } from "./find-server.ts";
 export async function backup(context: BackupContext): Promise<number> {
   const { flags, archive, rng, print, warn } = context;
   const { dataDir, dataLogDir } = flags;
+  if (flags.forcePrune && flags.keep === undefined)
+    throw new BackupRejectedError("usage", "--force-prune needs --keep");
   archive.progress(dataDir === undefined ? "Connecting" : "Reading the data directory");
   const caveats: string[] = [];
   const source = await (dataDir === undefined
     ? findServer(context)
     : directorySource(context, { dataDir, dataLogDir }, (text) => caveats.push(text)));
-  const policy = { isFull: flags.full, keepCount: flags.keep, allowsPartial: flags.allowPartial };
+  const policy = {
+    isFull: flags.full,
+    keepCount: flags.keep,
+    forcesPrune: flags.forcePrune,
+    allowsPartial: flags.allowPartial,
+  };
   const result = await takeBackup(source, archive, rng, policy);
   const { checkpoint, added, removed } = result;
   const warnings = [...caveats, ...result.warnings];

@@ -13,6 +13,7 @@ export interface BackupFlags extends ArchiveSettings, AdminFlags {
   readonly dataLogDir?: string;
   readonly full?: boolean;
   readonly keep?: number;
+  readonly forcePrune?: boolean;
   readonly allowPartial?: boolean;
   readonly branch?: string;
   readonly at?: string;

@@ -44,7 +44,6 @@ export function hostScript(
   const adminUrls = peers.map(({ name }) => `https://${hostAndPort(name, plan.ports.admin)}`);
   const parameters = Object.entries({
     id: host.id,
-    host: host.name,
     system: isLoopback(host.name) ? "local" : "systemd",
     origin: origin ?? "leader",
     seconds: Math.ceil(timeoutSeconds),

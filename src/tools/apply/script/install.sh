@@ -46,13 +46,12 @@ restore() {
   shift
   [ -z "$password" ] || set -- "$@" --password-file "$password"
   [ -z "$(setting backup.s3.endpoint)" ] || set -- "$@" --s3-endpoint "$(setting backup.s3.endpoint)"
-  set -- menagerie restore "${restore_from:-$backups}" "$@"
-  if [ -n "$restore_branch" ]; then report=$(in_service "$@" --branch "$restore_branch" 2>"$stage/.notes")
-  else
-    # Of several branches, this host's own is meant. Earlier releases lack that flag.
-    report=$(in_service "$@" 2>"$stage/.notes") ||
-      { grep -q -e --branch "$stage/.notes" && report=$(in_service "$@" --branch "$host" 2>"$stage/.own") && mv "$stage/.own" "$stage/.notes"; }
-  fi || fail "$(cat "$stage/.notes")"
+  [ -z "$restore_branch" ] || set -- "$@" --branch "$restore_branch"
+  report=$(in_service menagerie restore "${restore_from:-$backups}" "$@" 2>"$stage/.notes") || fail "$(cat "$stage/.notes")"
+  # A plain restore can choose among several branches by time, which could give this ensemble the data of another.
+  if [ -z "$restore_branch" ] && grep -q -e 'With --branch' "$stage/.notes"; then
+    fail "The location has the backups of several ensembles. Choose one with --branch. $(cat "$stage/.notes")"
+  fi
   sed -n '/you can also restore/s/^/warn: /p' "$stage/.notes"
   printf '%s\n' "$report" | sed -n '1s/^/restored: /p' || true
 }

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, statSync, truncateSync } from "node:fs";
 import { expect } from "vitest";
 import type { CommandCases, FlagCases } from "../../../support/cli/flag-cases.ts";
 import { newDirectory, withSeparateLogs } from "../../../support/cli/flag-files.ts";
@@ -57,6 +57,16 @@ export default {
       fixture.logAt(Date.now());
       await t.ok(`${backup} --full --keep 1`);
       expect(readdirSync(backups)).toHaveLength(1);
+    },
+    async "--force-prune"(t) {
+      const { fixture, backup, backups } = source(t);
+      await t.ok(backup);
+      // Nothing connects newer data to a damaged series.
+      const damaged = `${backups}/${readdirSync(backups)[0]}`;
+      truncateSync(damaged, statSync(damaged).size - 1);
+      fixture.logAt(Date.now());
+      await t.ok(`${backup} --keep 1 --force-prune`);
+      expect(existsSync(damaged)).toBe(false);
     },
     async "--allow-partial"(t) {
       const { fixture, backup } = source(t);

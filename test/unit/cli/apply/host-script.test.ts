@@ -142,15 +142,19 @@ describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_
     await expect(step("check")).rejects.toThrow("not installed");
   });
 
-  test("restores the host's own branch from the given location, and gives no vote to a failed restore", async () => {
+  test("restores only a chosen branch from the given location, and gives no vote to a failed restore", async () => {
     const { connect, read, setMenagerie } = scriptHost();
-    const { step } = connect({ origin: "backup", restore: { from: "/source" } });
+    const { close, step } = connect({ origin: "backup", restore: { from: "/source" } });
     setMenagerie('[ $1 = check ] || { echo "no backup" >&2; exit 1; }');
     await expect(step("install")).rejects.toThrow("no backup");
     expect(["data/myid", MARKER].map(read)).toEqual([undefined, ""]);
-    setMenagerie(`[ $1 = restore ] || exit 0; [ -n "$6" ] || { echo "Choose one with --branch" >&2; exit 1; }
+    setMenagerie(`[ $1 = restore ] || exit 0; echo "With --branch, you can also restore main" >&2
       mkdir -p "$4/version-2"; echo "$2 $6" >"$4/version-2/snapshot.1"`);
-    await step("install");
+    for (const name of ["check", "install"])
+      await expect(step(name)).rejects.toThrow("Choose one with --branch");
+    expect(read("data/myid")).toBeUndefined();
+    await close();
+    await connect({ origin: "backup", restore: { from: "/source", branch: "zk1.invalid" } }).step("install");
     expect(["data/version-2/snapshot.1", MARKER].map(read)).toEqual(["/source zk1.invalid\n", undefined]);
   });
 
