@@ -15,12 +15,12 @@ import { hostFolder, ignoreSecrets, rewriteHostFolder } from "./directory/host-f
 import { HostUpdates, type UpdatePorts } from "./host-updates.ts";
 import { chooseOrigin, type OriginRequest, requireValidSkips } from "./origin.ts";
 import { publishChange } from "./publish-change.ts";
-import { reviewEdits, reviewHosts, reviewUnseen } from "./review.ts";
+import { type EditChoice, reviewCommit, reviewEdits, reviewHosts, reviewUnseen } from "./review.ts";
 
 /** What the operator has asked for. */
 export interface ApplyRequest extends OriginRequest {
   readonly dryRun?: boolean;
-  readonly edits?: "keep" | "discard";
+  readonly edits?: EditChoice;
   readonly replaceCas?: boolean;
 }
 
@@ -48,12 +48,13 @@ export class ApplyRun {
     const [deployment, { print }] = [this.#deployment, this.#ports];
     ignoreSecrets(deployment.plan);
     await this.#survey();
+    const commit = reviewCommit(deployment, this.#request.edits, print);
     if (!(await this.#review())) return;
     await deployment.lock();
     this.hasBegun = true;
     deployment.files.save();
     deployment.record({});
-    await publishChange(deployment);
+    await publishChange(deployment, commit);
     await new HostUpdates(deployment, pace, this.#ports).run();
     refreshDirectory(deployment);
     print(
@@ -61,7 +62,7 @@ export class ApplyRun {
     );
     if (isChangingOver(deployment))
       print(
-        `The clients' old CA is still trusted. Give each application its new folder from ${deployment.certificates[0]!.folders.directory}, and then run menagerie apply --retire-cas.`,
+        `The clients' old CA is still trusted. Give each application its new folder from ${deployment.clientCa.folders.directory}, and then run menagerie apply --retire-cas.`,
       );
   }
 
@@ -96,7 +97,7 @@ export class ApplyRun {
     prepareCertificates(deployment, print);
     const hasEdits = reviewEdits(deployment, edits, print);
     const hasWork = await reviewHosts(deployment, print);
-    if (isChangingOver(deployment) && deployment.mayRetire(deployment.certificates[0]!)) {
+    if (isChangingOver(deployment) && deployment.mayRetire(deployment.clientCa)) {
       print("Applications that still have the files of the old CA will be rejected.");
       for (const line of await clientsOfPreviousCa(deployment)) print(`  ${line}`);
     }

@@ -17,8 +17,8 @@ interface Connection {
   readonly x509_issuer?: string | null;
 }
 
-export function isChangingOver({ certificates: [clients] }: Deployment): boolean {
-  return clients!.folders.previous() !== undefined;
+export function isChangingOver({ clientCa }: Deployment): boolean {
+  return clientCa.folders.previous() !== undefined;
 }
 
 /** An ensemble is identified by the CAs that it has had. If all hosts are foreign, they can still be taken over. */
@@ -42,14 +42,11 @@ export function missingCas({ hosts, certificates }: Deployment): string | undefi
 
 /** Gives the directory the certificates and revocations that it lacks. */
 export function prepareCertificates(
-  { plan, hosts, certificates }: Deployment,
+  { plan, hosts, certificates, clientCa }: Deployment,
   print: (line: string) => void,
 ): void {
-  for (const each of certificates) {
-    each.continueReplacement();
-    for (const line of each.catchUp(hosts)) print(line);
-  }
-  const { folders } = certificates[0]!;
+  for (const each of certificates) for (const line of each.catchUp(hosts)) print(line);
+  const { folders } = clientCa;
   if (!folders.has(ADMIN)) folders.make(ADMIN, "client", [], CERTIFICATE_DAYS);
   if (folders.isRevoked(folders.find(ADMIN).certificate))
     throw new RolloutStoppedError(
@@ -60,7 +57,7 @@ export function prepareCertificates(
 
 /** The lines of the plan that name the clients which are connected with a certificate of the previous CA. */
 export async function clientsOfPreviousCa(deployment: Deployment): Promise<string[]> {
-  const previous = certificatesIn(deployment.certificates[0]!.folders.previous()?.certificates);
+  const previous = certificatesIn(deployment.clientCa.folders.previous()?.certificates);
   const issuers = previous.map((ca) => certificateNames(ca).subject);
   const lines = new Set<string>();
   for (const host of deployment.hosts.filter(isInstalled)) {

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
+import { SERIAL_NUMBER } from "../certs/ca-register.ts";
 import { replaceFiles } from "../certs/private-files.ts";
 import { DirectoryError } from "./directory/directory-error.ts";
 import type { HostFiles } from "./directory/ensemble-files.ts";
@@ -12,6 +13,8 @@ export interface CaRecord {
   readonly replaced: readonly string[];
   /** The name and serial number of each certificate, so that any copy of the directory can revoke it. */
   readonly issued: readonly string[];
+  /** The revoked serial numbers. Up to 0.5.0, only the signed lists had them. */
+  readonly revoked?: readonly string[];
 }
 
 /** The latest change of an ensemble. Each host stores it before it is changed, and then the directory does. */
@@ -19,6 +22,8 @@ export interface ChangeRecord {
   /** Later than that of any earlier change, whatever the clocks say. */
   readonly timeMs: number;
   readonly author: string;
+  /** If the files came from a Git checkout: its latest commit that changed them. */
+  readonly commit?: string | undefined;
   /** The operator's files, by their path in the directory. A host lacks those of the other hosts. */
   readonly files: HostFiles;
   readonly cas: Readonly<Record<Authority["source"], CaRecord>>;
@@ -43,20 +48,22 @@ export function parseChange(bytes: Uint8Array): ChangeRecord {
   } catch {
     throw new Error("it is not JSON");
   }
-  const { version = 0, timeMs, author, files, cas, beforeMerge } = change;
+  const { version = 0, timeMs, author, commit, files, cas, beforeMerge } = change;
   if (version > VERSION) throw new Error("a later release has written it");
   const areTexts = (list: unknown): boolean =>
     Array.isArray(list) && list.every((each) => typeof each === "string");
   const isCa = (ca: CaRecord | undefined): boolean =>
-    [[ca?.current], ca?.replaced, ca?.issued].every(areTexts);
+    [[ca?.current], ca?.replaced, ca?.issued, ca?.revoked ?? []].every(areTexts) &&
+    (ca?.revoked ?? []).every((each) => SERIAL_NUMBER.test(each));
   const isValid =
     Number.isInteger(timeMs) &&
+    (commit === undefined || (areTexts([commit]) && /^[\da-f]{40,64}$/.test(commit))) &&
     new Date(timeMs).getTime() > 0 &&
     areTexts([author, files?.["zoo.cfg"], beforeMerge ?? ""]) &&
     Object.entries(files).every(([path, text]) => PATH.test(path) && typeof text === "string") &&
     AUTHORITIES.every(({ source }) => isCa(cas?.[source]));
   if (!isValid) throw new Error("it is damaged");
-  return { timeMs, author, files, cas, beforeMerge };
+  return { timeMs, author, commit, files, cas, beforeMerge };
 }
 
 export function describeChange({ author, timeMs }: ChangeRecord): string {

@@ -28,6 +28,7 @@ import {
 } from "./directory/ensemble-plan.ts";
 import { recordPlan } from "./directory/host-folders.ts";
 import { firstMembers } from "./directory/server-files.ts";
+import { GitCheckout } from "./git-checkout.ts";
 import { HostCertificates } from "./host-certificates.ts";
 import { describeChanges } from "./host-changes.ts";
 import type { HostShell } from "./host-shell.ts";
@@ -61,6 +62,8 @@ export class Deployment {
   membership: Membership | undefined;
   /** The last change that the directory had seen before this run. */
   readonly seen: ChangeRecord | undefined;
+  /** Undefined unless Git tracks the zoo.cfg of the directory. */
+  readonly checkout: GitCheckout | undefined;
   /** By host: the release that is installed there, if its server still runs another. */
   readonly upgrades = new Map<string, string>();
   readonly #runId = randomUUID().slice(0, 8);
@@ -72,6 +75,7 @@ export class Deployment {
   constructor(plan: EnsemblePlan, shell: HostShell, options: DeploymentOptions) {
     this.plan = plan;
     this.files = new EnsembleFiles(plan);
+    this.checkout = GitCheckout.at(plan.directory);
     this.seen = savedChange(plan.directory);
     this.certificates = AUTHORITIES.map(
       (authority) => new HostCertificates(plan.directory, authority, this.seen?.cas[authority.source]),
@@ -83,6 +87,11 @@ export class Deployment {
   /** The hosts that are not skipped, as they were last seen. */
   get hosts(): HostState[] {
     return this.#included.map((host) => ({ ...this.#surveyed.get(host.name)!, id: host.id }));
+  }
+
+  /** The CA that signs the clients, and the servers' client ports. */
+  get clientCa(): HostCertificates {
+    return this.certificates.find(({ authority }) => authority.source === CLIENT_CERTS)!;
   }
 
   /** The administrator's certificate. Without it, no server can be read. */

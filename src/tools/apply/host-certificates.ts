@@ -1,25 +1,35 @@
-import { createPrivateKey, hash, type X509Certificate } from "node:crypto";
+import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { RevocationList } from "../../transport/tls/revocation-status.ts";
-import { pemBlocks } from "../../transport/tls/stores/pem.ts";
+import { keyIdOf } from "../certs/ca-register.ts";
 import {
   CA_FOLDER,
   CertificateFolders,
   certificatesIn,
   type TrustFiles,
 } from "../certs/certificate-folders.ts";
-import { effectOf, repairedList, revokedSerialNumbers } from "../certs/revocation-list.ts";
+import { listsOf, revokedSerialNumbers, revokesAll, usableToMs } from "../certs/revocation-list.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { CaRecord } from "./change-record.ts";
 import type { EnsembleFiles, HostFiles } from "./directory/ensemble-files.ts";
 import { type Authority, CA_DAYS, folderOf } from "./directory/ensemble-plan.ts";
 import type { HostEdit } from "./host-edits.ts";
 import { type HostState, isInstalled, latestChange } from "./host-state.ts";
+import { mergeRevocations } from "./merge-revocations.ts";
 
-/**
- * The files of one CA on the hosts. Each step of a change follows from what the hosts have, so that any two members
- * accept each other at all times: first all trust a new CA, then all get its keys, and then all drop the old CA.
- */
+/** How far the replacement of a CA has come. In this order, any two members accept each other at all times. */
+type Phase =
+  /** No CA is being replaced. */
+  | "none"
+  /** Some host does not trust the new CA yet, so all keep their old keys. */
+  | "adding-trust"
+  /** All trust both CAs. They keep their old keys, because applications may still trust only the old CA. */
+  | "awaiting-retirement"
+  /** The hosts get keys of the new CA, and trust the old one while any of them has its key. */
+  | "switching-keys"
+  /** No host has an old key, so all stop trusting the old CA. */
+  | "removing-trust";
+
+/** The files of one CA on the hosts. Each step follows from what the hosts have, so any run can finish another's. */
 export class HostCertificates {
   readonly authority: Authority;
   readonly folders: CertificateFolders;
@@ -43,21 +53,12 @@ export class HostCertificates {
    * @param mayRetire whether a replacement may go beyond trusting both CAs
    */
   next(host: HostState, hosts: readonly HostState[], files: EnsembleFiles, mayRetire: boolean): HostFiles {
-    const [current, previous] = [this.folders.trustFiles(), this.folders.previous()];
-    const [newCa, oldCas] = [certificatesIn(current.certificates), certificatesIn(previous?.certificates)];
-    const installed = hosts.filter(isInstalled);
-    const hasOldKey = (each: HostState): boolean => isIssuedBy(this.#certificateOf(each), oldCas);
-    const trustsNew = (each: HostState): boolean =>
-      this.#trusts(each, newCa) && this.#listsOf(each, newCa).length > 0;
-    const switchesKeys = mayRetire && installed.every(trustsNew);
-    const trusted =
-      previous === undefined ||
-      (this.isRetiring(hosts) && !this.#trusts(host, oldCas)) ||
-      (switchesKeys && !installed.some(hasOldKey))
-        ? [current]
-        : [current, previous];
-    const keepsKey =
-      !switchesKeys && hasOldKey(host) && !(this.#hasRevokedKey(host) && installed.every(trustsNew));
+    const phase = this.#phaseOf(hosts, mayRetire);
+    const oldCas = this.#oldCas();
+    // Once the retirement has begun, a host that lacks the old CA must not get it back, even in a run that skips hosts.
+    const hasRetired = this.isRetiring(hosts) && !this.#trusts(host, oldCas);
+    const trusted: TrustFiles[] = [this.folders.trustFiles()];
+    if (phase !== "none" && phase !== "removing-trust" && !hasRetired) trusted.push(this.folders.previous()!);
     const added = (name: string): string[] =>
       files.versionsOf(name, host).map((text) => `${text.trimEnd()}\n`);
     const retired = certificatesIn(added(this.#trust).join("")).find(
@@ -67,9 +68,13 @@ export class HostCertificates {
       throw new RolloutStoppedError(
         `The CA ${retired.subject} is retired. Remove it from ${this.#trust} in the folder files.`,
       );
-    const lists = [...trusted.map((each) => this.#nextLists(host, each)), ...added(this.#lists)].join("");
+    const lists = [
+      ...trusted.map((each) => this.#bestLists(each, [], host.live[this.#lists])),
+      ...added(this.#lists),
+    ].join("");
     // A list that revokes a member's key would cut that member off before it has its new key.
-    const delaysLists = previous === undefined && installed.some((each) => this.#hasRevokedKey(each));
+    const delaysLists =
+      phase === "none" && hosts.some((each) => isInstalled(each) && this.#hasRevokedKey(each));
     const ownKey = files.versionsOf(this.#keys, host).at(-1);
     if (ownKey === undefined && this.folders.isRevoked(this.folders.find(folderOf(host)).certificate))
       throw new RolloutStoppedError(
@@ -80,8 +85,26 @@ export class HostCertificates {
       [this.#lists]: (delaysLists && host.live[this.#lists]) || lists,
       [this.#keys]:
         ownKey ??
-        (keepsKey ? host.live[this.#keys]! : this.folders.serverFiles(folderOf(host))["keystore.pem"]!),
+        (this.#keepsOldKey(host, phase)
+          ? host.live[this.#keys]!
+          : this.folders.serverFiles(folderOf(host))["keystore.pem"]!),
     };
+  }
+
+  #phaseOf(hosts: readonly HostState[], mayRetire: boolean): Phase {
+    if (this.folders.previous() === undefined) return "none";
+    const installed = hosts.filter(isInstalled);
+    const newCa = [this.folders.currentCa()!];
+    if (!installed.every((host) => this.#trusts(host, newCa) && this.#listsOf(host, newCa).length > 0))
+      return "adding-trust";
+    if (!mayRetire) return "awaiting-retirement";
+    return installed.some((host) => this.#hasOldKey(host)) ? "switching-keys" : "removing-trust";
+  }
+
+  /** A revoked key is replaced as soon as all hosts trust the new CA, because its member is cut off until then. */
+  #keepsOldKey(host: HostState, phase: Phase): boolean {
+    if (!this.#hasOldKey(host)) return false;
+    return phase === "adding-trust" || (phase === "awaiting-retirement" && !this.#hasRevokedKey(host));
   }
 
   /** Whether the hosts have certificates, but none of them knows the CA of this directory. */
@@ -93,10 +116,10 @@ export class HostCertificates {
   /** Whether a host has CAs, but has never had one in common with this directory. */
   isForeign({ live, change }: HostState): boolean {
     const theirs = [
-      ...certificatesIn(live[this.#trust]).map(idOf),
+      ...certificatesIn(live[this.#trust]).map(keyIdOf),
       ...idsIn(change?.cas[this.authority.source]),
     ];
-    const ours = [...this.#ownCas().map(idOf), ...idsIn(this.#seen)];
+    const ours = [...this.#ownCas().map(keyIdOf), ...idsIn(this.#seen)];
     return theirs.length > 0 && !theirs.some((id) => ours.includes(id));
   }
 
@@ -104,7 +127,8 @@ export class HostCertificates {
   isOutdated(hosts: readonly HostState[]): boolean {
     const latest = latestChange(hosts)?.cas[this.authority.source].current;
     return (
-      latest !== undefined && ![...this.#ownCas().map(idOf), ...(this.#seen?.replaced ?? [])].includes(latest)
+      latest !== undefined &&
+      ![...this.#ownCas().map(keyIdOf), ...(this.#seen?.replaced ?? [])].includes(latest)
     );
   }
 
@@ -114,9 +138,10 @@ export class HostCertificates {
   }
 
   record(hosts: readonly HostState[]): CaRecord {
-    const current = idOf(this.folders.currentCa()!);
-    const all = new Set([...this.#records(hosts).flatMap(idsIn), ...this.#ownCas().map(idOf)]);
-    return { current, replaced: [...all].filter((id) => id !== current), issued: this.folders.issued() };
+    const current = keyIdOf(this.folders.currentCa()!);
+    const all = new Set([...this.#records(hosts).flatMap(idsIn), ...this.#ownCas().map(keyIdOf)]);
+    const replaced = [...all].filter((id) => id !== current);
+    return { current, replaced, issued: this.folders.issued(), revoked: this.folders.revoked() };
   }
 
   /** What a host has from other CAs. A replaced CA is no edit, because it must not be kept. */
@@ -148,77 +173,48 @@ export class HostCertificates {
 
   /**
    * Takes over what other copies of the directory have issued and revoked. Neither can be undone, so it needs no choice.
-   * Returns a line for each further certificate that a revocation of this directory covers.
+   * Returns the lines of {@link mergeRevocations}.
    */
   catchUp(hosts: readonly HostState[]): string[] {
     const { folders } = this;
-    const [{ lists }, previous] = [folders.trustFiles(), folders.previous()];
-    const [known, revoked] = [new Set(folders.issued()), folders.revoked()];
-    const onHosts = hosts
-      .flatMap((host) => this.#listsOf(host, this.#ownCas()))
-      .flatMap((list) => revokedSerialNumbers(repairedList(list)));
-    const unknown = [...new Set(this.#records(hosts).flatMap(({ issued }) => issued))].filter(
-      (line) => !known.has(line),
-    );
-    // A revocation that the hosts have yet to get means all certificates of its name.
-    const isPending = (serialNumber: string): boolean =>
-      revoked.includes(serialNumber) && !onHosts.includes(serialNumber);
-    const alsoMeant = unknown
-      .map((line) => line.split(" "))
-      .flatMap(([name = "", serialNumber]) => (serialNumber ? { name, serialNumber } : []))
-      .filter(
-        ({ name, serialNumber }) =>
-          !onHosts.includes(serialNumber) && folders.serialNumbersOf(name).some(isPending),
-      );
-    const missing = [...onHosts, ...alsoMeant.map(({ serialNumber }) => serialNumber)].filter(
-      (serialNumber) => !revoked.includes(serialNumber),
-    );
-    if (missing.length > 0 || this.#needsNewLists(lists)) folders.revoke([], missing);
-    if (previous?.hasKey === false) this.#adoptLaterLists(hosts, previous);
+    const known = new Set(folders.issued());
+    const issued = this.#records(hosts).flatMap((record) => record.issued);
+    const revoked = hosts.flatMap((host) => [
+      ...(host.change?.cas[this.authority.source].revoked ?? []),
+      ...this.#listsOf(host, this.#ownCas()).flatMap(revokedSerialNumbers),
+    ]);
+    // The revocations come first, so that a new CA certifies nobody whom another copy has revoked.
+    const lines = mergeRevocations(folders, issued, revoked);
+    this.continueReplacement();
+    folders.signLists();
+    const previous = folders.previous();
+    if (previous?.hasKey === false) folders.adoptPreviousLists(this.#bestLists(previous, hosts));
     for (const host of hosts) this.#adoptRenewals(host, known);
-    folders.addIssued(unknown);
-    return alsoMeant.map(
-      ({ name, serialNumber }) =>
-        `Also revoked: ${this.authority.source}/${name} with the serial number ${serialNumber}, which another copy of the directory has issued.`,
-    );
+    return lines;
   }
 
-  /** Whether signing again would repair a list: a postdated one, a server's copy with several, or a damaged previous one. */
-  #needsNewLists(lists: string): boolean {
-    const [own, previous] = [listsIn(lists, this.#ownCas()), this.folders.previous()];
-    if (previous?.hasKey && listsIn(previous.lists, certificatesIn(previous.certificates)).length === 0)
-      return true;
-    return (own.length > 1 || own.some(isPostdated)) && this.folders.hasCaKey();
-  }
-
-  /** Without the previous CA's key, only a host's list can replace a damaged one, or add another copy's revocations. */
-  #adoptLaterLists(hosts: readonly HostState[], { certificates, lists }: TrustFiles): void {
-    const versions = certificatesIn(certificates).map((ca) => {
-      const [own = ""] = listsIn(lists, [ca]);
-      const later = this.#listsNewestFirst(hosts, ca).find((theirs) => own === "" || supersedes(theirs, own));
-      return { own, later };
-    });
-    if (versions.some(({ later }) => later !== undefined))
-      this.folders.adoptPreviousLists(versions.map(({ own, later }) => later ?? own).join(""));
-  }
-
+  /** Takes over a host's certificates if another copy has renewed or replaced them, so that this one does not undo that. */
   #adoptRenewals(host: HostState, known: ReadonlySet<string>): void {
     const { folders } = this;
-    const [name, theirs, ca] = [folderOf(host), this.#certificateOf(host), folders.currentCa()];
+    const name = folderOf(host);
+    const theirs = this.#certificateOf(host);
+    const ca = folders.currentCa();
     if (ca === undefined) return;
     const renewedCa = certificatesIn(host.live[this.#trust]).find(
       (each) => includesKey([ca], each) && isIssuedBy(each, [ca]) && ageGap(each, ca) > 0,
     );
     if (renewedCa !== undefined) folders.adopt(CA_FOLDER, `${renewedCa}`);
-    if (theirs === undefined || !isIssuedBy(theirs, [ca]) || folders.isRevoked(theirs)) return;
+    if (theirs === undefined || !isIssuedBy(theirs, this.#ownCas()) || folders.isRevoked(theirs)) return;
     const ours = folders.has(name) ? folders.find(name).certificate : undefined;
     const line = `${name} ${theirs.serialNumber}`;
     const isRecorded = host.change?.cas[this.authority.source].issued.includes(line);
     if (!isRecorded || ours?.raw.equals(theirs.raw) || !hasKeyOf(theirs, host.live[this.#keys]!)) return;
-    // A folder that the operator has deleted is to get a new key.
+    // If this copy knows the host's certificate but lacks its folder, the operator has deleted that to get a new key.
     const gap = ours === undefined ? 0 : ageGap(theirs, ours);
-    if (gap > 0 || (gap === 0 && !known.has(line)) || (ours !== undefined && folders.isRevoked(ours)))
-      folders.adopt(name, host.live[this.#keys]!);
+    const isNewer = isIssuedBy(theirs, [ca]) && (gap > 0 || (gap === 0 && !known.has(line)));
+    if (!isNewer && (ours === undefined || !folders.isRevoked(ours))) return;
+    folders.adopt(name, host.live[this.#keys]!);
+    this.continueReplacement();
   }
 
   /** Records the CA of the hosts' keys as the previous one. The hosts have all that is needed, if its own key is lost. */
@@ -228,30 +224,37 @@ export class HostCertificates {
       this.folders.forgetPrevious();
     }
     const latest = latestChange(hosts)?.cas[this.authority.source].current;
-    // A host from an old image still has the key of a retired CA.
+    // A host from an old image has a key of a retired CA. That CA is left out, or all hosts would trust it again.
     const isRetired = (ca: X509Certificate): boolean =>
       this.#isReplaced(ca, hosts) && !hosts.filter(isInstalled).every((host) => this.#trusts(host, [ca]));
     const issuers = hosts
       .flatMap((host) =>
         certificatesIn(host.live[this.#trust]).filter(
           (ca) =>
-            idOf(ca) === latest || this.#isReplaced(ca, hosts) || isIssuedBy(this.#certificateOf(host), [ca]),
+            keyIdOf(ca) === latest ||
+            this.#isReplaced(ca, hosts) ||
+            isIssuedBy(this.#certificateOf(host), [ca]),
         ),
       )
       .filter((ca) => !isRetired(ca))
       .filter((ca, at, all) => !includesKey(all.slice(0, at), ca));
     if (issuers.length === 0)
       throw new RolloutStoppedError("No host is installed, so there is no CA to replace.");
-    const lists = issuers.map((ca) => this.#listsNewestFirst(hosts, ca)[0] ?? "").join("");
-    this.folders.setPrevious({ certificates: issuers.join(""), lists });
+    const certificates = issuers.join("");
+    this.folders.setPrevious({ certificates, lists: this.#bestLists({ certificates, lists: "" }, hosts) });
   }
 
-  /** A list only grows, so the newest has the most entries. Among equals, the one that is usable longest is first. */
-  #listsNewestFirst(hosts: readonly HostState[], ca: X509Certificate): string[] {
-    const lists = hosts.flatMap((host) => this.#listsOf(host, [ca]));
-    const entries = (list: string): number => revokedSerialNumbers(list).length;
-    const usableToMs = (list: string): number => (isPostdated(list) ? 0 : new RevocationList(list).toMs);
-    return lists.map(repairedList).sort((a, b) => entries(b) - entries(a) || usableToMs(b) - usableToMs(a));
+  /**
+   * The best list of each CA that the hosts or the directory have. The directory's is as good as any, unless the CA's key
+   * is lost. Among equals a host keeps its `own`, because each copy's signature differs.
+   */
+  #bestLists({ certificates, lists }: TrustFiles, hosts: readonly HostState[], own = ""): string {
+    const texts = [...new Set([own, lists, ...hosts.map(({ live }) => live[this.#lists])])];
+    const best = (ca: X509Certificate): string =>
+      texts
+        .flatMap((text) => listsOf(ca, text))
+        .reduce((kept, list) => (kept === "" || isBetter(list, kept) ? list : kept), "");
+    return certificatesIn(certificates).map(best).join("");
   }
 
   /** Issues whatever a replacement still lacks. */
@@ -260,7 +263,15 @@ export class HostCertificates {
   }
 
   #ownCas(): X509Certificate[] {
-    return [this.folders.currentCa() ?? [], certificatesIn(this.folders.previous()?.certificates)].flat();
+    return [this.folders.currentCa() ?? [], this.#oldCas()].flat();
+  }
+
+  #oldCas(): X509Certificate[] {
+    return certificatesIn(this.folders.previous()?.certificates);
+  }
+
+  #hasOldKey(host: HostState): boolean {
+    return isIssuedBy(this.#certificateOf(host), this.#oldCas());
   }
 
   #records(hosts: readonly HostState[]): CaRecord[] {
@@ -270,13 +281,13 @@ export class HostCertificates {
   }
 
   #isReplaced(ca: X509Certificate, hosts: readonly HostState[]): boolean {
-    return this.#records(hosts).some(({ replaced }) => replaced.includes(idOf(ca)));
+    return this.#records(hosts).some(({ replaced }) => replaced.includes(keyIdOf(ca)));
   }
 
   #hasRetired(host: HostState): boolean {
     if (this.folders.previous() === undefined) return false;
     const [current, ...previous] = this.#ownCas();
-    // Without that last condition, a trust store that is cut off would look the same.
+    // A truncated trust store lacks the old CA too. Its list must be gone as well, or damage would retire that CA.
     return (
       this.#trusts(host, [current!]) &&
       !this.#trusts(host, previous) &&
@@ -297,44 +308,16 @@ export class HostCertificates {
     return certificatesIn(live[this.#trust]).some((ca) => includesKey(cas, ca));
   }
 
-  /** Each copy of the directory signs its own lists, so a host keeps usable ones that have the same effect. */
-  #nextLists(host: HostState, { certificates, lists }: TrustFiles): string {
-    const isUsable = (list: string): boolean => list === repairedList(list) && !isPostdated(list);
-    const theirs = this.#listsOf(host, certificatesIn(certificates)).filter(isUsable).join("");
-    const effects = (text: string): string => pemBlocks(text, "X509 CRL").map(effectOf).join();
-    return effects(theirs) === effects(lists) ? theirs : lists;
-  }
-
   #listsOf({ live }: HostState, cas: readonly X509Certificate[]): string[] {
-    return listsIn(live[this.#lists] ?? "", cas);
+    return cas.flatMap((ca) => listsOf(ca, live[this.#lists]));
   }
 }
 
-/** The revocation lists from these CAs, without any whose signed part is damaged. */
-function listsIn(text: string, cas: readonly X509Certificate[]): string[] {
-  return pemBlocks(text, "X509 CRL").flatMap((pem) => {
-    try {
-      return cas.some((ca) => new RevocationList(pem).isSignedBy(ca)) ? `${pem.trimEnd()}\n` : [];
-    } catch {
-      return [];
-    }
-  });
-}
-
-/** A list from a clock that was ahead rejects every certificate. */
-function isPostdated(list: string): boolean {
-  return new RevocationList(list).fromMs > Date.now();
-}
-
-/** Whether a list revokes all that the other does and more, and is valid from now for at least as long. */
-function supersedes(list: string, other: string): boolean {
-  const [more, fewer] = [revokedSerialNumbers(list), revokedSerialNumbers(repairedList(other))];
-  const isLarger = more.length > fewer.length && fewer.every((each) => more.includes(each));
-  return isLarger && !isPostdated(list) && new RevocationList(list).toMs >= new RevocationList(other).toMs;
-}
-
-function idOf({ publicKey }: X509Certificate): string {
-  return hash("sha256", publicKey.export({ type: "spki", format: "der" }));
+/** A list replaces another only if it is valid and loses no revocation, and if it revokes more or lasts longer. */
+function isBetter(list: string, other: string): boolean {
+  const toMs = usableToMs(list, Date.now());
+  if (toMs === 0 || !revokesAll(list, revokedSerialNumbers(other))) return false;
+  return !revokesAll(other, revokedSerialNumbers(list)) || toMs > usableToMs(other, Date.now());
 }
 
 function idsIn(record: CaRecord | undefined): string[] {

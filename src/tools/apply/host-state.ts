@@ -67,7 +67,7 @@ function changeIn(lines: readonly string[], host: string): ChangeRecord | undefi
 }
 
 /** The latest change that any of these hosts has. */
-export function latestChange(hosts: readonly HostState[]): ChangeRecord | undefined {
+export function latestChange(hosts: readonly Pick<HostState, "change">[]): ChangeRecord | undefined {
   return hosts.flatMap(({ change }) => change ?? []).sort((a, b) => b.timeMs - a.timeMs)[0];
 }
 

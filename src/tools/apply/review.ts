@@ -14,6 +14,7 @@ import { accessWarnings, passwordWarnings } from "./plan-warnings.ts";
 import { keepUnseen, unseenChanges } from "./unseen-changes.ts";
 
 type Print = (line: string) => void;
+export type EditChoice = "keep" | "discard" | undefined;
 
 /** `apply` itself depends on these settings. */
 const FIXED_KEYS = [
@@ -27,18 +28,43 @@ const FIXED_KEYS = [
 const ABOUT_MEMBERS = /^(No server failure|Non-optim|Peer type from)/;
 
 /**
+ * Returns the commit that the hosts get. Like `git push`, it stops a checkout that lacks the hosts' commit, whose files
+ * could undo later commits, such as a revert.
+ */
+export function reviewCommit(deployment: Deployment, choice: EditChoice, print: Print): string | undefined {
+  const { checkout, files, hosts, seen } = deployment;
+  const latest = latestChange([...hosts, { change: seen }]);
+  const commit = latest?.commit;
+  if (commit === undefined || checkout?.contains(commit)) return checkout?.changes(commit)[0];
+  if (choice === "discard") return checkout?.changes()[0];
+  const applied = Object.assign({}, ...hosts.map(({ change }) => change?.files), latest!.files);
+  const differences = describeChanges(applied, files.all, checkout?.trackedFiles() ?? [CONFIG_FILE]);
+  // A run that changes none of these files undoes nothing, and the hosts still have their commit afterwards.
+  if (differences.length === 0) return undefined;
+  const origin = `commit ${commit.slice(0, 12)}, from ${describeChange(latest!)}`;
+  // A pipeline that fetches no history lacks even the commit that it has applied itself.
+  if (checkout !== undefined && !(checkout.isShallow && seen?.commit === commit))
+    throw new RolloutStoppedError(
+      `This checkout lacks the hosts' ${origin}. It differs from them in:\n  ${differences.join("\n  ")}\n` +
+        `Run git pull${checkout.isShallow ? " --unshallow" : ""} first. If that commit was rebased, or is to be undone, use --edits discard.`,
+    );
+  print(`Warning: Git has no history here to show that these files include the hosts' ${origin}.`);
+  return checkout?.head;
+}
+
+/**
  * Prints what other copies of the directory have changed, and keeps or discards it in memory. Returns whether there is any.
- * @param isTakeover whether this is a new directory for existing hosts, which keeps what does not conflict
+ * @param isNew whether this is a new directory for existing hosts, which keeps what does not conflict
  */
 export function reviewUnseen(
   deployment: Deployment,
-  choice: "keep" | "discard" | undefined,
-  isTakeover: boolean,
+  choice: EditChoice,
+  isNew: boolean,
   print: Print,
 ): boolean {
   const changes = unseenChanges(deployment);
   if (changes.length === 0) return false;
-  const isUndecided = choice === undefined && (!isTakeover || changes.some(({ isConflict }) => isConflict));
+  const isUndecided = choice === undefined && (!isNew || changes.some(({ isConflict }) => isConflict));
   print(
     `This directory lacks changes that the hosts have. The latest is from ${describeChange(latestChange(deployment.hosts)!)}:`,
   );
@@ -50,6 +76,8 @@ export function reviewUnseen(
     );
     if (isKept) keepUnseen(change, deployment.files);
   }
+  if (deployment.checkout && choice !== "discard" && changes.some(({ path }) => path === CONFIG_FILE))
+    print(`Git tracks ${CONFIG_FILE}, so try git pull first. After --edits keep, commit that file.`);
   if (isUndecided)
     throw new RolloutStoppedError(
       `Applying this directory would undo them. Catch up with: ${applyCommand(deployment.plan)} --edits keep`,
@@ -61,11 +89,7 @@ export function reviewUnseen(
  * Prints the edits on the hosts, and keeps or discards them in memory. Returns whether there are any.
  * @param choice if undefined, the adoption keeps them, and a later run stops
  */
-export function reviewEdits(
-  deployment: Deployment,
-  choice: "keep" | "discard" | undefined,
-  print: Print,
-): boolean {
+export function reviewEdits(deployment: Deployment, choice: EditChoice, print: Print): boolean {
   const { plan, files, hosts, certificates } = deployment;
   const edits = hosts.flatMap((host) => [
     ...editsOf(plan, files, host),

@@ -7,14 +7,20 @@ import {
   X509Certificate,
 } from "node:crypto";
 import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { decodeText } from "../../base/decode-text.ts";
-import { RevocationList } from "../../transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../transport/tls/stores/pem.ts";
+import { keyIdOf, parseIssued, SERIAL_NUMBER, withSameKeys } from "./ca-register.ts";
 import { CertsError } from "./certs-error.ts";
 import { type CertificateContent, newCertificate, newSerialNumber } from "./new-certificate.ts";
 import { makeFolder, replaceFiles } from "./private-files.ts";
-import { newRevocationList, revokedSerialNumbers } from "./revocation-list.ts";
+import {
+  listsOf,
+  newRevocationList,
+  revokedSerialNumbers,
+  revokesAll,
+  usableToMs,
+} from "./revocation-list.ts";
 import { newPassword, pemOf, storesOf } from "./stores.ts";
 
 /** The folder of the CA; no server or client can have this name. */
@@ -29,7 +35,9 @@ const CERTIFICATE_FILE = "certificate.pem";
 const KEY_STORE = "keystore.pem";
 const PASSWORD_FILE = "password";
 const REVOCATION_FILE = "crl.pem";
-/** In the CA's folder: a line with the name and the serial number of each certificate that was issued. */
+/** In the CA's folder: one revoked serial number on each line. The signed lists are derived from it. */
+const REVOKED_FILE = "revoked";
+/** In the CA's folder: the certificates that were issued. `ca-register.ts` has the format. */
 const ISSUED_FILE = "issued";
 /** The same format. Earlier releases recorded only what a renewal replaced, under the name as it was typed. */
 const REPLACED_FILE = "replaced";
@@ -82,7 +90,7 @@ export class CertificateFolders {
   #makeHolder(name: string, key: KeyObject, certificate: X509Certificate): Certified {
     const password = newPassword();
     const stores = storesOf({ alias: name, key, certificate, password }, this.#trusted(), this.#nowMs);
-    if (!existsSync(join(this.directory, name))) this.#record(name, certificate);
+    if (!existsSync(join(this.directory, name))) this.record(name, certificate);
     makeFolder(this.directory, name, { ...stores, [PASSWORD_FILE]: `${password}\n` });
     return this.find(name);
   }
@@ -97,7 +105,7 @@ export class CertificateFolders {
     if (use === CA_FOLDER) {
       replaceFiles(join(this.directory, name), { [CERTIFICATE_FILE]: `${this.#certificate(content)}` });
       // The list is valid for as long as the CA is.
-      if (this.#readIfThere(REVOCATION_FILE) !== undefined) this.revoke([]);
+      if (this.#readIfThere(REVOCATION_FILE) !== undefined) this.signLists();
       return this.find(name);
     }
     if (this.isRevoked(old))
@@ -110,27 +118,30 @@ export class CertificateFolders {
 
   /** The serial numbers of all certificates that a name has had, even if its folder has been deleted. */
   serialNumbersOf(name: string): string[] {
-    const recorded = this.issued()
-      .map((line) => line.split(" "))
-      .flatMap(([holder, serialNumber]) => (basename(holder!) === name && serialNumber) || []);
+    const recorded = parseIssued(this.issued()).flatMap((each) =>
+      each.name === name ? each.serialNumber : [],
+    );
     return this.has(name) ? [...recorded, this.find(name).certificate.serialNumber] : recorded;
   }
 
-  /** The name and serial number of each recorded certificate, as one line. */
+  /** The lines that record the certificates. */
   issued(): string[] {
-    const lines = [ISSUED_FILE, REPLACED_FILE].flatMap((file) =>
-      (this.#readIfThere(file) ?? "").split(/\r?\n/),
-    );
-    return [...new Set(lines.filter(Boolean))];
+    return [...new Set([ISSUED_FILE, REPLACED_FILE].flatMap((file) => this.#lines(file)))];
   }
 
-  /** Appends, so that commands which run at the same time lose no record. */
   addIssued(lines: readonly string[]): void {
-    if (lines.length > 0)
-      appendFileSync(join(this.directory, CA_FOLDER, ISSUED_FILE), `${lines.join("\n")}\n`, {
-        mode: 0o600,
-        flush: true,
-      });
+    this.#addLines(ISSUED_FILE, lines);
+  }
+
+  /** Records certificates with their keys. 0.5.0 looks for the line without the key. */
+  record(name: string, ...certificates: X509Certificate[]): void {
+    for (const each of certificates)
+      this.addIssued([`${name} ${each.serialNumber}`, `${name} ${each.serialNumber} ${keyIdOf(each)}`]);
+  }
+
+  /** Records revocations, which needs no key. {@link signLists} puts them into effect. */
+  addRevoked(serialNumbers: readonly string[]): void {
+    this.#addLines(REVOKED_FILE, [...this.revoked(), ...serialNumbers]);
   }
 
   /** Records an unused serial number for each name, so that its next revocation differs from all earlier ones. */
@@ -143,7 +154,7 @@ export class CertificateFolders {
   adopt(name: string, pem: string): void {
     if (name === CA_FOLDER) {
       replaceFiles(join(this.directory, name), { [CERTIFICATE_FILE]: pem });
-      this.revoke([]);
+      this.signLists();
     } else if (this.has(name)) this.#reissue(name, createPrivateKey(pem), new X509Certificate(pem));
     else this.#makeHolder(name, createPrivateKey(pem), new X509Certificate(pem));
   }
@@ -151,11 +162,6 @@ export class CertificateFolders {
   /** The certificate of the current CA, even if its key is lost. */
   currentCa(): X509Certificate | undefined {
     return certificatesIn(this.#readIfThere(CERTIFICATE_FILE))[0];
-  }
-
-  /** Whether the key of the current CA is here. */
-  hasCaKey(): boolean {
-    return this.#usableCa() !== undefined;
   }
 
   /** Whether a server or client has a folder. */
@@ -170,20 +176,33 @@ export class CertificateFolders {
   revoke(names: readonly string[], serialNumbers: readonly string[] = []): string {
     if (names.includes(CA_FOLDER))
       throw new CertsError("the CA cannot revoke itself: make a new one in another --dir");
-    const all = [...new Set([...serialNumbers, ...names.flatMap((name) => this.serialNumbersOf(name))])];
-    const sign = (folder: string): void => {
-      const issuer = this.find(folder);
-      const content = {
-        serialNumbers: all,
-        validFromMs: this.#nowMs - CLOCKS_APART_MS,
-        validToMs: Date.parse(issuer.certificate.validTo),
-      };
-      const list = this.#withList((previous) => newRevocationList({ ...content, previous }, issuer));
-      replaceFiles(join(this.directory, folder), { [REVOCATION_FILE]: list });
-    };
-    sign(CA_FOLDER);
-    if (this.previous()?.hasKey) sign(join(CA_FOLDER, PREVIOUS));
+    // Without the CA's key, the command fails, and must leave no revocation behind.
+    this.find(CA_FOLDER);
+    for (const name of names) if (this.has(name)) this.record(name, this.find(name).certificate);
+    this.addRevoked([...serialNumbers, ...names.flatMap((name) => this.serialNumbersOf(name))]);
+    this.signLists();
     return join(this.directory, CA_FOLDER, REVOCATION_FILE);
+  }
+
+  /** Signs a CA's list again, unless it has all revocations and is valid for as long as that CA. */
+  signLists(): void {
+    const serialNumbers = this.revoked();
+    for (const folder of this.previous()?.hasKey ? ["", PREVIOUS] : [""]) {
+      const [ca] = certificatesIn(this.#readIfThere(join(folder, CERTIFICATE_FILE)));
+      const text = this.#readIfThere(join(folder, REVOCATION_FILE));
+      const [list] = ca === undefined ? [] : listsOf(ca, text);
+      const isComplete = list !== undefined && revokesAll(list, serialNumbers);
+      const isValid =
+        isComplete && list === text && usableToMs(list, this.#nowMs) === Date.parse(ca!.validTo);
+      // An operator may keep the key elsewhere, and needs it only for a new revocation.
+      if (isValid || (isComplete && this.#usableCa() === undefined)) continue;
+      const issuer = this.find(join(CA_FOLDER, folder));
+      const validFromMs = this.#nowMs - CLOCKS_APART_MS;
+      const content = { serialNumbers, validFromMs, validToMs: Date.parse(issuer.certificate.validTo) };
+      replaceFiles(join(this.directory, CA_FOLDER, folder), {
+        [REVOCATION_FILE]: newRevocationList(content, issuer),
+      });
+    }
   }
 
   /** The CA that is being replaced, if any. */
@@ -230,16 +249,14 @@ export class CertificateFolders {
       });
     }
     const issuer = this.find(CA_FOLDER);
-    const isSigned = (list: string): boolean => new RevocationList(list).isSignedBy(issuer.certificate);
-    if (!this.#withList((text = "") => pemBlocks(text, "X509 CRL").some(isSigned))) this.revoke([]);
+    this.signLists();
     for (const { name, use, hosts, certificate } of this.#holders()) {
       if (certificate.verify(issuer.certificate.publicKey)) continue;
       const key = newKey();
-      this.#reissue(
-        name,
-        key,
-        this.#certificate({ name, use, hosts, key, days: daysOf(certificate) }, issuer),
-      );
+      const successor = this.#certificate({ name, use, hosts, key, days: daysOf(certificate) }, issuer);
+      // Another copy may have revoked this holder, and a new CA must not admit it again.
+      this.addIssued([`${name} ${successor.serialNumber} ${keyIdOf(certificate)}`]);
+      this.#reissue(name, key, successor);
     }
   }
 
@@ -253,7 +270,7 @@ export class CertificateFolders {
 
   /** Deletes the files of the previous CA. */
   forgetPrevious(): void {
-    // A deletion is not atomic.
+    // The folder is renamed first, because a half-deleted one would look like a CA whose key is lost.
     const dropped = join(this.directory, CA_FOLDER, `.dropped-${this.#nowMs}`);
     renameSync(join(this.directory, CA_FOLDER, PREVIOUS), dropped);
     rmSync(dropped, { recursive: true });
@@ -261,7 +278,7 @@ export class CertificateFolders {
 
   /** The current CA. An empty revocation list is created if there is none. */
   trustFiles(): TrustFiles {
-    if (this.#readIfThere(REVOCATION_FILE) === undefined) this.revoke([]);
+    if (this.#readIfThere(REVOCATION_FILE) === undefined) this.signLists();
     return {
       certificates: this.#read(CA_FOLDER, CERTIFICATE_FILE),
       lists: this.#read(CA_FOLDER, REVOCATION_FILE),
@@ -284,9 +301,21 @@ export class CertificateFolders {
     return this.revoked().includes(serialNumber);
   }
 
-  /** The revoked serial numbers. @throws CertsError if the list is damaged */
+  /** The revoked serial numbers. @throws CertsError if a file is damaged */
   revoked(): string[] {
-    return this.#withList((list) => (list === undefined ? [] : revokedSerialNumbers(list)));
+    const folder = join(this.directory, CA_FOLDER);
+    const recorded = this.#lines(REVOKED_FILE).map((line) => line.toUpperCase());
+    if (!recorded.every((line) => SERIAL_NUMBER.test(line)))
+      throw new CertsError(`${join(folder, REVOKED_FILE)} is damaged: each line must be one serial number`);
+    // Releases up to 0.5.0 record a revocation only in the list, and one of them may still use this directory.
+    const list = this.#readIfThere(REVOCATION_FILE);
+    try {
+      if (list !== undefined) recorded.push(...revokedSerialNumbers(list));
+    } catch (cause) {
+      const path = join(folder, REVOCATION_FILE);
+      throw new CertsError(`${path} is damaged: restore it from the copy on a server`, { cause });
+    }
+    return withSameKeys(recorded, parseIssued(this.issued()));
   }
 
   /** The names of all folders, the CA first. @throws CertsError when there is no CA */
@@ -299,7 +328,8 @@ export class CertificateFolders {
   /** Reads a folder. @throws CertsError if it does not exist, or its files cannot be used */
   find(name: string): Certified {
     const isCa = [CA_FOLDER, join(CA_FOLDER, PREVIOUS)].includes(name);
-    const [keyFile, certificateFile] = isCa ? [KEY_FILE, CERTIFICATE_FILE] : [KEY_STORE, KEY_STORE];
+    const keyFile = isCa ? KEY_FILE : KEY_STORE;
+    const certificateFile = isCa ? CERTIFICATE_FILE : KEY_STORE;
     if (!existsSync(join(this.directory, name, certificateFile))) {
       throw new CertsError(
         isCa
@@ -343,7 +373,7 @@ export class CertificateFolders {
 
   #reissue(name: string, key: KeyObject, certificate: X509Certificate): void {
     // An earlier release has not recorded the certificate that is being replaced.
-    this.#record(name, this.find(name).certificate, certificate);
+    this.record(name, this.find(name).certificate, certificate);
     this.#writeStores(name, key, certificate, this.#trusted());
   }
 
@@ -358,10 +388,6 @@ export class CertificateFolders {
       join(this.directory, name),
       storesOf({ alias: name, key, certificate, password }, trusted, this.#nowMs),
     );
-  }
-
-  #record(name: string, ...certificates: X509Certificate[]): void {
-    this.addIssued(certificates.map(({ serialNumber }) => `${name} ${serialNumber}`));
   }
 
   #certificate(
@@ -382,14 +408,18 @@ export class CertificateFolders {
     );
   }
 
-  #withList<T>(use: (list: string | undefined) => T): T {
-    const list = this.#readIfThere(REVOCATION_FILE);
-    try {
-      return use(list);
-    } catch (cause) {
-      const path = join(this.directory, CA_FOLDER, REVOCATION_FILE);
-      throw new CertsError(`${path} is damaged: restore it from the copy on a server`, { cause });
-    }
+  #lines(file: string): string[] {
+    return (this.#readIfThere(file) ?? "").split(/[\r\n]/).flatMap((line) => line.trim() || []);
+  }
+
+  /** Appends the lines that a file lacks, so that commands which run at the same time lose no record. */
+  #addLines(file: string, lines: readonly string[]): void {
+    const known = new Set(this.#lines(file));
+    const added = [...new Set(lines)].filter((line) => !known.has(line));
+    if (added.length === 0) return;
+    // An editor can leave the last line without its end.
+    const text = `${/[^\n]$/.test(this.#readIfThere(file) ?? "") ? "\n" : ""}${added.join("\n")}\n`;
+    appendFileSync(join(this.directory, CA_FOLDER, file), text, { mode: 0o600, flush: true });
   }
 
   /** Reads a file of the CA's folder. */

@@ -1,9 +1,8 @@
-import { sign } from "node:crypto";
+import { sign, type X509Certificate } from "node:crypto";
 import { childrenOf } from "../../transport/tls/certificate-fields.ts";
 import { revocationListPem } from "../../transport/tls/revocation.ts";
 import { RevocationList } from "../../transport/tls/revocation-status.ts";
 import {
-  type Asn1,
   bytesOf,
   derValues,
   isSequence,
@@ -24,9 +23,7 @@ import { ECDSA_SHA256, extension, type Issuer, keyId } from "./new-certificate.t
 
 /** The fields of a revocation list that we issue (RFC 5280). */
 export interface RevocationContent {
-  /** The list before this one, as PEM. Its entries are kept. */
-  readonly previous?: string | undefined;
-  /** The serial numbers to add, hexadecimal. */
+  /** Hexadecimal. */
   readonly serialNumbers: readonly string[];
   readonly validFromMs: number;
   readonly validToMs: number;
@@ -44,11 +41,10 @@ export function newRevocationList(
   content: RevocationContent,
   { key, certificate }: Required<Issuer>,
 ): string {
-  const { previous, serialNumbers, validFromMs, validToMs } = content;
-  const kept = previous === undefined ? [] : entriesOf(previous);
-  const added = serialNumbers
-    .filter((serialNumber) => !kept.some((entry) => serialNumberOf(entry) === serialNumber))
-    .map((serialNumber) => sequence(integer(Buffer.from(serialNumber, "hex")), time(validFromMs)));
+  const { serialNumbers, validFromMs, validToMs } = content;
+  const entries = serialNumbers.map((serialNumber) =>
+    sequence(integer(Buffer.from(serialNumber, "hex")), time(validFromMs)),
+  );
   const keyName = extension(AUTHORITY_KEY_ID, sequence(taggedBytes(0, keyId(certificate.publicKey))));
   const signed = sequence(
     integer(1),
@@ -56,7 +52,7 @@ export function newRevocationList(
     partsOf(partsOf(readAsn1(certificate.raw))[0])[SUBJECT_AT]!.bytes,
     time(validFromMs),
     time(validToMs),
-    ...(kept.length + added.length === 0 ? [] : [sequence(...kept.map(({ bytes }) => bytes), ...added)]),
+    ...(entries.length === 0 ? [] : [sequence(...entries)]),
     tagged(0, sequence(keyName, extension(LIST_NUMBER, integer(validFromMs)))),
   );
   return revocationListPem(sequence(signed, ECDSA_SHA256, bitString(sign("sha256", signed, key))));
@@ -66,42 +62,48 @@ export function newRevocationList(
  * Encodes again what the signature does not cover, because OpenSSL rejects some damage that we can read.
  * @param list one whose signature has been verified
  */
-export function repairedList(list: string): string {
+function repairedList(list: string): string {
   const [signed, , signature] = childrenOf(derValues(derOf(list))[0]);
   const algorithm = present(childrenOf(signed).find(isSequence));
   const bits = bitString(present(signature).content.subarray(1));
   return revocationListPem(sequence(present(signed).bytes, algorithm.bytes, bits));
 }
 
-/** The serial numbers in a list of ours, written as `X509Certificate` writes them. */
-export function revokedSerialNumbers(list: string): string[] {
-  return entriesOf(list).map(serialNumberOf);
+/** The lists of a CA in a file, without any whose signed part is damaged. */
+export function listsOf(ca: X509Certificate, text = ""): string[] {
+  return pemBlocks(text, "X509 CRL").flatMap((pem) => {
+    try {
+      return new RevocationList(pem).isSignedBy(ca) ? repairedList(pem) : [];
+    } catch {
+      return [];
+    }
+  });
 }
 
-/** Equal for two lists of one CA that revoke the same certificates and expire together, whenever they were signed. */
-export function effectOf(list: string): string {
-  return [new RevocationList(list).toMs, ...revokedSerialNumbers(list).sort()].join(" ");
+/** Until when a list is valid, or 0 if it is not valid now. A server with such a list rejects every certificate. */
+export function usableToMs(list: string, nowMs: number): number {
+  const { fromMs, toMs } = new RevocationList(list);
+  return fromMs <= nowMs && nowMs <= toMs ? toMs : 0;
 }
 
-function listParts(list: string): readonly Asn1[] {
-  return partsOf(readAsn1(derOf(list)));
+export function revokesAll(list: string, serialNumbers: readonly string[]): boolean {
+  const revoked = new Set(revokedSerialNumbers(list));
+  return serialNumbers.every((each) => revoked.has(each));
 }
 
 function derOf(list: string): Buffer {
   return Buffer.from(list.replace(/-----[A-Z\d ]+-----/g, ""), "base64");
 }
 
-/** A server's copy can have several lists. Those from the CA of the first one count. */
-function entriesOf(text: string): Asn1[] {
-  const lists = pemBlocks(text, "X509 CRL").map((list) => partsOf(listParts(list)[0]).filter(isSequence));
+/** The serial numbers in a file, as `X509Certificate` writes them. Of several CAs' lists, the first CA's count. */
+export function revokedSerialNumbers(text: string): string[] {
+  const lists = pemBlocks(text, "X509 CRL").map((list) =>
+    partsOf(partsOf(readAsn1(derOf(list)))[0]).filter(isSequence),
+  );
   if (text.match(/ X509 CRL-----/g)?.length !== 2 * lists.length) throw new Error("a list is incomplete");
   const issuer = bytesOf(lists[0]?.[ISSUER_AT]);
   const entries = lists
     .filter((fields) => bytesOf(fields[ISSUER_AT]).equals(issuer))
     .flatMap(({ [ENTRIES_AT]: field }) => (field === undefined ? [] : partsOf(field)));
-  return [...new Map(entries.map((entry) => [serialNumberOf(entry), entry])).values()];
-}
-
-function serialNumberOf(entry: Asn1): string {
-  return bytesOf(partsOf(entry)[0]).toString("hex").toUpperCase();
+  return [...new Set(entries.map((entry) => bytesOf(partsOf(entry)[0]).toString("hex").toUpperCase()))];
 }

@@ -8,13 +8,17 @@ import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { takeBackup } from "../../../src/backup/take-backup.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { pauseTimer, performance } from "../../../src/base/real-time.ts";
+import type { PointInTime } from "../../../src/history/point-in-time.ts";
 import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
 import { Deployment } from "../../../src/tools/apply/deployment.ts";
 import type { HostFiles } from "../../../src/tools/apply/directory/ensemble-files.ts";
 import { HostShell } from "../../../src/tools/apply/host-shell.ts";
 import { settingsAmong } from "../../../src/tools/apply/host-state.ts";
 import { HostUnreachableError } from "../../../src/tools/apply/shell-session.ts";
+import { certificatesIn } from "../../../src/tools/certs/certificate-folders.ts";
 import { RolloutLock } from "../../../src/tools/rollout/rollout-lock.ts";
+import { RevocationList, revocationCode } from "../../../src/transport/tls/revocation-status.ts";
+import { pemBlocks } from "../../../src/transport/tls/stores/pem.ts";
 import { newDisk } from "../data/storage.ts";
 import { confineToOwnPorts } from "../own-ports.ts";
 import { temporaryDirectory } from "../servers/test-server.ts";
@@ -92,8 +96,20 @@ export class FakeSite {
     return out + err;
   }
 
-  /** Commits a write in the ensemble of a host, and takes its scheduled backup. */
-  async write(host: FakeHost, seed: number): Promise<void> {
+  /** Whether any member accepts the certificate of a key store. */
+  admits(folder: string, keyStore: string): boolean {
+    const certificate = certificatesIn(keyStore)[0]!;
+    return this.members.some(({ live }) => {
+      const ca = certificatesIn(live[`${folder}/truststore.pem`]).find(({ publicKey }) =>
+        certificate.verify(publicKey),
+      );
+      const lists = pemBlocks(live[`${folder}/crl.pem`]!, "X509 CRL").map((pem) => new RevocationList(pem));
+      return revocationCode(certificate, ca, lists, Date.now()) === undefined;
+    });
+  }
+
+  /** Commits a write in the ensemble of a host, and takes its scheduled backup. Resolves with its time. */
+  async write(host: FakeHost, seed: number): Promise<PointInTime> {
     const seeds = [...this.data.get(host)!, seed];
     const peers = this.#peersOf(host);
     for (const peer of peers) this.data.set(peer, seeds);
@@ -103,11 +119,12 @@ export class FakeSite {
     source.checkpoint = async () => now;
     this.#dataByDigest.set(BigInt(`0x${now.digest}`), seeds);
     await takeBackup(source, this.#archive(host.live), this.#rng, { keepCount: 1 });
+    return { timeMs: now.timeMs };
   }
 
   /** The data of the newest backup that a host has written. */
-  async restore(files: HostFiles, branch?: string, location?: string): Promise<number[]> {
-    const { database } = await restoreBackup(this.#archive(files, location), undefined, { branch });
+  async restore(files: HostFiles, branch?: string, location?: string, at?: PointInTime): Promise<number[]> {
+    const { database } = await restoreBackup(this.#archive(files, location), at, { branch });
     return this.#dataByDigest.get(BigInt.asUintN(64, database.tree.treeDigest().toBigInt()))!;
   }
 
@@ -123,11 +140,10 @@ export class FakeSite {
     if (step === "install" && restarts && host.isUp)
       expect(this.#peersOf(host), "the voters at a restart").toHaveLength(3);
     if (step === "install" && !host.hasData) {
-      const [origin, from] = ["origin", "restore_from"].map(
+      const [origin, from, branch] = ["origin", "restore_from", "restore_branch"].map(
         (name) => new RegExp(`^${name}=([\\w/]+)`, "m").exec(files["install.sh"]!)?.[1],
       );
-      if (origin === "backup")
-        this.data.set(host, await this.restore(files, from ? undefined : host.name, from));
+      if (origin === "backup") this.data.set(host, await this.restore(files, branch, from));
       else
         this.data.set(host, origin === "empty" ? [] : this.data.get(this.members.find(({ isUp }) => isUp)!)!);
     }

@@ -7,11 +7,7 @@ import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { type Certified, certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
-import {
-  effectOf,
-  newRevocationList,
-  revokedSerialNumbers,
-} from "../../../../src/tools/certs/revocation-list.ts";
+import { newRevocationList, revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { revocationListPem } from "../../../../src/transport/tls/revocation.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
 import { partsOf, readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts";
@@ -165,6 +161,7 @@ test("a directory from an old copy learns the revocations of the hosts", () => {
   rmSync(path("app"), { recursive: true });
   folders.revoke(["app"]);
   step();
+  rmSync(path("authority/revoked"));
   writeFileSync(path("authority/crl.pem"), old.live["tls/crl.pem"]!);
   certificates.catchUp([old]);
   expect(folders.trustFiles().lists).toBe(old.live["tls/crl.pem"]);
@@ -180,11 +177,12 @@ test("a host keeps another copy's list until the revocations or the expiry diffe
     step();
     return hosts[0]!.live["tls/crl.pem"] !== before;
   };
+  rmSync(join(folders.directory, "authority/crl.pem"));
   expect(isReplacedAfter(() => folders.revoke([]))).toBe(false);
   expect(folders.trustFiles().lists).not.toBe(old.live["tls/crl.pem"]);
   expect(isReplacedAfter(() => folders.revoke([], ["11", "22"]))).toBe(true);
   const revokeInAnotherOrder = () => {
-    rmSync(join(folders.directory, "authority/crl.pem"));
+    for (const name of ["crl.pem", "revoked"]) rmSync(join(folders.directory, "authority", name));
     folders.revoke([], ["22", "11"]);
   };
   expect(isReplacedAfter(revokeInAnotherOrder)).toBe(false);
@@ -202,7 +200,7 @@ test("a host's list is replaced if it has another signer, is not yet valid or is
   };
   const usable = signedBy(folders, 0);
   expect(after(usable)).toBe(usable);
-  for (const list of [signedBy(foreign, 0), signedBy(folders, validToMs - 1), usable.replace("\n", "\n#")])
+  for (const list of [signedBy(foreign, 0), signedBy(folders, validToMs - 1), usable.slice(0, 150)])
     expect(after(list)).toBe(folders.trustFiles().lists);
 });
 
@@ -217,14 +215,16 @@ const withList = (host: HostState, list: string) => ({
   live: { ...host.live, "tls/crl.pem": list },
 });
 
-test.each(DAMAGES)("a host's list with %s is replaced, and its revocations are kept", (_, damage) => {
+test.each(DAMAGES)("a host's list with %s is repaired, and its revocations are kept", (_, damage) => {
   const { certificates, folders, old, path } = twoHosts();
   folders.revoke([], ["11"]);
-  const host = withList(old, damage(folders.trustFiles().lists));
+  const intact = folders.trustFiles().lists;
+  const host = withList(old, damage(intact));
+  rmSync(path("authority/revoked"));
   writeFileSync(path("authority/crl.pem"), old.live["tls/crl.pem"]!);
   certificates.catchUp([host]);
   const list = certificates.next(host, [host], NO_FILES, true)["tls/crl.pem"]!;
-  expect([list, revokedSerialNumbers(list)]).toEqual([folders.trustFiles().lists, ["11"]]);
+  expect([list, folders.revoked()]).toEqual([intact, ["11"]]);
 });
 
 test.each(DAMAGES)("the replacement of a CA without its key repairs the latest list with %s", (_, damage) => {
@@ -314,12 +314,12 @@ test("text before the list stops neither a run nor a replacement", () => {
   expect(folders.revoked()).toEqual(["11"]);
 });
 
-test.each([[[]], [["11"]]])("a list of version 1 that revokes %j has the effect of ours", (revoked) => {
+test.each([[[]], [["11"]]])("a list of version 1 that revokes %j is read like ours", (revoked) => {
   const lists = readFileSync(twoHosts().folders.revoke([], revoked), "utf8");
   const [signed, ...signature] = partsOf(readAsn1(derOf(lists)));
   const fields = partsOf(signed).map(({ bytes }) => bytes);
   const version1 = sequence(sequence(...fields.slice(1, -1)), ...signature.map(({ bytes }) => bytes));
-  expect(effectOf(revocationListPem(version1))).toBe(effectOf(lists));
+  expect(revokedSerialNumbers(revocationListPem(version1))).toEqual(revoked);
 });
 
 test("a directory signs its own list again if that is not yet valid, but needs no key to apply it", () => {
@@ -358,4 +358,26 @@ test("a damaged key or list is reported with its cause", () => {
   for (const read of [() => folders.find("a"), () => folders.isRevoked(certificateOf(old))])
     expect(read).toThrow(expect.objectContaining({ cause: expect.any(Error) }));
   expect(() => certificates.catchUp([old])).toThrow(`${path("authority/crl.pem")} is damaged`);
+});
+
+test("revocations outlast their list, and a line that is no serial number is an error", () => {
+  const { folders, path } = twoHosts();
+  folders.revoke([], ["11"]);
+  rmSync(path("authority/crl.pem"));
+  expect(revokedSerialNumbers(folders.trustFiles().lists)).toEqual(["11"]);
+  writeFileSync(path("authority/revoked"), "\uFEFF2a \r\n\r\n33");
+  folders.revoke([], ["44"]);
+  expect(folders.revoked().sort()).toEqual(["11", "2A", "33", "44"]);
+  writeFileSync(path("authority/revoked"), "billing\n");
+  expect(() => folders.revoked()).toThrow("revoked is damaged");
+});
+
+test("a revocation that arrives after a replacement has begun covers the holder's new key", () => {
+  const { certificates, folders, hosts } = twoHosts();
+  const { serialNumber } = folders.make("app", "client", [], 10).certificate;
+  certificates.beginReplacement(hosts);
+  certificates.continueReplacement();
+  const { certificate } = folders.renew("app");
+  folders.addRevoked([serialNumber]);
+  expect(folders.isRevoked(certificate)).toBe(true);
 });

@@ -6,6 +6,7 @@ import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.
 import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { FakeHost } from "../../../support/cli/fake-hosts.ts";
 import { FakeSite } from "../../../support/cli/fake-site.ts";
+import { commitAll, git, lacksGit } from "../../../support/cli/git-copies.ts";
 
 export const SEEDS: readonly number[] = (process.env.APPLY_SEEDS ?? "1").split(",").map(Number);
 const CAS = { certs: "tls", "quorum-certs": "quorum-tls" };
@@ -59,6 +60,7 @@ export async function runJobs(seed: number, where: "one" | "every"): Promise<voi
           expect(revokedSerialNumbers(list)).toContain(serialNumber);
     }
   }
+  const inAnyOrder = (a: string, b: string): [string, string] => (rng.below(2) === 0 ? [a, b] : [b, a]);
   const currentCas = (): string[] =>
     Object.keys(CAS).map((source) => read(`ensemble/${source}/authority/certificate.pem`));
 
@@ -81,18 +83,56 @@ export async function runJobs(seed: number, where: "one" | "every"): Promise<voi
       );
       await apply("ensemble");
     },
-    async "revoke a member's key"() {
+    async "revoke a client and a member, and renew in every copy"() {
+      await site.menagerie("ensemble", "certs client app");
+      for (const directory of ["outdated", "idle"]) copy("ensemble", directory);
       const host = site.members[rng.below(3)]!;
       const before = host.live;
-      await site.menagerie("ensemble", `certs revoke ${host.name}`);
+      await site.menagerie("ensemble", `certs revoke app ${host.name}`);
       for (const source of Object.keys(CAS))
         rmSync(site.path(`ensemble/${source}/${host.name}`), { recursive: true });
       await apply("ensemble");
       for (const folder of Object.values(CAS))
         revoked.push([folder, certificatesIn(before[`${folder}/keystore.pem`])[0]!.serialNumber]);
-      const key = host.live["quorum-tls/keystore.pem"];
-      await quietly("outdated");
-      expect(host.live["quorum-tls/keystore.pem"]).toBe(key);
+      const publicKey = () => certificatesIn(host.live["quorum-tls/keystore.pem"])[0]!.publicKey;
+      const replacement = publicKey();
+      await quietly("idle");
+      for (const directory of inAnyOrder("outdated", "ensemble")) {
+        const names = directory === "outdated" ? `app ${host.name}` : host.name;
+        // Renewing the CAs renews every certificate.
+        await site.menagerie(directory, `certs renew ${rng.below(2) === 0 ? "authority" : names}`);
+        await quietly(directory);
+        expect(
+          site.admits("tls", read(`${directory}/certs/app/keystore.pem`)),
+          "the revoked client is admitted",
+        ).toBe(false);
+        expect(publicKey().equals(replacement), "the member has its new key").toBe(true);
+      }
+      await quietly("ensemble");
+    },
+    async "commit, pull and revert"() {
+      const applied = () =>
+        site.members.map(({ live }) => /^maxSessionTimeout=(.*)/m.exec(live["zoo.cfg"]!)?.[1]);
+      git(site.path("ensemble"), "init");
+      commitAll(site.path("ensemble"));
+      copy("ensemble", "outdated");
+      for (const value of [`${50_000 + rng.below(1000)}`, undefined]) {
+        const [author, other] = inAnyOrder("ensemble", "outdated");
+        if (value === undefined) git(site.path(author), "revert", "--no-edit", "HEAD");
+        else {
+          appendFileSync(site.path(`${author}/zoo.cfg`), `maxSessionTimeout=${value}\n`);
+          commitAll(site.path(author));
+          // This copy has pulled the setting, but has never applied it.
+          copy(author, "idle");
+        }
+        await apply(author);
+        if (value === undefined)
+          for (const flags of ["", "--edits keep"]) await expectStop("idle", "git pull", flags);
+        git(site.path(other), "pull", "--ff-only", site.path(author));
+        if (rng.below(2) === 0) await quietly(other);
+        expect(applied()).toEqual([value, value, value]);
+      }
+      await quietly("ensemble");
     },
     async "replace the CAs"() {
       const [first, image] = [currentCas(), site.hosts[2]!.live];
@@ -139,7 +179,12 @@ export async function runJobs(seed: number, where: "one" | "every"): Promise<voi
       await site.menagerie("staging", `init ${staging.name}${seed % 2 === 0 ? " --backup-to /staging" : ""}`);
       await apply("staging", `--recreate backup --from ${BACKUPS}`);
       expect(site.data.get(staging)).toEqual(written);
-      for (const each of [1000, 1001]) await site.write(staging, each);
+      await site.write(staging, 1000);
+      const time = await site.write(staging, 1001);
+      await expect(
+        site.restore({}, undefined, BACKUPS, time),
+        "a restore of a time that only the copy has",
+      ).rejects.toThrow(seed % 2 === 0 ? "No backup" : "--branch");
       await site.menagerie("outdated", `init --add ${staging.name}`);
       await expectStop("outdated", "belongs to another ensemble", "--edits discard");
     },
@@ -150,15 +195,15 @@ export async function runJobs(seed: number, where: "one" | "every"): Promise<voi
       rmSync(site.path("ensemble"), { recursive: true });
       await site.menagerie("ensemble", `init ${site.members.map(({ name }) => name).join(" ")}`);
       await expectStop("ensemble", "--recreate backup", "--replace-cas");
-      await quietly("ensemble", "--replace-cas --retire-cas --recreate backup");
+      await quietly("ensemble", "--replace-cas --retire-cas --recreate backup --branch main");
       retired.push(...lost);
     },
     async "lose everything"() {
       for (const at of [0, 1, 2]) site.hosts[at] = new FakeHost(at + 1);
       await expectStop("outdated", "--recreate backup");
-      await apply("ensemble", "--recreate backup");
+      await apply("ensemble", "--recreate backup --branch main");
     },
-  });
+  }).filter(([name]) => !(name.startsWith("commit") && lacksGit()));
   const order: typeof jobs = [["install", () => apply("ensemble")]];
   while (jobs.length > 0) order.push(...jobs.splice(rng.below(jobs.length), 1));
   for (const [name, job] of order) {

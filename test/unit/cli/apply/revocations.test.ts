@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
 import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
@@ -35,3 +35,54 @@ test.each([STEPS[1], ...fromCiTier(STEPS[0], STEPS[2])])(
     expect(rejecting()).toHaveLength(3);
   },
 );
+
+/** The copy `older` does not know that `app` is revoked. */
+async function revokedElsewhere() {
+  const site = await FakeSite.start();
+  for (const line of ["certs client app", "apply --yes"]) await site.menagerie("ensemble", line);
+  cpSync(site.path("ensemble"), site.path("older"), { recursive: true });
+  for (const line of ["certs revoke app", "apply --yes"]) await site.menagerie("ensemble", line);
+  return {
+    site,
+    isAdmitted: (copy: string) =>
+      site.admits("tls", readFileSync(site.path(`${copy}/certs/app/keystore.pem`), "utf8")),
+    async replaceKey(copy: string): Promise<void> {
+      rmSync(site.path(`${copy}/certs/app`), { recursive: true });
+      await site.menagerie(copy, "certs client app");
+    },
+  };
+}
+
+test.each([true, false])(
+  "an older copy's renewal is revoked, and the replacement is not (recorded keys: %s)",
+  async (hasKeys) => {
+    const { site, isAdmitted, replaceKey } = await revokedElsewhere();
+    await replaceKey("ensemble");
+    await site.menagerie("older", "certs renew app");
+    const issued = site.path("older/certs/authority/issued");
+    if (!hasKeys) writeFileSync(issued, readFileSync(issued, "utf8").replace(/^.* .* .*\n/gm, ""));
+    expect(await site.menagerie("older", "apply --dry-run")).toContain("Also revoked: certs/app");
+    for (const copy of hasKeys ? ["ensemble", "older"] : ["older", "ensemble"])
+      await site.menagerie(copy, "apply --yes");
+    expect(["older", "ensemble"].map(isAdmitted)).toEqual([false, true]);
+    expect(await site.menagerie("older", "certs renew app", 2)).toContain("is revoked");
+  },
+);
+
+test("an older copy may give a revoked name a new key", async () => {
+  const { site, isAdmitted, replaceKey } = await revokedElsewhere();
+  await replaceKey("older");
+  expect(await site.menagerie("older", "apply --yes")).toContain("has a new key");
+  expect(["older", "ensemble"].map(isAdmitted)).toEqual([true, false]);
+});
+
+test("new CAs from an older copy certify no revoked client, but a member that has a new key", async () => {
+  const { site, isAdmitted } = await revokedElsewhere();
+  await site.menagerie("ensemble", "certs revoke zk1.invalid");
+  for (const ca of ["certs", "quorum-certs"])
+    rmSync(site.path(`ensemble/${ca}/zk1.invalid`), { recursive: true });
+  await site.menagerie("ensemble", "apply --yes");
+  await site.menagerie("older", "apply --yes --replace-cas");
+  expect(isAdmitted("older")).toBe(false);
+  expect(site.admits("quorum-tls", site.hosts[0]!.live["quorum-tls/keystore.pem"]!)).toBe(true);
+});

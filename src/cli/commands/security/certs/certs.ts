@@ -162,7 +162,10 @@ function renew(call: Call): void {
       .filter(({ use, name }) => use === "client" && name !== ADMIN)
       .map(({ name }) => name);
     if (clients.length > 0)
-      print(`Copy the new files of ${clients.join(", ")} to the machines that they are for.`);
+      print(
+        "If this directory has other copies, first run menagerie apply, which names any certificate that they have revoked.\n" +
+          `Copy the new files of ${clients.join(", ")} to the machines that they are for.`,
+      );
     if (renewed.some(({ name }) => name === ADMIN))
       print("Import the administrator's new keystore.p12 into your browser.");
     if (renewed.some(({ use }) => use !== "client")) print(updateHostFolders(ensemble, nowMs).join("\n"));

@@ -1,0 +1,124 @@
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { parseChange } from "../../../../src/tools/apply/change-record.ts";
+import { installedHosts } from "../../../support/cli/fake-hosts.ts";
+import { commitAll, git, lacksGit } from "../../../support/cli/git-copies.ts";
+
+async function checkout() {
+  const site = await installedHosts();
+  const { directory, hosts, read, write } = site;
+  const initial = read("zoo.cfg");
+  const set = (value?: number) => write("zoo.cfg", `${initial}${value ? `snapCount=${value}\n` : ""}`);
+  const commit = (value?: number): string => {
+    set(value);
+    commitAll(directory);
+    return git(directory, "rev-parse", "HEAD");
+  };
+  async function expectApplied(value?: number, ...flags: string[]): Promise<string> {
+    const { code, out, err } = await site.apply(...flags);
+    expect(code, out + err).toBe(0);
+    expect(/^snapCount=(.*)/m.exec(hosts[0].live["zoo.cfg"]!)?.[1]).toBe(value?.toString());
+    return out;
+  }
+  git(directory, "init");
+  const first = commit();
+  await expectApplied();
+  const record = read("change.json");
+  return {
+    ...site,
+    commit,
+    expectApplied,
+    first,
+    set,
+    recorded: () => JSON.parse(hosts[0].change!).commit,
+    /** Becomes a colleague's copy, which has pulled that commit, but has applied only the first. */
+    pullOnly(target: string): void {
+      git(directory, "reset", "--hard", target);
+      write("change.json", record);
+    },
+  };
+}
+
+describe.skipIf(lacksGit())("a directory in Git", () => {
+  test("stops if it lacks the hosts' commit, unless it changes nothing or is told to discard that", async () => {
+    const { commit, expectApplied, expectStop, first, pullOnly, recorded } = await checkout();
+    const setting = commit(100);
+    const revert = commit();
+    await expectApplied();
+    pullOnly(first);
+    await expectApplied();
+    expect(recorded()).toBe(revert);
+    pullOnly(setting);
+    for (const flags of [[], ["--edits", "keep"]]) await expectStop("git pull", ...flags);
+    await expectApplied(100, "--edits", "discard");
+    expect(recorded()).toBe(setting);
+  });
+
+  test("needs no flag to edit or revert what it has pulled", async () => {
+    const { commit, expectApplied, pullOnly, set } = await checkout();
+    const setting = commit(100);
+    await expectApplied(100);
+    pullOnly(setting);
+    set(200);
+    await expectApplied(200);
+    commit(200);
+    pullOnly(commit());
+    await expectApplied();
+  });
+
+  test("does not undo a colleague's uncommitted revert, but may undo its own", async () => {
+    const { commit, expectApplied, expectStop, pullOnly, set } = await checkout();
+    const setting = commit(100);
+    for (const value of [undefined, 100, undefined]) {
+      set(value);
+      await expectApplied(value);
+    }
+    pullOnly(setting);
+    await expectStop("--edits keep");
+    expect(await expectApplied(undefined, "--edits", "keep")).toContain("commit that file");
+  });
+
+  test("does not bring back an uncommitted setting that a colleague has removed", async () => {
+    const { copy, expectApplied, expectStop, set } = await checkout();
+    set(100);
+    await expectApplied(100);
+    const useOlder = copy();
+    set();
+    await expectApplied();
+    useOlder();
+    await expectStop("--edits keep");
+  });
+
+  test("records no commit that concerns only other files", async () => {
+    const { directory, expectApplied, first, recorded } = await checkout();
+    git(directory, "commit", "--allow-empty", "--message", "Other work");
+    await expectApplied();
+    expect(recorded()).toBe(first);
+  });
+
+  test("may lack history only if it has seen the hosts' commit", async () => {
+    const { commit, directory, expectApplied, expectStop, pullOnly } = await checkout();
+    const fetchOnly = (head: string) => writeFileSync(join(directory, ".git/shallow"), `${head}\n`);
+    const earlier = commit(100);
+    fetchOnly(commit(200));
+    expect(await expectApplied(200)).toContain("no history");
+    fetchOnly(earlier);
+    pullOnly(earlier);
+    await expectStop("--unshallow");
+  });
+
+  test("shares its hosts with a copy without Git, whose own change ends their commit", async () => {
+    const { commit, directory, expectApplied, first, hosts, pullOnly, recorded, set } = await checkout();
+    const setting = commit(100);
+    await expectApplied(100);
+    pullOnly(first);
+    rmSync(join(directory, ".git"), { recursive: true });
+    await expectApplied(100, "--edits", "keep");
+    expect(recorded()).toBe(setting);
+    expect(() => parseChange(Buffer.from(hosts[0].change!.replace(setting, "--all")))).toThrow("damaged");
+    set(200);
+    await expectApplied(200);
+    expect(recorded()).toBeUndefined();
+  });
+});
