@@ -82,6 +82,20 @@ export class BackupArchive {
     );
   }
 
+  /**
+   * The first line of a key file is the same for everybody, so it must not encrypt a new location. An existing location
+   * only gets a warning, because its backups would otherwise end. @throws BackupRejectedError
+   */
+  passwordWarnings(catalog: Catalog): string[] {
+    const line = this.#password?.firstOfSeveral;
+    if (line === undefined) return [];
+    const problem = "Only the first line of the password file is the password";
+    if (!line.isHeader) return [`${problem}. If that line is the secret, remove the others`];
+    const text = `${problem}, and it looks like a header or comment that anybody can guess. Use a file with one random line`;
+    if (catalog.length === 0) throw new BackupRejectedError("password", text);
+    return [`${text}, and a new location`];
+  }
+
   /** Returns the parts that lead to `last`, beginning with their full backup. @throws BackupRejectedError */
   chainTo(last: Part | DamagedPart, catalog: Catalog): Part[] {
     const byName = new Map(catalog.map((entry) => [entry.name, entry]));

@@ -12,6 +12,9 @@ import { FileStore } from "./locations/file-store.ts";
 import type { BackupStore } from "./locations/store.ts";
 import type { Progress } from "./progress.ts";
 
+/** How a key file, a comment, or a file in JSON, YAML, XML or INI format begins. */
+const HEADER = /^\s*(-+ ?BEGIN |Bag Attributes|<\?xml|(#+|\/\/|;)(\s|$)|([{[]|---|\[[\w .-]+\])\s*$)/;
+
 /** A backup location as an operator names it. */
 export interface ArchiveSettings {
   /** A directory, a file or `s3://bucket/prefix`. */
@@ -52,7 +55,11 @@ async function readPassword(disk: Disk, path: string): Promise<BackupPassword> {
       `${path} is empty or not text: write the password on its first line`,
     );
   }
-  return new BackupPassword(new Secret(password));
+  const hasMoreLines = /[\r\n]\s*\S/.test(decodeText(bytes));
+  return new BackupPassword(
+    new Secret(password),
+    hasMoreLines ? { isHeader: HEADER.test(password) } : undefined,
+  );
 }
 
 async function openStore(

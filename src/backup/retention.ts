@@ -53,7 +53,7 @@ export async function prune(
       if (kept.length > 0)
         warn(
           `Older series are kept, because another ensemble may have written them: ${kept.join(", ")}. ` +
-            `If none needs them, delete them with: menagerie backup ${shellWords(archive.store.location)} --keep ${keepCount} --force-prune`,
+            `If none needs them, delete them with your usual flags and: menagerie backup ${shellWords(archive.store.location)} --keep ${keepCount} --force-prune`,
         );
       return removeSeries(archive, removable, warn);
     }

@@ -46,6 +46,7 @@ export async function takeBackup(
   policy: BackupPolicy = {},
 ): Promise<BackupResult> {
   const catalog = await archive.catalog();
+  const warnings = archive.passwordWarnings(catalog);
   const now = await source.checkpoint();
   const branches = branchesOf(catalog);
   const runIn = (branch: Pick<Branch, "id" | "catalog">): BackupRun =>
@@ -65,7 +66,7 @@ export async function takeBackup(
         (other) =>
           `This backup is in the branch ${branch.id}. Another ensemble has written the branch ${describeBranch(other)}. If both run, give each its own location`,
       );
-    return { checkpoint, added: run.added, removed, warnings: [...run.warnings, ...notes] };
+    return { checkpoint, added: run.added, removed, warnings: [...warnings, ...run.warnings, ...notes] };
   };
   /** After a copy has written to its branch, an original still continues the backups before the gap. */
   const continuesBeforeGap = async ({ id, catalog: parts }: Branch): Promise<boolean> => {

@@ -17,11 +17,14 @@ const SCRYPT = { N: 2 ** 15, r: 8, p: 3, maxmem: 64 * 1024 * 1024 };
 
 /** The password of a backup location. It remembers its keys, because deriving one is slow on purpose. */
 export class BackupPassword {
+  /** Set if the password is the first of several lines in its file: whether that line looks like a public header. */
+  readonly firstOfSeveral: { readonly isHeader: boolean } | undefined;
   readonly #password: Secret;
   readonly #keys = new Map<string, Promise<Buffer>>();
   #salt: Buffer | undefined;
 
-  constructor(password: Secret) {
+  constructor(password: Secret, firstOfSeveral?: { readonly isHeader: boolean }) {
+    this.firstOfSeveral = firstOfSeveral;
     this.#password = password;
   }
 

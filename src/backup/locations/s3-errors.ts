@@ -26,7 +26,9 @@ export function s3Failure(where: string, call: string, error: unknown): BackupRe
     const advice = "Check Object Lock and the permission s3:DeleteObject";
     return new BackupRejectedError("denied", `${where} may not be removed (${detail}). ${advice}`);
   }
-  const advice = "Check the bucket, the endpoint, AWS_REGION and the credentials";
+  const advice =
+    "Check the bucket, the endpoint, AWS_REGION and the credentials. If the store accepts only BUCKET.HOST addresses, " +
+    "set AWS_ENDPOINT_URL_S3 instead of --s3-endpoint or backup.s3.endpoint";
   return new BackupRejectedError("unreachable", `${where}: ${call} failed (${detail}). ${advice}`);
 }
 

@@ -8,6 +8,7 @@ import { within } from "../timers.ts";
 import { awaitLocation } from "./await-location.ts";
 import type { ServerBackupContext } from "./backup-context.ts";
 import { CrashMarker } from "./crash-marker.ts";
+import { LastBackup } from "./last-backup.ts";
 import { serverSource } from "./server-source.ts";
 
 /** How often a member checks whether it has become the leader. */
@@ -139,9 +140,18 @@ class BackupSchedule {
         signal.throwIfAborted(),
       );
       this.#store = archive.store;
+      const last = new LastBackup(ports.disk, config.files.dataDir);
+      // The backup still runs, because one on the wrong disk is better than none.
+      if (await last.hasVanished(archive.store))
+        ports.log.error(
+          { location },
+          "the earlier backups have vanished. Unless you have deleted them, mount their share again: new backups may be going to the local disk",
+        );
       // At the first attempt, this may be a deposed leader that is behind its successor's backup.
       const policy = { ...config.backup, mayBranch: this.#failures > 0 };
-      this.#succeeded(await takeBackup(this.#source(), archive, ports.rng, policy));
+      const result = await takeBackup(this.#source(), archive, ports.rng, policy);
+      if (result.added[0] && !signal.aborted) await last.record(archive.store, result.added[0].name);
+      this.#succeeded(result);
       return config.backup.intervalMs;
     } catch (error) {
       this.#failures++;

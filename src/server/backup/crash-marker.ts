@@ -37,7 +37,7 @@ export class CrashMarker {
   }
 }
 
-function ignoreDiskError(error: unknown): undefined {
+export function ignoreDiskError(error: unknown): undefined {
   if (!(error instanceof DiskError)) throw error;
   return undefined;
 }

@@ -80,6 +80,11 @@ export class ApplyRun {
       print(
         `Warning: another member has taken the id of ${name}. After this run, repeat menagerie init --add ${name}.`,
       );
+    const { hosts } = deployment.plan;
+    for (const path of deployment.files.unusedBy(hosts))
+      print(
+        `Warning: no host gets ${path}. Put it directly into files, or into a host's folder there (${hosts.map(folderOf).join(", ")}). The folders tls and quorum-tls take only keystore.pem, truststore.pem and crl.pem.`,
+      );
     requireValidSkips(deployment);
     requireOneEnsemble(deployment);
     chooseOrigin(deployment, this.#request, print);

@@ -1,6 +1,7 @@
 /** Decides whether the CAs of a directory may be given to the hosts. Its functions throw RolloutStoppedError. */
 
 import { join } from "node:path";
+import { shellWords } from "../../base/shell-words.ts";
 import { certificateNames } from "../../transport/tls/client-certificate.ts";
 import { certificatesIn } from "../certs/certificate-folders.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
@@ -48,9 +49,14 @@ export function prepareCertificates(
   for (const each of certificates) for (const line of each.catchUp(hosts)) print(line);
   const { folders } = clientCa;
   if (!folders.has(ADMIN)) folders.make(ADMIN, "client", [], CERTIFICATE_DAYS);
-  if (folders.isRevoked(folders.find(ADMIN).certificate))
+  const { certificate } = folders.find(ADMIN);
+  if (folders.isRevoked(certificate))
     throw new RolloutStoppedError(
       `The administrator's certificate is revoked. Delete ${join(folders.directory, ADMIN)} to get a new key.`,
+    );
+  if (Date.parse(certificate.validTo) < Date.now())
+    throw new RolloutStoppedError(
+      `The administrator's certificate in this directory has expired. First run: menagerie certs renew --dir ${shellWords(plan.directory)}`,
     );
   for (const host of hosts) issueCertificates(plan.directory, host);
 }

@@ -1,4 +1,4 @@
-import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { isLoopback } from "../../base/hosts.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
@@ -15,7 +15,16 @@ export interface CommandResult {
   readonly err: string;
 }
 
-const SSH_OPTIONS = ["-T", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=10"];
+/** ssh rejects our command if the operator's configuration has a RemoteCommand too. */
+const SSH_OPTIONS = [
+  "-T",
+  "-o",
+  "RemoteCommand=none",
+  "-o",
+  "ConnectTimeout=15",
+  "-o",
+  "ServerAliveInterval=10",
+];
 const CLOSE_MS = 5000;
 /** A shell's exit codes for a program that is not executable or not found. */
 const NOT_RUN: readonly unknown[] = [126, 127];
@@ -27,12 +36,16 @@ export class ShellSession {
   readonly #exited: Promise<unknown>;
   readonly #text = { out: "", err: "" };
   #failure: RolloutStoppedError | undefined;
+  #mark = randomUUID();
   #notify = (): void => {};
 
   constructor(host: string, env: Variables) {
     const command = isLoopback(host) ? ["sh"] : ["ssh", ...SSH_OPTIONS, host, "exec sh"];
     const [program, ...args] = inheritingHangup(command);
-    const child = spawn(program!, args, { env });
+    // An ssh that shares a connection ends at a hangup even under nohup, so it needs a session of its own. Any other
+    // keeps the terminal, where it may have to ask for a passphrase.
+    const detached = program !== command[0] && !isLoopback(host) && sharesConnection(host, env);
+    const child = spawn(program!, args, { env, detached });
     this.#host = host;
     this.#child = child;
     this.#exited = new Promise((resolve) => child.once("exit", resolve).once("error", resolve));
@@ -49,7 +62,7 @@ export class ShellSession {
     const notRun = (reason: string) => new RolloutStoppedError(`${command[0]} cannot be run: ${reason}`);
     child.on("error", ({ message }) => this.#fail(notRun(message)));
     child.once("close", (code) => {
-      const reason = this.#text.err.trim() || "the connection was closed.";
+      const reason = this.#text.err.replaceAll(`${this.#mark}\n`, "").trim() || "the connection was closed.";
       this.#fail(
         NOT_RUN.includes(code)
           ? notRun(reason)
@@ -65,6 +78,7 @@ export class ShellSession {
   /** @throws RolloutStoppedError, after which the session is closed */
   async run(command: string, timeoutMs: number): Promise<CommandResult> {
     const mark = randomUUID();
+    this.#mark = mark;
     const timer = setTimeout(
       () => this.#fail(new RolloutStoppedError(`${this.#host} did not finish within ${timeoutMs / 1000} s.`)),
       timeoutMs,
@@ -84,10 +98,7 @@ export class ShellSession {
           Object.assign(this.#text, { out: "", err: "" });
           return { code: Number(code), out: out!, err: err!.trim() };
         }
-        if (this.#failure !== undefined) {
-          this.#failure.message = this.#failure.message.replace(new RegExp(`${mark}\\s*`, "g"), "");
-          throw this.#failure;
-        }
+        if (this.#failure !== undefined) throw this.#failure;
         await new Promise<void>((resolve) => {
           this.#notify = resolve;
         });
@@ -112,4 +123,8 @@ export class ShellSession {
     for (const stream of this.#child.stdio) stream?.destroy();
     this.#notify();
   }
+}
+
+function sharesConnection(host: string, env: Variables): boolean {
+  return /^controlpath /m.test(spawnSync("ssh", ["-G", host], { env, encoding: "utf8" }).stdout ?? "");
 }

@@ -40,3 +40,22 @@ test("apply installs three hosts over ssh, stops at mistakes, and rebuilds a dea
   await site.operator("menagerie get /kept --server zk1:2281");
   await site.expectEnsemble(HOSTS);
 });
+
+test("apply works with a RemoteCommand, and survives a hangup under nohup with a shared connection", {
+  timeout: 300_000,
+}, async () => {
+  const site = await Site.start("zk1");
+  // The host's command waits for the hangup, which therefore arrives during a step.
+  await site.root(
+    "zk1",
+    `cd /opt/menagerie/bin; rm menagerie; chmod 777 /mnt/shared
+    printf '%s\\n' '#!/bin/sh' 'cd /mnt/shared; touch begun; until [ -e sent ]; do sleep 0.1; done' >menagerie; chmod 755 menagerie`,
+  );
+  const output = await site.operator(`menagerie init zk1 >/dev/null
+    printf '%s\\n' 'RemoteCommand false' 'ControlMaster auto' 'ControlPath ~/.ssh/%C' 'ControlPersist 60' >.ssh/config
+    on_host() { ssh -o RemoteCommand=none zk1 "$@"; }; on_host true
+    setsid nohup menagerie apply --dry-run <<<s3cr3t >out 2>&1 &
+    until on_host test -e /mnt/shared/begun; do kill -0 $!; done
+    kill -HUP -- -$!; on_host touch /mnt/shared/sent; wait $!; cat out`);
+  expect(output).toContain("create the ensemble");
+});

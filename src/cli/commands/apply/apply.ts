@@ -74,7 +74,7 @@ function runOf({ flags, variables, output, prompt }: Invocation<ApplyFlags>, she
   const plan = savedPlan(directory);
   if (plan === undefined)
     throw new CliError(
-      `${directory} has no ensemble. Name the directory that menagerie init wrote with --dir.`,
+      `${directory} has no ensemble. Name the directory that menagerie init wrote with --dir. A Git clone has only its settings, so add the other files from a colleague's copy.`,
     );
   const user = variables.USER ?? variables.USERNAME;
   const deployment = new Deployment(plan, shell, {

@@ -28,6 +28,7 @@ export type HostFiles = Readonly<Record<string, string>>;
 
 /** A host reports only the files of its configuration directory up to this size. */
 export const FILE_BYTES_MAX: number = 2 ** 20;
+const INSTALLED_PATH = /^([^/]+|(quorum-)?tls\/(keystore|truststore|crl)\.pem)$/;
 const FILE_NAME = /^\w[\w.-]*$/;
 
 /** Whether the running ensemble owns this key of zoo.cfg. */
@@ -117,6 +118,14 @@ export class EnsembleFiles {
   /** All of the operator's files, by their path in the directory. */
   get all(): HostFiles {
     return Object.fromEntries(this.#files);
+  }
+
+  /** The files that none of these hosts gets, such as those in the folder of a misspelt host. */
+  unusedBy(hosts: readonly PlannedServer[]): string[] {
+    const folders = hosts.flatMap((host) => layersOf("", host));
+    const isUsed = (path: string): boolean =>
+      folders.some((folder) => path.startsWith(folder) && INSTALLED_PATH.test(path.slice(folder.length)));
+    return [...this.#files.keys()].filter((path) => path !== CONFIG_FILE && !isUsed(path));
   }
 
   /** The file and line in which the operator has given a host this setting. */

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { parseChange } from "../../../../src/tools/apply/change-record.ts";
 import { unseenChanges } from "../../../../src/tools/apply/unseen-changes.ts";
+import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
 import { directoryWith } from "../../../support/cli/directories.ts";
 import { installedHosts } from "../../../support/cli/fake-hosts.ts";
 import { combinations } from "../../../support/combinations.ts";
@@ -138,4 +139,24 @@ test("a run stops if another is under way, has come between its plan and its loc
     expect(() => parseChange(Buffer.from(JSON.stringify({ ...parsed, ...wrong })))).toThrow(
       /later release|damaged/,
     );
+});
+
+test("a copy whose administrator's certificate has expired is told to renew it", async () => {
+  const { apply, expectStop, menagerie, read } = await installedHosts();
+  const endMs = Date.parse(certificatesIn(read("certs/admin/keystore.pem"))[0]!.validTo);
+  vi.spyOn(Date, "now").mockReturnValue(endMs);
+  expect((await apply()).code).toBe(0);
+  vi.spyOn(Date, "now").mockReturnValue(endMs + 1);
+  await expectStop("menagerie certs renew");
+  await menagerie("certs", "renew");
+  expect((await apply()).code).toBe(0);
+});
+
+test("a run names each file that no host gets", async () => {
+  const { apply, write } = await installedHosts();
+  const unused = ["jaas/server.conf", "tls/ca.pem", "zk1.invalid/jaas/a", "zk1/zoo.cfg"];
+  for (const path of [...unused, "a", "zk2.invalid/a", "tls/crl.pem", "zk1.invalid/quorum-tls/crl.pem"])
+    write(`files/${path}`, "");
+  const { code, out } = await apply("--dry-run", "--skip", "2");
+  expect([code, out.match(/(?<=no host gets files\/)\S+(?=\. )/g)?.sort()]).toEqual([0, unused]);
 });

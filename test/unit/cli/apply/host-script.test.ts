@@ -118,6 +118,13 @@ describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_
     await expect(first.step("update-certs")).rejects.toThrow("has a later change");
   });
 
+  test("says why a host is lost, even if ssh ends silently during a step", async () => {
+    const { connect, write } = scriptHost();
+    write("bin/id", "#!/bin/sh\nkill -KILL $SHELL_PID\n");
+    write("bin/ssh", "#!/bin/sh\nSHELL_PID=$$ exec sh\n");
+    await expect(connect().step("show")).rejects.toThrow("cannot be reached: the connection was closed.");
+  });
+
   test("keeps its connection through a hangup under nohup, and does not blame the host for a missing ssh", async () => {
     const { connect, root, write } = scriptHost();
     process.on("SIGHUP", ignoreHangup);
