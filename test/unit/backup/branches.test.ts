@@ -10,10 +10,9 @@ import { zxidText } from "../../../src/protocol/zxid.ts";
 import { combinations } from "../../support/combinations.ts";
 import { newDisk } from "../../support/data/storage.ts";
 import { fromCiTier } from "../../support/suites/tiers.ts";
+import { clones, DIVERGED, FORCED, HOUR_MS, KEEP_ONE, purged, YEAR_MS } from "./clone-pair.ts";
 
-const DIVERGED = { kind: "diverged" };
 const DAY_MS = 24 * 3_600_000;
-const KEEP_ONE = { isFull: true, keepCount: 1 };
 const dataOf = ({ written }: ChangingSource) => written.at(-1)!.model;
 
 /** An original with one backup, and a copy that has gone on from there. */
@@ -191,4 +190,78 @@ test("a server that has lost its data begins a branch only by force, and a resto
   await expect(take(emptied, { mayBranch: true })).rejects.toMatchObject(DIVERGED);
   await take(emptied, { isFull: true });
   await expect(restoreBackup(archive)).rejects.toMatchObject(DIVERGED);
+});
+
+test("both sides go on pruning, but not across a gap, and never each other's branch", async () => {
+  const { archive, clock, newSource, take, original, clone } = clones(0);
+  for (const round of [1, 2, 3]) {
+    await take(original.create(`/original${round}`));
+    await take(clone.create(`/clone${round}`));
+  }
+  // The series from before the branch stays, with the increment that closed it.
+  expect(await archive.catalog()).toHaveLength(4);
+  // Without a log, the id of its tree shows which branch is the clone's.
+  expect((await take(purged(clone.create("/clone4")))).removed).toHaveLength(1);
+  const before = await archive.catalog();
+  const restarted = newSource("3").create("/clone1").create("/clone2").create("/clone3").create("/clone4");
+  for (const path of ["/a", "/b", "/c"]) {
+    clock.nowMs += YEAR_MS;
+    await take(purged(restarted.create(path)), { keepCount: 2, fullIntervalMs: HOUR_MS });
+  }
+  expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
+  await take(restarted, FORCED);
+  expect(await archive.catalog()).toHaveLength(4);
+});
+
+test("an ensemble without a clone prunes although its log never reaches back", async () => {
+  const { archive, take, original } = clones(0);
+  for (const path of ["/a", "/b", "/c"]) await take(purged(original.create(path)));
+  expect(await archive.catalog()).toHaveLength(1);
+});
+
+test("a member that is behind begins a branch only once lag cannot explain it", async () => {
+  const { clock, ids, take, original, clone } = clones(0);
+  await take(clone.create("/clone"));
+  clock.nowMs += 59_999;
+  await expect(take(original)).rejects.toMatchObject(DIVERGED);
+  clock.nowMs += 1;
+  const { added } = await take(original);
+  expect((await take(clone.create("/later"))).removed).not.toContain(added[0]!.name);
+  expect(await ids()).toHaveLength(2);
+});
+
+test.each<[BackupPolicy, boolean]>([
+  [{ keepCount: 2 }, true],
+  [{ keepCount: 1, fullIntervalMs: HOUR_MS }, true],
+  [{ keepCount: 2, fullIntervalMs: HOUR_MS, intervalMs: HOUR_MS + 1 }, true],
+  [{ keepCount: 2, fullIntervalMs: HOUR_MS, intervalMs: HOUR_MS }, false],
+])("with %j, the series before a gap outlasts its retention: %s", async (policy, isKept) => {
+  for (const isDamaged of [false, true]) {
+    const { archive, clock, take, original, clone } = clones(0);
+    const [intact] = (await take(original)).added;
+    const [lost] = (await take(original.create("/lost"), {})).added;
+    await take(original.create("/last"), {});
+    for (const path of ["/a", "/b", "/c"]) clone.create(path);
+    if (isDamaged) await archive.store.remove([lost!.name]);
+    else purged(clone);
+    const remainsAfter = async (ms: number): Promise<boolean> => {
+      clock.nowMs += ms;
+      await take(clone, { ...policy, isFull: true });
+      return (await archive.catalog()).some(({ name }) => name === intact!.name);
+    };
+    for (const ms of [YEAR_MS, HOUR_MS - 1]) expect(await remainsAfter(ms)).toBe(true);
+    for (const ms of [1, YEAR_MS]) expect(await remainsAfter(ms)).toBe(isKept);
+  }
+});
+
+test("a schedule keeps a series until it is as old as all kept series together", async () => {
+  const { clock, take, original } = clones(0);
+  const policy = { isFull: true, keepCount: 2, fullIntervalMs: HOUR_MS };
+  const [first] = (await take(original, policy)).added;
+  for (const ms of [1, 2 * HOUR_MS - 2]) {
+    clock.nowMs += ms;
+    expect((await take(original, policy)).removed).toEqual([]);
+  }
+  clock.nowMs += 1;
+  expect((await take(original, policy)).removed).toContain(first!.name);
 });

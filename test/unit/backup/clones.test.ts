@@ -1,53 +1,12 @@
 import { expect, test } from "vitest";
-import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
-import { BackupArchive } from "../../../src/backup/backup-archive.ts";
+import { type ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
 import { BackupRejectedError } from "../../../src/backup/backup-rejected-error.ts";
-import { branchesOf } from "../../../src/backup/branches.ts";
 import { parseHeader } from "../../../src/backup/format/part-header.ts";
-import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
-import { FileStore } from "../../../src/backup/locations/file-store.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
-import { type BackupPolicy, takeBackup } from "../../../src/backup/take-backup.ts";
-import { createPrng } from "../../../src/base/prng.ts";
-import { Bucket } from "../../support/data/bucket.ts";
-import { newDisk } from "../../support/data/storage.ts";
+import type { BackupPolicy } from "../../../src/backup/take-backup.ts";
+import { clones, DIVERGED, FORCED, HOUR_MS, lastOf, purged, YEAR_MS } from "./clone-pair.ts";
 
-const DIVERGED = { kind: "diverged" };
-const KEEP_ONE = { isFull: true, keepCount: 1 };
-const HOUR_MS = 3_600_000;
-const YEAR_MS = 365 * 24 * HOUR_MS;
-const FORCED = { ...KEEP_ONE, forcesPrune: true };
 const SEEDS = Array.from({ length: 18 }, (_, seed) => seed);
-
-const lastOf = ({ written }: ChangingSource) => written.at(-1)!;
-
-function purged(source: ChangingSource): ChangingSource {
-  source.purgedZxid = lastOf(source).zxid;
-  return source;
-}
-
-/** Two sources with the same names and the same first txns. The seed also chooses the store and the names. */
-function clones(seed: number) {
-  const [rng, clock] = [createPrng(seed + 100), { nowMs: 0 }];
-  const stores = [directoryStore(newDisk(), "/b"), new Bucket().store, new FileStore(newDisk(), rng, "/b/z")];
-  const archive = new BackupArchive(stores[seed % 3]!);
-  const names = [{ servers: ["zk1:2888"] }, { servers: ["zk1:/data"] }, {}][Math.floor(seed / 3) % 3];
-  const newSource = (treeId: string) => {
-    const source = new ChangingSource(createPrng(1)).write(5);
-    const checkpoint = source.checkpoint.bind(source);
-    source.checkpoint = async () => ({
-      ...(await checkpoint()),
-      ...names,
-      ...(names!.servers && { treeId }),
-      timeMs: clock.nowMs,
-    });
-    return source;
-  };
-  const take = (source: ChangingSource, policy: BackupPolicy = KEEP_ONE) =>
-    takeBackup(source, archive, rng, policy);
-  const ids = async () => branchesOf(await archive.catalog()).map(({ id }) => id);
-  return { archive, clock, ids, rng, take, newSource, original: newSource("1"), clone: newSource("2") };
-}
 
 test.each(SEEDS)("an original and its clone delete only their own history (seed %i)", async (seed) => {
   const { archive, clock, ids, rng, take, original, clone } = clones(seed);
@@ -85,44 +44,6 @@ test.each(SEEDS)("an original and its clone delete only their own history (seed 
     const models = (await Promise.all(restored)).map(({ database }) => modelOf(database));
     expect(new Set(models)).toEqual(new Set([...newest.values()].map(({ model }) => model)));
   }
-});
-
-test("both sides go on pruning, but not across a gap, and never each other's branch", async () => {
-  const { archive, clock, newSource, take, original, clone } = clones(0);
-  for (const round of [1, 2, 3]) {
-    await take(original.create(`/original${round}`));
-    await take(clone.create(`/clone${round}`));
-  }
-  // The series from before the branch stays, with the increment that closed it.
-  expect(await archive.catalog()).toHaveLength(4);
-  // Without a log, the id of its tree shows which branch is the clone's.
-  expect((await take(purged(clone.create("/clone4")))).removed).toHaveLength(1);
-  const before = await archive.catalog();
-  const restarted = newSource("3").create("/clone1").create("/clone2").create("/clone3").create("/clone4");
-  for (const path of ["/a", "/b", "/c"]) {
-    clock.nowMs += YEAR_MS;
-    await take(purged(restarted.create(path)), { keepCount: 2, fullIntervalMs: HOUR_MS });
-  }
-  expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
-  await take(restarted, FORCED);
-  expect(await archive.catalog()).toHaveLength(4);
-});
-
-test("an ensemble without a clone prunes although its log never reaches back", async () => {
-  const { archive, take, original } = clones(0);
-  for (const path of ["/a", "/b", "/c"]) await take(purged(original.create(path)));
-  expect(await archive.catalog()).toHaveLength(1);
-});
-
-test("a member that is behind begins a branch only once lag cannot explain it", async () => {
-  const { clock, ids, take, original, clone } = clones(0);
-  await take(clone.create("/clone"));
-  clock.nowMs += 59_999;
-  await expect(take(original)).rejects.toMatchObject(DIVERGED);
-  clock.nowMs += 1;
-  const { added } = await take(original);
-  expect((await take(clone.create("/later"))).removed).not.toContain(added[0]!.name);
-  expect(await ids()).toHaveLength(2);
 });
 
 test.each([true, false])("simultaneous backups survive the next ones (full: %s)", async (isFull) => {
@@ -179,42 +100,6 @@ test.each([true, false])("a clone without its log deletes nothing (full: %s)", a
   clock.nowMs += 48 * HOUR_MS;
   await take(clone);
   expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
-});
-
-test.each<[BackupPolicy, boolean]>([
-  [{ keepCount: 2 }, true],
-  [{ keepCount: 1, fullIntervalMs: HOUR_MS }, true],
-  [{ keepCount: 2, fullIntervalMs: HOUR_MS, intervalMs: HOUR_MS + 1 }, true],
-  [{ keepCount: 2, fullIntervalMs: HOUR_MS, intervalMs: HOUR_MS }, false],
-])("with %j, the series before a gap outlasts its retention: %s", async (policy, isKept) => {
-  for (const isDamaged of [false, true]) {
-    const { archive, clock, take, original, clone } = clones(0);
-    const [intact] = (await take(original)).added;
-    const [lost] = (await take(original.create("/lost"), {})).added;
-    await take(original.create("/last"), {});
-    for (const path of ["/a", "/b", "/c"]) clone.create(path);
-    if (isDamaged) await archive.store.remove([lost!.name]);
-    else purged(clone);
-    const remainsAfter = async (ms: number): Promise<boolean> => {
-      clock.nowMs += ms;
-      await take(clone, { ...policy, isFull: true });
-      return (await archive.catalog()).some(({ name }) => name === intact!.name);
-    };
-    for (const ms of [YEAR_MS, HOUR_MS - 1]) expect(await remainsAfter(ms)).toBe(true);
-    for (const ms of [1, YEAR_MS]) expect(await remainsAfter(ms)).toBe(isKept);
-  }
-});
-
-test("a schedule keeps a series until it is as old as all kept series together", async () => {
-  const { clock, take, original } = clones(0);
-  const policy = { isFull: true, keepCount: 2, fullIntervalMs: HOUR_MS };
-  const [first] = (await take(original, policy)).added;
-  for (const ms of [1, 2 * HOUR_MS - 2]) {
-    clock.nowMs += ms;
-    expect((await take(original, policy)).removed).toEqual([]);
-  }
-  clock.nowMs += 1;
-  expect((await take(original, policy)).removed).toContain(first!.name);
 });
 
 test("a data directory whose log has a gap prunes only when it is told to", async () => {
