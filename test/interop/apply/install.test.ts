@@ -48,7 +48,7 @@ test("apply works with a RemoteCommand, and survives a hangup under nohup with a
   // The host's command waits for the hangup, which therefore arrives during a step.
   await site.root(
     "zk1",
-    `cd /opt/menagerie/bin; rm menagerie; chmod 777 /mnt/shared
+    `mount -t tmpfs own /opt/menagerie/bin; cd /opt/menagerie/bin; chmod 777 /mnt/shared
     printf '%s\\n' '#!/bin/sh' 'cd /mnt/shared; touch begun; until [ -e sent ]; do sleep 0.1; done' >menagerie; chmod 755 menagerie`,
   );
   const output = await site.operator(`menagerie init zk1 >/dev/null
