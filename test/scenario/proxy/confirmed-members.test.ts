@@ -1,7 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import { ConfirmedMembers } from "../../../src/proxy/confirmed-members.ts";
+import { startFaultProxy } from "../../../src/testing/index.ts";
+import { directoryWith } from "../../support/cli/directories.ts";
+import { testCa, tlsAs } from "../../support/security/secure-server.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
-import { RecordedLog } from "../../support/servers/test-server.ts";
+import { RecordedLog, startInProcessServer } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
 
 const DEADLINE_MS = 50_000;
@@ -39,3 +42,29 @@ test.each([{}, { "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest
     expect(used).toEqual(new Set(ports));
   },
 );
+
+test("another address of a member is confirmed over TLS", async () => {
+  const dir = directoryWith({ "ca.pem": testCa.pem, "server.pem": testCa.issue("server") });
+  const { server } = await startInProcessServer({
+    secureClientPort: "0",
+    secureClientPortAddress: "127.0.0.1",
+    "ssl.keyStore.location": `${dir}/server.pem`,
+    "ssl.trustStore.location": `${dir}/ca.pem`,
+  });
+  const given = { host: "127.0.0.1", port: server.secureClientPort! };
+  await using forwarded = await startFaultProxy({ target: `127.0.0.1:${given.port}` });
+  const listed = { host: "127.0.0.1", port: forwarded.port };
+  let isConfirmed = false;
+  const members = new ConfirmedMembers(
+    [given],
+    { tls: tlsAs(testCa.issue("app")) },
+    new RecordedLog(),
+    (confirmed) => {
+      isConfirmed = confirmed.includes(listed);
+    },
+  );
+  onTestFinished(() => members.close());
+  members.list([listed]);
+  expect(isConfirmed).toBe(false);
+  await until("the address is confirmed", () => isConfirmed, DEADLINE_MS);
+});

@@ -94,6 +94,7 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "interop/client-visible/random", // interop/differential
     "interop/clients/kazoo-suite", // interop/clients/kazoo, interop/recipes
     "interop/doctor/migrate-charsets", // interop/doctor/migrate, interop/data-directory/charsets
+    "interop/ensemble/proxy-discovery", // scenario/proxy/confirmed-members
     "interop/ensemble/rolling-replacement", // interop/doctor/migrate
     "interop/examples", // docs/examples
     "interop/feed/under-faults", // simulation/feed, interop/feed/real-callers
