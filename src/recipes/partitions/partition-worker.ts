@@ -1,0 +1,220 @@
+import { Buffer } from "node:buffer";
+import { hostname } from "node:os";
+import {
+  callable,
+  duration,
+  listOf,
+  nonEmptyString,
+  type OptionsOf,
+  options,
+} from "../../base/arguments/index.ts";
+import { type Client, MisuseError } from "../../client/index.ts";
+import { HOLD } from "../hold.ts";
+import { checkClientAndPath, znodeName } from "../internal/argument-schemas.ts";
+import { Contention } from "../internal/contention.ts";
+import { Deadline, startDeadline, type WaitOptions } from "../internal/deadline.ts";
+import { deleteOwned } from "../internal/deletion.ts";
+import { electionRules } from "../internal/election-rules.ts";
+import { Lifecycle } from "../internal/lifecycle.ts";
+import { ERRORS } from "../internal/report.ts";
+import { awaitCleanup } from "../internal/shutdown.ts";
+import { type Assignment, type Notice, newNotices, partitionPaths, type WorkerContext } from "./layout.ts";
+import { Membership, type MembershipHost } from "./membership.ts";
+import { PartitionError } from "./partition-error.ts";
+import { type PartitionHandler, PartitionRunner, type RunnerOptions } from "./partition-runner.ts";
+import { Planner } from "./planner.ts";
+
+/** The list is one znode, and must fit into a request together with the worker's own znodes. */
+const LIST_BYTES_MAX = 900_000;
+/** How many problems of its handlers a worker stores for the dashboard. */
+const NOTICES_MAX = 3;
+
+export const PARTITION_WORKER = options({
+  /** The partitions that the group divides, as names without "/". */
+  partitions: listOf(znodeName, "names").required(),
+  /** Called with each partition that this worker gets and its `Hold`. It must return when the hold's signal aborts. */
+  handler: callable<PartitionHandler>().required(),
+  /** This worker's name in reports, ideally the same after a restart. Default: host name and process id. */
+  identifier: nonEmptyString.defaultText("host name and process id"),
+  /** How long a handler may take to return before it is reported, and before `close` stops waiting. Default: 10000. */
+  stopTimeoutMs: duration.default(10_000),
+  ...HOLD.fields,
+  ...ERRORS.fields,
+});
+/** Options for {@link PartitionWorker}. */
+export interface PartitionWorkerOptions extends OptionsOf<typeof PARTITION_WORKER> {}
+
+/**
+ * Runs a handler for this process's share of a list of partitions. When a worker joins or leaves, only the partitions
+ * that change their owner are interrupted.
+ * @example
+ * ```ts
+ * await using worker = await new PartitionWorker(zk, "/shards", {
+ *   partitions: ["a", "b", "c"],
+ *   handler: (_partition, hold) => work({ signal: hold.signal, token: hold.fencingToken }),
+ * }).start();
+ * ```
+ */
+export class PartitionWorker implements AsyncDisposable {
+  /** The base path of the group's znodes. */
+  readonly path: string;
+  /** This worker's name. */
+  readonly identifier: string;
+  readonly #context: WorkerContext;
+  readonly #host: MembershipHost;
+  readonly #accepted: ReadonlySet<string>;
+  readonly #runnerOptions: RunnerOptions;
+  /** The latest runner of each partition, until it has ended. */
+  readonly #runners = new Map<string, PartitionRunner>();
+  readonly #notices = new Map<string, Notice>();
+  readonly #cleanups = new Set<Promise<unknown>>();
+  #membership: Membership | undefined;
+
+  /** @throws MisuseError if the partitions take more than 900,000 bytes as JSON */
+  constructor(client: Client, path: string, options: PartitionWorkerOptions) {
+    checkClientAndPath("PartitionWorker", client, path);
+    const settings = PARTITION_WORKER.read(options, "PartitionWorker");
+    const host = hostname();
+    const { identifier = `${host}:${process.pid}` } = settings;
+    this.path = path;
+    this.identifier = identifier;
+    this.#accepted = new Set(settings.partitions);
+    const list = JSON.stringify([...this.#accepted].sort());
+    if (Buffer.byteLength(list) > LIST_BYTES_MAX)
+      throw new MisuseError(
+        `PartitionWorker: partitions must take at most ${LIST_BYTES_MAX} bytes as JSON, not ${Buffer.byteLength(list)}`,
+      );
+    const lifecycle = new Lifecycle(client, `the partition worker of ${path}`, settings);
+    this.#context = { client, paths: partitionPaths(path), lifecycle };
+    const isNamed = settings.identifier !== undefined;
+    this.#host = {
+      list,
+      status: () => ({
+        identifier,
+        isNamed,
+        host,
+        notices: [...this.#notices.values()].slice(0, NOTICES_MAX),
+      }),
+      onAssignment: (after, before) => this.#assign(after, before),
+    };
+    this.#runnerOptions = {
+      ...settings,
+      identifier,
+      onNotice: (partition, notice) => this.#setNotice(partition, notice),
+    };
+  }
+
+  /**
+   * Joins the group, and resolves once this worker is a member. Its handlers start as the partitions arrive.
+   * @throws MisuseError if this worker was already started
+   */
+  async start(options: WaitOptions = {}): Promise<this> {
+    const deadline = startDeadline(`joining ${this.path}`, options, "PartitionWorker.start");
+    const { lifecycle } = this.#context;
+    let candidacy: Promise<void> | undefined;
+    const work = async (limit: Deadline): Promise<void> => {
+      const { signal } = limit.options;
+      const fail = (error: unknown): void => void (signal!.aborted || lifecycle.fail(error));
+      const onJoined = (): void => {
+        candidacy ??= this.#planWhenElected(limit).catch(fail);
+        lifecycle.notify();
+      };
+      await this.#stayMember(limit, onJoined).catch(fail);
+      await candidacy;
+    };
+    await lifecycle.open(work, () => candidacy !== undefined, deadline);
+    return this;
+  }
+
+  /** The partitions that this worker holds now, sorted. */
+  get owned(): string[] {
+    return [...this.#runners].flatMap(([partition, { isOwner }]) => (isOwner ? partition : [])).sort();
+  }
+
+  /**
+   * Leaves the group, aborts the handlers' signals, and resolves when the handlers have returned. A handler that takes
+   * longer than `stopTimeoutMs` is not awaited, and keeps its partition until it returns or the session ends.
+   */
+  async close(): Promise<void> {
+    const { client, lifecycle } = this.#context;
+    await lifecycle.close();
+    const runners = [...this.#runners.values()];
+    const haveReturned = await Promise.all(runners.map((runner) => runner.stop()));
+    const releases = runners.filter((_, at) => haveReturned[at]).map(({ ended }) => ended);
+    await awaitCleanup(client, Promise.all([...releases, ...this.#cleanups]));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #stayMember(deadline: Deadline, onJoined: () => void): Promise<never> {
+    const { lifecycle } = this.#context;
+    for (;;) {
+      const membership = new Membership(this.#context, this.#host);
+      this.#membership = membership;
+      try {
+        await lifecycle.retry(
+          () => membership.join(deadline),
+          deadline,
+          () => lifecycle.isAwaited,
+        );
+        onJoined();
+        await membership.follow(deadline);
+      } finally {
+        this.#cleanUp(membership.leave());
+      }
+    }
+  }
+
+  async #planWhenElected(deadline: Deadline): Promise<never> {
+    const { client, paths, lifecycle } = this.#context;
+    const rules = electionRules("latch", (error) => lifecycle.report(error));
+    const election = new Contention(client, paths.planner, rules, this.identifier);
+    // A worker that keeps crashing may never get to report its own problem.
+    const onNotice = (id: string, notice: Notice): void =>
+      void (id === this.#membership?.id || this.#report(notice));
+    const term = async (): Promise<void> => {
+      const place = await election.acquire(deadline);
+      try {
+        await new Planner(this.#context, place, onNotice).run(deadline);
+      } finally {
+        // A planner that the servers deny resigns too, so that it does not hold up the group.
+        this.#cleanUp(lifecycle.retry(() => deleteOwned(client, place), new Deadline(deadline.what)));
+      }
+    };
+    for (;;) await lifecycle.retry(term, deadline);
+  }
+
+  #assign(assignment: Assignment, before: Assignment): void {
+    for (const notice of newNotices(before, assignment)) this.#report(notice);
+    const assigned = new Set(assignment.partitions);
+    for (const [partition, runner] of this.#runners) if (!assigned.has(partition)) void runner.stop();
+    for (const partition of assigned) {
+      const previous = this.#runners.get(partition);
+      if (previous?.isStopped === false || !this.#accepted.has(partition)) continue;
+      const runner = new PartitionRunner(this.#context, partition, this.#runnerOptions, previous);
+      this.#runners.set(partition, runner);
+      void runner.ended.then(
+        () => this.#runners.get(partition) === runner && this.#runners.delete(partition),
+      );
+    }
+  }
+
+  #setNotice(partition: string, notice: Notice | undefined): void {
+    if (notice !== undefined) this.#notices.set(partition, notice);
+    else if (!this.#notices.delete(partition)) return;
+    this.#membership?.statusChanged();
+  }
+
+  #report({ problem, message }: Notice): void {
+    this.#context.lifecycle.report(new PartitionError(problem, message));
+  }
+
+  #cleanUp(work: Promise<void>): void {
+    const cleanup: Promise<unknown> = work
+      .catch((error) => this.#context.lifecycle.report(error))
+      .then(() => this.#cleanups.delete(cleanup));
+    this.#cleanups.add(cleanup);
+  }
+}

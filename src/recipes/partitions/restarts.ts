@@ -1,0 +1,47 @@
+/** A membership that ends sooner counts as a restart. That of a killed worker includes its session timeout. */
+const SHORT_LIFE_MS = 120_000;
+const RESTARTS_MIN = 3;
+/** Twice the longest pause between two restarts in Kubernetes. */
+const MEMORY_MS = 600_000;
+
+interface History {
+  readonly livesMs: readonly number[];
+  readonly leftAtMs: number;
+}
+
+/** Recognises workers in a restart loop, by a name that outlasts their restarts. */
+export class Restarts {
+  /** In the order of `leftAtMs`. */
+  readonly #histories = new Map<string, History>();
+
+  left(name: string, joinedAtMs: number, nowMs: number): void {
+    this.#prune(nowMs);
+    const history = this.#histories.get(name);
+    // Workers that ran side by side on one host are not restarts of each other.
+    if (history !== undefined && joinedAtMs < history.leftAtMs) return;
+    this.forget(name);
+    if (nowMs - joinedAtMs >= SHORT_LIFE_MS) return;
+    const livesMs = [...(history?.livesMs ?? []), nowMs - joinedAtMs].slice(-RESTARTS_MIN);
+    this.#histories.set(name, { livesMs, leftAtMs: nowMs });
+  }
+
+  /** How long a new worker has to last to show that its loop has ended. Undefined if there is no loop. */
+  probationMs(name: string, nowMs: number): number | undefined {
+    this.#prune(nowMs);
+    const livesMs = this.#histories.get(name)?.livesMs ?? [];
+    if (livesMs.length < RESTARTS_MIN) return undefined;
+    const medianMs = livesMs.toSorted((a, b) => a - b)[Math.floor(RESTARTS_MIN / 2)]!;
+    return Math.min(2 * medianMs, SHORT_LIFE_MS);
+  }
+
+  forget(name: string): void {
+    this.#histories.delete(name);
+  }
+
+  #prune(nowMs: number): void {
+    for (const [name, { leftAtMs }] of this.#histories) {
+      if (nowMs - leftAtMs < MEMORY_MS) return;
+      this.forget(name);
+    }
+  }
+}
