@@ -1,0 +1,27 @@
+/** The due times that have been claimed, as ascending ranges that include both ends. Most hold a single time. */
+export type Claims = readonly (readonly [fromMs: number, toMs: number])[];
+
+const RANGES_MAX = 64;
+
+export function isClaimed(claims: Claims, dueMs: number): boolean {
+  return claims.some(([fromMs, toMs]) => fromMs <= dueMs && dueMs <= toMs);
+}
+
+/**
+ * Whether a later due time has been claimed. Claims that lie ahead of the ensemble's clock do not count, or one machine
+ * whose clock is a year fast would stop the job for a year.
+ */
+export function isSuperseded(claims: Claims, dueMs: number, ensembleMs: number): boolean {
+  return claims.some(([fromMs]) => dueMs < fromMs && fromMs <= ensembleMs);
+}
+
+/** Adds a claim. Ranges are merged to bound the space, so no claim is ever forgotten, whatever the clocks say. */
+export function withClaim(claims: Claims, dueMs: number, ensembleMs: number): Claims {
+  const all = [...claims, [dueMs, dueMs] as const].sort(([a], [b]) => a - b);
+  if (all.length <= RANGES_MAX) return all;
+  // The due times in a closed gap cannot run. That is harmless in the past, and otherwise least harmful in the
+  // narrowest gap that lies furthest ahead.
+  const gaps = all.slice(1).map(([fromMs], at) => fromMs - all[at]![1]);
+  const at = all[1]![0] <= ensembleMs ? 0 : gaps.lastIndexOf(Math.min(...gaps));
+  return all.toSpliced(at, 2, [all[at]![0], all[at + 1]![1]]);
+}

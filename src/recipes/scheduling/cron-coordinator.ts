@@ -1,0 +1,117 @@
+import { aFunction, string } from "../../base/arguments/index.ts";
+import { type Client, ClosedError, MisuseError } from "../../client/index.ts";
+import { childOf } from "../../protocol/path.ts";
+import type { Hold } from "../hold.ts";
+import { checkClientAndPath, znodeName } from "../internal/argument-schemas.ts";
+import { Deadline } from "../internal/deadline.ts";
+import {
+  BEGIN,
+  perform,
+  SCHEDULED_JOB,
+  ScheduledJob,
+  type ScheduledJobOptions,
+  type StartedRun,
+} from "./scheduled-job.ts";
+
+/** The part of node-cron's `TaskContext` that identifies a run. */
+export interface CronContext {
+  /** The due time. */
+  readonly date: Date;
+  /** The task that is due. */
+  readonly task?: { readonly id?: string | undefined; readonly name?: string | undefined } | undefined;
+}
+
+/** node-cron's key of a run: the task's name and the due time. */
+const KEY = /^(.+):(\d{4}-\d\d-\d\dT[\d:.]+Z)$/s;
+
+/** A `RunCoordinator` for node-cron, which makes each task a {@link ScheduledJob}. */
+export class CronCoordinator implements AsyncDisposable {
+  /** The parent path of the jobs. */
+  readonly path: string;
+  readonly #client: Client;
+  readonly #options: ScheduledJobOptions;
+  readonly #jobs = new Map<string, ScheduledJob>();
+  /** The claimed runs by key, until {@link task} or {@link onComplete} takes them. */
+  readonly #runs = new Map<string, StartedRun>();
+  #isClosed = false;
+
+  constructor(client: Client, path: string, options: ScheduledJobOptions = {}) {
+    checkClientAndPath("CronCoordinator", client, path);
+    this.path = path;
+    this.#client = client;
+    this.#options = SCHEDULED_JOB.read(options, "CronCoordinator");
+  }
+
+  /**
+   * Returns the job of the task with this name, which is percent-encoded in its path.
+   * @throws ClosedError after `close`
+   */
+  job(name: string): ScheduledJob {
+    string.check(name, "CronCoordinator.job", "name");
+    const encoded = encodeURIComponent(name.toWellFormed());
+    znodeName.check(encoded, "CronCoordinator.job", "name");
+    if (this.#isClosed) throw new ClosedError(`the coordinator of ${this.path} was closed`, "not-applied");
+    const job =
+      this.#jobs.get(name) ?? new ScheduledJob(this.#client, childOf(this.path, encoded), this.#options);
+    this.#jobs.set(name, job);
+    return job;
+  }
+
+  /** Wraps a task's function, so that it receives the run's `Hold` and its outcome is stored. */
+  task<Context extends CronContext, T>(
+    work: (context: Context, hold: Hold) => T,
+  ): (context: Context) => Promise<Awaited<T> | undefined> {
+    aFunction.check(work, "CronCoordinator.task", "work");
+    return async (context): Promise<Awaited<T> | undefined> => {
+      const { id, name = id } = context.task ?? {};
+      // node-cron's default name is random, so the task would run on every machine.
+      if (name === id)
+        throw new MisuseError("CronCoordinator.task: give the task a name in node-cron's options");
+      const key = `${name}:${context.date.toISOString()}`;
+      // node-cron's `execute` does not ask the coordinator, and must not overlap a scheduled run either.
+      const run = this.#take(key) ?? (await this.#begin(key));
+      return run && (await perform(run, (hold) => work(context, hold)));
+    };
+  }
+
+  /** Called by node-cron when a task is due. Resolves with whether this machine has claimed the run. */
+  async shouldRun(key: string): Promise<boolean> {
+    string.check(key, "CronCoordinator.shouldRun", "key");
+    const run = await this.#begin(key);
+    if (run !== undefined) this.#runs.set(key, run);
+    return run !== undefined;
+  }
+
+  /** Called by node-cron when a run has ended. */
+  async onComplete(key: string): Promise<void> {
+    string.check(key, "CronCoordinator.onComplete", "key");
+    await this.#take(key)?.end("ended");
+  }
+
+  /** Closes all jobs. Stop the tasks first. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#jobs.values()].map((job) => job.close()));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #begin(key: string): Promise<StartedRun | undefined> {
+    const [, name = "", due = ""] = KEY.exec(key) ?? [];
+    const dueMs = Date.parse(due);
+    if (Number.isNaN(dueMs))
+      throw new MisuseError(
+        `CronCoordinator.shouldRun: key must be a task's name, ":" and an ISO time, not ${JSON.stringify(key)}`,
+      );
+    const run = await this.job(name)[BEGIN](dueMs, new Deadline(`the run ${key}`));
+    return typeof run === "string" ? undefined : run;
+  }
+
+  #take(key: string): StartedRun | undefined {
+    const run = this.#runs.get(key);
+    this.#runs.delete(key);
+    return run;
+  }
+}

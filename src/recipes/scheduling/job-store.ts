@@ -1,0 +1,183 @@
+import { integer, listOf, parts, type Schema, string, typed } from "../../base/arguments/index.ts";
+import { type Client, InvalidDataError, op, type Stat } from "../../client/index.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { childOf, nameOf } from "../../protocol/path.ts";
+import type { Deadline } from "../internal/deadline.ts";
+import type { OwnedZnode } from "../internal/owned-znode.ts";
+import { isSession, outcomeOf } from "../internal/retry.ts";
+import { parseStored } from "../internal/stored-json.ts";
+import { sendWrite } from "../internal/writes.ts";
+import { ensurePersistent } from "../internal/znode-calls.ts";
+import { textOf } from "../internal/znode-path.ts";
+import { type Claims, isClaimed, isSuperseded, withClaim } from "./claims.ts";
+
+/**
+ * The state of a run. `ended` means that its result is not known: it returned after its signal had aborted, or its
+ * scheduler does not tell. `lost` means that its session ended before its result was stored.
+ */
+export type RunOutcome = "running" | "succeeded" | "failed" | "ended" | "lost";
+
+/** A run of a scheduled job. Times are milliseconds since 1970, by the clock of its machine. */
+export interface JobRun {
+  /** The due time that it claimed. */
+  readonly dueMs: number;
+  /** The name of its machine. */
+  readonly identifier: string;
+  /** When it started. */
+  readonly startedAtMs: number;
+  /** When it ended, if that is known. */
+  readonly endedAtMs?: number | undefined;
+  /** Its state or result. */
+  readonly outcome: RunOutcome;
+  /** The message of a failed run's error, up to 1,000 characters. */
+  readonly error?: string | undefined;
+}
+
+/** Why a machine did not run a job. */
+export type SkipReason = "claimed" | "overlap" | "superseded" | "unavailable";
+
+/** The data of `last-run`. */
+export interface JobRecord {
+  readonly claims: Claims;
+  /** Identifies the claim of `run` after a lost reply. It is also the data of `running`. */
+  readonly id?: string | undefined;
+  readonly run?: JobRun | undefined;
+}
+
+/** One machine's attempt to claim a due time. */
+export interface Claim {
+  readonly id: string;
+  readonly dueMs: number;
+  readonly identifier: string;
+  /** The record that the claim replaces. Set once the claim may have been written. */
+  replaced?: JobRecord | undefined;
+}
+
+const range = typed(
+  "a range",
+  (value) => Array.isArray(value) && value.length === 2 && value.every(Number.isFinite),
+);
+
+const JOB_RECORD = parts({
+  claims: listOf(range, "ranges").required(),
+  id: string,
+  run: parts({ dueMs: integer().required(), identifier: string.required(), outcome: string.required() }),
+}) as Schema<unknown> as Schema<JobRecord>;
+
+/**
+ * The znodes of a scheduled job. One txn adds a due time to `last-run`, on condition of its version, and creates the
+ * ephemeral `running`. The first prevents a repeat, and the second an overlap. Each method may be retried after any error.
+ */
+export class JobStore {
+  readonly #client: Client;
+  readonly #recordPath: string;
+  readonly #lockPath: string;
+  readonly #skipPath: string;
+
+  constructor(client: Client, path: string) {
+    this.#client = client;
+    this.#recordPath = childOf(path, "last-run");
+    this.#lockPath = childOf(path, "running");
+    this.#skipPath = childOf(path, "last-skip");
+  }
+
+  async claim(claim: Claim, deadline: Deadline): Promise<OwnedZnode | SkipReason> {
+    const client = this.#client;
+    const { id, dueMs, identifier } = claim;
+    for (;;) {
+      const stored = await this.#readRecord(deadline);
+      if (stored === undefined) {
+        await ensurePersistent(client, this.#recordPath, deadline);
+        continue;
+      }
+      const { record, stat } = stored;
+      const lock = claim.replaced && (await this.#readLock(id, deadline));
+      if (lock !== undefined && isSession(client, lock.stat.ephemeralOwner)) return lock;
+      // Our own claim from an expired session has not started the work, so it may be made again.
+      const before = record.id === id ? claim.replaced! : record;
+      if (isClaimed(before.claims, dueMs)) return "claimed";
+      if (isSuperseded(before.claims, dueMs, stat.mtime)) return "superseded";
+      const run: JobRun = { dueMs, identifier, startedAtMs: Date.now(), outcome: "running" };
+      const after: JobRecord = { id, run, claims: withClaim(before.claims, dueMs, stat.mtime) };
+      const ops = [
+        op.set(this.#recordPath, JSON.stringify(after), { version: stat.version }),
+        op.create(this.#lockPath, { mode: "ephemeral", data: id, result: "pathAndStat" }),
+      ] as const;
+      try {
+        const [, created] = await sendWrite(client, deadline, (options) =>
+          client.multi(ops, { ...options, retry: false }),
+        );
+        claim.replaced = before;
+        // Some Apache releases return no Stat from a txn. The next turn then reads it.
+        if (created.stat) return this.#lockOf(created.stat);
+      } catch (error) {
+        if (outcomeOf(error) === "unknown") claim.replaced = before;
+        if (isCode(error, "NODEEXISTS")) return "overlap";
+        if (!isCode(error, "BADVERSION", "NONODE")) throw error;
+      }
+    }
+  }
+
+  /** Changes the record and deletes the lock, each only if it still belongs to the claim `id`. */
+  async release(id: string, change: (record: JobRecord) => JobRecord, deadline: Deadline): Promise<void> {
+    // A damaged record must not keep the lock alive after an operator has repaired it.
+    const unlessInvalid = (error: unknown) =>
+      error instanceof InvalidDataError ? undefined : Promise.reject(error);
+    for (;;) {
+      const stored = await this.#readRecord(deadline).catch(unlessInvalid);
+      const lock = await this.#readLock(id, deadline);
+      if (lock === undefined && stored?.record.id !== id) return;
+      // Every claim changes the version, so the condition also protects a successor's lock.
+      const condition = { version: stored?.stat.version };
+      const write =
+        stored?.record.id === id
+          ? op.set(this.#recordPath, JSON.stringify(change(stored.record)), condition)
+          : op.check(this.#recordPath, condition);
+      const ops = [...(stored ? [write] : []), ...(lock ? [op.delete(this.#lockPath)] : [])];
+      try {
+        await this.#client.multi(ops, { ...deadline.options, retry: false });
+        return;
+      } catch (error) {
+        if (!isCode(error, "BADVERSION", "NONODE")) throw error;
+      }
+    }
+  }
+
+  /** Stores an overlap for the dashboard. */
+  async noteOverlap({ dueMs, identifier }: Claim, deadline: Deadline): Promise<void> {
+    await this.#client.put(this.#skipPath, JSON.stringify({ dueMs, identifier }), deadline.options);
+  }
+
+  async lastRun(deadline: Deadline): Promise<JobRun | undefined> {
+    // A run that ends between the two reads has no lock either, so only an unchanged record shows a loss.
+    for (let withoutLock: Stat | undefined; ; ) {
+      const stored = await this.#readRecord(deadline);
+      const run = stored?.record.run;
+      if (stored === undefined || run?.outcome !== "running") return run;
+      if (stored.stat.mzxid === withoutLock?.mzxid) return { ...run, outcome: "lost" };
+      if ((await this.#readLock(stored.record.id, deadline)) !== undefined) return run;
+      withoutLock = stored.stat;
+    }
+  }
+
+  async #readRecord(deadline: Deadline): Promise<{ record: JobRecord; stat: Stat } | undefined> {
+    const path = this.#recordPath;
+    const found = await this.#client
+      .get(path, { ...deadline.options, linearizable: true })
+      .catch(ignoreCode("NONODE"));
+    if (found === undefined) return undefined;
+    const record = found.data?.length ? parseStored(JOB_RECORD, found.data) : { claims: [] };
+    if (record === undefined)
+      throw new InvalidDataError(`${path} is not the record of a scheduled job. Restore or delete it`, path);
+    return { record, stat: found.stat };
+  }
+
+  async #readLock(id: string | undefined, deadline: Deadline): Promise<OwnedZnode | undefined> {
+    const found = await this.#client.get(this.#lockPath, deadline.options).catch(ignoreCode("NONODE"));
+    return found !== undefined && textOf(found.data) === id ? this.#lockOf(found.stat) : undefined;
+  }
+
+  #lockOf(stat: Stat): OwnedZnode {
+    return { path: this.#lockPath, name: nameOf(this.#lockPath), stat, isNameReused: true };
+  }
+}

@@ -1,0 +1,257 @@
+import { hostname } from "node:os";
+import { types } from "node:util";
+import {
+  aFunction,
+  type Complete,
+  duration,
+  integer,
+  nonEmptyString,
+  type OptionsOf,
+  options,
+  type Schema,
+  typed,
+} from "../../base/arguments/index.ts";
+import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
+import { AbortedError, type Client } from "../../client/index.ts";
+import { HOLD, Hold } from "../hold.ts";
+import { checkClientAndPath } from "../internal/argument-schemas.ts";
+import { Deadline, startDeadline, type WaitOptions } from "../internal/deadline.ts";
+import { failureText } from "../internal/failure-text.ts";
+import { Lifecycle } from "../internal/lifecycle.ts";
+import { Mutex } from "../internal/mutex.ts";
+import { ERRORS } from "../internal/report.ts";
+import { awaitCleanup, settlesWithin } from "../internal/shutdown.ts";
+import { settlesSoon } from "../internal/writes.ts";
+import { hexGuid } from "../internal/znode-path.ts";
+import { type Claim, type JobRecord, type JobRun, JobStore, type SkipReason } from "./job-store.ts";
+import { MissedRunError } from "./missed-run-error.ts";
+
+export const SCHEDULED_JOB = options({
+  /** This machine's name in the record of the last run. Default: host name and process id. */
+  identifier: nonEmptyString.defaultText("host name and process id"),
+  /** How long a due time waits for the ensemble before it is skipped. Default: 60000. */
+  startWithinMs: duration.default(60_000),
+  /** How long `close` lets a run continue before it aborts the run's signal. Default: 0. */
+  graceMs: integer({ from: 0, unit: "ms" }).default(0),
+  /** How long `close` then waits for the run to return. Default: 10000. */
+  stopTimeoutMs: duration.default(10_000),
+  ...HOLD.fields,
+  ...ERRORS.fields,
+});
+/** Options for {@link ScheduledJob} and `CronCoordinator`. */
+export interface ScheduledJobOptions extends OptionsOf<typeof SCHEDULED_JOB> {}
+
+/** The result of {@link ScheduledJob.run}: the work's value, or why this machine did not run it. */
+export type RunResult<T> =
+  | { readonly hasRun: true; readonly value: T }
+  | { readonly hasRun: false; readonly reason: SkipReason };
+
+/** A run whose due time this machine has claimed. */
+export interface StartedRun {
+  readonly hold: Hold;
+  /** Stores the outcome and lets the next run start. Only the first call counts. */
+  end(outcome: "succeeded" | "failed" | "ended", error?: unknown): Promise<void>;
+}
+
+/** Names the method for schedulers that claim a run in one step, and end it in another. */
+export const BEGIN: unique symbol = Symbol("begin");
+
+const dueTime: Schema<Date | number> = typed(
+  "a Date or a whole number of ms since 1970",
+  (value) =>
+    (types.isDate(value) || Number.isInteger(value)) && !Number.isNaN(new Date(Number(value)).getTime()),
+);
+
+/**
+ * Runs a job once for each due time, although every machine of a fleet schedules it.
+ * @example
+ * ```ts
+ * await using job = new ScheduledJob(zk, "/jobs/report");
+ * const minute = Math.round(Date.now() / 60_000) * 60_000;
+ * await job.run(minute, (hold) => work({ signal: hold.signal, token: hold.fencingToken }));
+ * ```
+ */
+export class ScheduledJob implements AsyncDisposable {
+  /** The parent path of the job's znodes. */
+  readonly path: string;
+  readonly #client: Client;
+  readonly #options: Complete<typeof SCHEDULED_JOB.fields>;
+  readonly #lifecycle: Lifecycle;
+  readonly #store: JobStore;
+  readonly #claiming = new Mutex();
+  /** The due times that are being claimed. A controller is aborted with the reason for skipping its due time. */
+  readonly #pending = new Map<AbortController, number>();
+  #current: { readonly dueMs: number; readonly hold: Hold; readonly returned: Promise<void> } | undefined;
+  /** The release of the last claim, which may wait for the end of an outage. */
+  #released: Promise<void> = Promise.resolve();
+
+  constructor(client: Client, path: string, options: ScheduledJobOptions = {}) {
+    checkClientAndPath("ScheduledJob", client, path);
+    this.path = path;
+    this.#client = client;
+    this.#options = SCHEDULED_JOB.read(options, "ScheduledJob");
+    this.#lifecycle = new Lifecycle(client, `the scheduled job ${path}`, this.#options);
+    this.#store = new JobStore(client, path);
+  }
+
+  /**
+   * Calls `work` if this machine is the first to claim the time `due`, and stores its outcome. The options limit the
+   * waits for the ensemble, and not the work.
+   * @throws the error of `work`
+   */
+  async run<T>(
+    due: Date | number,
+    work: (hold: Hold) => T,
+    options: WaitOptions = {},
+  ): Promise<RunResult<Awaited<T>>> {
+    dueTime.check(due, "ScheduledJob.run", "due");
+    aFunction.check(work, "ScheduledJob.run", "work");
+    const run = await this[BEGIN](
+      Number(due),
+      startDeadline(`the run of ${this.path}`, options, "ScheduledJob.run"),
+    );
+    return typeof run === "string"
+      ? { hasRun: false, reason: run }
+      : { hasRun: true, value: await perform(run, work) };
+  }
+
+  /** @internal The first half of {@link run}, for callers that start the work themselves. */
+  async [BEGIN](dueMs: number, deadline: Deadline): Promise<StartedRun | SkipReason> {
+    const result = await this.#lifecycle.call(deadline, async (limit) => {
+      const { signal, deadlineMs } = limit.options;
+      const skip = new AbortController();
+      const timer = setTimeout(
+        () => skip.abort("unavailable"),
+        Math.min(this.#options.startWithinMs, TIMEOUT_MS_MAX),
+      );
+      signal!.addEventListener("abort", () => skip.abort(signal!.reason));
+      // Only the latest due time waits for the end of an outage, or all that it has delayed would run in a burst.
+      for (const [other, otherMs] of this.#pending) if (otherMs < dueMs) other.abort("superseded");
+      this.#pending.set(skip, dueMs);
+      try {
+        return await this.#claim(
+          dueMs,
+          new Deadline(limit.what, { signal: skip.signal, deadlineMs }),
+          deadline,
+        );
+      } catch (error) {
+        if (error instanceof AbortedError && !signal!.aborted) return skip.signal.reason as SkipReason;
+        throw error;
+      } finally {
+        clearTimeout(timer);
+        this.#pending.delete(skip);
+      }
+    });
+    if (typeof result === "string" && result !== "claimed")
+      this.#lifecycle.report(new MissedRunError(this.path, dueMs, result));
+    return result;
+  }
+
+  /** Resolves with the times, machine and outcome of the latest run on any machine, or with undefined if there is none. */
+  async lastRun(options: WaitOptions = {}): Promise<JobRun | undefined> {
+    const deadline = startDeadline(`reading the last run of ${this.path}`, options, "ScheduledJob.lastRun");
+    return this.#lifecycle.call(deadline, (limit) => this.#retry(() => this.#store.lastRun(limit), limit));
+  }
+
+  /**
+   * Rejects the calls that have not claimed their due time, aborts the signal of a run, and waits for that run. One that
+   * outlasts `stopTimeoutMs` still prevents other runs until it returns or the session ends.
+   */
+  async close(): Promise<void> {
+    await this.#lifecycle.close();
+    // A claim that was already sent still runs, because the other machines have left the due time to this one.
+    const unlock = await this.#claiming.lock(new Deadline(`closing ${this.path}`));
+    unlock();
+    const current = this.#current;
+    if (current !== undefined && !(await settlesWithin(current.returned, this.#options.graceMs))) {
+      current.hold.lose("closed");
+      await settlesWithin(current.returned, this.#options.stopTimeoutMs);
+    }
+    await awaitCleanup(this.#client, this.#released);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** @param callDeadline limits the wait for the outcome to be stored */
+  async #claim(dueMs: number, deadline: Deadline, callDeadline: Deadline): Promise<StartedRun | SkipReason> {
+    const { identifier = `${hostname()}:${process.pid}` } = this.#options;
+    const claim: Claim = { id: hexGuid(), dueMs, identifier };
+    const unlock = await this.#claiming.lock(deadline);
+    let result: Hold | SkipReason | undefined;
+    try {
+      result = await this.#acquire(claim, deadline);
+      // The skip stands whether or not the dashboard learns of it.
+      if (result === "overlap") await this.#store.noteOverlap(claim, deadline).catch(() => {});
+      return typeof result === "string" ? result : this.#started(claim, result, callDeadline);
+    } finally {
+      const { replaced } = claim;
+      if (replaced !== undefined && !(result instanceof Hold)) this.#release(claim, () => replaced);
+      unlock();
+    }
+  }
+
+  async #acquire(claim: Claim, deadline: Deadline): Promise<Hold | SkipReason> {
+    // A run may outlast its session, and with it the lock.
+    if (this.#current !== undefined) return this.#current.dueMs === claim.dueMs ? "claimed" : "overlap";
+    // Our own earlier lock would look like a run that has not ended.
+    await deadline.until(this.#released);
+    for (;;) {
+      const lock = await this.#retry(() => this.#store.claim(claim, deadline), deadline);
+      if (typeof lock === "string") return lock;
+      const hold = new Hold(this.#client, lock, this.#options);
+      // Work that releases its hold out of habit must not let the next run start early.
+      if (hold.isHeld) return hold.reenter();
+    }
+  }
+
+  #started(claim: Claim, hold: Hold, deadline: Deadline): StartedRun {
+    const previous = claim.replaced?.run;
+    if (previous?.outcome === "running")
+      this.#lifecycle.report(new MissedRunError(this.path, previous.dueMs, "lost"));
+    let onReturned!: () => void;
+    this.#current = { dueMs: claim.dueMs, hold, returned: new Promise((resolve) => (onReturned = resolve)) };
+    const end: StartedRun["end"] = async (outcome, cause) => {
+      if (this.#current?.hold !== hold) return;
+      this.#current = undefined;
+      hold.detach();
+      const result = {
+        outcome,
+        endedAtMs: Date.now(),
+        error: outcome === "failed" ? failureText(cause) : undefined,
+      };
+      this.#release(claim, (record) => ({ ...record, run: { ...record.run!, ...result } }));
+      onReturned();
+      // The work has had its effect, so a deadline only ends the wait.
+      await deadline
+        .until(awaitCleanup(this.#client, this.#released))
+        .catch(() => settlesSoon(this.#client, this.#released));
+    };
+    return { hold, end };
+  }
+
+  #release({ id }: Claim, change: (record: JobRecord) => JobRecord): void {
+    const deadline = new Deadline(`ending the run of ${this.path}`);
+    this.#released = this.#lifecycle
+      .retry(() => this.#store.release(id, change, deadline), deadline)
+      .catch((error) => this.#lifecycle.report(error));
+  }
+
+  /** A denial is the result of the call. */
+  #retry<T>(step: () => Promise<T>, deadline: Deadline): Promise<T> {
+    return this.#lifecycle.retry(step, deadline, () => true);
+  }
+}
+
+/** Calls `work`, and ends the run with its outcome. */
+export async function perform<T>({ hold, end }: StartedRun, work: (hold: Hold) => T): Promise<Awaited<T>> {
+  try {
+    const value = await work(hold);
+    await end(hold.signal.aborted ? "ended" : "succeeded");
+    return value;
+  } catch (error) {
+    await end("failed", error);
+    throw error;
+  }
+}
