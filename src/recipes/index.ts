@@ -9,6 +9,7 @@ export type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts
 export { ChildrenCache } from "./children-cache.ts";
 export { jsonCodec, textCodec, type ValueCodec } from "./codecs.ts";
 export { type Counted, Counter, type CounterOptions } from "./counter.ts";
+export type { ServiceEvent } from "./discovery/registry.ts";
 export { DoubleBarrier, type DoubleBarrierOptions } from "./double-barrier.ts";
 export { type DubboCategory, DubboRegistry } from "./dubbo-registry.ts";
 export { GroupMember, type GroupMemberOptions } from "./group-member.ts";
@@ -35,6 +36,9 @@ export { type LossReason, LostError } from "./lost-error.ts";
 export { MemberQueue, type MemberQueueJoinOptions, type MemberQueueOptions } from "./member-queue.ts";
 export { MultiHold, MultiLock } from "./multi-lock.ts";
 export { NodeCache } from "./node-cache.ts";
+export { PartitionError, type PartitionProblem } from "./partitions/partition-error.ts";
+export type { PartitionHandler } from "./partitions/partition-runner.ts";
+export { PartitionWorker, type PartitionWorkerOptions } from "./partitions/partition-worker.ts";
 export { Party, type PartyOptions } from "./party.ts";
 export { PersistentNode, type PersistentNodeOptions } from "./persistent-node.ts";
 export { PersistentTtlNode, type PersistentTtlNodeOptions } from "./persistent-ttl-node.ts";
@@ -47,8 +51,18 @@ export {
   type WorkOptions,
 } from "./queue-worker.ts";
 export { ReadWriteLock } from "./read-write-lock.ts";
+export { type CronContext, CronCoordinator } from "./scheduling/cron-coordinator.ts";
+export type { JobRun, RunOutcome, SkipReason } from "./scheduling/job-store.ts";
+export { MissedRunError } from "./scheduling/missed-run-error.ts";
+export { type RunResult, ScheduledJob, type ScheduledJobOptions } from "./scheduling/scheduled-job.ts";
 export { Semaphore, type SemaphoreOptions } from "./semaphore.ts";
-export { Registration, ServiceDiscovery } from "./service-discovery.ts";
+export {
+  type PickOptions,
+  type RegisterOptions,
+  Registration,
+  ServiceDiscovery,
+  type ServiceDiscoveryOptions,
+} from "./service-discovery.ts";
 export {
   formatInstance,
   parseInstance,

@@ -1,12 +1,27 @@
-import { options, string } from "../base/arguments/index.ts";
+import {
+  callable,
+  duration,
+  lenient,
+  type OptionsOf,
+  oneOf,
+  options,
+  parts,
+  type Schema,
+  string,
+} from "../base/arguments/index.ts";
 import { decodeJson } from "../base/values/codecs.ts";
-import { type Client, InvalidDataError, MisuseError } from "../client/index.ts";
-import { childOf } from "../protocol/path.ts";
-import type { CacheEvent, TypedNode } from "./cached-node.ts";
+import { type Client, DeadlineError, InvalidDataError, MisuseError } from "../client/index.ts";
+import { childOf, parentOf } from "../protocol/path.ts";
+import type { CachedNode, TypedNode } from "./cached-node.ts";
+import { type Listed, Registry, type ServiceEvent } from "./discovery/registry.ts";
+import { RegistryFile } from "./discovery/registry-file.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
-import { WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { Lifecycle, OPEN } from "./internal/lifecycle.ts";
+import { Mutex } from "./internal/mutex.ts";
 import { DECODE_WITH } from "./internal/node-decoder.ts";
-import { ERRORS, type ErrorOptions } from "./internal/report.ts";
+import { ERRORS } from "./internal/report.ts";
+import { awaitCleanup } from "./internal/shutdown.ts";
 import { OPTIONAL_VALUES, type Uninferred, ValueFormat, type ValueOptions } from "./internal/value-format.ts";
 import { textOf, utf8 } from "./internal/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
@@ -22,13 +37,48 @@ import {
 } from "./service-instance.ts";
 import { TreeCache } from "./tree-cache.ts";
 
+/** How long a start waits for the servers if it has a cache file, as in `liveConfig`. */
+const START_WAIT_MS = 2000;
+const DOWN_MS_DEFAULT = 30_000;
+
 export const SERVICE_DISCOVERY = options({
   /** Validates the instances' payloads and gives them their type. An instance with an invalid one is not listed. */
   schema: OPTIONAL_VALUES.fields.schema,
   /** Converts between payloads and their JSON text, which becomes part of the instance's JSON. */
   codec: OPTIONAL_VALUES.fields.codec,
+  /** A local file that keeps the instances, for a start while the servers are unreachable. */
+  cacheFile: lenient(string),
+  /** How long `pick` avoids an instance after `noteError`. Default: 30000. */
+  downMs: lenient(duration.defaultText("30000")),
   ...ERRORS.fields,
 });
+/** Options for {@link ServiceDiscovery}. */
+export interface ServiceDiscoveryOptions<T = unknown, Input = Uninferred<T>>
+  extends ValueOptions<T, Input>,
+    Pick<OptionsOf<typeof SERVICE_DISCOVERY>, "cacheFile" | "downMs"> {}
+
+export const REGISTER = options({
+  /**
+   * What to do if another session has registered this `id`, as after a crash: "wait" until that session ends, which is
+   * reported to `onError`, or "replace" its instance. Default: "wait".
+   */
+  onForeign: lenient(oneOf("wait", "replace").defaultText('"wait"')),
+  ...WAIT.fields,
+});
+/** Options for {@link ServiceDiscovery.register}. */
+export interface RegisterOptions extends OptionsOf<typeof REGISTER> {}
+
+export const PICK = options({
+  /** Returns whether an instance may be picked, for example by the zone or version in its payload. */
+  filter: lenient(callable<(instance: never) => boolean>()),
+});
+/** Options for {@link ServiceDiscovery.pick}. */
+export interface PickOptions<T = unknown> {
+  /** Returns whether an instance may be picked, for example by the zone or version in its payload. */
+  readonly filter?: ((instance: ServiceInstance<T>) => boolean) | undefined;
+}
+
+const anInstance: Schema<object> = parts({ name: string.required(), id: string.required() });
 
 /** Returns the JSON of an instance. */
 type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<string>;
@@ -50,12 +100,19 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   /** The base path of the registry. */
   readonly path: string;
   readonly #client: Client;
-  readonly #options: ErrorOptions;
-  readonly #registered = new Set<Pick<Registration, "unregister">>();
+  readonly #options: OptionsOf<typeof SERVICE_DISCOVERY>;
+  readonly #lifecycle: Lifecycle;
+  /** Registering works without a start, and must not fail with one. */
+  readonly #registering: Lifecycle;
+  /** The znodes of the registrations, including pending ones. */
+  readonly #nodes = new Set<PersistentNode>();
+  readonly #registry = new Registry<T>();
+  readonly #file: RegistryFile<T> | undefined;
   readonly #cache: TreeCache<ServiceInstance<T>>;
   readonly #payloads: ValueFormat<T> | undefined;
+  #source: "servers" | "file" | undefined;
 
-  constructor(client: Client, path: string, options: ValueOptions<T, Input> = {}) {
+  constructor(client: Client, path: string, options: ServiceDiscoveryOptions<T, Input> = {}) {
     checkClientAndPath("ServiceDiscovery", client, path);
     this.path = path;
     this.#client = client;
@@ -64,6 +121,15 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     this.#payloads = ValueFormat.ifGiven(provided);
     this.#cache = new TreeCache(client, path, { depth: 2, onError: provided.onError });
     this.#cache[DECODE_WITH](this.#payloads && { decode: (at, data) => this.#read(at, data) }, 2);
+    this.#cache.on((event) =>
+      this.#registry.apply(event, "node" in event ? this.#instanceIn(event.node) : undefined),
+    );
+    this.#lifecycle = new Lifecycle(client, `the service registry ${path}`, provided);
+    this.#registering = new Lifecycle(client, `the service registry ${path}`, provided);
+    const { cacheFile, onError } = provided;
+    this.#file = cacheFile
+      ? new RegistryFile(cacheFile, path, this.#registry, { client, onError })
+      : undefined;
   }
 
   /**
@@ -71,8 +137,57 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
    * {@link on}, but not for registering.
    */
   async start(options: WaitOptions = {}): Promise<this> {
-    await this.#cache.start(options);
+    const { signal, deadlineMs = Number.POSITIVE_INFINITY } = WAIT.validate(options, "start");
+    const what = `loading the registry ${this.path}`;
+    const lifecycle = this.#lifecycle;
+    const stored = this.#file && (await this.#readFile(this.#file));
+    lifecycle.start((deadline) => this.#follow(deadline, stored !== undefined));
+    try {
+      const limitMs = stored === undefined ? deadlineMs : Math.min(deadlineMs, START_WAIT_MS);
+      await lifecycle.waitFor(() => this.#source, new Deadline(what, { signal, deadlineMs: limitMs }));
+    } catch (error) {
+      if (this.#source !== undefined && !lifecycle.hasEnded) return this;
+      if (stored === undefined || !(error instanceof DeadlineError)) {
+        lifecycle.reset();
+        throw error;
+      }
+      this.#source = "file";
+      this.#registry.addUnconfirmed(stored);
+      lifecycle.report(
+        new DeadlineError(`${this.path} cannot be read yet, so its cache file is used`, "not-applied"),
+      );
+    }
     return this;
+  }
+
+  /** Whether the instances come from the "servers" or still from the cache "file". Undefined before the start. */
+  get source(): "servers" | "file" | undefined {
+    return this.#source;
+  }
+
+  async #follow(deadline: Deadline, hasFallback: boolean): Promise<void> {
+    // The cache keeps running if it was loaded just as an earlier start gave up.
+    if (this.#source !== "servers")
+      await this.#lifecycle.retry(
+        () => this.#cache.start(deadline.options),
+        deadline,
+        () => !hasFallback,
+      );
+    this.#source = "servers";
+    this.#registry.removeUnconfirmed();
+    this.#lifecycle.notify();
+    await this.#file?.keepCurrent(deadline);
+  }
+
+  async #readFile(file: RegistryFile<T>): Promise<Listed<T>[] | undefined> {
+    const nodes = await file.read();
+    if (nodes === undefined) return undefined;
+    const listed: Listed<T>[] = [];
+    for (const node of nodes.filter(({ path }) => this.#isInstancePath(path))) {
+      const instance = await this.#read(node.path, node.data).catch((error) => this.#lifecycle.report(error));
+      if (instance) listed.push({ node, instance });
+    }
+    return listed;
   }
 
   /**
@@ -80,39 +195,49 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
    * expiry, until it is unregistered or this object is closed.
    * @throws MisuseError if the description is invalid or its type is DYNAMIC_SEQUENTIAL
    */
-  register(service: ServiceDescription<T>, options?: WaitOptions): Promise<Registration<T>>;
+  register(service: ServiceDescription<T>, options?: RegisterOptions): Promise<Registration<T>>;
   /** Registers an instance whose payload has the schema's input type. */
   register<Payload extends Input = Input>(
     service: ServiceDescription<NoInfer<Payload>>,
-    options?: WaitOptions,
+    options?: RegisterOptions,
   ): Promise<Registration<Payload>>;
   async register(
     service: ServiceDescription<T | Input>,
-    options: WaitOptions = {},
+    options: RegisterOptions = {},
   ): Promise<Registration<T> | Registration<Input>> {
-    const provided = WAIT.validate(options, "ServiceDiscovery.register");
+    const { onForeign, ...wait } = REGISTER.validate(options, "ServiceDiscovery.register");
     SERVICE.validate(service, "ServiceDiscovery.register");
     const instance = completed(service, Date.now()) as ServiceInstance<T>;
     if (instance.serviceType === "DYNAMIC_SEQUENTIAL")
       throw new MisuseError("DYNAMIC_SEQUENTIAL instances can be read, not registered: use DYNAMIC");
     const path = childOf(childOf(this.path, instance.name), instance.id);
     const write = this.#writerFor(path);
-    const written = write(instance);
-    const data = typeof written === "string" ? written : await written;
+    const deadline = new Deadline(`registering ${path}`, wait);
+    const data = await this.#registering.call(deadline, async (limit) =>
+      limit.until(Promise.resolve(write(instance))),
+    );
     const node = new PersistentNode(this.#client, path, {
       data,
       mode: instance.serviceType === "DYNAMIC" ? "ephemeral" : "persistent",
       onClose: instance.serviceType === "PERMANENT" ? "leave" : "delete",
+      onForeign,
       onError: this.#options.onError,
     });
-    const registration: Registration<T> = new Registration(instance, node, write, () =>
-      this.#registered.delete(registration),
+    this.#nodes.add(node);
+    try {
+      await this.#registering.call(deadline, (limit) => node[OPEN](limit));
+    } catch (error) {
+      this.#nodes.delete(node);
+      throw error;
+    }
+    return new Registration(instance, node, write, () => this.#unregister(node));
+  }
+
+  #unregister(node: PersistentNode): Promise<void> {
+    return awaitCleanup(
+      this.#client,
+      node.close().finally(() => this.#nodes.delete(node)),
     );
-    this.#registered.add(registration);
-    await node.start(provided);
-    // A persistent znode may be left from an earlier registration, with a stale address.
-    if (instance.serviceType !== "DYNAMIC") await node.setData(data, provided);
-    return registration;
   }
 
   #writerFor(path: string): InstanceWriter<T> {
@@ -126,51 +251,65 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   }
 
   async #read(path: string, data: Uint8Array | null): Promise<ServiceInstance<T>> {
-    let instance: ServiceInstance;
-    try {
-      instance = parseInstance(textOf(data));
-    } catch (cause) {
-      throw new InvalidDataError(`${path}: the data is not a service instance`, path, [], cause);
-    }
+    const instance = instanceOf<T>(path, data);
+    if (this.#payloads === undefined) return instance;
     return {
       ...instance,
-      payload: await this.#payloads!.decode(path, utf8(JSON.stringify(instance.payload))),
+      payload: await this.#payloads.decode(path, utf8(JSON.stringify(instance.payload))),
     };
+  }
+
+  #isInstancePath(path: string): boolean {
+    return parentOf(parentOf(path) ?? "/") === this.path;
+  }
+
+  #instanceIn(node: CachedNode): ServiceInstance<T> | undefined {
+    if (!this.#isInstancePath(node.path)) return undefined;
+    const { value, error } = node as TypedNode<ServiceInstance<T>>;
+    if (this.#payloads !== undefined) return error === undefined ? value : undefined;
+    try {
+      return instanceOf(node.path, node.data);
+    } catch {
+      return undefined;
+    }
   }
 
   /** Names of the services that have been registered. */
   names(): string[] {
-    return this.#cache.children();
+    return [...new Set([...this.#cache.children(), ...this.#registry.pools.keys()])].sort();
   }
 
   /** Returns the current instances of a service, including disabled ones. Znodes with invalid data are skipped. */
   instances(name: string): ServiceInstance<T>[] {
     string.check(name, "ServiceDiscovery.instances", "name");
-    const service = childOf(this.path, name);
-    return this.#cache.children(service).flatMap((id) => {
-      const { data, value, error } = this.#cache.get(childOf(service, id)) as TypedNode<ServiceInstance<T>>;
-      if (this.#payloads !== undefined) return value === undefined || error !== undefined ? [] : [value];
-      try {
-        return [parseInstance(textOf(data)) as ServiceInstance<T>];
-      } catch {
-        return [];
-      }
-    });
+    return this.#registry.pools.get(name)?.list() ?? [];
   }
 
-  /** Returns an enabled instance of a service, chosen round robin, or undefined if there is none. */
-  pick(name: string): ServiceInstance<T> | undefined {
-    const enabled = this.instances(name).filter((instance) => instance.enabled);
-    const turn = (this.#turns.get(name) ?? -1) + 1;
-    this.#turns.set(name, turn);
-    return enabled[turn % enabled.length];
+  /**
+   * Returns an enabled instance of a service, chosen round robin, or undefined if there is none. An instance that was
+   * passed to {@link noteError} is chosen only if no other is left.
+   */
+  pick(name: string, options: PickOptions<T> | undefined): ServiceInstance<T> | undefined;
+  /** Picks among all enabled instances. */
+  pick(name: string): ServiceInstance<T> | undefined;
+  pick(name: string, options?: PickOptions<T>): ServiceInstance<T> | undefined {
+    string.check(name, "ServiceDiscovery.pick", "name");
+    // As a callback of `map`, this method receives an index.
+    const provided = typeof options === "number" ? {} : PICK.validate(options, "ServiceDiscovery.pick");
+    const { filter = () => true } = provided as PickOptions<T>;
+    return this.#registry.pools.get(name)?.pick(filter, performance.now());
   }
 
-  readonly #turns = new Map<string, number>();
+  /** Reports that a request to an instance has failed, so that {@link pick} avoids it for `downMs` in this process. */
+  noteError(instance: ServiceInstance<T>): void {
+    anInstance.check(instance, "ServiceDiscovery.noteError", "instance");
+    const { downMs = DOWN_MS_DEFAULT } = this.#options;
+    this.#registry.pools.get(instance.name)?.markDown(instance, performance.now() + downMs);
+  }
 
-  /** Calls `listener` for each change in the registry. Returns a function that removes the listener. */
-  on(listener: (event: CacheEvent) => void): () => void {
-    return this.#cache.on(listener);
+  /** Calls `listener` for each change in the registry, with its `instance`. Returns a function that removes it. */
+  on(listener: (event: ServiceEvent<T>) => void): () => void {
+    return this.#registry.events.on(listener);
   }
 
   /** Resolves once every watch event received so far has been applied to the cache. */
@@ -180,12 +319,30 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
 
   /** Unregisters the instances registered through this object, except PERMANENT ones, and stops watching. */
   async close(): Promise<void> {
-    await Promise.all([...this.#registered].map((registration) => registration.unregister()));
-    await this.#cache.close();
+    const removals = [...this.#nodes].map((node) => this.#unregister(node));
+    try {
+      await Promise.all([this.#registering.close(), this.#lifecycle.close(), ...removals]);
+    } finally {
+      await this.#cache.close();
+    }
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+}
+
+/** @throws InvalidDataError */
+function instanceOf<T>(path: string, data: Uint8Array | null): ServiceInstance<T> {
+  try {
+    const instance = parseInstance(textOf(data)) as ServiceInstance<T>;
+    // Spring Cloud takes an instance out of service through its metadata.
+    const payload = instance.payload as { metadata?: { instance_status?: unknown } } | null;
+    return payload?.metadata?.instance_status === "OUT_OF_SERVICE"
+      ? { ...instance, enabled: false }
+      : instance;
+  } catch (cause) {
+    throw new InvalidDataError(`${path}: the data is not a service instance`, path, [], cause);
   }
 }
 
@@ -196,28 +353,31 @@ export class Registration<T = unknown> implements AsyncDisposable {
   #instance: ServiceInstance<T>;
   readonly #write: InstanceWriter<T>;
   readonly #node: PersistentNode;
-  readonly #forget: () => void;
+  readonly #unregister: () => Promise<void>;
+  /** Updates are written in turn, so that none carries the changes of one that is rejected. */
+  readonly #updating = new Mutex();
+  readonly #pending = new Set<ServiceChanges<T>>();
 
   /** @internal */
   constructor(
     instance: ServiceInstance<T>,
     node: PersistentNode,
     write: InstanceWriter<T>,
-    forget: () => void,
+    unregister: () => Promise<void>,
   ) {
     this.#write = write;
     this.#instance = instance;
     this.#node = node;
-    this.#forget = forget;
+    this.#unregister = unregister;
   }
 
   /** The current description of the instance. */
   get instance(): ServiceInstance<T> {
-    return this.#instance;
+    return this.#pending.size === 0 ? this.#instance : Object.assign({}, this.#instance, ...this.#pending);
   }
 
   /** Updates fields of the instance. Its name, id and type cannot be changed. */
-  async update(changes: ServiceChanges<T>): Promise<void> {
+  async update(changes: ServiceChanges<T>, options: WaitOptions = {}): Promise<void> {
     const before = this.#instance;
     // The changes may be a copy of the whole instance, which deserves no warning.
     const isCopy = FIXED.every(
@@ -227,23 +387,27 @@ export class Registration<T = unknown> implements AsyncDisposable {
     const defined = Object.entries(CHANGES.validate(own, "Registration.update")).filter(
       ([, value]) => value !== undefined,
     );
-    const after = { ...before, ...Object.fromEntries(defined) };
-    this.#instance = after;
-    let data: string | Promise<string>;
+    const deadline = startDeadline(`updating ${this.#node.path}`, options, "Registration.update");
+    const fields = Object.fromEntries(defined);
+    let unlock: (() => void) | undefined;
+    this.#pending.add(fields);
     try {
-      data = this.#write(after);
-      if (typeof data !== "string") data = await data;
-    } catch (error) {
-      if (this.#instance === after) this.#instance = before;
-      throw error;
+      unlock = await this.#updating.lock(deadline);
+      const after = { ...this.#instance, ...fields };
+      await this.#node.setData(await deadline.until(Promise.resolve(this.#write(after))), deadline.options);
+      this.#instance = after;
+    } finally {
+      this.#pending.delete(fields);
+      unlock?.();
     }
-    await this.#node.setData(data);
   }
 
-  /** Removes the instance from the registry. A PERMANENT instance stays registered. */
-  async unregister(): Promise<void> {
-    this.#forget();
-    await this.#node.close();
+  /**
+   * Removes the instance from the registry. A PERMANENT instance stays registered. Without a connection it resolves
+   * after two seconds, and the removal continues in the background.
+   */
+  unregister(): Promise<void> {
+    return this.#unregister();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -14,13 +14,15 @@ import { LIVE_CONFIG } from "../../../src/recipes/live-config.ts";
 import { ACQUIRE, LOCK } from "../../../src/recipes/lock.ts";
 import { LOCKING_QUEUE_PUT } from "../../../src/recipes/locking-queue.ts";
 import { MEMBER_QUEUE, MEMBER_QUEUE_JOIN } from "../../../src/recipes/member-queue.ts";
+import { PARTITION_WORKER } from "../../../src/recipes/partitions/partition-worker.ts";
 import { PARTY } from "../../../src/recipes/party.ts";
 import { PERSISTENT_NODE } from "../../../src/recipes/persistent-node.ts";
 import { PERSISTENT_TTL_NODE } from "../../../src/recipes/persistent-ttl-node.ts";
 import { PRIORITY_QUEUE, QUEUE } from "../../../src/recipes/queue.ts";
 import { WORK } from "../../../src/recipes/queue-worker.ts";
+import { SCHEDULED_JOB } from "../../../src/recipes/scheduling/scheduled-job.ts";
 import { SEMAPHORE } from "../../../src/recipes/semaphore.ts";
-import { SERVICE_DISCOVERY } from "../../../src/recipes/service-discovery.ts";
+import { PICK, REGISTER, SERVICE_DISCOVERY } from "../../../src/recipes/service-discovery.ts";
 import { SERVICE } from "../../../src/recipes/service-instance.ts";
 import { SET_PARTITIONER } from "../../../src/recipes/set-partitioner.ts";
 import { TREE_CACHE } from "../../../src/recipes/tree-cache.ts";
@@ -79,6 +81,8 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
         SERVICE_DISCOVERY,
       ],
       ["register(service)", "service-instance", "SERVICE", SERVICE],
+      ["register(service, options)", "service-discovery", "REGISTER", REGISTER],
+      ["pick(name, options)", "service-discovery", "PICK", PICK],
     ],
     "PersistentNode and PersistentTtlNode": [
       ["new PersistentNode(client, path, options)", "persistent-node", "PERSISTENT_NODE", PERSISTENT_NODE],
@@ -91,6 +95,26 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
     ],
     SetPartitioner: [
       ["new SetPartitioner(client, path, options)", "set-partitioner", "SET_PARTITIONER", SET_PARTITIONER],
+    ],
+  },
+  partitions: {
+    PartitionWorker: [
+      [
+        "new PartitionWorker(client, path, options)",
+        "partitions/partition-worker",
+        "PARTITION_WORKER",
+        PARTITION_WORKER,
+      ],
+    ],
+  },
+  "scheduled-jobs": {
+    ScheduledJob: [
+      [
+        "new ScheduledJob(client, path, options), new CronCoordinator(client, path, options)",
+        "scheduling/scheduled-job",
+        "SCHEDULED_JOB",
+        SCHEDULED_JOB,
+      ],
     ],
   },
   queues: {
@@ -153,6 +177,8 @@ export const CLASSES: Readonly<Record<string, readonly string[]>> = {
     "persistent-node#PersistentNode",
     "persistent-ttl-node#PersistentTtlNode",
   ],
+  PartitionWorker: ["partitions/partition-worker#PartitionWorker"],
+  ScheduledJob: ["scheduling/scheduled-job#ScheduledJob", "scheduling/cron-coordinator#CronCoordinator"],
   SetPartitioner: ["set-partitioner#SetPartitioner"],
   "Queue and PriorityQueue": ["queue#Queue", "queue#PriorityQueue"],
   LockingQueue: ["locking-queue#LockingQueue", "taken-item#TakenItem"],

@@ -161,6 +161,14 @@ const CASES: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
     await deleted();
     await eventually(async () => (await party.members()).join() === "a");
   },
+  PartitionWorker: restored(`${P}/owners/a`, (zk) =>
+    new recipes.PartitionWorker(zk, P, { partitions: ["a"], handler() {} }).start(),
+  ),
+  async ScheduledJob({ zk, deleted }) {
+    const job = new recipes.ScheduledJob(zk, P);
+    await job.run(1, deleted);
+    expect((await job.run(2, () => {})).hasRun).toBe(true);
+  },
   PersistentNode: restored(P, (zk) => new recipes.PersistentNode(zk, P).start()),
   GroupMember: restored(`${P}/a`, (zk) => new recipes.GroupMember(zk, P, "a").start()),
   ServiceDiscovery: restored(`${P}/db/a`, (zk) =>
@@ -200,6 +208,9 @@ const NOT_WAITING = [
   "Counter",
   "Hold",
   "LostError",
+  "CronCoordinator",
+  "MissedRunError",
+  "PartitionError",
   "MultiHold",
   "PersistentTtlNode",
   "QueueWorker",

@@ -160,6 +160,22 @@ const CASES: Readonly<Record<string, Case>> = {
     (zk) => new recipes.SetPartitioner(zk, P, { items: ["a"], settleMs: 1, ...QUIET }).start(),
     `${P}/locks/a`,
   ),
+  PartitionWorker: restored(
+    (zk) => new recipes.PartitionWorker(zk, P, { partitions: ["a"], handler() {}, ...QUIET }).start(),
+    `${P}/owners`,
+  ),
+  async ScheduledJob({ zk, during }) {
+    const job = new recipes.ScheduledJob(zk, P, QUIET);
+    await job.run(1, () => during(async () => {}));
+    expect((await job.run(2, () => {})).hasRun).toBe(true);
+  },
+  async CronCoordinator({ zk, during }) {
+    const jobs = new recipes.CronCoordinator(zk, P, QUIET);
+    const keyAt = (ms: number): string => `a:${new Date(ms).toISOString()}`;
+    await jobs.shouldRun(keyAt(1));
+    await during(async () => void jobs.onComplete(keyAt(1)));
+    expect(await jobs.shouldRun(keyAt(2))).toBe(true);
+  },
   PersistentNode: restored((zk) => new recipes.PersistentNode(zk, `${P}/a`, QUIET).start()),
   Party: restored((zk) => new recipes.Party(zk, P, QUIET).join()),
   GroupMember: restored((zk) => new recipes.GroupMember(zk, P, "a", QUIET).start()),
@@ -201,7 +217,16 @@ const CASES: Readonly<Record<string, Case>> = {
 };
 
 it("the table has every recipe", () => {
-  const results = ["Hold", "LostError", "MultiHold", "QueueWorker", "Registration", "TakenItem"];
+  const results = [
+    "Hold",
+    "LostError",
+    "MissedRunError",
+    "MultiHold",
+    "PartitionError",
+    "QueueWorker",
+    "Registration",
+    "TakenItem",
+  ];
   expect(
     Object.keys(recipes)
       .filter((name) => /^[A-Z]/.test(name) && !(name in CASES))

@@ -53,6 +53,9 @@ const SERVICE = {
 } as const;
 const INSTANCE = { ...SERVICE, name: NAME, id: NAME, serviceType: [] } as const;
 
+const JOB = { startWithinMs: ONE_ON, graceMs: NUMBER, stopTimeoutMs: ONE_ON, ...HOLD, ...ERRORS } as const;
+const WORK = one("work", () => {}, "function");
+
 const CLASSES: Readonly<Record<string, Subject>> = {
   AtomicLong: {
     constructor: [PATH, provided({ initial: ["bigint"] })],
@@ -80,6 +83,16 @@ const CLASSES: Readonly<Record<string, Subject>> = {
       get: WAITS,
       add: [one("step", 1, ...NUMBER, "negative"), ...WAITS],
       set: [one("value", 1, ...NUMBER, "negative"), ...WAITS],
+    },
+  },
+  CronCoordinator: {
+    constructor: [PATH, provided(JOB)],
+    methods: {
+      job: [one("name", "a", "text", "path")],
+      task: [WORK],
+      shouldRun: [one("key", "a:2026-01-01T00:00:00.000Z")],
+      onComplete: [one("key", "a", ...TEXT)],
+      close: [],
     },
   },
   DoubleBarrier: {
@@ -176,6 +189,23 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     methods: { acquire: WAITS, tryAcquire: WAITS },
   },
   NodeCache: { constructor: [PATH, provided()], methods: CACHE },
+  PartitionWorker: {
+    constructor: [
+      PATH,
+      provided(
+        {
+          partitions: ["array"],
+          handler: ["function"],
+          identifier: ["text", "path"],
+          stopTimeoutMs: ONE_ON,
+          ...HOLD,
+          ...ERRORS,
+        },
+        { partitions: [], handler() {} },
+      ),
+    ],
+    methods: { start: WAITS, close: [] },
+  },
   Party: {
     constructor: [PATH, provided({ identifier: ["text", "path", "empty"], kind: [], ...ERRORS })],
     methods: { join: WAITS, leave: [], members: WAITS },
@@ -197,6 +227,10 @@ const CLASSES: Readonly<Record<string, Subject>> = {
     constructor: [PATH, provided(LOCK)],
     methods: { acquireRead: WAITS, acquireWrite: WAITS, downgrade: [one("write", undefined)] },
   },
+  ScheduledJob: {
+    constructor: [PATH, provided(JOB)],
+    methods: { run: [one("due", 1, ...ANY_NUMBER), WORK, ...WAITS], lastRun: WAITS, close: [] },
+  },
   Semaphore: {
     constructor: [PATH, provided({ maxLeases: ONE_ON, ...LOCK }, { maxLeases: 1 })],
     methods: { acquire: WAITS, tryAcquire: WAITS, held: WAITS },
@@ -208,6 +242,7 @@ const CLASSES: Readonly<Record<string, Subject>> = {
       register: [{ ...provided(INSTANCE, { name: "web", address: "10.0.0.1" }), takes: [] }, ...WAITS],
       names: [],
       instances: [one("name", "web", ...TEXT)],
+      noteError: [one("instance", { name: "web", id: "1" })],
       pick: [one("name", "web", ...TEXT)],
       on: [LISTENER],
       settled: [],
@@ -276,7 +311,9 @@ const RESULTS = [
   "Hold",
   "LiveConfig",
   "LostError",
+  "MissedRunError",
   "MultiHold",
+  "PartitionError",
   "QueueWorker",
   "Registration",
   "TakenItem",
@@ -310,7 +347,7 @@ function silentClient(): { readonly client: Client; readonly invoked: string[] }
         ? target[name as keyof typeof target]
         : () => {
             invoked.push(name);
-            return new Promise(() => {});
+            return name === "on" ? () => {} : new Promise(() => {});
           },
   });
   return { client: client as unknown as Client, invoked };
