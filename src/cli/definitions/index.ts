@@ -12,6 +12,7 @@ import { leader } from "./leader.ts";
 import { member } from "./member.ts";
 import { migrate } from "./migrate.ts";
 import { MONITOR_COMMANDS } from "./monitor.ts";
+import { once } from "./once.ts";
 import { proxy } from "./proxy.ts";
 import { rollout } from "./rollout.ts";
 import { rule } from "./rule.ts";
@@ -49,6 +50,7 @@ export const PROGRAM: CommandDefinition = {
   subcommands: [
     ...DATA_COMMANDS,
     ...COORDINATION_COMMANDS,
+    once,
     ...HISTORY_COMMAND_DEFINITIONS,
     ...SERVER_COMMANDS,
     init,

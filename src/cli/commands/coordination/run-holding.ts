@@ -1,0 +1,93 @@
+import { hostname } from "node:os";
+import type { Client } from "../../../client/client.ts";
+import type { Hold } from "../../../recipes/hold.ts";
+import { printable } from "../../../tools/printable.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import type { SessionFlags } from "../../frame/flags.ts";
+import { printResult } from "../../print/output.ts";
+import {
+  exitCodeOfSignal,
+  forwardedSignals,
+  hasControllingTerminal,
+  SupervisedCommand,
+} from "./supervised-command.ts";
+
+/** The flags of `lock`, `elect` and `once`. Times are in seconds. */
+export interface HoldFlags extends SessionFlags {
+  readonly wait?: number;
+  readonly id?: string;
+  readonly sessionTimeout: number;
+  readonly killAfter?: number;
+  readonly list?: boolean;
+}
+
+/** From sysexits.h, because commands rarely use these themselves. */
+export const HoldExit = { notAcquired: 75, lost: 76 } as const;
+
+export function idOf({ id }: HoldFlags): string {
+  return id ?? `${hostname()}:${process.pid}`;
+}
+
+/**
+ * Runs the user's command for as long as a hold lasts, forwards signals to it, and resolves with its exit code.
+ * @param subject names the hold in messages, such as "the lock /locks/deploy"
+ * @param acquire resolves with undefined if there is nothing to do
+ */
+export async function runHolding(
+  invocation: Invocation<HoldFlags>,
+  client: Client,
+  subject: string,
+  acquire: (signal: AbortSignal) => Promise<Hold | undefined>,
+): Promise<number> {
+  const { flags, trailing, variables } = invocation;
+  const interrupt = new AbortController();
+  let command: SupervisedCommand | undefined;
+  const onSignal = (signal: NodeJS.Signals): void =>
+    void (command ? command.signal(signal) : interrupt.abort(signal));
+  const signals = forwardedSignals(variables);
+  for (const signal of signals) process.on(signal, onSignal);
+  const reload = (): void => void (command?.handlesHangup && command.signal("SIGHUP"));
+  if (!signals.includes("SIGHUP") && !hasControllingTerminal()) process.on("SIGHUP", reload);
+  // Ctrl-Z would suspend only this process, and the command would outlive the session.
+  const ignore = (): void => {};
+  process.on("SIGTSTP", ignore);
+  try {
+    const hold = await acquire(interrupt.signal).catch((error) => {
+      if (!interrupt.signal.aborted) throw error;
+    });
+    if (interrupt.signal.aborted) return exitCodeOfSignal(interrupt.signal.reason);
+    if (!hold) return CliExit.ok;
+    const lost = abortOf(hold.signal);
+    const fencingToken = String(hold.fencingToken);
+    if (trailing.length === 0) {
+      printResult(invocation, { leader: idOf(flags), fencingToken }, [idOf(flags)]);
+      await Promise.race([lost, abortOf(interrupt.signal)]);
+      if (hold.isHeld) return CliExit.ok;
+    } else if (hold.isHeld) {
+      command = new SupervisedCommand(
+        trailing,
+        { ...variables, MENAGERIE_FENCING_TOKEN: fencingToken },
+        { onWarning: (text) => invocation.output.err(`${printable(text)}\n`) },
+      );
+      const exitCode = await Promise.race([command.exitCode, lost]);
+      if (exitCode !== undefined && hold.isHeld) return exitCode;
+      // The client notices a silent server after two thirds of the timeout, and the session outlives that by a third.
+      const timeoutMs = client.session?.timeoutMs ?? flags.sessionTimeout * 1000;
+      await command.stop(flags.killAfter === undefined ? timeoutMs / 6 : flags.killAfter * 1000);
+    }
+    const outcome = command === undefined ? "" : " The command was stopped.";
+    throw new CliError(`Lost ${subject} (${hold.signal.reason?.reason}).${outcome}`, HoldExit.lost, "LOST");
+  } finally {
+    for (const signal of signals) process.removeListener(signal, onSignal);
+    process.removeListener("SIGHUP", reload);
+    process.removeListener("SIGTSTP", ignore);
+  }
+}
+
+function abortOf(signal: AbortSignal): Promise<undefined> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve(undefined);
+    else signal.addEventListener("abort", () => resolve(undefined), { once: true });
+  });
+}

@@ -1,0 +1,94 @@
+import { wallMs } from "../../base/real-time.ts";
+import { Deadline } from "../../recipes/internal/deadline.ts";
+import { MissedRunError } from "../../recipes/scheduling/missed-run-error.ts";
+import { BEGIN, ScheduledJob, type StartedRun } from "../../recipes/scheduling/scheduled-job.ts";
+import { printable } from "../../tools/printable.ts";
+import { CliError, CliExit } from "../frame/cli-error.ts";
+import type { Invocation } from "../frame/definition.ts";
+import { checkPath } from "../frame/path-check.ts";
+import { printResult } from "../print/output.ts";
+import { withConnection } from "../session/with-session.ts";
+import { HoldExit, type HoldFlags, idOf, runHolding } from "./coordination/run-holding.ts";
+
+/** The flags of `once`. Times are in seconds. */
+export interface OnceFlags extends HoldFlags {
+  readonly period: number;
+  readonly wait: number;
+  readonly last?: boolean;
+}
+
+/** `menagerie once`. */
+export function once(invocation: Invocation<OnceFlags>): Promise<number> {
+  const { args, flags, trailing } = invocation;
+  const path = checkPath(args[0]!);
+  if (flags.last && trailing.length > 0) throw new CliError("--last takes no command.");
+  if (!flags.last && trailing.length === 0)
+    throw new CliError("Name the command after --, as in: menagerie once /jobs/backup -- ./backup.sh");
+  return flags.last ? printLastRun(invocation, path) : runIfFirst(invocation, path);
+}
+
+function runIfFirst(invocation: Invocation<OnceFlags>, path: string): Promise<number> {
+  const { flags, output } = invocation;
+  // cron starts a command by the same clock, so every machine gets the same due time, however wrong its clock is.
+  const periodMs = Math.round(flags.period * 1000);
+  const dueMs = Math.floor(wallMs() / periodMs) * periodMs;
+  const variables = { ...invocation.variables, MENAGERIE_DUE_TIME: new Date(dueMs).toISOString() };
+  return withConnection(
+    invocation,
+    { sessionTimeoutMs: Math.round(flags.sessionTimeout * 1000) },
+    async ({ client }) => {
+      const job = new ScheduledJob(client, path, {
+        identifier: idOf(flags),
+        // A longer wait would let the commands of several due times pile up during an outage.
+        startWithinMs: Math.min(flags.wait * 1000, periodMs),
+        onError(error) {
+          const isSkip = error instanceof MissedRunError && error.reason !== "lost";
+          if (!isSkip) output.err(`${printable(sentenceOf(error as Error))}\n`);
+        },
+      });
+      let run: StartedRun | undefined;
+      try {
+        const exitCode = await runHolding(
+          { ...invocation, variables },
+          client,
+          `the job ${path}`,
+          async (signal) => {
+            const result = await job[BEGIN](dueMs, new Deadline(`the run of ${path}`, { signal }));
+            if (typeof result !== "string") run = result;
+            else if (result !== "claimed")
+              throw new CliError(
+                sentenceOf(new MissedRunError(path, dueMs, result)),
+                HoldExit.notAcquired,
+                "SKIPPED",
+              );
+            return run?.hold;
+          },
+        );
+        await run?.end(exitCode === 0 ? "succeeded" : "failed", `exit code ${exitCode}`);
+        return exitCode;
+      } catch (error) {
+        await run?.end("failed", error);
+        throw error;
+      } finally {
+        await job.close();
+      }
+    },
+  );
+}
+
+function printLastRun(invocation: Invocation<OnceFlags>, path: string): Promise<number> {
+  return withConnection(invocation, {}, async (connection) => {
+    const deadlineMs = invocation.flags.wait * 1000;
+    await connection.ready(deadlineMs);
+    const run = await new ScheduledJob(connection.client, path).lastRun({ deadlineMs });
+    const text =
+      run &&
+      `${new Date(run.dueMs).toJSON()} ${run.outcome} on ${run.identifier}${run.error ? `: ${run.error}` : ""}`;
+    printResult(invocation, { lastRun: run ?? null }, text === undefined ? [] : [printable(text)]);
+    return run === undefined ? CliExit.failed : CliExit.ok;
+  });
+}
+
+function sentenceOf({ message }: Error): string {
+  return `${message.charAt(0).toUpperCase()}${message.slice(1)}.`;
+}

@@ -1,0 +1,57 @@
+import type { OnceFlags } from "../commands/once.ts";
+import { defineCommand } from "../frame/definition.ts";
+import { SESSION_FLAGS } from "../frame/flags.ts";
+import { seconds } from "../frame/values.ts";
+
+/** `menagerie once`. */
+export const once = defineCommand<OnceFlags>({
+  name: "once",
+  group: "coordination",
+  summary: "run a scheduled command on one machine of a fleet",
+  details:
+    "Put the same line into each machine's crontab. The first machine to claim the due time runs your command and returns its exit code. " +
+    "The others print nothing and exit with 0. " +
+    "If the previous run has not ended, a later one has started, or the ensemble is unavailable, the run is skipped, and the exit code is 75. " +
+    "A run whose machine dies is not repeated. " +
+    "Your command receives MENAGERIE_DUE_TIME. Its fencing token, signals and the exit code 76 are as for lock.",
+  args: [{ syntax: "<path>", description: "the znode of the job; created if missing", complete: "znode" }],
+  trailing: { syntax: "[command...]", description: "a program and its arguments", complete: "file" },
+  flags: [
+    {
+      syntax: "--period <duration>",
+      description: "the due time is the start time, rounded down to a multiple of this many seconds in UTC",
+      parse: seconds(1, 31_622_400),
+      default: 60,
+    },
+    { syntax: "--last", description: "only print the last run; exit with 1 if there is none" },
+    {
+      syntax: "--wait <duration>",
+      description: "skip the run if the ensemble is unavailable for this many seconds, or for one period",
+      parse: seconds(0.001, 86_400),
+      default: 60,
+    },
+    {
+      syntax: "--id <name>",
+      description: "the name that is stored with the run (default: host name and process id)",
+    },
+    {
+      syntax: "--session-timeout <duration>",
+      description: "for how many seconds further runs are skipped if this process or its machine dies",
+      parse: seconds(0.1, 3600),
+      default: 15,
+    },
+    {
+      syntax: "--kill-after <duration>",
+      description:
+        "when the connection is lost, the delay between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
+      parse: seconds(0, 3600),
+    },
+    ...SESSION_FLAGS,
+  ],
+  examples: [
+    "menagerie once /jobs/backup -- ./backup.sh",
+    "menagerie once /jobs/report --period 1h -- make report",
+    "menagerie once /jobs/backup --last",
+  ],
+  run: async (invocation) => (await import("../commands/once.ts")).once(invocation),
+});
