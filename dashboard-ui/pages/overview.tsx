@@ -111,7 +111,7 @@ function Verdict({ overview, isOld }: { overview: Overview; isOld: boolean }) {
                 {parts.details && <p>{parts.details}</p>}
                 {parts.meaning && (
                   <p>
-                    <strong>Why it matters:</strong> {parts.meaning}
+                    <strong>What it means:</strong> {parts.meaning}
                   </p>
                 )}
                 {parts.fix && (

@@ -6,7 +6,9 @@ import { hbaseValue } from "./hbase-value.ts";
 import { kafkaBrokers } from "./kafka-brokers.ts";
 import { kafkaTopics } from "./kafka-topics.ts";
 import { lock } from "./lock.ts";
+import { partitions, partitionWorkers } from "./partitions.ts";
 import { deadLetters, queue } from "./queue.ts";
+import { scheduledJobs } from "./scheduled-jobs.ts";
 import { solrCollections } from "./solr-collections.ts";
 import type { ZnodeViewer } from "./viewer.ts";
 
@@ -16,6 +18,9 @@ export const VIEWERS: readonly ZnodeViewer[] = [
   election,
   queue,
   deadLetters,
+  partitionWorkers,
+  partitions,
+  scheduledJobs,
   kafkaBrokers,
   kafkaTopics,
   solrCollections,

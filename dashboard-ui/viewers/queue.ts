@@ -1,4 +1,4 @@
-import { count, dateAndTime, plural } from "../values/format.ts";
+import { count, duration, plural } from "../values/format.ts";
 import { childOf } from "../values/paths.ts";
 import { type Cell, first, previewOf, type Reader, type ZnodeViewer } from "./viewer.ts";
 
@@ -39,7 +39,7 @@ export const queue: ZnodeViewer = {
     const znodes = new Map(read.map((znode) => [znode.name, znode]));
     return {
       summary: `${count(running.length)} taken, ${count(waiting.length)} waiting, ${count(delayed.length)} delayed`,
-      columns: ["State", "Item", "Data", "Worker", "Added"],
+      columns: ["State", "Item", "Worker", "Added"],
       total: entries.length,
       rows: shown.flatMap(({ item, lock, name, dueMs }): Cell[][] => {
         const znode = znodes.get(item);
@@ -47,13 +47,12 @@ export const queue: ZnodeViewer = {
         const session = znodes.get(lock ?? "")?.stat.owner ?? null;
         const state: Cell =
           lock === undefined
-            ? { text: dueMs > now ? `Due ${dateAndTime(dueMs)}` : "Waiting", tone: "plain" }
+            ? { text: dueMs > now ? `Due in ${duration(dueMs - now)}` : "Waiting", tone: "plain" }
             : { text: "Taken", tone: "good" };
         return [
           [
             state,
-            { text: name, path: znode.path },
-            previewOf(znode.text),
+            { text: previewOf(znode.text) || name, path: znode.path },
             { session },
             { since: znode.stat.ctime },
           ],

@@ -62,7 +62,7 @@ export function first<T>(items: readonly T[]): T[] {
   return items.slice(0, ROWS_MAX);
 }
 
-const PREVIEW_LENGTH_MAX = 80;
+const PREVIEW_LENGTH_MAX = 40;
 
 /** The start of a znode's text, for a cell. */
 export function previewOf(text: string): string {
@@ -74,12 +74,19 @@ export function sessionOf(cell: Cell): string | null {
   return typeof cell === "object" && "session" in cell ? cell.session : null;
 }
 
-/** An ephemeral znode outlasts its dead client until the session expires, so its row must not look healthy. */
-export function markDisconnected(row: readonly Cell[], disconnected: readonly string[]): readonly Cell[] {
-  if (!row.some((cell) => disconnected.includes(sessionOf(cell) ?? ""))) return row;
+/**
+ * An ephemeral znode outlasts its dead client until the session expires, so its row must not look healthy.
+ * @param disconnected undefined while the servers have not answered
+ */
+export function markDisconnected(
+  row: readonly Cell[],
+  disconnected: readonly string[] | undefined,
+): readonly Cell[] {
+  const sessions = row.flatMap((cell) => sessionOf(cell) ?? []);
+  if (!sessions.some((id) => disconnected?.includes(id) ?? true)) return row;
+  const marked = (text: string): Cell =>
+    disconnected === undefined ? { text, tone: "plain" } : { text: `${text}, disconnected`, tone: "bad" };
   return row.map((cell) =>
-    typeof cell === "object" && "tone" in cell && cell.tone === "good"
-      ? { text: `${cell.text}, disconnected`, tone: "bad" }
-      : cell,
+    typeof cell === "object" && "tone" in cell && cell.tone === "good" ? marked(cell.text) : cell,
   );
 }

@@ -42,13 +42,15 @@ function ViewerCard({ viewer, place }: { viewer: ZnodeViewer; place: ViewedZnode
   const sort = useSignal<TableSort | undefined>(undefined);
   const ids = [...new Set(table?.rows.flat().flatMap((cell) => sessionOf(cell) ?? []))].slice(0, PATHS_MAX);
   const addresses = useAddresses(ids);
-  const disconnected = usePoll(async () => (ids.length === 0 ? [] : call("disconnected", { ids })), 2000, [
-    ids.length > 0,
-  ]);
+  const disconnected = usePoll(
+    async () => (ids.length === 0 ? undefined : call("disconnected", { ids })),
+    2000,
+    [ids.length > 0],
+  );
   if (failure && !["OFFLINE", "UNAVAILABLE"].includes(failure.code))
     return <Notice tone="info">{`Cannot show "${viewer.title}": ${failure.message}`}</Notice>;
   if (!table?.rows.length) return null;
-  const rows = table.rows.map((row) => markDisconnected(row, disconnected.value ?? []));
+  const rows = table.rows.map((row) => markDisconnected(row, disconnected.value));
   return (
     <Card title={viewer.title} note={table.summary}>
       <SortedTable label={viewer.title} columns={table.columns} sort={sort}>

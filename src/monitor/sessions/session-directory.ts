@@ -241,6 +241,7 @@ export class SessionDirectory {
       }),
     );
     const names = await this.names([...known.keys()], readable);
+    for (const [id, connection] of known) if (connections.has(id)) this.#lastConnections.set(id, connection);
     return Object.fromEntries(
       [...known].map(([id, { address }]) => [id, names.has(id) ? `${names.get(id)} (${address})` : address]),
     );

@@ -127,8 +127,8 @@ test("a worker queue shows taken, waiting and delayed jobs, and its dead letters
     "/q/dead/entry-100-0000000000-1f/failure": { attempts: 3, error: "out of stock" },
   };
   expect(await rowsOf(queue, "/q", tree)).toEqual([
-    "Taken entry-100-0000000002 second",
-    "Waiting entry-100-0000000001 first",
+    "Taken second",
+    "Waiting first",
     expect.stringMatching(/^Due .* later$/),
   ]);
   for (const path of ["/q", "/q/dead"])
