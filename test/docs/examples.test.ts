@@ -27,6 +27,17 @@ describe("each example's page shows its current source and output", () => {
   });
 });
 
+const SERVICE_FILES = ["fastify-service/client.ts", "fastify-service/server.ts"];
+
+it("the guide to building a service shows the files that service-deployment.test.ts runs", async () => {
+  const page = "guides/service.md";
+  const whole = SERVICE_FILES.reduce(
+    (text, file) => withSection(text, file, fenced("ts", source(file))),
+    readDocs(page),
+  );
+  await expect(whole).toMatchFileSnapshot(docsPath(page));
+});
+
 describe("an example can be rerun on the same server, with the same output", () => {
   it.each(Object.keys(EXAMPLES))("%s", async (name) => {
     await using zk = await startTestServer();
@@ -37,7 +48,7 @@ describe("an example can be rerun on the same server, with the same output", () 
 });
 
 it("every example file belongs to a page, and every page to an example", () => {
-  const shown = Object.values(EXAMPLES).flat();
+  const shown = [...Object.values(EXAMPLES).flat(), ...SERVICE_FILES];
   const files = readdirSync(new URL("../../examples", import.meta.url), { recursive: true }) as string[];
   expect(files.filter((file) => file.endsWith(".ts") && file !== "example-context.ts").sort()).toEqual(
     [...shown].sort(),
