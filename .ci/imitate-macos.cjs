@@ -7,10 +7,14 @@ const { platform } = process;
 
 /** Packages and Node.js itself get the real platform, because they choose native binaries by it. */
 function platformForCaller() {
+  const { prepareStackTrace } = Error;
+  // Vite's own formatter reads source maps, and throws for some callers.
+  Error.prepareStackTrace = (_, [site]) => site?.getFileName() ?? "";
   const trace = {};
   Error.captureStackTrace(trace, platformForCaller);
-  const [, caller = ""] = String(trace.stack).split("\n");
-  return /node_modules|\bnode:/.test(caller) ? platform : "darwin";
+  const caller = trace.stack;
+  Error.prepareStackTrace = prepareStackTrace;
+  return /node_modules|^node:/.test(caller) ? platform : "darwin";
 }
 Object.defineProperty(process, "platform", { get: platformForCaller });
 
