@@ -1,4 +1,4 @@
-import type { HoldFlags } from "../commands/coordination/hold-commands.ts";
+import type { HoldFlags } from "../commands/coordination/run-holding.ts";
 import { type ArgumentDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
 import { CONNECTION_FLAGS, SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds } from "../frame/values.ts";

@@ -3,6 +3,7 @@ import { isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { TakenItem } from "../taken-item.ts";
 import type { Deadline } from "./deadline.ts";
+import { failureText } from "./failure-text.ts";
 import type { ValueFormat } from "./value-format.ts";
 import { retryWrite, sendWrite } from "./writes.ts";
 import { childrenIfExists, ensurePersistent, mapCalls, readIfExists } from "./znode-calls.ts";
@@ -25,11 +26,6 @@ export interface DeadLetter<T> {
 }
 
 const FAILURE = "failure";
-const MESSAGE_LENGTH_MAX = 1000;
-const CAUSES_MAX = 10;
-/** Errors of drivers quote URLs and connection strings, and everyone may read a dead letter. */
-const PASSWORD =
-  /(:\/\/[^\s/:@]*:)[^\s/]+(?=@)|((?:password|passwd|pwd)(?:=|":\s?))(?:"(?:\\.|[^"\\])*"|'[^']*'|[^\s&;]+)/gi;
 /** Captures the part of an entry's name before the sequence number, which holds the priority. */
 const ID = /^(entry-\d{3}-)(?:\d{13}-)?\d{10}-[0-9a-f]+$/;
 const JOB_ID = /^entry-\d{3}-(?:\d{13}-)?\d{10}$/;
@@ -58,7 +54,7 @@ export class DeadLetters<T> {
     await ensurePersistent(this.#client, this.#path, deadline);
     // An entry's name is used again if `entries` is deleted, but its czxid is not.
     const path = childOf(this.#path, `${nameOf(item.path)}-${zxidToHex(item.stat.czxid)}`);
-    const message = messageWithCauses(error).replace(PASSWORD, "$1$2***").slice(0, MESSAGE_LENGTH_MAX);
+    const message = failureText(error);
     const failure = op.create(childOf(path, FAILURE), { data: JSON.stringify({ attempts, error: message }) });
     return item.consumeWith([op.create(path, { data: item.data }), failure], deadline);
   }
@@ -118,32 +114,6 @@ export class DeadLetters<T> {
     const { attempts = 0, error = "" } = (await unlessInvalid(() => JSON.parse(textOf(failure!.data)))) ?? {};
     const value = await unlessInvalid(() => this.#format.decode(path, data));
     return { id, value, data, attempts, error, failedAtMs: stored.stat.ctime };
-  }
-}
-
-function messageWithCauses(error: unknown): string {
-  const errors = [error];
-  let text = "";
-  for (let at = 0; at < errors.length && at <= CAUSES_MAX; at++) {
-    const each = errors[at];
-    const message = messageOf(each);
-    // Many errors quote their cause already.
-    if (!text.includes(message)) text += text === "" ? message : `: ${message}`;
-    if (each instanceof Error && each.cause !== undefined && each.cause !== null) errors.push(each.cause);
-    // A failed connection to a host with several addresses has no message of its own.
-    if (each instanceof AggregateError && Array.isArray(each.errors))
-      errors.push(...each.errors.slice(0, CAUSES_MAX));
-  }
-  return text;
-}
-
-/** Never throws, because the job would then stay in its queue. */
-function messageOf(error: unknown): string {
-  try {
-    const text = String(error instanceof Error ? error.message : error);
-    return text === "[object Object]" ? JSON.stringify(error) : text;
-  } catch {
-    return "[object Object]";
   }
 }
 

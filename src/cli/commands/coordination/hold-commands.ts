@@ -1,4 +1,3 @@
-import { hostname } from "node:os";
 import type { Client } from "../../../client/client.ts";
 import { AbortedError, DeadlineError } from "../../../client/errors.ts";
 import type { Hold } from "../../../recipes/hold.ts";
@@ -6,30 +5,12 @@ import { Lock } from "../../../recipes/lock.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
-import type { SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { printResult } from "../../print/output.ts";
 import { withConnection } from "../../session/with-session.ts";
-import {
-  exitCodeOfSignal,
-  forwardedSignals,
-  hasControllingTerminal,
-  SupervisedCommand,
-} from "./supervised-command.ts";
-
-/** The flags of `lock` and `elect`. Times are in seconds. */
-export interface HoldFlags extends SessionFlags {
-  readonly wait?: number;
-  readonly id?: string;
-  readonly sessionTimeout: number;
-  readonly killAfter?: number;
-  readonly list?: boolean;
-}
+import { HoldExit, type HoldFlags, idOf, runHolding } from "./run-holding.ts";
 
 type HoldKind = "lock" | "election";
-
-/** From sysexits.h, because commands rarely use these themselves. */
-const HoldExit = { notAcquired: 75, lost: 76 } as const;
 
 /** `menagerie lock`. */
 export function lock(invocation: Invocation<HoldFlags>): Promise<number> {
@@ -68,63 +49,14 @@ function withLock(
   });
 }
 
-function idOf({ id }: HoldFlags): string {
-  return id ?? `${hostname()}:${process.pid}`;
-}
-
 function contend(invocation: Invocation<HoldFlags>, kind: HoldKind): Promise<number> {
-  const what = kind === "lock" ? "the lock" : "the leadership of";
-  const { flags, trailing, variables } = invocation;
-  return withLock(invocation, kind, async (lock, client) => {
-    const interrupt = new AbortController();
-    let command: SupervisedCommand | undefined;
-    const onSignal = (signal: NodeJS.Signals): void =>
-      void (command ? command.signal(signal) : interrupt.abort(signal));
-    const signals = forwardedSignals(variables);
-    for (const signal of signals) process.on(signal, onSignal);
-    const reload = (): void => void (command?.handlesHangup && command.signal("SIGHUP"));
-    if (!signals.includes("SIGHUP") && !hasControllingTerminal()) process.on("SIGHUP", reload);
-    // Ctrl-Z would suspend only this process, and the command would outlive the session.
-    const ignore = (): void => {};
-    process.on("SIGTSTP", ignore);
-    try {
-      const hold = await acquire(lock, flags, interrupt.signal);
-      if (interrupt.signal.aborted) return exitCodeOfSignal(interrupt.signal.reason);
-      if (hold === undefined)
-        throw new CliError(
-          `Another process holds ${what} ${lock.path}.`,
-          HoldExit.notAcquired,
-          "NOT_ACQUIRED",
-        );
-      const lost = abortOf(hold.signal);
-      const fencingToken = String(hold.fencingToken);
-      if (trailing.length === 0) {
-        printResult(invocation, { leader: idOf(flags), fencingToken }, [idOf(flags)]);
-        await Promise.race([lost, abortOf(interrupt.signal)]);
-        if (hold.isHeld) return CliExit.ok;
-      } else if (hold.isHeld) {
-        command = new SupervisedCommand(
-          trailing,
-          { ...variables, MENAGERIE_FENCING_TOKEN: fencingToken },
-          { onWarning: (text) => invocation.output.err(`${printable(text)}\n`) },
-        );
-        const exitCode = await Promise.race([command.exitCode, lost]);
-        if (exitCode !== undefined && hold.isHeld) return exitCode;
-        // The client notices a silent server after two thirds of the timeout, and the session outlives that by a third.
-        const timeoutMs = client.session?.timeoutMs ?? flags.sessionTimeout * 1000;
-        await command.stop(flags.killAfter === undefined ? timeoutMs / 6 : flags.killAfter * 1000);
-      }
-      const outcome = command === undefined ? "" : " The command was stopped.";
-      throw new CliError(
-        `Lost ${what} ${lock.path} (${hold.signal.reason?.reason}).${outcome}`,
-        HoldExit.lost,
-        "LOST",
-      );
-    } finally {
-      for (const signal of signals) process.removeListener(signal, onSignal);
-      process.removeListener("SIGHUP", reload);
-      process.removeListener("SIGTSTP", ignore);
-    }
+  return withLock(invocation, kind, (lock, client) => {
+    const subject = `${kind === "lock" ? "the lock" : "the leadership of"} ${lock.path}`;
+    return runHolding(invocation, client, subject, async (signal) => {
+      const hold = await acquire(lock, invocation.flags, signal);
+      if (hold !== undefined) return hold;
+      throw new CliError(`Another process holds ${subject}.`, HoldExit.notAcquired, "NOT_ACQUIRED");
+    });
   });
 }
 
@@ -137,11 +69,4 @@ async function acquire(lock: Lock, { wait }: HoldFlags, signal: AbortSignal): Pr
     if (signal.aborted || error instanceof AbortedError || error instanceof DeadlineError) return undefined;
     throw error;
   }
-}
-
-function abortOf(signal: AbortSignal): Promise<undefined> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve(undefined);
-    else signal.addEventListener("abort", () => resolve(undefined), { once: true });
-  });
 }
