@@ -1,9 +1,8 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { shareIdentity } from "../base/share-identity.ts";
 import type { Client, ClientState, Zxid } from "../client/index.ts";
-import { releaseOwned } from "./internal/deletion.ts";
+import { type OwnedZnode, releaseOwned } from "./internal/deletion.ts";
 import { DeletionWatch } from "./internal/deletion-watch.ts";
-import type { OwnedZnode } from "./internal/owned-znode.ts";
 import { isSession } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
 import { type LossReason, LostError } from "./lost-error.ts";

@@ -1,5 +1,5 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
-import { AbortedError, type Client, type Data, DeadlineError, ZooKeeperError } from "../client/index.ts";
+import { AbortedError, type Client, type Data, DeadlineError } from "../client/index.ts";
 import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
@@ -76,13 +76,12 @@ export class PersistentNode implements AsyncDisposable {
   /** @internal The start of the recipes that are built on this one. It is always undone if it rejects. */
   async [OPEN](deadline: Deadline): Promise<void> {
     this.#hasGivenUp = false;
-    try {
-      await this.#lifecycle.open(this.#work, () => this.#znode.exists, deadline);
-    } catch (error) {
-      throw this.#znode.mayHaveReplaced && error instanceof ZooKeeperError
-        ? error.withOutcome("unknown")
-        : error;
-    }
+    await this.#lifecycle.open(
+      this.#work,
+      () => this.#znode.exists,
+      deadline,
+      () => this.#znode.mayHaveReplaced,
+    );
   }
 
   /** @internal Undoes that start in the background. */

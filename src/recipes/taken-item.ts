@@ -10,7 +10,7 @@ import {
 import { isCode } from "../protocol/is-code.ts";
 import { Hold } from "./hold.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import type { OwnedZnode } from "./internal/owned-znode.ts";
+import type { OwnedZnode } from "./internal/deletion.ts";
 import { isInterrupted, outcomeOf } from "./internal/retry.ts";
 import { identify, keepOutcomeOf, writeTo } from "./internal/writes.ts";
 

@@ -4,11 +4,10 @@ import { Hold, type HoldOptions } from "../hold.ts";
 import type { Layout } from "./argument-schemas.ts";
 import { Contention } from "./contention.ts";
 import { Deadline } from "./deadline.ts";
-import { abandonOwned, releaseOwned } from "./deletion.ts";
+import { abandonOwned, type OwnedZnode, releaseOwned } from "./deletion.ts";
 import { isDenied } from "./denials.ts";
 import { electionRules } from "./election-rules.ts";
 import type { Lifecycle } from "./lifecycle.ts";
-import type { OwnedZnode } from "./owned-znode.ts";
 import { twinError } from "./report.ts";
 import { type Wakeup, waitFor } from "./wakeup.ts";
 

@@ -1,6 +1,6 @@
 import type { Client, WatchEvent } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
-import type { OwnedZnode } from "./owned-znode.ts";
+import type { OwnedZnode } from "./deletion.ts";
 import { retry } from "./retry.ts";
 
 /** A watch costs a request and an event. Holds that are released within this time do without one. */

@@ -1,13 +1,21 @@
 // How recipes delete znodes. No retry deletes a znode that another client has created since: see `writeTo`.
 
-import type { CallOptions, Client } from "../../client/index.ts";
+import type { CallOptions, Client, Stat } from "../../client/index.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
 import { Deadline } from "./deadline.ts";
 import { Denials } from "./denials.ts";
-import type { OwnedZnode } from "./owned-znode.ts";
 import { report } from "./report.ts";
 import { isEnded, isSessionExpired } from "./retry.ts";
 import { identify, type KnownZnode, type WriteGuard, type WriteResult, writeTo } from "./writes.ts";
+
+/** A znode that this process created and can recognise by a GUID. */
+export interface OwnedZnode {
+  readonly path: string;
+  readonly name: string;
+  readonly stat: Stat;
+  /** Whether other clients compete for the name, so that it may lead to another znode later. */
+  readonly isNameReused?: boolean;
+}
 
 export function deleteZnode(
   client: Client,

@@ -6,11 +6,13 @@ import {
   type KeeperError,
   MisuseError,
   type Outcome,
+  ZooKeeperError,
 } from "../../client/index.ts";
 import { Deadline } from "./deadline.ts";
 import { Denials, isDenied } from "./denials.ts";
 import { type ErrorOptions, type ErrorSink, report } from "./report.ts";
 import { BUSY_PAUSE_MS, isInterrupted, isTransient } from "./retry.ts";
+import { settlesSoon } from "./writes.ts";
 
 /** Name the methods with which a recipe starts a `PersistentNode`, and undoes that. Subclasses cannot collide with them. */
 export const OPEN: unique symbol = Symbol("open");
@@ -88,14 +90,27 @@ export class Lifecycle {
   /**
    * Starts `work`, and resolves when `isReady` returns true after a {@link notify}. If the call rejects, the work stops
    * and cleans up in the background, and the recipe can be started again.
+   * @param cannotBeUndone whether the work has sent such a write. As in `sendWrite`, the call then waits a little longer.
    */
-  async open(work: Work, isReady: () => boolean, deadline: Deadline): Promise<void> {
+  async open(
+    work: Work,
+    isReady: () => boolean,
+    deadline: Deadline,
+    cannotBeUndone?: () => boolean,
+  ): Promise<void> {
+    const ready = (limit: Deadline) => this.waitFor(() => isReady() || undefined, limit);
     this.start(work);
     try {
-      await this.waitFor(() => isReady() || undefined, deadline);
+      await ready(deadline);
     } catch (error) {
+      if (cannotBeUndone?.() && !this.hasEnded) {
+        const grace = new AbortController();
+        await settlesSoon(this.#client, ready(new Deadline(this.#name, { signal: grace.signal })));
+        grace.abort();
+        if (!this.hasEnded && isReady()) return;
+      }
       this.reset();
-      throw error;
+      throw cannotBeUndone?.() && error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
   }
 

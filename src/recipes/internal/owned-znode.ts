@@ -1,27 +1,11 @@
-import {
-  type ACL,
-  type Client,
-  type CreateMode,
-  type Data,
-  type Stat,
-  ZooKeeperError,
-} from "../../client/index.ts";
+import { type ACL, type Client, type CreateMode, type Data, ZooKeeperError } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { Deadline } from "./deadline.ts";
-import { cleanUp, deleteOwned, deleteZnode } from "./deletion.ts";
+import { cleanUp, deleteOwned, deleteZnode, type OwnedZnode } from "./deletion.ts";
 import { isConnectionLost, isEnded, isSessionExpired, retry } from "./retry.ts";
 import { ensureContainer, ensurePersistent } from "./znode-calls.ts";
 import { textOf } from "./znode-path.ts";
-
-/** A znode that this process created and can recognise by a GUID. */
-export interface OwnedZnode {
-  readonly path: string;
-  readonly name: string;
-  readonly stat: Stat;
-  /** Whether other clients compete for the name, so that it may lead to another znode later. */
-  readonly isNameReused?: boolean;
-}
 
 export interface OwnedZnodeOptions {
   /** The znode's name, which must contain a GUID. In the sequential modes the server appends a number to it. */

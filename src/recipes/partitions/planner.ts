@@ -4,7 +4,7 @@ import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import type { CachedNode } from "../cached-node.ts";
 import { Hold } from "../hold.ts";
 import type { Deadline } from "../internal/deadline.ts";
-import type { OwnedZnode } from "../internal/owned-znode.ts";
+import type { OwnedZnode } from "../internal/deletion.ts";
 import { retry } from "../internal/retry.ts";
 import { parseStored } from "../internal/stored-json.ts";
 import { Wakeup } from "../internal/wakeup.ts";

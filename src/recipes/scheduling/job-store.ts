@@ -3,7 +3,7 @@ import { type Client, InvalidDataError, op, type Stat } from "../../client/index
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { Deadline } from "../internal/deadline.ts";
-import type { OwnedZnode } from "../internal/owned-znode.ts";
+import type { OwnedZnode } from "../internal/deletion.ts";
 import { isSession, outcomeOf } from "../internal/retry.ts";
 import { parseStored } from "../internal/stored-json.ts";
 import { sendWrite } from "../internal/writes.ts";

@@ -86,7 +86,8 @@ export const CASES: CallCases = {
   ),
   "PersistentNode.close": closing(node()),
   "PersistentNode.close: persistent": closing(node({ mode: "persistent" })),
-  "PersistentTtlNode.start": starting(ttlNode),
+  // Twins share the znode, and both refresh it.
+  "PersistentTtlNode.start": starting(ttlNode, { writesToAnyZnode: true }),
   "PersistentTtlNode.close": closing(ttlNode),
   "GroupMember.start": starting(group, { hasIdentity: true }),
   "GroupMember.setPayload": updating(group, (member, wait) => member.setPayload("next", wait)),
