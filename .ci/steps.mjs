@@ -53,7 +53,8 @@ export const STEPS = {
   releases: suite("releases", ["integration"]),
   newest: { ...suite("newest", ["releases"]), job: "releases" },
   threads: { ...suite("newest", ["newest"], "--variant=io-threads"), job: "releases" },
-  streams: { ...suite("newest", ["threads"], "--variant=plain-streams"), job: "releases" },
+  "threads-24": { ...suite("newest", ["threads"], "--variant=io-threads", "--node=24"), job: "releases" },
+  streams: { ...suite("newest", ["threads-24"], "--variant=plain-streams"), job: "releases" },
   macos: {
     command: ["node", ".ci/macos.mjs"],
     report: vitestReport,
