@@ -69,6 +69,10 @@ export const EXCEPTIONS: readonly ReleaseException[] = [
     { kind: "assertion", failure: /^expected 3 to be 1/ },
     [{ commit: "eede5173", file: "scenario/recipes/worker-queue.test.ts", lines: [53] }],
   ),
+  ...except("The test lists all recipes, and later releases have more.", { kind: "test" }, [
+    { commit: "ae4e6f32", file: "scenario/recipes/deleted-parents.test.ts", lines: [231] },
+    { commit: "ae4e6f32", file: "scenario/recipes/rules.test.ts", lines: [203] },
+  ]),
   ...except("Calls after close worked in the first release, so they are not rejected.", { kind: "test" }, [
     second("unit/testing/closing.test.ts", 60, 112, 154),
   ]),
