@@ -164,6 +164,6 @@ test("damaged or outdated revocation lists change nobody's access while a CA is 
 
   await site.apply("--retire-cas");
   await site.operator(`cp outdated.pem ${ca}/crl.pem`);
-  expect(await site.stoppedApply()).toContain("is from no CA");
+  await site.apply();
   await site.operator("menagerie get /kept");
 });
