@@ -56,6 +56,11 @@ export abstract class SessionMethods {
     return this.#shared.options.log;
   }
 
+  /** An object that is the same for a client and its views. @internal */
+  get connectionKey(): object {
+    return this.#shared;
+  }
+
   /** The highest zxid seen in any reply. */
   get lastZxid(): Zxid {
     return this.#shared.machine.lastZxid;

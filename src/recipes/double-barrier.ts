@@ -1,5 +1,5 @@
 import { type Complete, type OptionsOf, options } from "../base/arguments/index.ts";
-import { type Client, MisuseError } from "../client/index.ts";
+import { type Client, MisuseError, type Stat } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, layout } from "./internal/argument-schemas.ts";
@@ -38,7 +38,8 @@ export class DoubleBarrier {
   readonly #client: Client;
   readonly #options: Complete<typeof DOUBLE_BARRIER.fields>;
   readonly #rendezvous: Rendezvous;
-  #isEntering = false;
+  /** True from the call of `enter` until that rejects, or until `leave` settles. */
+  #isMember = false;
   #own: OwnedZnode | undefined;
 
   constructor(client: Client, path: string, options: DoubleBarrierOptions) {
@@ -56,7 +57,7 @@ export class DoubleBarrier {
    */
   async enter(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`entering ${this.path}`, options, "DoubleBarrier.enter");
-    if (this.#isEntering || this.#own !== undefined)
+    if (this.#isMember)
       throw new MisuseError(
         `this member has entered ${this.path} already: each member needs its own DoubleBarrier`,
       );
@@ -65,11 +66,13 @@ export class DoubleBarrier {
       layout === "curator"
         ? { prefix: crypto.randomUUID(), mode: "ephemeral", data }
         : { prefix: hexGuid(), mode: "ephemeral", data, parentMode: "persistent" };
-    this.#isEntering = true;
+    this.#isMember = true;
+    this.#own = undefined;
     try {
       this.#own = await this.#rendezvous.join(newMember, deadline);
-    } finally {
-      this.#isEntering = false;
+    } catch (error) {
+      this.#isMember = false;
+      throw error;
     }
   }
 
@@ -86,29 +89,40 @@ export class DoubleBarrier {
     try {
       const path = this.#rendezvous.flagPath;
       const stat = await readStat(this.#client, path, deadline);
-      await this.#waitForOthers(own, deadline);
+      await this.#waitForOthers(own, stat, deadline);
       // Delete `ready` last, even though kazoo deletes it first: a kazoo member that is still entering includes it in
       // its count of the children.
       if (stat !== null) await deleteZnode(this.#client, { path, stat }, { isCurrent: false }, deadline);
     } catch (error) {
       this.#rendezvous.withdraw(own);
       throw error;
+    } finally {
+      this.#isMember = false;
     }
     this.#own = undefined;
   }
 
-  #waitForOthers(own: OwnedZnode, deadline: Deadline): Promise<void> {
+  #waitForOthers(own: OwnedZnode, ready: Stat | null, deadline: Deadline): Promise<void> {
+    const nextRound = new Set<string>();
     return waitUntil(this.#client, deadline, async (wakeup) => {
-      const members = await this.#rendezvous.members(deadline);
+      const members = (await this.#rendezvous.members(deadline)).filter((name) => !nextRound.has(name));
       const others = members.filter((name) => name !== own.name);
       const staysLast = members[0] === own.name && others.length > 0;
       if (!staysLast && members.includes(own.name)) await deadline.until(releaseOwned(this.#client, own));
       const awaited = staysLast ? others.at(-1) : others[0];
       if (awaited === undefined) return true;
+      const found = await readIfExists(this.#client, childOf(this.path, awaited), deadline, wakeup);
+      if (found !== undefined && (await this.#isInNextRound(found.stat, ready, deadline)))
+        nextRound.add(awaited);
       // If that member has already left, check again without waiting.
-      if ((await readIfExists(this.#client, childOf(this.path, awaited), deadline, wakeup)) === undefined)
-        wakeup.notify();
+      if (found === undefined || nextRound.has(awaited)) wakeup.notify();
       return false;
     });
+  }
+
+  /** A fast member can leave and enter again before a slow one has noticed. They would then wait for each other. */
+  async #isInNextRound(member: Stat, ready: Stat | null, deadline: Deadline): Promise<boolean> {
+    if (ready === null || member.czxid < ready.czxid) return false;
+    return (await readStat(this.#client, this.#rendezvous.flagPath, deadline))?.czxid !== ready.czxid;
   }
 }

@@ -1,5 +1,5 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
-import { type Client, type Data, MisuseError } from "../client/index.ts";
+import { type Client, type Data, MisuseError, ZooKeeperError } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
 import type { CacheEvent } from "./cached-node.ts";
@@ -65,8 +65,8 @@ export class GroupMember implements AsyncDisposable {
     try {
       await this.#cache.start(deadline.options);
     } catch (error) {
-      this.#node[RESET]();
-      throw error;
+      const isUndone = this.#node[RESET]();
+      throw !isUndone && error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
     return this;
   }

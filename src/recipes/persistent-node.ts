@@ -61,8 +61,10 @@ export class PersistentNode implements AsyncDisposable {
    * @throws MisuseError if this node was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
+    const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.start");
     try {
-      await this[OPEN](startDeadline(`creating ${this.path}`, options, "PersistentNode.start"));
+      const hasResumed = this.#hasGivenUp && this.#lifecycle.state === "running";
+      await (hasResumed ? this.created(options) : this[OPEN](deadline));
       return this;
     } catch (error) {
       if (error instanceof DeadlineError || error instanceof AbortedError) {
@@ -80,13 +82,14 @@ export class PersistentNode implements AsyncDisposable {
       this.#work,
       () => this.#znode.exists,
       deadline,
-      () => this.#znode.mayHaveReplaced,
+      () => this.#znode.isIrreversible,
     );
   }
 
-  /** @internal Undoes that start in the background. */
-  [RESET](): void {
+  /** @internal Undoes that start in the background. Returns false if it has replaced something for good. */
+  [RESET](): boolean {
     this.#lifecycle.reset();
+    return !this.#znode.isIrreversible;
   }
 
   /** Resolves once the znode exists, as far as this process knows. It resumes a start that timed out or was aborted. */
@@ -112,7 +115,7 @@ export class PersistentNode implements AsyncDisposable {
   async close(): Promise<void> {
     await withinSession(
       this.#client,
-      this.#lifecycle.close().then(() => this.#znode.removed),
+      this.#lifecycle.close().then(() => this.#znode.remove()),
     );
   }
 
@@ -122,6 +125,8 @@ export class PersistentNode implements AsyncDisposable {
 
   /** A standby process limits its `start`, and relies on taking over when the znode's owner ends. */
   async #resumeBehindOwner(): Promise<void> {
+    if (this.#znode.isWaiting) return this.#resume();
+    // The start may have ended before its first read.
     const stat = await readStat(this.#client, this.path, new Deadline(`reading ${this.path}`));
     if (stat !== null && this.#hasGivenUp && this.#znode.waitsSilentlyFor(stat)) this.#resume();
   }

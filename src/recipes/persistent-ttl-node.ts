@@ -6,7 +6,7 @@ import {
   options,
   type Schema,
 } from "../base/arguments/index.ts";
-import type { Client, Stat } from "../client/index.ts";
+import { type Client, op, type Stat } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { TTL_MS_MAX } from "../protocol/ephemeral-owner.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
@@ -18,7 +18,7 @@ import { Lifecycle } from "./internal/lifecycle.ts";
 import { ERRORS, twinError } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
-import { identify, type KnownZnode } from "./internal/writes.ts";
+import { identify, type KnownZnode, writeTo } from "./internal/writes.ts";
 import { ensureContainer, readStat, readZnode } from "./internal/znode-calls.ts";
 
 export const PERSISTENT_TTL_NODE = options({
@@ -54,7 +54,9 @@ export class PersistentTtlNode implements AsyncDisposable {
   /** The child after our last refresh, unless a later one may have been applied too. */
   #touched: Stat | undefined;
   #starting: Promise<void> | undefined;
-  #mayHaveCreated = false;
+  /** Set from our create of the container until its first refresh. It has the container once that has been read. */
+  #created: { stat?: Stat | null } | undefined;
+  #mayHaveReplacedData = false;
   #needsData = true;
   #isTwinReported = false;
 
@@ -78,6 +80,7 @@ export class PersistentTtlNode implements AsyncDisposable {
         (limit) => this.#run(limit),
         () => this.#znode !== undefined,
         deadline,
+        () => this.#mayHaveReplacedData,
       );
       await this.#starting;
     }
@@ -131,13 +134,14 @@ export class PersistentTtlNode implements AsyncDisposable {
     for (;;) {
       try {
         await this.#touch(deadline);
+        this.#mayHaveReplacedData ||= this.#created === undefined;
         if (this.#needsData) await client.set(path, this.#options.data, deadline.options);
         this.#needsData = false;
         if (changed.isUnchanged(path) && this.#znode !== undefined) return;
         const { stat } = await readZnode(client, path, deadline, changed);
         deadline.check();
         this.#znode = { path, stat };
-        this.#mayHaveCreated = false;
+        this.#created = undefined;
         return;
       } catch (error) {
         if (!isCode(error, "NONODE")) throw error;
@@ -162,8 +166,9 @@ export class PersistentTtlNode implements AsyncDisposable {
     const { ttlMs } = this.#options;
     this.#needsData = true;
     if ((await readStat(this.#client, this.path, deadline)) === null) {
-      this.#mayHaveCreated = true;
+      this.#created = {};
       await ensureContainer(this.#client, this.path, deadline);
+      this.#created.stat = await readStat(this.#client, this.path, deadline);
     }
     await this.#client
       .create(childOf(this.path, TOUCH), { mode: "persistent-ttl", ttlMs, ...deadline.options })
@@ -171,11 +176,27 @@ export class PersistentTtlNode implements AsyncDisposable {
   }
 
   async #remove(): Promise<void> {
-    if (this.#znode === undefined && !this.#mayHaveCreated) return;
-    const deadline = new Deadline(`removing ${this.path}`);
-    const found = await identify(this.#client, this.path, deadline);
-    if (found !== undefined && (this.#mayHaveCreated || found.stat.czxid === this.#znode?.stat.czxid))
-      await deleteSubtree(this.#client, found, deadline);
-    this.#mayHaveCreated = false;
+    const client = this.#client;
+    const { path } = this;
+    const created = this.#created;
+    if (this.#znode === undefined && created === undefined) return;
+    const deadline = new Deadline(`removing ${path}`);
+    const found = await identify(client, path, deadline);
+    this.#created = undefined;
+    if (found === undefined) return;
+    if (found.stat.czxid === this.#znode?.stat.czxid) return deleteSubtree(client, found, deadline);
+    if (created === undefined) return;
+    // Another process may have created or adopted the container. So it goes only if it has nothing but our own child,
+    // or if nobody has used it.
+    const attempts = [[op.delete(path, { version: 0 })]];
+    if (found.stat.czxid === created.stat?.czxid)
+      attempts.unshift([op.delete(childOf(path, TOUCH)), op.delete(path)]);
+    else if (found.stat.dataLength !== 0) return;
+    for (const txn of attempts) {
+      const deleted = writeTo(client, found, { isCurrent: true }, deadline, (call) =>
+        client.multi(txn, call),
+      );
+      if ((await deleted.catch(ignoreCode("NOTEMPTY", "BADVERSION"))) !== "gone") return;
+    }
   }
 }

@@ -38,6 +38,8 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   readonly #hold: Hold;
   /** The version that a worker has written. A new item has another, even if it has this name after a deletion. */
   #version: number | undefined;
+  /** The error of an attempt to consume that may have been applied, until a call has found out. */
+  #unanswered: unknown;
 
   /** @internal */
   constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode) {
@@ -73,7 +75,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   /** @internal Like {@link consume}, with further operations in the same txn. */
   async consumeWith(operations: readonly WriteOp[], deadline: Deadline): Promise<boolean> {
     const hold = this.#hold;
-    if (hold.isDeleted || hold.isReleased) {
+    if (hold.isReleased || (hold.isDeleted && this.#unanswered === undefined)) {
       hold.detach();
       return false;
     }
@@ -82,11 +84,9 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
       op.delete(this.path, { version: this.#version }),
       ...operations,
     ];
-    /** The error of an attempt that may have been applied. */
-    let unanswered: unknown;
     const send = (call: CallOptions): Promise<void> =>
       hold.releaseBy(this.#client.multi(txn, call)).catch((error) => {
-        if (outcomeOf(error) === "unknown") unanswered = error;
+        if (outcomeOf(error) === "unknown") this.#unanswered = error;
         throw error;
       });
     const guard = { isCurrent: hold.isHeld, session: hold.znode.stat.ephemeralOwner };
@@ -97,10 +97,13 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
       if (!isReplaced) throw error;
     }
     const hadSession = hold.isOurSession;
+    const unanswered = this.#unanswered;
+    const item =
+      unanswered === undefined
+        ? this
+        : await identify(this.#client, this.path, deadline).catch(keepOutcomeOf(unanswered));
     if (hadSession) await deadline.until(hold.release()).catch(() => {});
-    if (unanswered === undefined) return false;
-    const found = await identify(this.#client, this.path, deadline).catch(keepOutcomeOf(unanswered));
-    if (found?.stat.czxid === this.stat.czxid) return false;
+    if (item?.stat.czxid === this.stat.czxid) return false;
     // The item is gone. While our session and its lock lasted, no other consumer can have removed it.
     if (hadSession) return true;
     throw unanswered;

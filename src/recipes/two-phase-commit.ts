@@ -122,12 +122,14 @@ export class TwoPhaseCommit {
       if (error instanceof DeadlineError || error instanceof AbortedError) return "abort";
       throw error;
     });
+    let hasRejected = false;
     // The sites wait for the decision, so storing it has no deadline.
-    const decided = counted.then((vote) => this.#store(vote, count));
+    const decided = counted.then((vote) => this.#store(vote, count, () => hasRejected));
     try {
       await deadline.until(Promise.allSettled([decided]));
     } catch (limit) {
       if (!(await settlesSoon(client, decided, 2 * REPLY_GRACE_MS))) {
+        hasRejected = true;
         decided.catch((error) => report(`the decision of ${this.path} was not stored`, error, { client }));
         throw (limit as ZooKeeperError).withOutcome("unknown");
       }
@@ -163,12 +165,14 @@ export class TwoPhaseCommit {
   }
 
   /** Stores the decision and returns it. If a decision already exists, returns that one instead. */
-  async #store(vote: Vote, { transaction, versions }: VoteCount): Promise<Vote> {
+  async #store(vote: Vote, { transaction, versions }: VoteCount, hasRejected: () => boolean): Promise<Vote> {
     const deadline = new Deadline(`deciding ${this.path}`);
     const path = childOf(this.path, DECISION);
     // The sites of a deleted transaction are still waiting, so `abort` creates its znode again.
     while (transaction === undefined) {
       transaction = await identify(this.#client, this.path, deadline);
+      // After an outage, another coordinator may have decided and forgotten the transaction.
+      if (transaction === undefined && hasRejected()) return vote;
       if (transaction === undefined) await ensurePersistent(this.#client, this.path, deadline);
     }
     // A request that the network delays must not commit a transaction that was begun again meanwhile.

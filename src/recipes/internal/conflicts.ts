@@ -2,9 +2,10 @@ import type { Client } from "../../client/index.ts";
 import { CollisionBackoff } from "./collision-backoff.ts";
 import type { Deadline } from "./deadline.ts";
 import { Mutex } from "./mutex.ts";
+import { PathMap } from "./path-map.ts";
 
 /** The mutexes that are in use, by client and path. */
-const mutexes = new WeakMap<Client, Map<string, { readonly mutex: Mutex; users: number }>>();
+const mutexes = new PathMap<{ readonly mutex: Mutex; users: number }>();
 
 /** Runs the calls of one client for one path in turn, also if they come through different objects. */
 export async function inTurn<T>(
@@ -13,15 +14,13 @@ export async function inTurn<T>(
   deadline: Deadline,
   work: () => Promise<T>,
 ): Promise<T> {
-  const byPath = mutexes.get(client) ?? new Map();
-  const entry = byPath.get(path) ?? { mutex: new Mutex(), users: 0 };
-  mutexes.set(client, byPath.set(path, entry));
+  const entry = mutexes.getOrCreate(client, path, () => ({ mutex: new Mutex(), users: 0 }));
   entry.users++;
   try {
     const unlock = await entry.mutex.lock(deadline);
     return await work().finally(unlock);
   } finally {
-    if (--entry.users === 0) byPath.delete(path);
+    if (--entry.users === 0) mutexes.delete(client, path);
   }
 }
 

@@ -10,6 +10,7 @@ import {
   ZooKeeperError,
 } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
+import { parentOf } from "../../protocol/path.ts";
 import { Deadline } from "./deadline.ts";
 import { report } from "./report.ts";
 import { outcomeOf, retryAcrossSessions } from "./retry.ts";
@@ -77,16 +78,23 @@ async function putBack(
   if (!(await Promise.allSettled(replies)).some(mayBeOurs)) return;
   const { path, data, acl } = item;
   const deadline = new Deadline(`putting ${path} back`);
+  // In a queue that was created again, the name could collide with a new item's.
+  const queue = await identify(client, parentOf(path)!, deadline);
+  const isSameQueue = queue !== undefined && queue.stat.czxid <= item.stat.czxid;
   // The server masks password hashes for a client without the admin permission, so such an ACL cannot be copied.
-  if (acl?.every(({ id }) => id.scheme !== "digest" || !id.id?.endsWith(":x"))) {
+  if (isSameQueue && acl?.every(({ id }) => id.scheme !== "digest" || !id.id?.endsWith(":x"))) {
     try {
       return await retryWrite(client, deadline, async (mayBeApplied) => {
         if (!mayBeApplied || acceptsDuplicate) await client.create(path, { data, acl, ...deadline.options });
       });
     } catch (error) {
-      // Either the delete was never applied, or the whole queue has been deleted.
-      if (isCode(error, "NODEEXISTS", "NONODE")) return;
+      // The delete was never applied, or an earlier attempt has put the item back.
+      if (isCode(error, "NODEEXISTS")) return;
     }
   }
-  if ((await identify(client, path, deadline)) === undefined) keep();
+  if ((await identify(client, path, deadline))?.stat.czxid === item.stat.czxid) return;
+  keep();
+  report(`${path} cannot be put back`, new Error("this consumer keeps the item for its next call"), {
+    client,
+  });
 }

@@ -46,6 +46,8 @@ export class ItemStore<T> {
   readonly #layout: QueueLayout;
   /** Items not delivered yet from a znode that contained several, or that could not be put back. */
   readonly #rest: T[] = [];
+  /** The calls of {@link take} that are in progress. */
+  readonly #takers = new Set<{ wakeup?: Wakeup }>();
   readonly #values: ItemValues<T>;
   #consumer: QueueConsumer | undefined;
 
@@ -100,7 +102,12 @@ export class ItemStore<T> {
   /** Removes and returns the first item, waiting for one if the queue is empty. */
   async take(options: TakeOptions): Promise<T> {
     const deadline = new Deadline(`taking from ${this.path}`, options);
-    return waitFor(this.#client, deadline, (wakeup) => this.#takeNow(deadline, options, wakeup));
+    const taker: { wakeup?: Wakeup } = {};
+    this.#takers.add(taker);
+    return waitFor(this.#client, deadline, (wakeup) => {
+      taker.wakeup = wakeup;
+      return this.#takeNow(deadline, options, wakeup);
+    }).finally(() => this.#takers.delete(taker));
   }
 
   /** Removes and returns the first item, or undefined if the queue is empty. */
@@ -159,7 +166,10 @@ export class ItemStore<T> {
     const taken = (): T[] => values ?? (items() as T[]);
     const removal = {
       acceptsDuplicate: options.onLoss !== "drop",
-      keep: () => void this.#rest.push(...taken()),
+      keep: () => {
+        this.#rest.push(...taken());
+        for (const { wakeup } of this.#takers) wakeup?.notify();
+      },
     };
     return (await removeItem(this.#client, item, removal, deadline)) ? { item: taken() } : "missed";
   }

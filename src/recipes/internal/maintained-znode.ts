@@ -4,7 +4,6 @@ import {
   type CallOptions,
   type Client,
   type Data,
-  KeeperError,
   MisuseError,
   op,
   type Stat,
@@ -15,6 +14,7 @@ import { inTurn } from "./conflicts.ts";
 import { Deadline } from "./deadline.ts";
 import { deleteZnode } from "./deletion.ts";
 import type { Lifecycle } from "./lifecycle.ts";
+import { PathMap } from "./path-map.ts";
 import { itemBytes } from "./queue-layout.ts";
 import { twinError } from "./report.ts";
 import { isEnded, isSession, isSessionExpired, outcomeOf, retryAcrossSessions } from "./retry.ts";
@@ -42,14 +42,14 @@ interface SharedPath {
   created?: { readonly data: Data } | undefined;
 }
 
-const sharedPaths = new WeakMap<Client, Map<string, SharedPath>>();
+const sharedPaths = new PathMap<SharedPath>();
 
 /** The background work of a `PersistentNode`: creates the znode whenever it is missing, and removes it at the end. */
 export class MaintainedZnode {
-  /** Whether the start may have replaced another znode or its data, which cannot be undone. */
-  mayHaveReplaced = false;
-  /** The removal at the end of the last run. */
-  removed: Promise<void> | undefined;
+  /** Whether the start may have replaced a znode or its data, or created a znode that is never deleted. */
+  isIrreversible = false;
+  /** Whether the last read found another session's znode, and `onForeign` is "wait". */
+  isWaiting = false;
   readonly #client: Client;
   readonly #path: string;
   readonly #lifecycle: Lifecycle;
@@ -63,6 +63,11 @@ export class MaintainedZnode {
   #isCurrent = false;
   #hasExisted = false;
   #needsData = false;
+  /** The data of rejected calls of {@link setData}, which may have reached the znode. */
+  #rejected: Data[] = [];
+  /** What the last run has left to remove, and the removal that is in progress. */
+  #leftover: SharedPath | undefined;
+  #removal: Promise<void> | undefined;
   /** The first znode of another session that this run found, and the last one that it reported. */
   #firstForeign: Zxid | undefined;
   #reportedForeign: Zxid | undefined;
@@ -87,7 +92,7 @@ export class MaintainedZnode {
   /** Returns whether a run would wait for this znode. That wait is then not reported, because the caller knows of it. */
   waitsSilentlyFor(stat: Stat): boolean {
     this.#reportedForeign = stat.czxid;
-    return this.#isForeign(stat) && this.#options.onForeign === "wait";
+    return this.#waitsFor(stat);
   }
 
   async run(deadline: Deadline): Promise<void> {
@@ -97,12 +102,11 @@ export class MaintainedZnode {
     const stopListening = client.on("state", (state) => {
       this.#isCurrent = false;
       if (state === "expired" && this.#options.mode === "ephemeral") this.#znode = undefined;
-      this.#wakeup.notify();
     });
     this.#hasExisted = false;
     this.#firstForeign = undefined;
     this.#needsData = this.#options.hasData;
-    this.mayHaveReplaced = false;
+    this.isIrreversible = false;
     try {
       for (;;) {
         // Taking turns keeps an earlier object's removal from deleting the znode after this one has adopted it.
@@ -135,9 +139,29 @@ export class MaintainedZnode {
       versions.splice(0, Math.max(0, versions.indexOf(version)));
     } catch (error) {
       if (versions.includes(version)) versions.splice(versions.indexOf(version), 1);
-      // Unless the server rejected it, the data may have reached the znode.
-      if (this.#hasExisted && !(error instanceof KeeperError)) this.#requestData();
+      // Other processes may write to a persistent znode, so an undo could overwrite their data.
+      if (this.#options.mode === "ephemeral" && this.#hasExisted) {
+        this.#rejected.push(data);
+        this.#wakeup.notify();
+      }
       throw error;
+    }
+  }
+
+  /** Resolves once the znode of a run that has ended is removed. After a failure, another call tries again. */
+  async remove(): Promise<void> {
+    const leftover = this.#leftover;
+    if (leftover === undefined) return;
+    const deadline = new Deadline(`removing ${this.#path}`);
+    const removal = (this.#removal ??= inTurn(this.#client, this.#path, deadline, () =>
+      this.#remove(leftover, deadline),
+    ));
+    try {
+      await removal;
+    } catch (error) {
+      if (this.#removal === removal) this.#removal = undefined;
+      // If the session has ended, the server deletes an ephemeral znode.
+      if (this.#options.mode === "persistent" || !(isEnded(error) || isSessionExpired(error))) throw error;
     }
   }
 
@@ -147,6 +171,10 @@ export class MaintainedZnode {
 
   get #outlastsClose(): boolean {
     return this.#options.mode === "persistent" && this.#options.onClose === "leave";
+  }
+
+  #waitsFor(stat: Stat): boolean {
+    return this.#isForeign(stat) && this.#options.onForeign === "wait";
   }
 
   #isForeign(stat: Stat): boolean {
@@ -159,9 +187,7 @@ export class MaintainedZnode {
   }
 
   #share(): SharedPath {
-    const byPath = sharedPaths.get(this.#client) ?? new Map<string, SharedPath>();
-    const shared = byPath.get(this.#path) ?? { users: [] };
-    sharedPaths.set(this.#client, byPath.set(this.#path, shared));
+    const shared = sharedPaths.getOrCreate(this.#client, this.#path, () => ({ users: [] }));
     if (shared.users.push(this) > 1)
       this.#lifecycle.report(
         new MisuseError(`this client maintains ${this.#path} twice: the later data applies`),
@@ -175,9 +201,10 @@ export class MaintainedZnode {
     for (;;) {
       this.#isCurrent = false;
       const stat = await readStat(this.#client, path, deadline, this.#wakeup);
+      this.isWaiting = stat !== null && this.#waitsFor(stat);
       if (stat !== null && !this.#isForeign(stat)) {
-        if (this.#needsData && shared.users.at(-1) === this && !(await this.#writeData(stat, deadline)))
-          continue;
+        const mayDiffer = this.#needsData || this.#rejected.length > 0;
+        if (mayDiffer && shared.users.at(-1) === this && !(await this.#writeData(stat, deadline))) continue;
         deadline.check();
         shared.created = undefined;
         shared.znode = { path, stat };
@@ -213,7 +240,7 @@ export class MaintainedZnode {
     const znode = { data: shared.users.at(-1)!.#data, mode: this.#options.mode, acl: this.#options.acl };
     const { created } = shared;
     shared.created = znode;
-    this.mayHaveReplaced ||= replaced !== null;
+    this.isIrreversible ||= replaced !== null || this.#outlastsClose;
     try {
       // One txn replaces the znode, so that its owner cannot create it again in between.
       if (replaced === null) await this.#client.createAll(path, { ...znode, ...options });
@@ -225,17 +252,19 @@ export class MaintainedZnode {
     }
   }
 
-  /** Gives an existing znode our data. Resolves with false if the znode has changed meanwhile. */
+  /** Gives an adopted znode our data, or undoes a rejected write. Resolves with false if the znode has changed meanwhile. */
   async #writeData({ version }: Stat, deadline: Deadline): Promise<boolean> {
     const data = this.#data;
+    const rejected = [...this.#rejected];
     try {
       const found = await this.#client.get(this.#path, {
         ...deadline.options,
         linearizable: true,
         retry: false,
       });
-      if (!isSameData(found.data, data)) {
-        this.mayHaveReplaced = true;
+      const isReplaceable = this.#needsData || rejected.some((each) => isSameData(found.data, each));
+      if (isReplaceable && !isSameData(found.data, data)) {
+        this.isIrreversible = true;
         await this.#client.set(this.#path, data, { version, ...deadline.options });
       }
     } catch (error) {
@@ -244,6 +273,7 @@ export class MaintainedZnode {
       if (!isCode(error, "NOAUTH")) throw error;
       this.#lifecycle.report(error);
     }
+    this.#rejected.splice(0, rejected.length);
     this.#needsData = data !== this.#data;
     return !this.#needsData;
   }
@@ -251,31 +281,32 @@ export class MaintainedZnode {
   #stop(shared: SharedPath): void {
     shared.users.splice(shared.users.indexOf(this), 1);
     const successor = shared.users.at(-1);
-    const isLeft = this.#outlastsClose && shared.znode !== undefined;
+    const isLeft = this.#outlastsClose;
     this.#isCurrent = false;
     if (!isLeft) this.#znode = undefined;
     if (successor !== undefined) {
       if (successor.#options.hasData) successor.#requestData();
       return;
     }
-    sharedPaths.get(this.#client)!.delete(this.#path);
+    sharedPaths.delete(this.#client, this.#path);
     if (isLeft || (shared.znode === undefined && shared.created === undefined)) return;
-    const deadline = new Deadline(`removing ${this.#path}`);
-    this.removed = inTurn(this.#client, this.#path, deadline, () => this.#remove(shared, deadline)).catch(
-      (error) => {
-        // If the session has ended, the server deletes an ephemeral znode.
-        if (this.#options.mode === "persistent" || !(isEnded(error) || isSessionExpired(error))) throw error;
-      },
-    );
-    this.removed.catch((error) => this.#lifecycle.report(error));
+    this.#leftover = shared;
+    this.#removal = undefined;
+    // Once the start has succeeded, only `close` may delete a persistent znode. That call reports its own error.
+    const { state } = this.#lifecycle;
+    if (state === "failed" && this.#hasExisted && this.#options.mode === "persistent") return;
+    this.remove().catch((error) => state === "closed" || this.#lifecycle.report(error));
   }
 
-  /** A persistent znode that a rejected start has only found is kept, because it holds somebody's data. */
+  /**
+   * After an unanswered create, a persistent znode counts as ours only if it is exactly what we sent. If a twin has made
+   * it, no data is lost, and the twin creates it again.
+   */
   async #remove({ znode, created }: SharedPath, deadline: Deadline): Promise<void> {
     const client = this.#client;
     const path = this.#path;
     if (created === undefined)
-      return void (await deleteZnode(client, znode!, { isCurrent: false }, deadline));
+      return void (await deleteZnode(client, { path, stat: znode!.stat }, { isCurrent: false }, deadline));
     const read = () => client.get(path, { ...deadline.options, linearizable: true });
     const found = await retryAcrossSessions(client, read).catch(ignoreCode("NONODE"));
     if (found === undefined || this.#isForeign(found.stat)) return;

@@ -5,6 +5,7 @@ import {
   ConnectionError,
   type Int64,
   KeeperError,
+  MisuseError,
   type Outcome,
   SessionExpiredError,
   ZooKeeperError,
@@ -25,8 +26,9 @@ export function isEnded(error: unknown): boolean {
   return error instanceof ClosedError || error instanceof AuthFailedError;
 }
 
-/** Whether the error is transient: the server was overloaded or had no quorum, did nothing, and a retry may succeed. */
+/** Whether the error is transient: the client or the server was overloaded or had no quorum, so nothing was done. */
 export function isTransient(error: unknown): boolean {
+  if (error instanceof MisuseError) return error.message.includes("pendingCallsMax");
   return error instanceof KeeperError && (error.retryable || error.code === "NOTREADONLY");
 }
 

@@ -27,7 +27,7 @@ export const REPLY_GRACE_MS = 1000;
 /** One znode among all that have had its path. */
 export interface KnownZnode {
   readonly path: string;
-  readonly stat: Pick<Stat, "czxid">;
+  readonly stat: Pick<Stat, "czxid"> & Partial<Stat>;
 }
 
 /** Resolves with true when `work` settles, or with false after `graceMs` or as soon as the client is disconnected. */

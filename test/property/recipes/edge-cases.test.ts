@@ -1,18 +1,11 @@
 // Orders of calls and values that the contract test and the random runs do not generate.
-import { expect, it } from "vitest";
+
+import { expect } from "vitest";
 import { CREATOR_ACL, Perms } from "../../../src/client/index.ts";
-import { abortOf, runScript, treeOf } from "../../support/recipes/actor.ts";
-import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
+import { abortOf, treeOf } from "../../support/recipes/actor.ts";
+import { type Process, scenario } from "../../support/recipes/scenario.ts";
 
-type Process = ReturnType<TappedServer["connect"]>;
 const P = "/recipe";
-
-function scenario(name: string, script: (a: Process, b: Process) => Promise<unknown>): void {
-  it(name, async () => {
-    const server = new TappedServer();
-    await runScript(server.clock, 200_000, script(server.connect("a"), server.connect("b")));
-  });
-}
 
 async function reconnect({ route, zk, sleep }: Process): Promise<void> {
   route.cut();

@@ -1,6 +1,7 @@
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
 import type { ClientLink, ClientLinkHandler } from "../../../../src/client/client-ports.ts";
+import type { ConnectOptions } from "../../../../src/client/index.ts";
 import { ServerMachine } from "../../../../src/core/pipeline/server-machine.ts";
 import type { Input } from "../../../../src/core/ready.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
@@ -46,7 +47,7 @@ export class TappedServer {
     });
   }
 
-  connect(id: string): Actor & { readonly route: Route } {
+  connect(id: string, options?: ConnectOptions): Actor & { readonly route: Route } {
     const route: Route = { requests: 0, connection: 0, offlineUntilMs: 0, stalledUntilMs: 0, cut() {} };
     const actor = new Actor({
       id,
@@ -54,7 +55,7 @@ export class TappedServer {
       time: this.clock,
       dial: (_, handler) => this.#dial(route, handler),
       servers: [{ host: "virtual", port: 1 }],
-      connect: { sessionTimeoutMs: SESSION_TIMEOUT_MS, failover: "reconnect" },
+      connect: { sessionTimeoutMs: SESSION_TIMEOUT_MS, failover: "reconnect", ...options },
     });
     return Object.assign(actor, { route });
   }

@@ -1,0 +1,22 @@
+import type { Client } from "../../client/index.ts";
+
+/** What all recipes of one client share for each path, whichever object or view they use. */
+export class PathMap<V> {
+  readonly #byClient = new WeakMap<object, Map<string, V>>();
+
+  getOrCreate(client: Client, path: string, create: () => V): V {
+    const byPath = this.#byClient.get(keyOf(client)) ?? new Map<string, V>();
+    const value = byPath.get(client.chroot + path) ?? create();
+    this.#byClient.set(keyOf(client), byPath.set(client.chroot + path, value));
+    return value;
+  }
+
+  delete(client: Client, path: string): void {
+    this.#byClient.get(keyOf(client))?.delete(client.chroot + path);
+  }
+}
+
+/** A test's stub and a client of an earlier release have no key. */
+function keyOf(client: Client): object {
+  return client.connectionKey ?? client;
+}
