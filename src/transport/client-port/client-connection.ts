@@ -26,6 +26,8 @@ const FULL_READ_FRAMES = 16;
 
 /** Extended output may use this share of the hard limit. The rest is for the output that cannot wait. */
 const EXTENDED_OUTPUT_SHARE = 3 / 4;
+/** Nothing is extended while all backlogs exceed this many hard limits, or a crowd of dead clients could take gigabytes. */
+const EXTENDED_BACKLOGS_MAX = 2;
 
 /** How long a closing connection may take to accept its last bytes. */
 const CLOSE_GRACE_MS = 5_000;
@@ -172,8 +174,10 @@ export class ClientConnection implements BacklogHolder {
 
   /** Whether {@link extendOutput} lets further replies be produced, however many the client has yet to take. */
   get hasExtendedRoom(): boolean {
-    if (!this.#isOutputExtended || this.#context.backlogs?.isShort === true) return false;
-    return this.outputBytes < this.#context.outputBytesMax * EXTENDED_OUTPUT_SHARE;
+    if (!this.#isOutputExtended) return false;
+    const { backlogs, outputBytesMax } = this.#context;
+    if (backlogs?.isShort || (backlogs?.bytes ?? 0) > outputBytesMax * EXTENDED_BACKLOGS_MAX) return false;
+    return this.outputBytes < outputBytesMax * EXTENDED_OUTPUT_SHARE;
   }
 
   /** Whether {@link whenTaken} would wait for the client. */

@@ -58,6 +58,7 @@ export class FlowScene {
   readonly server: FlowServer;
   proxyBacklogBytesMax: number = Number.POSITIVE_INFINITY;
   outputBytesMax: number = OUTPUT_BYTES_MAX;
+  backlogs: BacklogBudget = new BacklogBudget(0);
   proxy!: SessionProxy;
   /** How long a batch takes to or from the I/O thread. */
   channelMs = 1;
@@ -138,7 +139,7 @@ export class FlowScene {
   #accept(tcp: TcpSocket): NetLinkHandler {
     const { gateway, timer } = this.server;
     if (this.connection === undefined) this.#accepted = tcp;
-    const backlogs = new BacklogBudget(0);
+    const { backlogs } = this;
     const context: ListenerContext = {
       handler: gateway,
       reader: new SharedReader(),

@@ -1,6 +1,7 @@
 // Habits of real client libraries that must cost them neither a connection nor a reply, and must not prolong a lock.
 import { describe, expect, it } from "vitest";
 import { OUTPUT_BYTES_MAX } from "../../../../src/protocol/flow-control.ts";
+import { BacklogBudget } from "../../../../src/transport/client-port/backlog-budget.ts";
 import { TIMEOUT_MS } from "../../../support/flow/flow-client.ts";
 import {
   congest,
@@ -153,3 +154,27 @@ it("a ping that has waited through a deadlock does not keep the replies after it
   // If the client were cut off now, it would time out before its session expires.
   expect(client.heardMs - connection.activity.aliveMs).toBeLessThan(TIMEOUT_MS / 3);
 });
+
+it.each([
+  ["half of maxClientBacklogBytes", 20_000_000, 10_000_000],
+  ["two hard limits", 0, 16_000_000],
+])(
+  "a crowd of clients that block gets no more memory than %s, and stays connected",
+  async (_, budget, bytesMax) => {
+    const scene = Object.assign(new FlowScene("plain"), {
+      outputBytesMax: 8_000_000,
+      backlogs: new BacklogBudget(budget),
+    });
+    await scene.lock();
+    for (let clients = 0; clients < 6; clients++) {
+      await scene.addClient();
+      scene.client.socket.pause();
+      scene.client.send(LARGE_READ, 5000);
+    }
+    await scene.clock.advance(TIMEOUT_MS / 2);
+    // Each connection can add the replies of one turn.
+    expect(scene.backlogs.bytes).toBeGreaterThan(bytesMax);
+    expect(scene.backlogs.bytes).toBeLessThan(bytesMax + 6 * 2 ** 20);
+    expect(scene.server.gateway.size).toBe(7);
+  },
+);
