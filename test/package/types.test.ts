@@ -26,7 +26,7 @@ let project: Project;
 beforeAll(async () => {
   project = await Project.create();
   await project.install(tarball);
-  for (const name of ["@types", "vitest", "zod"])
+  for (const name of ["@types", "fastify", "node-cron", "vitest", "zod"])
     await symlink(join(REPOSITORY, "node_modules", name), join(project.directory, "node_modules", name));
 });
 afterAll(() => project.remove());
