@@ -178,3 +178,15 @@ it.each([
     expect(scene.server.gateway.size).toBe(7);
   },
 );
+
+it("the proxy ends a deadlock with its client even if the server buffers no further replies", async () => {
+  const scene = await Object.assign(new FlowScene("proxy"), {
+    backlogs: new BacklogBudget(4_000_000),
+  }).lock();
+  scene.client.send(LARGE_READ, 1000);
+  scene.client.send(LARGE_WRITE, 200);
+  scene.client.blockOnWrite();
+  await scene.clock.advance(TIMEOUT_MS / 2);
+  expect(scene.client.socket.writableLength).toBe(0);
+  await expectAllReplies(scene);
+});
