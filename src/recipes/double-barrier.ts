@@ -40,6 +40,8 @@ export class DoubleBarrier {
   readonly #rendezvous: Rendezvous;
   /** True from the call of `enter` until that rejects, or until `leave` settles. */
   #isMember = false;
+  /** The flag of the round that this member has entered. By the time of `leave`, the next round may have begun. */
+  #ready: Promise<Stat | null> = Promise.resolve(null);
   #own: OwnedZnode | undefined;
 
   constructor(client: Client, path: string, options: DoubleBarrierOptions) {
@@ -70,6 +72,9 @@ export class DoubleBarrier {
     this.#own = undefined;
     try {
       this.#own = await this.#rendezvous.join(newMember, deadline);
+      this.#ready = readStat(this.#client, this.#rendezvous.flagPath, new Deadline(deadline.what)).catch(
+        () => null,
+      );
     } catch (error) {
       this.#isMember = false;
       throw error;
@@ -88,7 +93,7 @@ export class DoubleBarrier {
     const deadline = new Deadline(`leaving ${this.path}`, provided);
     try {
       const path = this.#rendezvous.flagPath;
-      const stat = await readStat(this.#client, path, deadline);
+      const stat = (await deadline.until(this.#ready)) ?? (await readStat(this.#client, path, deadline));
       await this.#waitForOthers(own, stat, deadline);
       // Delete `ready` last, even though kazoo deletes it first: a kazoo member that is still entering includes it in
       // its count of the children.
@@ -122,7 +127,9 @@ export class DoubleBarrier {
 
   /** A fast member can leave and enter again before a slow one has noticed. They would then wait for each other. */
   async #isInNextRound(member: Stat, ready: Stat | null, deadline: Deadline): Promise<boolean> {
-    if (ready === null || member.czxid < ready.czxid) return false;
+    // Only kazoo deletes the flag before the round has ended.
+    if (ready === null) return this.#options.layout === "curator";
+    if (member.czxid < ready.czxid) return false;
     return (await readStat(this.#client, this.#rendezvous.flagPath, deadline))?.czxid !== ready.czxid;
   }
 }

@@ -188,6 +188,11 @@ export class Hold implements AsyncDisposable {
     if (this.#depth > 0) this.abort(reason);
   }
 
+  /** @internal Aborts the signal, but keeps the hold, so that the holder can finish its work. */
+  requestStop(): void {
+    this.#controller.abort(new LostError(this.path, "closed"));
+  }
+
   /** @internal Aborts the signal, even after a release. */
   abort(reason: LossReason): void {
     if (this.#loss !== undefined) return;

@@ -5,7 +5,7 @@ import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, number } from "./internal/argument-schemas.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { retry, retryAcrossSessions } from "./internal/retry.ts";
-import { retryWrite, sendWrite } from "./internal/writes.ts";
+import { retryWrite, sendWrite, settlesSoon } from "./internal/writes.ts";
 import { textOf } from "./internal/znode-path.ts";
 import { Lock } from "./lock.ts";
 
@@ -80,8 +80,8 @@ export class Lease {
       try {
         return await this.#obtainLocked(deadline);
       } finally {
-        // The result stands, even if the deadline passes and the release has to finish in the background.
-        await deadline.until(hold.release()).catch(() => {});
+        // The result stands, and the lease could end during an outage, so the release may finish in the background.
+        await deadline.until(settlesSoon(this.#client, hold.release())).catch(() => {});
       }
     });
   }

@@ -3,7 +3,7 @@ import { AbortedError, type Client, type Data, DeadlineError } from "../client/i
 import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { withinSession } from "./internal/deletion.ts";
+import { awaitRemoval, withinSession } from "./internal/deletion.ts";
 import { Lifecycle, OPEN, RESET, type Work } from "./internal/lifecycle.ts";
 import { MaintainedZnode } from "./internal/maintained-znode.ts";
 import { ERRORS } from "./internal/report.ts";
@@ -14,7 +14,7 @@ export const PERSISTENT_NODE = options({
    * An "ephemeral" znode exists only while this process is alive. A "persistent" one outlives it. Default: "ephemeral".
    */
   mode: oneOf("ephemeral", "persistent").default("ephemeral"),
-  /** The data to store in the znode, also if it exists already. Default: empty. */
+  /** The data to store in the znode. It replaces existing data, unless `onClose` is "leave". Default: empty. */
   data: znodeData.default("", "empty"),
   /** The znode's access control list. Default: `OPEN_ACL`. */
   acl: aclEntries.defaultText("`OPEN_ACL`"),
@@ -42,6 +42,7 @@ export class PersistentNode implements AsyncDisposable {
   readonly #lifecycle: Lifecycle;
   readonly #znode: MaintainedZnode;
   readonly #work: Work;
+  readonly #isPersistent: boolean;
   #hasGivenUp = false;
 
   constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
@@ -50,6 +51,7 @@ export class PersistentNode implements AsyncDisposable {
     this.path = path;
     this.#client = client;
     this.#lifecycle = new Lifecycle(client, `the persistent node ${path}`, settings);
+    this.#isPersistent = settings.mode === "persistent";
     const hasData = options?.data !== undefined;
     this.#znode = new MaintainedZnode(client, path, this.#lifecycle, { ...settings, hasData });
     this.#work = (deadline) => this.#znode.run(deadline);
@@ -62,6 +64,7 @@ export class PersistentNode implements AsyncDisposable {
    */
   async start(options: WaitOptions = {}): Promise<this> {
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.start");
+    this.#znode.isDataInitial = true;
     try {
       const hasResumed = this.#hasGivenUp && this.#lifecycle.state === "running";
       await (hasResumed ? this.created(options) : this[OPEN](deadline));
@@ -113,10 +116,10 @@ export class PersistentNode implements AsyncDisposable {
    * waits for at most one session timeout, and the deletion continues in the background.
    */
   async close(): Promise<void> {
-    await withinSession(
-      this.#client,
-      this.#lifecycle.close().then(() => this.#znode.remove()),
-    );
+    const removed = this.#lifecycle.close().then(() => this.#znode.remove());
+    if (this.#isPersistent)
+      await awaitRemoval(this.#client, removed, (error) => this.#lifecycle.report(error));
+    else await withinSession(this.#client, removed);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -13,7 +13,7 @@ import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
-import { deleteSubtree, withinSession } from "./internal/deletion.ts";
+import { awaitRemoval, deleteSubtree } from "./internal/deletion.ts";
 import { Lifecycle } from "./internal/lifecycle.ts";
 import { ERRORS, twinError } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
@@ -94,7 +94,7 @@ export class PersistentTtlNode implements AsyncDisposable {
       await this.#lifecycle.close();
       if (removal === "now") await this.#remove();
     };
-    await withinSession(this.#client, remove());
+    await awaitRemoval(this.#client, remove(), (error) => this.#lifecycle.report(error));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -179,12 +179,16 @@ export class PersistentTtlNode implements AsyncDisposable {
     const client = this.#client;
     const { path } = this;
     const created = this.#created;
-    if (this.#znode === undefined && created === undefined) return;
+    // A program closes an object that it never started in order to remove what a predecessor has left.
+    const removesAny = this.#starting === undefined;
+    this.#starting ??= Promise.resolve();
+    if (!removesAny && this.#znode === undefined && created === undefined) return;
     const deadline = new Deadline(`removing ${path}`);
     const found = await identify(client, path, deadline);
     this.#created = undefined;
     if (found === undefined) return;
-    if (found.stat.czxid === this.#znode?.stat.czxid) return deleteSubtree(client, found, deadline);
+    if (removesAny || found.stat.czxid === this.#znode?.stat.czxid)
+      return deleteSubtree(client, found, deadline);
     if (created === undefined) return;
     // Another process may have created or adopted the container. So it goes only if it has nothing but our own child,
     // or if nobody has used it.

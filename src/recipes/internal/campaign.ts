@@ -84,7 +84,9 @@ export class Campaign {
   /** Leaves the election. The leader's signal aborts first, so that its work stops before the next leader starts. */
   close(): Promise<void> {
     const closed = this.#lifecycle.close();
-    this.#serving?.abort("closed");
+    // A selector leads until its callback returns, whereas a latch has no callback to wait for.
+    if (this.#options.kind === "latch") this.#serving?.abort("closed");
+    else this.#serving?.requestStop();
     return closed;
   }
 

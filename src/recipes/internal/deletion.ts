@@ -1,10 +1,10 @@
 // How recipes delete znodes. No retry deletes a znode that another client has created since: see `writeTo`.
 
-import type { CallOptions, Client, Stat } from "../../client/index.ts";
+import { type CallOptions, type Client, DeadlineError, type Stat } from "../../client/index.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
 import { Deadline } from "./deadline.ts";
 import { Denials } from "./denials.ts";
-import { report } from "./report.ts";
+import { type ErrorListener, report } from "./report.ts";
 import { isEnded, isSessionExpired } from "./retry.ts";
 import { identify, type KnownZnode, type WriteGuard, type WriteResult, writeTo } from "./writes.ts";
 
@@ -87,4 +87,24 @@ export function withinSession(client: Client, work: Promise<void>): Promise<void
     work.then(cancel, cancel);
     work.then(resolve, reject);
   });
+}
+
+/** The client's default session timeout, for a wait between two sessions. */
+const REMOVAL_WAIT_MS = 30_000;
+
+/** Like {@link withinSession}, for a znode that no expiry deletes. So `onLate` is told if the wait ends first. */
+export async function awaitRemoval(
+  client: Client,
+  work: Promise<void>,
+  onLate: ErrorListener,
+): Promise<void> {
+  const deadlineMs = client.session?.timeoutMs ?? REMOVAL_WAIT_MS;
+  try {
+    await new Deadline("waiting", { deadlineMs }).until(Promise.allSettled([work]));
+  } catch {
+    return onLate(
+      new DeadlineError("the znode is not deleted yet, and stays if the client is closed now", "unknown"),
+    );
+  }
+  await work;
 }

@@ -46,10 +46,14 @@ const sharedPaths = new PathMap<SharedPath>();
 
 /** The background work of a `PersistentNode`: creates the znode whenever it is missing, and removes it at the end. */
 export class MaintainedZnode {
-  /** Whether the start may have replaced a znode or its data, or created a znode that is never deleted. */
+  /** Whether the start may have replaced a znode or its data, or created a znode that it cannot delete. */
   isIrreversible = false;
   /** Whether the last read found another session's znode, and `onForeign` is "wait". */
   isWaiting = false;
+  /** Whether the data is only the initial value of a znode that outlasts `close`, and so replaces nothing. */
+  isDataInitial = false;
+  /** Aborted when the current run is told to stop, which is before it has stopped. */
+  #signal: AbortSignal | undefined;
   readonly #client: Client;
   readonly #path: string;
   readonly #lifecycle: Lifecycle;
@@ -81,12 +85,12 @@ export class MaintainedZnode {
   }
 
   get exists(): boolean {
-    return this.#znode !== undefined;
+    return this.#znode !== undefined && !this.#signal?.aborted;
   }
 
   /** Whether the recipe was closed, and has left its znode. */
   get isLeft(): boolean {
-    return this.#lifecycle.state === "closed" && this.#outlastsClose && this.exists;
+    return this.#lifecycle.state === "closed" && this.#outlastsClose && this.#znode !== undefined;
   }
 
   /** Returns whether a run would wait for this znode. That wait is then not reported, because the caller knows of it. */
@@ -97,6 +101,7 @@ export class MaintainedZnode {
 
   async run(deadline: Deadline): Promise<void> {
     const client = this.#client;
+    this.#signal = deadline.options.signal;
     const shared = this.#share();
     const stopWatching = this.#wakeup.notifyOnEnd(client);
     const stopListening = client.on("state", (state) => {
@@ -105,7 +110,7 @@ export class MaintainedZnode {
     });
     this.#hasExisted = false;
     this.#firstForeign = undefined;
-    this.#needsData = this.#options.hasData;
+    this.#needsData = this.#options.hasData && !(this.isDataInitial && this.#outlastsClose);
     this.isIrreversible = false;
     try {
       for (;;) {
@@ -177,6 +182,11 @@ export class MaintainedZnode {
     return this.#isForeign(stat) && this.#options.onForeign === "wait";
   }
 
+  /** Whether a znode with this data would have neither a session nor contents by which we could recognise it. */
+  #isAnonymous(data: Data): boolean {
+    return this.#options.mode === "persistent" && !data?.length;
+  }
+
   #isForeign(stat: Stat): boolean {
     return this.#options.mode === "ephemeral" && !isSession(this.#client, stat.ephemeralOwner);
   }
@@ -188,10 +198,11 @@ export class MaintainedZnode {
 
   #share(): SharedPath {
     const shared = sharedPaths.getOrCreate(this.#client, this.#path, () => ({ users: [] }));
-    if (shared.users.push(this) > 1)
+    if (shared.users.some((user) => !user.#signal?.aborted))
       this.#lifecycle.report(
         new MisuseError(`this client maintains ${this.#path} twice: the later data applies`),
       );
+    shared.users.push(this);
     return shared;
   }
 
@@ -240,7 +251,7 @@ export class MaintainedZnode {
     const znode = { data: shared.users.at(-1)!.#data, mode: this.#options.mode, acl: this.#options.acl };
     const { created } = shared;
     shared.created = znode;
-    this.isIrreversible ||= replaced !== null || this.#outlastsClose;
+    this.isIrreversible ||= replaced !== null || this.#outlastsClose || this.#isAnonymous(znode.data);
     try {
       // One txn replaces the znode, so that its owner cannot create it again in between.
       if (replaced === null) await this.#client.createAll(path, { ...znode, ...options });
@@ -279,13 +290,16 @@ export class MaintainedZnode {
   }
 
   #stop(shared: SharedPath): void {
+    const wasNewest = shared.users.at(-1) === this;
     shared.users.splice(shared.users.indexOf(this), 1);
     const successor = shared.users.at(-1);
     const isLeft = this.#outlastsClose;
     this.#isCurrent = false;
     if (!isLeft) this.#znode = undefined;
     if (successor !== undefined) {
-      if (successor.#options.hasData) successor.#requestData();
+      // Our data goes as our znode would, unless it is meant to outlast us.
+      if (wasNewest && !isLeft && !successor.#outlastsClose && successor.#options.hasData)
+        successor.#requestData();
       return;
     }
     sharedPaths.delete(this.#client, this.#path);
@@ -307,6 +321,7 @@ export class MaintainedZnode {
     const path = this.#path;
     if (created === undefined)
       return void (await deleteZnode(client, { path, stat: znode!.stat }, { isCurrent: false }, deadline));
+    if (this.#isAnonymous(created.data) && this.#lifecycle.state !== "closed") return;
     const read = () => client.get(path, { ...deadline.options, linearizable: true });
     const found = await retryAcrossSessions(client, read).catch(ignoreCode("NONODE"));
     if (found === undefined || this.#isForeign(found.stat)) return;

@@ -4,28 +4,17 @@ import { expect } from "vitest";
 import { Perms } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { treeOf } from "../../support/recipes/actor.ts";
-import { type Process, scenario } from "../../support/recipes/scenario.ts";
+import {
+  CREATE,
+  DELETE,
+  faultAt,
+  offline,
+  type Process,
+  SET,
+  scenario,
+} from "../../support/recipes/scenario.ts";
 
 const P = "/recipe";
-const DELETE = [OpCode.delete];
-const SET = [OpCode.setData];
-const CREATE = [OpCode.create, OpCode.create2, OpCode.createContainer];
-
-function faultAt(a: Process, ops: number[], fault: "loseRequest" | "loseReply" | "stall", ms: number): void {
-  a.route.onRequest = (frame) => {
-    if (!ops.includes(frame.readInt32BE(4))) return undefined;
-    a.route.onRequest = undefined;
-    if (fault === "stall") return void (a.route.stalledUntilMs = a.nowMs + ms);
-    a.route.offlineUntilMs = a.nowMs + ms;
-    return fault;
-  };
-}
-
-async function offline(a: Process, ms: number): Promise<void> {
-  a.route.offlineUntilMs = a.nowMs + ms;
-  a.route.cut();
-  await a.zk.when("suspended");
-}
 const queueOf = (a: Process) => new a.recipes.Queue(a.zk, P, { codec: a.recipes.textCodec });
 
 scenario("a setData that was never sent keeps what an adopted znode holds", async (a) => {

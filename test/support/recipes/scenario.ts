@@ -1,5 +1,6 @@
 import { it } from "vitest";
 import type { ConnectOptions } from "../../../src/client/index.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
 import { runScript } from "./actor.ts";
 import { TappedServer } from "./contract/tapped-server.ts";
 
@@ -15,4 +16,29 @@ export function scenario(
     const server = new TappedServer();
     await runScript(server.clock, 400_000, script(server.connect("a", options), server.connect("b")));
   });
+}
+
+export const DELETE = [OpCode.delete];
+export const SET = [OpCode.setData];
+export const CREATE = [OpCode.create, OpCode.create2, OpCode.createContainer];
+
+export function faultAt(
+  a: Process,
+  ops: number[],
+  fault: "loseRequest" | "loseReply" | "stall",
+  ms: number,
+): void {
+  a.route.onRequest = (frame) => {
+    if (!ops.includes(frame.readInt32BE(4))) return undefined;
+    a.route.onRequest = undefined;
+    if (fault === "stall") return void (a.route.stalledUntilMs = a.nowMs + ms);
+    a.route.offlineUntilMs = a.nowMs + ms;
+    return fault;
+  };
+}
+
+export async function offline(a: Process, ms: number): Promise<void> {
+  a.route.offlineUntilMs = a.nowMs + ms;
+  a.route.cut();
+  await a.zk.when("suspended");
 }
