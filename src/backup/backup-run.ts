@@ -17,6 +17,7 @@ import { counted } from "./progress.ts";
 import { lastGapIn, protectedSeries } from "./protected-series.ts";
 import { prune } from "./retention.ts";
 import type { Source } from "./source.ts";
+import { contradicts } from "./verify/last-changes.ts";
 import { NewTxns } from "./verify/new-txns.ts";
 import { type VerifiedSeries, verifySeries } from "./verify/verify-series.ts";
 
@@ -100,11 +101,12 @@ export class BackupRun {
     this.#requireRelated(await this.#verifyNewest(now, false), now, now.oldest !== null);
   }
 
-  /** @param acceptsLag stores a source that is behind the backups */
+  /** @param acceptsLag stores a source that is behind the backups, unless its tree contradicts them */
   async take(
     now: Checkpoint,
     { isFull, fullIntervalMs = 0, allowsPartial }: BackupPolicy,
     acceptsLag: boolean,
+    others: readonly Branch[],
   ): Promise<Checkpoint> {
     if (now.damage !== undefined) {
       if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
@@ -114,15 +116,18 @@ export class BackupRun {
     const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
     const series = await this.#verifyNewest(now, true);
     this.#requireRelated(series, now, acceptsLag && series !== undefined);
-    if (series === undefined) return this.#addFull(now, this.#hasGapTo(now));
+    const hasGap = () => this.#hasGap(series, now, others);
+    if (series === undefined) return this.#addFull(now, await hasGap());
     if (isContinued) {
-      if (!(await this.#catchUp(series, now))) return this.#addFull(now, this.#hasGapTo(now));
+      if (!(await this.#catchUp(series, now))) return this.#addFull(now, await hasGap());
       if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
     }
     // The log is checked first. Once stored, a diverged backup would end the branch, and the next run would prune the rest.
     const isBehind = now.zxid < series.chain.at(-1)!.to.zxid;
+    if (isBehind && (await contradicts(this.#source, this.#archive, series.chain)))
+      throw this.#diverged("it has other writes than they do");
     const isConnected = isContinued || (!isBehind && this.#checkContinuation(series, now));
-    const full = await this.#addFull(now, !isConnected && this.#hasGapTo(now));
+    const full = await this.#addFull(now, !isConnected && (await hasGap()));
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#closeGap(series.chain, full).catch((error) => {
       if (!isRejection(error, "log-gone", "diverged", "foreign", "missing")) throw error;
@@ -198,13 +203,16 @@ export class BackupRun {
   }
 
   /**
-   * Without a log from the last backup to the source, only the same data or the same running tree proves that both have
-   * one history. Otherwise the source may be a copy. That begins no branch, because a restored original looks the same.
+   * Whether a source that no log connects to the last backup may be a copy, instead of having only purged its log. That
+   * begins no branch, because a restored original looks the same.
    */
-  #hasGapTo(now: Checkpoint): boolean {
+  async #hasGap(series: Series | undefined, now: Checkpoint, others: readonly Branch[]): Promise<boolean> {
     const end = this.#complete.findLast(isReadable)?.to;
     if (end === undefined || mismatchOf(end, now) === undefined) return false;
-    return now.treeId === undefined || now.treeId !== end.treeId;
+    if (series === undefined || now.zxid < end.zxid || !isSameTree(end, now)) return true;
+    // A data directory has no tree id, and a machine that is cloned with its memory keeps it.
+    const hasClone = others.some(({ parts }) => parts.at(-1)!.to.treeId === now.treeId);
+    return hasClone || contradicts(this.#source, this.#archive, series.chain);
   }
 
   async #addFull(now: Checkpoint, hasGap: boolean, allowsPartial = false): Promise<Checkpoint> {
@@ -215,13 +223,12 @@ export class BackupRun {
       // A running server can find damage at any time.
       if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
       const name = nextFullName(this.#newestName, this.#rng);
-      // The source can be restored between its checkpoint and its snapshot. One without a tree id shows it by its epoch.
-      const isReplaced = to.treeId !== now.treeId || epochOf(to.zxid) !== epochOf(now.zxid);
       const header = {
         name,
         parent: null,
         ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
-        lastGap: hasGap || isReplaced ? name : lastGapIn(this.#catalog),
+        // The source can be restored between its checkpoint and its snapshot.
+        lastGap: hasGap || !isSameTree(now, to) ? name : lastGapIn(this.#catalog),
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,
       };
@@ -317,4 +324,9 @@ export class BackupRun {
     const problem = `The data of ${this.#source.name} has diverged from the backups in ${this.#archive.store.location}`;
     return new BackupRejectedError("diverged", `${problem}: ${detail}. ${START_OVER}`);
   }
+}
+
+/** Whether two checkpoints record no restart, restore or election between them. */
+function isSameTree(a: Checkpoint, b: Checkpoint): boolean {
+  return a.treeId === b.treeId && epochOf(a.zxid) === epochOf(b.zxid);
 }

@@ -50,10 +50,12 @@ export async function prune(
     const next = [...fulls.slice(0, keepCount), oldestKept].find((full) => !checked.has(full));
     if (next === undefined || removable.length === 0) {
       const kept = [...new Set(replaced.map(seriesOf))].filter((series) => protectedSeries.has(series));
+      // The command keeps by count alone, so its count must include the series that a schedule keeps by age.
+      const count = fulls.filter(({ name }) => !replaced.includes(name)).length;
       if (kept.length > 0)
         warn(
           `Older series are kept, because another ensemble may have written them: ${kept.join(", ")}. ` +
-            `If none needs them, delete them with your usual flags and: menagerie backup ${shellWords(archive.store.location)} --keep ${keepCount} --force-prune`,
+            `If none needs them, delete them with your usual flags and: menagerie backup ${shellWords(archive.store.location)} --keep ${count} --force-prune`,
         );
       return removeSeries(archive, removable, warn);
     }

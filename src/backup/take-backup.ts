@@ -58,7 +58,7 @@ export async function takeBackup(
   ): Promise<BackupResult> => {
     const run = runIn(branch);
     const others = branches.filter(({ id }) => id !== branch.id);
-    const checkpoint = await run.take(now, { ...policy, fullIntervalMs }, acceptsLag);
+    const checkpoint = await run.take(now, { ...policy, fullIntervalMs }, acceptsLag, others);
     const removed = await run.prune(policy, checkpoint, others);
     const notes = others
       .filter((other) => !isSuperseded(other, branches))

@@ -74,17 +74,14 @@ test.each([0, 6])("a lagging member's forced backup stays in its branch (seed %i
   }
 });
 
-test.each([true, false])("a clone that passes for lagging deletes nothing (full: %s)", async (isFull) => {
-  const { archive, ids, take, original, clone } = clones(0);
-  await take(original);
-  await take(original.create("/a").create("/b"), { isFull });
-  const before = await archive.catalog();
-  await take(clone.create("/clone"), { isFull: true });
-  await take(clone);
-  expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
-  expect((await restoreBackup(archive)).choice).toContain("its original");
-  await take(original, {});
-  expect(await ids()).toHaveLength(2);
+test.each([0, 6])("a clone that is behind does not pass for lagging (seed %i)", async (seed) => {
+  for (const isFull of [true, false]) {
+    const { archive, take, original, clone } = clones(seed);
+    await take(original);
+    await take(original.create("/a").create("/b"), { isFull });
+    await take(clone.create("/clone"), { isFull: true });
+    await expect(restoreBackup(archive)).rejects.toMatchObject(DIVERGED);
+  }
 });
 
 test.each([true, false])("a clone without its log deletes nothing (full: %s)", async (isFull) => {
@@ -100,13 +97,6 @@ test.each([true, false])("a clone without its log deletes nothing (full: %s)", a
   clock.nowMs += 48 * HOUR_MS;
   await take(clone);
   expect(await archive.catalog()).toEqual(expect.arrayContaining([...before]));
-});
-
-test("a data directory whose log has a gap prunes only when it is told to", async () => {
-  const { take, original } = clones(6);
-  await take(original);
-  expect((await take(purged(original.create("/a")))).removed).toEqual([]);
-  expect((await take(purged(original.create("/b")), FORCED)).removed).toHaveLength(2);
 });
 
 test.each([true, false])(
@@ -139,17 +129,13 @@ test("a copy keeps the original's intact series if a later one lost its full bac
   expect((await take(purged(clone.write(60)))).removed).not.toContain(intact!.name);
 });
 
-test("pruning goes on although every series loses its full backup", async () => {
-  const { archive, clock, take, original } = clones(0);
-  const counts: number[] = [];
-  for (let round = 0; round < 5; round++) {
-    clock.nowMs += YEAR_MS;
-    const [full] = (await take(original.create(`/a${round}`))).added;
-    await take(original.create(`/b${round}`), {});
-    await archive.store.remove([full!.name]);
-    counts.push((await archive.catalog()).length);
-  }
-  expect(counts).toEqual([1, 1, 1, 1, 1]);
+test("a damaged series cannot be compared with the source, so it stays until pruning is forced", async () => {
+  const { archive, take, original } = clones(0);
+  const [full] = (await take(original)).added;
+  const [increment] = (await take(original.create("/a"), {})).added;
+  await archive.store.remove([full!.name]);
+  expect((await take(original.create("/b"))).removed).toEqual([]);
+  expect((await take(original, FORCED)).removed).toContain(increment!.name);
 });
 
 test("a restore during a backup is a gap", async () => {
