@@ -57,7 +57,8 @@ export function withDescendants(
 /** Whether a process is known to write to our standard output or standard error. Only Linux tells. */
 export function sharesOutput(pid: number): boolean {
   const outputsOf = (owner: number): string[] => [1, 2].flatMap((fd) => procLink(`${owner}/fd/${fd}`) ?? []);
-  const ours = outputsOf(process.pid);
+  // A service that discards its output has redirected it, even if ours is discarded too.
+  const ours = outputsOf(process.pid).filter((target) => target !== "/dev/null");
   return outputsOf(pid).some((target) => ours.includes(target));
 }
 
@@ -66,6 +67,15 @@ export function hangupDisposition(pid: number): "ignored" | "caught" | "default"
   const status = procText(`${pid}/status`);
   if (/^SigIgn:.*[13579bdf]$/m.test(status)) return "ignored";
   return /^SigCgt:.*[13579bdf]$/m.test(status) ? "caught" : "default";
+}
+
+/**
+ * Whether a process is known to be neither a shell's background job, which ignores SIGINT, nor a server, which catches
+ * SIGTERM. Those are bits 1 and 14 of the masks. Only Linux tells.
+ */
+export function isForegroundStep(pid: number): boolean {
+  const status = procText(`${pid}/status`);
+  return /^SigIgn:.*[014589cd]$/m.test(status) && /^SigCgt:.*[0-389ab]...$/m.test(status);
 }
 
 /** Signals a process, or a group if `target` is negative. Returns false if it has ended or belongs to another user. */

@@ -1,6 +1,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
-import { listProcesses, sendSignal, sharesOutput, withDescendants } from "../process-tree.ts";
+import {
+  isForegroundStep,
+  listProcesses,
+  sendSignal,
+  sharesOutput,
+  withDescendants,
+} from "../process-tree.ts";
 
 /**
  * Runs an operator's command. Resolves with the reason if it fails or takes too long.
@@ -19,12 +25,17 @@ export function runCommand(
       shell: typeof command === "string",
       stdio: ["inherit", stdout, "inherit"],
     });
-    const timer = setTimeout(() => killCommand(child), timeoutMs);
+    let survivors = "";
+    const timer = setTimeout(() => {
+      survivors = killCommand(child).join(", ");
+    }, timeoutMs);
     child.once("close", () => clearTimeout(timer));
     child.once("error", (error) => resolve(`could not be run: ${error.message}`));
     child.once("exit", (code, signal) => {
       if (child.killed)
-        resolve(`did not return within ${timeoutMs / 1000} s. What it has started may still run`);
+        resolve(
+          `did not return within ${timeoutMs / 1000} s. What it has started may still run${survivors && ` (process ids: ${survivors})`}`,
+        );
       else resolve(code === 0 ? undefined : `ended with ${signal ?? `exit code ${code}`}`);
     });
   });
@@ -32,11 +43,16 @@ export function runCommand(
 
 /**
  * Kills a command with its descendants, which could otherwise restart a server after the ensemble's lock has passed on.
- * A server that the command has started must keep serving. It is recognised by its own session or its redirected output.
+ * A server that the command has started must keep serving. It has its own session or redirected output, and is no
+ * foreground step. Returns the ids of the descendants that are spared.
  */
-export function killCommand(child: ChildProcess): void {
+export function killCommand(child: ChildProcess): number[] {
   const tree = withDescendants(listProcesses() ?? [], ({ pid }) => pid === child.pid);
-  const steps = tree.filter(({ pid, session }) => session === tree[0]!.session && sharesOutput(pid));
+  const steps = tree.filter(
+    ({ pid, session }) =>
+      session === tree[0]!.session && (pid === child.pid || sharesOutput(pid) || isForegroundStep(pid)),
+  );
   child.kill("SIGKILL");
   for (const { pid } of steps) sendSignal(pid, "SIGKILL");
+  return tree.filter((each) => !steps.includes(each)).map(({ pid }) => pid);
 }

@@ -183,6 +183,16 @@ describe.skipIf(lacks("/proc"))("the processes that a command has started", () =
     expect(await closed).toBe(code);
   });
 
+  test("may be a service that discards its output, as menagerie does", async () => {
+    const job = "sh -c 'sleep 600 >/dev/null 2>&1 & echo $! >&2'";
+    const line = `"$NODE" dist/bin/menagerie.js lock ${newPath()} -- ${job} >/dev/null`;
+    const env = { ...variables(), NODE: process.execPath };
+    const { stderr } = await promisify(execFile)("sh", ["-c", line], { env });
+    const pid = Number.parseInt(stderr, 10);
+    onTestFinished(() => void process.kill(pid));
+    expect(isAlive(pid)).toBe(true);
+  });
+
   test.each(["nohup sleep 600", "setsid sleep 600", "sleep 600 >/dev/null 2>&1"])(
     "may be a service: %s",
     async (service) => {

@@ -136,14 +136,14 @@ it("needs a session on every member but the leader, which may have leaderServes=
   await expect(rollOut(() => 3)).rejects.toThrow("zk3:2181 accepts no session");
 });
 
-it.skipIf(lacks("/proc"))(
-  "a command that takes too long is killed with its steps, but not with its server",
-  async () => {
+it.skipIf(lacks("/proc")).each(["", ">step.log 2>&1"])(
+  "a command that takes too long is killed with its steps (%j), but not with its server",
+  async (redirection) => {
     const dir = mkdtempSync(join(tmpdir(), "menagerie-steps-"));
     onTestFinished(() => rmSync(dir, { recursive: true }));
     const job = (name: string): string =>
       `sh -c 'echo $$ >${name}.new; mv ${name}.new ${name}; exec sleep 600'`;
-    const line = `cd "${dir}"; ${job("server")} >log 2>&1 & ${job("step")}; true`;
+    const line = `cd "${dir}"; ${job("server")} >log 2>&1 & ${job("step")} ${redirection}; true`;
     const child = spawn(line, { shell: true, stdio: ["ignore", "inherit", "inherit"] });
     await until(
       "both jobs run",
@@ -152,7 +152,7 @@ it.skipIf(lacks("/proc"))(
     );
     const server = readPid(join(dir, "server"))!;
     onTestFinished(() => void process.kill(server));
-    killCommand(child);
+    expect(killCommand(child)).toContain(server);
     await until("the step has ended", () => !isAlive(readPid(join(dir, "step"))!), 50_000);
     expect(isAlive(server)).toBe(true);
   },
