@@ -67,11 +67,17 @@ export class ConfirmedMembers {
     for (let pauseMs = RETRY_MS; !signal.aborted; await sleep(pauseMs, signal)) {
       if (!(await this.#isServing(member))) continue;
       try {
-        return await this.#handOverSession([...known].join(), server, signal);
+        const handOver = (upgrades: boolean) =>
+          this.#handOverSession([...known].join(), server, upgrades, signal);
+        // The upgrade comes second, because a server that requires a login ends the session at its first request.
+        return await handOver(false).catch((error) => {
+          if (error instanceof SessionExpiredError) return handOver(true);
+          throw error;
+        });
       } catch (error) {
         const reason =
           error instanceof SessionExpiredError
-            ? "it does not know this ensemble's sessions. It belongs to another ensemble, or local sessions are enabled"
+            ? "it does not know this ensemble's sessions. It belongs to another ensemble, or local sessions cannot be upgraded"
             : (error as Error).message;
         if (pauseMs === RETRY_MS && !signal.aborted)
           this.#log.warn({ server }, `a listed server is not used: ${reason}. Name the members in --server`);
@@ -89,7 +95,7 @@ export class ConfirmedMembers {
   }
 
   /** The session needs no login, so a foreign server gets no password. */
-  async #handOverSession(from: string, to: string, signal: AbortSignal): Promise<void> {
+  async #handOverSession(from: string, to: string, upgrades: boolean, signal: AbortSignal): Promise<void> {
     const { tls } = this.#options;
     const options: ConnectOptions = {
       ...(tls && { tls }),
@@ -100,6 +106,8 @@ export class ConfirmedMembers {
     };
     const opener = await connect(from, options);
     const { id, password } = opener.session!;
+    // Asking for an ephemeral znode makes a local session global. This path exists, so the request creates nothing.
+    if (upgrades) await opener.create("/zookeeper", { mode: "ephemeral" }).catch(() => {});
     await opener.close({ session: "keep" });
     await (await connect(to, { ...options, session: { id, password } })).close();
   }

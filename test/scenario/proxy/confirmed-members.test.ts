@@ -17,7 +17,11 @@ async function twoOfThree(entries: Record<string, string> = {}): Promise<InProce
   return ensemble;
 }
 
-test.each([{}, { "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest" }])(
+test.each([
+  {},
+  { "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest" },
+  { localSessionsEnabled: "true", localSessionsUpgradingEnabled: "true" },
+])(
   "with %j, a listed member is used once it runs, and a server of another ensemble is not",
   async (entries) => {
     const ours = await twoOfThree(entries);
@@ -42,6 +46,20 @@ test.each([{}, { "enforce.auth.enabled": "true", "enforce.auth.schemes": "digest
     expect(used).toEqual(new Set(ports));
   },
 );
+
+test("with local sessions that cannot be upgraded, only the given server is used, with a warning", async () => {
+  const ours = await twoOfThree({ localSessionsEnabled: "true" });
+  const listed = [1, 2].map((id) => ({ host: "127.0.0.1", port: ours.member(id).clientPort }));
+  const log = new RecordedLog();
+  const used = new Set<number>();
+  const members = new ConfirmedMembers(listed.slice(0, 1), {}, log, (confirmed) => {
+    for (const { port } of confirmed) used.add(port);
+  });
+  onTestFinished(() => members.close());
+  members.list(listed);
+  await until("it warns", () => /local sessions.*--server/.test(log.messages("warn").join()), DEADLINE_MS);
+  expect([...used]).toEqual([listed[0]!.port]);
+});
 
 test("another address of a member is confirmed over TLS", async () => {
   const dir = directoryWith({ "ca.pem": testCa.pem, "server.pem": testCa.issue("server") });
