@@ -33,6 +33,7 @@ export type NoticeCode =
   | "path-relative"
   | "path-misread"
   | "auth-provider-unknown"
+  | "sasl-other-realm"
   | "sasl-without-users";
 
 /** One thing that is wrong with the configuration. */

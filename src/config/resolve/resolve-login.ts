@@ -74,6 +74,7 @@ function digestUsersOf(
     warn(
       "sasl.passwordFile",
       `${saslPasswordFile}: ${[...ignored].join(", ")} cannot log in, because the realm must be ${CLIENT_REALM}. Set each password again: menagerie passwd ${saslPasswordFile} NAME`,
+      "sasl-other-realm",
     );
   return users;
 }

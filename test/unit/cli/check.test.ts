@@ -1,12 +1,14 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { loadConfig } from "../../../src/config/load.ts";
+import { LOAD_CHECKS } from "../../../src/tools/doctor/config/load-checks.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 
 const HASH = "0".repeat(32);
 
-function check(line: string, ...flags: string[]) {
+function configWith(line: string): string {
   const users = `ann:zookeeper:${HASH}\nbob:other:${HASH}\nbob:zk-sasl-md5:${HASH}\n`;
   const dir = directoryWith({ myid: "1", dynamic: "", users });
   const lines = [
@@ -17,8 +19,10 @@ function check(line: string, ...flags: string[]) {
     line.replace("DIR", dir),
   ];
   writeFileSync(join(dir, "zoo.cfg"), lines.join("\n"));
-  return runMenagerie(["check", join(dir, "zoo.cfg"), ...flags]);
+  return join(dir, "zoo.cfg");
 }
+
+const check = (line: string, ...flags: string[]) => runMenagerie(["check", configWith(line), ...flags]);
 
 test("an error that the server would only log fails a strict check", async () => {
   const line = "dynamicConfigFile=DIR/dynamic";
@@ -41,4 +45,12 @@ test("the users who have a password only in another realm are named", async () =
     code: 0,
     out: expect.stringContaining("users: ann cannot log in"),
   });
+});
+
+test("those users are no finding of doctor, because another program may share the file", () => {
+  const notices = loadConfig(configWith("sasl.passwordFile=DIR/users")).notices.filter(({ message }) =>
+    message.includes("realm"),
+  );
+  expect(notices).toHaveLength(1);
+  expect(LOAD_CHECKS.flatMap(({ find }) => find({ rejections: [], notices }))).toEqual([]);
 });
