@@ -32,6 +32,10 @@ export const apply = defineCommand<ApplyFlags>({
       choices: ["keep", "discard"],
     },
     {
+      syntax: "--ignore-commit",
+      description: "apply a Git checkout that lacks the hosts' commit, which can undo that commit's settings",
+    },
+    {
       syntax: "--replace-cas",
       description: "replace both CAs and all keys; the clients' old CA stays valid until --retire-cas",
       conflicts: ["skip"],

@@ -21,6 +21,7 @@ import { type EditChoice, reviewCommit, reviewEdits, reviewHosts, reviewUnseen }
 export interface ApplyRequest extends OriginRequest {
   readonly dryRun?: boolean;
   readonly edits?: EditChoice;
+  readonly ignoreCommit?: boolean;
   readonly replaceCas?: boolean;
 }
 
@@ -48,7 +49,8 @@ export class ApplyRun {
     const [deployment, { print }] = [this.#deployment, this.#ports];
     ignoreSecrets(deployment.plan);
     await this.#survey();
-    const commit = reviewCommit(deployment, this.#request.edits, print);
+    const { ignoreCommit, edits } = this.#request;
+    const commit = reviewCommit(deployment, ignoreCommit || edits === "discard", print);
     if (!(await this.#review())) return;
     await deployment.lock();
     this.hasBegun = true;

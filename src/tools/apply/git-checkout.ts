@@ -14,9 +14,7 @@ export class GitCheckout {
   }
 
   static at(directory: string): GitCheckout | undefined {
-    // On a Mac without Git, that command opens an installer, so it runs only in a repository.
-    for (let folder = realpathSync(directory); !existsSync(join(folder, ".git")); folder = dirname(folder))
-      if (folder === dirname(folder)) return undefined;
+    if (!isInRepository(directory)) return undefined;
     const [head] = git(directory, "rev-parse", "HEAD", `HEAD:./${CONFIG_FILE}`)?.split("\n") ?? [];
     return head === undefined ? undefined : new GitCheckout(directory, head);
   }
@@ -29,8 +27,18 @@ export class GitCheckout {
     return this.#lines("ls-files", "--", CONFIG_FILE, EXTRA_FILES);
   }
 
-  contains(commit: string): boolean {
-    return git(this.#directory, "merge-base", "--is-ancestor", commit, this.head) !== undefined;
+  /**
+   * The commit of this history that is `commit`, or that has replaced it in a squash, amendment or rebase. A replacement
+   * has the same files and is not among its ancestors, because the commit before a reverted change has those files too.
+   */
+  find(commit: string): string | undefined {
+    const holds = (...args: string[]): boolean => git(this.#directory, ...args) !== undefined;
+    if (holds("merge-base", "--is-ancestor", commit, this.head)) return commit;
+    // A shallow clone does not know the ancestors.
+    const candidates = this.isShallow ? [] : this.changes(commit).slice(0, -1);
+    return candidates.find((each) =>
+      holds("diff-tree", "-r", "--quiet", commit, each, "--", CONFIG_FILE, EXTRA_FILES),
+    );
   }
 
   /** The commits that have changed the files, newest first. With `first`, the list ends with that commit. */
@@ -47,6 +55,20 @@ export class GitCheckout {
   #lines(...args: string[]): string[] {
     return git(this.#directory, ...args)?.match(/.+/g) ?? [];
   }
+}
+
+/** Why Git cannot open the repository that a directory is in. Undefined if it can, or if there is none. */
+export function gitFailure(cwd: string): string | undefined {
+  if (!isInRepository(cwd)) return undefined;
+  const { status, error, stderr } = spawnSync("git", ["rev-parse", "HEAD^{tree}"], { cwd, encoding: "utf8" });
+  return status === 0 ? undefined : (error?.message ?? stderr.trim());
+}
+
+/** On a Mac without Git, that command opens an installer, so it runs only in a repository. */
+function isInRepository(directory: string): boolean {
+  for (let folder = realpathSync(directory); !existsSync(join(folder, ".git")); folder = dirname(folder))
+    if (folder === dirname(folder)) return false;
+  return true;
 }
 
 /** Undefined if Git fails, or is not installed. */

@@ -11,11 +11,12 @@ export function mergeRevocations(
   issuedOnHosts: readonly string[],
   revokedOnHosts: readonly string[],
 ): string[] {
+  const revokedHere = new Set(folders.revoked());
+  folders.recordHolders();
   const ours = parseIssued(folders.issued());
   const theirs = parseIssued(issuedOnHosts);
   const all = [...ours, ...theirs];
-  const revokedHere = new Set(folders.revoked());
-  const revokedThere = new Set(withSameKeys(revokedOnHosts, all));
+  const revokedThere = new Set(withSameKeys([...revokedOnHosts, ...folders.learnt()], all));
   const onlyIn = (some: Set<string>, others: Set<string>): Issued[] =>
     ours.filter(({ serialNumber }) => some.has(serialNumber) && !others.has(serialNumber));
   // The operator has revoked a name here, and so also means the certificates that other copies have issued under it.
@@ -28,8 +29,9 @@ export function mergeRevocations(
   const learntKeys = withKeys.filter((each) =>
     learnt.some(({ serialNumber }) => serialNumber === each.serialNumber),
   );
-  const unproven = without(unsent, namedIn(withKeys, learntKeys));
-  folders.addRevoked([...revokedThere, ...[...meant, ...unproven].map(({ serialNumber }) => serialNumber)]);
+  const unproven = without(unsent, namedIn(withKeys, learntKeys)).map(({ serialNumber }) => serialNumber);
+  folders.addLearnt(unproven.filter((each) => !revokedHere.has(each)));
+  folders.addRevoked([...revokedThere, ...unproven, ...meant.map(({ serialNumber }) => serialNumber)]);
   folders.addIssued(issuedOnHosts);
   const revoked = folders.revoked();
   const lines = all.flatMap((each) => {

@@ -7,6 +7,7 @@ import { settingsIn } from "./directory/ensemble-files.ts";
 import { CONFIG_FILE, pathsOf } from "./directory/ensemble-plan.ts";
 import { applyCommand } from "./directory/instructions.ts";
 import { layoutSettings } from "./directory/server-files.ts";
+import { gitFailure } from "./git-checkout.ts";
 import { describeChanges } from "./host-changes.ts";
 import { editsOf, keepEdits, missingFiles } from "./host-edits.ts";
 import { type HostState, isInstalled, latestChange, settingsAmong, tagged } from "./host-state.ts";
@@ -31,25 +32,29 @@ const ABOUT_MEMBERS = /^(No server failure|Non-optim|Peer type from)/;
  * Returns the commit that the hosts get. Like `git push`, it stops a checkout that lacks the hosts' commit, whose files
  * could undo later commits, such as a revert.
  */
-export function reviewCommit(deployment: Deployment, choice: EditChoice, print: Print): string | undefined {
+export function reviewCommit(deployment: Deployment, isForced: boolean, print: Print): string | undefined {
   const { checkout, files, hosts, seen } = deployment;
   const latest = latestChange([...hosts, { change: seen }]);
   const commit = latest?.commit;
-  if (commit === undefined || checkout?.contains(commit)) return checkout?.changes(commit)[0];
-  if (choice === "discard") return checkout?.changes()[0];
+  const base = commit && checkout?.find(commit);
+  if (commit === undefined || base !== undefined || isForced) return checkout?.changes(base)[0];
   const applied = Object.assign({}, ...hosts.map(({ change }) => change?.files), latest!.files);
   const differences = describeChanges(applied, files.all, checkout?.trackedFiles() ?? [CONFIG_FILE]);
   // A run that changes none of these files undoes nothing, and the hosts still have their commit afterwards.
   if (differences.length === 0) return undefined;
   const origin = `commit ${commit.slice(0, 12)}, from ${describeChange(latest!)}`;
-  // A pipeline that fetches no history lacks even the commit that it has applied itself.
-  if (checkout !== undefined && !(checkout.isShallow && seen?.commit === commit))
+  const failure = gitFailure(deployment.plan.directory);
+  if (failure !== undefined)
+    throw new RolloutStoppedError(
+      `Git cannot tell whether this checkout has the hosts' ${origin}:\n${failure}\nRepair that, or skip the check with --ignore-commit.`,
+    );
+  if (checkout !== undefined)
     throw new RolloutStoppedError(
       `This checkout lacks the hosts' ${origin}. It differs from them in:\n  ${differences.join("\n  ")}\n` +
-        `Run git pull${checkout.isShallow ? " --unshallow" : ""} first. If that commit was rebased, or is to be undone, use --edits discard.`,
+        `Run git pull${checkout.isShallow ? " --unshallow" : ""} first. If that commit was rebased, or is to be undone, use --ignore-commit.`,
     );
   print(`Warning: Git has no history here to show that these files include the hosts' ${origin}.`);
-  return checkout?.head;
+  return undefined;
 }
 
 /**

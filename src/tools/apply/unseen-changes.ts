@@ -65,15 +65,16 @@ interface History {
 
 function historyOf({ checkout, seen }: Deployment, latest: ChangeRecord | undefined): History {
   const earlier = seen?.beforeMerge === undefined ? [] : [settingsIn(seen.beforeMerge)];
-  if (latest?.commit === undefined || !checkout?.contains(latest.commit)) return { earlier };
+  const base = latest?.commit && checkout?.find(latest.commit);
+  if (!latest || !checkout || !base) return { earlier };
   const filesAt = (commit: string): HostFiles => ({ [CONFIG_FILE]: checkout.configAt(commit) });
   const isApplied = (files: HostFiles): boolean =>
     describeChanges(files, latest.files, [CONFIG_FILE]).length === 0;
-  if (checkout.changes(latest.commit).some((commit) => isApplied(filesAt(commit))))
+  if (checkout.changes(base).some((commit) => isApplied(filesAt(commit))))
     return { pulled: settingsAmong(filesAt(checkout.head)) };
   // The hosts got uncommitted edits on top of their commit. A copy that has seen those may take them back.
   const hasSeen = seen?.commit === latest.commit && isApplied(seen.files);
-  return { earlier: hasSeen ? earlier : [...earlier, settingsAmong(filesAt(latest.commit))] };
+  return { earlier: hasSeen ? earlier : [...earlier, settingsAmong(filesAt(base))] };
 }
 
 function compare(base: HostFiles, ours: HostFiles, theirs: HostFiles, history: History): UnseenChange[] {

@@ -37,6 +37,8 @@ const PASSWORD_FILE = "password";
 const REVOCATION_FILE = "crl.pem";
 /** In the CA's folder: one revoked serial number on each line. The signed lists are derived from it. */
 const REVOKED_FILE = "revoked";
+/** The same format: what a merge has revoked as a precaution. A later merge must not take that for `certs revoke`. */
+const LEARNT_FILE = "learnt";
 /** In the CA's folder: the certificates that were issued. `ca-register.ts` has the format. */
 const ISSUED_FILE = "issued";
 /** The same format. Earlier releases recorded only what a renewal replaced, under the name as it was typed. */
@@ -139,6 +141,20 @@ export class CertificateFolders {
       this.addIssued([`${name} ${each.serialNumber}`, `${name} ${each.serialNumber} ${keyIdOf(each)}`]);
   }
 
+  /** Records the certificate in each folder, because releases up to 0.5.0 issue them without recording their keys. */
+  recordHolders(): void {
+    for (const name of readdirSync(this.directory).filter((each) => this.has(each)))
+      this.record(name, ...certificatesIn(this.#read(name, KEY_STORE)).slice(0, 1));
+  }
+
+  learnt(): string[] {
+    return this.#serialNumbersIn(LEARNT_FILE);
+  }
+
+  addLearnt(serialNumbers: readonly string[]): void {
+    this.#addLines(LEARNT_FILE, serialNumbers);
+  }
+
   /** Records revocations, which needs no key. {@link signLists} puts them into effect. */
   addRevoked(serialNumbers: readonly string[]): void {
     this.#addLines(REVOKED_FILE, [...this.revoked(), ...serialNumbers]);
@@ -178,7 +194,7 @@ export class CertificateFolders {
       throw new CertsError("the CA cannot revoke itself: make a new one in another --dir");
     // Without the CA's key, the command fails, and must leave no revocation behind.
     this.find(CA_FOLDER);
-    for (const name of names) if (this.has(name)) this.record(name, this.find(name).certificate);
+    this.recordHolders();
     this.addRevoked([...serialNumbers, ...names.flatMap((name) => this.serialNumbersOf(name))]);
     this.signLists();
     return join(this.directory, CA_FOLDER, REVOCATION_FILE);
@@ -297,22 +313,24 @@ export class CertificateFolders {
     };
   }
 
-  isRevoked({ serialNumber }: X509Certificate): boolean {
-    return this.revoked().includes(serialNumber);
+  /** Whether a certificate is revoked, or has the key of one that is. */
+  isRevoked(certificate: X509Certificate): boolean {
+    const revoked = this.revoked();
+    const keys = parseIssued(this.issued())
+      .filter(({ serialNumber }) => revoked.includes(serialNumber))
+      .map(({ keyId }) => keyId);
+    return revoked.includes(certificate.serialNumber) || keys.includes(keyIdOf(certificate));
   }
 
   /** The revoked serial numbers. @throws CertsError if a file is damaged */
   revoked(): string[] {
-    const folder = join(this.directory, CA_FOLDER);
-    const recorded = this.#lines(REVOKED_FILE).map((line) => line.toUpperCase());
-    if (!recorded.every((line) => SERIAL_NUMBER.test(line)))
-      throw new CertsError(`${join(folder, REVOKED_FILE)} is damaged: each line must be one serial number`);
+    const recorded = this.#serialNumbersIn(REVOKED_FILE);
     // Releases up to 0.5.0 record a revocation only in the list, and one of them may still use this directory.
     const list = this.#readIfThere(REVOCATION_FILE);
     try {
       if (list !== undefined) recorded.push(...revokedSerialNumbers(list));
     } catch (cause) {
-      const path = join(folder, REVOCATION_FILE);
+      const path = join(this.directory, CA_FOLDER, REVOCATION_FILE);
       throw new CertsError(`${path} is damaged: restore it from the copy on a server`, { cause });
     }
     return withSameKeys(recorded, parseIssued(this.issued()));
@@ -405,6 +423,14 @@ export class CertificateFolders {
     };
     return new X509Certificate(
       newCertificate({ ...content, publicKey: createPublicKey(key), ...validity }, issuer ?? { key }),
+    );
+  }
+
+  #serialNumbersIn(file: string): string[] {
+    const lines = this.#lines(file).map((line) => line.toUpperCase());
+    if (lines.every((line) => SERIAL_NUMBER.test(line))) return lines;
+    throw new CertsError(
+      `${join(this.directory, CA_FOLDER, file)} is damaged: each line must be one serial number`,
     );
   }
 

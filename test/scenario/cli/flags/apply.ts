@@ -1,4 +1,4 @@
-import { appendFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { expect } from "vitest";
 import { loadConfig } from "../../../../src/config/load.ts";
 import { SILENT_LOG, startServer } from "../../../../src/server/start-server.ts";
@@ -39,6 +39,16 @@ export default {
     "--edits": prints("--edits discard", "- snapCount=7", (t) =>
       appendFileSync(hostConfig(t), "snapCount=7\n"),
     ),
+    "--ignore-commit": prints("--dry-run --ignore-commit", "exit code 0", async (t, apply) => {
+      await serveWithChange(t);
+      await t.run(`${apply} --yes`);
+      const record = `${t.dir}/ensemble/change.json`;
+      const change = JSON.parse(readFileSync(record, "utf8"));
+      writeFileSync(record, JSON.stringify({ ...change, timeMs: change.timeMs + 1, commit: "a".repeat(40) }));
+      writeFileSync(`${t.dir}/ensemble/.git`, "damaged");
+      appendFileSync(`${t.dir}/ensemble/zoo.cfg`, "snapCount=7000\n");
+      expect((await t.run(`${apply} --dry-run`)).err).toContain("--ignore-commit");
+    }),
     "--replace-cas": prints("--replace-cas", "will be replaced"),
     "--retire-cas": prints("--recreate empty --retire-cas", "tls/keystore.pem: replaced", (t, apply) =>
       t.run(`${apply} --replace-cas --yes --timeout 1`),

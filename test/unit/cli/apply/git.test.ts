@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseChange } from "../../../../src/tools/apply/change-record.ts";
@@ -97,15 +97,49 @@ describe.skipIf(lacksGit())("a directory in Git", () => {
     expect(recorded()).toBe(first);
   });
 
-  test("may lack history only if it has seen the hosts' commit", async () => {
-    const { commit, directory, expectApplied, expectStop, pullOnly } = await checkout();
-    const fetchOnly = (head: string) => writeFileSync(join(directory, ".git/shallow"), `${head}\n`);
-    const earlier = commit(100);
-    fetchOnly(commit(200));
-    expect(await expectApplied(200)).toContain("no history");
-    fetchOnly(earlier);
-    pullOnly(earlier);
+  test("stops if it is shallow and repeats an earlier job", async () => {
+    const { commit, directory, expectApplied, expectStop } = await checkout();
+    const setting = commit(100);
+    const revert = commit();
+    await expectApplied();
+    git(directory, "reset", "--hard", setting);
+    writeFileSync(join(directory, ".git/shallow"), `${revert}\n`);
     await expectStop("--unshallow");
+  });
+
+  test("needs no flag after the applied commit was rewritten with the same files", async () => {
+    const { commit, directory, expectApplied, recorded } = await checkout();
+    commit(100);
+    await expectApplied(100);
+    git(directory, "commit", "--amend", "--message", "Squashed");
+    const next = commit(200);
+    await expectApplied(200);
+    expect(recorded()).toBe(next);
+  });
+
+  test("keeps a colleague's file when it ignores an abandoned commit", async () => {
+    const { commit, directory, expectApplied, expectStop, first, hosts, pullOnly, write } = await checkout();
+    commit(100);
+    mkdirSync(join(directory, "files"), { recursive: true });
+    write("files/secret", "x");
+    await expectApplied(100);
+    rmSync(join(directory, "files/secret"));
+    pullOnly(first);
+    commit(200);
+    await expectStop("--ignore-commit");
+    await expectStop("--edits keep", "--ignore-commit");
+    await expectApplied(200, "--ignore-commit", "--edits", "keep");
+    expect(hosts[0].live.secret).toBe("x");
+  });
+
+  test("stops a change if Git cannot open the repository", async () => {
+    const { expectApplied, expectStop, first, recorded, set, write } = await checkout();
+    write(".git/config", "[");
+    await expectApplied();
+    set(100);
+    await expectStop("Git cannot tell");
+    expect(recorded()).toBe(first);
+    await expectApplied(100, "--ignore-commit");
   });
 
   test("shares its hosts with a copy without Git, whose own change ends their commit", async () => {

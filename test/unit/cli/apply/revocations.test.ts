@@ -53,17 +53,33 @@ async function revokedElsewhere() {
   };
 }
 
+/** Leaves the records as 0.5.0 writes them. */
+function forgetKeys(site: FakeSite, copy: string): void {
+  const issued = site.path(`${copy}/certs/authority/issued`);
+  writeFileSync(issued, readFileSync(issued, "utf8").replace(/^.* .* .*\n/gm, ""));
+}
+
+test("a renewal whose key is not recorded is revoked although the copy knows the revocation already", async () => {
+  const { site, isAdmitted } = await revokedElsewhere();
+  expect(await site.menagerie("older", "certs renew app")).toContain("first run menagerie apply");
+  for (const file of ["issued", "crl.pem"])
+    cpSync(site.path(`ensemble/certs/authority/${file}`), site.path(`older/certs/authority/${file}`));
+  expect(await site.menagerie("older", "certs renew app", 2)).toContain("is revoked");
+  expect(await site.menagerie("older", "apply --yes")).toContain("Also revoked");
+  expect(isAdmitted("older")).toBe(false);
+  expect(await site.menagerie("older", "certs revoke")).toContain("nothing was revoked");
+});
+
 test.each([true, false])(
   "an older copy's renewal is revoked, and the replacement is not (recorded keys: %s)",
   async (hasKeys) => {
     const { site, isAdmitted, replaceKey } = await revokedElsewhere();
     await replaceKey("ensemble");
-    await site.menagerie("older", "certs renew app");
-    const issued = site.path("older/certs/authority/issued");
-    if (!hasKeys) writeFileSync(issued, readFileSync(issued, "utf8").replace(/^.* .* .*\n/gm, ""));
+    // The key of the first renewal is then in no folder.
+    for (let count = 0; count < 2; count++) await site.menagerie("older", "certs renew app");
+    if (!hasKeys) forgetKeys(site, "older");
     expect(await site.menagerie("older", "apply --dry-run")).toContain("Also revoked: certs/app");
-    for (const copy of hasKeys ? ["ensemble", "older"] : ["older", "ensemble"])
-      await site.menagerie(copy, "apply --yes");
+    for (const copy of ["ensemble", "older"]) await site.menagerie(copy, "apply --yes");
     expect(["older", "ensemble"].map(isAdmitted)).toEqual([false, true]);
     expect(await site.menagerie("older", "certs renew app", 2)).toContain("is revoked");
   },

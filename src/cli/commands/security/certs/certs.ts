@@ -201,6 +201,8 @@ function revoke(call: Call): void {
   if (ensemble !== undefined) for (const [folders, names] of issuers) folders.reserveSerialNumbers(names);
   const [path] = issuers.map(([folders, names]) => folders.revoke(names));
   for (const name of args) print(`${name}: revoked`);
+  if (args.length === 0)
+    print("No name was given, so nothing was revoked. The list has only earlier revocations.");
   if (ensemble === undefined) {
     print(`Copy ${path} to every server. If this CA signs the clients, name it in ssl.crl.location.`);
     print(
