@@ -328,5 +328,5 @@ export class BackupRun {
 
 /** Whether two checkpoints record no restart, restore or election between them. */
 function isSameTree(a: Checkpoint, b: Checkpoint): boolean {
-  return a.treeId === b.treeId && epochOf(a.zxid) === epochOf(b.zxid);
+  return a.treeId === b.treeId && a.restoreId === b.restoreId && epochOf(a.zxid) === epochOf(b.zxid);
 }

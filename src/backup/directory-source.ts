@@ -7,6 +7,7 @@ import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { checkpointOf } from "./checkpoint.ts";
 import { loadDirectory, markedDamage, rejectPendingInstall } from "./load-directory.ts";
 import { namesIn } from "./locations/disk-streams.ts";
+import { lastRestore } from "./restore-marker.ts";
 import { encodeSnapshot } from "./snapshot-stream.ts";
 import { loggedTxns, type Source } from "./source.ts";
 
@@ -54,6 +55,7 @@ export async function directorySource(
   const { database, damage } = await loadDirectory(disk, { snapDir, logDir }, warn);
   const checkpoint = {
     ...checkpointOf(database, timeMs),
+    ...(await lastRestore(disk, dataDir)),
     ...(damage !== undefined && { damage: shortened(damage) }),
   };
   const history = new HistoryReader({ disk, directory: { snapDir, logDir } });

@@ -56,12 +56,12 @@ function isValid({
   from,
   to,
 }: PartHeader): boolean {
-  const { servers = [], treeId = "" } = to;
+  const { servers = [], treeId = "", restoreId = "" } = to;
   const numbers = [from.zxid, to.zxid, to.znodes, to.sessions, to.snapshotBytes];
   if (to.oldest !== null) numbers.push(to.oldest.czxid, to.oldest.ctime);
   return (
     Array.isArray(servers) &&
-    [name, branch, branchStart, treeId, ...servers].every((text) => typeof text === "string") &&
+    [name, branch, branchStart, treeId, restoreId, ...servers].every((text) => typeof text === "string") &&
     [parent, lastGap, to.digest].every((text) => text === null || typeof text === "string") &&
     numbers.every(Number.isFinite) &&
     [from, to].every(({ timeMs }) => typeof timeMs === "number" && !Number.isNaN(new Date(timeMs).getTime()))

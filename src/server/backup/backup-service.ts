@@ -81,6 +81,10 @@ export class BackupService implements Backups {
       const snapshotZxid = database.lastProcessedZxid;
       await this.#requireSpace(bytes);
       const { keepRules } = await import("../../backup/keep-rules.ts");
+      if (this.#context.view.serverState() === "standalone") {
+        const { markRestore } = await import("../../backup/restore-marker.ts");
+        await markRestore(ports.disk, config.files.dataDir, ports.clock.now().wallMs);
+      }
       this.#requireRestorable();
       keepRules(this.#context.machine().database.tree, database.tree);
       const zxid = await restorer.restore(database);

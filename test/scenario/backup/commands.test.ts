@@ -62,7 +62,7 @@ describe("menagerie backup and restore", () => {
     },
   );
 
-  test("tell a running server's own damaged series from one before its restore", async () => {
+  test("keep a damaged series, and one from before a restore, until pruning is forced", async () => {
     const { run, disk, zk } = await serverWith();
     await run("backup");
     await zk.create("/x");
@@ -74,7 +74,8 @@ describe("menagerie backup and restore", () => {
         .sort()[0]!,
     );
     await zk.create("/y");
-    expect(await run("backup", { keep: 1 })).toContain("Old backups removed: 1");
+    expect(await run("backup", { keep: 1 })).toContain("--force-prune");
+    expect(await run("backup", { keep: 1, forcePrune: true })).toContain("Old backups removed: 1");
     await run("restore", { yes: true });
     expect(await run("backup", { keep: 1 })).toContain("--force-prune");
     expect(await run("backup", { forcePrune: true })).toMatch(/^exit 1.*needs --keep/s);
