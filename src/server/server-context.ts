@@ -1,7 +1,7 @@
 import type { DashboardPlugin } from "../admin/dashboard-plugin.ts";
 import type { Network } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
-import type { ClientEndpoint } from "../core/access/admission-policy.ts";
+import type { ClientEndpoint } from "../core/access/port-policy.ts";
 import type { OversizeMetrics } from "../metrics/prometheus/oversize-metrics.ts";
 import type { ConnectionAdmission } from "../transport/admission/connection-admission.ts";
 import type { ClientListener, ClientListenerOptions } from "../transport/client-port/client-listener.ts";

@@ -2,7 +2,7 @@ import type { AdminView } from "../admin/admin-view.ts";
 import { decodeText } from "../base/decode-text.ts";
 import { DiskError } from "../base/ports.ts";
 import type { Config } from "../config/config.ts";
-import type { ClientEndpoint } from "../core/access/admission-policy.ts";
+import type { ClientEndpoint } from "../core/access/port-policy.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { recordStandaloneStart } from "../storage/directory/safety-record.ts";
 import { diskAdvice } from "../storage/disk-errors.ts";

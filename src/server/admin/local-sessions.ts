@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { HttpCaller } from "../../admin/dashboard-host.ts";
-import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
+import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/port-policy.ts";
 import type { AuthId } from "../../core/auth/auth-scheme.ts";
 import { LocalConnections } from "../../transport/client-port/local-connections.ts";
 import { gatewayOptionsOf } from "../clients/client-port.ts";

@@ -1,6 +1,6 @@
 import type { Config } from "../../config/config.ts";
 import { isAnyAddress } from "../../config/resolve/resolve-client-ports.ts";
-import type { ClientEndpoint, PortRules } from "../../core/access/admission-policy.ts";
+import type { ClientEndpoint, PortRules } from "../../core/access/port-policy.ts";
 
 /** What a server with this configuration and these open client ports requires of a connection. */
 export function portRules({ admin, tls }: Config, endpoints: readonly ClientEndpoint[]): PortRules {

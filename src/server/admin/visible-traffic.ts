@@ -1,7 +1,7 @@
 import { credentialsOf } from "../../admin/caller-credentials.ts";
 import type { CommandViewer } from "../../admin/insights-source.ts";
 import { NO_ACCESS, TOP_ENTRIES_MAX, type TopTraffic, visibleTraffic } from "../../admin/top-traffic.ts";
-import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/admission-policy.ts";
+import { hasRequiredLogin, whyNotAdmitted } from "../../core/access/port-policy.ts";
 import { Perms } from "../../core/auth/perms.ts";
 import { trafficView } from "../observability/traffic/traffic-view.ts";
 import type { AdminContext } from "./admin-context.ts";

@@ -11,7 +11,7 @@ import type { HttpCaller } from "../../admin/dashboard-host.ts";
 import { NO_QUORUM, NOT_SERVING } from "../../admin/not-serving.ts";
 import type { Disk } from "../../base/ports.ts";
 import { type MemoryClaim, MemoryShortageError, UNLIMITED_MEMORY } from "../../base/working-memory.ts";
-import { hasRequiredLogin } from "../../core/access/admission-policy.ts";
+import { hasRequiredLogin } from "../../core/access/port-policy.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { isNamedAdministrator } from "../admin/authorize-caller.ts";
 import type { ServerBackupContext } from "./backup-context.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { rejectedClients } from "../../../src/tools/migrate/admission.ts";
+import { rejectedClients } from "../../../src/tools/migrate/rejected-clients.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 import { REPOSITORY } from "../../support/repository/root.ts";

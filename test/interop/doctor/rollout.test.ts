@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
-import { rejectedClients } from "../../../src/tools/migrate/admission.ts";
+import { rejectedClients } from "../../../src/tools/migrate/rejected-clients.ts";
 import { RolloutLock } from "../../../src/tools/rollout/rollout-lock.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";

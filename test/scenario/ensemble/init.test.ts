@@ -10,7 +10,7 @@ import { loadConfig } from "../../../src/config/load.ts";
 import { startDashboard } from "../../../src/dashboard/standalone.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
-import { rejectedClients } from "../../../src/tools/migrate/admission.ts";
+import { rejectedClients } from "../../../src/tools/migrate/rejected-clients.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { ProductionSetup } from "../../support/ensemble/production-setup.ts";

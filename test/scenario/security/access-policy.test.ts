@@ -8,7 +8,7 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, type ConnectOptions, connectLazily, parseAcl } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
-import { whyNotAdmitted } from "../../../src/core/access/admission-policy.ts";
+import { whyNotAdmitted } from "../../../src/core/access/port-policy.ts";
 import { portRules } from "../../../src/server/admin/port-rules.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { rejectedClients } from "../../../src/tools/migrate/admission.ts";
+import { rejectedClients } from "../../../src/tools/migrate/rejected-clients.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
 import { startInProcessServer } from "../../support/servers/test-server.ts";
 

@@ -8,7 +8,7 @@ import { HISTORY_OPCODE } from "../../../protocol/history-wire.ts";
 import { JuteError, JuteReader } from "../../../protocol/jute-reader.ts";
 import { writeLoginNotice } from "../../../protocol/move-wire.ts";
 import { ZXID_NONE } from "../../../protocol/zxid.ts";
-import { hasRequiredLogin } from "../../access/admission-policy.ts";
+import { hasRequiredLogin } from "../../access/port-policy.ts";
 import { mergeIds } from "../../auth/auth-scheme.ts";
 import { operationOf } from "../../operations/index.ts";
 import type { ConnectionOperation, ConnectionOutcome, QueuedOperation } from "../../operations/operation.ts";
