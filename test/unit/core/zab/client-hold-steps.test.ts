@@ -51,7 +51,7 @@ test("an abandoned hold no longer withholds the output of later connections", ()
   hold.settle();
   hold.release("a test");
   member.outbox.take();
-  const connection = { id: 99, output: null, sharedOutput: null } as never;
+  const connection = { id: 99, output: null, sharedOutput: null, activity: {} } as never;
   member.outbox.writer(connection).writeInt(1);
   expect(member.outbox.take().output).toMatchObject([{ connection: 99 }]);
 });
