@@ -143,8 +143,16 @@ export class CertificateFolders {
 
   /** Records the certificate in each folder, because releases up to 0.5.0 issue them without recording their keys. */
   recordHolders(): void {
-    for (const name of readdirSync(this.directory).filter((each) => this.has(each)))
-      this.record(name, ...certificatesIn(this.#read(name, KEY_STORE)).slice(0, 1));
+    for (const name of readdirSync(this.directory).filter((each) => this.has(each))) {
+      let pem: string;
+      try {
+        pem = this.#read(name, KEY_STORE);
+      } catch {
+        // A key store that was given to its application's user must not prevent the revocation of another name.
+        continue;
+      }
+      this.record(name, ...certificatesIn(pem).slice(0, 1));
+    }
   }
 
   learnt(): string[] {

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
 import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
@@ -101,4 +101,13 @@ test("new CAs from an older copy certify no revoked client, but a member that ha
   await site.menagerie("older", "apply --yes --replace-cas");
   expect(isAdmitted("older")).toBe(false);
   expect(site.admits("quorum-tls", site.hosts[0]!.live["quorum-tls/keystore.pem"]!)).toBe(true);
+});
+
+test("an unreadable key store does not prevent the revocation of another name", async () => {
+  const site = await FakeSite.start();
+  await site.menagerie("ensemble", "certs client app");
+  // Permissions would not stop root from reading a file.
+  mkdirSync(site.path("ensemble/certs/other/keystore.pem"), { recursive: true });
+  for (const line of ["certs revoke app", "apply --yes"]) await site.menagerie("ensemble", line);
+  expect(site.admits("tls", readFileSync(site.path("ensemble/certs/app/keystore.pem"), "utf8"))).toBe(false);
 });
