@@ -3,6 +3,9 @@ import { existsSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { CONFIG_FILE, EXTRA_FILES } from "./directory/ensemble-plan.ts";
 
+/** One run in a busy repository must not displace all the commits that earlier runs have recorded. */
+const RECENT_COMMITS = 100;
+
 /** The Git history of the operator's files. It is only read, and as it was when the run began. */
 export class GitCheckout {
   readonly head: string;
@@ -46,6 +49,13 @@ export class GitCheckout {
     // By default, Git leaves out a merged branch that has both a change and its revert.
     const range = ["--full-history", "--topo-order", this.head, ...(first ? [`^${first}`] : [])];
     return this.#lines("rev-list", ...range, "--", CONFIG_FILE, EXTRA_FILES).concat(first ?? []);
+  }
+
+  /** The head and its latest ancestors. Even in a clone of depth 1, the head's own text names its parents. */
+  recentCommits(): string[] {
+    const [header = ""] = git(this.#directory, "cat-file", "commit", this.head)?.split("\n\n") ?? [];
+    const parents = header.match(/(?<=^parent ).+/gm) ?? [];
+    return [...this.#lines("rev-list", `--max-count=${RECENT_COMMITS}`, this.head), ...parents];
   }
 
   configAt(commit: string): string {

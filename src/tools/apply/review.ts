@@ -30,7 +30,8 @@ const ABOUT_MEMBERS = /^(No server failure|Non-optim|Peer type from)/;
 
 /**
  * Returns the commit that the hosts get. Like `git push`, it stops a checkout that lacks the hosts' commit, whose files
- * could undo later commits, such as a revert.
+ * could undo later commits, such as a revert. A shallow clone lacks that commit even when it is ahead, so it stops only
+ * at a commit that the hosts have passed.
  */
 export function reviewCommit(deployment: Deployment, isForced: boolean, print: Print): string | undefined {
   const { checkout, files, hosts, seen } = deployment;
@@ -48,6 +49,15 @@ export function reviewCommit(deployment: Deployment, isForced: boolean, print: P
     throw new RolloutStoppedError(
       `Git cannot tell whether this checkout has the hosts' ${origin}:\n${failure}\nRepair that, or skip the check with --ignore-commit.`,
     );
+  if (checkout?.isShallow) {
+    const [own] = checkout.changes();
+    if (!latest!.pastCommits?.some((past) => past === own || past === checkout.head)) {
+      print(
+        `Warning: this shallow clone cannot show that it includes the hosts' ${origin}. To have that checked, run git fetch --unshallow first.`,
+      );
+      return own;
+    }
+  }
   if (checkout !== undefined)
     throw new RolloutStoppedError(
       `This checkout lacks the hosts' ${origin}. It differs from them in:\n  ${differences.join("\n  ")}\n` +

@@ -107,6 +107,40 @@ describe.skipIf(lacksGit())("a directory in Git", () => {
     await expectStop("--unshallow");
   });
 
+  test("applies each new commit at depth 1, and stops the job of an earlier one", async () => {
+    const { commit, directory, expectApplied, expectStop, recorded, write } = await checkout();
+    const setting = commit(100);
+    git(directory, "commit", "--allow-empty", "--message", "Other work");
+    const unrelated = git(directory, "rev-parse", "HEAD");
+    const cancelled = commit(200);
+    const revert = commit();
+    const cloneAt = (target: string): void => {
+      git(directory, "reset", "--hard", target);
+      write(".git/shallow", `${target}\n`);
+    };
+    cloneAt(setting);
+    expect(await expectApplied(100)).toContain("git fetch --unshallow");
+    cloneAt(unrelated);
+    await expectApplied(100);
+    cloneAt(revert);
+    await expectApplied();
+    expect(recorded()).toBe(revert);
+    for (const earlier of [setting, unrelated, cancelled]) {
+      cloneAt(earlier);
+      await expectStop("lacks the hosts' commit");
+    }
+  });
+
+  test("forgets the oldest of more than 1000 commits", async () => {
+    const { expectApplied, first, hosts, read, write } = await checkout();
+    const change = JSON.parse(read("change.json"));
+    const pastCommits = Array.from({ length: 1000 }, (_, index) => `${index}`.padStart(40, "0"));
+    write("change.json", JSON.stringify({ ...change, timeMs: change.timeMs + 1, pastCommits }));
+    await expectApplied();
+    expect(JSON.parse(hosts[0].change!).pastCommits).toEqual([first, ...pastCommits.slice(0, -1)]);
+    expect(() => parseChange(Buffer.from(JSON.stringify({ ...change, pastCommits: 1 })))).toThrow("damaged");
+  });
+
   test("needs no flag after the applied commit was rewritten with the same files", async () => {
     const { commit, directory, expectApplied, recorded } = await checkout();
     commit(100);
