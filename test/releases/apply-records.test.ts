@@ -14,6 +14,7 @@ import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { loadConfig } from "../../src/config/load.ts";
 import { SILENT_LOG, startServer } from "../../src/server/start-server.ts";
+import { commitAll, git } from "../support/cli/git-copies.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../support/free-port.ts";
 import { bundle } from "../support/repository/bundle.ts";
@@ -22,14 +23,13 @@ import { until } from "../support/until.ts";
 import { extract } from "./support/released-tests.ts";
 
 const HOST = "127.0.0.1";
+const APPLY = ["apply", "--yes", "--settle", "0"];
 
-// The release's own command and host script write the files. The server runs in this process, and is never restarted.
-it("the directory and the host's records of 4142a6e0's apply are adopted, even in mid-change", {
-  timeout: 300_000,
-}, async () => {
+/** The release's own command and host script write the files. The server runs in this process, and is never restarted. */
+async function ensembleOf(commit: string) {
   const root = temporaryDirectory("release");
   onTestFinished(() => rmSync(root, { recursive: true }));
-  extract("4142a6e0", ["src"], root);
+  extract(commit, ["src"], root);
   await bundle([join(root, "src/cli/main.ts")], root);
   const path = (name = ""): string => join(root, "ensemble", name);
   const read = (name: string): string => readFileSync(path(name), "utf8");
@@ -40,7 +40,6 @@ it("the directory and the host's records of 4142a6e0's apply are adopted, even i
   const env = { PATH: `${root}/bin:${process.env.PATH}` };
   const released = (...args: string[]) =>
     promisify(execFile)(process.execPath, [join(root, "main.mjs"), ...args, "--dir", path()], { env });
-  const APPLY = ["apply", "--yes", "--settle", "0"];
   async function apply(expected: number, ...flags: string[]): Promise<string> {
     const { code, out, err } = await runMenagerie([...APPLY, ...flags, "--dir", path()], { variables: env });
     expect(code, out + err).toBe(expected);
@@ -52,6 +51,13 @@ it("the directory and the host's records of 4142a6e0's apply are adopted, even i
   const server = await startServer(loadConfig(path(`${HOST}/zoo.cfg`)), { log: SILENT_LOG });
   onTestFinished(() => server.close());
   await until("the server serves", () => server.view.isServing(), 40_000);
+  return { root, path, read, program, released, apply };
+}
+
+it("the directory and the host's records of 4142a6e0's apply are adopted, even in mid-change", {
+  timeout: 300_000,
+}, async () => {
+  const { root, path, read, program, released, apply } = await ensembleOf("4142a6e0");
   await released(...APPLY, "--replace-cas");
   expect(await apply(0, "--dry-run")).toContain("up to date");
   const ownNames = (): string[] => readdirSync(path()).filter((name) => name !== HOST && name !== "backups");
@@ -78,4 +84,32 @@ it("the directory and the host's records of 4142a6e0's apply are adopted, even i
   expect(read(`${HOST}/tls/truststore.pem`)).not.toContain(oldCa);
   // The earlier release can still use the directory.
   expect((await released(...APPLY, "--dry-run")).stdout).toContain("up to date");
+});
+
+it("ae4e6f32 and today's apply each catch up from the change record that the other has left on the host", {
+  timeout: 300_000,
+}, async () => {
+  const { path, read, released, apply } = await ensembleOf("ae4e6f32");
+  /** Applies a new file, and then makes the directory a copy that has not seen it. */
+  async function addElsewhere(name: string, run: () => Promise<unknown>): Promise<void> {
+    const seen = read("change.json");
+    writeFileSync(path(name), name);
+    await run();
+    rmSync(path(name));
+    writeFileSync(path("change.json"), seen);
+  }
+  await released(...APPLY);
+  git(path(), "init");
+  commitAll(path());
+
+  await addElsewhere("files/old", () => released(...APPLY));
+  expect(await apply(1)).toContain("files/old was added");
+  await apply(0, "--edits", "keep");
+  expect(JSON.parse(read("change.json")).pastCommits).toEqual([git(path(), "rev-parse", "HEAD")]);
+
+  await addElsewhere("files/new", () => apply(0));
+  expect((await released(...APPLY, "--edits", "keep")).stdout).toContain("files/new was added");
+  for (const name of ["old", "new"])
+    for (const folder of ["files", HOST]) expect(read(`${folder}/${name}`)).toBe(`files/${name}`);
+  expect(await apply(0, "--dry-run")).toContain("up to date");
 });
