@@ -134,11 +134,11 @@ describe("values", () => {
     const seen = new AtomicLong(direct, "/number");
     await eventually(async () => (await seen.get()) === 1n);
     let isLooking = false;
-    const sync = zk.sync.bind(zk);
+    const exists = zk.exists.bind(zk);
     Object.assign(zk, {
-      sync: (...args: Parameters<typeof sync>) => {
+      exists: (...args: Parameters<typeof exists>) => {
         isLooking = true;
-        return sync(...args);
+        return exists(...args);
       },
     });
     world.proxy.refuse();
