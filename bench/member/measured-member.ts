@@ -40,11 +40,11 @@ export class MeasuredMember implements AsyncDisposable {
   static async of(
     context: BenchContext,
     side: SubjectName,
-    ioThreads = 0,
+    ioThreads: number | "auto" = 0,
     changes: Partial<FleetSettings> = {},
   ): Promise<MeasuredMember> {
     const settings = { ...READERS, ...changes };
-    const hasThreads = side === "menagerie" && ioThreads > 0;
+    const hasThreads = side === "menagerie" && ioThreads !== "auto" && ioThreads > 0;
     const shape = {
       servers: 3,
       znodes: settings.znodes,

@@ -28,7 +28,7 @@ const CORES = cost(`CPU time at ${counted(STEADY.rate)} requests a second`, "cor
 /** Measures warm members in turn. Apache's stays for the next workload, because its warm-up takes minutes. */
 async function measureMembers(
   context: BenchContext,
-  ioThreads: number,
+  ioThreads: number | "auto",
   metrics: readonly Metric[],
   measure: (member: MeasuredMember, ms: number) => Promise<number[]>,
 ): Promise<Measured> {
@@ -64,7 +64,7 @@ const OWN_CORE: Workload = {
     ),
 };
 
-function threads(ioThreads: number): Workload {
+function threads(ioThreads: number | "auto"): Workload {
   const costs = ["read", "reconnect"].flatMap((each) => [
     cost(`CPU time for a ${each}`, "µs"),
     cost(`main thread's time for a ${each}`, "µs"),
@@ -150,6 +150,7 @@ function quota(ioThreads: number): Workload {
 /** What one member can do for TLS clients. */
 export const MEMBER_WORKLOADS: readonly Workload[] = [
   OWN_CORE,
+  threads("auto"),
   ...THREADS.map(threads),
   OWN_CORE_CAPACITY,
   ...THREADS.map(quota),

@@ -25,8 +25,10 @@ function bothSides(metric: MetricReport | undefined): string {
 /** Formats the ratio of the two figures that a table shows, with the range of the rounds. */
 export function ratioOf(metric: MetricReport | undefined): string {
   if (metric?.ratios === undefined) return "";
-  const shown = (side: Column): number => Number(figure(metric, side).replaceAll(",", ""));
-  return cell(metric.ratios, ratio(shown("menagerie"), shown("apache"), metric.better));
+  // The figures are not rounded first, which could move the ratio out of its range.
+  const overall = ratio(figureOf(metric, "menagerie"), figureOf(metric, "apache"), metric.better);
+  // The ratio of two percentiles of all requests can lie beyond that of every round.
+  return cell(metric.ratios.length > 1 ? [...metric.ratios, overall] : metric.ratios, overall);
 }
 
 /**
