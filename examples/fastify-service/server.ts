@@ -69,7 +69,7 @@ const report = cron.schedule(
   { name: "report", distributed: true, runCoordinator: jobs },
 );
 
-// 5. Start. Nothing here waits for the ensemble, so the service also starts during an outage.
+// 5. Start. Nothing here waits for the ensemble, so a service with cache files starts during an outage.
 await app.listen({ host: HOST, port: Number(PORT) });
 const { port } = app.server.address() as AddressInfo;
 const stopping = new AbortController();

@@ -34,6 +34,7 @@ import {
   type ServiceChanges,
   type ServiceDescription,
   type ServiceInstance,
+  type ServiceType,
 } from "./service-instance.ts";
 import { TreeCache } from "./tree-cache.ts";
 
@@ -103,9 +104,11 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   readonly #options: OptionsOf<typeof SERVICE_DISCOVERY>;
   readonly #lifecycle: Lifecycle;
   /** Registering works without a start, and must not fail with one. */
-  readonly #registering: Lifecycle;
+  #registering: Lifecycle;
   /** The znodes of the registrations, including pending ones. */
-  readonly #nodes = new Set<PersistentNode>();
+  readonly #nodes = new Map<PersistentNode, ServiceType>();
+  /** By service, for a subclass that overrides {@link instances}. */
+  readonly #turns = new Map<string, number>();
   readonly #registry = new Registry<T>();
   readonly #file: RegistryFile<T> | undefined;
   readonly #cache: TreeCache<ServiceInstance<T>>;
@@ -161,7 +164,7 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   }
 
   /** Whether the instances come from the "servers" or still from the cache "file". Undefined before the start. */
-  get source(): "servers" | "file" | undefined {
+  get instanceSource(): "servers" | "file" | undefined {
     return this.#source;
   }
 
@@ -213,7 +216,8 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     const path = childOf(childOf(this.path, instance.name), instance.id);
     const write = this.#writerFor(path);
     const deadline = new Deadline(`registering ${path}`, wait);
-    const data = await this.#registering.call(deadline, async (limit) =>
+    const registering = this.#registering;
+    const data = await registering.call(deadline, async (limit) =>
       limit.until(Promise.resolve(write(instance))),
     );
     const node = new PersistentNode(this.#client, path, {
@@ -223,9 +227,9 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
       onForeign,
       onError: this.#options.onError,
     });
-    this.#nodes.add(node);
+    this.#nodes.set(node, instance.serviceType);
     try {
-      await this.#registering.call(deadline, (limit) => node[OPEN](limit));
+      await registering.call(deadline, (limit) => node[OPEN](limit));
     } catch (error) {
       this.#nodes.delete(node);
       throw error;
@@ -234,10 +238,9 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   }
 
   #unregister(node: PersistentNode): Promise<void> {
-    return awaitCleanup(
-      this.#client,
-      node.close().finally(() => this.#nodes.delete(node)),
-    );
+    const closed = node.close().finally(() => this.#nodes.delete(node));
+    // No expiry removes a STATIC instance, so it would stay for ever if the client were closed too early.
+    return this.#nodes.get(node) === "STATIC" ? closed : awaitCleanup(this.#client, closed);
   }
 
   #writerFor(path: string): InstanceWriter<T> {
@@ -282,22 +285,49 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   /** Returns the current instances of a service, including disabled ones. Znodes with invalid data are skipped. */
   instances(name: string): ServiceInstance<T>[] {
     string.check(name, "ServiceDiscovery.instances", "name");
-    return this.#registry.pools.get(name)?.list() ?? [];
+    return (
+      this.#registry.pools
+        .get(name)
+        ?.list()
+        .map((instance) => this.#copyOf(instance)) ?? []
+    );
+  }
+
+  /** Callers may modify a result. What a schema or codec returns cannot be copied in general, and is shared. */
+  #copyOf(instance: ServiceInstance<T>): ServiceInstance<T> {
+    return this.#payloads === undefined ? structuredClone(instance) : instance;
   }
 
   /**
    * Returns an enabled instance of a service, chosen round robin, or undefined if there is none. An instance that was
    * passed to {@link noteError} is chosen only if no other is left.
    */
-  pick(name: string, options: PickOptions<T> | undefined): ServiceInstance<T> | undefined;
+  pick<Options extends PickOptions<T> = PickOptions<T>>(
+    name: string,
+    options: NoInfer<Options> | undefined,
+  ): ServiceInstance<T> | undefined;
   /** Picks among all enabled instances. */
   pick(name: string): ServiceInstance<T> | undefined;
+  // The type parameter above lets a subclass declare a second parameter of its own.
   pick(name: string, options?: PickOptions<T>): ServiceInstance<T> | undefined {
     string.check(name, "ServiceDiscovery.pick", "name");
-    // As a callback of `map`, this method receives an index.
-    const provided = typeof options === "number" ? {} : PICK.validate(options, "ServiceDiscovery.pick");
-    const { filter = () => true } = provided as PickOptions<T>;
-    return this.#registry.pools.get(name)?.pick(filter, performance.now());
+    const { filter = () => true } = PICK.validate(
+      ifObject(options),
+      "ServiceDiscovery.pick",
+    ) as PickOptions<T>;
+    const pool = this.#registry.pools.get(name);
+    const nowMs = performance.now();
+    if (this.instances === ServiceDiscovery.prototype.instances) {
+      const chosen = pool?.pick(filter, nowMs);
+      return chosen && this.#copyOf(chosen);
+    }
+    // A subclass may remove, add, repeat or rewrite instances, so the turns follow its list.
+    const enabled = this.instances(name).filter((instance) => instance.enabled && filter(instance));
+    const up = enabled.filter((instance) => !pool?.isDown(instance, nowMs));
+    const choices = up.length > 0 ? up : enabled;
+    const turn = this.#turns.get(name) ?? 0;
+    this.#turns.set(name, turn + 1);
+    return choices[turn % choices.length];
   }
 
   /** Reports that a request to an instance has failed, so that {@link pick} avoids it for `downMs` in this process. */
@@ -319,9 +349,12 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
 
   /** Unregisters the instances registered through this object, except PERMANENT ones, and stops watching. */
   async close(): Promise<void> {
-    const removals = [...this.#nodes].map((node) => this.#unregister(node));
+    const removals = [...this.#nodes.keys()].map((node) => this.#unregister(node));
+    // Only pending registrations are rejected. A later one lasts until it is unregistered, or until the next close.
+    const registering = this.#registering;
+    this.#registering = new Lifecycle(this.#client, `the service registry ${this.path}`, this.#options);
     try {
-      await Promise.all([this.#registering.close(), this.#lifecycle.close(), ...removals]);
+      await Promise.all([registering.close(), this.#lifecycle.close(), ...removals]);
     } finally {
       await this.#cache.close();
     }
@@ -330,6 +363,11 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+/** As a callback of `map` or `forEach`, a method receives an index or a key in place of its options. */
+function ifObject<Options>(options: Options): Options | undefined {
+  return typeof options === "object" && options !== null ? options : undefined;
 }
 
 /** @throws InvalidDataError */
@@ -377,6 +415,9 @@ export class Registration<T = unknown> implements AsyncDisposable {
   }
 
   /** Updates fields of the instance. Its name, id and type cannot be changed. */
+  update(changes: ServiceChanges<T>, options: WaitOptions | undefined): Promise<void>;
+  /** Updates them without a time limit. */
+  update(changes: ServiceChanges<T>): Promise<void>;
   async update(changes: ServiceChanges<T>, options: WaitOptions = {}): Promise<void> {
     const before = this.#instance;
     // The changes may be a copy of the whole instance, which deserves no warning.
@@ -387,7 +428,11 @@ export class Registration<T = unknown> implements AsyncDisposable {
     const defined = Object.entries(CHANGES.validate(own, "Registration.update")).filter(
       ([, value]) => value !== undefined,
     );
-    const deadline = startDeadline(`updating ${this.#node.path}`, options, "Registration.update");
+    const deadline = startDeadline(
+      `updating ${this.#node.path}`,
+      ifObject(options) ?? {},
+      "Registration.update",
+    );
     const fields = Object.fromEntries(defined);
     let unlock: (() => void) | undefined;
     this.#pending.add(fields);
@@ -404,7 +449,7 @@ export class Registration<T = unknown> implements AsyncDisposable {
 
   /**
    * Removes the instance from the registry. A PERMANENT instance stays registered. Without a connection it resolves
-   * after two seconds, and the removal continues in the background.
+   * after two seconds, or a session timeout for a STATIC instance, and the removal continues in the background.
    */
   unregister(): Promise<void> {
     return this.#unregister();

@@ -13,6 +13,7 @@ import { HoldExit, type HoldFlags, idOf, runHolding } from "./coordination/run-h
 /** The flags of `once`. Times are in seconds. */
 export interface OnceFlags extends HoldFlags {
   readonly period: number;
+  readonly offset: number;
   readonly wait: number;
   readonly last?: boolean;
 }
@@ -31,7 +32,8 @@ function runIfFirst(invocation: Invocation<OnceFlags>, path: string): Promise<nu
   const { flags, output } = invocation;
   // cron starts a command by the same clock, so every machine gets the same due time, however wrong its clock is.
   const periodMs = Math.round(flags.period * 1000);
-  const dueMs = Math.floor(wallMs() / periodMs) * periodMs;
+  const offsetMs = Math.round(flags.offset * 1000);
+  const dueMs = Math.floor((wallMs() - offsetMs) / periodMs) * periodMs + offsetMs;
   const variables = { ...invocation.variables, MENAGERIE_DUE_TIME: new Date(dueMs).toISOString() };
   return withConnection(
     invocation,
@@ -42,7 +44,7 @@ function runIfFirst(invocation: Invocation<OnceFlags>, path: string): Promise<nu
         // A longer wait would let the commands of several due times pile up during an outage.
         startWithinMs: Math.min(flags.wait * 1000, periodMs),
         onError(error) {
-          const isSkip = error instanceof MissedRunError && error.reason !== "lost";
+          const isSkip = error instanceof MissedRunError && error.dueMs === dueMs && error.reason !== "clock";
           if (!isSkip) output.err(`${printable(sentenceOf(error as Error))}\n`);
         },
       });

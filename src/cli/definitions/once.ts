@@ -23,6 +23,13 @@ export const once = defineCommand<OnceFlags>({
       parse: seconds(1, 31_622_400),
       default: 60,
     },
+    {
+      syntax: "--offset <duration>",
+      description:
+        "begin each period this many seconds later, so that all starts of one run fall into one period",
+      parse: seconds(0, 31_622_400),
+      default: 0,
+    },
     { syntax: "--last", description: "only print the last run; exit with 1 if there is none" },
     {
       syntax: "--wait <duration>",
@@ -50,7 +57,7 @@ export const once = defineCommand<OnceFlags>({
   ],
   examples: [
     "menagerie once /jobs/backup -- ./backup.sh",
-    "menagerie once /jobs/report --period 1h -- make report",
+    "menagerie once /jobs/report --period 1h --offset 55m -- make report",
     "menagerie once /jobs/backup --last",
   ],
   run: async (invocation) => (await import("../commands/once.ts")).once(invocation),

@@ -13,6 +13,9 @@ import { childOf } from "../../protocol/path.ts";
 import type { Lifecycle } from "../internal/lifecycle.ts";
 import type { PartitionProblem } from "./partition-error.ts";
 
+/** How long a worker or the planner may take to answer a probe. */
+export const ANSWER_TIMEOUT_MS = 2000;
+
 export type PartitionPaths = Readonly<
   Record<"root" | "workers" | "assignments" | "planner" | "owners", string>
 >;
@@ -48,6 +51,10 @@ export interface Assignment {
   readonly partitions: readonly string[];
   /** The planner raises this to learn whether the worker is alive. The answer to the first probe admits a worker. */
   readonly probe: number;
+  /** How many of the last `partitions` came with the latest probe. They are taken back if it is not answered. */
+  readonly offered?: number | undefined;
+  /** The length of the worker's probation while that lasts, so that the next planner knows of its restart loop. */
+  readonly probationMs?: number | undefined;
   readonly notices: readonly Notice[];
 }
 
@@ -71,6 +78,8 @@ export const WORKER_STATUS: Schema<WorkerStatus> = parts({
 export const ASSIGNMENT: Schema<Assignment> = parts({
   partitions: PARTITION_LIST.required(),
   probe: integer().required(),
+  offered: integer({ from: 0 }),
+  probationMs: integer({ from: 0 }),
   notices: notices.required(),
 });
 

@@ -7,7 +7,7 @@ import { ZooKeeperError } from "../../client/index.ts";
  * - `handler-failed`: a handler threw, and is started again after a pause.
  * - `handler-stuck`: a handler has not returned `stopTimeoutMs` after its signal aborted.
  * - `restart-loop`: a worker has restarted repeatedly, and gets no partitions for a while.
- * - `unresponsive`: a worker does not respond, so new workers wait until it does or its session ends.
+ * - `unresponsive`: a worker does not respond, so it gets no more partitions, and new workers wait for it.
  * - `different-partitions`: the workers do not all list the same partitions.
  * - `same-identifier`: two workers have one identifier.
  */

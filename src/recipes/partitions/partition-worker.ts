@@ -11,10 +11,8 @@ import {
 import { type Client, MisuseError } from "../../client/index.ts";
 import { HOLD } from "../hold.ts";
 import { checkClientAndPath, znodeName } from "../internal/argument-schemas.ts";
-import { Contention } from "../internal/contention.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../internal/deadline.ts";
 import { deleteOwned } from "../internal/deletion.ts";
-import { electionRules } from "../internal/election-rules.ts";
 import { Lifecycle } from "../internal/lifecycle.ts";
 import { ERRORS } from "../internal/report.ts";
 import { awaitCleanup } from "../internal/shutdown.ts";
@@ -23,6 +21,7 @@ import { Membership, type MembershipHost } from "./membership.ts";
 import { PartitionError } from "./partition-error.ts";
 import { type PartitionHandler, PartitionRunner, type RunnerOptions } from "./partition-runner.ts";
 import { Planner } from "./planner.ts";
+import { PlannerElection } from "./planner-election.ts";
 
 /** The list is one znode, and must fit into a request together with the worker's own znodes. */
 const LIST_BYTES_MAX = 900_000;
@@ -61,6 +60,7 @@ export class PartitionWorker implements AsyncDisposable {
   /** This worker's name. */
   readonly identifier: string;
   readonly #context: WorkerContext;
+  readonly #election: PlannerElection;
   readonly #host: MembershipHost;
   readonly #accepted: ReadonlySet<string>;
   readonly #runnerOptions: RunnerOptions;
@@ -86,6 +86,7 @@ export class PartitionWorker implements AsyncDisposable {
       );
     const lifecycle = new Lifecycle(client, `the partition worker of ${path}`, settings);
     this.#context = { client, paths: partitionPaths(path), lifecycle };
+    this.#election = new PlannerElection(this.#context, identifier);
     const isNamed = settings.identifier !== undefined;
     this.#host = {
       list,
@@ -137,7 +138,11 @@ export class PartitionWorker implements AsyncDisposable {
    */
   async close(): Promise<void> {
     const { client, lifecycle } = this.#context;
+    const needsPlan = !lifecycle.hasEnded && this.#runners.size > 0;
     await lifecycle.close();
+    // This follows our own resignation, because the next candidate may be dead too.
+    if (needsPlan)
+      this.#cleanUp(Promise.all(this.#cleanups).then(() => this.#election.replaceSilentPlanners()));
     const runners = [...this.#runners.values()];
     const haveReturned = await Promise.all(runners.map((runner) => runner.stop()));
     const releases = runners.filter((_, at) => haveReturned[at]).map(({ ended }) => ended);
@@ -168,16 +173,15 @@ export class PartitionWorker implements AsyncDisposable {
   }
 
   async #planWhenElected(deadline: Deadline): Promise<never> {
-    const { client, paths, lifecycle } = this.#context;
-    const rules = electionRules("latch", (error) => lifecycle.report(error));
-    const election = new Contention(client, paths.planner, rules, this.identifier);
+    const { client, lifecycle } = this.#context;
     // A worker that keeps crashing may never get to report its own problem.
     const onNotice = (id: string, notice: Notice): void =>
       void (id === this.#membership?.id || this.#report(notice));
     const term = async (): Promise<void> => {
-      const place = await election.acquire(deadline);
+      const place = await this.#election.win(deadline);
       try {
-        await new Planner(this.#context, place, onNotice).run(deadline);
+        const plan = (limit: Deadline) => new Planner(this.#context, place, onNotice).run(limit);
+        await this.#election.serve(place, plan, deadline);
       } finally {
         // A planner that the servers deny resigns too, so that it does not hold up the group.
         this.#cleanUp(lifecycle.retry(() => deleteOwned(client, place), new Deadline(deadline.what)));
@@ -188,6 +192,7 @@ export class PartitionWorker implements AsyncDisposable {
 
   #assign(assignment: Assignment, before: Assignment): void {
     for (const notice of newNotices(before, assignment)) this.#report(notice);
+    if (assignment.probe > 0 && assignment.probationMs === undefined) this.#election.makeEligible();
     const assigned = new Set(assignment.partitions);
     for (const [partition, runner] of this.#runners) if (!assigned.has(partition)) void runner.stop();
     for (const partition of assigned) {
@@ -211,7 +216,7 @@ export class PartitionWorker implements AsyncDisposable {
     this.#context.lifecycle.report(new PartitionError(problem, message));
   }
 
-  #cleanUp(work: Promise<void>): void {
+  #cleanUp(work: Promise<unknown>): void {
     const cleanup: Promise<unknown> = work
       .catch((error) => this.#context.lifecycle.report(error))
       .then(() => this.#cleanups.delete(cleanup));

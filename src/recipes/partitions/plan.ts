@@ -1,11 +1,9 @@
 import { balance } from "./balance.ts";
-import type { Assignment, Notice, WorkerStatus } from "./layout.ts";
+import { ANSWER_TIMEOUT_MS, type Assignment, type Notice, type WorkerStatus } from "./layout.ts";
 import { Restarts } from "./restarts.ts";
 
 /** How many of the youngest admitted workers must be alive before another is admitted. */
 const WITNESSES = 3;
-/** A worker that leaves a probe unanswered for this long keeps its partitions, but gets no more. */
-const ANSWER_TIMEOUT_MS = 2000;
 
 /** A worker as its znodes describe it. */
 export interface Member {
@@ -22,7 +20,11 @@ interface Timing {
   readonly name: string;
   readonly joinedAtMs: number;
   probedAtMs: number;
-  probationEndMs: number | undefined;
+  /** Doubles with each late answer, or a slow worker would gain and lose the same partitions for ever. */
+  answerTimeoutMs: number;
+  /** Whether its answer is overdue. It then keeps the partitions that it has confirmed, and gets no more. */
+  isSilent: boolean;
+  probationMs: number | undefined;
 }
 
 /** A member whose next assignment is being drawn up. */
@@ -31,6 +33,7 @@ interface Draft extends Omit<Member, "assignment"> {
   readonly notices: Notice[];
   partitions: readonly string[];
   probe: number;
+  offered: number;
 }
 
 export interface Decision {
@@ -42,6 +45,9 @@ export interface Decision {
 
 const isAdmitted = ({ status }: Draft): boolean => status.answered > 0;
 const owesAnswer = ({ probe, status }: Draft): boolean => probe > status.answered;
+const isOnProbation = ({ timing }: Draft): boolean => timing.probationMs !== undefined;
+const probationEndMs = (timing: Timing): number => timing.joinedAtMs + (timing.probationMs ?? 0);
+const answerDueMs = (timing: Timing): number => timing.probedAtMs + timing.answerTimeoutMs;
 
 /**
  * Decides the assignments, without I/O.
@@ -60,25 +66,26 @@ export class Plan {
   decide(members: readonly Member[], nowMs: number): Decision {
     this.#noteDepartures(members, nowMs);
     const drafts = members.map((member) => this.#draftOf(member, nowMs));
-    const silent = drafts.filter(
-      (draft) =>
-        isAdmitted(draft) && owesAnswer(draft) && nowMs >= draft.timing.probedAtMs + ANSWER_TIMEOUT_MS,
-    );
-    const responsive = drafts.filter((draft) => isAdmitted(draft) && !silent.includes(draft));
-    const shares = balance(
-      responsive,
-      silent.flatMap(({ partitions }) => partitions),
-    );
-    for (const [at, draft] of responsive.entries()) draft.partitions = shares[at]!;
+    const silent = drafts.filter(({ timing }) => timing.isSilent);
+    distribute(drafts, silent, nowMs);
     this.#admit(drafts, nowMs);
     addNotices(drafts, silent);
-    const times = drafts.flatMap((draft) =>
-      owesAnswer(draft) ? draft.timing.probedAtMs + ANSWER_TIMEOUT_MS : (draft.timing.probationEndMs ?? []),
-    );
+    const times = drafts.map((draft) => (owesAnswer(draft) ? answerDueMs : probationEndMs)(draft.timing));
     return {
-      assignments: drafts.map(({ partitions, probe, notices }) => ({ partitions, probe, notices })),
+      assignments: drafts.map(({ partitions, probe, offered, timing: { probationMs }, notices }) => ({
+        partitions,
+        probe,
+        offered: offered || undefined,
+        probationMs,
+        notices,
+      })),
       againAtMs: Math.min(...times.filter((atMs) => atMs > nowMs)),
     };
+  }
+
+  /** Gives each open probe its full time again. */
+  extendProbes(nowMs: number): void {
+    for (const timing of this.#timings.values()) timing.probedAtMs = nowMs;
   }
 
   #noteDepartures(members: readonly Member[], nowMs: number): void {
@@ -94,46 +101,98 @@ export class Plan {
     let timing = this.#timings.get(id);
     if (timing === undefined) {
       const name = status.isNamed ? status.identifier : status.host;
-      const probationMs = this.#restarts.probationMs(name, nowMs);
-      const probationEndMs = probationMs === undefined ? undefined : nowMs + probationMs;
-      timing = { name, joinedAtMs: nowMs, probedAtMs: nowMs, probationEndMs };
+      let { probationMs } = assignment;
+      if (probationMs !== undefined) this.#restarts.adopt(name, probationMs, nowMs);
+      else if (assignment.probe === 0) probationMs = this.#restarts.probationMs(name, nowMs);
+      timing = {
+        name,
+        joinedAtMs: nowMs,
+        probedAtMs: nowMs,
+        answerTimeoutMs: ANSWER_TIMEOUT_MS,
+        isSilent: false,
+        probationMs,
+      };
       this.#timings.set(id, timing);
     }
-    if (nowMs >= (timing.probationEndMs ?? Number.POSITIVE_INFINITY) && status.answered > 0) {
-      timing.probationEndMs = undefined;
+    const { partitions, offered = 0 } = assignment;
+    const probe = Math.max(assignment.probe, status.answered);
+    const draft: Draft = { id, status, accepted, timing, notices: [], partitions, probe, offered };
+    if (isOnProbation(draft) && isAdmitted(draft) && nowMs >= probationEndMs(timing)) {
+      timing.probationMs = undefined;
       this.#restarts.forget(timing.name);
     }
-    const probe = Math.max(assignment.probe, status.answered);
-    return { id, status, accepted, timing, notices: [], partitions: assignment.partitions, probe };
+    if (timing.isSilent && !owesAnswer(draft)) timing.answerTimeoutMs *= 2;
+    const wasReported = assignment.notices.some(({ problem }) => problem === "unresponsive");
+    timing.isSilent = isAdmitted(draft) && owesAnswer(draft) && (wasReported || nowMs >= answerDueMs(timing));
+    return draft;
   }
 
   #admit(drafts: readonly Draft[], nowMs: number): void {
-    const probe = (draft: Draft): void => {
-      if (owesAnswer(draft)) return;
-      draft.probe++;
-      draft.timing.probedAtMs = nowMs;
-    };
+    const probe = (draft: Draft): void => raiseProbe(draft, nowMs);
     const newcomers = (): Draft[] => drafts.filter((draft) => draft.probe === 0);
     if (newcomers().length === 0) return;
     // Any owner is better than none, so a newcomer that alone can handle a partition does not wait.
     const assigned = new Set(drafts.flatMap(({ partitions }) => partitions));
     const lists = [...new Set(newcomers().map(({ accepted }) => accepted))];
     const needed = lists.filter((list) => [...list].some((partition) => !assigned.has(partition)));
-    const admitted = drafts.filter(isAdmitted);
+    const admitted = drafts.filter((draft) => isAdmitted(draft) && !isOnProbation(draft));
     for (const draft of newcomers())
       if (admitted.length === 0 || needed.includes(draft.accepted)) probe(draft);
     if (admitted.some(owesAnswer)) return;
     for (const draft of newcomers()) if (this.#candidates.has(draft.id)) probe(draft);
-    const ready = newcomers().filter(({ timing }) => nowMs >= (timing.probationEndMs ?? 0));
+    const ready = newcomers().filter(({ timing }) => nowMs >= probationEndMs(timing));
     this.#candidates = new Set(ready.map(({ id }) => id));
     if (ready.length > 0) for (const witness of admitted.slice(-WITNESSES)) probe(witness);
+  }
+}
+
+function raiseProbe(draft: Draft, nowMs: number): void {
+  if (owesAnswer(draft)) return;
+  draft.probe++;
+  draft.offered = 0;
+  draft.timing.probedAtMs = nowMs;
+}
+
+/** The partitions that a worker had when it last answered. */
+function confirmedOf(draft: Draft): readonly string[] {
+  return owesAnswer(draft) && draft.offered > 0
+    ? draft.partitions.slice(0, -draft.offered)
+    : draft.partitions;
+}
+
+/** Balances the responsive workers. Each gain comes with a probe, because its receiver may have been killed. */
+function distribute(drafts: readonly Draft[], silent: readonly Draft[], nowMs: number): void {
+  const responsive = drafts.filter((draft) => isAdmitted(draft) && !draft.timing.isSilent);
+  // A sole worker that is merely slow would be interrupted for nobody's benefit.
+  if (silent.length === drafts.length) return;
+  for (const draft of silent) {
+    draft.partitions = confirmedOf(draft);
+    draft.offered = 0;
+  }
+  // A worker on probation gets only what no other can handle, or one added partition would earn it a full share.
+  const lists = [
+    ...new Set(responsive.filter((draft) => !isOnProbation(draft)).map(({ accepted }) => accepted)),
+  ];
+  const isUnlisted = (partition: string): boolean => !lists.some((list) => list.has(partition));
+  const shares = balance(
+    responsive.map((draft) =>
+      isOnProbation(draft) ? { ...draft, accepted: new Set([...draft.accepted].filter(isUnlisted)) } : draft,
+    ),
+    silent.flatMap(({ partitions }) => partitions),
+  );
+  for (const [at, draft] of responsive.entries()) {
+    const confirmed = new Set(confirmedOf(draft));
+    draft.partitions = shares[at]!;
+    const gains = draft.partitions.filter((partition) => !confirmed.has(partition)).length;
+    if (gains > 0) raiseProbe(draft, nowMs);
+    if (owesAnswer(draft)) draft.offered = gains;
   }
 }
 
 function addNotices(drafts: readonly Draft[], silent: readonly Draft[]): void {
   const identifiers = new Set<string>();
   for (const draft of drafts) {
-    const { status, accepted, timing, notices } = draft;
+    const { status, accepted, notices } = draft;
     const add = (problem: Notice["problem"], text: string): void =>
       void notices.push({ problem, message: `worker ${status.identifier} ${text}` });
     if (status.isNamed && identifiers.has(status.identifier))
@@ -148,7 +207,7 @@ function addNotices(drafts: readonly Draft[], silent: readonly Draft[]): void {
         "different-partitions",
         `lists other partitions than the oldest worker (${accepted.size} and ${oldest.size}); each partition runs on a worker that lists it`,
       );
-    if (timing.probationEndMs !== undefined)
+    if (isOnProbation(draft))
       add(
         "restart-loop",
         "keeps restarting, so it must stay up for longer before it takes partitions from others",

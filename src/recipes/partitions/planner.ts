@@ -11,6 +11,7 @@ import { Wakeup } from "../internal/wakeup.ts";
 import { mapCalls, readIfExists } from "../internal/znode-calls.ts";
 import { TreeCache } from "../tree-cache.ts";
 import {
+  ANSWER_TIMEOUT_MS,
   ASSIGNMENT,
   type Assignment,
   type Notice,
@@ -60,6 +61,8 @@ export class Planner {
       else if (event.type === "removed") this.#note({ ...event.before, data: null });
       else if (event.type !== "repaired") this.#note(event.node);
     });
+    // The planner's own outage must not count as the silence of a worker.
+    const stopListening = client.on("state", () => this.#plan.extendProbes(performance.now()));
     try {
       await cache.start(deadline.options);
       while (this.#hold.isHeld) {
@@ -70,11 +73,21 @@ export class Planner {
         await this.#store(members, assignments, deadline);
         if (againAtMs === Number.POSITIVE_INFINITY) await this.#wakeup.wait(deadline);
         else await this.#wakeup.waitAtMost(againAtMs - performance.now(), deadline);
+        if (performance.now() >= againAtMs) await this.#catchUp(deadline);
       }
     } finally {
+      stopListening();
       this.#hold.detach();
       await cache.close();
     }
+  }
+
+  /** Waits for the answers that are on their way. A slow round trip shows that the delay may be the planner's own. */
+  async #catchUp(deadline: Deadline): Promise<void> {
+    const { client, paths } = this.#context;
+    const sentAtMs = performance.now();
+    await retry(() => client.sync(paths.workers, deadline.options));
+    if (performance.now() - sentAtMs >= ANSWER_TIMEOUT_MS / 2) this.#plan.extendProbes(performance.now());
   }
 
   #note(node: CachedNode): void {

@@ -31,7 +31,13 @@ export class Restarts {
     const livesMs = this.#histories.get(name)?.livesMs ?? [];
     if (livesMs.length < RESTARTS_MIN) return undefined;
     const medianMs = livesMs.toSorted((a, b) => a - b)[Math.floor(RESTARTS_MIN / 2)]!;
-    return Math.min(2 * medianMs, SHORT_LIFE_MS);
+    return Math.min(Math.ceil(2 * medianMs), SHORT_LIFE_MS);
+  }
+
+  /** Takes over a loop that an earlier planner has recognised. */
+  adopt(name: string, probationMs: number, nowMs: number): void {
+    this.forget(name);
+    this.#histories.set(name, { livesMs: Array(RESTARTS_MIN).fill(probationMs / 2), leftAtMs: nowMs });
   }
 
   forget(name: string): void {

@@ -15,6 +15,15 @@ export function isSuperseded(claims: Claims, dueMs: number, ensembleMs: number):
   return claims.some(([fromMs]) => dueMs < fromMs && fromMs <= ensembleMs);
 }
 
+/** Returns the start of the gap ahead of the ensemble's clock that {@link withClaim} closes, if it has to close one. */
+export function blockedAfterMs(claims: Claims, dueMs: number, ensembleMs: number): number | undefined {
+  const after = withClaim(claims, dueMs, ensembleMs);
+  const starts = [dueMs, ...claims.map(([fromMs]) => fromMs)];
+  const mergedMs = starts.find((startMs) => !after.some(([fromMs]) => fromMs === startMs));
+  if (mergedMs === undefined || mergedMs <= ensembleMs) return undefined;
+  return Math.max(...[dueMs, ...claims.flat()].filter((endMs) => endMs < mergedMs));
+}
+
 /** Adds a claim. Ranges are merged to bound the space, so no claim is ever forgotten, whatever the clocks say. */
 export function withClaim(claims: Claims, dueMs: number, ensembleMs: number): Claims {
   const all = [...claims, [dueMs, dueMs] as const].sort(([a], [b]) => a - b);

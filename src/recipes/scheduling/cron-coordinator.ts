@@ -88,6 +88,13 @@ export class CronCoordinator implements AsyncDisposable {
     await this.#take(key)?.end("ended");
   }
 
+  /** Ends the run of a background task whose process has died, for which node-cron does not call `onComplete`. */
+  taskFailed(name: string): void {
+    string.check(name, "CronCoordinator.taskFailed", "name");
+    for (const key of this.#runs.keys())
+      if (KEY.exec(key)![1] === name) void this.#take(key)!.end("failed", "the task's process has died");
+  }
+
   /** Closes all jobs. Stop the tasks first. */
   async close(): Promise<void> {
     this.#isClosed = true;

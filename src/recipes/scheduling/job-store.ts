@@ -9,7 +9,7 @@ import { parseStored } from "../internal/stored-json.ts";
 import { sendWrite } from "../internal/writes.ts";
 import { ensurePersistent } from "../internal/znode-calls.ts";
 import { textOf } from "../internal/znode-path.ts";
-import { type Claims, isClaimed, isSuperseded, withClaim } from "./claims.ts";
+import { blockedAfterMs, type Claims, isClaimed, isSuperseded, withClaim } from "./claims.ts";
 
 /**
  * The state of a run. `ended` means that its result is not known: it returned after its signal had aborted, or its
@@ -42,6 +42,8 @@ export interface JobRecord {
   /** Identifies the claim of `run` after a lost reply. It is also the data of `running`. */
   readonly id?: string | undefined;
   readonly run?: JobRun | undefined;
+  /** The latest due times whose claims were undone since `run`, for the next run to report. */
+  readonly abandoned?: readonly number[] | undefined;
 }
 
 /** One machine's attempt to claim a due time. */
@@ -51,6 +53,8 @@ export interface Claim {
   readonly identifier: string;
   /** The record that the claim replaces. Set once the claim may have been written. */
   replaced?: JobRecord | undefined;
+  /** Set if the claim also blocks the due times between this one and the next that is claimed. */
+  blockedAfterMs?: number | undefined;
 }
 
 const range = typed(
@@ -61,6 +65,7 @@ const range = typed(
 const JOB_RECORD = parts({
   claims: listOf(range, "ranges").required(),
   id: string,
+  abandoned: listOf(integer(), "times"),
   run: parts({ dueMs: integer().required(), identifier: string.required(), outcome: string.required() }),
 }) as Schema<unknown> as Schema<JobRecord>;
 
@@ -99,6 +104,7 @@ export class JobStore {
       if (isSuperseded(before.claims, dueMs, stat.mtime)) return "superseded";
       const run: JobRun = { dueMs, identifier, startedAtMs: Date.now(), outcome: "running" };
       const after: JobRecord = { id, run, claims: withClaim(before.claims, dueMs, stat.mtime) };
+      claim.blockedAfterMs = blockedAfterMs(before.claims, dueMs, stat.mtime);
       const ops = [
         op.set(this.#recordPath, JSON.stringify(after), { version: stat.version }),
         op.create(this.#lockPath, { mode: "ephemeral", data: id, result: "pathAndStat" }),

@@ -6,6 +6,9 @@ const TEXTS: Readonly<Record<MissedRunError["reason"], string>> = {
   superseded: "was skipped, because a later one is due",
   unavailable: "was skipped, because the ensemble did not respond in time",
   lost: "may be incomplete, because its session ended before it did",
+  abandoned: "was skipped, because the machine that had claimed it gave up before the start",
+  clock:
+    "is among too many claims ahead of the ensemble's clock, so due times after it may be skipped. Check the clocks",
 };
 
 /** A run that this machine has skipped or found lost, which a `ScheduledJob` passes to `onError`. */
@@ -15,8 +18,8 @@ export class MissedRunError extends ZooKeeperError {
   }
 
   override readonly name = "MissedRunError";
-  /** Why the run was skipped, or "lost". */
-  readonly reason: "overlap" | "superseded" | "unavailable" | "lost";
+  /** Why the run was skipped, or may have been. */
+  readonly reason: "overlap" | "superseded" | "unavailable" | "lost" | "abandoned" | "clock";
   /** The job's path. */
   readonly path: string;
   /** The run's due time, in milliseconds since 1970. */
@@ -25,7 +28,7 @@ export class MissedRunError extends ZooKeeperError {
   constructor(path: string, dueMs: number, reason: MissedRunError["reason"]) {
     super(`the run of ${path} due at ${new Date(dueMs).toJSON()} ${TEXTS[reason]}`, {
       retryable: false,
-      outcome: reason === "lost" ? "unknown" : "not-applied",
+      outcome: reason === "lost" || reason === "clock" ? "unknown" : "not-applied",
     });
     this.reason = reason;
     this.path = path;

@@ -56,6 +56,8 @@ export interface StartedRun {
 /** Names the method for schedulers that claim a run in one step, and end it in another. */
 export const BEGIN: unique symbol = Symbol("begin");
 
+const ABANDONED_MAX = 16;
+
 const dueTime: Schema<Date | number> = typed(
   "a Date or a whole number of ms since 1970",
   (value) =>
@@ -187,7 +189,11 @@ export class ScheduledJob implements AsyncDisposable {
       return typeof result === "string" ? result : this.#started(claim, result, callDeadline);
     } finally {
       const { replaced } = claim;
-      if (replaced !== undefined && !(result instanceof Hold)) this.#release(claim, () => replaced);
+      if (replaced !== undefined && !(result instanceof Hold)) {
+        // Other machines may have left the due time to this one, so it must not vanish without a report.
+        const abandoned = [...new Set(replaced.abandoned).add(dueMs)].slice(-ABANDONED_MAX);
+        this.#release(claim, () => ({ ...replaced, abandoned }));
+      }
       unlock();
     }
   }
@@ -210,6 +216,10 @@ export class ScheduledJob implements AsyncDisposable {
     const previous = claim.replaced?.run;
     if (previous?.outcome === "running")
       this.#lifecycle.report(new MissedRunError(this.path, previous.dueMs, "lost"));
+    for (const dueMs of claim.replaced?.abandoned ?? [])
+      if (dueMs !== claim.dueMs) this.#lifecycle.report(new MissedRunError(this.path, dueMs, "abandoned"));
+    if (claim.blockedAfterMs !== undefined)
+      this.#lifecycle.report(new MissedRunError(this.path, claim.blockedAfterMs, "clock"));
     let onReturned!: () => void;
     this.#current = { dueMs: claim.dueMs, hold, returned: new Promise((resolve) => (onReturned = resolve)) };
     const end: StartedRun["end"] = async (outcome, cause) => {

@@ -16,6 +16,13 @@ export default {
       await t.ok(`once ${t.path} --period 10000019 -- true`);
       expect((await lastRun(t))!.dueMs % 10_000_019_000).toBe(0);
     },
+    async "--offset"(t) {
+      const nowS = Math.floor(Date.now() / 1000);
+      for (const dueS of [nowS - 80_000, nowS - 60]) {
+        await t.ok(`once ${t.path} --period 1d --offset ${dueS % 86_400} -- true`);
+        expect((await lastRun(t))!.dueMs).toBe(dueS * 1000);
+      }
+    },
     async "--last"(t) {
       await new ScheduledJob(t.zk, t.path, { identifier: "web1" }).run(0, () => {});
       expect(await t.ok(`once ${t.path} --last`)).toBe("1970-01-01T00:00:00.000Z succeeded on web1\n");

@@ -92,14 +92,14 @@ export function discoverySuite(address: () => string): void {
     );
     await disconnect();
     await services.start({ deadlineMs: 1 });
-    expect([services.source, services.names(), picks(2), fleet.errors.length]).toEqual([
+    expect([services.instanceSource, services.names(), picks(2), fleet.errors.length]).toEqual([
       "file",
       ["web"],
       "ab",
       1,
     ]);
     proxy.heal();
-    await soon("the servers are read", () => services.source === "servers");
+    await soon("the servers are read", () => services.instanceSource === "servers");
     expect(events).toEqual(["added a east", "added b east", "changed b west", "removed a east"]);
     await services.close();
   });
@@ -139,7 +139,7 @@ export function discoverySuite(address: () => string): void {
   test("during an outage, rejected calls change nothing, and close finishes afterwards", async () => {
     const fleet = new Fleet(address());
     const { services, disconnect, proxy, zk } = await open(fleet);
-    const registration = await services.register({ ...web("a"), serviceType: "STATIC" });
+    const registration = await services.register(web("a"));
     await disconnect();
     await expect(services.register(web("b"), { deadlineMs: 1 })).rejects.toMatchObject({
       name: "DeadlineError",

@@ -125,7 +125,7 @@ export const WORKLOADS: Workloads = {
       const id = `${actor.id}-${run.rng.below(3)}`;
       const port = run.rng.below(65_536);
       const registration = registered.get(id);
-      if (services.source === undefined) await services.start(run.limits(actor));
+      if (services.instanceSource === undefined) await services.start(run.limits(actor));
       else if (registration === undefined)
         registered.set(
           id,
@@ -137,7 +137,7 @@ export const WORKLOADS: Workloads = {
     await run.healed;
     const expected = new Map([...registered].map(([id, { instance }]) => [id, instance.port]));
     for (const [at, services] of registries.entries()) {
-      if (services.source === undefined) await services.start();
+      if (services.instanceSource === undefined) await services.start();
       expect(new Map(services.instances("web").map(({ id, port }) => [id, port]))).toEqual(expected);
       expect(fromEvents[at]).toEqual(expected);
     }

@@ -1,0 +1,250 @@
+// Kills, restart loops and wrong clocks in a fleet, on virtual time.
+import { describe, expect, it } from "vitest";
+import type { MissedRunError, PartitionError, PartitionWorker } from "../../../src/recipes/index.ts";
+import { abortOf, runScript } from "../../support/recipes/actor.ts";
+import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
+
+const PARTITIONS = Array.from({ length: 24 }, (_, n) => `p${n}`);
+const MULTI = 14;
+
+type Machine = ReturnType<TappedServer["connect"]>;
+
+function disconnect(machine: Machine, forMs: number): void {
+  machine.route.offlineUntilMs = machine.nowMs + forMs;
+  machine.route.cut();
+}
+
+class World {
+  readonly server = new TappedServer();
+  readonly reports: string[] = [];
+  readonly #alive = new Map<PartitionWorker, Machine>();
+  #machines = 0;
+  readonly observer = this.machine();
+  /** How often a handler of one of the common partitions has started. */
+  starts = 0;
+
+  machine(): Machine {
+    return this.server.connect(`m${this.#machines++}`, { sessionTimeoutMs: 30_000 });
+  }
+
+  async join(identifier: string, partitions = PARTITIONS): Promise<PartitionWorker> {
+    const machine = this.machine();
+    const worker = new machine.recipes.PartitionWorker(machine.zk, "/group", {
+      identifier,
+      partitions,
+      onError: (error) =>
+        void (this.#alive.has(worker) && this.reports.push((error as PartitionError).problem)),
+      handler: (partition, { signal }) => {
+        if (PARTITIONS.includes(partition)) this.starts++;
+        return abortOf(signal);
+      },
+    });
+    this.#alive.set(worker, machine);
+    await worker.start();
+    await this.observer.sleep(400);
+    return worker;
+  }
+
+  async joinFour(): Promise<PartitionWorker[]> {
+    return [await this.join("a"), await this.join("b"), await this.join("c"), await this.join("d")];
+  }
+
+  kill(worker: PartitionWorker): void {
+    disconnect(this.#alive.get(worker)!, Number.POSITIVE_INFINITY);
+    this.#alive.delete(worker);
+  }
+
+  async unownedAfter(ms: number): Promise<string[]> {
+    await this.observer.sleep(ms);
+    const owned = [...this.#alive.keys()].flatMap((worker) => worker.owned);
+    return PARTITIONS.filter((partition) => !owned.includes(partition)).sort();
+  }
+
+  job({ recipes, zk }: Machine) {
+    return new recipes.ScheduledJob(zk, "/job", {
+      onError: (error) => this.reports.push((error as MissedRunError).reason),
+    });
+  }
+
+  async registry(Registry = this.observer.recipes.ServiceDiscovery<string[]>) {
+    const services = await new Registry(this.observer.zk, "/services").start();
+    for (const id of "cab") await services.register({ name: "web", id, address: id, payload: ["x"] });
+    await this.observer.sleep(100);
+    return services;
+  }
+}
+
+function scenario(name: string, script: (world: World) => Promise<void>): void {
+  it(name, async () => {
+    const world = new World();
+    await runScript(world.server.clock, 600_000, script(world));
+  }, 60_000);
+}
+
+describe("PartitionWorker", () => {
+  for (const victim of [0, 1, 3])
+    scenario(`a deployment after worker ${victim} was killed stops only its partitions`, async (world) => {
+      const workers = await world.joinFour();
+      const { owned } = workers[victim]!;
+      world.kill(workers[victim]!);
+      for (const worker of workers.toSpliced(victim, 1)) {
+        await worker.close();
+        await world.join(worker.identifier);
+        expect(await world.unownedAfter(2000)).toEqual(owned);
+      }
+      expect(world.reports).toContain("unresponsive");
+      expect(await world.unownedAfter(35_000)).toEqual([]);
+    });
+
+  scenario("a newcomer replaces a killed planner", async (world) => {
+    world.kill(await world.join("a", ["other"]));
+    await world.join("b");
+    expect(await world.unownedAfter(3000)).toEqual([]);
+  });
+
+  scenario("a planner that was replaced while it was alive stands again", async (world) => {
+    await world.join("a");
+    const second = await world.join("b");
+    const { zk } = world.observer;
+    for (const name of (await zk.children("/group/planner")).children)
+      await zk.delete(`/group/planner/${name}`);
+    await second.close();
+    expect(await world.unownedAfter(500)).toEqual([]);
+  });
+
+  scenario("a deployment beside a crash loop stops no partition", async (world) => {
+    const workers = await world.joinFour();
+    const crash = async (): Promise<string[]> => {
+      world.kill(await world.join("bad"));
+      return world.unownedAfter(10_000);
+    };
+    for (let turn = 0; turn < 18; turn++) await crash();
+    for (const worker of workers) {
+      void worker.close();
+      expect(await world.unownedAfter(500)).toEqual([]);
+      await world.join(worker.identifier);
+      expect(await crash()).toEqual([]);
+    }
+  });
+
+  scenario("a worker in a restart loop gets only the partition that it alone lists", async (world) => {
+    await world.joinFour();
+    const restart = () => world.join("bad", [...PARTITIONS, "added"]);
+    for (let turn = 0; turn < 3; turn++) await (await restart()).close();
+    await world.observer.sleep(500);
+    const { starts } = world;
+    const worker = await restart();
+    expect([worker.owned, world.starts]).toEqual([["added"], starts]);
+    await world.observer.sleep(2000);
+    expect(worker.owned).toHaveLength(5);
+  });
+});
+
+describe("ServiceDiscovery", () => {
+  scenario("picks begin in the order of the ids, and results may be modified", async (world) => {
+    const services = await world.registry();
+    services.instances("web")[0]!.payload.pop();
+    const picks = Array<string>(4).fill("web").map(services.pick, services);
+    expect(picks.map((each) => `${each!.id}${each!.payload.pop()}`)).toEqual(["ax", "bx", "cx", "ax"]);
+    expect(() => new Set(["web"]).forEach(services.pick, services)).not.toThrow();
+  });
+
+  scenario("a subclass decides which instances are picked", async (world) => {
+    class Zoned extends world.observer.recipes.ServiceDiscovery<string[]> {
+      source = "east";
+      override instances(name: string) {
+        return super.instances(name).slice(1);
+      }
+      override pick(name: string, _zone?: string) {
+        return super.pick(name);
+      }
+    }
+    const services = await world.registry(Zoned);
+    const picks = () => [1, 2, 3].map(() => services.pick("web")!.id).join("");
+    expect(picks()).toBe("bcb");
+    services.noteError(services.instances("web")[0]!);
+    expect(picks()).toBe("ccc");
+  });
+
+  scenario("a registration after close lasts until the next close", async (world) => {
+    const { zk } = world.observer;
+    const services = await world.registry();
+    await services.close();
+    const registration = await services.register({ name: "web", id: "d", address: "d", payload: [] });
+    await Promise.all([{ port: 81 }].map(registration.update, registration));
+    expect((await zk.getText("/services/web/d")).value).toContain('"port":81');
+    await services.close();
+    expect(await zk.exists("/services/web/d")).toBeNull();
+  });
+
+  scenario("a dead instance is avoided although the healthy ones have failed too", async (world) => {
+    const services = await world.registry();
+    for (const instance of services.instances("web")) services.noteError(instance);
+    const picks = Array.from({ length: 9 }, () => {
+      const instance = services.pick("web")!;
+      if (instance.id === "a") services.noteError(instance);
+      return instance.id;
+    });
+    expect(picks.join("")).toBe("abcbcbcbc");
+  });
+
+  scenario("a shutdown during a short outage removes a STATIC instance", async (world) => {
+    const machine = world.machine();
+    const services = new machine.recipes.ServiceDiscovery(machine.zk, "/services");
+    await services.register({ name: "web", id: "a", address: "a", serviceType: "STATIC" });
+    disconnect(machine, 8000);
+    await machine.sleep(100);
+    await services.close();
+    await machine.zk.close();
+    expect(await world.observer.zk.exists("/services/web/a")).toBeNull();
+  });
+});
+
+describe("ScheduledJob", () => {
+  for (const [nextDue, reports] of [
+    [2, []],
+    [3, ["abandoned"]],
+  ] as const)
+    scenario(
+      `after the claim of due time 2 is undone, run ${nextDue} reports [${reports}]`,
+      async (world) => {
+        const machine = world.machine();
+        const leaving = world.job(machine);
+        const staying = world.job(world.observer);
+        await leaving.run(1, () => {});
+        machine.route.onRequest = (frame) => {
+          if (frame.readInt32BE(4) !== MULTI) return undefined;
+          machine.route.onRequest = undefined;
+          machine.route.offlineUntilMs = machine.nowMs + 1500;
+          return "loseReply";
+        };
+        const result = leaving.run(2, () => {}).catch((error) => error.name);
+        await machine.sleep(200);
+        expect(await staying.run(2, () => {})).toEqual({ hasRun: false, reason: "claimed" });
+        await leaving.close();
+        expect(await result).toBe("ClosedError");
+        await machine.sleep(5000);
+        for (const due of [nextDue, 4]) expect((await staying.run(due, () => {})).hasRun).toBe(true);
+        expect(world.reports).toEqual(reports);
+      },
+    );
+
+  scenario("a claim that blocks future due times is reported, and others are not", async (world) => {
+    const job = world.job(world.observer);
+    const futureMs = Date.UTC(2100, 0);
+    for (let n = 0; n < 70; n++) await job.run(n, () => {});
+    for (let n = 0; n < 63; n++) await job.run(futureMs + 2 * n, () => {});
+    expect(world.reports).toEqual([]);
+    await job.run(futureMs + 2 * 63, () => {});
+    expect(world.reports).toEqual(["clock"]);
+  });
+
+  scenario("taskFailed lets the next run of a background task start", async ({ observer }) => {
+    const jobs = new observer.recipes.CronCoordinator(observer.zk, "/jobs", { onError() {} });
+    const claimBoth = (ms: number) =>
+      Promise.all(["a", "b"].map((name) => jobs.shouldRun(`${name}:${new Date(ms).toJSON()}`)));
+    await claimBoth(1);
+    jobs.taskFailed("a");
+    expect(await claimBoth(2)).toEqual([true, false]);
+  });
+});
