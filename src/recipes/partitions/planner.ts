@@ -67,13 +67,15 @@ export class Planner {
       await cache.start(deadline.options);
       while (this.#hold.isHeld) {
         // Deciding after a burst of joins moves each partition once, instead of once for each join.
-        await deadline.until(cache.settled());
-        const members = await this.#members(deadline);
+        await this.#timed(deadline.until(cache.settled()));
+        const members = await this.#timed(this.#members(deadline));
         const { assignments, againAtMs } = this.#plan.decide(members, performance.now());
-        await this.#store(members, assignments, deadline);
+        await this.#timed(this.#store(members, assignments, deadline));
         if (againAtMs === Number.POSITIVE_INFINITY) await this.#wakeup.wait(deadline);
         else await this.#wakeup.waitAtMost(againAtMs - performance.now(), deadline);
-        if (performance.now() >= againAtMs) await this.#catchUp(deadline);
+        // An answer that seems overdue may be on its way.
+        if (performance.now() >= againAtMs)
+          await this.#timed(retry(() => client.sync(paths.workers, deadline.options)));
       }
     } finally {
       stopListening();
@@ -82,12 +84,12 @@ export class Planner {
     }
   }
 
-  /** Waits for the answers that are on their way. A slow round trip shows that the delay may be the planner's own. */
-  async #catchUp(deadline: Deadline): Promise<void> {
-    const { client, paths } = this.#context;
+  /** If the planner's own requests are slow, a late answer says nothing about its worker. */
+  async #timed<T>(requests: Promise<T>): Promise<T> {
     const sentAtMs = performance.now();
-    await retry(() => client.sync(paths.workers, deadline.options));
+    const result = await requests;
     if (performance.now() - sentAtMs >= ANSWER_TIMEOUT_MS / 2) this.#plan.extendProbes(performance.now());
+    return result;
   }
 
   #note(node: CachedNode): void {
