@@ -69,8 +69,9 @@ export class DoubleBarrier {
         ? { prefix: crypto.randomUUID(), mode: "ephemeral", data }
         : { prefix: hexGuid(), mode: "ephemeral", data, parentMode: "persistent" };
     this.#isMember = true;
-    this.#own = undefined;
     try {
+      // After a `leave` that timed out, the others may still be in that round, whose flag would let us pass alone.
+      if (this.#own !== undefined) await this.#leave(this.#own, deadline);
       this.#own = await this.#rendezvous.join(newMember, deadline);
       this.#ready = readStat(this.#client, this.#rendezvous.flagPath, new Deadline(deadline.what)).catch(
         () => null,
@@ -91,6 +92,10 @@ export class DoubleBarrier {
     const own = this.#own;
     if (own === undefined) throw new MisuseError(`this member has not entered ${this.path}`);
     const deadline = new Deadline(`leaving ${this.path}`, provided);
+    await this.#leave(own, deadline).finally(() => (this.#isMember = false));
+  }
+
+  async #leave(own: OwnedZnode, deadline: Deadline): Promise<void> {
     try {
       const path = this.#rendezvous.flagPath;
       const stat = (await deadline.until(this.#ready)) ?? (await readStat(this.#client, path, deadline));
@@ -101,8 +106,6 @@ export class DoubleBarrier {
     } catch (error) {
       this.#rendezvous.withdraw(own);
       throw error;
-    } finally {
-      this.#isMember = false;
     }
     this.#own = undefined;
   }

@@ -28,43 +28,34 @@ export class MultiLock {
   /** Resolves with a {@link MultiHold} once all locks are held. On failure, the locks acquired so far are released. */
   async acquire(options: WaitOptions = {}): Promise<MultiHold> {
     const deadline = startDeadline("the multi-lock", options, "MultiLock.acquire");
-    for (;;) {
-      const holds = await this.#acquireEach(deadline);
-      if (holds.every((hold) => hold.isHeld)) return new MultiHold(holds);
-      // A lock was lost while we waited for a later one. Release them all and start over.
-      await deadline.until(releaseAll(holds));
-    }
-  }
-
-  async #acquireEach(deadline: Deadline): Promise<Hold[]> {
-    const holds: Hold[] = [];
-    try {
-      for (const lock of this.#locks) holds.push(await lock.acquire(deadline.options));
-      return holds;
-    } catch (error) {
-      for (const hold of holds) hold.abandon();
-      throw error;
-    }
+    return (await this.#acquireAll("acquire", deadline))!;
   }
 
   /** Acquires all locks if all are free. Otherwise resolves with undefined, without waiting. */
   async tryAcquire(options: WaitOptions = {}): Promise<MultiHold | undefined> {
     const deadline = startDeadline("the multi-lock", options, "MultiLock.tryAcquire");
-    const holds: Hold[] = [];
-    try {
-      for (const lock of this.#locks) {
-        const hold = await lock.tryAcquire(deadline.options);
-        if (hold === undefined) {
-          await deadline.until(releaseAll(holds));
-          return undefined;
+    return this.#acquireAll("tryAcquire", deadline);
+  }
+
+  async #acquireAll(method: "acquire" | "tryAcquire", deadline: Deadline): Promise<MultiHold | undefined> {
+    for (;;) {
+      const holds: Hold[] = [];
+      try {
+        for (const lock of this.#locks) {
+          const hold = await lock[method](deadline.options);
+          if (hold === undefined) break;
+          holds.push(hold);
         }
-        holds.push(hold);
+      } catch (error) {
+        for (const hold of holds) hold.abandon();
+        throw error;
       }
-    } catch (error) {
-      for (const hold of holds) hold.abandon();
-      throw error;
+      const hasAll = holds.length === this.#locks.length;
+      if (hasAll && holds.every((hold) => hold.isHeld)) return new MultiHold(holds);
+      // Either a lock is taken, or one was lost while we acquired a later one, in which case we start over.
+      await deadline.until(releaseAll(holds));
+      if (!hasAll) return undefined;
     }
-    return new MultiHold(holds);
   }
 }
 

@@ -98,7 +98,8 @@ export class PersistentTtlNode implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+    // The end of a scope is no request to remove another process's znode.
+    return this.close(this.#starting === undefined ? "byTtl" : "now");
   }
 
   async #run(deadline: Deadline): Promise<void> {

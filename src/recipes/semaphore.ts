@@ -123,6 +123,8 @@ export class Semaphore {
         lease = undefined;
       }
       await deadline.until(guard.release());
+      // The release stops waiting after a session timeout. Only a connection shows whether the lease has survived.
+      if (lease !== undefined) await this.#client.when("connected", deadline.options);
       return lease !== undefined && isSession(this.#client, lease.stat.ephemeralOwner) ? lease : undefined;
     } catch (error) {
       guard.abandon();

@@ -297,6 +297,8 @@ export class MaintainedZnode {
     this.#isCurrent = false;
     if (!isLeft) this.#znode = undefined;
     if (successor !== undefined) {
+      // An older object has not written its data while this one decided it, and must not do so later.
+      if (wasNewest && this.#hasExisted) for (const user of shared.users) user.#needsData = false;
       // Our data goes as our znode would, unless it is meant to outlast us.
       if (wasNewest && !isLeft && !successor.#outlastsClose && successor.#options.hasData)
         successor.#requestData();

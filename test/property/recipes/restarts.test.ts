@@ -8,19 +8,13 @@ import {
   faultAt,
   offline,
   type Process,
+  resultOf,
   SET,
   scenario,
+  within,
 } from "../../support/recipes/scenario.ts";
 
 const P = "/recipe";
-
-const resultOf = (p: Promise<unknown>) =>
-  p.then(
-    () => "ok",
-    (e) => `${e.name} ${e.outcome}`,
-  );
-const within = (a: Process, ms: number, p: Promise<unknown>) =>
-  Promise.race([resultOf(p), a.sleep(ms).then(() => "pending")]);
 
 for (const kind of ["node", "ttl"])
   scenario(`a close between two sessions waits for the deletion: ${kind}`, async (a, b) => {

@@ -42,3 +42,16 @@ export async function offline(a: Process, ms: number): Promise<void> {
   a.route.cut();
   await a.zk.when("suspended");
 }
+
+/** Resolves with "ok", or with the name and the outcome of the error. */
+export function resultOf(call: Promise<unknown>): Promise<string> {
+  return call.then(
+    () => "ok",
+    ({ name, outcome }) => `${name} ${outcome}`,
+  );
+}
+
+/** Like {@link resultOf}, but resolves with "pending" after `ms`. */
+export function within({ sleep }: Process, ms: number, call: Promise<unknown>): Promise<string> {
+  return Promise.race([resultOf(call), sleep(ms).then(() => "pending")]);
+}
