@@ -21,6 +21,15 @@ export function automaticThreads(processors: number, memoryBytes: number): numbe
   return count < THREADS_MIN ? 0 : count;
 }
 
+/** V8 aborts the process if it cannot reserve a thread's code range, which counts in full towards each of these limits. */
+export function obstacleToReserving(read: (path: string) => string | undefined): string | undefined {
+  const limits = read("/proc/self/limits") ?? "";
+  if (/^Max address space +\d/m.test(limits)) return "its address space is limited (ulimit -v)";
+  if (/^Max data size +\d/m.test(limits)) return "its data size is limited (ulimit -d)";
+  const isStrict = read("/proc/sys/vm/overcommit_memory")?.trim() === "2";
+  return isStrict ? "the system does not overcommit memory (vm.overcommit_memory=2)" : undefined;
+}
+
 /** Returns undefined if the main thread serves all clients. */
 export function planThreads(ioThreads: number, { arbiter, bytes }: ProcessMemory): ThreadPlan | undefined {
   if (ioThreads === 0) return undefined;
@@ -34,9 +43,7 @@ export function planThreads(ioThreads: number, { arbiter, bytes }: ProcessMemory
     if (changedAtMs(threadProgram()) !== installedMs)
       return "its program files have changed since it started";
     if (arbiter.freeBytes() < count * IO_THREAD_BYTES) return "it has too little free memory";
-    // V8 aborts the process if it cannot reserve the address space for a thread.
-    const isLimited = /^Max address space +\d/m.test(readText("/proc/self/limits") ?? "");
-    return isLimited ? "its address space is limited (ulimit -v)" : undefined;
+    return obstacleToReserving(readText);
   };
   return { count, isAutomatic: true, obstacle };
 }

@@ -109,11 +109,19 @@ export class ClientThreads implements AcceptingThreads {
     else this.#acceptOnMainThread(socket, observer);
   }
 
-  /** A client counts from its first TLS byte, so the plaintext clients of a unified port start no thread. */
+  /**
+   * A client counts at once, or a crowd that is accepted before its first bytes would start no thread. On a unified
+   * port it counts from its first TLS byte, so that plaintext clients start none.
+   */
   #acceptOnMainThread(socket: Socket, observer: Observer): void {
-    const admit: AcceptObserver["admit"] = () => {
+    const count = (): void => {
       this.#mainThreadClients++;
       socket.once("close", () => this.#mainThreadClients--);
+    };
+    const isUnified = observer.plain !== undefined;
+    if (!isUnified) count();
+    const admit: AcceptObserver["admit"] = () => {
+      if (isUnified) count();
       return observer.admit?.();
     };
     this.#options.endpoint.accept(socket, { ...observer, admit });

@@ -1,4 +1,4 @@
-// The program of an I/O thread (docs/internals/io-threads.md). An uncaught error ends it, and the server with it.
+// The program of an I/O thread (docs/internals/io-threads.md). An uncaught error ends the thread.
 import type { Socket } from "node:net";
 import { parentPort, workerData } from "node:worker_threads";
 import type { Log, Timer } from "../../base/ports.ts";

@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
-import { automaticThreads } from "../../../src/server/clients/thread-plan.ts";
+import { automaticThreads, obstacleToReserving } from "../../../src/server/clients/thread-plan.ts";
 import { usableProcessors } from "../../../src/server/usable-processors.ts";
 import {
   ClientThreads,
@@ -35,6 +35,20 @@ it.each<[string, Record<string, string>, number]>([
   expect(usableProcessors(read, 8)).toBe(processors);
 });
 
+it.each([
+  ["unlimited", "unlimited", 0, undefined],
+  ["unlimited", "unlimited", 1, undefined],
+  ["unlimited", GIB, 0, "ulimit -v"],
+  [GIB, "unlimited", 0, "ulimit -d"],
+  ["unlimited", "unlimited", 2, "vm.overcommit_memory=2"],
+])("data size %s, address space %s, overcommit mode %i: the obstacle is %s", (data, space, mode, setting) => {
+  const files: Record<string, string> = {
+    "/proc/self/limits": `Max data size  ${data}  unlimited\nMax stack size  8388608  unlimited\nMax address space  ${space}  unlimited\n`,
+    "/proc/sys/vm/overcommit_memory": `${mode}\n`,
+  };
+  expect(obstacleToReserving((path) => files[path])).toEqual(setting && expect.stringContaining(setting));
+});
+
 /** Automatic threads that take `startMs` to start. Each client records where it is served. */
 function start(startMs: number, obstacle?: string) {
   const clock = new VirtualClock();
@@ -63,9 +77,9 @@ function start(startMs: number, obstacle?: string) {
     { endpoint, log, plan, timer: clock, timeoutMinMs: 4000 } as never,
     pool as never,
   );
-  const connect = (isTls = true): Client => {
+  const connect = (isTls = true, isUnified = true): Client => {
     const client = newClient(isTls);
-    threads.accept(client as never, {} as never);
+    threads.accept(client as never, (isUnified ? { plain() {} } : {}) as never);
     return client;
   };
   const fill = (isTls = true): Client[] => Array.from({ length: MAIN_THREAD_CLIENTS }, () => connect(isTls));
@@ -82,6 +96,18 @@ it("threads start when the main thread has its share of TLS clients, which it ke
   first!.emit("close");
   expect([waiting.place, connect().place, connect().place]).toEqual(["thread", "main", "thread"]);
 });
+
+it.each([false, true])(
+  "a client of a TLS port counts once, from its accept (has sent a byte: %s)",
+  async (hasSent) => {
+    const { clock, connect } = start(100);
+    const crowd = Array.from({ length: 500 }, () => connect(hasSent, false));
+    await clock.advance(200);
+    expect(crowd.filter(({ place }) => place !== "thread")).toHaveLength(MAIN_THREAD_CLIENTS);
+    crowd[0]!.emit("close");
+    expect([connect().place, connect().place]).toEqual(["main", "thread"]);
+  },
+);
 
 it("the main thread serves the clients while the threads are late", async () => {
   const { clock, connect, fill } = start(2 * START_WAIT_MS);
