@@ -46,10 +46,37 @@ export interface OutputStatus {
   readonly isMoving: boolean;
 }
 
+/** Records whether a client's last frame was a ping that it sent while it was receiving replies. */
+export class PingHabit {
+  pingsWhileReceiving = false;
+  #repliedMs = Number.NEGATIVE_INFINITY;
+  /** Since when the client has been silent while replies have followed each other within {@link WAIT_MAX}. */
+  #receivingSinceMs = 0;
+
+  /** Records the reply to a request other than a ping. */
+  replied(nowMs: number, timeoutMs: number): void {
+    if (!this.#isReceiving(nowMs, timeoutMs)) this.#receivingSinceMs = nowMs;
+    this.#repliedMs = nowMs;
+  }
+
+  heard(isPing: boolean, nowMs: number, timeoutMs: number): void {
+    // A ping may have crossed the first reply, or have waited behind requests. Counting it would close a healthy kazoo 2.8.
+    const isConclusive = isPing && nowMs - this.#receivingSinceMs > timeoutMs * CHECK_INTERVAL;
+    this.pingsWhileReceiving = isConclusive && this.#isReceiving(nowMs, timeoutMs);
+    this.#receivingSinceMs = nowMs;
+  }
+
+  #isReceiving(nowMs: number, timeoutMs: number): boolean {
+    return nowMs - this.#repliedMs <= timeoutMs * WAIT_MAX;
+  }
+}
+
 /** What a server or a proxy knows about a client that sends nothing. */
 export interface SilentClient {
   /** Whether its last frame was a ping, and its next ping would be read. */
   readonly isPinging: boolean;
+  /** See {@link PingHabit}. */
+  readonly pingsWhileReceiving: boolean;
   /** Whether flow control delays one of its requests, so that it may have nothing to take. */
   readonly isDelayed: boolean;
   /** Whether a request other than a ping has had its reply since the last sign of life. */
@@ -61,11 +88,12 @@ export interface SilentClient {
 /**
  * Whether only pings keep the client alive. The machine of a frozen client goes on acknowledging, so that holds once a
  * client has pinged. But kazoo 2.8 pings only while it receives nothing, so it stops when its delayed requests resume.
- * If it keeps up with their replies, it waits for the server alone, and must not be closed for that.
+ * If it keeps up with their replies, it waits for the server alone, and must not be closed for that. A client
+ * that pings while it receives needs no such exception, which would prolong its locks if it froze.
  */
 export function expectsPings(client: SilentClient, pendingBytes: number): boolean {
   const isKeepingUp = client.isDelayed && client.hasNewReply && pendingBytes <= OUTPUT_BYTES_SLOW;
-  return client.isPinging && !isKeepingUp;
+  return client.isPinging && (client.pingsWhileReceiving || !isKeepingUp);
 }
 
 /** After which fraction of the timeout the output of a silent client is checked. */

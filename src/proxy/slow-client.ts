@@ -10,6 +10,7 @@ import {
   OUTPUT_BYTES_FULL,
   OUTPUT_BYTES_SMALL,
   type OutputStatus,
+  PingHabit,
   type SilentClient,
 } from "../protocol/flow-control.ts";
 import { UNCOUNTED_BYTES_MAX } from "../transport/client-port/backlog-budget.ts";
@@ -51,6 +52,9 @@ export class SlowClient {
   /** See {@link SilentClient} for these two. */
   #hasNewReply = false;
   #eventBytes = 0;
+  readonly #pingHabit = new PingHabit();
+  /** The time of the last tick, which saves reading the clock for each frame. */
+  #tickMs = 0;
   #heardMs = 0;
   #aliveMs = 0;
   #hasServerSent = true;
@@ -64,11 +68,13 @@ export class SlowClient {
   heard(isPing: boolean): void {
     this.#hasHeard = true;
     this.#isPinging = isPing;
+    this.#pingHabit.heard(isPing, this.#tickMs, this.timeoutMs);
     this.#hasPinged = this.#hasNewReply = false;
   }
 
   /** Records the reply to a request other than a ping. */
   replied(): void {
+    this.#pingHabit.replied(this.#tickMs, this.timeoutMs);
     this.#hasNewReply = true;
     this.#eventBytes = 0;
   }
@@ -104,6 +110,7 @@ export class SlowClient {
   }
 
   tick(nowMs: number): void {
+    this.#tickMs = nowMs;
     if (this.#hasHeard) this.#heardMs = this.#aliveMs = nowMs;
     this.#hasHeard = false;
     if (this.timeoutMs === 0) return;
@@ -127,6 +134,7 @@ export class SlowClient {
   get #silentClient(): SilentClient {
     return {
       isPinging: this.#isPinging && this.#host.client.isReading,
+      pingsWhileReceiving: this.#pingHabit.pingsWhileReceiving,
       // The server may delay any request.
       isDelayed: this.#host.hasPendingRequests(),
       hasNewReply: this.#hasNewReply,

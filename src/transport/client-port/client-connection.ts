@@ -24,7 +24,7 @@ const FRAMES_PER_TURN_MAX = 64;
 const FULL_READ_BYTES = 64 * 1024;
 const FULL_READ_FRAMES = 16;
 
-/** Extended output may use this share of the hard limit. The rest is for the output that cannot wait. */
+/** Extended output may reach this share of the hard limit. */
 const EXTENDED_OUTPUT_SHARE = 3 / 4;
 /** Nothing is extended while all backlogs exceed this many hard limits, or a crowd of dead clients could take gigabytes. */
 const EXTENDED_BACKLOGS_MAX = 2;
@@ -117,6 +117,8 @@ export class ClientConnection implements BacklogHolder {
   /** Whether the budget counts bytes of this connection. */
   #hasBacklog = false;
   #isOutputExtended = false;
+  /** The output of an extension, until it has drained. If the hard limit counted it, a pause could cost a connection. */
+  #extendedBytes = 0;
   /** The callbacks of {@link whenTaken} that wait for the client. */
   #awaitingTaken: (() => void)[] | undefined;
   #cancelGrace: (() => void) | undefined;
@@ -208,10 +210,13 @@ export class ClientConnection implements BacklogHolder {
     if (!this.isOpen) return true;
     const isReusable = this.#output.write(bytes);
     const waiting = this.#socket.writableLength;
+    const { outputBytesMax } = this.#context;
+    if (this.#isOutputExtended)
+      this.#extendedBytes = Math.min(waiting, outputBytesMax * EXTENDED_OUTPUT_SHARE);
     if (isLast && this.#output.mayLag && lingerMs !== undefined) this.linger(lingerMs);
     else if (isLast && this.#output.mayLag && Number.isFinite(graceMs)) this.release(graceMs);
     else if (isLast) this.close();
-    else if (waiting > this.#context.outputBytesMax) this.#giveUp(waiting);
+    else if (waiting > outputBytesMax + this.#extendedBytes) this.#giveUp(waiting);
     if (waiting > UNCOUNTED_BYTES_MAX) this.#countBacklog();
     return isReusable;
   }
@@ -307,6 +312,7 @@ export class ClientConnection implements BacklogHolder {
   }
 
   #drained(): void {
+    this.#extendedBytes = 0;
     this.#output.drained();
     if (this.#hasBacklog) this.#countBacklog();
     this.#reportTaken();
@@ -503,7 +509,7 @@ export class ClientConnection implements BacklogHolder {
   }
 
   #giveUp(waiting: number): void {
-    const limitBytes = this.#context.outputBytesMax;
+    const limitBytes = this.#context.outputBytesMax + this.#extendedBytes;
     this.#log(
       "warn",
       { outputBytes: waiting, limitBytes },

@@ -1,3 +1,5 @@
+import { PingHabit } from "../../../protocol/flow-control.ts";
+
 /** What has passed between the server and one client. `liveness.ts` decides from it whether the client is alive. */
 export class ClientActivity {
   /** When the client's last request or ping arrived. */
@@ -13,9 +15,11 @@ export class ClientActivity {
   /** See `SilentClient` for these two. */
   hasNewReply = false;
   eventBytes = 0;
+  readonly pingHabit: PingHabit = new PingHabit();
 
   /** Records the reply to a request other than a ping. */
-  replied(): void {
+  replied(nowMs: number, timeoutMs: number): void {
+    this.pingHabit.replied(nowMs, timeoutMs);
     this.hasNewReply = true;
     this.eventBytes = 0;
   }

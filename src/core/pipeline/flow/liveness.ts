@@ -39,6 +39,7 @@ export class Liveness {
     // its locks. A live client goes on sending, or takes its replies, which must count even after an old ping.
     const isOld = nowMs < activity.deadlockedMs + silenceLimitMs * CHECK_INTERVAL;
     activity.lastFrame = isOld ? "request" : frame;
+    activity.pingHabit.heard(activity.lastFrame === "ping", nowMs, silenceLimitMs);
     if (isOld) return;
     activity.heardMs = nowMs;
     this.#keepAlive(connection);
@@ -168,9 +169,10 @@ function isBlockedBothWays({ flow, isReadingPaused }: Connection): boolean {
 }
 
 function silentClientOf(connection: Connection): SilentClient {
-  const { eventBytes, hasNewReply, lastFrame } = connection.activity;
+  const { eventBytes, hasNewReply, lastFrame, pingHabit } = connection.activity;
   return {
     isPinging: lastFrame !== "request" && !connection.isReadingPaused,
+    pingsWhileReceiving: pingHabit.pingsWhileReceiving,
     isDelayed: isDelayed(connection),
     // A proxy takes replies even if its client is dead.
     hasNewReply: hasNewReply && lastFrame !== "proxyPing",

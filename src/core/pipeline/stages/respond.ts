@@ -44,7 +44,8 @@ export class Respond implements Stage {
       this.#context.replyCounts.completed(request, connection, false);
       if (this.#context.outbox.isFull(connection)) this.#context.pressure.awaitOutput(connection, "served");
     } else this.#closeLocal(request, connection);
-    if (operation.type !== OpCode.ping) connection.activity.replied();
+    if (operation.type !== OpCode.ping)
+      connection.activity.replied(this.#context.turn.elapsedMs, connection.silenceLimitMs);
     const replyBytes = isClosed ? 0 : Math.max(0, stats.lastResponseBytes);
     const cost =
       txn === null

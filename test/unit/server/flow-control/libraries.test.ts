@@ -88,6 +88,31 @@ describe.each(ROUTES)("%s", (route) => {
       await expectAllReplies(scene);
     });
 
+    it.each(["has crossed the first reply", "has waited behind a request"])(
+      "stays connected if a ping %s",
+      async (cause) => {
+        const scene = await pinged();
+        await scene.clock.advance(TIMEOUT_MS / 3);
+        if (cause === "has waited behind a request") {
+          await flushSlowly(scene, TIMEOUT_MS / 3);
+          scene.client.send(WRITE);
+        } else await flushSlowly(scene, 100);
+        scene.client.ping();
+        await flushSlowly(scene, 2 * TIMEOUT_MS);
+        await expectAllReplies(scene);
+      },
+    );
+
+    it("loses its session on time if it pings again between replies, and freezes", async () => {
+      const scene = await pinged();
+      scene.link.receiveBufferBytes = 128_000;
+      await flushSlowly(scene, TIMEOUT_MS / 3);
+      scene.client.ping();
+      scene.client.socket.pause();
+      await flushSlowly(scene, EXPIRY_MS);
+      expect(scene.hasSession).toBe(false);
+    });
+
     it("loses its session on time if it is dead, although its writes run", async () => {
       const scene = await pinged();
       await flushSlowly(scene, TIMEOUT_MS);
@@ -95,6 +120,26 @@ describe.each(ROUTES)("%s", (route) => {
       await flushSlowly(scene, EXPIRY_MS);
       expect(scene.hasSession).toBe(false);
     });
+  });
+
+  it("a pause costs no connection if reads that cannot wait follow the extended output", async () => {
+    const scene = await Object.assign(new FlowScene(route), { outputBytesMax: 8_000_000 }).lock();
+    const { client, clock, link, server } = scene;
+    link.bytesPerMs = 5000;
+    client.socket.pause();
+    for (const reads of [550, 400]) {
+      client.send(LARGE_READ, reads);
+      client.send(WRITE);
+    }
+    client.send(LARGE_WRITE, 400);
+    client.keepPinging();
+    clock.after(TIMEOUT_MS / 3, () => client.socket.resume());
+    for (let ms = 0; ms < TIMEOUT_MS; ms += 50) {
+      server.isDiskStalled = true;
+      await clock.advance(50);
+      server.resumeDisk();
+    }
+    await expectAllReplies(scene);
   });
 
   describe("a client that closes its session on a slow link", () => {
