@@ -1,4 +1,4 @@
-import type { Buffer } from "node:buffer";
+import { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -195,8 +195,9 @@ async function hasGrown(log: DiskReader, { isFollowed, start, end, last }: Segme
   return (await readRecords(log, end, end + 1))[0]?.zxid === last + 1;
 }
 
+/** Compares natively, because a callback for each byte of a slice is costly for a lightly loaded server. */
 function isBlank(bytes: Buffer): boolean {
-  return bytes.every((byte) => byte === 0);
+  return bytes.equals(Buffer.alloc(bytes.length));
 }
 
 /** Turns blocks into ranges of file offsets. Neighbours are joined, so that they are read together. */
