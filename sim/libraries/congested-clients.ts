@@ -67,6 +67,7 @@ export class CongestedClients implements Feature {
     for (const client of clients) if (client.isConnected) client.reconnect("the faults are over");
     if (!(await advanceUntil(TIMEOUT_MS_MAX, () => clients.every(({ isConnected }) => isConnected))))
       world.fail("liveness", "a congested client cannot connect after the faults");
+    for (const { ioThread } of members) ioThread?.endLateProbes();
     world.see({ kind: "steady", clients: clients.map(({ options }) => options.name) });
     for (const application of this.#applications) application.loadCache();
     await advance(TIMEOUT_MS_MAX * 1.5);

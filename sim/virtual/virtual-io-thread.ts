@@ -14,12 +14,15 @@ export class VirtualIoThread {
   readonly #rng: Rng;
   readonly #link: ThreadLink;
   readonly #relay: SocketRelay;
+  readonly #checkMs: number;
+  #delayMsMax = Number.POSITIVE_INFINITY;
   #stalledUntilMs = Number.NEGATIVE_INFINITY;
 
   /** @param checkMs the interval at which the main thread probes it */
   constructor(process: VirtualProcess, rng: Rng, checkMs: number, failed: () => void) {
     this.#process = process;
     this.#rng = rng;
+    this.#checkMs = checkMs;
     const onMain: Soon = (callback) => process.soon(callback);
     const toThread = this.#port(this.soon, (...record) => this.#relay.handle(...record));
     const toMain = this.#port(onMain, (...record) => this.#link.handle(...record));
@@ -49,6 +52,11 @@ export class VirtualIoThread {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#process.now().elapsedMs + ms);
   }
 
+  /** Answers each further probe in time. Two late batches add up to a stall, which a phase without faults must not have. */
+  endLateProbes(): void {
+    this.#delayMsMax = Math.floor(this.#checkMs / 2) - 2;
+  }
+
   /** Takes over a socket, and returns its stand-in for the main thread. */
   accept(id: number, socket: TcpSocket): RemoteSocket {
     const remote = this.#link.open(id, socket.remotePort, true);
@@ -73,7 +81,7 @@ export class VirtualIoThread {
     return (batch) => {
       if (batches.push(batch) > 1) return;
       const delayMs = this.#rng.below(this.#rng.below(32) === 0 ? 30 : 2);
-      this.#process.after(delayMs, () => soon(deliver));
+      this.#process.after(Math.min(delayMs, this.#delayMsMax), () => soon(deliver));
     };
   }
 }

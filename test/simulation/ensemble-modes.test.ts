@@ -46,6 +46,10 @@ describe("an ensemble in its rarer modes", { timeout: 120_000 }, () => {
       expect(seen).toContain(what);
   });
 
+  it("the delays of a thread's channel are no stall once the faults have ended", async () => {
+    await expectNoViolation({ seed: 29, mode: "congested", faultsMs: 8000 });
+  });
+
   it.each([
     ["damage", "holes repaired"],
     ["sasl", "holes repaired"],
