@@ -137,7 +137,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "close-drops-replies",
     detectedBy: ["liveness"],
-    seed: 11,
+    seed: 13,
     patch: () => replace(ClientConnection.prototype, "linger", () => ClientConnection.prototype.close),
   },
 ];
