@@ -54,7 +54,8 @@ export async function warmUp(
   const total = (): number => pids.reduce((sum, pid) => sum + processCpuSeconds(pid), 0);
   let isCompiling = true;
   for (let left = fixedRuns ?? 6 + 4 * pids.length; left > 0; left--) {
-    const [compilerBefore, allBefore] = [new Map(pids.flatMap(compilerThreads)), total()];
+    const compilerBefore = new Map(pids.flatMap(compilerThreads));
+    const allBefore = total();
     await load(seconds * 1000);
     // A JVM stops idle compiler threads, so the difference of two sums could hide the work of the remaining ones.
     const compiler = pids

@@ -27,7 +27,8 @@ export function copyManual() {
   const { files } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   const published = new Set([...files.filter((path) => path.endsWith(".md")), ...inDocs]);
   for (const path of published) {
-    const [source, copy] = [join(ROOT, path), join(PAGES, sitePath(path))];
+    const source = join(ROOT, path);
+    const copy = join(PAGES, sitePath(path));
     mkdirSync(dirname(copy), { recursive: true });
     if (path.endsWith(".md")) {
       writeFileSync(copy, withSiteLinks(path, readFileSync(source, "utf8"), published));

@@ -12,7 +12,8 @@ import { TLS_FLEET } from "./reconnecting.ts";
 
 /** With this timeout the idle side's sessions ping rarely. Under an open-loop load they ping as with one of 10 s. */
 const TIMEOUT_MS = 40_000;
-const [HIGH_RATE, LOW_RATE] = [4000, 1000];
+const HIGH_RATE = 4000;
+const LOW_RATE = 1000;
 const LEAD_IN_MS = 4000;
 const FAN_OUT_BYTES = 100_000;
 const PRODUCTION_LOAD = { workers: 48 };

@@ -84,7 +84,8 @@ async function restartAll(context: BenchContext, name: SubjectName): Promise<num
   const [cluster, probes] = await prepare(context, name);
   const { port: leader } = await cluster.leader();
   for (const port of cluster.ports) await probes.open([port]);
-  const [own, others]: [ProbeReport[], ProbeReport[]] = [[], []];
+  const own: ProbeReport[] = [];
+  const others: ProbeReport[] = [];
   for (const port of [leader, ...cluster.ports.filter((each) => each !== leader)]) {
     await wait(RUN_IN_MS);
     await cluster.processAt(port).stop();

@@ -14,7 +14,9 @@ if (isMainThread) {
   let liveBytes = 0;
   process.on("SIGUSR2", () => {
     const endBytes = usedBytes();
-    let [bytes, minor, full] = [0, 0, 0];
+    let bytes = 0;
+    let minor = 0;
+    let full = 0;
     for (const { gcType, beforeGC, afterGC } of profiler.stop()?.statistics ?? []) {
       bytes += Math.max(
         0,

@@ -66,9 +66,11 @@ export async function measureRounds(
     const cluster = clusters.get(side)!;
     const idlePids = [...clusters.values()].flatMap((each) => (each === cluster ? [] : each.pids));
     const idleCpuNow = (): number => idlePids.reduce((sum, pid) => sum + processCpuSeconds(pid), 0);
-    const [snapshotsBefore, idleCpuBefore] = [cluster.snapshotCount, idleCpuNow()];
+    const snapshotsBefore = cluster.snapshotCount;
+    const idleCpuBefore = idleCpuNow();
     const result = await measure(side);
-    const [idleCpu, residentMib] = [idleCpuNow() - idleCpuBefore, cluster.residentMib / cluster.pids.length];
+    const idleCpu = idleCpuNow() - idleCpuBefore;
+    const residentMib = cluster.residentMib / cluster.pids.length;
     await cluster.settle();
     const snapshots = cluster.snapshotCount - snapshotsBefore;
     results.push({ ...result, side, snapshots, idleCpu });

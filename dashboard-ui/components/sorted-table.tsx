@@ -54,7 +54,8 @@ export function sortedBy<Row>(
   if (sort === undefined) return rows;
   const { compare } = new Intl.Collator("en", { numeric: true });
   return rows.toSorted((a, b) => {
-    const [x, y] = [keyOf(a, sort.column), keyOf(b, sort.column)];
+    const x = keyOf(a, sort.column);
+    const y = keyOf(b, sort.column);
     const difference = typeof x === "number" && typeof y === "number" ? x - y : compare(String(x), String(y));
     return sort.isDescending ? -difference : difference;
   });

@@ -23,9 +23,11 @@ interface EditorProps {
 
 /** CodeMirror, with a line that reports the first syntax error. */
 export function Editor({ initial, language, rows, takesFocus, onChange }: EditorProps) {
-  const [host, view] = [useRef<HTMLDivElement>(null), useRef<EditorView>(null)];
+  const host = useRef<HTMLDivElement>(null);
+  const view = useRef<EditorView>(null);
   const [highlighter, marks] = useMemo(() => [new Compartment(), new Compartment()] as const, []);
-  const [[text, setText], [checked, setChecked]] = [useState(initial), useState(initial)];
+  const [text, setText] = useState(initial);
+  const [checked, setChecked] = useState(initial);
   const [unformattable, setUnformattable] = useState<string | undefined>(undefined);
   const issue = useMemo(() => issueOf(language, checked), [language, checked]);
 

@@ -30,7 +30,8 @@ export function scanXml(text: string, onValue: (path: string, source: string) =>
   const scan = (element: XmlNode, parent: string): void => {
     const tag = element.firstChild!;
     const path = `${parent}/${source(tag.getChild("TagName")!)}`;
-    const [attributes, children] = [tag.getChildren("Attribute"), element.getChildren("Element")];
+    const attributes = tag.getChildren("Attribute");
+    const children = element.getChildren("Element");
     for (const each of attributes) onValue(`${path}/@${source(each.firstChild!)}`, source(each.lastChild!));
     let content = "";
     for (let part = tag.nextSibling; part !== null; part = part.nextSibling)

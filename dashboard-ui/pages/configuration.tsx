@@ -13,7 +13,9 @@ import { visible } from "../values/visible.ts";
 /** The options in effect on each member, with their sources and defaults. */
 export function ConfigurationPage() {
   const polled = usePoll(() => call("settings"), 10_000);
-  const [chosen, filter, showsDefaults] = [useSignal(""), useSignal(""), useSignal(false)];
+  const chosen = useSignal("");
+  const filter = useSignal("");
+  const showsDefaults = useSignal(false);
   const members = polled.value ?? [];
   const member =
     members.find(({ name }) => name === chosen.value) ??

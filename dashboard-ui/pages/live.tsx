@@ -46,7 +46,9 @@ async function extended(feed: Feed, matches: (change: ZnodeChange) => boolean): 
 
 /** Changes as they commit. */
 export function LivePage() {
-  const [path, client, kind] = [useSignal(""), useSignal(route.value.path.slice(1)), useSignal("All")];
+  const path = useSignal("");
+  const client = useSignal(route.value.path.slice(1));
+  const kind = useSignal("All");
   const paused = useSignal<Feed | undefined>(undefined);
   const muted = useSignal<readonly string[]>(JSON.parse(remembered("sessionStorage", "muted") ?? "[]"));
   const setMuted = (paths: readonly string[]): void => {

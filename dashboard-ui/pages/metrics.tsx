@@ -69,7 +69,8 @@ function fittingSpan(loadSamples: LoadSamples | undefined): Span {
 /** The last hour of all members on one time axis. */
 export function MetricsPage() {
   const polled = usePoll(extended, 2500);
-  const [chosenSpan, percentile] = [useSignal<Span | undefined>(undefined), useSignal<Percentile>("p99")];
+  const chosenSpan = useSignal<Span | undefined>(undefined);
+  const percentile = useSignal<Percentile>("p99");
   const span = chosenSpan.value ?? fittingSpan(polled.value);
   const actions = (
     <>

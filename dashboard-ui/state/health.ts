@@ -17,7 +17,8 @@ export const health = computed(() => healthOf(ensemble.value.value, ensemble.val
 /** Keeps {@link ensemble} current. Unlike other polls it continues in a hidden tab, whose title shows the health. */
 export function useHealthPoll(isOverview: boolean): void {
   useLayoutEffect(() => {
-    let [round, timer] = [0, 0];
+    let round = 0;
+    let timer = 0;
     const run = async (): Promise<void> => {
       clearTimeout(timer);
       const own = ++round;

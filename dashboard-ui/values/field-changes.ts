@@ -22,7 +22,8 @@ export function fieldChanges(before: string, after: string, scanners: Scanners):
   const scan = scanners[language];
   if (scan === undefined || language !== languageOf("", after)) return undefined;
   try {
-    const [old, next] = [fieldsOf(before, scan), fieldsOf(after, scan)];
+    const old = fieldsOf(before, scan);
+    const next = fieldsOf(after, scan);
     return [...new Set([...old.keys(), ...next.keys()])]
       .map((path) => ({ path, before: old.get(path), after: next.get(path) }))
       .filter((change) => change.before !== change.after);
@@ -33,7 +34,8 @@ export function fieldChanges(before: string, after: string, scanners: Scanners):
 }
 
 function fieldsOf(text: string, scan: Scanner): Map<string, string> {
-  const [fields, repeats] = [new Map<string, string>(), new Map<string, number>()];
+  const fields = new Map<string, string>();
+  const repeats = new Map<string, number>();
   scan(text, (path, source) => {
     const occurrence = (repeats.get(path) ?? 0) + 1;
     repeats.set(path, occurrence);

@@ -14,7 +14,8 @@ export const solrCollections: ZnodeViewer = {
   title: "Solr collections",
   matches: ({ path }) => PLACE.test(path),
   async load({ path, children }, reader) {
-    const [root, one] = [path.replace(PLACE, ""), PLACE.exec(path)?.[1]];
+    const root = path.replace(PLACE, "");
+    const one = PLACE.exec(path)?.[1];
     const names = one === undefined ? children : [one];
     const live = await reader.children(`${root}/live_nodes`);
     const rows: Cell[][] = [];

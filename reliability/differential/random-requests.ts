@@ -189,9 +189,11 @@ export class RandomRequests {
   /** Sets, changes or removes a quota with the requests that a shell uses. */
   quotaChange(isHard: boolean): StreamRequest[] {
     const quota = this.#rng.pick(QUOTAS);
-    const [limits, stats] = [`${quota}/zookeeper_limits`, `${quota}/zookeeper_stats`];
+    const limits = `${quota}/zookeeper_limits`;
+    const stats = `${quota}/zookeeper_stats`;
     if (this.#rng.oneIn(5)) return [wire.remove(limits), wire.remove(stats)];
-    const [count, bytes] = [this.#rng.pick([-1, 0, 2, 5, 20]), this.#rng.pick([-1, 0, 10, 40, 400])];
+    const count = this.#rng.pick([-1, 0, 2, 5, 20]);
+    const bytes = this.#rng.pick([-1, 0, 10, 40, 400]);
     const data = isHard
       ? `count=-1,bytes=-1=;byteHardLimit=${bytes};countHardLimit=${count}`
       : `count=${count},bytes=${bytes}`;

@@ -20,7 +20,8 @@ async function staySilent(
   const helpers = await Promise.all([0, 1].map(() => startHelper("silence", port, connections / 2)));
   await forEachIndex(3 * SNAP_COUNT, 10, () => client.set("/", ""));
   const results = await Promise.all(helpers.map((finish) => finish()));
-  const [reset, closed] = [results[0]!.reset + results[1]!.reset, results[0]!.closed + results[1]!.closed];
+  const reset = results[0]!.reset + results[1]!.reset;
+  const closed = results[0]!.closed + results[1]!.closed;
   const slowest = (field: "slowestResetMs" | "slowestCloseMs"): number =>
     Math.max(...results.map((each) => each[field]));
   assert.equal(reset + closed, connections, "some connections did not reach the server");

@@ -55,7 +55,8 @@ export function manyWatchers(watchers: number): CheckVerdict {
         .filter(isOneEvent)
         .map(({ connection }) => connection),
     ).size;
-  const [first, second] = [notified(), notified()];
+  const first = notified();
+  const second = notified();
   return {
     check: MILLION_WATCHERS,
     scope: `${count(watchers)} sessions watch one znode, without sockets; each gets one event`,

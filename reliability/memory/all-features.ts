@@ -34,7 +34,8 @@ export async function allFeatures(
     const config = await sharedConfig(root, durationMs);
     const adminPorts = new Map<ServerProcess, number>();
     for (const id of IDS) {
-      const [cgroup, adminPort] = [new MemoryCgroup(`server${id}`, memoryBytes), await freePort()];
+      const cgroup = new MemoryCgroup(`server${id}`, memoryBytes);
+      const adminPort = await freePort();
       cgroups.push(cgroup);
       const options = { config: { ...config, "admin.serverPort": adminPort }, readyTimeoutMs: 300_000 };
       const server = new ServerProcess(

@@ -57,7 +57,8 @@ export async function backupCost(
       ["a full backup", { "backup.to": join(root, "full") }],
     ] as const) {
       await withServer(config, async (server) => {
-        const [peak, cpuSeconds] = [watchPeak(server), processCpuSeconds(server.pid)];
+        const peak = watchPeak(server);
+        const cpuSeconds = processCpuSeconds(server.pid);
         await backedUp(server);
         const added = peak() - idle.bytes;
         const cost = `adds ${count(added / MIB)} MiB and ${count(processCpuSeconds(server.pid) - cpuSeconds)} CPU s`;

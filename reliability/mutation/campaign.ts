@@ -40,7 +40,8 @@ function batchesOf(mutant: Mutant, { file, version, passed }: TestFileCoverage):
   const batches: Batch[] = [];
   while (left.length > 0) {
     const tests: string[] = [];
-    let [cpuMs, idleMs] = [0, 0];
+    let cpuMs = 0;
+    let idleMs = 0;
     do {
       const test = left.shift()!;
       tests.push(test.id);

@@ -72,7 +72,9 @@ export class BackupSimulation {
 
   /** Returns whether the work succeeded. */
   async #underFault(work: () => Promise<unknown>): Promise<boolean> {
-    const [disk, rng, source] = [this.#disk, this.#rng, this.#source];
+    const disk = this.#disk;
+    const rng = this.#rng;
+    const source = this.#source;
     const fault = rng.below(8);
     if (fault < 4) disk.cutPowerAt(disk.changes + rng.below(fault < 2 ? 12 : 50));
     if (fault === 4) disk.capacityBytes = disk.usedBytes + rng.below(1000);

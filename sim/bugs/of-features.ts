@@ -12,7 +12,8 @@ import type { KnownBug } from "./known-bug.ts";
 import { typeOf, withInt, withLong, zxidOf } from "./packet-bytes.ts";
 
 /** The offset of the zxid in a notification, and of the epoch in ACKEPOCH. */
-const [VOTE_ZXID_AT, ACKED_EPOCH_AT] = [12, 16];
+const VOTE_ZXID_AT = 12;
+const ACKED_EPOCH_AT = 16;
 
 /** Returns a patch that replaces one method for a run. */
 function replacing<T, K extends keyof T>(prototype: T, name: K, make: (original: T[K]) => T[K]) {

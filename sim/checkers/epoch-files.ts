@@ -14,7 +14,8 @@ export class EpochFilesChecker implements Checker {
     const { server } = seen;
     const { accepted = 0, current = 0, lastZxid } = facts.durable(server);
     const who = `server ${server}`;
-    const [oldAccepted, oldCurrent] = [this.#accepted.get(server) ?? 0, this.#current.get(server) ?? 0];
+    const oldAccepted = this.#accepted.get(server) ?? 0;
+    const oldCurrent = this.#current.get(server) ?? 0;
     this.#accepted.set(server, accepted);
     this.#current.set(server, current);
     if (accepted < oldAccepted) return `${who}: acceptedEpoch goes back from ${oldAccepted} to ${accepted}`;

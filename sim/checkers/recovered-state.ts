@@ -52,7 +52,8 @@ function compare(what: string, actual: object | string, expected: object | strin
 /** The entries that differ, one per line. */
 function differences(actual: object | string, expected: object | string): string[] {
   if (typeof actual === "string" || typeof expected === "string") return [`${actual}`, `${expected}`];
-  const [is, must] = [new Map(Object.entries(actual)), new Map(Object.entries(expected))];
+  const is = new Map(Object.entries(actual));
+  const must = new Map(Object.entries(expected));
   const keys = [...new Set([...is.keys(), ...must.keys()])].sort();
   return keys
     .map((key) => [key, JSON.stringify(is.get(key)), JSON.stringify(must.get(key))])

@@ -3,7 +3,8 @@ import type { Zxid } from "../../src/protocol/zxid.ts";
 import type { Checker, Facts, Observation } from "../observe/observation.ts";
 import { show } from "../observe/txn-history.ts";
 
-const [LOOKING, LEADING] = [0, 2];
+const LOOKING = 0;
+const LEADING = 2;
 
 /** The state of a disk when it was damaged. */
 interface Before {

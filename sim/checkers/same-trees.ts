@@ -46,7 +46,8 @@ function differenceOf(
 ): string | undefined {
   for (const path of new Set([...Object.keys(has), ...Object.keys(must)])) {
     if (path === "/zookeeper/config") continue;
-    const [is, wanted] = [JSON.stringify(has[path]), JSON.stringify(must[path])];
+    const is = JSON.stringify(has[path]);
+    const wanted = JSON.stringify(must[path]);
     if (is !== wanted) return `server ${server}: ${path} is ${is}, must be ${wanted}`;
   }
   return undefined;

@@ -39,10 +39,8 @@ export class DeposedLeaders implements Feature {
     );
     if (leader === undefined || follower === undefined) return;
     const number = ++this.#strikes;
-    const [reader, writer] = [
-      createClient(`r${number}`, leader.sid),
-      createClient(`x${number}`, follower.sid),
-    ];
+    const reader = createClient(`r${number}`, leader.sid);
+    const writer = createClient(`x${number}`, follower.sid);
     this.#clients.add(reader).add(writer);
     this.#afterCut(0, () => {
       logEvent("FAULT", `only the others notice that leader ${leader.host} is cut off`);

@@ -59,7 +59,8 @@ export class JoinCheckers {
   /** An acknowledgement that was sent before the disk was lost still counts. */
   #withLostDisks(facts: Facts): Facts {
     const durable = (server: number): Pick<DurableState, "has" | "current"> => {
-      const [disk, lost] = [facts.durable(server), this.#lost.get(server)];
+      const disk = facts.durable(server);
+      const lost = this.#lost.get(server);
       if (lost === undefined) return disk;
       const current = Math.max(disk.current ?? 0, lost.current);
       return { current, has: (zxid) => disk.has(zxid) || zxid <= lost.lastZxid };

@@ -38,7 +38,8 @@ export class Application {
   }
 
   write(): void {
-    const [client, path] = [this.#name, this.#path];
+    const client = this.#name;
+    const path = this.#path;
     const data = `${client}:${++this.#sequence}`;
     const request = { path, data: Buffer.from(data), version: -1 };
     this.client.call(OpCode.setData, SetDataRequest, request, ({ err, zxid }) => {
@@ -50,7 +51,8 @@ export class Application {
   loadCache(): void {
     const { rng, count, logEvent } = this.#context;
     const path = VALUE_PATHS[rng.below(4) === 0 ? 1 : 0]!;
-    const [size, isMixed] = [pick(LOAD_SIZES, rng)!, rng.below(2) === 0];
+    const size = pick(LOAD_SIZES, rng)!;
+    const isMixed = rng.below(2) === 0;
     logEvent(this.#name, `reads ${size} values, whose path has ${path.length} bytes`);
     for (let left = size; left > 0; left--) {
       const replied = left === 1 ? () => count("caches loaded") : undefined;

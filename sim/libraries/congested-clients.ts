@@ -85,11 +85,9 @@ export class CongestedClients implements Feature {
     const { rng, members, logEvent } = this.#context;
     const rest = members.map(({ host }) => host);
     const hosts = members.map(() => rest.splice(rng.below(rest.length), 1)[0]!);
-    const [name, timeoutMs, limits] = [
-      `${library.name}-${this.#names.length + 1}`,
-      pick(TIMEOUTS_MS, rng)!,
-      randomLimits(rng),
-    ];
+    const name = `${library.name}-${this.#names.length + 1}`;
+    const timeoutMs = pick(TIMEOUTS_MS, rng)!;
+    const limits = randomLimits(rng);
     this.#names.push(name);
     logEvent(name, `starts with a timeout of ${timeoutMs} ms and ${JSON.stringify(limits)}`);
     const client = new LibraryClient(this.#context, { name, library, hosts, timeoutMs, limits });

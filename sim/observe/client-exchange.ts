@@ -84,7 +84,8 @@ export class ClientExchange {
       } else if (frame.readInt32BE(0) === MOVE_XID) {
         if (frame.readInt32BE(8) === MoveRequest.resume) this.#isArriving = false;
       } else {
-        const [xid, op] = [frame.readInt32BE(0), frame.readInt32BE(4)];
+        const xid = frame.readInt32BE(0);
+        const op = frame.readInt32BE(4);
         this.#pending.set(xid, {
           op,
           acknowledgedBefore: this.#isArriving ? ZXID_ZERO : this.#handlers.lastAcknowledged(),

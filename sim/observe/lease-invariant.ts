@@ -21,7 +21,8 @@ export class LeaseInvariant {
   /** Call it after every step of any member. Returns a description of the violation, if there is one. */
   check(members: readonly ClockedMember[]): string | undefined {
     for (const member of members) {
-      const [{ peer }, previous] = [member, this.#latest.get(member)];
+      const { peer } = member;
+      const previous = this.#latest.get(member);
       if (peer === undefined || peer === previous) continue;
       const hadData = previous !== undefined && (previous.acceptedEpoch > 0 || this.#wiped.has(previous));
       if (hadData && peer.acceptedEpoch === 0) this.#wiped.add(peer);

@@ -39,7 +39,8 @@ export const ACTIONS = {
   async "swapped directories"({ site, rng }) {
     const [a, b] = shuffled(insiders(site), rng) as [VirtualMember, VirtualMember];
     for (const member of [a, b]) member.kill();
-    const [ofA, ofB] = [site.files(a), site.files(b)];
+    const ofA = site.files(a);
+    const ofB = site.files(b);
     await site.replace(a, ofB);
     await site.replace(b, ofA);
     await restart(site, [a, b]);
@@ -157,7 +158,8 @@ async function wrongDirectories(scene: Scene): Promise<void> {
 async function reusedEpoch({ site, rng }: Scene): Promise<void> {
   if (site.outsiders.size > 0) return;
   const [replaced, ...others] = shuffled(site.voters, rng) as [VirtualMember, ...VirtualMember[]];
-  const [absent, intact] = [others.slice(0, others.length / 2), others.slice(others.length / 2)];
+  const absent = others.slice(0, others.length / 2);
+  const intact = others.slice(others.length / 2);
   for (const member of site.members) member.kill();
   for (let count = 1 + rng.below(2); count > 0; count--) await restart(site, [replaced, ...absent]);
   for (const member of absent) member.kill();

@@ -60,7 +60,8 @@ export class VirtualIoThread {
   /** Takes over a socket, and returns its stand-in for the main thread. */
   accept(id: number, socket: TcpSocket): RemoteSocket {
     const remote = this.#link.open(id, socket.remotePort, true);
-    const [write, { observeWrite }] = [remote.write.bind(remote), socket];
+    const write = remote.write.bind(remote);
+    const { observeWrite } = socket;
     // The checkers judge a reply by the time at which the main thread has produced it.
     socket.observeWrite = () => {};
     remote.write = (frames) => {

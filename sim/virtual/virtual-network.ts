@@ -158,7 +158,8 @@ export class VirtualNetwork {
     failed: (reason: string) => void,
   ): () => void {
     const { clock } = this.#options;
-    const [there, back] = [this.path(host, to.host), this.path(to.host, host)];
+    const there = this.path(host, to.host);
+    const back = this.path(to.host, host);
     let hasEnded = false;
     const finish = (then: () => void): void => {
       if (hasEnded) return;

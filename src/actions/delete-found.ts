@@ -120,7 +120,8 @@ export async function deleteInBatches(
     bytes: BATCH_BYTES,
     bytesOf: ({ path }: FoundZnode) => OPERATION_BYTES + 2 * Buffer.byteLength(client.chroot + path),
   };
-  let [done, pauseMs] = [0, 0];
+  let done = 0;
+  let pauseMs = 0;
   const guardChanges = new Map<string, number>();
   report(done, count);
   for (const batch of levels.flatMap((level) => [...batches(level, limits)])) {

@@ -60,7 +60,8 @@ async function deleteUnchanged(
   { path, copy, znode, stat }: Original,
   now: Stat,
 ): Promise<Stat> {
-  const [check, { version }] = [op.check(copy, { version: 0 }), stat];
+  const check = op.check(copy, { version: 0 });
+  const { version } = stat;
   // A counter in use can advance until the deletion, and only a setData returns a Stat from within a multi.
   if (counterOf(now) > stat.numChildren && stat.dataLength <= REWRITTEN_BYTES_MAX) {
     try {

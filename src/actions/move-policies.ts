@@ -28,7 +28,8 @@ export async function lostPolicies(
       warning,
       exposes: false,
     }));
-  const [from, to] = [serverPathOf(client, source), serverPathOf(client, destination)];
+  const from = serverPathOf(client, source);
+  const to = serverPathOf(client, destination);
   return before.flatMap((policy) => {
     const moved = isWithin(policy.top, from) ? to + policy.top.slice(from.length) : to;
     const covering = after.filter(({ top }) => isWithin(moved, top));

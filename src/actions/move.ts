@@ -182,7 +182,8 @@ async function removeSource(
     onBatch,
   }: { source: string; destination: string; signal: AbortSignal; onBatch(): void },
 ): Promise<void> {
-  const [vanished, lowCounters]: [string[], string[]] = [[], []];
+  const vanished: string[] = [];
+  const lowCounters: string[] = [];
   const allowance = { creates: ADVANCE_MAX.other };
   const verb = `deleted after all had been copied to ${destination}`;
   const scope = pathAndAncestors(source).find((path) => isWithin(destination, path))!;

@@ -132,7 +132,8 @@ export async function checkRules(
       ? await probeRules(client, root, paths)
       : paths.find((each) => tops.some((top) => isWithin(serverPathOf(client, each), top)));
   if (path === undefined) return;
-  const [codeNumber, hint] = [ErrorCode.NOAUTH, "a rule does not let you write in this subtree"];
+  const codeNumber = ErrorCode.NOAUTH;
+  const hint = "a rule does not let you write in this subtree";
   throw new KeeperError({ code: "NOAUTH", codeNumber, path, op: name, zxid: ZXID_NONE, hint });
 }
 

@@ -21,8 +21,10 @@ export interface RestoredRules {
 
 /** Writes the present rules into a restored tree that no server uses yet. Repeating it changes nothing. */
 export function keepRules(current: DataTree, restored: DataTree): RestoredRules {
-  const [kept, saved] = [readStoredRules(current), readStoredRules(restored)];
-  const [parent, savedParent] = [current.lookup(RULES_PATH), restored.lookup(RULES_PATH)];
+  const kept = readStoredRules(current);
+  const saved = readStoredRules(restored);
+  const parent = current.lookup(RULES_PATH);
+  const savedParent = restored.lookup(RULES_PATH);
   if (parent === NO_NODE) return { kept, added: saved, omitted: [] };
   // The time of an ensemble's first rule identifies it, because no restore changes that.
   const firstMs = savedParent === NO_NODE ? current.ctime(parent) : restored.ctime(savedParent);

@@ -18,7 +18,8 @@ export function* compareTrees(current: DataTree, restored: DataTree): Generator<
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     // `keepRules` reports on the rules.
     if (path === RULES_PATH) continue;
-    const [before, after] = [current.lookup(path), restored.lookup(path)];
+    const before = current.lookup(path);
+    const after = restored.lookup(path);
     if (before === NO_NODE || after === NO_NODE) {
       yield { path, change: before === NO_NODE ? "create" : "delete", fields: [] };
     } else {

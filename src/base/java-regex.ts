@@ -135,7 +135,8 @@ class Translator {
   }
 
   #quantified(): string {
-    const [captures, choices] = [this.#captures, this.#choices];
+    const captures = this.#captures;
+    const choices = this.#choices;
     const atom = this.#atom();
     const [, count, mode] = this.#take(/^([*+?]|\{\d+(?:,\d*)?\})([?+]?)/) ?? [];
     if (count === undefined) return atom;
@@ -285,7 +286,8 @@ class Translator {
     let members = first === last ? escaped(first) : `${escaped(first)}-${escaped(last)}`;
     if (!this.#flags.includes("i")) return members;
     for (const a of [0x41, 0x61]) {
-      const [from, to] = [Math.max(first, a), Math.min(last, a + 25)];
+      const from = Math.max(first, a);
+      const to = Math.min(last, a + 25);
       if (from <= to) members += `${escaped(from ^ 0x20)}-${escaped(to ^ 0x20)}`;
     }
     return members;

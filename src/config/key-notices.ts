@@ -22,10 +22,8 @@ const LAUNCHER_PROPERTIES = ["zookeeper.log.dir", "zookeeper.log.file"];
 
 /** Returns one notice that lists the known keys and the system properties that are set and have no effect. */
 export function noticesAboutNoEffect(settings: FileSettings, properties: readonly string[]): ConfigNotice[] {
-  const [idleKeys, readProperties] = [
-    new Set<string>(),
-    new Set([...LAUNCHER_PROPERTIES, ...JVM_TLS_PROPERTIES]),
-  ];
+  const idleKeys = new Set<string>();
+  const readProperties = new Set([...LAUNCHER_PROPERTIES, ...JVM_TLS_PROPERTIES]);
   for (const option of allOptions()) {
     if (option.effect.kind === "none") for (const key of [option.key, ...option.aliases]) idleKeys.add(key);
     else for (const property of option.properties) readProperties.add(property);

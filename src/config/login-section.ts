@@ -34,7 +34,8 @@ export function readLoginSection(modules: readonly JaasModule[]): LoginSection {
   for (const { module, options } of modules) {
     for (const [key, value] of options)
       if (key.startsWith(USER)) users.set(key.slice(USER.length), new Secret(value));
-    const [username, password] = [options.get("username"), options.get("password")];
+    const username = options.get("username");
+    const password = options.get("password");
     if (/(^|\.)Krb5LoginModule$/.test(module)) kerberos = readKerberos(options);
     // Kafka's installations often name its PlainLoginModule, which has the same options.
     else if (!/(^|\.)(Digest|Plain)LoginModule$/.test(module)) foreignModules.push(module);

@@ -142,13 +142,15 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
     return { path: created.path };
   },
   async set(call) {
-    const [client, { data, ...seen }] = [await call.client(), call.validate(ARGUMENTS.set)];
+    const client = await call.client();
+    const { data, ...seen } = call.validate(ARGUMENTS.set);
     await checkUnchanged(client, seen, "version");
     const bytes = data === null ? null : bytesOf(data, seen.path);
     return statOf(await client.set(seen.path, bytes, { version: seen.version }));
   },
   async setAcl(call) {
-    const [client, { acl, ...seen }] = [await call.client(), call.validate(ARGUMENTS.setAcl)];
+    const client = await call.client();
+    const { acl, ...seen } = call.validate(ARGUMENTS.setAcl);
     await checkUnchanged(client, seen, "aversion");
     return statOf(await client.setAcl(seen.path, aclOf(acl, seen.path), { aversion: seen.version }));
   },

@@ -17,7 +17,8 @@ export async function readDescendants(client: Client, root: string, memory: Resp
   const descendants = [];
   const denied = new Set<string>();
   const onDenied = (path: string): void => void denied.add(path);
-  let [znodes, bytes] = [0, 0];
+  let znodes = 0;
+  let bytes = 0;
   const tooLarge = (): never => {
     const message = `${root} has more than ${readZnodes} znodes or ${readBytes} bytes below it. Read it in pages with ?children&pageSize=1000, or as a stream with /v1/watch?recursive&from=state&path=${root}.`;
     throw new ApiError(413, "TOOLARGE", message, { path: root });

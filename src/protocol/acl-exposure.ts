@@ -1,7 +1,11 @@
 import type { ACL } from "./records/data.ts";
 
 /** The permission bits (client-protocol 6.1). */
-const [READ, WRITE, CREATE, DELETE, ADMIN] = [1, 2, 4, 8, 16];
+const READ = 1;
+const WRITE = 2;
+const CREATE = 4;
+const DELETE = 8;
+const ADMIN = 16;
 const ANYONE = { scheme: "world", id: "anyone" };
 
 /**

@@ -11,7 +11,8 @@ export interface AclEntry {
  * Returns undefined if the entry has fewer than two colons.
  */
 export function aclEntryParts(entry: string): AclEntry | undefined {
-  const [first, last] = [entry.indexOf(":"), entry.lastIndexOf(":")];
+  const first = entry.indexOf(":");
+  const last = entry.lastIndexOf(":");
   if (first === last) return undefined;
   return { scheme: entry.slice(0, first), id: entry.slice(first + 1, last), perms: entry.slice(last + 1) };
 }

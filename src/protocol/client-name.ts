@@ -28,7 +28,8 @@ export function writeClientName(writer: JuteWriter, name: string): void {
 export function readClientName(reader: JuteReader): string | undefined {
   try {
     while (reader.remaining > 0) {
-      const [tag, bytes] = [reader.readInt(), reader.readBuffer()];
+      const tag = reader.readInt();
+      const bytes = reader.readBuffer();
       if (tag === NAME_TAG && bytes !== null)
         return displayable(new TextDecoder().decode(bytes)) || undefined;
     }

@@ -5,7 +5,8 @@ interface ACL {
   readonly id: { readonly scheme: string | null; readonly id: string | null };
 }
 
-const [ADMIN, ALL] = [16, 31];
+const ADMIN = 16;
+const ALL = 31;
 
 /** Who stands above the rules, besides super users. The names have no password hashes. */
 export interface RuleAuthorities {

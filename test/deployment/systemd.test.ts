@@ -8,7 +8,8 @@ import { type Build, EARLIER, packedIn } from "./support/files.ts";
 import { Guest } from "./support/guest.ts";
 import { DEADLINE_MS } from "./support/run.ts";
 
-const [PLAIN_PORT, TLS_PORT] = [2182, 2281];
+const PLAIN_PORT = 2182;
+const TLS_PORT = 2281;
 const UNITS = "/opt/menagerie/lib/node_modules/menagerie/deploy";
 // The guest's ports are forwarded, so `apply` could not reach them by its name. These run the same host script.
 const INSTALL = "scp -rp ensemble/guest guest:setup && ssh guest 'sh setup/install.sh && rm -r setup'";

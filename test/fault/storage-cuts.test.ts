@@ -173,7 +173,8 @@ async function checkEpochs(disk: VirtualDisk, promises: Promises): Promise<void>
     expect(epoch ?? 0).toBeGreaterThanOrEqual(promises.epoch.written);
     expect(epoch ?? 0).toBeLessThanOrEqual(promises.epoch.begun);
   }
-  const [accepted, current] = [await epochs.readAccepted(), await epochs.readCurrent()];
+  const accepted = await epochs.readAccepted();
+  const current = await epochs.readCurrent();
   expect(accepted ?? 0).toBeGreaterThanOrEqual(current ?? 0);
 }
 

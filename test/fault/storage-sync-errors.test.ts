@@ -61,7 +61,8 @@ test.each([
   ["win32", "EIO", "rejected"],
   ["linux", "EACCES", "rejected"],
 ] as const)("on %s, a directory sync that fails with %s is %s", async (platform, code, status) => {
-  const [directory, disk] = [newDirectory(), await diskWith({ fsync: failWith(code) })];
+  const directory = newDirectory();
+  const disk = await diskWith({ fsync: failWith(code) });
   pretendPlatform(platform);
   expect(await Promise.allSettled([disk.syncDirectory(directory)])).toMatchObject([{ status }]);
 });

@@ -64,7 +64,7 @@ describe("a power failure at every write boundary of a truncation in pieces", ()
 
   it.each<CrashKind>(["lost", "kept", "reordered"])("unsynced writes %s", async (kind) => {
     const lengths = new Set<number>();
-    for (let [cutAt, isDone] = [0, false]; !isDone; cutAt++) {
+    for (let cutAt = 0, isDone = false; !isDone; cutAt++) {
       const rng = createPrng(cutAt);
       const { disk, directory } = await writeHistory([20, 40]);
       disk.put(`${directory.logDir}/log.2e`, logBytes(range(46, HISTORY_LAST), large));
@@ -94,7 +94,8 @@ describe.each(["uncommitted", "doubtful"] as const)(
   (state) => {
     /** Runs a truncation whose flushes end in the order that the seed selects. */
     async function truncate(source: VirtualDisk, to: number, seed: number, cutAt: number) {
-      const [clock, rng] = [new VirtualClock(), createPrng(seed)];
+      const clock = new VirtualClock();
+      const rng = createPrng(seed);
       const delay = async (operation: string): Promise<void> => {
         if (operation.startsWith("sync"))
           await new Promise<void>((done) => clock.after(1 + rng.below(9), done));

@@ -21,7 +21,8 @@ afterAll(async () => {
 });
 
 async function type(line: string): Promise<{ out: string; err: string[]; exitCode: number }> {
-  let [out, err] = ["", ""];
+  let out = "";
+  let err = "";
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const streams = { input: Readable.from([Buffer.from(`${line}\n`)]), output, isTerminal: false };
   const exitCode = await runZkCli(["-server", server.address], {}, streams);

@@ -26,7 +26,8 @@ afterAll(async () => {
 });
 
 async function run(args: readonly string[], input: readonly Buffer[] = [], flags = "") {
-  let [out, err] = ["", ""];
+  let out = "";
+  let err = "";
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const streams = { input: Readable.from(input), output, isTerminal: false };
   const exitCode = await runZkCli(["-server", server.address, ...args], { CLIENT_JVMFLAGS: flags }, streams);

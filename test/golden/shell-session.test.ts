@@ -39,7 +39,8 @@ function withoutBanner(lines: readonly string[]): string[] {
 }
 
 async function call(args: readonly string[], address = server.address): Promise<Called> {
-  let [out, err] = ["", ""];
+  let out = "";
+  let err = "";
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const streams = { input: Readable.from([]), output, isTerminal: false };
   const exitCode = await runZkCli(["-server", address, ...args], {}, streams);

@@ -82,7 +82,8 @@ test("kubectl rollout restart waits while zk-2 is down", async () => {
 });
 
 test("a typo restarts no pod, and a rollback needs no restart either", async () => {
-  const [before, good] = [cluster.addresses("zk"), await revision()];
+  const before = cluster.addresses("zk");
+  const good = await revision();
   await expect(startUpgrade("--set=config.tickTime=2s00")).rejects.toThrow("config.tickTime");
   await cluster.awaitController("the configuration is invalid", () =>
     startUpgrade("--set=config.metricsProvider\\.className=Promethues"),
@@ -99,7 +100,8 @@ test("a typo restarts no pod, and a rollback needs no restart either", async () 
 });
 
 test("a setting that only fails at run time costs one pod, which a rollback repairs", async () => {
-  const [before, good] = [cluster.addresses("zk"), await revision()];
+  const before = cluster.addresses("zk");
+  const good = await revision();
   await startUpgrade(FATAL_SETTING);
   await eventually("a server keeps failing", async () =>
     replaced(before).some((pod) => cluster.kubelet.pod(pod).runner.restarts >= 5),

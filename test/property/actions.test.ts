@@ -148,7 +148,8 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
   },
 
   async "find --delete"(run) {
-    const [client, { signal }] = [run.client(), run.controller];
+    const client = run.client();
+    const { signal } = run.controller;
     await run.govern();
     const options = { signal, znodesPerSecond: run.scenario.batchSize };
     const result = await settled(
@@ -169,7 +170,8 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     await run.govern();
     await expectNoTxn(() => move(true));
     const result = await settled(move(false));
-    const [left, moved] = [await run.read(), await run.read(`${run.top}-new`)];
+    const left = await run.read();
+    const moved = await run.read(`${run.top}-new`);
     for (const [path, { data }] of run.model)
       expect((left.get(path) ?? moved.get(path))?.data, path).toBe(data);
     if (rule?.effect.startsWith("read=")) return expect([result, moved.size]).toEqual([expect.any(Error), 0]);
@@ -199,7 +201,8 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
   async "acl set -R"(run) {
     // The second ACL locks the caller out.
     const acl = run.scenario.variant ? "world:anyone:cdra" : "digest:app:hash:cdrwa";
-    const [client, { signal }] = [run.client(), run.controller];
+    const client = run.client();
+    const { signal } = run.controller;
     await run.govern();
     const result = await settled(
       planAclChange(client, run.root, { signal }).then((targets) =>

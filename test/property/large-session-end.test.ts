@@ -83,7 +83,8 @@ function run(seed: number, isSkipping: boolean) {
 it.each([1, 2, 3, 4, 5, 6, 7, 8])(
   "a large session ends with the same tree, counts and events (seed %i)",
   (seed) => {
-    const [skipping, reporting] = [run(seed, true), run(seed, false)];
+    const skipping = run(seed, true);
+    const reporting = run(seed, false);
     expect(skipping.state).toEqual(reporting.state);
     expect(skipping.reports).toBeLessThan(reporting.reports);
   },

@@ -59,7 +59,8 @@ class World {
   churn(sizeOf: () => number): void {
     const rng = this.#rng;
     for (let bytes = 0; bytes < 12 * MIB; ) {
-      const [path, size] = [`/${this.log.length}`, sizeOf()];
+      const path = `/${this.log.length}`;
+      const size = sizeOf();
       this.commit(createBody(path, this.#value(path, size), { parentCVersion: this.log.length + 1 }));
       bytes += 400 + size;
     }
@@ -117,7 +118,8 @@ it.each(CASES)("a tree gives back the memory of deleted znodes with %s (seed %i)
   const fresh = newDatabase();
   loadStream(writeSnapshot(database, MIB).stream, fresh, database.lastProcessedZxid);
   world.expectModelIn(fresh);
-  const [churned, loaded] = [database.tree.memory(), fresh.tree.memory()];
+  const churned = database.tree.memory();
+  const loaded = fresh.tree.memory();
   expect(footprintOf(churned)).toBeLessThanOrEqual(1.5 * footprintOf(loaded));
   expect(churned.reservedBytes).toBeLessThanOrEqual(1.5 * loaded.reservedBytes + 4 * MIB);
 });

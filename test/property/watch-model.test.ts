@@ -26,7 +26,8 @@ class WatchModel {
   ): Set<number> {
     const served = new Set<number>();
     for (const [key, modes] of [...table]) {
-      const [connection, watched] = [Number(key.split(" ")[0]), key.split(" ")[1]!];
+      const connection = Number(key.split(" ")[0]);
+      const watched = key.split(" ")[1]!;
       const isAbove = watched === "/" || path.startsWith(`${watched}/`);
       if (watched === path) {
         served.add(connection);

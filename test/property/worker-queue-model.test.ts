@@ -29,7 +29,8 @@ interface Task {
 it.each(seeds)(
   "workers keep the order, make progress and complete every healthy job (SEED=%i)",
   async (seed) => {
-    const [rng, clock] = [createPrng(seed), new VirtualClock()];
+    const rng = createPrng(seed);
+    const clock = new VirtualClock();
     const draw = <const T>(...choices: T[]): T => choices[rng.below(choices.length)]!;
     const now = (): number => Math.floor(clock.now().elapsedMs);
     const server = new SimulatedServer(clock, rng);
@@ -48,7 +49,8 @@ it.each(seeds)(
       delayMs: number,
     ): void {
       const task = { index: tasks.length, kind, durationMs };
-      const [priority, dueMs] = [draw(0, 100, 100, 100, 200), now() + delayMs];
+      const priority = draw(0, 100, 100, 100, 200);
+      const dueMs = now() + delayMs;
       const name = `${queue.path} ${task.index} (${kind}, priority ${priority}, delay ${delayMs})`;
       tasks.push(task);
       model.jobs.push({
@@ -146,7 +148,8 @@ it.each(seeds)(
     }
 
     async function burst(): Promise<void> {
-      const [queue, delays] = [draw(...queues), draw([0], [100], [0, 0, 100, 4000])];
+      const queue = draw(...queues);
+      const delays = draw([0], [100], [0, 0, 100, 4000]);
       for (let left = draw(3, 8, 22); left > 0; left--) {
         const kind = rng.below(5) > 0 ? "healthy" : draw("throwsTwice", "throwsTwice", "hangsOnce", "throws");
         put(queue, kind, draw(10, 500, 1500), draw(...delays));

@@ -19,11 +19,13 @@ it.each(["4142a6e0", "ae4e6f32"])(
     extract(commit, ["src"], release);
     await bundle([join(release, "src/cli/main.ts")], release);
     await using server = await startTestServer();
-    const [zk, login] = [await server.connect(), ["--server", server.connectString, "--auth", "ann:s3cr3t"]];
+    const zk = await server.connect();
+    const login = ["--server", server.connectString, "--auth", "ann:s3cr3t"];
     const runRelease = (...args: string[]) =>
       promisify(execFile)(process.execPath, [join(release, "main.mjs"), ...args, ...login]);
     const exportTo = (dir: string) => runMenagerie(["export", "/app", "--dir", dir, ...login]);
-    const [dir, idle] = [directoryWith({ foreign: "f" }), directoryWith()];
+    const dir = directoryWith({ foreign: "f" });
+    const idle = directoryWith();
     await runRelease("import", directoryWith({ ...FILES, "old/x": "1" }), "/app");
     await runRelease("acl", "set", "/app/binary", "auth::cdrwa");
     await zk.create("/app/instance", { data: "address", mode: "ephemeral" });

@@ -87,7 +87,9 @@ describe("the tiers", () => {
   });
 
   test.each(["unit", "integration"] as const)("CI runs each file of %s once", (name) => {
-    const [quick, rest, ci] = [filesOf(name, "quick"), filesOf(name, "ci", "quick"), filesOf(name, "ci")];
+    const quick = filesOf(name, "quick");
+    const rest = filesOf(name, "ci", "quick");
+    const ci = filesOf(name, "ci");
     const all = filesOf(name, "full", "full").exclude;
     const running = ({ exclude }: typeof ci): string[] => all.filter((file) => !exclude.includes(file));
     expect(running(rest)).not.toEqual([]);

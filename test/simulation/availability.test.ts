@@ -125,7 +125,8 @@ it("each leader change takes three flushes in series, as Apache's does", () => {
     for (const each of cluster.members)
       each.diskLatencyMs = (operation) => (operation.startsWith("sync") ? flushMs : 0);
     while (sids.length > 3) {
-      const [leader, beganMs] = [leaderOf(cluster)!, cluster.world.nowMs];
+      const leader = leaderOf(cluster)!;
+      const beganMs = cluster.world.nowMs;
       member(cluster, leader).kill();
       sids = sids.filter((sid) => sid !== leader);
       await untilServing(cluster, ...sids);

@@ -35,7 +35,8 @@ describe("an ensemble of production servers with and without faults", { timeout:
       await expectNoViolation({ seed: 6, mode: "plain", testsLeases: false, hasSnapshotInterval, write });
       return count;
     };
-    const [eager, resting] = [await snapshotsWith(false), await snapshotsWith(true)];
+    const eager = await snapshotsWith(false);
+    const resting = await snapshotsWith(true);
     expect(resting).toBeGreaterThan(5);
     expect(resting).toBeLessThan(eager * 0.75);
   });

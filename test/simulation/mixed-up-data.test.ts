@@ -135,7 +135,8 @@ it.each([
       const [outsider, ...others] = ensemble.members as [VirtualMember, ...VirtualMember[]];
       await restart(ensemble, ensemble.members);
       for (let count = 0; count < 3; count++) await ensemble.write();
-      const [real, { writes }] = [filesOf(outsider, removed), ensemble];
+      const real = filesOf(outsider, removed);
+      const { writes } = ensemble;
       for (const member of ensemble.members) await ensemble.replace(member, new Map());
       ensemble.writes = [];
       await ensemble.cluster.clock.advance(BEYOND_SKEW_MS);

@@ -296,7 +296,8 @@ it("a ping that was sent during a move does not wait for a write that must be se
 it("a local session moves only after its upgrade", () =>
   moveScene(
     async ({ application: connect, interrupt, until }) => {
-      const [local, upgraded] = [await connect(), await connect()];
+      const local = await connect();
+      const upgraded = await connect();
       upgraded.send("create", creation("/e", 1));
       await until("it can move", () => upgraded.link.isMovable);
       for (const application of [local, upgraded]) await interrupt(application);

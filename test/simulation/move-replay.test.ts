@@ -25,7 +25,8 @@ const untilAnswered = ({ until }: MoveScene, application: RelayedApplication, xi
 
 /** Sends every kind of write, with reads between them, and returns the last xid. */
 function sendEverything(application: RelayedApplication, top: string): number {
-  const [a, b] = [`${top}/a`, `${top}/b`];
+  const a = `${top}/a`;
+  const b = `${top}/b`;
   const send = application.send.bind(application);
   send("exists", { path: a, watch: true });
   send("create2", creation(a));

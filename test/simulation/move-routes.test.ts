@@ -148,7 +148,8 @@ it("the proxy keeps the pipelined requests of several clients intact for a move"
     await until(cluster, "all can move", () => proxy.status().movableSessions === 3);
     const dead = cluster.members.find(({ sid }) => sid !== leaderOf(cluster))!;
     cluster.network.cut(hostOf(PROXY), dead.host);
-    const [sent, created]: [string[], string[]] = [[], []];
+    const sent: string[] = [];
+    const created: string[] = [];
     for (let round = 0; round < 5; round++) {
       for (const { client, name } of clients) {
         sent.push(`/${name}-${round}`);

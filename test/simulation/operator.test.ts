@@ -25,7 +25,9 @@ describe("an operator's mistakes", { timeout: 120_000 }, () => {
 it("a voter's proof halts every member, until that voter stops", { timeout: 120_000 }, async () => {
   await ScriptedCluster.run({ seed: 1, checkers: [] }, async (cluster) => {
     const site = new OperatedEnsemble(cluster, 3);
-    const [complete, behind, replaced] = [site.members[0]!, site.members[1]!, site.members[2]!];
+    const complete = site.members[0]!;
+    const behind = site.members[1]!;
+    const replaced = site.members[2]!;
     for (const member of [behind, replaced, complete]) member.start();
     await site.settle();
     await site.write();

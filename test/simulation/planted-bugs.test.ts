@@ -25,10 +25,8 @@ it("the search for a bug that no checker detects ends", async () => {
 it("--update-seeds rewrites a stale seed in the source and the manual, and no other", async () => {
   const root = mkdtempSync(join(tmpdir(), "menagerie-seeds-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const [source, manual] = [
-    join(root, "sim/bugs/of-messages.ts"),
-    join(root, "docs/internals/simulation.md"),
-  ];
+  const source = join(root, "sim/bugs/of-messages.ts");
+  const manual = join(root, "docs/internals/simulation.md");
   cpSync(new URL("../../sim/bugs/of-messages.ts", import.meta.url), source);
   cpSync(new URL("../../docs/internals/simulation.md", import.meta.url), manual);
   const before = [source, manual].map((file) => readFileSync(file, "utf8"));

@@ -337,7 +337,8 @@ describe.each([1, 4])("in an ensemble that began on Apache, foreign files of %i 
       await site.restart();
       for (const _ of [1, 2]) await site.write();
     }
-    const [foreign, writes] = [site.files(site.first), site.writes.splice(0)];
+    const foreign = site.files(site.first);
+    const writes = site.writes.splice(0);
     await site.wipe();
     await site.restart();
     await site.write();

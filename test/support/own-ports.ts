@@ -9,7 +9,8 @@ const FIRST_TEST_PORT = 10_000;
  */
 export function confineToOwnPorts(): () => void {
   const own = new Set<number>();
-  const [{ connect }, { listen }] = [Socket.prototype, Server.prototype];
+  const { connect } = Socket.prototype;
+  const { listen } = Server.prototype;
   const portOf = (first: unknown): number =>
     Number(typeof first === "object" ? (first as { port?: unknown } | null)?.port : first);
 
@@ -26,7 +27,8 @@ export function confineToOwnPorts(): () => void {
   Socket.prototype.connect = function (this: Socket, ...args: unknown[]) {
     // `net.connect` passes its arguments as one array.
     const [first, second] = args.flat() as [{ host?: string }, unknown];
-    const [port, host] = [portOf(first), first.host ?? (typeof second === "string" ? second : "localhost")];
+    const port = portOf(first);
+    const host = first.host ?? (typeof second === "string" ? second : "localhost");
     if (Number.isNaN(port) || (own.has(port) && /^(localhost|127\.|::1$)/.test(host)))
       return Reflect.apply(connect, this, args);
     process.nextTick(() => this.destroy(refusal("ECONNREFUSED", port)));

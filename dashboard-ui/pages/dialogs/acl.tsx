@@ -12,11 +12,10 @@ import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
 /** Replaces the ACL of a znode, and optionally of everything below it. */
 export function AclDialog({ path, znode: { acl, stat }, onClose }: ZnodeDialogProps) {
-  const [rows, isRecursive] = [useSignal<readonly AclEntry[]>(rowsOf(acl)), useSignal(false)];
-  const [progress, isDone] = [
-    useSignal<AclProgress>({ changed: 0, failed: 0, examples: [] }),
-    useSignal(false),
-  ];
+  const rows = useSignal<readonly AclEntry[]>(rowsOf(acl));
+  const isRecursive = useSignal(false);
+  const progress = useSignal<AclProgress>({ changed: 0, failed: 0, examples: [] });
+  const isDone = useSignal(false);
   const save = async (closed: AbortSignal) => {
     const request = { path, czxid: stat.czxid, version: stat.aversion, acl: entriesOf(rows.value) };
     if (!isRecursive.value) await call("setAcl", request);

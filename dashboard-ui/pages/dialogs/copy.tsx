@@ -23,10 +23,8 @@ export function MoveDialog(props: ZnodeDialogProps) {
 function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps & { verb: "Copy" | "Move" }) {
   const isMove = verb === "Move";
   const destination = useSignal(isMove ? path : `${path}-copy`);
-  const [step, isRunning] = [
-    useSignal<"choose" | "previewed" | "writing" | "done">("choose"),
-    useSignal(false),
-  ];
+  const step = useSignal<"choose" | "previewed" | "writing" | "done">("choose");
+  const isRunning = useSignal(false);
   const progress = useSignal<CopyProgress | undefined>(undefined);
   const run = async (closed: AbortSignal) => {
     const isPreview = step.value !== "previewed";

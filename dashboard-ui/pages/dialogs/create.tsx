@@ -21,11 +21,9 @@ const MODES: Record<string, string> = {
 
 /** Creates a child. ZooKeeper does not inherit ACLs, so the form starts with the parent's. */
 export function CreateDialog({ path, znode, onClose }: ZnodeDialogProps) {
-  const [name, mode, draft] = [
-    useSignal(""),
-    useSignal("Persistent"),
-    useSignal<Draft>({ form: "text", text: "" }),
-  ];
+  const name = useSignal("");
+  const mode = useSignal("Persistent");
+  const draft = useSignal<Draft>({ form: "text", text: "" });
   const acl = useSignal<readonly AclEntry[]>(
     rowsOf([...new Set(znode.acl.map((entry) => (isMasked(entry) ? "auth::cdrwa" : entry)))]),
   );

@@ -17,8 +17,10 @@ interface DataFieldProps {
 
 /** Edits data as text in one of the known languages, or as hex. */
 export function DataField({ draft, language, rows, takesFocus = false }: DataFieldProps) {
-  const [problem, hasChosen] = [useSignal(""), useSignal(false)];
-  const [isHex, current] = [draft.value.form === "hex", language.value];
+  const problem = useSignal("");
+  const hasChosen = useSignal(false);
+  const isHex = draft.value.form === "hex";
+  const current = language.value;
   const choose = (choice: Language | "Hex"): void => {
     try {
       if (isHex !== (choice === "Hex"))

@@ -13,7 +13,8 @@ import type { ZnodeDialogProps } from "./znode-dialog.ts";
 export function DeleteDialog({ path, znode: { stat }, onClose }: ZnodeDialogProps) {
   const isSubtree = stat.numChildren > 0;
   const below = usePoll(() => call("count", { path }), ONCE).value;
-  const [typed, deleted] = [useSignal(""), useSignal(0)];
+  const typed = useSignal("");
+  const deleted = useSignal(0);
   const remove = async (closed: AbortSignal) => {
     const order = { path, czxid: stat.czxid, version: stat.version, scope: isSubtree ? "subtree" : "znode" };
     for await (const total of stream("delete", order, closed)) deleted.value = total;

@@ -26,7 +26,8 @@ export function EditDialog({ path, znode, onClose }: ZnodeDialogProps) {
   const isReviewing = reviewed.value !== undefined;
   const submit = async () => {
     if (!isReviewing) {
-      const [{ form, text }, data] = [draft.value, toBase64(bytesOfDraft(draft.value))];
+      const { form, text } = draft.value;
+      const data = toBase64(bytesOfDraft(draft.value));
       const issue = form === "hex" ? undefined : (await loadEditor()).issueOf(language.value, text);
       [syntaxError.value, reviewed.value] = [issue?.describe(text), data];
       return "stay";

@@ -12,7 +12,10 @@ import type { ZnodeDialogProps } from "./znode-dialog.ts";
 
 /** Saves a subtree as a file, and says what is missing from it. */
 export function ExportDialog({ path, onClose }: ZnodeDialogProps) {
-  const [total, denied, hasMasks, isDone] = [useSignal(0), useSignal(0), useSignal(false), useSignal(false)];
+  const total = useSignal(0);
+  const denied = useSignal(0);
+  const hasMasks = useSignal(false);
+  const isDone = useSignal(false);
   const run = async (closed: AbortSignal) => {
     const znodes: ExportedZnode[] = [];
     for await (const step of stream("export", { path }, closed)) {

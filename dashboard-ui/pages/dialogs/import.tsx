@@ -19,15 +19,16 @@ function explain(error: unknown): never {
 
 /** Imports an export. A preview comes first, which checks the whole file and changes nothing. */
 export function ImportDialog({ path, onClose }: ZnodeDialogProps) {
-  const [file, target, overwrites] = [
-    useSignal<File | undefined>(undefined),
-    useSignal(path),
-    useSignal(false),
-  ];
-  const [counts, isGuessed] = [useSignal<ImportCounts | undefined>(undefined), useSignal(false)];
+  const file = useSignal<File | undefined>(undefined);
+  const target = useSignal(path);
+  const overwrites = useSignal(false);
+  const counts = useSignal<ImportCounts | undefined>(undefined);
+  const isGuessed = useSignal(false);
   const step = useSignal<"choose" | "previewed" | "writing" | "done">("choose");
-  const [isRunning, origin] = [useSignal(false), useSignal("")];
-  const [warnings, progress] = [useSignal<readonly string[]>([]), useSignal("")];
+  const isRunning = useSignal(false);
+  const origin = useSignal("");
+  const warnings = useSignal<readonly string[]>([]);
+  const progress = useSignal("");
   const run = async (closed: AbortSignal) => {
     const chosen = file.value!;
     if (chosen.size > FILE_BYTES_MAX)

@@ -24,8 +24,11 @@ export function RestoreDialog({
   target: RestoreTarget;
   onClose(): void;
 }) {
-  const [preview, problem] = [useSignal<RestorePreview | undefined>(undefined), useSignal("")];
-  const [applied, warnings, isPartial] = [useSignal(0), useSignal<readonly string[]>([]), useSignal(false)];
+  const preview = useSignal<RestorePreview | undefined>(undefined);
+  const problem = useSignal("");
+  const applied = useSignal(0);
+  const warnings = useSignal<readonly string[]>([]);
+  const isPartial = useSignal(false);
   // The preview is not polled, so that it cannot change between review and confirmation.
   const load = async (closed: AbortSignal): Promise<void> => {
     [preview.value, problem.value, isPartial.value] = [undefined, "", false];

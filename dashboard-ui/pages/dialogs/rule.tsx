@@ -17,7 +17,9 @@ const EXAMPLES = [
 
 /** Adds a rule. One that was suggested starts in report-only mode. */
 export function AddRuleDialog({ suggested, onClose }: { suggested: string; onClose(): void }) {
-  const [rule, expiry, comment] = [useSignal(suggested), useSignal(""), useSignal("")];
+  const rule = useSignal(suggested);
+  const expiry = useSignal("");
+  const comment = useSignal("");
   const isReportOnly = useSignal(suggested !== "");
   const add = async () => {
     const duration = expiry.value.trim();

@@ -18,12 +18,11 @@ const HINTS = {
 
 /** Asks for ZooKeeper credentials. */
 export function SignInDialog() {
-  const [scheme, user, password] = [
-    useSignal<keyof typeof HINTS>(about.value?.hasCertificate ? "Certificate" : "Digest"),
-    useSignal(""),
-    useSignal(""),
-  ];
-  const [problem, hasSucceeded] = [useSignal(""), useRef(false)];
+  const scheme = useSignal<keyof typeof HINTS>(about.value?.hasCertificate ? "Certificate" : "Digest");
+  const user = useSignal("");
+  const password = useSignal("");
+  const problem = useSignal("");
+  const hasSucceeded = useRef(false);
   const needsPassword = scheme.value !== "Certificate";
   const signIn = async () => {
     const { page, path } = route.value;

@@ -32,7 +32,8 @@ interface Start {
 
 /** The children of a znode as a table. */
 export function ChildrenCard({ path, stat }: { path: string; stat: ZnodeStat }) {
-  const [typed, isWanted] = [useSignal(""), useSignal(stat.numChildren <= UNPAGED_MAX)];
+  const typed = useSignal("");
+  const isWanted = useSignal(stat.numChildren <= UNPAGED_MAX);
   const filter = useSettled(typed.value.trim(), 250);
   const [order, setOrder] = useState<Order>({ column: "Name", isDescending: false });
   const isShown = isWanted.value || about.value?.isEmbedded;
@@ -68,7 +69,8 @@ function Pages(props: {
 }) {
   const { path, stat, filter, order } = props;
   const [starts, setStarts] = useState<readonly Start[]>([{ cursor: undefined, offset: 0 }]);
-  const [[wantedPage, setPage], [accepted, accept]] = [useState(0), useState({ pzxid: stat.pzxid })];
+  const [wantedPage, setPage] = useState(0);
+  const [accepted, accept] = useState({ pzxid: stat.pzxid });
   const [{ range, failure, isLoading }, setLoaded] = useState<{
     range?: ChildRange;
     failure?: Failure;

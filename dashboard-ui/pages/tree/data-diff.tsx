@@ -66,7 +66,8 @@ function comparable(before: string, after: string): [string, string] {
   const both = [before, after];
   const indent = both.every(isJson) ? indentJson : both.every(isXml) ? indentXml : undefined;
   if (indent === undefined || both.every((text) => text.trim().includes("\n"))) return [before, after];
-  const [old, next] = [indent(before), indent(after)];
+  const old = indent(before);
+  const next = indent(after);
   return old === next ? [before, after] : [old, next];
 }
 

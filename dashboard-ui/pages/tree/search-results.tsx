@@ -20,7 +20,9 @@ export function SearchResults({ text }: { text: string }) {
 }
 
 function Search({ text, scope }: { text: string; scope: string }) {
-  const [paths, progress, problem] = [useSignal<readonly string[]>([]), useSignal("0 znodes"), useSignal("")];
+  const paths = useSignal<readonly string[]>([]);
+  const progress = useSignal("0 znodes");
+  const problem = useSignal("");
   const state = useSignal<"Searching" | "Searched" | "Stopped after">("Searching");
   const stopper = useMemo(() => new AbortController(), []);
   const run = async (): Promise<void> => {

@@ -12,7 +12,8 @@ import { HistoricalView, ZnodeView } from "./znode-view.tsx";
 /** The tree or the results of a search, beside the selected znode. */
 export function TreePage() {
   const model = useMemo(() => new TreeModel(), []);
-  const [typed, searched] = [useSignal(""), useSignal("")];
+  const typed = useSignal("");
+  const searched = useSignal("");
   const { path, at } = route.value;
   useSignalEffect(() => {
     if (typed.value === "") searched.value = "";

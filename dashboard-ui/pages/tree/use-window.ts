@@ -34,7 +34,8 @@ export function useWindow(rowCount: number) {
     /** Brings a row into view: by a step if it is near, and otherwise to the upper part. */
     scrollTo(index: number): void {
       const { scrollTop, clientHeight } = ref.current!;
-      const [rowTop, now] = [index * ROW_HEIGHT, scrollTop * scale];
+      const rowTop = index * ROW_HEIGHT;
+      const now = scrollTop * scale;
       const nearest = Math.min(rowTop, Math.max(now, rowTop + ROW_HEIGHT - clientHeight));
       ref.current!.scrollTop =
         (Math.abs(nearest - now) > 2 * ROW_HEIGHT ? rowTop - 2 * ROW_HEIGHT : nearest) / scale;

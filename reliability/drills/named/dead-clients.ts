@@ -23,7 +23,8 @@ async function measureRelease(
   await owner.create("/lock", { mode: "ephemeral" });
   await watcher.sync();
   await owner.close({ session: "keep" });
-  const [diedMs, boundMs] = [performance.now(), releaseBoundMs(timeoutMs)];
+  const diedMs = performance.now();
+  const boundMs = releaseBoundMs(timeoutMs);
   let releaseMs: number | undefined;
   const isGone = (): Promise<boolean> =>
     watcher.exists("/lock").then(

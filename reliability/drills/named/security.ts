@@ -34,7 +34,8 @@ export const DRILLS: readonly Drill[] = [
     config: { sslQuorum: true },
     startsStopped: true,
     async run(op) {
-      const [old, next] = [new TestCa("Old"), new TestCa("New")];
+      const old = new TestCa("Old");
+      const next = new TestCa("New");
       for (const server of op.members) installStores(server, old, [old]);
       await op.start();
       await op.startClients();

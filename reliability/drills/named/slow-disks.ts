@@ -21,7 +21,8 @@ async function failBesideHungDisk(
   op: Operator,
   fault: (leader: number) => Promise<unknown>,
 ): Promise<number> {
-  const [leader, hung] = [await op.leader(), (await op.followers()).at(-1)!];
+  const leader = await op.leader();
+  const hung = (await op.followers()).at(-1)!;
   // A pending write would keep that follower out of the election anyway.
   op.site.hasHealthChecks = false;
   await op.pauseLoad();

@@ -114,7 +114,8 @@ function shortfallsOf(ours: DrillOutcome, apache: DrillOutcome, toleranceMs: num
   );
   // An outage that never ended on Apache has no length to compare with.
   if (apache.hasService) {
-    const [ourMs, theirMs] = [ours.longestOutageMs, apache.longestOutageMs];
+    const ourMs = ours.longestOutageMs;
+    const theirMs = apache.longestOutageMs;
     check(isSlower(ourMs, theirMs), "time", "longest outage in ms", ourMs, theirMs);
     // The products may elect different leaders, so clients are paired by rank and not by member.
     const our = longestFirst(ours.clientOutagesMs);

@@ -40,7 +40,8 @@ async function restore(location: string, files: ReadonlyMap<string, Buffer>): Pr
 
 /** One file with a full backup and an increment. */
 export async function backupFiles(): Promise<Target> {
-  const [disk, path] = [newDisk(), "/backups/all.backup"];
+  const disk = newDisk();
+  const path = "/backups/all.backup";
   await disk.makeDirectory("/backups");
   for (const name of NAMES) await new FileStore(disk, createPrng(1), path).write(name, partOf(name));
   return {
@@ -61,7 +62,8 @@ export async function backupContents(): Promise<Target> {
     seeds: [joinRecords(records)],
     rejections: [BackupRejectedError],
     async read(input) {
-      const [left, files] = [splitRecords(input), new Map<string, Buffer>()];
+      const left = splitRecords(input);
+      const files = new Map<string, Buffer>();
       for (const name of NAMES) {
         const seal = await FrameSeal.create(undefined);
         const frames = left

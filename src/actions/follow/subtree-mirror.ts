@@ -76,7 +76,8 @@ export class SubtreeMirror {
       for (const path of watch.paths) busy.add(path);
       const isLate = elapsedMs > SNAPSHOT_MS;
       if (watch.hasGap || !this.#fitsOneRead(busy)) {
-        const [{ hasGap }, paths] = [watch, new Set(watch.paths)];
+        const { hasGap } = watch;
+        const paths = new Set(watch.paths);
         busy.clear();
         await this.#readChanges();
         if (isLate && !hasGap && this.#showsWholeTxns(paths, paths)) return;
@@ -104,7 +105,8 @@ export class SubtreeMirror {
   }
 
   async #readChanges(): Promise<void> {
-    const [{ hasGap }, paths] = [this.#watch, [...this.#watch.paths]];
+    const { hasGap } = this.#watch;
+    const paths = [...this.#watch.paths];
     this.#beginRead();
     await (hasGap ? this.#scan() : forEachSettled(paths, (path) => this.#read(path)));
   }
@@ -118,7 +120,8 @@ export class SubtreeMirror {
 
   /** A multiRead is atomic, so further events for its own paths do no harm. Resolves with whether the mirror is consistent. */
   async #readTogether(busy: ReadonlySet<string>, isLate: boolean): Promise<boolean> {
-    const [watch, paths] = [this.#watch, [...busy]];
+    const watch = this.#watch;
+    const paths = [...busy];
     this.#beginRead();
     const results = await this.#client.multiRead(paths.map((path) => op.get(path)));
     const isCovered = [...watch.paths].every((path) => busy.has(path));

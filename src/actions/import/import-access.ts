@@ -22,7 +22,8 @@ export function accessWarnings(
   identities: readonly string[] | undefined,
 ): string[] {
   const resolved = (acl: Acl): Acl => resolvedAcl(acl, identities);
-  const [tooOpen, exposed]: [string[], string[]] = [[], []];
+  const tooOpen: string[] = [];
+  const exposed: string[] = [];
   for (const { path, acl = OPEN } of znodes) {
     const nearest = pathAndAncestors(path).find((each) => stored.has(each));
     if (nearest === undefined) continue;

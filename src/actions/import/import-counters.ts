@@ -14,10 +14,12 @@ export function countersFor(
   paths: readonly string[],
   recorded: ReadonlyMap<string, number> = new Map(),
 ): { raises: ImportWrite[]; tooHigh: string[] } {
-  const [counters, tooHigh] = [new Map(recorded), new Set<string>()];
+  const counters = new Map(recorded);
+  const tooHigh = new Set<string>();
   const children = new Map<string, number>();
   for (const path of paths) {
-    const [parent, sequence] = [parentOf(path)!, trailingSequence(path)];
+    const parent = parentOf(path)!;
+    const sequence = trailingSequence(path);
     children.set(parent, (children.get(parent) ?? 0) + 1);
     if (sequence === undefined || sequence < (counters.get(parent) ?? 0)) continue;
     if (sequence >= SEQUENCE_END) tooHigh.add(parent);

@@ -89,9 +89,12 @@ export async function planImport(
     if (found === "missing") writes.push(ancestor);
 
   const counts = { created: 0, updated: 0, unchanged: 0, kept: 0 };
-  const [otherAcls, ephemerals, expected]: [string[], string[], string[]] = [[], [], []];
+  const otherAcls: string[] = [];
+  const ephemerals: string[] = [];
+  const expected: string[] = [];
   const oldLengths = new Map<string, number>();
-  const [tooOpen, exposing] = [new Set<string>(), new Set<string>()];
+  const tooOpen = new Set<string>();
+  const exposing = new Set<string>();
   const znodes = sortedByPath(file.znodes).map(({ path, data, dataBase64, acl }) => ({
     path: absolutePath(root, path),
     data,
@@ -101,7 +104,8 @@ export async function planImport(
   const kept: string[] = [];
   const acls = new Map<string | undefined, ExportedZnode["acl"]>();
   const withDefaultAcl = znodes.filter(({ acl }) => acl === undefined);
-  const [compared, storedAcls] = [new Map<string, ExportedZnode>(), new Map<string, readonly string[]>()];
+  const compared = new Map<string, ExportedZnode>();
+  const storedAcls = new Map<string, readonly string[]>();
   const unchanged: { path: string; version: number }[] = [];
   for await (const [znode, found] of inspect(target, znodes, signal)) {
     if (typeof found === "object") storedAcls.set(znode.path, found.acl);
@@ -262,7 +266,9 @@ export async function verifyImport(
   { warnings, expected = [], compared, acceptsData, requiresAll }: ImportPlan,
   signal: AbortSignal,
 ): Promise<void> {
-  const [missing, replaced, changed]: [string[], string[], string[]] = [[], [], []];
+  const missing: string[] = [];
+  const replaced: string[] = [];
+  const changed: string[] = [];
   for await (const [{ path }, found] of inspect(
     target,
     expected.map((path) => compared?.get(path) ?? { path, data: null }),

@@ -41,9 +41,11 @@ export async function quotaExcess(
   }
   for (const [path, { limits, stats }] of quotas) {
     for (const { measure, limitKey, unit } of MEASURES) {
-      const [limit, used] = [numberIn(limits, limitKey), numberIn(stats, measure)];
+      const limit = numberIn(limits, limitKey);
+      const used = numberIn(stats, measure);
       if (limit < 0 || used < 0) continue;
-      let [total, peak] = [used, 0];
+      let total = used;
+      let peak = 0;
       for (const growth of owned.get(path)!) {
         total += growth[measure];
         if (growth[measure] > 0) peak = Math.max(peak, total);
@@ -87,10 +89,8 @@ async function quotasAbove(
     const candidates = level.flatMap((path) => [...(children.get(path) ?? [])]);
     const found = await inspect(candidates);
     level = candidates.filter((_, index) => found[index] !== "missing");
-    const [limits, stats] = [
-      await inspect(level, "/zookeeper_limits"),
-      await inspect(level, "/zookeeper_stats"),
-    ];
+    const limits = await inspect(level, "/zookeeper_limits");
+    const stats = await inspect(level, "/zookeeper_stats");
     for (const [index, path] of level.entries())
       if (limits[index] !== "missing")
         quotas.set(path, { limits: textOf(limits[index]), stats: textOf(stats[index]) });

@@ -60,7 +60,8 @@ function nextBatch(
   created: ReadonlyMap<string, Created>,
 ): { batch: Tried[]; count: number } {
   const batch = new Map<string, Tried>();
-  let [count, chars] = [0, 0];
+  let count = 0;
+  let chars = 0;
   for (const write of writes) {
     const added = withAncestors(write, created).filter((tried) => !batch.has(tried.write.path));
     chars += added.reduce((sum, tried) => sum + charsOf(tried.write), 0);
@@ -83,7 +84,8 @@ function withAncestors(write: ImportWrite, created: ReadonlyMap<string, Created>
     return tried;
   }
   // Only the parent's ACL decides about a create.
-  const [parent, top] = [withoutData(nearest.write), withoutData(nearest.top)];
+  const parent = withoutData(nearest.write);
+  const top = withoutData(nearest.top);
   const standIn = `${top.shown}/${encodeURIComponent(parent.shown.slice(top.shown.length))}`;
   return [
     top,

@@ -66,7 +66,8 @@ async function checkAcls(
     for (const { operation, raise } of txn) {
       // A rejected marker only leaves a counter too low, which the writer reports.
       if (raise !== undefined || operation.type === "check") continue;
-      const [guard, verb] = [guardOf(operation), `${VERBS[operation.type]} ${operation.path}`];
+      const guard = guardOf(operation);
+      const verb = `${VERBS[operation.type]} ${operation.path}`;
       const before = present.get(guard.path);
       if (restored.has(guard.path)) await requireRestored(guard.path, guard.perms, verb);
       else if (!(await permissions.allows(operation, before && aclFromEntries(before.acl))))

@@ -29,10 +29,15 @@ export function deletionStart(root: string, changes: readonly SubtreeChange[]): 
   const attempts = new Map<string, { readonly first: SubtreeChange; readonly isStepwise: boolean }>();
   const reverted = new Set<string>();
   /** What a start at the current change would bring back and revert, compared with `start`. */
-  const [gained, lost, deleted] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const gained = new Set<string>();
+  const lost = new Set<string>();
+  const deleted = new Set<string>();
   /** The sessions that have created some of `lost`. A session that builds the subtree is not yet deleting it. */
   const builders = new Set<string>();
-  let [start, returning, hasNewData, isEarlierRoot] = [changes.at(-1)!, 0, false, false];
+  let start = changes.at(-1)!;
+  let returning = 0;
+  let hasNewData = false;
+  let isEarlierRoot = false;
   for (const change of changes.toReversed()) {
     const { path, kind, session, timeMs, zxid } = change;
     if (start.timeMs - timeMs > PAUSE_MS.betweenAttempts) break;

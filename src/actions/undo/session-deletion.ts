@@ -20,7 +20,9 @@ export async function sessionDeletion(
   session: bigint,
   period: Period,
 ): Promise<Period & UndoChoice> {
-  const [deletions, ancestors, notes] = [new Map<string, ChangeLine>(), new Set<string>(), [] as string[]];
+  const deletions = new Map<string, ChangeLine>();
+  const ancestors = new Set<string>();
+  const notes = [] as string[];
   const query = { queryType: "changes", path: root, depth: -1 } as const;
   const skipped: HistoryLine[] = [];
   let { from, to } = period;

@@ -73,7 +73,8 @@ export async function subtreeDeletion(
       ],
     };
   }
-  const [from, time] = [before(start), timeOf(start)];
+  const from = before(start);
+  const time = timeOf(start);
   const chosen = `The plan restores ${root} as it was at ${from}, before its deletion began at ${time}`;
   const later = await unfinishedDeletion(sendQuery, root, end.zxid);
   return {
@@ -94,12 +95,14 @@ async function wasReverted(
   from: string,
 ): Promise<boolean> {
   // An undo does not restore what was created during the deletion.
-  const [created, deleted] = [new Set<string>(), new Set<string>()];
+  const created = new Set<string>();
+  const deleted = new Set<string>();
   for (const { kind, path } of changes)
     if (kind === "create") created.add(path);
     else if (kind === "delete" && !created.has(path)) deleted.add(path);
   const sample = sampleOf([...deleted]);
-  let [existed, missing] = [0, 0];
+  let existed = 0;
+  let missing = 0;
   // Each query reads a snapshot, so the sampling ends at a majority.
   while (2 * existed <= sample.length && 2 * missing < sample.length) {
     if (await hasChanged(sendQuery, sample[existed + missing]!, from)) existed++;
@@ -137,12 +140,15 @@ async function partialDeletion(
     return all.findLastIndex(({ kind, session }) => kind === "delete" && !consumers.has(session));
   });
   if (start === undefined) return undefined;
-  const [paths, consumed] = [new Set<string>(), new Set<string>()];
+  const paths = new Set<string>();
+  const consumed = new Set<string>();
   for (const { zxid, kind, path, session } of changes)
     if (kind === "create") paths.delete(path);
     else if (kind !== "update" && zxid >= start.zxid)
       (kind === "delete" && consumers.has(session) ? consumed : paths).add(path);
-  const [from, time, end] = [before(start), timeOf(start), changes.at(-1)!];
+  const from = before(start);
+  const time = timeOf(start);
+  const end = changes.at(-1)!;
   const chosen = `${root} still exists. The plan restores the znodes below it that were deleted from ${time} to ${timeOf(end)}, as they were at ${from}, and changes no others`;
   const finished = `It leaves out ${counted(consumed.size, "deletion")} by sessions that seem to consume a queue: ${listed([...consumed])}. To revert the whole period, run ${undoCommand(root, start, end)}`;
   const affected = changes.filter(({ zxid, path }) => zxid < start.zxid || paths.has(path));
@@ -184,7 +190,9 @@ async function search(
     last,
     dataBytesMax: 0,
   };
-  const [changes, notes, zxids]: [SubtreeChange[], string[], number[]] = [[], [], []];
+  const changes: SubtreeChange[] = [];
+  const notes: string[] = [];
+  const zxids: number[] = [];
   let range: RangeLine | undefined;
   for await (const line of sendQuery(query)) {
     if (line.type === "note") notes.push(line.text);

@@ -100,7 +100,9 @@ export function scheduleUndo(steps: readonly StepLine[], counters: ReadonlyMap<s
   }
   for (const path of [...raises.keys()]) addRaise(path, schedule.early, false);
   for (const step of aclSteps) {
-    const [path, acl, needed] = [step.path, aclOf(step.after!), neededPerms.get(step.path) ?? 0];
+    const path = step.path;
+    const acl = aclOf(step.after!);
+    const needed = neededPerms.get(step.path) ?? 0;
     if (acl.some(({ perms }) => (perms & Perms.admin) !== 0 && (perms & needed) !== needed)) {
       schedule.acls.push({ path, acl: writableByAdmins(acl), opens: opening.has(path) });
       schedule.finalAcls.push({ path, acl, step, opens: false });
@@ -124,7 +126,8 @@ function raisesOf(steps: readonly StepLine[], counters: ReadonlyMap<string, numb
   );
   for (const { op, path } of steps) {
     if (op !== "create") continue;
-    const [own, parent] = [parents.get(path), parents.get(parentOf(path)!)];
+    const own = parents.get(path);
+    const parent = parents.get(parentOf(path)!);
     if (own !== undefined) own.isNew = true;
     if (parent === undefined) continue;
     parent.children++;

@@ -43,7 +43,8 @@ export async function planUndo(
   lines: AsyncIterable<HistoryLine>,
   onLine: (line: HistoryLine) => void,
 ): Promise<UndoPlan> {
-  const [steps, counters] = [[] as StepLine[], new Map<string, number>()];
+  const steps = [] as StepLine[];
+  const counters = new Map<string, number>();
   const counts = { create: 0, delete: 0, setData: 0, setACL: 0, conflict: 0, skipped: 0, hidden: 0 };
   let range: RangeLine | undefined;
   for await (const line of client ? checkParents(lines, client) : lines) {

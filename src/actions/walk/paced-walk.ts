@@ -35,7 +35,8 @@ export async function* pacedWalk(
   { childrenMax = Number.POSITIVE_INFINITY, onExceeded, onDenied }: PacedWalkOptions = {},
 ): AsyncIterable<WalkStep<Visited>> {
   const traversal = new Traversal(root);
-  let [visited, denied] = [0, 0];
+  let visited = 0;
+  let denied = 0;
   let tooWide: Visited | undefined;
   // A missing or forbidden root is an error. Below it such znodes are only left out.
   await client.getAcl(root);

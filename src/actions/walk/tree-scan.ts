@@ -106,7 +106,8 @@ export class TreeScan {
   }
 
   async *#plainPages(parent: string): AsyncIterable<ScanStep> {
-    const [client, { signal }] = [this.#client, this.#options];
+    const client = this.#client;
+    const { signal } = this.#options;
     for await (const { children, cursor } of client.childrenPages(parent, {
       pageSize: PLAIN_PAGE_SIZE,
       signal,

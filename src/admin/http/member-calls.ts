@@ -43,7 +43,8 @@ export class MemberCalls {
     if (url === undefined) throw new Error(`The ensemble has no server ${serverId}`);
     if (url === null)
       throw new Error(`The AdminServer of server ${serverId} is unknown: add it to admin.memberUrls`);
-    const [target, tls] = [new URL(`${url}/${name}?${parameters}`), this.#tls];
+    const target = new URL(`${url}/${name}?${parameters}`);
+    const tls = this.#tls;
     if (target.protocol === "https:" && tls === undefined)
       throw new Error(
         `${target.origin} cannot be queried: set admin.portUnification or admin.forceHttps here too`,

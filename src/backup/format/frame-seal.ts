@@ -64,7 +64,8 @@ export class FrameSeal {
 
   /** Begins a new part. Its nonce does not come from the Rng port, because a seeded Rng would repeat a key. */
   static async create(password: BackupPassword | undefined): Promise<FrameSeal> {
-    const [salt, nonce] = [password?.salt ?? Buffer.alloc(16), randomBytes(16)];
+    const salt = password?.salt ?? Buffer.alloc(16);
+    const nonce = randomBytes(16);
     const derived = await password?.partKey(salt, nonce);
     const cipher = int32(derived === undefined ? CIPHER.none : CIPHER.aes256Gcm);
     const fields = [MAGIC, int32(FORMAT_VERSION), cipher, salt, nonce, derived?.check ?? Buffer.alloc(16)];
@@ -93,7 +94,8 @@ export class FrameSeal {
 
   /** Returns the next frame: its length, its body and its tag. */
   seal(body: Uint8Array): Buffer {
-    const [length, number] = [int32(body.length), this.#nextNumber()];
+    const length = int32(body.length);
+    const number = this.#nextNumber();
     if (this.#key === undefined) return Buffer.concat([length, body, checksum(this.preamble, number, body)]);
     const cipher = createCipheriv("aes-256-gcm", this.#key, number).setAAD(this.preamble);
     return Buffer.concat([length, cipher.update(body), cipher.final(), cipher.getAuthTag()]);

@@ -10,7 +10,8 @@ import { formatHeader, type PartHeader, parseHeader } from "./part-header.ts";
 const CONTENT_BYTES = 64 * 1024;
 const FRAME_BYTES_MAX = 2 * CONTENT_BYTES;
 
-const [compress, expand] = [promisify(deflateRaw), promisify(inflateRaw)];
+const compress = promisify(deflateRaw);
+const expand = promisify(inflateRaw);
 
 export type { PartHeader };
 

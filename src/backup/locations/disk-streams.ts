@@ -25,7 +25,8 @@ export async function* readRange(reader: DiskReader, start: number, end: number)
 
 /** Writes a stream to an empty file. The caller has to sync its end. */
 export async function writeChunks(file: DiskFile, chunks: Chunks): Promise<void> {
-  let [position, synced] = [0, 0];
+  let position = 0;
+  let synced = 0;
   for await (const chunk of chunks) {
     await file.write(chunk, position);
     position += chunk.length;

@@ -71,7 +71,9 @@ export class FileStore implements BackupStore {
   }
 
   async #rewrite(added: readonly NamedChunks[], removed: readonly string[]): Promise<void> {
-    const [disk, directory, name] = [this.#disk, dirname(this.location), basename(this.location)];
+    const disk = this.#disk;
+    const directory = dirname(this.location);
+    const name = basename(this.location);
     const draft = `${name}.${this.#rng.uint32()}.unfinished`;
     const before = await this.list();
     const kept = before.filter((part) => !removed.includes(part.name));

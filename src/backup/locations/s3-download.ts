@@ -33,7 +33,8 @@ export async function* download({ where, get, signal }: Download, bytesMax = Inf
       ...(range !== "bytes=0-" && { Range: range }),
       ...(first?.etag !== undefined && { IfMatch: first.etag }),
     });
-    const [extent, before] = [extentOf(response), position];
+    const extent = extentOf(response);
+    const before = position;
     first ??= extent;
     const end = Math.min(bytesMax, first.objectBytes ?? Infinity);
     let problem = "the answer ended early";

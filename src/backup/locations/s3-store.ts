@@ -66,7 +66,8 @@ export class S3Store implements BackupStore {
   }
 
   async write(name: string, chunks: Chunks): Promise<void> {
-    const [key, stream] = [this.#prefix + name, new ByteStream(chunks)];
+    const key = this.#prefix + name;
+    const stream = new ByteStream(chunks);
     try {
       const first = await stream.take(PIECE_BYTES);
       if (first.length < PIECE_BYTES) await this.#call("putObject", { Key: key, ...bodyOf(first) });

@@ -39,7 +39,8 @@ export class NewTxns {
 
   /** Yields the txns, and throws at the end if they are not those of the first complete reading. */
   async *read(): Txns {
-    let [checksum, count] = [0, 0];
+    let checksum = 0;
+    let count = 0;
     for await (const bytes of this.#read()) {
       checksum = crc32(bytes, checksum);
       this.count = Math.max(this.count, ++count);

@@ -113,7 +113,8 @@ export function removeMembers(invocation: MemberInvocation): Promise<number> {
 
 /** `menagerie member replace`. */
 export function replaceMember(invocation: MemberInvocation): Promise<number> {
-  const [id, successor] = [parseId(invocation.args[0]!), invocation.args[1]!];
+  const id = parseId(invocation.args[0]!);
+  const successor = invocation.args[1]!;
   const request: MemberRequest = successor.includes(":")
     ? { kind: "move", server: parseServer(id, successor) }
     : { kind: "replace", id, by: parseId(successor) };

@@ -39,7 +39,8 @@ export function rollout(invocation: Invocation<RolloutFlags>): Promise<number> {
       opensSession: true,
       logsIn: true,
     });
-    const [skippedIds, timeoutMs] = [[...new Set(flags.skip)], flags.timeout * 1000];
+    const skippedIds = [...new Set(flags.skip)];
+    const timeoutMs = flags.timeout * 1000;
     const lock = new RolloutLock(client, print);
     const change = new Rollout(
       { template, skippedIds, timeoutMs, settleMs: flags.settle * 1000 },

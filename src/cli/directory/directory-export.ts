@@ -121,7 +121,9 @@ export class DirectoryExport {
    * @throws ActionError if the root is missing or unreadable. The files stay then.
    */
   async update({ reportsDelay } = { reportsDelay: true }): Promise<DirectoryUpdate | undefined> {
-    const [guard, mirror, { onWarning }] = [this.#guard, this.#mirror, this.#options];
+    const guard = this.#guard;
+    const mirror = this.#mirror;
+    const { onWarning } = this.#options;
     const isFullCheck = performance.now() >= this.#fullCheckAtMs;
     if (isFullCheck) this.watch.hasGap = true;
     this.watch.dueAtMs = Infinity;
@@ -172,7 +174,9 @@ export class DirectoryExport {
   }
 
   async #read(): Promise<void> {
-    const [client, root, { entries, ephemerals }] = [this.#client, this.#root, this.#manifest];
+    const client = this.#client;
+    const root = this.#root;
+    const { entries, ephemerals } = this.#manifest;
     await this.#mirror.refresh();
     if (this.#mirror.unreadable.has(root))
       throw new ActionError(`You may not read ${root}, so the files stay as they are.`, "NOAUTH");
@@ -195,8 +199,10 @@ export class DirectoryExport {
 
   /** The layout of the mirror, with the files whose deletion is held back. */
   async #guardedLayout(reportsDelay: boolean): Promise<FileLayout> {
-    const [layout, guard] = [await this.#layout(), this.#guard];
-    const [obsolete, heldBefore] = [this.#writer.obsoletePaths(layout), guard.held.size];
+    const layout = await this.#layout();
+    const guard = this.#guard;
+    const obsolete = this.#writer.obsoletePaths(layout);
+    const heldBefore = guard.held.size;
     const changes = this.#pendingChanges(layout, obsolete);
     const verdict = guard.review(changes);
     if (reportsDelay && (verdict === "wait" || guard.held.size > heldBefore))
@@ -213,7 +219,9 @@ export class DirectoryExport {
   }
 
   #pendingChanges({ entries }: FileLayout, obsolete: readonly string[]): PendingChanges {
-    const [deleted, vanished, written] = [new Set<string>(), new Set<string>(), new Set<string>()];
+    const deleted = new Set<string>();
+    const vanished = new Set<string>();
+    const written = new Set<string>();
     for (const path of obsolete) {
       const znode = this.#znodeOf(path);
       if (this.#mirror.znodes.has(znode)) written.add(znode);
@@ -221,7 +229,8 @@ export class DirectoryExport {
     }
     const keyOf = (path: string): string => fileKey(path, this.#rules);
     const occupied = obsolete.filter((path) => deleted.has(this.#znodeOf(path)));
-    const [names, folders] = [new Set(occupied.map(keyOf)), new Set(occupied.map(parentOf))];
+    const names = new Set(occupied.map(keyOf));
+    const folders = new Set(occupied.map(parentOf));
     const created = new Set<string>();
     let blocksWrite = false;
     for (const [path, entry] of deleted.size > 0 ? entries : []) {
@@ -245,10 +254,14 @@ export class DirectoryExport {
   async #layout(): Promise<FileLayout> {
     if (!this.#hasRoot)
       return { entries: new Map(), retained: [], kept: new Set(this.#persistentPaths), omissions: [] };
-    const [root, state, manifest, writer] = [this.#root, this.#state, this.#manifest, this.#writer];
+    const root = this.#root;
+    const state = this.#state;
+    const manifest = this.#manifest;
+    const writer = this.#writer;
     const isRestricted = (path: string): boolean =>
       this.#restricted.some((top) => isWithin(serverPathOf(this.#client, path), top));
-    const [tree, recorded] = [treeIdentity(root, this.#mirror.znodes), await state.readLost()];
+    const tree = treeIdentity(root, this.#mirror.znodes);
+    const recorded = await state.readLost();
     if (recorded === undefined)
       this.#options.onWarning(`${state.lostList} is damaged, so all files without a znode stay.`);
     const layout = withLostFiles(

@@ -208,7 +208,8 @@ export class DirectoryWriter {
   }
 
   async #isCurrent(path: string, entry: Entry, stats: Stats): Promise<boolean> {
-    const [file, isFolder] = [this.#fileOf(path), entry.data === null];
+    const file = this.#fileOf(path);
+    const isFolder = entry.data === null;
     if (isFolder ? !stats.isDirectory() : !stats.isFile())
       throw new ActionError(
         `${file} is ${stats.isSymbolicLink() ? "a symbolic link" : `not a ${isFolder ? "folder" : "regular file"}`}, and the export does not replace it. Move it away.`,

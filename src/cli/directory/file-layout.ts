@@ -40,7 +40,8 @@ export function fileLayout(
   writtenKind: (file: string) => EntryKind | undefined,
 ): FileLayout {
   const entries = new Map<string, Entry>();
-  const [retained, omissions]: [string[], string[]] = [[], []];
+  const retained: string[] = [];
+  const omissions: string[] = [];
   const paths = [...znodes.keys(), ...unreadable].sort();
   const parents = new Set([root, ...paths.map(parentOf)]);
   const folders = new Set<string | undefined>();
@@ -48,7 +49,8 @@ export function fileLayout(
   const owners = new Map<string, string>();
   for (const path of paths) {
     if (path !== root && !folders.has(parentOf(path))) continue;
-    const [znode, file] = [znodes.get(path), relativePath(root, path)];
+    const znode = znodes.get(path);
+    const file = relativePath(root, path);
     const isPublic = znode?.isPublic === true && !isRestricted(path);
     const isFolder = parents.has(path) || (znode !== undefined && staysFolder(znode, writtenKind(file)));
     const dataFile = isFolder && znode?.data?.length ? childOf(file || "/", DATA_FILE) : undefined;

@@ -23,7 +23,8 @@ export async function ignoredFileWarnings(
   { directory, files, repositories }: DirectoryListing,
   env: Variables,
 ): Promise<string[]> {
-  const [ignored, warnings] = [new Set<string>(), [] as string[]];
+  const ignored = new Set<string>();
+  const warnings = [] as string[];
   for (const path of new Set(["", ...repositories])) {
     const cwd = join(directory, path);
     try {

@@ -40,7 +40,8 @@ export function withLostFiles(
   if (lost.length === 0) return layout;
   const kept = new Set<string>();
   for (const path of lost) {
-    const [entry, kind] = [layout.entries.get(path), writer.kindOf(path)];
+    const entry = layout.entries.get(path);
+    const kind = writer.kindOf(path);
     const hasReturned =
       entry !== undefined &&
       (kind === "folder"

@@ -51,14 +51,18 @@ export interface DirectoryListing {
  */
 export async function listDirectory(directory: string): Promise<DirectoryListing> {
   const top = await realpath(directory);
-  const [files, folders, repositories]: [ListedFile[], string[], string[]] = [[], [], []];
+  const files: ListedFile[] = [];
+  const folders: string[] = [];
+  const repositories: string[] = [];
   const emptyFolders = new Set<string>();
-  let [znodes, bytes] = [1, 0];
+  let znodes = 1;
+  let bytes = 0;
 
   /** @param ancestors the real paths of the folder at `path` and of its ancestors */
   async function addFolder(path: string, ancestors: readonly string[]): Promise<void> {
     folders.push(path);
-    const [entries, filesBefore] = [await readdir(ancestors[0]!, { withFileTypes: true }), files.length];
+    const entries = await readdir(ancestors[0]!, { withFileTypes: true });
+    const filesBefore = files.length;
     if (entries.some(({ name }) => name === ".git")) repositories.push(path);
     const isVolume = entries.some((entry) => entry.name === VOLUME_LINK && entry.isSymbolicLink());
     const names = entries

@@ -43,7 +43,8 @@ export async function adminListOf(
 ): Promise<string | undefined> {
   if (flags.admin !== undefined) return flags.admin;
   try {
-    const [servers, client] = [addressesOf(connectString), transportOptionsOf(flags, variables)];
+    const servers = addressesOf(connectString);
+    const client = transportOptionsOf(flags, variables);
     const entries = servers.map(async (server) => {
       const found = await discoverAdmin(server, client);
       if (found.url !== undefined) return found.url;

@@ -21,7 +21,8 @@ export async function runCommandLine(
 ): Promise<number> {
   const path = commandPath(program, args);
   const command = path.at(-1)!;
-  const [names, rest] = [args.slice(0, path.length - 1), args.slice(path.length - 1)];
+  const names = args.slice(0, path.length - 1);
+  const rest = args.slice(path.length - 1);
   if (command.defaultSubcommand !== undefined && /^(?!-h$|--help$)(-|$)/.test(rest[0] ?? ""))
     return runCommandLine(program, [...names, command.defaultSubcommand, ...rest], context);
   // Known before parsing, so that a usage error is JSON too.
@@ -80,8 +81,10 @@ function splitArgs(
   { flags = [], trailing, hasTrailing }: CommandDefinition,
   args: readonly string[],
 ): { own: string[]; trailing: string[]; isJson: boolean } {
-  const [own, words]: [string[], string[]] = [[], []];
-  let [at, isJson] = [0, false];
+  const own: string[] = [];
+  const words: string[] = [];
+  let at = 0;
+  let isJson = false;
   for (; at < args.length && args[at] !== "--"; at++) {
     const [, name = "", value = ""] = /^([^=]*)(.*)$/s.exec(args[at]!)!;
     const flag = flags.find((each) => [...flagNames(each), ...(each.aliases ?? [])].includes(name));

@@ -87,7 +87,8 @@ export class OutFileRotation {
   }
 
   async #rotate(): Promise<void> {
-    const [path, copy] = [this.#path, `${this.#path}.${process.pid}.tmp`];
+    const path = this.#path;
+    const copy = `${this.#path}.${process.pid}.tmp`;
     if (((await stat(path).catch(() => undefined))?.size ?? 0) < this.#bytesMax) return;
     try {
       await copyFile(path, copy);

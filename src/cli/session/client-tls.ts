@@ -16,10 +16,8 @@ export function tlsOptions(provided: ProvidedProperties, ignored: (what: string)
   const crl = fileOf(provided, `${SSL}crl.location`);
   if (provided.is(`${SSL}crl`, true) && crl === undefined) ignored(`${SSL}crl`);
   if (provided.is(`${SSL}ocsp`, true)) ignored(`${SSL}ocsp`);
-  const [trusted, own] = [
-    storeOf(provided, `${SSL}trustStore`),
-    storeOf(provided, `${SSL}client.keyStore`) ?? storeOf(provided, `${SSL}keyStore`),
-  ];
+  const trusted = storeOf(provided, `${SSL}trustStore`);
+  const own = storeOf(provided, `${SSL}client.keyStore`) ?? storeOf(provided, `${SSL}keyStore`);
   const verified = provided.is(`${SSL}allowReverseDnsLookup`, true) ? "nameOrAddress" : "verified";
   return {
     ...(trusted && { trustStore: trusted.bytes, trustStorePassphrase: trusted.password }),

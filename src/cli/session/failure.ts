@@ -56,7 +56,8 @@ export const PROPERTY_ADVICE = {
 export function callFailure(error: unknown, path?: string): CallFailure | undefined {
   if (error instanceof CallFailure) return error;
   if (!(error instanceof ZooKeeperError)) return undefined;
-  const [{ outcome }, reason] = [error, reasonOf(error)];
+  const { outcome } = error;
+  const reason = reasonOf(error);
   if (error instanceof KeeperError) return new CallFailure(error.code, error.path, [], outcome);
   if (error instanceof AuthFailedError) return new CallFailure("AUTHFAILED", path, [reason], outcome);
   if (error instanceof SessionExpiredError) return new CallFailure("SESSIONEXPIRED", undefined, [], outcome);

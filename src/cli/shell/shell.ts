@@ -127,7 +127,8 @@ export class Shell implements ShellControl {
     const parsed = parseOptions(args, command.options);
     if (parsed.args.length < command.argsMin) throw new CliError(synopsis(row, command));
     const { console, paint, timeoutMs } = this.options;
-    const [connection, signal] = [this.#connection!, this.#signal];
+    const connection = this.#connection!;
+    const signal = this.#signal;
     const context: CommandContext = {
       ...viewOutput(console, isJson),
       client: guardedClient(connection, timeoutMs, signal),

@@ -85,7 +85,8 @@ function nestedJson(
     const omitted = depth >= depthMax && children.length > 0 ? `"omittedChildren":${children.length},` : "";
     return `{"name":${JSON.stringify(name)},${omitted}${denied.has(path) ? '"unreadable":true,' : ""}"children":[`;
   };
-  let [text, openDepth] = [opening(root, root), 0];
+  let text = opening(root, root);
+  let openDepth = 0;
   for (const { name, path } of branches(visited, root)) {
     const { depth } = visited.get(path)!;
     text += (depth > openDepth ? "" : `${"]}".repeat(openDepth - depth + 1)},`) + opening(name, path);

@@ -39,7 +39,8 @@ export async function checkDeletion(
 ): Promise<Subtree> {
   const permissions = new DeletePermissions(context, options);
   const levels: Parent[][] = [];
-  let [size, next]: [number, Parent[]] = [0, []];
+  let size: number = 0;
+  let next: Parent[] = [];
   const visit = async (path: string): Promise<void> => {
     const page = await listPages(context, path, undefined, 1, options)
       .next()

@@ -318,7 +318,8 @@ export class ConnectionLife {
       this.#dialAtMs = nowMs;
       return;
     }
-    const [server, { problem }] = [formatAddress(this.#server!), failure];
+    const server = formatAddress(this.#server!);
+    const { problem } = failure;
     const pauseMs = this.#attempts.failed(this.#server!, failure, wasServing);
     this.#flow.calls.deliver({
       kind: "notice",

@@ -99,7 +99,8 @@ export class ChangeSpan {
 
   /** The index of the first txn after `zxid`. */
   indexAfter(zxid: Zxid): number {
-    let [low, high] = [0, this.txns.length];
+    let low = 0;
+    let high = this.txns.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.txns.at(middle)!.zxid <= zxid) low = middle + 1;

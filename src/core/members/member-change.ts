@@ -103,7 +103,8 @@ function draftRemove({ membership }: MemberStates, ids: readonly number[]): Memb
 }
 
 function draftReplace(memberStates: MemberStates, id: number, by: number): MemberPlan {
-  const [old, successor] = [memberOf(memberStates.membership, id), memberOf(memberStates.membership, by)];
+  const old = memberOf(memberStates.membership, id);
+  const successor = memberOf(memberStates.membership, by);
   if (id === by) return { rejection: `server ${id} cannot replace itself` };
   if (successor === undefined) return notListed(by);
   if (old === undefined && successor.peerType === "participant")
@@ -148,7 +149,8 @@ function dangerOf(
   const after = applyEdits(before, edits);
   const clash = addressClash(after, edits);
   if (clash !== undefined) return clash;
-  const [oldVoters, voters] = [voterIds(before), voterIds(after)];
+  const oldVoters = voterIds(before);
+  const voters = voterIds(after);
   if (voters.join() === oldVoters.join()) return undefined;
   if (voters.length === 0) return "no voter would remain";
   const problems = voters

@@ -201,7 +201,8 @@ function before({ bytes, kind, path: changed, znodeAt, parentAt }: Change, path:
 
 /** The index of the first item after `zxid`. */
 export function indexAfter(items: readonly { readonly zxid: Zxid }[], zxid: Zxid): number {
-  let [low, high] = [0, items.length];
+  let low = 0;
+  let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (items[middle]!.zxid <= zxid) low = middle + 1;

@@ -253,7 +253,9 @@ export class Replay {
   }
 
   #read(type: number, path: string, zxid: Zxid, writeZxid: Zxid): ErrorCode {
-    const [index, out, tree] = [this.#index, this.#out, this.#tree];
+    const index = this.#index;
+    const out = this.#out;
+    const tree = this.#tree;
     const { policy } = this.#request;
     if (!policy.rulesAllow(path)) throw new Declined(DeclineReason.access);
     const znode = index.znodeAt(path, zxid);

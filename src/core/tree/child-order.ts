@@ -165,7 +165,9 @@ function newIndex(count: number): SortedChildren {
 /** A stable sort by czxid. The built-in sorts cannot pause. */
 function* mergeSort(children: SortedChildren): Sort {
   const count = children.rows.length;
-  let [from, to, moved] = [children, newIndex(count), 0];
+  let from = children;
+  let to = newIndex(count);
+  let moved = 0;
   for (let width = 1; width < count; width *= 2, [from, to] = [to, from]) {
     for (let at = 0; at < count; ) {
       const middle = Math.min(at + width, count);

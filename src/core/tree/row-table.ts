@@ -160,18 +160,18 @@ export class RowTable {
   /** Copies the rows that are in use into new arrays, which are either packed or have room for all rows. */
   #rebuild(chunk: ChunkUse, isPacked: boolean): void {
     const { number } = chunk;
-    const [intsPerRow, doublesPerRow] = [this.#intsPerRow, this.#doublesPerRow];
-    const [oldInts, oldDoubles, oldLayout] = [
-      this.ints[number]!,
-      this.doubles[number]!,
-      this.#layouts[number],
-    ];
+    const intsPerRow = this.#intsPerRow;
+    const doublesPerRow = this.#doublesPerRow;
+    const oldInts = this.ints[number]!;
+    const oldDoubles = this.doubles[number]!;
+    const oldLayout = this.#layouts[number];
     const oldBlock = this.#blocks[number]!;
     const isUsed = this.#usedFlags(chunk);
     const stored = isPacked ? chunk.used : chunk.rows;
     this.#withdraw(chunk);
     this.#setArrays(number, stored, isPacked ? layoutOf(isUsed) : undefined);
-    const [ints, doubles] = [this.ints[number]!, this.doubles[number]!];
+    const ints = this.ints[number]!;
+    const doubles = this.doubles[number]!;
     if (!isPacked) ints.fill(this.#blank);
     chunk.freeHead = NONE;
     for (let index = 0, packedAt = 0; index < chunk.rows; index++) {

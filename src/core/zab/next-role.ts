@@ -42,7 +42,8 @@ export function roleUnder(sid: number, vote: ElectionVote, membership: Membershi
 
 /** Whether the leader is still a member and its quorum addresses are unchanged. */
 function isReachable(leader: number, before: Membership, now: Membership): boolean {
-  const [old, its] = [memberOf(before, leader), memberOf(now, leader)];
+  const old = memberOf(before, leader);
+  const its = memberOf(now, leader);
   return its !== undefined && (old === undefined || sameQuorumAddresses(old, its));
 }
 

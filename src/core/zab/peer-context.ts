@@ -170,7 +170,8 @@ export class PeerContext {
   /** What this member holds, for the comparison with another server's history. */
   get history(): History {
     const { lineage = NO_LINEAGE, committed = ZXID_ZERO, authorship } = this.lineage ?? {};
-    const [currentEpoch, lastZxid] = [this.votingEpoch, this.extent?.lastZxid ?? this.lastZxid];
+    const currentEpoch = this.votingEpoch;
+    const lastZxid = this.extent?.lastZxid ?? this.lastZxid;
     return {
       sid: this.sid,
       lineage,

@@ -12,7 +12,8 @@ export function decodedName(name: string): string {
 
 /** Sorts names as `ls` does, except that sequential ones come last and in the order of their numbers. */
 export function inDisplayOrder(names: readonly string[]): string[] {
-  const [plain, sequential]: [string[], { name: string; number: number }[]] = [[], []];
+  const plain: string[] = [];
+  const sequential: { name: string; number: number }[] = [];
   for (const name of names.toSorted()) {
     // A longer run of digits is a timestamp or an id.
     const number = /\d/.test(name.at(-11) ?? "") ? undefined : trailingSequence(name);

@@ -31,7 +31,8 @@ export async function writeFromPage(
   const mark = async (marker: OperationMarker): Promise<unknown> =>
     anchor === null ? null : call("importMark", { path: anchor, marker }).catch(() => null);
   const target = pageTarget(call);
-  let [done, markedMs] = [0, performance.now()];
+  let done = 0;
+  let markedMs = performance.now();
   // Browsers delay the timers of hidden tabs, so the progress markers go with the writes.
   const write: ImportTarget["write"] = async (writes) => {
     if (performance.now() - markedMs >= MARKER_INTERVAL_MS) {

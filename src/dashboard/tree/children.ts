@@ -20,7 +20,9 @@ export async function* readChildRange(
   const matches = (name: string): boolean =>
     name.toLowerCase().includes(wanted) ||
     (name.includes("%") && decodedName(name).toLowerCase().includes(wanted));
-  let [scanned, found, chars] = [0, 0, 0];
+  let scanned = 0;
+  let found = 0;
+  let chars = 0;
   for await (const page of client.childrenPages(path, { cursor, pageSize: RANGE_SIZE })) {
     const names = page.children.filter(matches);
     scanned += page.children.length;

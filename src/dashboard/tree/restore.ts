@@ -92,10 +92,12 @@ async function planRestore(
   { path, scope }: Target,
   reverted: Reverted,
 ): Promise<{ plan: UndoPlan; preview: RestorePreview }> {
-  const [omissions, notes]: [Omission[], string[]] = [[], []];
+  const omissions: Omission[] = [];
+  const notes: string[] = [];
   const hash = createHash("sha256");
   const listed = { conflict: 0, skipped: 0 };
-  let [size, bytes] = [0, 0];
+  let size = 0;
+  let bytes = 0;
   const lines = planWithAncestors((query) => sendHistoryQuery(client, query), {
     queryType: "undo",
     path,

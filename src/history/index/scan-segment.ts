@@ -25,7 +25,8 @@ export async function scanSegment(
 ): Promise<Buffer | undefined> {
   const scan = new SegmentScan(start);
   for (let isOpen = true; isOpen && scan.end - start < SEGMENT_BYTES; ) {
-    const [from, to] = [scan.end, scan.end + SLICE_BYTES];
+    const from = scan.end;
+    const to = scan.end + SLICE_BYTES;
     const chunk = await readChunk(log, from, to);
     onRead?.(chunk.length);
     isOpen = await pace(() => scan.take(parseRecords(chunk, from, to)));
@@ -69,7 +70,8 @@ class SegmentScan {
   }
 
   finish(): Buffer | undefined {
-    const [first, last] = [this.#first, this.#last];
+    const first = this.#first;
+    const last = this.#last;
     if (first === undefined || last === undefined) return undefined;
     const opening = txnIn(first);
     return this.#writer.finish({

@@ -78,7 +78,8 @@ export class ChangeList {
   /** Yields the visible changes, and a sentence for each gap. */
   async *#changes(from: Zxid): AsyncGenerator<HistoricalChange | string> {
     const { archive, scope } = this.#context;
-    const [held, to] = [heldFor(scope, false), this.#to];
+    const held = heldFor(scope, false);
+    const to = this.#to;
     let replay = (await Replay.before(archive, held, from, to)) ?? (await replayAfter(archive, held, -1, to));
     if (replay === undefined) throw await beforeReach(archive, held, to);
     this.#start = Math.max(from, replay.exactFrom) as Zxid;

@@ -48,7 +48,8 @@ function checkParameter(queryType: HistoryQuery["queryType"], name: string, valu
     throw new InvalidQueryError(`${queryType} has no parameter "${name}". It takes: ${known.join(", ")}`);
   if (typeof value !== "string" && typeof value !== "number")
     throw new InvalidQueryError(`"${name}" must have one value`);
-  const [text, range] = [String(value), NUMBERS[name]];
+  const text = String(value);
+  const range = NUMBERS[name];
   if (range === undefined) return text;
   if (/^-?\d+$/.test(text) && Number(text) >= range[0] && Number(text) <= range[1]) return Number(text);
   throw new InvalidQueryError(

@@ -106,7 +106,8 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Log
   // The end marker may have been lost, so txns long after a marker belong to the operation only if another follows.
   const late: [Zxid, string[]][] = [];
   for await (const txn of sessionTxns(archive, record, 1, pauseMs)) {
-    const [marker, sinceMs] = [markerOf(txn.body), txn.timeMs - (markedMs ?? timeMs)];
+    const marker = markerOf(txn.body);
+    const sinceMs = txn.timeMs - (markedMs ?? timeMs);
     if (marker === "begin" || (marker === undefined && sinceMs > MARKED_PAUSE_MS + PAUSE_MS)) break;
     late.push([txn.zxid, pathsOf(txn.body)]);
     if (marker !== undefined || sinceMs <= PAUSE_MS) for (const each of late.splice(0)) add(...each);
@@ -139,9 +140,13 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Log
   const own = txnOf(record);
   const paths = deletedPaths(own.body);
   if (paths === undefined) return undefined;
-  let [root, last, txns] = [paths.find((top) => paths.every((path) => isWithin(path, top))), own.zxid, 1];
+  let root = paths.find((top) => paths.every((path) => isWithin(path, top)));
+  let last = own.zxid;
+  let txns = 1;
   // A later root must lie above every delete so far.
-  let [scope, count, unrelated] = [commonAncestor(paths), 1, 0];
+  let scope = commonAncestor(paths);
+  let count = 1;
+  let unrelated = 0;
   for await (const { zxid, body } of sessionTxns(archive, record, 1, () => PAUSE_MS)) {
     if (pathsOf(body).length === 0) continue;
     const deleted = deletedPaths(body);
@@ -204,7 +209,8 @@ async function* sessionTxns(
 ): AsyncGenerator<Txn> {
   // The session id is the first field of a txn.
   const session = record.bytes.readBigInt64BE(0);
-  let [position, lastMs] = [record.zxid, timeOf(record)];
+  let position = record.zxid;
+  let lastMs = timeOf(record);
   const segments: Segment[] = [];
   for await (const segment of archive.segmentsFrom(direction > 0 ? position : ZXID_ZERO))
     if (direction > 0 ? segment.last > position : segment.first < position) segments.push(segment);

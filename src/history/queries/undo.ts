@@ -48,7 +48,9 @@ export async function* undoLines(context: QueryContext, from: Zxid, to: Zxid): A
     return;
   }
   const plan = new UndoPlan(context, from);
-  const [deletions, postponed, ancestors]: [Case[], Case[], Case[]] = [[], [], []];
+  const deletions: Case[] = [];
+  const postponed: Case[] = [];
+  const ancestors: Case[] = [];
   for await (const { path, znodes, isHidden } of walkZxids(context, [from, to, context.archive.present])) {
     const parentPath = parentOf(path);
     while (ancestors.length > 0 && ancestors.at(-1)!.path !== parentPath) ancestors.pop();

@@ -53,7 +53,8 @@ async function crossingsFrom(
   nowMs: number,
 ): Promise<Crossing[]> {
   const crossings: Crossing[] = [];
-  let [previousMs, stepBackMs] = [Number.NEGATIVE_INFINITY, 0];
+  let previousMs = Number.NEGATIVE_INFINITY;
+  let stepBackMs = 0;
   const see = (zxid: number, txnMs: number): void => {
     if (previousMs > timeMs && txnMs <= timeMs) {
       stepBackMs = previousMs - txnMs;

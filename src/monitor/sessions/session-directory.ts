@@ -262,12 +262,14 @@ export class SessionDirectory {
   async #readConnections(): Promise<ConnectionList> {
     const monitors = await this.#ensemble.monitors();
     const lists = await Promise.all(monitors.map(readConnections));
-    const [now, before] = [wallMs(), this.#activity];
+    const now = wallMs();
+    const before = this.#activity;
     const connections = new Map<string, ConnectionSummary>();
     this.#activity = new Map();
     for (const [index, rows] of lists.entries()) {
       await forEachPaced(rows ?? [], (row) => {
-        const [id, cxid] = [hexOf(row.session_id), row.last_cxid];
+        const id = hexOf(row.session_id);
+        const cxid = row.last_cxid;
         const known = before.get(id);
         const since = known?.cxid === cxid ? known.since : cxid <= 0 ? row.established : now;
         const activity = { cxid, since, packets: row.packets_received, time: now };
@@ -452,7 +454,8 @@ function sessionComparator(
 ): (a: SessionSummary, b: SessionSummary) => number {
   const collator = new Intl.Collator("en", { numeric: true });
   return (a, b) => {
-    const [x, y] = [KEYS[order](a), KEYS[order](b)];
+    const x = KEYS[order](a);
+    const y = KEYS[order](b);
     if (x == null || y == null) return Number(x == null) - Number(y == null) || (a.id < b.id ? -1 : 1);
     const difference = typeof x === "number" ? x - Number(y) : collator.compare(x, String(y));
     return (isDescending ? -difference : difference) || (a.id < b.id ? -1 : 1);

@@ -109,7 +109,8 @@ export class DelayedJobs {
     }
     const { items, locks } = lockingPaths(this.#path);
     for (const { type, path } of this.#events.splice(0)) {
-      const [parent, name] = [parentOf(path), nameOf(path)];
+      const parent = parentOf(path);
+      const name = nameOf(path);
       const names = parent === items ? this.#names : parent === locks ? this.#locked : undefined;
       if (parent === items) this.#skipped.delete(name);
       if (type === "deleted") names?.delete(name);
@@ -118,7 +119,8 @@ export class DelayedJobs {
   }
 
   async #list(deadline: Deadline): Promise<void> {
-    const [client, path] = [this.#client, this.#path];
+    const client = this.#client;
+    const path = this.#path;
     if (this.#watch === undefined) {
       const exists = () => client.exists(path, { ...deadline.options, watch: this.invalidate });
       if ((await retryAcrossSessions(client, exists)) === null) return;

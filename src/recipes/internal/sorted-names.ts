@@ -26,7 +26,8 @@ export class SortedNames {
   }
 
   #countUpTo(name: string): number {
-    let [low, high] = [0, this.#names.length];
+    let low = 0;
+    let high = this.#names.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#names[middle]! <= name) low = middle + 1;

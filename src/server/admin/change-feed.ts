@@ -32,7 +32,8 @@ export class RecentChanges {
     this.#cursor = this.#firstCursors.get(recorder)! + recorder.count;
     const access = new ReadAccess(machine, ids, "/", reader);
     const changes: CommittedChange[] = [];
-    let [at, pathChars] = [this.#cursor, 0];
+    let at = this.#cursor;
+    let pathChars = 0;
     for (const [{ zxid, time, session }, change] of newestFirst(recorder)) {
       const { kind, path, after: image, formerAcl = null } = change;
       if (at === after || this.#cursor - at === CHANGES_MAX || pathChars > PATH_CHARS_MAX) break;

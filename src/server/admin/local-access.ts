@@ -40,7 +40,8 @@ export function localAccess(context: AdminContext, feed: RecentChanges): LocalAc
       return result;
     },
     async endSession(caller, session, target, isLocal) {
-      const [ids, id] = [idsOf(session), Int64.fromHex(target)];
+      const ids = idsOf(session);
+      const id = Int64.fromHex(target);
       const isAllowed = isAdministrator(ids, isLocal);
       const outcome = isAllowed ? await endSession(context, id, caller) : "denied";
       view.auditAs("endSession", caller, ids ?? [], outcome === "ended", String(id));

@@ -85,7 +85,8 @@ function written({ type }: Option<unknown>, value: unknown): string | null {
   if (value === AUTOMATIC && type.parse("auto", "property").ok) return "auto";
   if (typeof value !== "number" || value <= 0) return String(value);
   // Some options are written in KiB or hours but kept in bytes or milliseconds. Parsing two numbers gives the factor.
-  const [low, high] = [type.parse("100", "named"), type.parse("101", "named")];
+  const low = type.parse("100", "named");
+  const high = type.parse("101", "named");
   const factor = low.ok && high.ok ? Number(high.value) - Number(low.value) : 1;
   return String(value / (factor || 1));
 }

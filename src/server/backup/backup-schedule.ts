@@ -131,7 +131,8 @@ class BackupSchedule {
   /** Returns the time until the next attempt, in ms. */
   async #attempt(): Promise<number> {
     const { config, ports } = this.#context;
-    const [location, { signal }] = [this.#location, this.#stopped];
+    const location = this.#location;
+    const { signal } = this.#stopped;
     try {
       if (ports.measureDisk !== undefined) await awaitLocation(location, signal);
       signal.throwIfAborted();

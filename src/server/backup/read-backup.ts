@@ -40,7 +40,8 @@ export async function readBackup(
 ): Promise<{ readonly bytes: number; readonly warnings: readonly string[] }> {
   const sink = new BackupSink(database);
   const decoder = new SnapshotDecoder(sink, { fieldBytesMax });
-  let [bytes, claimedBytes] = [0, 0];
+  let bytes = 0;
+  let claimedBytes = 0;
   await decompress(stream, (chunk) => {
     bytes += chunk.length;
     if (bytes > bytesMax) {

@@ -82,7 +82,8 @@ export class SetAsideWatch {
 
   /** For the simulator and the tests. A server never calls it. */
   checkInvariants(): void {
-    const [creating, deleting] = [this.#creating, this.#deleting];
+    const creating = this.#creating;
+    const deleting = this.#deleting;
     const namesOf = (sets: readonly { name: string }[]): string => sets.map(({ name }) => name).join();
     const doubtful = this.#sets.filter(({ state }) => state === "doubtful");
     invariant(namesOf(this.#doubtful) === namesOf(doubtful), "the reported sets are not the doubtful ones");

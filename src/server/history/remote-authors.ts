@@ -25,7 +25,8 @@ export class RemoteAuthors {
     calls: Pick<MemberCalls, "others" | "query">,
   ): AsyncGenerator<HistoryLine> {
     const known = new Map<string, Author | undefined>();
-    let [batch, bytes]: [HistoryLine[], number] = [[], 0];
+    let batch: HistoryLine[] = [];
+    let bytes: number = 0;
     const flush = async (): Promise<HistoryLine[]> => {
       const held = batch;
       [batch, bytes] = [[], 0];

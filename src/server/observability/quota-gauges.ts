@@ -28,10 +28,8 @@ export interface QuotaUsage {
 /** Every limit by itself, because a sum would hide a full quota beside an empty one. */
 export function quotaUsages(tree: DataTree): QuotaUsage[] {
   return [...tree.quota.prefixes].flatMap((path) => {
-    const [limits, stats] = [
-      numbersAt(tree, path, "zookeeper_limits"),
-      numbersAt(tree, path, "zookeeper_stats"),
-    ];
+    const limits = numbersAt(tree, path, "zookeeper_limits");
+    const stats = numbersAt(tree, path, "zookeeper_stats");
     if (limits === undefined || stats === undefined) return [];
     const usages: QuotaUsage[] = [
       { path, unit: "znodes", used: stats.count, limit: countLimit(limits) },

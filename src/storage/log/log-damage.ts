@@ -194,7 +194,8 @@ function isTornInside({ bytes, offset, isCutShort }: Tail, recordBytes: number):
     }
     let stop = at;
     while (stop < bytes.length && bytes[stop] === 0) stop++;
-    const [from, to] = [offset + at, offset + stop];
+    const from = offset + at;
+    const to = offset + stop;
     if (isLostWrite(offset, from, to) || isHeaderLost(offset, from, to)) return true;
     at = stop;
   }

@@ -46,7 +46,8 @@ export class ApplyRun {
 
   /** @throws RolloutStoppedError, CertsError, DirectoryError */
   async run(pace: Pace): Promise<void> {
-    const [deployment, { print }] = [this.#deployment, this.#ports];
+    const deployment = this.#deployment;
+    const { print } = this.#ports;
     ignoreSecrets(deployment.plan);
     await this.#survey();
     const { ignoreCommit, edits } = this.#request;
@@ -69,7 +70,8 @@ export class ApplyRun {
   }
 
   async #survey(): Promise<void> {
-    const [deployment, { print }] = [this.#deployment, this.#ports];
+    const deployment = this.#deployment;
+    const { print } = this.#ports;
     const { joining } = deployment.plan;
     await deployment.survey();
     const holder = deployment.hosts.find(({ lockHolder }) => lockHolder)?.lockHolder;
@@ -94,7 +96,8 @@ export class ApplyRun {
 
   /** Prints the plan. Resolves with whether it is to be applied. */
   async #review(): Promise<boolean> {
-    const [deployment, { print, confirm }] = [this.#deployment, this.#ports];
+    const deployment = this.#deployment;
+    const { print, confirm } = this.#ports;
     const { replaceCas = false, edits, dryRun } = this.#request;
     const problem = missingCas(deployment);
     if (problem !== undefined && !replaceCas) throw new RolloutStoppedError(problem);
@@ -115,7 +118,8 @@ export class ApplyRun {
 
   /** Resolves with false after a dry run, which cannot go on without the new CAs. */
   async #replaceCas(): Promise<boolean> {
-    const [deployment, { print, confirm }] = [this.#deployment, this.#ports];
+    const deployment = this.#deployment;
+    const { print, confirm } = this.#ports;
     for (const line of [
       `Both CAs in ${deployment.plan.directory} will be replaced:`,
       "  1. The directory gets two new CAs, and a new key and certificate for each server and client.",

@@ -122,7 +122,8 @@ export class Deployment {
 
   /** Resolves with the JSON text of the reply. */
   adminCommand({ name, live }: HostState, command: string): Promise<string> {
-    const [{ ports }, settings] = [this.plan, settingsAmong(live)];
+    const { ports } = this.plan;
+    const settings = settingsAmong(live);
     const address = hostAndPort(name, Number(settings.get("admin.serverPort") ?? ports.admin));
     const adminUrl = `https://${address}${settings.get("admin.commandURL") ?? "/commands"}`;
     return memberAt({ host: name, port: ports.client, adminUrl }, this.client).command(command);

@@ -15,7 +15,8 @@ export function describeChanges(before: HostFiles, after: HostFiles, names: read
     if (before[name] === undefined || after[name] === undefined)
       return `${name}: ${name in after ? "new" : "removed"}`;
     if (name !== CONFIG_FILE && name !== UNIT_FILE) return `${name}: replaced`;
-    const [old, next] = [linesOf(before, name), linesOf(after, name)];
+    const old = linesOf(before, name);
+    const next = linesOf(after, name);
     return [
       ...old.filter((line) => !next.includes(line)).map((line) => `${name}: - ${withoutSecret(line)}`),
       ...next.filter((line) => !old.includes(line)).map((line) => `${name}: + ${withoutSecret(line)}`),

@@ -47,7 +47,8 @@ function settingEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState)
   const base = hasRecord
     ? settingsAmong(host.applied)
     : settingsIn(layoutSettings(plan, host) + initialSettings(plan));
-  const [live, wanted] = [settingsAmong(host.live), files.settingsOf(host)];
+  const live = settingsAmong(host.live);
+  const wanted = files.settingsOf(host);
   const expected = [base, wanted, ...(CONFIG_FILE in host.attempted ? [settingsAmong(host.attempted)] : [])];
   return (
     [...new Set([...live.keys(), ...base.keys()])]
@@ -112,7 +113,8 @@ function fileEdits(plan: EnsemblePlan, files: EnsembleFiles, host: HostState): H
   const { live, applied, attempted } = host;
   const wanted = files.of(host, []);
   const { configDir } = pathsOf(plan, host);
-  const [named, missing] = [namedFiles(live, configDir), missingFiles(plan, host, wanted)];
+  const named = namedFiles(live, configDir);
+  const missing = missingFiles(plan, host, wanted);
   const isUsed = (name: string): boolean =>
     ENVIRONMENT_FILES.includes(name) ||
     DROP_IN.test(name) ||

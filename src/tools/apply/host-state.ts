@@ -38,7 +38,9 @@ export function parseHostState({ id, name }: PlannedServer, lines: readonly stri
         .filter(([path]) => path!.startsWith(prefix))
         .map(([path, text = ""]) => [path!.slice(prefix.length), atob(text)]),
     );
-  const [live, facts, members] = [below("live/"), tagged(lines, "fact"), below("members")[""]];
+  const live = below("live/");
+  const facts = tagged(lines, "fact");
+  const members = below("members")[""];
   const version = /^dynamicConfigFile=.*\.dynamic\.([\da-f]+)\s*$/m.exec(live[CONFIG_FILE] ?? "")?.[1];
   return {
     id,

@@ -34,7 +34,8 @@ const OPENINGS: readonly (readonly [setting: string, effect: string])[] = [
 
 /** What the plan says about a change of a host's files that opens access. */
 export function accessWarnings(before: HostFiles, after: HostFiles): string[] {
-  const [old, next] = [effectiveSettings(before), effectiveSettings(after)];
+  const old = effectiveSettings(before);
+  const next = effectiveSettings(after);
   return [...new Set([...old.keys(), ...next.keys()])].flatMap((key) => {
     if (old.get(key) === next.get(key)) return [];
     const line = `${key}=${next.get(key) ?? ""}`;

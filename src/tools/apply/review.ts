@@ -229,7 +229,8 @@ function actionFor(deployment: Deployment, host: HostState, isUp: boolean, resta
 }
 
 function requireSafeSettings({ plan, files }: Deployment, host: HostState): void {
-  const [wanted, layout] = [files.settingsOf(host), settingsIn(layoutSettings(plan, host))];
+  const wanted = files.settingsOf(host);
+  const layout = settingsIn(layoutSettings(plan, host));
   for (const key of FIXED_KEYS)
     if (wanted.get(key) !== layout.get(key))
       throw new RolloutStoppedError(

@@ -90,10 +90,8 @@ export class ShellSession {
     );
     try {
       for (;;) {
-        const [[, out, code, outEnd], [, err, errEnd]] = [
-          this.#text.out.split(mark),
-          this.#text.err.split(mark),
-        ];
+        const [, out, code, outEnd] = this.#text.out.split(mark);
+        const [, err, errEnd] = this.#text.err.split(mark);
         if (outEnd !== undefined && errEnd !== undefined) {
           Object.assign(this.#text, { out: "", err: "" });
           return { code: Number(code), out: out!, err: err!.trim() };

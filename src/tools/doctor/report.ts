@@ -25,7 +25,8 @@ export function reportOf(
   const shown = [...errors, ...warnings, ...(options.advice ? advice : [])];
   const exitCodeOf = (all: readonly Finding[]): number =>
     Math.max(0, ...all.map(({ id, level }) => (options.ignore.includes(id) ? 0 : EXIT_CODES[level])));
-  const [worst, exitCode] = [exitCodeOf(findings), exitCodeOf(ofTarget ?? findings)];
+  const worst = exitCodeOf(findings);
+  const exitCode = exitCodeOf(ofTarget ?? findings);
   if (options.json) {
     // Scripts read the fix under its released name.
     const listed = shown.map(({ fix, ...finding }) => ({ ...finding, remedy: fix }));

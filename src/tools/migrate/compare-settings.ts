@@ -33,9 +33,11 @@ export function compareSettings(
   replacement: EffectiveSettings,
   accepted: readonly string[] = [],
 ): SettingsComparison {
-  const [changes, unverified]: [SettingChange[], string[]] = [[], []];
+  const changes: SettingChange[] = [];
+  const unverified: string[] = [];
   for (const [key, value] of Object.entries(apache.values)) {
-    const [before, after] = [textOf(apache, key), textOf(replacement, key)];
+    const before = textOf(apache, key);
+    const after = textOf(replacement, key);
     if (after === undefined && value !== null) unverified.push(key);
     if (before === undefined || after === undefined || isSame(key, before, after)) continue;
     const hasMoved = isPath(key) && Boolean(after);
@@ -53,7 +55,8 @@ export function compareSettings(
 
 /** Whether both values of a setting are known and equal. */
 export function agreeOn(key: string, one: EffectiveSettings, other: EffectiveSettings): boolean {
-  const [a, b] = [textOf(one, key), textOf(other, key)];
+  const a = textOf(one, key);
+  const b = textOf(other, key);
   return a !== undefined && b !== undefined && isSame(key, a, b);
 }
 

@@ -17,7 +17,8 @@ export function settingsVerdict(
   files: readonly EffectiveSettings[],
   accepted: readonly string[],
 ): Compatibility {
-  const [blockers, notes] = [new Map<string, string[]>(), new Map<string, string[]>()];
+  const blockers = new Map<string, string[]>();
+  const notes = new Map<string, string[]>();
   const pairs = pairUp(members, files);
   for (const member of members.filter(({ isApache }) => isApache)) {
     const add = (list: typeof notes, text: string) =>

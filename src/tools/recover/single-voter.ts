@@ -38,7 +38,8 @@ export async function makeSingleVoter(
   prefix: string,
 ): Promise<void> {
   const configFile = membersFileOf(config);
-  const [directory, name] = [dirname(configFile), basename(configFile)];
+  const directory = dirname(configFile);
+  const name = basename(configFile);
   let membership = ownVoterLine(config)!;
   if (config.ensemble.allowsReconfig) {
     const dynamic = `${name}.dynamic.${zxidToHex(makeZxid(epoch, 0))}`;

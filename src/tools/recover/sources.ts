@@ -78,7 +78,8 @@ function localMember(
   dataLogDir: string,
   config: Config | undefined,
 ): InspectedMember {
-  const [snapDir, logDir] = [`${dataDir}/version-2`, `${dataLogDir}/version-2`];
+  const snapDir = `${dataDir}/version-2`;
+  const logDir = `${dataLogDir}/version-2`;
   const directory = { dataDir, dataLogDir, snapDir, logDir, release: async () => {} };
   return { id, location: `${dataDir} on ${hostname()}`, directory, config };
 }

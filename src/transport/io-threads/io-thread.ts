@@ -100,7 +100,8 @@ export class IoThread {
   accept(socket: Socket, observer: ThreadObserver): void {
     do this.#lastId = (this.#lastId + 1) % ID_MAX;
     while (this.#handshakes.has(this.#lastId) || this.link.sockets.has(this.#lastId));
-    const [id, port] = [this.#lastId, socket.remotePort];
+    const id = this.#lastId;
+    const port = socket.remotePort;
     try {
       const message: ToThread = { id, socket, isUnified: observer.plain !== undefined };
       this.#worker.postMessage(message, [socket as never]);

@@ -59,7 +59,8 @@ export class SentBodies {
   }
 
   #slotOf(bytes: Uint8Array): number {
-    const [slots, { length }] = [this.#slots, bytes];
+    const slots = this.#slots;
+    const { length } = bytes;
     const known = slots.findIndex(
       ({ copy, body }) => body.length === length && copy.compare(bytes, 0, length, 0, length) === 0,
     );
@@ -102,7 +103,8 @@ export class ReceivedBodies {
     invariant(slot !== undefined, "a body is written that was not stored");
     const before = payload.subarray(REFERENCE_BYTES, REFERENCE_BYTES + payload.readUInt16LE(1));
     const after = payload.subarray(REFERENCE_BYTES + before.length);
-    const [start, end] = [MARGIN_BYTES - before.length, MARGIN_BYTES + slot.length];
+    const start = MARGIN_BYTES - before.length;
+    const end = MARGIN_BYTES + slot.length;
     slot.memory.set(before, start);
     slot.memory.set(after, end);
     return slot.memory.subarray(start, end + after.length);

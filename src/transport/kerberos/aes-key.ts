@@ -91,7 +91,8 @@ function uint32(value: number): Buffer {
 
 /** Stretches or shrinks `input` to `length` bytes (RFC 3961, 5.1). */
 export function nFold(input: Buffer, length: number): Buffer {
-  const [inBits, outBits] = [BigInt(input.length * 8), BigInt(length * 8)];
+  const inBits = BigInt(input.length * 8);
+  const outBits = BigInt(length * 8);
   const value = BigInt(`0x${input.toString("hex")}`);
   let sum = 0n;
   for (let copy = 0n; copy === 0n || (copy * inBits) % outBits !== 0n; copy++) {

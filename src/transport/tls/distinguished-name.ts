@@ -37,7 +37,8 @@ export function distinguishedName(name: Asn1): string {
 
 function attribute(pair: Asn1): string {
   const parts = derValues(pair.content);
-  const [type, value] = [present(parts[0]), present(parts[1])];
+  const type = present(parts[0]);
+  const value = present(parts[1]);
   const oid = oidText(type.content);
   const keyword = KEYWORDS[oid];
   if (keyword === undefined || !STRINGS.has(value.tag)) {

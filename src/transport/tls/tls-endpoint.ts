@@ -206,7 +206,8 @@ export class TlsEndpoint implements TlsAcceptor {
     only?: PeerCertificate,
   ): Promise<void> {
     const { log, isClientPort = false } = this.#options;
-    const [{ trust }, peers] = [context.current, this.#peers.get(context)!];
+    const { trust } = context.current;
+    const peers = this.#peers.get(context)!;
     if (trust === undefined || before === undefined) return;
     for (const subject of peers.closeRevoked(trust))
       log.warn({ subject }, "closed the connections of a revoked certificate");

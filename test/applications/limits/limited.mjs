@@ -2,7 +2,8 @@ import { connect } from "menagerie";
 import { Lock } from "menagerie/recipes";
 
 const zk = await connect(process.argv[2], { sessionTimeoutMs: 10_000 });
-let [disconnections, failed] = [0, 0];
+let disconnections = 0;
+let failed = 0;
 zk.on("state", (state) => state === "suspended" && disconnections++);
 const codeOf = (call) =>
   call.then(

@@ -19,7 +19,8 @@ export default function prepare() {
     "mkfs.ext4": "e2fsprogs",
     ip: "iproute2",
   });
-  const [script, node] = [join(import.meta.dirname, "build-roots.sh"), NODE_VERSIONS.at(-1)];
+  const script = join(import.meta.dirname, "build-roots.sh");
+  const node = NODE_VERSIONS.at(-1);
   cached(ROOTS, `${node}\n${readFileSync(script)}`, () => {
     const npm = join(process.env.npm_execpath, "../..");
     execFileSync("bash", [script, ROOTS, installNode(node), npm], { stdio: "inherit" });

@@ -8,7 +8,9 @@ import { menagerie, scratch, serve } from "./backup-world.ts";
 test.each([...inFullTier("apache-3.8"), "apache-3.9"] as const)(
   "%s is backed up while running, and opens the restored data",
   async (kind) => {
-    const [dataDir, newDir, file] = [scratch(), scratch(), join(scratch(), "zk.backup")];
+    const dataDir = scratch();
+    const newDir = scratch();
+    const file = join(scratch(), "zk.backup");
     const options = {
       config: { snapCount: 20 },
       systemProperties: { "zookeeper.extendedTypesEnabled": "true" },

@@ -82,9 +82,11 @@ async function expectData(dataDir: string, writes: readonly Write[]): Promise<vo
 test(`backups of ${ZNODES} changing znodes restore to ${POINTS_IN_TIME} random points in time`, {
   timeout: 3_600_000,
 }, async () => {
-  const [backups, target] = [scratch(), scratch()];
+  const backups = scratch();
+  const target = scratch();
   const { zk, admin } = await serveWithAdmin();
-  const [writes, model] = [[] as Write[], new Model()];
+  const writes = [] as Write[];
+  const model = new Model();
   const round = Math.ceil(ZNODES / BATCH);
   await zk.multi(Array.from({ length: FOLDERS }, (_, at) => op.create(`/f${at}`)));
   while (writes.length < round) await writeNext(zk, writes, model);

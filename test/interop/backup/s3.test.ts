@@ -62,7 +62,8 @@ async function startStrictProxy(endpoint: string) {
 }
 
 test("encrypted backups round-trip through an S3 server", async () => {
-  const [root, home] = [scratch(), scratch()];
+  const root = scratch();
+  const home = scratch();
   mkdirSync(join(root, "bucket"));
   writeFileSync(join(home, "password"), "for S3\n");
   const { state, endpoint } = await startStrictProxy(await startS3(root));

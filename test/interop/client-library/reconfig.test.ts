@@ -15,7 +15,9 @@ describe("reconfig and the configuration, on Apache 3.8", () => {
   let quorumPorts = "";
 
   beforeAll(async () => {
-    const [port, quorum, election] = [await freePort(), await freePort(), await freePort()];
+    const port = await freePort();
+    const quorum = await freePort();
+    const election = await freePort();
     quorumPorts = `127.0.0.1:${quorum}:${election}`;
     mkdirSync(dataDir, { recursive: true });
     writeFileSync(join(dataDir, "myid"), "1\n");

@@ -34,7 +34,8 @@ class Certificates {
 
   /** The client's and the CA's certificates, in stores created by keytool. */
   javaStores(type: "JKS" | "PKCS12"): { keyStore: Buffer; trustStore: Buffer } {
-    const [own, trust] = [this.path(`own.${type}`), this.path(`trust.${type}`)];
+    const own = this.path(`own.${type}`);
+    const trust = this.path(`trust.${type}`);
     for (const path of [own, trust]) rmSync(path, { force: true });
     const to = ["-storetype", type, "-storepass", "secret"];
     const from = [

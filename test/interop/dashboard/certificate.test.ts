@@ -8,7 +8,8 @@ import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 
 /** Imports the files that the installation guide names into Chromium's own store, and returns a profile. */
 function importCertificate(home: string, folder: string, origin: string): string {
-  const [store, profile] = [join(home, ".pki/nssdb"), join(home, "profile")];
+  const store = join(home, ".pki/nssdb");
+  const profile = join(home, "profile");
   for (const directory of [store, join(profile, "Default")]) mkdirSync(directory, { recursive: true });
   const nss = (program: string, ...args: string[]) =>
     execFileSync(program, ["-d", `sql:${store}`, ...args], { cwd: folder, stdio: "pipe" });
@@ -30,7 +31,8 @@ it("the administrator of an ensemble from init signs in with the imported certif
   const { production } = ensemble;
   await production.asAdmin("create", "/private", "for the administrator");
   await production.asAdmin("acl", "set", "/private", "x509:CN=admin:cdrwa");
-  const [home, origin] = [join(production.directory, "home"), `https://127.0.0.1:${production.adminPort}`];
+  const home = join(production.directory, "home");
+  const origin = `https://127.0.0.1:${production.adminPort}`;
   const profile = importCertificate(home, join(production.directory, "certs/admin"), origin);
   await using browser = await chromium.launchPersistentContext(profile, {
     ...chromiumOptions(),

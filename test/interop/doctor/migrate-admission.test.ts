@@ -15,7 +15,8 @@ Client { ${MODULE} username="operator" password="s3cr3t"; };`;
 it("stops a server that has lost the -D flags of Apache's service, and resumes as advised", async () => {
   const files = mkdtempSync(join(tmpdir(), "migrate-"));
   onTestFinished(() => rmSync(files, { recursive: true }));
-  const [jaas, login] = [join(files, "jaas.conf"), join(files, "client.properties")];
+  const jaas = join(files, "jaas.conf");
+  const login = join(files, "client.properties");
   writeFileSync(jaas, JAAS);
   writeFileSync(login, `java.security.auth.login.config=${jaas}\n`);
   const systemProperties = {
@@ -30,7 +31,8 @@ it("stops a server that has lost the -D flags of Apache's service, and resumes a
     systemProperties,
   });
   const server = ensemble.member(1);
-  const [plan, directory] = [join(server.directory, "migration"), join(server.directory, "../server-{id}")];
+  const plan = join(server.directory, "migration");
+  const directory = join(server.directory, "../server-{id}");
   const zkServer = `ZOO_LOG_DIR='${directory}' '${REPOSITORY}/bin/zkServer.sh' --config '${directory}'`;
   using _stop = {
     [Symbol.dispose]: () => spawnSync("sh", ["-c", `${zkServer.replaceAll("{id}", "1")} stop`]),

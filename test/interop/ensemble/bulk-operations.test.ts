@@ -14,7 +14,8 @@ async function exercise(member: ServerProcess, base: string): Promise<{ txns: nu
   await zk.childrenPage("/");
   for (const path of [base, base, `${base}/gone`, `${base}/kept`]) await zk.createIfAbsent(path);
   await zk.multi(["a", "a/b", "c"].map((name) => op.create(`${base}/gone/${name}`)));
-  const [zxidBefore, receivedBefore] = [zk.lastZxid, await received()];
+  const zxidBefore = zk.lastZxid;
+  const receivedBefore = await received();
   await zk.deleteAll(`${base}/gone`);
   const requests = (await received()) - receivedBefore;
   expect((await zk.childrenWithData(base)).children.map(({ name }) => name)).toEqual(["kept"]);

@@ -29,7 +29,8 @@ describe.each([SUBJECT, ...inFullTier(APACHE_KINDS.at(-1)!)])("%s", (kind) => {
       members,
       config: { syncLimit: 40 },
     });
-    const [first, second] = [ensemble.member(1), ensemble.member(2)];
+    const first = ensemble.member(1);
+    const second = ensemble.member(2);
     const resetSecond = saveConfiguration(second);
     await ensemble.startMembers(1);
     await ensemble.startMembers(2);

@@ -12,7 +12,9 @@ describe.each(APACHE_MATRIX)("with a member of kind %s", (apache) => {
     timeout: 180_000,
   }, async () => {
     await using ensemble = await EnsembleProcesses.start({ members: [OURS, apache, OURS], config }, 3);
-    const [one, two, three] = [ensemble.member(1), ensemble.member(2), ensemble.member(3)];
+    const one = ensemble.member(1);
+    const two = ensemble.member(2);
+    const three = ensemble.member(3);
 
     // Only Apache's follower can confirm the rounds, and its client's replies must arrive in order.
     await one.stop();

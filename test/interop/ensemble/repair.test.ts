@@ -127,7 +127,8 @@ describe("damaged members, as real processes", () => {
         { members: [SUBJECT, SUBJECT, apache], config },
         3,
       );
-      const [member, donor] = [ensemble.member(1), ensemble.member(2)];
+      const member = ensemble.member(1);
+      const donor = ensemble.member(2);
       await writeValues(ensemble);
       await ensemble.kill(1, 2);
       damage(member, "log.", VALUES[1]!);

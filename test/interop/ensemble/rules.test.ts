@@ -30,7 +30,8 @@ test("rules hold for kazoo beside an Apache member, and Apache's clients cannot 
     { members: ["menagerie", "apache-3.9", "menagerie"] },
     3,
   );
-  const [ours, apache] = [ensemble.member(1).address, ensemble.member(2).address];
+  const ours = ensemble.member(1).address;
+  const apache = ensemble.member(2).address;
   const run = (line: string) =>
     runMenagerie([...line.split(" "), "--server", ensemble.connectString], {
       variables: { MENAGERIE_AUTH: "root:s3cr3t" },

@@ -85,7 +85,8 @@ describe.each(DIRECTIONS)(
         // Only the in-memory committed log is used, so a learner that is further behind gets a snapshot.
         systemProperties: { "zookeeper.snapshotSizeFactor": "-1" },
       });
-      const [leader, learner] = [ensemble.member(2), ensemble.member(3)];
+      const leader = ensemble.member(2);
+      const learner = ensemble.member(3);
       const joins = (): Promise<void> => ensemble.startMembers(3);
       await ensemble.startMembers(1, 2);
       expect((await ensemble.leader()).sid).toBe(2);
@@ -134,7 +135,8 @@ describe.each(DIRECTIONS)(
         config: { snapCount: 60 },
         systemProperties: { "zookeeper.snapshotSizeFactor": "0", "zookeeper.commitLogCount": "20" },
       });
-      const [leader, learner] = [ensemble.member(2), ensemble.member(3)];
+      const leader = ensemble.member(2);
+      const learner = ensemble.member(3);
       await ensemble.startMembers(1, 2);
       await write(leader, 10);
       await ensemble.startMembers(3);

@@ -38,7 +38,8 @@ async function follow(
   signal: AbortSignal,
   take: (json: string) => void,
 ): Promise<void> {
-  let [from, count] = ["0", 0];
+  let from = "0";
+  let count = 0;
   for (let turn = number; !signal.aborted; turn++) {
     const url = `${await urlOf(1 + (turn % 3))}v1/watch?path=/app&recursive&from=${from}`;
     try {
@@ -88,11 +89,15 @@ test(
     await using fixture = await DashboardFixture.start("menagerie", {
       config: { commitLogCount: 1_000_000 },
     });
-    const [zk, writer, stop] = [await fixture.client(), await fixture.client(), new AbortController()];
+    const zk = await fixture.client();
+    const writer = await fixture.client();
+    const stop = new AbortController();
     setMaxListeners(0, stop.signal);
     onTestFinished(() => stop.abort());
     const hashes = Array.from({ length: READERS }, () => createHash("sha256"));
-    const [overHttp, overClientPort, begun] = [[] as ChangeEvent[], [] as ChangeEvent[], new Set<number>()];
+    const overHttp = [] as ChangeEvent[];
+    const overClientPort = [] as ChangeEvent[];
+    const begun = new Set<number>();
     const urlOf = servingUrls(fixture);
     const following = Promise.all([
       ...hashes.map((hash, number) =>

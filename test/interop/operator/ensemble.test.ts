@@ -84,7 +84,8 @@ function labelsOf(answer: string): string[] {
 
 describe.each(ROLES)("a %s responds as Apache's does", (role) => {
   async function both(word: string): Promise<[string, string]> {
-    const [a, b] = [await ours.member(role), await theirs.member(role)];
+    const a = await ours.member(role);
+    const b = await theirs.member(role);
     return Promise.all([a.sendCommand(word), b.sendCommand(word)]);
   }
 
@@ -136,7 +137,8 @@ describe.each(ROLES)("a %s responds as Apache's does", (role) => {
     "voting_view",
     "zabstate",
   ])("/commands/%s", async (command) => {
-    const [a, b] = [await ours.member(role), await theirs.member(role)];
+    const a = await ours.member(role);
+    const b = await theirs.member(role);
     const [mine, apaches] = await Promise.all([ours.admin(a, `/${command}`), theirs.admin(b, `/${command}`)]);
     expect({ ...mine, body: shape(mine.body) }).toEqual({ ...apaches, body: shape(apaches.body) });
   });

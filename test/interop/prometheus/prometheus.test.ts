@@ -260,7 +260,8 @@ it("alerts fire for members that protect data", async () => {
 });
 
 it("alerts fire for backups that fail", async () => {
-  const [port, folder] = [await freePort(), temporaryDirectory("backups")];
+  const port = await freePort();
+  const folder = temporaryDirectory("backups");
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const started = await startInProcessServer({
     ...EXPORTER,

@@ -143,7 +143,8 @@ async function doubleBarrier(context: RecipeContext, layout: Layout): Promise<vo
 
 async function queue(context: RecipeContext, options: QueueOptions): Promise<void> {
   const { zk } = context;
-  const [from, to] = [new Queue(zk, `${BASE}/to-node`, options), new Queue(zk, `${BASE}/to-peer`, options)];
+  const from = new Queue(zk, `${BASE}/to-node`, options);
+  const to = new Queue(zk, `${BASE}/to-peer`, options);
   const putting = times(context, async (round) => {
     await to.put(String(round));
   });
@@ -162,7 +163,8 @@ async function priorityQueue(context: RecipeContext): Promise<void> {
 
 async function lockingQueue(context: RecipeContext): Promise<void> {
   const { zk } = context;
-  const [from, to] = [new LockingQueue(zk, `${BASE}/to-node`), new LockingQueue(zk, `${BASE}/to-peer`)];
+  const from = new LockingQueue(zk, `${BASE}/to-node`);
+  const to = new LockingQueue(zk, `${BASE}/to-peer`);
   const putting = times(context, async (round) => {
     await to.put(String(round));
   });
@@ -187,10 +189,8 @@ async function failFirstJob({ zk }: Pick<RecipeContext, "zk">): Promise<void> {
 async function workerQueue(context: RecipeContext): Promise<void> {
   const { zk } = context;
   const rounds = Math.min(context.rounds, 50);
-  const [from, to] = [
-    new WorkerQueue<number>(zk, `${BASE}/to-node`),
-    new WorkerQueue<number>(zk, `${BASE}/to-peer`),
-  ];
+  const from = new WorkerQueue<number>(zk, `${BASE}/to-node`);
+  const to = new WorkerQueue<number>(zk, `${BASE}/to-peer`);
   const done: number[] = [];
   const handler = (round: number, { attempt }: Job): void => {
     if (round % 10 === 0 && attempt === 1) throw new Error("the first attempt fails");

@@ -28,7 +28,8 @@ function cap(): { prelude: string; isCgroup: boolean } {
 
 async function cappedServer(isGuarded: boolean) {
   const { prelude, isCgroup } = cap();
-  const [port, dataDir] = [await freePort(), temporaryDirectory("cap")];
+  const port = await freePort();
+  const dataDir = temporaryDirectory("cap");
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const flags = ["-Dzookeeper.admin.enableServer=false"];
   if (!isGuarded || !isCgroup) flags.push(`-Dzookeeper.treeMemoryLimit=${isGuarded ? CAP_BYTES / 3 : 0}`);
@@ -43,7 +44,8 @@ async function cappedServer(isGuarded: boolean) {
 
 /** Runs pipelined writes until one fails with anything but APIERROR. Returns how many have succeeded. */
 async function flood(count: number, write: (index: number) => Promise<unknown>): Promise<number> {
-  let [next, written] = [0, 0];
+  let next = 0;
+  let written = 0;
   const lane = async (): Promise<void> => {
     while (next < count) {
       const code = await write(next++).then(

@@ -149,7 +149,8 @@ async function write(server: ServerProcess): Promise<bigint> {
 
 test.concurrent.each(WORK)("a server writes, elects and stops despite a hang in $name", async (work) => {
   const directory = mkdtempSync(join(scratch, "run-"));
-  const [calls, seen] = [join(directory, "calls"), join(directory, "seen")];
+  const calls = join(directory, "calls");
+  const seen = join(directory, "seen");
   const launcher = launcherFor(calls, seen);
   const member = { kind: "menagerie", host: "localhost" } as const;
   if (work.hangsAtStart) symlinkSync(work.calls, calls);
@@ -178,7 +179,8 @@ test.concurrent.each(WORK)("a server writes, elects and stops despite a hang in 
 
 test.concurrent("an exit keeps its code during a name lookup that outlasts the wait for the pool", async () => {
   const directory = mkdtempSync(join(scratch, "run-"));
-  const [calls, seen] = [join(directory, "calls"), join(directory, "seen")];
+  const calls = join(directory, "calls");
+  const seen = join(directory, "seen");
   const member = { kind: "menagerie", host: "localhost" } as const;
   const launcher = [...launcherFor(calls, seen), `HUNG_CALLS_MS=${3 * EXIT_MAX_MS}`];
   await using ensemble = await EnsembleProcesses.start({

@@ -34,7 +34,8 @@ async function exchange(
   target = SERVICE,
   as = user,
 ): Promise<string> {
-  const [initiator, acceptor] = [as.begin(target), service.begin()];
+  const initiator = as.begin(target);
+  const acceptor = service.begin();
   let token: Uint8Array | Error | undefined = await initiator.start();
   for (let step = 0; token instanceof Uint8Array; step++) {
     const answer = await acceptor.respond(change(token, step));

@@ -36,7 +36,9 @@ async function startMember(
   const dataDir = mkdtempSync(join(tmpdir(), "interop-member-"));
   directories.push(dataDir);
   writeFileSync(join(dataDir, "myid"), "1");
-  const [port, quorum, election] = [await freePort(), await freePort(), await freePort()];
+  const port = await freePort();
+  const quorum = await freePort();
+  const election = await freePort();
   const servers: Record<string, string> = {
     "server.1": `127.0.0.1:${quorum}:${election}:participant;127.0.0.1:${port}`,
   };

@@ -20,7 +20,8 @@ describe.each([...inFullTier("apache-3.8"), "apache-3.9"] as const)("an import i
   });
 
   async function run(root: string, ...below: ExportedZnode[]): Promise<void> {
-    const [target, { signal }] = [clientTarget(zk), new AbortController()];
+    const target = clientTarget(zk);
+    const { signal } = new AbortController();
     const file = { root, znodes: [{ path: "", data: String(below.length) }, ...below] };
     const plan = await planImport(target, file, { root, existing: "overwrite", signal });
     for await (const _ of applyImport(target, plan, signal));

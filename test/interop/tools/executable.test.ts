@@ -41,7 +41,8 @@ const run = (program: string, ...args: string[]) =>
   execFileSync(program, args, { ...withoutNode(), encoding: "utf8", stdio: "pipe" });
 
 test("runs a server in the background, its I/O threads and dashboard, the shell and a toolkit", async () => {
-  const [port, adminPort] = [await freePort(), await freePort()];
+  const port = await freePort();
+  const adminPort = await freePort();
   mkdirSync(join(home, "conf"));
   const admin = `admin.enableServer=true\nadmin.serverAddress=127.0.0.1\nadmin.serverPort=${adminPort}`;
   const ca = new TestCa();

@@ -84,9 +84,12 @@ describe("restore", () => {
     const fixture = await withZnodes(await startWithAdmin({}, { disk }), "/kept");
     const zk = await fixture.client();
     await zk.create("/ephemeral", { mode: "ephemeral" });
-    const [backup, kept, session] = [await fixture.snapshot(), await zk.exists("/kept"), zk.session!.id];
+    const backup = await fixture.snapshot();
+    const kept = await zk.exists("/kept");
+    const session = zk.session!.id;
     await zk.create("/dropped");
-    const [before, suspended] = [zk.lastZxid, zk.when("suspended")];
+    const before = zk.lastZxid;
+    const suspended = zk.when("suspended");
     expect(await fixture.restore(backup)).toMatchObject({ status: 200, last_zxid: before - 1 });
     await suspended;
     await zk.create("/later");
@@ -105,7 +108,8 @@ describe("restore", () => {
   });
 
   test("detects damage before it changes anything, and only a success counts towards the rate limit", async () => {
-    const [backup, disk] = [await backupOf("/new"), newDisk()];
+    const backup = await backupOf("/new");
+    const disk = newDisk();
     const target = await withZnodes(
       await startWithAdmin({ "admin.rateLimiterIntervalInMS": "3600000" }, { disk }),
       "/old",

@@ -73,7 +73,8 @@ describe("an in-process connection", () => {
       "enforce.auth.schemes": "digest",
     });
     const seen = await visit();
-    const [anonymous, user] = [await localClient(seen), await localClient(seen)];
+    const anonymous = await localClient(seen);
+    const user = await localClient(seen);
     await user.addAuth("digest", "ann:ann-s3cr3t");
     expect(seen.host.changes(String(user.session!.id))).toBeDefined();
     expect(seen.host.changes(String(anonymous.session!.id))).toBeUndefined();

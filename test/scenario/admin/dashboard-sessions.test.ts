@@ -42,7 +42,8 @@ async function start() {
     onTestFinished(() => made.close());
     return made;
   };
-  const [open, secret] = [await client(), await client(AS_ANN)];
+  const open = await client();
+  const secret = await client(AS_ANN);
   await open.createAll("/brokers/ids/1", { mode: "ephemeral" });
   await secret.create("/brokers/ids/2", { mode: "ephemeral", acl: CREATOR_ACL });
   const ids = [open, secret].map(({ session }) => String(session!.id));

@@ -276,7 +276,8 @@ describe("writes", () => {
     const { api, client } = await start();
     await (await client()).create("/a", { data: "old" });
     await api.signIn(ANN);
-    const [call, signal] = [api.call.bind(api), NEVER_ABORTED];
+    const call = api.call.bind(api);
+    const signal = NEVER_ABORTED;
     for (const [existing, run, outcome, data] of [
       ["keep", "write", "kept", "old"],
       ["overwrite", "preview", "updated", "old"],

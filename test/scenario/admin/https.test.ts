@@ -43,7 +43,8 @@ async function start(entries: Record<string, string>, sid?: number) {
 describe("HTTPS", () => {
   test("admin.portUnification serves both protocols on one port", async () => {
     const { http, https } = await start({ "admin.portUnification": "true" });
-    const [plain, secure] = [await http("/commands/ruok"), await https("/commands/ruok")];
+    const plain = await http("/commands/ruok");
+    const secure = await https("/commands/ruok");
     expect([plain.status, await plain.text()]).toEqual([200, secure.body]);
     expect(secure.headers["strict-transport-security"]).toBe("max-age=86400; includeSubDomains");
     expect(plain.headers.has("strict-transport-security")).toBe(false);
@@ -75,7 +76,8 @@ describe("HTTPS", () => {
   });
 
   test("the dashboard queries other members over HTTP, or over HTTPS with the server's certificate", async () => {
-    const [secure, plain] = [await start({ ...MUTUAL, tickTime: "2002" }), await start({ tickTime: "2003" })];
+    const secure = await start({ ...MUTUAL, tickTime: "2002" });
+    const plain = await start({ tickTime: "2003" });
     const members = Object.fromEntries([1, 2, 3, 4].map((sid) => [`server.${sid}`, `zk${sid}:2888:3888`]));
     const urls = `2=https://127.0.0.1:${secure.server.adminPort},3=http://127.0.0.1:${plain.server.adminPort}`;
     const entries = {

@@ -41,7 +41,8 @@ test("failed requests are counted by code, path and client, and no view names a 
     ...EXPORTER,
     "pathStats.enabled": "true",
   });
-  const [ann, other] = [await client({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] }), await client()];
+  const ann = await client({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
+  const other = await client();
   await ann.create("/secret", { acl: CREATOR_ACL });
   await ann.create("/secret/customer-4711");
   await other.exists("/absent");

@@ -4,11 +4,9 @@ import { startWithAdmin } from "../../support/servers/admin-server.ts";
 
 test("history shows whether the session of an ephemeral znode was closed or expired", async () => {
   const { server, client } = await startWithAdmin({ tickTime: "100", maxSessionTimeout: "30000" });
-  const [observer, closing, leaving] = [
-    await client(),
-    await client(),
-    await client({ sessionTimeoutMs: 3000 }),
-  ];
+  const observer = await client();
+  const closing = await client();
+  const leaving = await client({ sessionTimeoutMs: 3000 });
   await leaving.create("/expired", { mode: "ephemeral" });
   await leaving.close({ session: "keep" });
   await closing.create("/closed", { mode: "ephemeral" });

@@ -216,7 +216,8 @@ test("a server backs up on a schedule, keeps the configured number, and reports 
   };
   let wallMs = 1_700_000_000_000;
   const clock = { now: () => ({ ...nodeClock.now(), wallMs }) };
-  const [disk, log] = [newDisk(), new RecordedLog()];
+  const disk = newDisk();
+  const log = new RecordedLog();
   const entries = {
     "backup.to": "/backups",
     "backup.interval": "77s",

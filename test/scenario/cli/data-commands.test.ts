@@ -73,7 +73,8 @@ test("watch prints a change and exits after --count", async () => {
 test("copy reaches another ensemble, which gets none of the source's credentials", async () => {
   await using other = await startTestServer();
   const target = await other.connect({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
-  const [variables, to] = [{ MENAGERIE_AUTH: "ann:s3cr3t" }, `--to-server 127.0.0.1:${other.port}`];
+  const variables = { MENAGERIE_AUTH: "ann:s3cr3t" };
+  const to = `--to-server 127.0.0.1:${other.port}`;
   await run("create -p /copied/a x");
   await zk.create("/copied/session", { mode: "ephemeral" });
   expect((await run(`copy /copied ${to}`, "", variables)).out).toContain("2 created");
@@ -163,7 +164,8 @@ test("status and backup find the AdminServer from the client address", async () 
     "admin.admitAllCallers": "true",
   });
   const running = await startServer(config, { disk: new MemoryDisk() });
-  const [directory, umask] = [mkdtempSync(join(tmpdir(), "menagerie-cli-")), process.umask()];
+  const directory = mkdtempSync(join(tmpdir(), "menagerie-cli-"));
+  const umask = process.umask();
   onTestFinished(async () => {
     process.umask(umask);
     rmSync(directory, { recursive: true });

@@ -39,7 +39,8 @@ async function exported(root: string, { dir = directoryWith(), client = world.zk
   replacePauses();
   const umask = process.umask(0o022);
   onTestFinished(() => void process.umask(umask));
-  const [state, warnings] = [new StateFolder(dir, root), [] as string[]];
+  const state = new StateFolder(dir, root);
+  const warnings = [] as string[];
   await state.create();
   const exporter = await DirectoryExport.open(client, root, state, {
     signal: NEVER_ABORTED,
@@ -67,7 +68,8 @@ test("a directory comes back byte for byte", async () => {
     "a/$(x) `y`;\\é": "z",
     ".hidden": "h",
   };
-  const [root, dir] = [await world.plant(), join(directoryWith(), "new")];
+  const root = await world.plant();
+  const dir = join(directoryWith(), "new");
   await menagerie("import", directoryWith(files), root, "--overwrite");
   expect(await menagerie("export", root, "--dir", dir)).toMatchObject({ code: 0, err: "" });
   expect(filesIn(dir)).toEqual(files);
@@ -76,10 +78,8 @@ test("a directory comes back byte for byte", async () => {
 });
 
 test("an export names what it leaves out, and fails", async () => {
-  const [root, dir] = [
-    await world.plant("/a", "/.git", "/secret", "/gone", "/n-0000000000"),
-    directoryWith(),
-  ];
+  const root = await world.plant("/a", "/.git", "/secret", "/gone", "/n-0000000000");
+  const dir = directoryWith();
   await world.protect(`${root}/secret`, "c");
   await world.zk.delete(`${root}/gone`);
   const { code, err } = await menagerie("export", root, "--dir", dir);
@@ -142,7 +142,8 @@ test.each([1, 2, 3, 4])(
 test.each(["d", "d/x"])(
   "a symbolic link at %s stops the whole update, and is never followed",
   async (link) => {
-    const [root, outside] = [await world.plant("/a", "/d", "/d/x"), directoryWith({ "d/x": "/d/x" })];
+    const root = await world.plant("/a", "/d", "/d/x");
+    const outside = directoryWith({ "d/x": "/d/x" });
     const { dir, update } = await exported(root);
     rmSync(join(dir, link), { recursive: true });
     symlinkSync(join(outside, link), join(dir, link));
@@ -275,7 +276,8 @@ test("files are private if their ACLs are, and the full check finds new ACLs and
 test("a value that follows a restriction of its ACL is never world-readable", async () => {
   const root = await world.plant("/a", "/d", "/d/x", "/replaced");
   const { dir, update } = await exported(root, { client: world.ann });
-  const [opens, chmods] = [vi.spyOn(fs, "open"), vi.spyOn(fs, "fchmodSync")];
+  const opens = vi.spyOn(fs, "open");
+  const chmods = vi.spyOn(fs, "fchmodSync");
   onTestFinished(() => void vi.restoreAllMocks());
   for (const path of [`${root}/a`, `${root}/d`]) {
     await world.protect(path, "c");
@@ -344,7 +346,8 @@ test("-- still ends the flags of export and watch", async () => {
 
 test("export --watch outlasts an outage and a failing command, and excludes a second export", async () => {
   await using server = await startTestServer();
-  const [zk, dir] = [await server.connect(), directoryWith({ local: "x" })];
+  const zk = await server.connect();
+  const dir = directoryWith({ local: "x" });
   await zk.put("/app/a", "first", { parents: true });
   await server.stop();
   const exporter = start(

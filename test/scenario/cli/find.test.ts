@@ -44,7 +44,8 @@ test.each([
 });
 
 test("find shows the cut-off time of an age, and warns that M means minutes", async () => {
-  const [root, beforeMs] = [await world.plant(), Date.now()];
+  const root = await world.plant();
+  const beforeMs = Date.now();
   const { code, out, err } = await menagerie(`find ${root} --older-than 6M --json`);
   const [warning, { cutoff }] = err
     .trim()

@@ -23,7 +23,8 @@ import { NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const ZNODES = 80;
 /** The bounds for each znode. Work that grows with the square of the width or depth exceeds them. */
-const [REQUESTS_MAX, PATH_COPIES_MAX] = [15, 20];
+const REQUESTS_MAX = 15;
+const PATH_COPIES_MAX = 20;
 /** What a request and its reply take besides the path. */
 const FRAME_BYTES = 100;
 

@@ -154,7 +154,8 @@ test.each([
   [1, "Revert it, and then repeat it"],
   [23, "Delete the rest of the source to finish"],
 ])("a move that stops after %i of 23 copies gives advice that works", async (count, advice) => {
-  const [root, controller] = [await newTree(2), new AbortController()];
+  const root = await newTree(2);
+  const controller = new AbortController();
   const onProgress = ({ copied }: MoveProgress) => void (copied === count && controller.abort());
   const options = { signal: controller.signal, dryRun: false, onProgress };
   const error = await moveSubtree(anyone, root, `${root}-new`, options).catch((error) => error);

@@ -3,7 +3,8 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { PAST_READS, startFrontEnds, UNDOS } from "../../support/cli/front-ends.ts";
 
-const [NOON, DAY] = ["2020-06-01T12:00:00Z", 86_400];
+const NOON = "2020-06-01T12:00:00Z";
+const DAY = 86_400;
 
 /** Sets /a to each value, with the server's clock at that many seconds after noon. */
 async function historyOf(values: Record<string, number>) {

@@ -31,7 +31,8 @@ describe.each(rowsOf(UNDOS))("an undo through the %s", (name, undo) => {
   test.each(["path", "zxid"])(
     "restores a subtree that was deleted znode by znode, given its %s",
     async (kind) => {
-      const [root, other] = [await newTree(3), await newTree(1)];
+      const root = await newTree(3);
+      const other = await newTree(1);
       await anyone.delete(`${other}/b0/n0`);
       await anyone.deleteAll(root, {
         batchSize: 1,
@@ -44,7 +45,8 @@ describe.each(rowsOf(UNDOS))("an undo through the %s", (name, undo) => {
   );
 
   test("reverts a whole import, and nothing else that its session or others wrote", async () => {
-    const [source, file] = [await newTree(3), join(at.directory, "export.json")];
+    const source = await newTree(3);
+    const file = join(at.directory, "export.json");
     await menagerie("export", source, file);
     expect((await at.shell("import", file, `${source}/copy`)).code).toBe(0);
     await zk.set(source, "later");

@@ -41,7 +41,8 @@ describe.each(Object.keys(READS))("a value through the %s", (name) => {
   const write = (path: string, text: string, version: number) => WRITES[name]!(at, path, text, version);
 
   test("keeps every byte", async () => {
-    const [path, data] = [await newTree(0), Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))];
+    const path = await newTree(0);
+    const data = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
     await zk.set(path, data);
     expect(await read(path)).toEqual(data);
   });
@@ -256,7 +257,8 @@ test("the dashboard lists the deleted children that are still gone", async () =>
 });
 
 test("an import spends no more on a sequence counter than its size allows, and warns instead", async () => {
-  const [root, file] = [newRoot(), join(at.directory, "counter.json")];
+  const root = newRoot();
+  const file = join(at.directory, "counter.json");
   const znodes = ["", "/order-0000900000"].map((path) => ({ path, data: null, acl: ["world:anyone:cdrw"] }));
   writeFileSync(file, JSON.stringify({ format: "menagerie-znodes/1", root, znodes }));
   expect(await menagerie("import", file)).toMatchObject({
@@ -267,7 +269,8 @@ test("an import spends no more on a sequence counter than its size allows, and w
 });
 
 test("control characters of a value or of an imported file are never printed raw", async () => {
-  const [root, controls] = [await newTree(0), "\x1b[2J\x9b2J"];
+  const root = await newTree(0);
+  const controls = "\x1b[2J\x9b2J";
   await zk.set(root, controls);
   const exported = { root, znodes: [{ path: "/a", data: null, acl: [`digest:${controls}:x:r`] }] };
   const { isTTY } = process.stdout;

@@ -27,7 +27,8 @@ testImportGuarantees(() => ({ address: world.server.connectString, zk: world.zk,
 test.each([1, 600_000])(
   "one undo reverts an import of files with %i bytes, and nothing else",
   async (bytes) => {
-    const [root, data] = [await world.plant("/a", "/old", "/old/x"), "x".repeat(bytes)];
+    const root = await world.plant("/a", "/old", "/old/x");
+    const data = "x".repeat(bytes);
     const before = await filesAt(root);
     replacePauses();
     const { out } = await menagerie(
@@ -71,7 +72,8 @@ test.each<Files>([{}, { ".git/HEAD": "x" }, { folder: null }])(
 );
 
 test("pruning writes nothing at /, without a confirmation, or without a permission", async () => {
-  const [root, dir] = [await world.plant("/a", "/a/b"), directoryWith({ new: "" })];
+  const root = await world.plant("/a", "/a/b");
+  const dir = directoryWith({ new: "" });
   expect(await menagerie("import", dir, "/", ...SYNC)).toMatchObject(failure("pruning /"));
   expect(await menagerie("import", dir, root, "--prune")).toMatchObject(failure("--yes"));
   await world.protect(`${root}/a`, "r");
@@ -82,7 +84,8 @@ test("pruning writes nothing at /, without a confirmation, or without a permissi
 });
 
 test("a folder clears the data of its znode only when pruning, and .git is left out", async () => {
-  const [root, dir] = [await world.plant("/a"), directoryWith({ "a/x": "1", "a/.git": "", ".git/HEAD": "" })];
+  const root = await world.plant("/a");
+  const dir = directoryWith({ "a/x": "1", "a/.git": "", ".git/HEAD": "" });
   await menagerie("import", dir, root, "--overwrite");
   expect([await filesAt(root), await world.size(root)]).toEqual([{ "a/x": "1", "a/zknode.data": "/a" }, 3]);
   await menagerie("import", dir, root, ...SYNC);
@@ -90,7 +93,8 @@ test("a folder clears the data of its znode only when pruning, and .git is left 
 });
 
 test("new files get the ACL of their folder", async () => {
-  const [root, dir] = [await world.plant(), directoryWith({ "a/x": "1" })];
+  const root = await world.plant();
+  const dir = directoryWith({ "a/x": "1" });
   await world.protect(root, "cr");
   expect(await menagerie("import", dir, root)).toMatchObject(failure("Specify an ACL"));
   await menagerie("import", dir, root, "--auth", "ann:s3cr3t");
@@ -119,7 +123,8 @@ test.each([
   ["large", 2 ** 21, "bytes, but jute.maxbuffer"],
   ["huge", 2 ** 30, "more than 256 MiB"],
 ])("the file %j of %i bytes stops the import", async (name, bytes, message) => {
-  const [root, dir] = [await world.plant(), directoryWith({ a: "1", [name]: "" })];
+  const root = await world.plant();
+  const dir = directoryWith({ a: "1", [name]: "" });
   truncateSync(join(dir, name), bytes);
   expect([await menagerie("import", dir, root), await world.size(root)]).toMatchObject([failure(message), 1]);
 });
@@ -161,7 +166,8 @@ test.each(["/a", "/theirs"])(
 test.each<Files>([{ sub: null }, { "sub/.git": "" }, { "sub/deep": null }, { "sub/x": null }])(
   "the empty folder %j prunes only after a confirmation at the terminal",
   async (files) => {
-    const [root, dir] = [await world.plant("/sub", "/sub/x"), directoryWith({ a: "1", ...files })];
+    const root = await world.plant("/sub", "/sub/x");
+    const dir = directoryWith({ a: "1", ...files });
     await world.zk.set(`${root}/sub`, null);
     replacePauses();
     expect(await menagerie("import", dir, root, ...SYNC)).toMatchObject(failure("there is no file in"));
@@ -176,7 +182,9 @@ test.each<Files>([{ sub: null }, { "sub/.git": "" }, { "sub/deep": null }, { "su
 );
 
 test.each([0, 600_000])("a file of %i bytes replaces an exported folder", async (bytes) => {
-  const [root, dir, data] = [await world.plant("/a", "/a/x"), directoryWith(), "x".repeat(bytes)];
+  const root = await world.plant("/a", "/a/x");
+  const dir = directoryWith();
+  const data = "x".repeat(bytes);
   await world.zk.set(`${root}/a`, "");
   replacePauses();
   await menagerie("export", root, "--dir", dir);
@@ -186,7 +194,8 @@ test.each([0, 600_000])("a file of %i bytes replaces an exported folder", async 
 });
 
 test("a mounted ConfigMap is imported once, and other names may begin with two dots", async () => {
-  const [root, dir] = [await world.plant(), directoryWith({ "map/..2026_01/key": "1", "..plain": "2" })];
+  const root = await world.plant();
+  const dir = directoryWith({ "map/..2026_01/key": "1", "..plain": "2" });
   symlinkSync("..2026_01", join(dir, "map/..data"));
   symlinkSync("..data/key", join(dir, "map/key"));
   await menagerie("import", dir, root);
@@ -209,7 +218,8 @@ test("the preview warns of files that Git ignores, unless they are tracked", asy
 });
 
 test("a counter that is going to be raised is a difference", async () => {
-  const [root, dir] = [await world.plant(), directoryWith({ file: exportOf({ data: "", counter: 500 }) })];
+  const root = await world.plant();
+  const dir = directoryWith({ file: exportOf({ data: "", counter: 500 }) });
   const run = (...flags: string[]) => menagerie("import", join(dir, "file"), root, ...flags);
   const err = expect.stringContaining("raises the sequence counter");
   expect(await run("--dry-run", "--exit-code")).toMatchObject({ code: 3, err });

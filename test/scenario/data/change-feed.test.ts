@@ -12,7 +12,8 @@ const ALL = { scope: { path: "/", isRecursive: true }, ids: () => [] };
 
 test("a reader resumes after any event, from memory and, after a restart, from the logs", async () => {
   await using server = await startTestServer();
-  const [zk, writer] = [await server.connect(), await server.connect()];
+  const zk = await server.connect();
+  const writer = await server.connect();
   const feed = zk.changes("/app");
   const { stat } = await zk.create("/app", { data: "1" });
   const events = await take(feed, 1);
@@ -71,7 +72,8 @@ test("a reader gets a reset and the state after a restore, and for a zxid of oth
 
 test("ACLs apply to historical events, the initial state and live events", async () => {
   const { client } = await startWithAdmin();
-  const [owner, other] = [await client(), await client()];
+  const owner = await client();
+  const other = await client();
   await owner.addAuth("digest", "owner:secret");
   await owner.create("/a");
   await owner.create("/a/closed", { acl: CREATOR_ACL });
@@ -106,7 +108,8 @@ test("a slow reader holds no memory, gets a position to resume from, and misses 
   const feeds = withFeedLimits({ recentBytesMax: 5_000, walkBytesMax: 5_000, pageBytesMax: 1 });
   const zk = await (await startWithAdmin()).client();
   const { hub } = feeds[0]!;
-  const [slow, slowState] = [hub.open({ ...ALL, start: "now" }), hub.open({ ...ALL, start: "state" })];
+  const slow = hub.open({ ...ALL, start: "now" });
+  const slowState = hub.open({ ...ALL, start: "state" });
   const { from } = await slow.next();
   await slowState.next();
   const paths = Array.from({ length: 50 }, (_, at) => `/n${at}`);
@@ -149,7 +152,8 @@ test("a member without a quorum serves no feed, because its tree may have uncomm
 
 test.each(["return", "abort", "close"])("%s ends a waiting feed and its connection", async (way) => {
   await using server = await startTestServer();
-  const [zk, stop] = [await server.connect(), new AbortController()];
+  const zk = await server.connect();
+  const stop = new AbortController();
   const feed = zk.changes("/a", { from: "state", signal: stop.signal });
   await take(feed, 2);
   const waiting = feed.next();

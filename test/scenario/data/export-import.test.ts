@@ -23,7 +23,8 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 const digestOf = (user: string) => `${user}:${createHash("sha1").update(`${user}:s3cr3t`).digest("base64")}`;
 const [ANN, BOB] = ["ann", "bob"].map((user) => `digest:${digestOf(user)}:cdrwa`) as [string, string];
-const [OPEN, READ] = ["world:anyone:cdrwa", "world:anyone:r"];
+const OPEN = "world:anyone:cdrwa";
+const READ = "world:anyone:r";
 const signal = new AbortController().signal;
 
 /** A server with a super user's client. Exports and imports run as ann. */
@@ -258,7 +259,8 @@ describe.each(Object.entries(TOOLS))("the %s", (name, tool) => {
   ])("writes nothing unless the whole import fits the %s", async (key, needed, message) => {
     const fixture = await start({ enforceQuota: "true" });
     await plant(fixture.zk, { "/q": [OPEN], "/q/m": [OPEN] });
-    const [quota, limit] = ["/zookeeper/quota/q", (value: number) => `count=-1,bytes=-1=;${key}=${value}`];
+    const quota = "/zookeeper/quota/q";
+    const limit = (value: number) => `count=-1,bytes=-1=;${key}=${value}`;
     await fixture.zk.create(quota);
     await fixture.zk.create(`${quota}/zookeeper_limits`, { data: limit(needed - 1) });
     await fixture.zk.create(`${quota}/zookeeper_stats`, { data: "count=0,bytes=0" });

@@ -9,7 +9,8 @@ async function setUp(recentBytesMax: number) {
   withFeedLimits({ recentBytesMax });
   const server = await startTestServer();
   onTestFinished(async () => await server[Symbol.asyncDispose]());
-  const [owner, stranger] = [await server.connect(), await server.connect()];
+  const owner = await server.connect();
+  const stranger = await server.connect();
   await owner.addAuth("digest", "owner:secret");
   const read = async (reader = stranger, top = "/"): Promise<string[]> => {
     const { mzxid } = await owner.set(top, "end");

@@ -202,7 +202,8 @@ describe("the consistency checker", () => {
       /given twice/,
       (e) => {
         const sets = setsOf(e, `${LOAD_ROOT}/counter-0`);
-        const [a, b] = [sets.at(-2)!, sets.at(-1)!];
+        const a = sets.at(-2)!;
+        const b = sets.at(-1)!;
         const stats = statsOf(b).map((stat) => ({ ...stat!, version: statsOf(a)[0]!.version }));
         setOutcome(e, b, { stats });
       },

@@ -30,7 +30,8 @@ async function ensemble(size: number) {
  * this machine is.
  */
 async function elected(made: readonly ElectionMember[]) {
-  const [first, best] = [made[0]!, made.at(-1)!];
+  const first = made[0]!;
+  const best = made.at(-1)!;
   const early = [first.elect(), best.elect()] as const;
   await first.untilVoteFrom(best.sid);
   const later = made.slice(1, -1).map((member) => member.elect());

@@ -59,7 +59,8 @@ test("three servers run exactly as written, with every promised feature", { time
 
   const get = (url: string, identity: object = tls) =>
     fetchCommand(new URL(url), { timeoutMs: DEADLINE_MS, identity });
-  const [admin, metrics] = [`https://127.0.0.3:${adminPort}`, `https://127.0.0.3:${metricsPort}/metrics`];
+  const admin = `https://127.0.0.3:${adminPort}`;
+  const metrics = `https://127.0.0.3:${metricsPort}/metrics`;
   expect((await get(`${admin}/commands/ruok`)).status).toBe(200);
   expect((await get(metrics)).text).toContain("menagerie_request_errors_total");
   expect((await get(`${admin}/commands/backup`, { ...tls, authorization: "x509" })).status).toBe(403);

@@ -67,7 +67,8 @@ const line = (port: number): string => `127.0.0.1:${port + 1}:${port + 2};127.0.
 
 it("keeps a server without a credential out until an operator adds and promotes it", async () => {
   const { start } = createFixture();
-  const [first, second] = [await ports(), await ports()];
+  const first = await ports();
+  const second = await ports();
   const seed = `127.0.0.1:${first}`;
   const entries = (id: number, port: number): Entries => ({
     ...SUPER,
@@ -111,7 +112,8 @@ it("keeps a server without a credential out until an operator adds and promotes 
 
 it("keeps a copy of a member's directory with its own member.address out of the original's ensemble", async () => {
   const { start, file } = createFixture();
-  const [home, away] = [await ports(), await ports()];
+  const home = await ports();
+  const away = await ports();
   const entries = (port: number) => ({
     ...SUPER,
     dataDir: dirname(file(`data${port}/empty`, "")),
@@ -125,7 +127,8 @@ it("keeps a copy of a member's directory with its own member.address out of the 
   await original.logs("has joined");
   await (await original.server).close();
   cpSync(entries(home).dataDir, entries(away).dataDir, { recursive: true });
-  const [admin, metrics] = [away + 3, await ports()];
+  const admin = away + 3;
+  const metrics = await ports();
   const monitored = {
     "admin.enableServer": "true",
     "admin.serverAddress": "127.0.0.1",
@@ -174,7 +177,9 @@ it("keeps a member that has lost only its dataLogDir from electing one that lack
     });
   const stop = async ({ server }: ReturnType<typeof member>) => (await server).close();
   const session = (id: number) => connect(`127.0.0.1:${bases[id - 1]}`, { connectDeadlineMs: DEADLINE_MS });
-  const [one, two, three] = [member(1), member(2), member(3)];
+  const one = member(1);
+  const two = member(2);
+  const three = member(3);
   await Promise.all([one, two, three].map(({ logs }) => logs("has joined")));
   await stop(three);
   const writer = await session(1);
@@ -233,7 +238,8 @@ it.each(["member", "standalone server"])(
   "grows an ensemble from the data of a former %s",
   async (kind) => {
     const { start, file } = createFixture();
-    const [first, second] = [await ports(), await ports()];
+    const first = await ports();
+    const second = await ports();
     const former: Entries =
       kind === "member"
         ? { "server.1": line(first), standaloneEnabled: "false", reconfigEnabled: "true" }

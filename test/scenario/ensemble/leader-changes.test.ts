@@ -85,7 +85,8 @@ it("clients of the other servers notice neither SIGKILL nor SIGTERM of the leade
 it("feed readers, HTTP requests and new clients wait for the next leader", { timeout: 60_000 }, async () => {
   const ensemble = await InProcessEnsemble.create(3, CONFIG);
   onTestFinished(() => ensemble.end());
-  const [adminPort, metricsPort] = [await freePort(), await freePort()];
+  const adminPort = await freePort();
+  const metricsPort = await freePort();
   const settings = {
     "admin.enableServer": "true",
     "admin.serverAddress": "127.0.0.1",
@@ -108,7 +109,8 @@ it("feed readers, HTTP requests and new clients wait for the next leader", { tim
   await ensemble.stop(2);
   await until("server 1 has no leader", async () => (await statusOf("/health/ready")) === 503, DEADLINE_MS);
   expect(await statusOf("/health/live")).toBe(200);
-  const [written, connected] = [put("during"), connect(address, SESSION)];
+  const written = put("during");
+  const connected = connect(address, SESSION);
   await ensemble.start(2);
 
   expect(await written).toBe(200);
@@ -147,7 +149,8 @@ it("a TLS client keeps its connection and the identity of its certificate", { ti
 
   await ensemble.stop(2);
   await ensemble.until("server 1 has no leader", () => ensemble.roles()[1] === "looking");
-  const [written, connected] = [client.set("/own", "during"), connect(address, options)];
+  const written = client.set("/own", "during");
+  const connected = connect(address, options);
   await ensemble.startWith(2, {}, settings);
 
   expect((await written).version).toBe(1);

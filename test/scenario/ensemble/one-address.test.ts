@@ -80,7 +80,8 @@ test("top and the dashboard show another member's failures, and its private name
   await zk.create("/secret/customer-4711");
   await expect(zk.get("/secret/customer-0815")).rejects.toThrow();
   await expect((await clientOf(3)).get("/shop/config")).rejects.toThrow();
-  const [anonymous, ann] = [new DashboardCaller(adminPorts[0]!), new DashboardCaller(adminPorts[0]!)];
+  const anonymous = new DashboardCaller(adminPorts[0]!);
+  const ann = new DashboardCaller(adminPorts[0]!);
   await ann.signIn({ user: "ann", password: "ann-s3cr3t", path: "/secret" });
   const views = async (dashboard: DashboardCaller, ...login: string[]) => [
     (await at(1, "top", "--once", ...login)).out,

@@ -155,7 +155,8 @@ it("chooses between diverged histories, one machine at a time", async () => {
 /** Starts a majority of empty servers beside `oldCount` that have data, and then gives those the new list. */
 async function addTooMany(oldCount: number, { isWrittenTo = false } = {}) {
   const all = range(1, 2 * oldCount + 1);
-  const [old, added] = [all.slice(0, oldCount), all.slice(oldCount)];
+  const old = all.slice(0, oldCount);
+  const added = all.slice(oldCount);
   const ensemble = await EnsembleProcesses.create({
     members: all.map(() => "menagerie" as const),
     program: program(),

@@ -105,7 +105,8 @@ describe("three servers", () => {
     const missing: number[] = [];
     const entries: Record<string, string> = { "multiAddress.enabled": "true" };
     for (const id of ensemble.ids) {
-      const [quorumPort, electionPort] = [await freePort(), await freePort()];
+      const quorumPort = await freePort();
+      const electionPort = await freePort();
       missing.push(quorumPort, electionPort);
       entries[`server.${id}`] = `127.0.0.1:${quorumPort}:${electionPort}|${ensemble.member(id).line}`;
     }

@@ -47,7 +47,8 @@ test("sessions leave a stopping member with their logins, and new ones use it af
 
   await using admin = await connect(addressOf(leader));
   await using proxied = await connect(proxy.address);
-  const [real, watched] = [await proxied.config(), await proxied.config({ watch() {} })];
+  const real = await proxied.config();
+  const watched = await proxied.config({ watch() {} });
   expect(real.text).toContain(";");
   // Each server sets the mtime of this znode from its own clock.
   expect(await admin.config()).toEqual({ ...real, stat: { ...real.stat, mtime: expect.any(Number) } });

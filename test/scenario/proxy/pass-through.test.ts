@@ -59,7 +59,8 @@ test("a session outlives the proxy", async () => {
 
 test("a stop waits for the replies to accepted requests", async () => {
   const { server, proxy, requested } = await scripted({ stopTimeout: 600 });
-  const [idle, busy] = [await proxy.connect(), await proxy.connect()];
+  const idle = await proxy.connect();
+  const busy = await proxy.connect();
   const reply = busy.create("/a");
   await requested(1);
   const stopped = proxy.stop();
@@ -202,7 +203,8 @@ describe("health", () => {
   });
 
   test("clients that a server leaves waiting get their sessions from another", async () => {
-    const [silent, other] = [await ScriptedServer.start(), await ScriptedServer.start()];
+    const silent = await ScriptedServer.start();
+    const other = await ScriptedServer.start();
     const proxy = await inProcessProxy(`${silent.address},${other.address}`, { fixedServers: true });
     onTestFinished(() => [silent, other].forEach((server) => void server.close()));
     const allServe = () => proxy.proxy.status().servers.every(({ health }) => health === "serving");

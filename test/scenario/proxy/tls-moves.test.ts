@@ -18,7 +18,8 @@ test("sessions move over TLS with their certificate, directly and through the pr
     writeFileSync(file, contents);
     return file;
   };
-  const [ca, certificate] = [write("ca", testCa.pem), testCa.issue("app")];
+  const ca = write("ca", testCa.pem);
+  const certificate = testCa.issue("app");
   const secure = {
     secureClientPort: "0",
     secureClientPortAddress: "127.0.0.1",
@@ -39,7 +40,8 @@ test("sessions move over TLS with their certificate, directly and through the pr
     second!.refuse();
     return { first: first!, second: second!, servers: `${first!.connectString},${second!.connectString}` };
   }
-  const [own, lent] = [await openPaths(), await openPaths()];
+  const own = await openPaths();
+  const lent = await openPaths();
   const proxy = await inProcessProxy(lent.servers, {
     ca,
     cert: write("app", certificate),

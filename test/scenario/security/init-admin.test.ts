@@ -48,7 +48,8 @@ test("bad input changes nothing", async () => {
 
 test.each([1, 2])("a change of the ACL before write %i is never overwritten", async (raced) => {
   const { client } = await start();
-  const [own, other] = [await client(), await client()];
+  const own = await client();
+  const other = await client();
   const theirs = "ip:127.0.0.1:cdrwa";
   let writes = 0;
   const setAcl: Client["setAcl"] = async (...args) => {

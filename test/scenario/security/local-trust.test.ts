@@ -14,7 +14,8 @@ import { startWithAdmin } from "../../support/servers/admin-server.ts";
 const TRUST = { "admin.trustLocalCallers": "true" };
 
 test("a restore through a tunnel never goes to another server that has the reported port here", async () => {
-  const [remote, local] = [await startWithAdmin(TRUST), await startWithAdmin(TRUST)];
+  const remote = await startWithAdmin(TRUST);
+  const local = await startWithAdmin(TRUST);
   const directory = mkdtempSync(join(tmpdir(), "tunnel-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const backup = await runMenagerie([

@@ -67,7 +67,8 @@ async function waysToRead(server: RunningServer, leaks: readonly Leak[], auth = 
     add("feed", Buffer.from(data ?? []).toString());
     if (zxid >= end) break;
   }
-  const [api, headers] = [`http://127.0.0.1:${server.adminPort}/v1`, { authorization: `digest ${auth}` }];
+  const api = `http://127.0.0.1:${server.adminPort}/v1`;
+  const headers = { authorization: `digest ${auth}` };
   for await (const { id, data = "" } of eventStream(`${api}/watch?path=/&recursive&from=${from}`, headers)) {
     add("/v1/watch", data);
     if (Number(id) >= end) break;
@@ -269,7 +270,8 @@ describe("redact", () => {
 
   test("needs ADMIN on the root and on the znode, and reports when it has changed nothing", async () => {
     const { server } = await standalone();
-    const [ann, bob] = [await clientOf(server, "ann:pw"), await clientOf(server, "bob:pw")];
+    const ann = await clientOf(server, "ann:pw");
+    const bob = await clientOf(server, "bob:pw");
     const shared = [...CREATOR_ACL, ...parseAcl("world:anyone:crw")];
     await ann.create("/ann", { acl: shared });
     const failure = (text: string) => ({ code: 1, output: expect.stringContaining(text) });

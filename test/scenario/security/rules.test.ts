@@ -94,7 +94,8 @@ test("the dashboard lets only an administrator see and change the rules", async 
   await using server = await startWithDashboard();
   const { address } = server;
   await initAdmin(address);
-  const [admin, other] = [new DashboardCaller(server.port), new DashboardCaller(server.port)];
+  const admin = new DashboardCaller(server.port);
+  const other = new DashboardCaller(server.port);
   await admin.signIn({ user: "root", password: "s3cr3t" });
   await other.signIn({ scheme: "none" });
   const rule = "address 127.0.0.1 block";

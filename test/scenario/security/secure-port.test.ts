@@ -212,10 +212,8 @@ describe("each side reports in one line why the connection failed", () => {
       "right-s3cr3t",
       0,
     );
-    const [wrong, files] = [
-      { "ssl.keyStore.password": "wrong-s3cr3t" },
-      { "ssl.keyStore.location": keyStore },
-    ];
+    const wrong = { "ssl.keyStore.password": "wrong-s3cr3t" };
+    const files = { "ssl.keyStore.location": keyStore };
     const line = /^.* cannot be used: the password is wrong, or the file is damaged$/;
     await expect(secureServer(wrong, files)).rejects.toThrow(line);
     const { secure } = await secureServer(wrong, {

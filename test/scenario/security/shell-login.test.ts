@@ -38,7 +38,8 @@ afterAll(async () => {
 });
 
 async function run(flags: string, ...args: string[]) {
-  let [out, err] = ["", ""];
+  let out = "";
+  let err = "";
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const streams = { input: Readable.from([]), output, isTerminal: false };
   const exitCode = await runZkCli(["-server", server.address, ...args], { CLIENT_JVMFLAGS: flags }, streams);

@@ -16,7 +16,8 @@ const UNIT = /^ExecStart=\S+zkServer (.*)/m.exec(
 /** Runs a copy of the built package. `stop` signals the whole process group, as systemd does. */
 async function launch(line: string, javaEnv: string) {
   const root = temporaryDirectory("launchers");
-  const [port, adminPort] = [await freePort(), await freePort()];
+  const port = await freePort();
+  const adminPort = await freePort();
   for (const name of ["bin", "dist"]) cpSync(join(ROOT, name), join(root, name), { recursive: true });
   mkdirSync(join(root, "host"));
   writeFileSync(join(root, "host/java.env"), javaEnv);

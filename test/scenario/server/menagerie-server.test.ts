@@ -41,7 +41,8 @@ async function isServed(host: string, port: number): Promise<boolean> {
 
 describe("--quickstart", () => {
   test("serves localhost, prints how to connect, and stops on Ctrl-C", async () => {
-    const [port, adminPort] = [await freePort(), await freePort()];
+    const port = await freePort();
+    const adminPort = await freePort();
     const child = menagerie("server", "--quickstart", "--port", `${port}`, "--admin-port", `${adminPort}`);
     expect(await firstLines(child, 4)).toBe(
       `Ready: connect ZooKeeper clients to 127.0.0.1:${port}, look at http://127.0.0.1:${adminPort}/; data in ${checkout.path("data")}, Ctrl-C stops.

@@ -17,7 +17,9 @@ const SNAPSHOT =
 
 /** Checks that each round ends with equal directories, and that the command sees only whole imports. */
 export async function exportUnderFaults(address: string, seed: number): Promise<void> {
-  const [random, root, target] = [createPrng(seed), `/faults-${seed}`, directoryWith()];
+  const random = createPrng(seed);
+  const root = `/faults-${seed}`;
+  const target = directoryWith();
   const relay = await startSessionRelay(address);
   const exporters: RunningProgram[] = [];
   const start = (): void => {

@@ -26,20 +26,24 @@ const PRIVATE_ACLS = [CREATOR_ACL, parseAcl("world:anyone:cdwa,ip:127.0.0.1:r")]
 
 /** Runs each kind of step once in every round. */
 export async function exportAgainstModel(seed: number, rounds: number): Promise<void> {
-  const [random, dir, [chroot, root]] = [createPrng(seed), directoryWith(), VIEWS[seed % VIEWS.length]!];
+  const random = createPrng(seed);
+  const dir = directoryWith();
+  const [chroot, root] = VIEWS[seed % VIEWS.length]!;
   /** The values of the znodes, and those of the files that must stay or may stay without a znode. */
-  const [values, lost, held] = [
-    new Map<string, string>(),
-    new Map<string, string>(),
-    new Map<string, string>(),
-  ];
-  const [privateNames, modes, log] = [new Set<string>(), new Map<string, number>(), [] as string[]];
+  const values = new Map<string, string>();
+  const lost = new Map<string, string>();
+  const held = new Map<string, string>();
+  const privateNames = new Set<string>();
+  const modes = new Map<string, number>();
+  const log = [] as string[];
   let server: TestServer | undefined;
   let reader: Client | undefined;
   let zk: Client;
   let exporter: DirectoryExport;
   let rule: { id: string; name: string } | undefined;
-  let [serial, pausedMs, overtakes] = [0, 0, 0];
+  let serial = 0;
+  let pausedMs = 0;
+  let overtakes = 0;
 
   const at = (name: string): string => `${TOP}/${name}`;
   const named = (prefix: string): string[] => [...values.keys()].filter((name) => name.startsWith(prefix));
@@ -131,7 +135,8 @@ export async function exportAgainstModel(seed: number, rounds: number): Promise<
     if (lost.size > 0) expect(log.join(), step).toContain("To accept the new tree");
     if (held.size + lost.size === 0) log.length = 0;
     for (const name of values.keys()) {
-      const [before, isPrivate] = [modes.get(name) ?? 0o644, privateNames.has(name) || rule?.name === name];
+      const before = modes.get(name) ?? 0o644;
+      const isPrivate = privateNames.has(name) || rule?.name === name;
       modes.set(name, isPrivate && before & 0o004 ? before & 0o700 : before);
       expect(statSync(join(dir, name)).mode & 0o777, `${step}: the mode of ${name}`).toBe(modes.get(name));
     }
@@ -148,10 +153,8 @@ export async function exportAgainstModel(seed: number, rounds: number): Promise<
     },
     // The manifest of release 0.4.0 does not identify the tree.
     async upgrade() {
-      const [file, later] = [
-        join(dir, ".menagerie-export/manifest.json"),
-        new Date((await zk.exists(TOP))!.ctime + 1000),
-      ];
+      const file = join(dir, ".menagerie-export/manifest.json");
+      const later = new Date((await zk.exists(TOP))!.ctime + 1000);
       writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, "utf8")), tree: undefined }));
       utimesSync(file, later, later);
       await restart();

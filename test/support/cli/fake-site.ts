@@ -162,7 +162,8 @@ export class FakeSite {
   }
 
   #report(host: FakeHost, serverId: number): ServerReport {
-    const [peers, lines] = [this.#peersOf(host), host.live["zoo.cfg"]?.match(/^server\..*/gm) ?? []];
+    const peers = this.#peersOf(host);
+    const lines = host.live["zoo.cfg"]?.match(/^server\..*/gm) ?? [];
     const names = { serverId, name: host.name, address: host.name };
     if (!host.isUp || peers.length <= lines.length / 2)
       return { ...names, role: host.isUp ? "looking" : "unreachable", numbers: {}, membership: undefined };

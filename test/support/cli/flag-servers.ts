@@ -61,7 +61,8 @@ export async function startFlagServers() {
     return join(root, name);
   };
   const authority = new TestCa();
-  const [ann, own] = [authority.issue("ann", { use: "client" }), authority.issue("relay")];
+  const ann = authority.issue("ann", { use: "client" });
+  const own = authority.issue("relay");
   const ca = write("ca.pem", authority.pem);
   const pem = {
     ca,

@@ -163,7 +163,8 @@ export class FlagWorld {
 
   /** Makes the CA of the relays count as one of the system's. */
   trustingTestCa(): this {
-    const [create, ca] = [tls.createSecureContext, this.#servers.caPem];
+    const create = tls.createSecureContext;
+    const ca = this.#servers.caPem;
     this.after(
       replaceBuiltin(tls, "createSecureContext", (options?: tls.SecureContextOptions) =>
         create({ ...options, ca: options?.ca ?? ca }),

@@ -184,7 +184,9 @@ export const IMPORTS: Table<[exported: SubtreeExport, isDryRun?: boolean]> = {
   shell: (at, exported, isDryRun) =>
     printed(at.shell("import", ...(isDryRun ? ["-n"] : []), fileOf(at, exported), exported.root)),
   dashboard({ dashboard }, exported, isDryRun) {
-    const [call, { root }, signal] = [dashboard.call.bind(dashboard), exported, NEVER_ABORTED];
+    const call = dashboard.call.bind(dashboard);
+    const { root } = exported;
+    const signal = NEVER_ABORTED;
     const plan = planImport(pageTarget(call), exported, { root, existing: "keep", signal });
     return thrown(isDryRun ? plan : plan.then((checked) => writeFromPage(call, root, checked, { signal })));
   },

@@ -11,7 +11,8 @@ export function testImportGuarantees(
 
   /** Imports a first version. The returned `sync` calls `meanwhile` at its prompt. */
   async function imported() {
-    const [{ address, zk }, root] = [server(), `/imported-${roots++}`];
+    const { address, zk } = server();
+    const root = `/imported-${roots++}`;
     const sync = (files: Files, meanwhile?: () => Promise<unknown>) =>
       runMenagerie(["import", directoryWith(files), root, "--overwrite", "--prune", "--server", address], {
         prompt: async () => () => Promise.resolve(meanwhile?.()).then(() => "y"),
@@ -59,7 +60,8 @@ export function testImportGuarantees(
     "pruning spares ephemerals and a lock in use (files of %i bytes)",
     async (bytes) => {
       const { zk, root, sync } = await imported();
-      const [path, data] = [`${root}/old/deep/x`, "x".repeat(bytes)];
+      const path = `${root}/old/deep/x`;
+      const data = "x".repeat(bytes);
       await zk.create(`${root}/live`, { mode: "ephemeral" });
       const { code, out, err } = await sync({ a: data, same: data }, () =>
         zk.create(`${path}/holder`, { mode: "ephemeral" }),
@@ -81,7 +83,8 @@ export function testImportGuarantees(
       ["a file is added", (root) => [op.create(`${root}/theirs`, { data: "" })]],
       ["a pruned file is replaced", (root) => [op.delete(`${root}/old/y`), op.create(`${root}/old/y`)]],
     ])("%s", async (_, theirs) => {
-      const [{ zk, root, sync }, data] = [await imported(), "x".repeat(bytes)];
+      const { zk, root, sync } = await imported();
+      const data = "x".repeat(bytes);
       const { code, err } = await sync({ a: data, b: data, same: "1" }, () => zk.multi(theirs(root)));
       expect([code, err]).toEqual([1, expect.stringContaining("Another client has")]);
       expect([await zk.exists(`${root}/b`), await zk.countDescendants(`${root}/old`)]).toEqual([null, 3]);
@@ -94,7 +97,8 @@ export function testImportGuarantees(
   });
 
   test.each(["copy", "import"])("%s keeps the counter of a parent without children", async (command) => {
-    const [{ address, zk }, root] = [server(), `/imported-${roots++}`];
+    const { address, zk } = server();
+    const root = `/imported-${roots++}`;
     const draw = async (parent: string) =>
       (await zk.create(`${parent}/id-`, { mode: "persistent-sequential" })).path;
     await zk.create(root);

@@ -97,7 +97,8 @@ export class ActionRun {
 
   /** Adds the rule and the quota. */
   async govern(): Promise<void> {
-    const [{ rule, quota }, { admin }] = [this.scenario, this.clients];
+    const { rule, quota } = this.scenario;
+    const { admin } = this.clients;
     const limits = { count: -1, bytes: -1, countHardLimit: QUOTA_ZNODES, byteHardLimit: -1 };
     if (quota !== undefined) await createQuota(admin, this.top + this.pick(quota), limits);
     if (rule !== undefined)
@@ -202,10 +203,12 @@ export class ActionRun {
   client(isDisturbed = true): Client {
     const { batchSize, hasChroot, interruption } = this.scenario;
     const client = this.clients.actor.namespace(hasChroot ? this.home : "/");
-    const [batches, childrenPage] = [client.batches.bind(client), client.childrenPage.bind(client)];
+    const batches = client.batches.bind(client);
+    const childrenPage = client.childrenPage.bind(client);
     client.batches = (operations) => batches(operations, { operationsMax: 3 + batchSize });
     client.childrenPage = (path, options) => childrenPage(path, { ...options, pageSize: batchSize });
-    let [step, queue]: [number, Promise<unknown>] = [0, Promise.resolve()];
+    let step: number = 0;
+    let queue: Promise<unknown> = Promise.resolve();
     for (const name of [
       "create",
       "set",

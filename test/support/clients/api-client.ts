@@ -28,7 +28,8 @@ export function apiClient(port: number) {
     const sent = request({ host: "127.0.0.1", port, method, path, headers, agent: false });
     sent.end(typeof body === "string" ? body : JSON.stringify(body));
     const [response] = (await once(sent, "response")) as [IncomingMessage];
-    const [status, answer] = [response.statusCode!, JSON.parse((await text(response)) || "{}")];
+    const status = response.statusCode!;
+    const answer = JSON.parse((await text(response)) || "{}");
     const route = path
       .replace(/\?.*/, "")
       .replace(/znodes\/.*/, "znodes/{path}")

@@ -9,7 +9,8 @@ type Kind = Pick<CreateOptions, "mode" | "acl">;
 /** Changes one of three matches just before the nth txn that deletes anything. */
 function race(nth: number, kind: Kind, change: (path: string, kind: Kind) => WriteOp[]): Race {
   return async (zk, root) => {
-    const [signal, path] = [new AbortController().signal, `${root}/b`];
+    const signal = new AbortController().signal;
+    const path = `${root}/b`;
     await zk.multi([op.create(root), ...["a", "b", "c"].map((name) => op.create(`${root}/${name}`, kind))]);
     const plan = await planDeletion(zk, root, { kinds: ["persistent", "ephemeral"] }, { signal });
     const multi = zk.multi.bind(zk);

@@ -10,7 +10,9 @@ export function observedNetwork(clock: VirtualClock) {
     after: (ms, callback) => clock.after(ms, callback),
     soon: (callback) => void clock.after(1, callback),
   });
-  const [unresolved, unbindable, listening] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const unresolved = new Set<string>();
+  const unbindable = new Set<string>();
+  const listening = new Set<string>();
   const dials: string[] = [];
   /** Both ends of every open link. */
   const links = new Set<NetLink>();

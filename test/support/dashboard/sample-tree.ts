@@ -82,7 +82,8 @@ export async function createSampleTree(fixture: DashboardFixture): Promise<Sampl
   await alice.create("/config/limits", { data: "100", acl: [...CREATOR_ACL, ...READ_ACL] });
   const workers: Client[] = [];
   for (const number of [1, 2, 3]) {
-    const [worker, id] = [await fixture.client(), `worker-${number}`];
+    const worker = await fixture.client();
+    const id = `worker-${number}`;
     workers.push(worker);
     // The wait fails when the fixture closes its clients.
     const onError = () => undefined;

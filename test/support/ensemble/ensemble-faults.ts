@@ -175,7 +175,8 @@ const killLeaders: FaultScript = {
 const sessionsEnd: FaultScript = {
   name: "sessions end",
   run: async (_, workload) => {
-    const [left, ended] = [await workload.addSession(LEFT_TIMEOUT_MS), await workload.addSession()];
+    const left = await workload.addSession(LEFT_TIMEOUT_MS);
+    const ended = await workload.addSession();
     await workload.acknowledged(3 * SERVICE);
     await left.abandon();
     await ended.close();

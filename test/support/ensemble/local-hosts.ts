@@ -10,7 +10,8 @@ export async function initLocalHosts(
   root: string,
   hosts: readonly string[],
 ): Promise<{ directory: string; PATH: string }> {
-  const [directory, bin] = [join(root, "ensemble"), join(root, "bin")];
+  const directory = join(root, "ensemble");
+  const bin = join(root, "bin");
   const port = await freeBasePort(PORT_OFFSETS);
   await runMenagerie([
     "init",

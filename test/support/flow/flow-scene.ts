@@ -185,7 +185,8 @@ export class FlowScene {
   }
 
   #startProxy(): Promise<void> {
-    const [network, process] = [this.#attach("proxy"), this.#process()];
+    const network = this.#attach("proxy");
+    const process = this.#process();
     this.proxy = new SessionProxy(
       {
         servers: [SERVER],
@@ -216,7 +217,8 @@ export class FlowScene {
 
 function dialServer(network: Network, handler: LinkHandler): ServerLink {
   let socket: TcpSocket | undefined;
-  let [isPaused, isClosed] = [false, false];
+  let isPaused = false;
+  let isClosed = false;
   let receivedBytes = 0;
   const received = (bytes: Uint8Array): void => {
     receivedBytes += bytes.length;

@@ -106,7 +106,8 @@ export class FlowServer implements Machine {
   }
 
   endElection(): void {
-    const [clients, startedAt] = [this.#held!.detachClients(), this.#clock.now()];
+    const clients = this.#held!.detachClients();
+    const startedAt = this.#clock.now();
     this.#held = undefined;
     this.machine = new ServerMachine({ ...this.#options, startedAt, watches: clients.watches });
     this.#outbox.release();

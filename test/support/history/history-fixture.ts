@@ -36,7 +36,8 @@ export class HistoryFixture {
     });
     for (const txn of txns) database.applyTxn(txn, NO_CHANGE_SINK);
     const source = database.snapshotSource();
-    const [encoder, out] = [new SnapshotEncoder(source, { isLastZxidWritten: false }), new JuteWriter()];
+    const encoder = new SnapshotEncoder(source, { isLastZxidWritten: false });
+    const out = new JuteWriter();
     for (let at = 0; !encoder.step(out, 1); at++)
       if (at < meanwhile.length) database.applyTxn(meanwhile[at]!, NO_CHANGE_SINK);
     this.disk.put(`/d/snapshot.${source.zxid.toString(16)}`, out.bytes());

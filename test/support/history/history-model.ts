@@ -73,7 +73,8 @@ export class HistoryModel {
         const before = view;
         view = viewOf(tree);
         for (const path of pathsOf(before, view)) {
-          const [a, b] = [before[path], view[path]];
+          const a = before[path];
+          const b = view[path];
           if (a?.stat.version === b?.stat.version && a?.stat.aversion === b?.stat.aversion) continue;
           this.#changes.push({
             zxid,
@@ -99,7 +100,8 @@ export class HistoryModel {
     const seen = { steps: 0, conflicts: 0 };
     await this.expectChanges(reader, "/", -1, 0);
     for (let round = 0; round < rounds; round++) {
-      const [path, depth] = [paths[round % paths.length]!, rng.below(3) - 1];
+      const path = paths[round % paths.length]!;
+      const depth = rng.below(3) - 1;
       const [from = 0, to = 0] = [0, 1]
         .map(() => this.zxids[rng.below(this.zxids.length)]!)
         .sort((a, b) => a - b);
@@ -141,7 +143,8 @@ export class HistoryModel {
     const found = lines.flatMap((line) =>
       line.type === "difference" && line.path !== CONFIG ? [[line.path, contentsOf(line)]] : [],
     );
-    const [a, b] = [this.#views.get(from)!, this.#views.get(to)!];
+    const a = this.#views.get(from)!;
+    const b = this.#views.get(to)!;
     const expected = pathsOf(a, b)
       .filter((each) => isBelow(each, path, -1) && !isDeepStrictEqual(a[each]?.content, b[each]?.content))
       .map((each) => [each, [a[each]?.content, b[each]?.content]]);
@@ -156,7 +159,8 @@ export class HistoryModel {
       from: String(from),
       to: String(to),
     });
-    const [was, became] = [this.#views.get(from)!, this.#views.get(to)!];
+    const was = this.#views.get(from)!;
+    const became = this.#views.get(to)!;
     const tree = structuredClone(this.#views.get(this.zxids.at(-1)!)!);
     for (const line of lines) if (line.type === "step") applyStep(tree, line, became[line.path]);
     const named = lines.flatMap((line) => ("reason" in line ? [line.path] : []));
@@ -254,6 +258,7 @@ function pathsOf(a: View, b: View): string[] {
 }
 
 function isBelow(path: string, top: string, depth: number): boolean {
-  const [names, start] = [path.split("/").filter(Boolean), top.split("/").filter(Boolean)];
+  const names = path.split("/").filter(Boolean);
+  const start = top.split("/").filter(Boolean);
   return start.every((name, at) => names[at] === name) && (depth < 0 || names.length <= start.length + depth);
 }

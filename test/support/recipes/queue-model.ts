@@ -81,7 +81,8 @@ export class QueueModel {
   checkProgress(): void {
     const nowMs = this.#now();
     // Retries may have to wait for an extra attempt, and a suspect for another one.
-    const [hasExhausted, hasSuspects] = [this.exhausted.length > 0, this.jobs.filter(isSuspect).length > 1];
+    const hasExhausted = this.exhausted.length > 0;
+    const hasSuspects = this.jobs.filter(isSuspect).length > 1;
     if ([...this.workers].some(({ running }) => running.size > 0))
       for (const job of this.jobs)
         if (hasExhausted ? job.attempts > 0 : hasSuspects && isSuspect(job))

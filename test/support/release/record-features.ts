@@ -16,7 +16,8 @@ const ON_DISK = { storage: "disk", settings: { preAllocSize: "1" } } as const;
 
 /** Truncates the log as a leader would, which sets the last txns aside as doubtful. */
 async function recordSetAside(): Promise<void> {
-  const [disk, dataDir] = [createNodeDisk(), mkdtempSync(join(tmpdir(), "menagerie-release-"))];
+  const disk = createNodeDisk();
+  const dataDir = mkdtempSync(join(tmpdir(), "menagerie-release-"));
   cpSync(join(recording, "plain"), join(dataDir, "version-2"), { recursive: true });
   const directory = await openDataDirectory({ disk, dataDir });
   const drop = { state: "doubtful", after: 19 as Zxid, last: 28 as Zxid } as const;

@@ -181,7 +181,8 @@ function breachOf(
     }
     if (target.startsWith(SHELL) && !path.startsWith(SHELL) && target !== `${SHELL}menagerie-cli.ts`)
       out.push(`${path}: only the shell's launcher may be imported, not ${target}`);
-    const [folder, otherFolder] = [storageFolderOf(path), storageFolderOf(target)];
+    const folder = storageFolderOf(path);
+    const otherFolder = storageFolderOf(target);
     if (folder !== undefined && otherFolder !== undefined && folder !== otherFolder) {
       if (MAY_IMPORT_IN_STORAGE[folder]?.includes(otherFolder) !== true)
         out.push(`${path}: storage/${folder} must not import storage/${otherFolder} (${target})`);

@@ -30,7 +30,8 @@ export async function halt(ensemble: InProcessEnsemble, start: Start): Promise<v
 /** Server 1 starts with another ensemble's data, while 2 and 3 serve. All members must be new and stopped at first. */
 export async function stayOut(ensemble: InProcessEnsemble, start: Start): Promise<void> {
   const { dataDir } = ensemble.member(1);
-  const [files, foreign] = [join(dataDir, "version-2"), `${dataDir}-foreign`];
+  const files = join(dataDir, "version-2");
+  const foreign = `${dataDir}-foreign`;
   const serve = async (path: string): Promise<void> => {
     await Promise.all([1, 2, 3].map(start));
     await ensemble.untilServing();

@@ -65,7 +65,8 @@ async function transpile(): Promise<void> {
 
 /** Each output ends with a hash of its inputs. */
 async function transpileIfChanged(source: string): Promise<void> {
-  const [path, output] = [join(REPOSITORY, source), outputOf(source)];
+  const path = join(REPOSITORY, source);
+  const output = outputOf(source);
   const text = withShellFiles(readFileSync(path, "utf8"), path);
   const end = `// ${hash("sha1", SETTINGS + text)}\n//# sourceMappingURL=${basename(output)}.map\n`;
   if (existsSync(output) && readFileSync(output, "utf8").endsWith(end)) return;

@@ -24,7 +24,8 @@ function text(bytes: Buffer | null): string {
 }
 
 function stat(r: Unpacker, names: Names): string {
-  const [created, modified] = [r.long(), r.long()];
+  const created = r.long();
+  const modified = r.long();
   const czxid = names.zxid(created);
   const mzxid = names.zxid(modified);
   const ctime = names.time(r.long(), created);

@@ -61,7 +61,8 @@ test.each([
 });
 
 test("a marker costs no allowance, and a znode that is gone or closed keeps its counter", async () => {
-  const [path, allowance] = [await world.plant(), { creates: 0 }];
+  const path = await world.plant();
+  const allowance = { creates: 0 };
   expect([await raiseCounter(world.zk, { path, counter: 50 }, allowance), await counterAt(path)]).toEqual([
     true,
     50,
@@ -154,7 +155,8 @@ describe("an undo", () => {
       await changingAcl(root, ["ip:127.0.0.1:ra"]),
       creating(`${root}/a`, { mode: "ttl", ttlMs: 60_000_000 }),
     ];
-    const [committed, setAcls] = [[] as (readonly WriteOp[])[], vi.fn()];
+    const committed = [] as (readonly WriteOp[])[];
+    const setAcls = vi.fn();
     const multi = async (operations: readonly WriteOp[]) => {
       const results = await world.zk.multi(operations);
       committed.push(operations);

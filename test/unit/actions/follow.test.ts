@@ -65,7 +65,8 @@ test.each([
 ])(
   "among endless creations, a mirror settles with the whole of a txn that has %s",
   async (_, rest, isNew) => {
-    const [root, slowDown] = [await world.plant("/a", ...(isNew ? [] : ["/b"])), delay()];
+    const root = await world.plant("/a", ...(isNew ? [] : ["/b"]));
+    const slowDown = delay();
     let reads = 0;
     const overtake = async (): Promise<void> => {
       slowDown();
@@ -81,7 +82,8 @@ test.each([
 
 test("a mirror reads a znode again that is replaced between the reads of its data and its ACL", async () => {
   const root = await world.plant("/a");
-  const [a, b] = [`${root}/a`, `${root}/b`];
+  const a = `${root}/a`;
+  const b = `${root}/b`;
   const write = (data: string) => world.ann.multi([op.set(a, data), op.create(b, { data })]);
   const replace = once(() => world.ann.delete(b).then(() => write("2")));
   const first = once(() => write("1"));
@@ -102,7 +104,8 @@ test("a mirror's multiRead stays within Apache's limit", async () => {
 });
 
 test("a mirror does not forget a change whose read has failed", async () => {
-  const [root, hook] = [await world.plant("/a"), vi.fn()];
+  const root = await world.plant("/a");
+  const hook = vi.fn();
   const read = await mirrorOf(root, intercept(world.zk, "get", hook));
   await read();
   await world.zk.set(`${root}/a`, "new");
@@ -117,11 +120,9 @@ async function follow(
   react: () => Promise<unknown>,
   onPause?: (ms: number) => unknown,
 ): Promise<number[]> {
-  const [watch, stop, delays] = [
-    new ChangeWatch(world.zk, root, "persistent"),
-    new AbortController(),
-    [] as number[],
-  ];
+  const watch = new ChangeWatch(world.zk, root, "persistent");
+  const stop = new AbortController();
+  const delays = [] as number[];
   replacePauses((ms) => (ms === 5000 ? stop.abort() : onPause?.(ms)));
   const refresh = async (): Promise<boolean> => {
     const hasChanged = watch.paths.size > 0;
@@ -149,7 +150,8 @@ test("a failed reaction is retried without a further change, with growing pauses
 });
 
 test("a burst that begins during a reaction causes one more, after both have ended", async () => {
-  const [root, log] = [await world.plant(), [] as string[]];
+  const root = await world.plant();
+  const log = [] as string[];
   let writes = 0;
   const write = () => writes < 2 && world.zk.set(root, `${++writes}`);
   const react = async (): Promise<void> => {

@@ -32,12 +32,11 @@ test("an inspection tells missing, unreadable and existing znodes apart", async 
 });
 
 test("a trial and a write both have the data, the ACL and the version that was inspected", async () => {
-  const [root, multis] = [await world.plant(), vi.fn()];
+  const root = await world.plant();
+  const multis = vi.fn();
   const target = clientTarget(intercept(world.zk, "multi", multis));
-  const [create, stale] = [
-    { path: `${root}/a`, data: "new", acl: ["world:anyone:r"] },
-    { path: root, data: "new", version: 7 },
-  ];
+  const create = { path: `${root}/a`, data: "new", acl: ["world:anyone:r"] };
+  const stale = { path: root, data: "new", version: 7 };
   expect([await target.trial([create]), await target.trial([create, stale])]).toEqual([
     null,
     { index: 1, code: "BADVERSION" },
@@ -88,7 +87,9 @@ describe("a trial", () => {
         (trial) => trial.length,
       );
     expect([await sizesFor(131_072), await sizesFor(131_073)]).toEqual([[2], [1, 1]]);
-    const [data, acl, child] = ["x".repeat(131_072), ["world:anyone:c"], { path: "/a/b" }];
+    const data = "x".repeat(131_072);
+    const acl = ["world:anyone:c"];
+    const child = { path: "/a/b" };
     expect((await trialsOf([{ path: "/a", data, acl }, child]))[1]).toEqual([
       { path: "/a", data: null, acl },
       child,

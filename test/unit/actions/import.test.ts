@@ -248,7 +248,8 @@ describe("a sequence counter", () => {
     [9, true, 0],
     [8, false, 8],
   ])("is raised by single creates within an allowance of %i: %s", async (creates, isRaised, left) => {
-    const [path, allowance] = [await world.plant(), { creates }];
+    const path = await world.plant();
+    const allowance = { creates };
     await world.protect(path, "cdr");
     expect([await raiseCounter(world.zk, { path, counter: 10 }, allowance), allowance.creates]).toEqual([
       isRaised,

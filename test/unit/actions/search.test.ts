@@ -124,7 +124,8 @@ test("a scan of one large multi returns each child once, although siblings are d
   const names = range(1, 1500).map((at) => `${at}, "é"\u2028`);
   await zk.multi([op.create("/a"), ...names.map((name) => op.create(`/a/${name}`))]);
   const read = async (from: ScanPosition) => (await zk[SCAN_CHILDREN]({ path: "/a", top: 0, from }, {}))!;
-  const [seen, unread]: [string[], string[]] = [[], []];
+  const seen: string[] = [];
+  const unread: string[] = [];
   for (let page = await read([0, 0]); ; page = await read(page.next)) {
     seen.push(...page.entries.map(({ name }) => name));
     if (page.next === undefined) break;

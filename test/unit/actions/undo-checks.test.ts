@@ -37,7 +37,8 @@ const verdicts = async (lines: AsyncIterable<HistoryLine>) =>
 test("a create that its parent forbids is a conflict with all below it, unless the undo restores the parent's ACL", async () => {
   const root = await world.plant();
   await world.protect(root, "ra");
-  const [probes, creates] = [vi.fn(), ["/a", "/a/deep", "/b"].map((name) => step("create", root + name))];
+  const probes = vi.fn();
+  const creates = ["/a", "/a/deep", "/b"].map((name) => step("create", root + name));
   const denied = expect.stringContaining("does not let you create it");
   expect(await verdicts(checkParents(linesOf(...creates), intercept(world.zk, "multi", probes)))).toEqual([
     denied,
@@ -54,7 +55,8 @@ test("a create that its parent forbids is a conflict with all below it, unless t
 });
 
 test("open parents need no probe, and a restored ACL without CREATE is probed once", async () => {
-  const [root, probes] = [await world.plant(), vi.fn()];
+  const root = await world.plant();
+  const probes = vi.fn();
   const steps = [
     step("create", `${root}/a`, "r"),
     step("create", `${root}/a/1`),
@@ -68,7 +70,8 @@ test("open parents need no probe, and a restored ACL without CREATE is probed on
 });
 
 test("an undo catches up with the leader before each check, and checks the parents that it has created", async () => {
-  const [root, syncs] = [await world.plant(), vi.fn()];
+  const root = await world.plant();
+  const syncs = vi.fn();
   const steps = [step("create", `${root}/a`), step("create", `${root}/a/b`)] as never;
   const schedule = scheduleUndo(steps, new Map());
   const writer = new UndoWriter(intercept(world.zk, "sync", syncs), NEVER_ABORTED, () => {});
@@ -126,7 +129,8 @@ test("authors are named after their present and former registrations", async () 
     after: null,
     before: { mode: "ephemeral", stat: { ephemeralOwner: "0x7" } },
   });
-  const [names, sendQuery] = [new AuthorNames(), vi.fn(() => linesOf(gone(2), gone(3)))];
+  const names = new AuthorNames();
+  const sendQuery = vi.fn(() => linesOf(gone(2), gone(3)));
   await names.load(`${root}/config`, { client: world.zk, sendQuery } as never);
   expect([names.get(String(world.ann.session!.id)), names.get("0x7")]).toEqual([
     "Kafka broker 1",

@@ -10,7 +10,8 @@ import type { StepLine } from "../../../src/protocol/history.ts";
 import { ABORTED, actionWorld, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
-const [OPEN, WRITE_ONLY] = [["world:anyone:cdrwa"], ["world:anyone:cdwa"]];
+const OPEN = ["world:anyone:cdrwa"];
+const WRITE_ONLY = ["world:anyone:cdwa"];
 
 const stateOf = (fields: object = {}, dataLength = 3) => ({
   data: "old",
@@ -30,7 +31,8 @@ async function changing(kind: string, path: string, after: object | null): Promi
 }
 
 async function prepared(steps: StepLine[], signal = NEVER_ABORTED) {
-  const [schedule, onProgress] = [scheduleUndo(steps, new Map()), vi.fn()];
+  const schedule = scheduleUndo(steps, new Map());
+  const onProgress = vi.fn();
   const writer = new UndoWriter(world.ann, signal, onProgress);
   await writer.verify(steps);
   const run = async () => {
@@ -50,7 +52,8 @@ describe("a plan is stale", () => {
   ];
 
   test.each(CHANGES)("if a znode %s before the check, or before its write", async (_, change) => {
-    const [early, late] = [await world.plant(), await world.plant()];
+    const early = await world.plant();
+    const late = await world.plant();
     const steps = [await changing("setData", early, stateOf())];
     const { writer, run } = await prepared([await changing("setData", late, stateOf())]);
     for (const path of [early, late]) await change(path);
@@ -106,7 +109,8 @@ test.each([
 });
 
 test("an undo replaces an ACL that really holds a masked hash", async () => {
-  const [root, old] = [await world.plant("/a"), stateOf()];
+  const root = await world.plant("/a");
+  const old = stateOf();
   await world.ann.setAcl(root, parseAcl("digest:bob:x:cdrwa,auth::cdrwa"));
   const steps = [await changing("setData", `${root}/a`, old), await changing("setACL", root, old)];
   await (await prepared(steps)).run();
@@ -126,9 +130,11 @@ test("batches that must be split never separate writes that belong together", ()
 });
 
 test("a plan keeps only the counters that are still too low", async () => {
-  const [low, reached] = [await world.plant(), await world.plant("/a")];
+  const low = await world.plant();
+  const reached = await world.plant("/a");
   const counters = [low, reached, "/gone", "/restored"].map((path) => ({ type: "note", path, counter: 1 }));
-  const [range, onLine] = [{ type: "range", from: "0x1", to: "0x2" }, vi.fn()];
+  const range = { type: "range", from: "0x1", to: "0x2" };
+  const onLine = vi.fn();
   const others = [creating("/restored"), range, { type: "hidden", path: "/h" }];
   const plan = await planUndo(world.zk, Readable.from([...counters, ...others]), onLine);
   expect([[...plan.counters.keys()], plan.range]).toEqual([[low, "/restored"], range]);

@@ -122,7 +122,8 @@ describe("an export", () => {
   });
 
   test("stops when it is interrupted after the walk, and when a read fails", async () => {
-    const [root, controller] = [await world.plant(), new AbortController()];
+    const root = await world.plant();
+    const controller = new AbortController();
     const interrupted = intercept(world.zk, "childrenPage", () => controller.abort());
     await expect(readSubtree(interrupted, root, () => {}, controller.signal)).rejects.toThrow("aborted");
     await expect(read(intercept(world.zk, "get", lose), root)).rejects.toBe(LOST);

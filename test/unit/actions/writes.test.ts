@@ -76,7 +76,8 @@ describe("a recursive ACL change", () => {
   test("probes each ACL once on a server without inspections, and changes nothing by that", async () => {
     const root = await world.plant("/a", "/b", "/open");
     for (const name of ["/a", "/b"]) await world.protect(root + name, "r");
-    const [probe, onProgress] = [vi.fn(), vi.fn()];
+    const probe = vi.fn();
+    const onProgress = vi.fn();
     const ann = withoutInspections(world.ann);
     const targets = await planAclChange(intercept(ann, "setAcl", probe), root, { signal, onProgress });
     expect(targets.map(({ aversion }) => aversion).sort()).toEqual([0, 0, 1, 1]);
@@ -208,7 +209,8 @@ describe("an operation", () => {
   test("runs without markers below a root that may not be read, and not at all without a connection", async () => {
     await world.protect("/", "c");
     onTestFinished(() => world.protect("/", "cdrwa").then(() => {}));
-    const [markers, reads] = [vi.fn(), vi.fn()];
+    const markers = vi.fn();
+    const reads = vi.fn();
     const client = intercept(intercept(world.zk, "multi", markers), "get", reads);
     expect(await asOneOperation(client, "/missing/a", async () => "done")).toBe("done");
     expect([markers.mock.calls, reads.mock.calls]).toEqual([[], [["/"], ["/missing"]]]);

@@ -17,7 +17,9 @@ const rejection = (kind: string, text = "") => ({ kind, message: expect.stringCo
 
 /** A full backup of 3 txns, and two incremental ones of 3 each. */
 async function threeBackups({ password = undefined as BackupPassword | undefined, isOneFile = false } = {}) {
-  const [disk, rng, source] = [newDisk(), createPrng(9), sourceOf(1)];
+  const disk = newDisk();
+  const rng = createPrng(9);
+  const source = sourceOf(1);
   const archive = new BackupArchive(
     isOneFile ? new FileStore(disk, rng, "/b/zk.bak") : directoryStore(disk, "/b"),
     password,
@@ -48,7 +50,8 @@ describe("taking backups", () => {
     const { source, archive, take } = await threeBackups();
     await take({}, source.write(60));
     const next = source.written.findIndex(({ zxid }, at) => at > 9 && zxid % 2 ** 32 === 1);
-    const [last, start] = [source.written[next - 1]!.zxid, zx(source.written[next]!.zxid - 1)];
+    const last = source.written[next - 1]!.zxid;
+    const start = zx(source.written[next]!.zxid - 1);
     await expect(restoreBackup(archive, { zxid: zx(last + 1) })).rejects.toMatchObject(
       rejection("out-of-range", "No txn"),
     );
@@ -236,7 +239,8 @@ describe("damage", () => {
 });
 
 test("an encrypted backup reveals nothing, needs its password, and cannot be replaced by an unencrypted one", async () => {
-  const [secret, plain] = [await threeBackups({ password: PASSWORD }), await threeBackups()];
+  const secret = await threeBackups({ password: PASSWORD });
+  const plain = await threeBackups();
   expect(
     [secret, plain].map(({ disk, paths }) => Buffer.from(disk.get(paths[0])!).includes("znodes")),
   ).toEqual([false, true]);

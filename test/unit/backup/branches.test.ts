@@ -17,7 +17,9 @@ const dataOf = ({ written }: ChangingSource) => written.at(-1)!.model;
 
 /** An original with one backup, and a copy that has gone on from there. */
 async function originalAndCopy(name: string | undefined, copyName: string | undefined, isRestored = true) {
-  const [disk, rng, clock] = [newDisk(), createPrng(9), { nowMs: 0 }];
+  const disk = newDisk();
+  const rng = createPrng(9);
+  const clock = { nowMs: 0 };
   const archive = new BackupArchive(directoryStore(disk, "/b"));
   const sourceOf = (...servers: string[]): ChangingSource => {
     const source = new ChangingSource(createPrng(1)).write(5);
@@ -33,10 +35,8 @@ async function originalAndCopy(name: string | undefined, copyName: string | unde
     clock.nowMs += 1000;
     return takeBackup(source, archive, rng, policy);
   };
-  const [original, copy] = [
-    name ? sourceOf(name) : sourceOf(),
-    (copyName ? sourceOf(copyName) : sourceOf()).write(60, createPrng(5)),
-  ];
+  const original = name ? sourceOf(name) : sourceOf();
+  const copy = (copyName ? sourceOf(copyName) : sourceOf()).write(60, createPrng(5));
   if (isRestored) copy.purgedZxid = copy.written[6]!.zxid;
   await take(original);
   const restored = async (branch?: string) =>
@@ -54,7 +54,8 @@ test.each([true, false].flatMap((isRestored) => [0, 3].map((days) => [isRestored
       isRestored,
     );
     clock.nowMs += days * DAY_MS;
-    const [paths, early] = [disk.paths(), original.written.at(-1)!];
+    const paths = disk.paths();
+    const early = original.written.at(-1)!;
     expect((await take(copy, { keepCount: 1 })).warnings).toEqual([expect.stringContaining("from zk1:2888")]);
     await take(copy.write(1), { isFull: true, keepCount: 1 });
     expect(disk.paths()).toEqual([...paths, expect.any(String)]);

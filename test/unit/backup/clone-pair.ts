@@ -23,7 +23,8 @@ export function purged(source: ChangingSource): ChangingSource {
 
 /** Two sources with the same names and the same first txns. The seed also chooses the store and the names. */
 export function clones(seed: number) {
-  const [rng, clock] = [createPrng(seed + 100), { nowMs: 0 }];
+  const rng = createPrng(seed + 100);
+  const clock = { nowMs: 0 };
   const stores = [directoryStore(newDisk(), "/b"), new Bucket().store, new FileStore(newDisk(), rng, "/b/z")];
   const archive = new BackupArchive(stores[seed % 3]!);
   const names = [{ servers: ["zk1:2888"] }, { servers: ["zk1:/data"] }, {}][Math.floor(seed / 3) % 3];

@@ -12,7 +12,9 @@ import { Bucket, md5, s3Error } from "../../support/data/bucket.ts";
 
 /** Three series. The first two have a full and an incremental backup. */
 async function threeSeries() {
-  const [bucket, rng, source] = [new Bucket(), createPrng(2), new ChangingSource(createPrng(1))];
+  const bucket = new Bucket();
+  const rng = createPrng(2);
+  const source = new ChangingSource(createPrng(1));
   const archive = new BackupArchive(bucket.store);
   const take = (policy?: BackupPolicy) => takeBackup(source.write(3), archive, rng, policy);
   for (let count = 0; count < 3; count++) await take({ isFull: true });

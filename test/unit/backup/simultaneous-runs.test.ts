@@ -11,7 +11,9 @@ import { newDisk } from "../../support/data/storage.ts";
 
 /** Takes two backups with `--full --keep 1`. The second runs entirely before the first one's disk call `step`. */
 async function overtaken(step: number, seed: number, isOneFile: boolean) {
-  const [disk, rng, source] = [newDisk(), createPrng(seed), new ChangingSource(createPrng(1))];
+  const disk = newDisk();
+  const rng = createPrng(seed);
+  const source = new ChangingSource(createPrng(1));
   const archiveOn = (on: Disk) =>
     new BackupArchive(isOneFile ? new FileStore(on, rng, "/b/zk.bak") : directoryStore(on, "/b"));
   const take = (on: Disk) => takeBackup(source, archiveOn(on), rng, { isFull: true, keepCount: 1 });

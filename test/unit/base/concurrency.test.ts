@@ -2,7 +2,8 @@ import { expect, it } from "vitest";
 import { inParallel } from "../../../src/base/concurrency.ts";
 
 it("respects the limit, and returns the results in the order of the items", async () => {
-  let [running, peak] = [0, 0];
+  let running = 0;
+  let peak = 0;
   const task = async (turns: number): Promise<number> => {
     peak = Math.max(peak, ++running);
     for (let turn = 0; turn < turns; turn++) await null;

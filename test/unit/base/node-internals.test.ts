@@ -2,7 +2,8 @@ import { expect, it } from "vitest";
 import { NODE_VERSIONS } from "../../../scripts/install-cached.mjs";
 import { mayUseInternals, NODE_MAJOR_TESTED } from "../../../src/base/node-internals.ts";
 
-const [TESTED, NEWER] = [{ node: `${NODE_MAJOR_TESTED}.99.0` }, { node: `${NODE_MAJOR_TESTED + 1}.0.0` }];
+const TESTED = { node: `${NODE_MAJOR_TESTED}.99.0` };
+const NEWER = { node: `${NODE_MAJOR_TESTED + 1}.0.0` };
 
 it.each([
   [TESTED, undefined, true],

@@ -113,10 +113,8 @@ describe("an admin command", () => {
     callAdmin({ flags: { admin: urls.join() }, variables: { MENAGERIE_AUTH: "a:b" } }, CALL);
 
   test("is sent once, to the first Menagerie server that serves", async () => {
-    const [idle, serving] = [
-      await adminServer({ srvr: [200, { error: "idle" }] }),
-      await adminServer({ srvr: SERVING, act: [200, { done: 1 }] }),
-    ];
+    const idle = await adminServer({ srvr: [200, { error: "idle" }] });
+    const serving = await adminServer({ srvr: SERVING, act: [200, { done: 1 }] });
     expect(await call(idle.url, serving.url, serving.url)).toEqual({ done: 1 });
     expect(serving.requests).toEqual(["/commands/srvr Basic YTpi", '/commands/act Basic YTpi {"id":1}']);
   });
@@ -179,11 +177,9 @@ describe("the source of a backup", () => {
   test("is the first healthy server, and a damaged one only if there is no other", async () => {
     const serverWith = async (checkpoint: object) =>
       (await adminServer({ backup: [200, {}, { "backup-checkpoint": JSON.stringify(checkpoint) }] })).url;
-    const [damaged, later, healthy] = [
-      await serverWith({ damage: "a gap" }),
-      await serverWith({ damage: "a gap" }),
-      await serverWith({}),
-    ];
+    const damaged = await serverWith({ damage: "a gap" });
+    const later = await serverWith({ damage: "a gap" });
+    const healthy = await serverWith({});
     const warnings: string[] = [];
     const choose = async (...urls: string[]) =>
       (await findServer({ flags: { admin: urls.join() }, warn: warnings.push.bind(warnings) } as never)).name;

@@ -29,7 +29,8 @@ function run(
 }
 
 function attempt(verb: CertsVerb, args: readonly string[], options: Partial<CertsOptions> = {}, nowMs = NOW) {
-  let [out, err] = ["", ""];
+  let out = "";
+  let err = "";
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const code = certs(verb, args, { dir: join(directory, "certs"), ...options }, output, nowMs);
   return { out: out.replaceAll(directory, "DIR"), err: err.replaceAll(directory, "DIR"), code };
@@ -146,11 +147,9 @@ describe("menagerie certs renew", () => {
     run("init");
     run("server", ["zk1", "10.0.0.1"], { days: "90" });
     run("client", ["alice"]);
-    const [old, alice, password] = [
-      certificateOf("zk1"),
-      read("alice", "keystore.pem"),
-      read("zk1", "password"),
-    ];
+    const old = certificateOf("zk1");
+    const alice = read("alice", "keystore.pem");
+    const password = read("zk1", "password");
     expect(run("renew", [], {}, NOW + 59 * DAY_MS)).toBe("No certificate is due.\n");
     const laterMs = NOW + 61 * DAY_MS;
     expect(run("renew", [], {}, laterMs)).toMatch(/^zk1: valid until 2030-06-01\nCopy the new files/);
@@ -166,7 +165,8 @@ describe("menagerie certs renew", () => {
   it("renews all certificates with the CA, and old and new files stay compatible", () => {
     run("init", [], { days: "30" });
     run("client", ["alice"]);
-    const [old, oldCa] = [certificateOf("alice"), new X509Certificate(read("alice", "truststore.pem"))];
+    const old = certificateOf("alice");
+    const oldCa = new X509Certificate(read("alice", "truststore.pem"));
     // No certificate is valid for longer than the CA's.
     expect(old.validTo).toBe(oldCa.validTo);
     run("renew", ["authority"], { days: "300" });

@@ -70,7 +70,8 @@ describe("Ctrl-C", () => {
   );
 
   test("belongs to the process again after a command, which has closed its session", async () => {
-    const [listeners, used] = [process.listenerCount("SIGINT"), [] as CommandConnection[]];
+    const listeners = process.listenerCount("SIGINT");
+    const used = [] as CommandConnection[];
     whenConnected((connection) => used.push(connection));
     await run("stat P", "/");
     expect([process.listenerCount("SIGINT"), used[0]!.state]).toEqual([listeners, "closed"]);
@@ -79,7 +80,8 @@ describe("Ctrl-C", () => {
 
 test.each(SUBTREE_COMMANDS)("a slow %s reports the step %s, except with --json", async (line, step) => {
   let progressMs = 0;
-  const [{ isTTY }, { now }] = [process.stderr, performance];
+  const { isTTY } = process.stderr;
+  const { now } = performance;
   // Time passes quickly only for the progress lines, because the server in this process shares their clock.
   const clock = vi
     .spyOn(performance, "now")
@@ -99,7 +101,8 @@ test.each(SUBTREE_COMMANDS)("a slow %s reports the step %s, except with --json",
 describe.skipIf(process.platform === "win32")("edit", () => {
   /** Edits a new znode, and runs `meanwhile` while the editor is open. The editor then saves `text`. */
   async function edit(text: string, meanwhile: (path: string) => Promise<unknown>) {
-    const [path, directory] = [await world.plant(), mkdtempSync(join(tmpdir(), "menagerie-editor-"))];
+    const path = await world.plant();
+    const directory = mkdtempSync(join(tmpdir(), "menagerie-editor-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     const keys = join(directory, "keys");
     execFileSync("mkfifo", [keys]);

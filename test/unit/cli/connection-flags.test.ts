@@ -18,7 +18,9 @@ function fileWith(text: string): string {
   return path;
 }
 
-const [CA, CERT, KEY] = ["authority", "certificate", "PRIVATE KEY"];
+const CA = "authority";
+const CERT = "certificate";
+const KEY = "PRIVATE KEY";
 
 test.each<[Record<string, string>, object | undefined]>([
   [{ MENAGERIE_TLS: "0" }, undefined],
@@ -35,7 +37,8 @@ test.each<[Record<string, string>, object | undefined]>([
 
 test("a session gets every credential, and an AdminServer the last one, or else the certificate", async () => {
   const flags = { admin: "a:1", ca: fileWith(CA), cert: fileWith(CERT), key: fileWith(KEY) };
-  const [auth, pem] = [["a:b", "c:d"], { ca: CA, cert: CERT, key: KEY }];
+  const auth = ["a:b", "c:d"];
+  const pem = { ca: CA, cert: CERT, key: KEY };
   expect(connectOptionsOf({ ...flags, auth }, {})).toMatchObject({
     tls: pem,
     auth: auth.map((each) => ({ scheme: "digest", auth: each })),

@@ -36,7 +36,8 @@ function ensembleOf(...servers: string[]) {
 }
 
 async function threeVotersAndAnObserver() {
-  const [leader, follower] = [await portOf("leader"), await portOf("follower")];
+  const leader = await portOf("leader");
+  const follower = await portOf("follower");
   const observer = await portOf("observer");
   const addresses = [leader, follower, await portOf("follower"), observer].map(
     (port, at) => `127.0.0.1:${10 + at}:${20 + at};127.0.0.1:${port}`,

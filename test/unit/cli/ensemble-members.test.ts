@@ -87,7 +87,8 @@ test("a later search does not delay its caller, keeps the known members, and sur
 
 describe("when the named server is down", () => {
   test("the members of an earlier command are asked, unless they belong to another ensemble by now", async () => {
-    const [{ from, idsOf, state }, variables] = [await scriptedEnsemble(), newHome()];
+    const { from, idsOf, state } = await scriptedEnsemble();
+    const variables = newHome();
     await from([1], { variables }).all();
     state.down.add(2).add(1);
     expect(await idsOf(from([2], { variables }))).toEqual([2, 1, 3]);
@@ -98,7 +99,8 @@ describe("when the named server is down", () => {
   });
 
   test("nothing is known from a command that named several servers", async () => {
-    const [{ from }, variables] = [await scriptedEnsemble(), newHome()];
+    const { from } = await scriptedEnsemble();
+    const variables = newHome();
     await from([1, 2], { variables }).all();
     expect(readdirSync(variables.HOME)).toEqual([]);
   });
@@ -128,7 +130,8 @@ describe("an AdminServer", () => {
 
   test("of a named server is looked up after 10 s, and none with --admin none", async () => {
     const { from, advance } = await scriptedEnsemble();
-    const [[named], without] = [from([1]).named, await from([1], { admin: "none" }).all()];
+    const [named] = from([1]).named;
+    const without = await from([1], { admin: "none" }).all();
     advance(9999);
     await expect(named!.command("mntr")).rejects.toThrow("not known");
     advance(1);

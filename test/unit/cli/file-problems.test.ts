@@ -18,7 +18,8 @@ beforeEach(() => {
 afterAll(() => rmSync(root, { recursive: true }));
 
 async function outcome(command: typeof callZkServer, args: readonly string[], variables = {}) {
-  let [out, err] = ["", ""];
+  let out = "";
+  let err = "";
   const output = { out: (text: string) => void (out += text), err: (text: string) => void (err += text) };
   const code = await command(args, { ZOOCFGDIR: root, ...variables }, output);
   return { code, out, err: err.replace(/^(ZooKeeper JMX|Using config).*\n/gm, "") };

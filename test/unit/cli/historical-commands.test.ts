@@ -50,7 +50,8 @@ async function run(
   lines: readonly object[],
   fields: Partial<HistoricalContext> = {},
 ) {
-  const [[name, ...args], { seen, context }] = [line.split(" "), scripted(lines, fields)];
+  const [name, ...args] = line.split(" ");
+  const { seen, context } = scripted(lines, fields);
   const error = await runHistorical(name as never, { args, options }, context).catch((thrown) => thrown);
   return { ...seen, error };
 }
@@ -138,7 +139,8 @@ describe("an earlier state", () => {
   });
 
   test("is printed as text, as bytes or as JSON, and stops at an interruption", async () => {
-    const [lines, outBytes] = [[znode("/a"), znode("/a/b")], vi.fn()];
+    const lines = [znode("/a"), znode("/a/b")];
+    const outBytes = vi.fn();
     expect((await run("get /a", {}, lines)).out).toEqual(["old"]);
     expect((await run("get /a", { raw: true }, lines, { outBytes })).out).toEqual([]);
     const { out } = await run("tree /a", {}, lines, { isJson: true });
@@ -265,7 +267,8 @@ describe("an undo", () => {
   });
 
   test("asks with the number of changes, and leaves a counter that is high enough", async () => {
-    const [root, prompt] = [await world.plant("/a"), vi.fn(async () => " Yes ")];
+    const root = await world.plant("/a");
+    const prompt = vi.fn(async () => " Yes ");
     const { err } = await run("undo 0x5", {}, [creating(`${root}/b`), counterOf(root, 1)], {
       client: world.zk,
       prompt,

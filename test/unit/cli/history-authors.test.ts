@@ -26,7 +26,8 @@ async function load(path: string, ephemerals: Record<string, string>, history: o
     children: async (at: string) => ({ children: childrenOf(at) }),
     getAcl: async (at: string) => (owners.has(at) ? { stat: { ephemeralOwner: owners.get(at) } } : lose()),
   };
-  const [names, queries] = [new AuthorNames(), [] as object[]];
+  const names = new AuthorNames();
+  const queries = [] as object[];
   async function* sendQuery(query: object) {
     queries.push(query);
     for (const line of history) yield line instanceof Error ? Promise.reject(line) : line;

@@ -27,7 +27,8 @@ const path = (name: string): string => join(directory, name);
 const line = (user: string, password: string): string => `${user}:zk-sasl-md5:${hashed(user, password)}\n`;
 
 async function run(name: string, user: string, password?: string, options: PasswdOptions = {}) {
-  let [out, err] = ["", ""];
+  let out = "";
+  let err = "";
   const output = { out: (more: string) => void (out += more), err: (more: string) => void (err += more) };
   const prompt = async () => (password === undefined ? undefined : new Secret(password));
   const exitCode = await passwd(path(name), user, options, prompt, output);

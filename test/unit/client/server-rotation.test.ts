@@ -10,7 +10,8 @@ test.each([
   const servers = [1, 2, 3]
     .slice(0, count)
     .map((port) => ({ host: "zk", address: "zk", port }) as DialTarget);
-  const [rotation, tried] = [new ServerRotation(() => servers, servers[0]!), [] as number[]];
+  const rotation = new ServerRotation(() => servers, servers[0]!);
+  const tried = [] as number[];
   do {
     for (let server = rotation.next(); server !== undefined; server = rotation.next()) {
       tried.push(server.port);

@@ -100,7 +100,8 @@ it("reports unified quorum ports without a key as plain", () => {
 it("counts the secure port as a port for clients in `menagerie check`", async () => {
   const directory = mkdtempSync(join(tmpdir(), "check-tls-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const [configName, store] = [join(directory, "zoo.cfg"), join(directory, "store.pem")];
+  const configName = join(directory, "zoo.cfg");
+  const store = join(directory, "store.pem");
   writeFileSync(store, new TestCa().issue("server"));
   writeFileSync(configName, `dataDir=${directory}\nsecureClientPort=2281\nssl.keyStore.location=${store}\n`);
   const printed: string[] = [];

@@ -43,7 +43,8 @@ test("a silent server counts as removed only if every member is known without it
     listing: { serverId, members },
   });
   const silent = (host: string) => ({ server: { host, port: 11 }, listing: undefined, isSilent: true });
-  const [a, old] = [answering("a", 1), silent("old")];
+  const a = answering("a", 1);
+  const old = silent("old");
   expect(formerMembers([a, old], [answering("b", 2)], false)).toEqual([old.server]);
   expect(formerMembers([a, silent("b"), old], [], false)).toEqual([old.server]);
   expect(formerMembers([a, silent("alias-of-b")], [silent("b")], false)).toEqual([]);

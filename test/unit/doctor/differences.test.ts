@@ -63,7 +63,8 @@ const setupIn = (file: string) => readSetup(file, { variables: {}, nowMs: Date.n
 /** The exit codes of `check` and `doctor`, whether a plan is blocked, and what they print. */
 async function verdicts(files: Files, accept: string[] = []) {
   const file = write(files);
-  const [checked, examined] = [keptOutput(), keptOutput()];
+  const checked = keptOutput();
+  const examined = keptOutput();
   const ignore = HOST_CHECKS.map(({ id }) => id);
   const states = new ModelEnsemble().states();
   const plan = makePlan({
@@ -276,7 +277,8 @@ it.each([
 });
 
 it("accepts certificates with one usage in separate stores, and the names of former differences", async () => {
-  const [servers, dialers] = [buildCa("Servers"), buildCa("Dialers")];
+  const servers = buildCa("Servers");
+  const dialers = buildCa("Dialers");
   const files = {
     ...quorumTls(
       [],

@@ -31,7 +31,8 @@ describe("a plan", () => {
     ["javax.net.ssl.trustStorePassword", "s3cr3t", ""],
     ["maxSessionTimeout", "90000", ""],
   ])("is blocked by a loss of %s until that is accepted (%#)", async (key, value, cfg) => {
-    const [members, files] = [[apache({ [key]: value })], [await planned(cfg)]];
+    const members = [apache({ [key]: value })];
+    const files = [await planned(cfg)];
     const { blockers } = settingsVerdict(members, files, []);
     expect(blockers).toEqual([expect.stringContaining(`--accept ${key}`)]);
     expect(blockers[0]).not.toContain("s3cr3t");

@@ -91,7 +91,8 @@ describe("a recursive delete", () => {
   });
 
   test("continues across a heartbeat and a lock of its session", async () => {
-    const [root, elsewhere] = [await newTree("/a", "/b"), await newTree("/lock")];
+    const root = await newTree("/a", "/b");
+    const elsewhere = await newTree("/lock");
     await zk.delete(`${root}/a`);
     const first = zk.lastZxid;
     await zk.set(elsewhere, "alive");

@@ -60,7 +60,8 @@ async function raiseCounter(client: Client, path: string, counter: number): Prom
 
 /** Runs an undo that calls `afterWrite` after each of its txns, and resolves with its output and its error message. */
 async function undoStepwise(args: string, afterWrite: (count: number) => unknown): Promise<string> {
-  let [output, count] = ["", 0];
+  let output = "";
+  let count = 0;
   const print = (piece: string) => (output += piece);
   const client = new Proxy(zk, {
     get(target, name: "multi") {
@@ -108,7 +109,8 @@ async function visibleTo(client: Client, path: string): Promise<string> {
 describe("ACLs", () => {
   /** Replaces the data, the child and the ACL of a znode, without ever mixing the old and the new. */
   async function replaced(old: keyof typeof acls, present: keyof typeof acls) {
-    const [path, writable] = [newPath(), acls[old === "annReadOnly" ? "ann" : old]];
+    const path = newPath();
+    const writable = acls[old === "annReadOnly" ? "ann" : old];
     await zk.multi([op.create(path, { data: "OLD", acl: writable }), op.create(`${path}/OLD`)]);
     await zk.setAcl(path, acls[old]);
     const from = zk.lastZxid;
@@ -344,7 +346,8 @@ describe("sequence counters", () => {
 });
 
 test("an undo of the whole tree leaves a redaction alone", async () => {
-  const [path, from] = [newPath(), (await zk.set("/ids", "")).mzxid];
+  const path = newPath();
+  const from = (await zk.set("/ids", "")).mzxid;
   await zk.multi([op.create(path), op.create(REDACTIONS_PATH), op.create(markerOf("/gone"))]);
   expect((await undo(`--from ${from} / --yes`)).out).toMatch(
     /a redaction cannot be undone.*Undone with 1 change/s,
@@ -394,7 +397,8 @@ test("a large undo is summarized, runs in batches alongside a producer, and cont
   await zk.create(path, { mode: "container" });
   const item = op.create(`${path}/n-`, { data: "x".repeat(500), mode: "persistent-sequential" });
   for (const batch of zk.batches(Array.from({ length: 4000 }, () => item))) await zk.multi(batch);
-  const [old, from] = [await names(path), zk.lastZxid];
+  const old = await names(path);
+  const from = zk.lastZxid;
   await zk.deleteAll(path);
   const added: string[] = [];
   const output = await undoStepwise(`--from ${from} ${path}`, async (count) => {

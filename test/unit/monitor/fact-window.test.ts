@@ -27,7 +27,8 @@ test("a reading is compared with the latest one that is 10 s older, in the same 
 });
 
 test("the setup of a serving member is read every 10 s, and after an election", async () => {
-  const [at, reads] = [polled(), [] as number[]];
+  const at = polled();
+  const reads = [] as number[];
   for (const [seconds, role] of [[0, "looking"], [1], [10], [11], [12, "leader"]] as [number, string?][])
     await at(seconds, role)
       .refresh()

@@ -13,7 +13,9 @@ function keeper() {
 }
 
 test("joins the frames of one connection, and never overwrites memory that a socket holds", () => {
-  const [batch, one, other] = [new FrameBatch(), keeper(), keeper()];
+  const batch = new FrameBatch();
+  const one = keeper();
+  const other = keeper();
   batch.add(one.sink, bytes("a"));
   batch.add(one.sink, bytes("bb"));
   batch.add(other.sink, bytes("c"));
@@ -22,7 +24,8 @@ test("joins the frames of one connection, and never overwrites memory that a soc
 });
 
 test("keeps the order around frames that do not fit", () => {
-  const [batch, { writes, sink }] = [new FrameBatch(), keeper()];
+  const batch = new FrameBatch();
+  const { writes, sink } = keeper();
   const texts = ["a".repeat(100_000), "b".repeat(100_000), "c".repeat(200_000), "d"];
   for (const text of texts) batch.add(sink, bytes(text));
   batch.flush();
@@ -30,7 +33,8 @@ test("keeps the order around frames that do not fit", () => {
 });
 
 test("does not give a connection the frames that another adds while it is flushed", () => {
-  const [batch, other] = [new FrameBatch(), keeper()];
+  const batch = new FrameBatch();
+  const other = keeper();
   const writes: Buffer[] = [];
   const resuming: FrameSink = (frames) => {
     if (writes.push(Buffer.from(frames)) === 1) batch.add(resuming, bytes("b"));

@@ -9,7 +9,9 @@ const errorOf = (code: string): KeeperError =>
   new KeeperError({ code, codeNumber: -1, path: "/q", op: "get", zxid: 0 } as never);
 
 function paced(probeCode: string) {
-  const [deadline, onError, pauses] = [new Deadline("take"), vi.fn(), [] as number[]];
+  const deadline = new Deadline("take");
+  const onError = vi.fn();
+  const pauses = [] as number[];
   deadline.pause = async (ms) => void pauses.push(ms);
   const client = {
     exists: async () => null,
@@ -45,7 +47,8 @@ test.each([
   ["changed", "suspended"],
 ])("a holder that may not read its znode after the event %s is %s", async (type, loss) => {
   const znode = { path: "/lock", stat: { czxid: 1 } } as unknown as OwnedZnode;
-  const [get, onLost] = [vi.fn().mockResolvedValueOnce(znode).mockRejectedValue(errorOf("NOAUTH")), vi.fn()];
+  const get = vi.fn().mockResolvedValueOnce(znode).mockRejectedValue(errorOf("NOAUTH"));
+  const onLost = vi.fn();
   new DeletionWatch({ get } as unknown as Client, znode, onLost).start();
   get.mock.calls[0]![1].watch({ type } as WatchEvent);
   await new Promise(setImmediate);

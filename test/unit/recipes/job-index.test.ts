@@ -11,11 +11,13 @@ afterEach(() => void vi.restoreAllMocks());
 
 /** Claims among three entries with the ctimes 10, 20 and 30, and one delayed job. Also returns whose ctime was read. */
 async function claims(dueMs: number, prefix = "entry-100") {
-  const [root, client]: [string, Client] = [await world.plant(), world.zk];
+  const root: string = await world.plant();
+  const client: Client = world.zk;
   const queue = new LockingQueue(client, root);
   for (const value of ["a", "b", "c"]) await queue.put(value);
   const exists = client.exists.bind(client);
-  let [order, reads] = ["", ""];
+  let order = "";
+  let reads = "";
   vi.spyOn(client, "exists").mockImplementation(async (path, options) => {
     const stat = await exists(path, options);
     if (stat === null || !path.includes("/entries/")) return stat;

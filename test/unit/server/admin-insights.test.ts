@@ -96,7 +96,8 @@ describe("the timeline", () => {
 
   test("reports that a disk is low, that the rest has halved, and that it has recovered", async () => {
     const { clock, timer } = new ManualPorts();
-    const [timeline, free] = [new Timeline(clock), [50, 19, 21, 18, 9, 8, 30, 40]];
+    const timeline = new Timeline(clock);
+    const free = [50, 19, 21, 18, 9, 8, 30, 40];
     const log = new RecordedLog();
     const watch = new DiskWatch(
       ["/d", "/d"],
@@ -121,7 +122,8 @@ describe("the timeline", () => {
 });
 
 test("a follower records changes only while they are being requested", () => {
-  const [cluster, ports] = [servingCluster(3), new ManualPorts()];
+  const cluster = servingCluster(3);
+  const ports = new ManualPorts();
   const feed = new RecentChanges(
     new FeedHub({
       machine: () => cluster.peer(1).server!,

@@ -10,7 +10,9 @@ import {
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 
 it("logs one summary for a storm, and reports its longest wait for a minute", async () => {
-  const [clock, registry, lines] = [new VirtualClock(), new MetricsRegistry(), [] as object[]];
+  const clock = new VirtualClock();
+  const registry = new MetricsRegistry();
+  const lines = [] as object[];
   const note = (level: string) => (fields: object) => lines.push({ level, ...fields });
   const log = { ...SILENT_LOG, info: note("info"), warn: note("warn") };
   const waits = new ConnectionWaits({ clock, timer: clock, log }, registry);
@@ -37,7 +39,9 @@ it("logs one summary for a storm, and reports its longest wait for a minute", as
 });
 
 it("verifies the newest waiting login first under overload, and none of a closed connection", async () => {
-  const [clock, started, waits] = [new VirtualClock(), [] as number[], [] as unknown[]];
+  const clock = new VirtualClock();
+  const started = [] as number[];
+  const waits = [] as unknown[];
   const logins = new LoginQueue(clock, (...wait) => waits.push(wait));
   const add = (connection: number) =>
     logins.add(connection, () => new Promise((done) => started.push(connection) && clock.after(2500, done)));

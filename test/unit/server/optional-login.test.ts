@@ -21,7 +21,8 @@ test("the wait for a peer's optional login grows with tickTime", async () => {
     "quorum.auth.enableSasl": "true",
     "java.security.auth.login.config": join(dataDir, "jaas"),
   });
-  const [listen, after] = [vi.fn(), vi.fn((_delayMs: number) => () => {})];
+  const listen = vi.fn();
+  const after = vi.fn((_delayMs: number) => () => {});
   const ports = { network: { listen }, timer: { after }, log: SILENT_LOG };
   const security = await QuorumSecurity.open(config, ports as never, {} as never);
   onTestFinished(() => security.close());

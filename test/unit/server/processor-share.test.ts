@@ -4,7 +4,8 @@ import { ProcessorShare } from "../../../src/server/processor-share.ts";
 
 /** Returns a function that runs one turn after an idle time, and returns the share. */
 function meter(result = { share: 1 }) {
-  let [nowMs, usedMs] = [5000, 700];
+  let nowMs = 5000;
+  let usedMs = 700;
   const processor = new ProcessorShare(() => usedMs, result);
   const turn = ({ turnMs = 0, processorMs = 0, idleMs = 0 }) => {
     nowMs += idleMs + turnMs;

@@ -19,7 +19,8 @@ test.each(["its peers", "the operator"])(
       for (const path of ["/a", "/b", "/c"]) await clock.runUntil(client.create(path));
       await clock.advance(200);
       for (const each of members) each.kill();
-      const [intact, damaged] = [member.disk.get(LOG)!, Buffer.from(member.disk.get(LOG)!)];
+      const intact = member.disk.get(LOG)!;
+      const damaged = Buffer.from(member.disk.get(LOG)!);
       recordsOf(damaged)[1]![50]! ^= 1;
       world.damaged(member.sid);
       member.disk.put(LOG, damaged);

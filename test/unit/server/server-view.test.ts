@@ -23,7 +23,8 @@ async function createEphemeral(client: WireClient, path: string): Promise<void> 
 describe("ServerView", () => {
   it("lists connections, sessions, ephemerals and watches with their details", async () => {
     const { server, port } = await startInProcessServer();
-    const [a, b] = [await WireClient.connect(port), await WireClient.connect(port)];
+    const a = await WireClient.connect(port);
+    const b = await WireClient.connect(port);
     const silent = await WireClient.open(port);
     await createEphemeral(a, "/of-a");
     await b.request(OpCode.getData, GetDataRequest, { path: "/of-a", watch: true });

@@ -35,7 +35,8 @@ function start(entries: Record<string, string> = {}) {
 describe("the top lists", () => {
   it("name the top entry by each measure, and forget it after a minute", () => {
     const { harness, meter } = start();
-    const [chatty, bulky] = [harness.connect(), harness.connect(30_000, { peerAddress: "192.0.2.2" })];
+    const chatty = harness.connect();
+    const bulky = harness.connect(30_000, { peerAddress: "192.0.2.2" });
     zk.create(chatty, "/large", { data: new Uint8Array(10) });
     zk.setData(bulky, "/large", new Uint8Array(100_000));
     for (let i = 0; i < 50; i++) zk.exists(chatty, "/1/2/3/4/5/6/7");

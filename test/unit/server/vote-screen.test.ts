@@ -48,10 +48,8 @@ test.each(["damaged", "doubtful"] as const)(
   (kind) => {
     const wrong = combinations([EMPTY, ...STATES], STATES, ZXIDS, ZXIDS).filter(
       ([ours, theirs, ...zxids]) => {
-        const [own, candidate] = [
-          { ...ours, leader: 1 },
-          { ...theirs, leader: 2 },
-        ];
+        const own = { ...ours, leader: 1 };
+        const candidate = { ...theirs, leader: 2 };
         const claims = zxids.map((readable) => Claim.encode({ readable, committed: readable - 1 }));
         // A member without data may have acknowledged any txn.
         const required = Math.max(...zxids) - (ours === EMPTY ? 0 : 1);

@@ -6,7 +6,8 @@ import { optionalDisksOf } from "../../../src/server/disk/optional-disks.ts";
 import { ReadRound } from "../../../src/transport/admission/read-round.ts";
 
 it("a call of an optional disk waits for one round, although another follows", async () => {
-  const [size, round] = [vi.fn(async () => 7), new ReadRound(0)];
+  const size = vi.fn(async () => 7);
+  const round = new ReadRound(0);
   const admission = { round };
   const result = optionalDisksOf({ size } as never, admission).history.size("file");
   await new Promise(setImmediate);
@@ -20,7 +21,9 @@ it.each([
   [12_000, 15_000],
   [100_000, 60_000],
 ])("a storm of %i ms delays a scheduled backup by %i ms", async (stormMs, delayMs) => {
-  const [clock, waits, startsMs] = [new VirtualClock(), { isOverloaded: true }, [] as number[]];
+  const clock = new VirtualClock();
+  const waits = { isOverloaded: true };
+  const startsMs = [] as number[];
   const backup = { location: "backups", intervalMs: 3_600_000 };
   const during = vi.spyOn(CrashMarker.prototype, "during").mockImplementation(async () => {
     startsMs.push(clock.now().elapsedMs);

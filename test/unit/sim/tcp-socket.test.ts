@@ -29,7 +29,9 @@ async function connected(): Promise<{ clock: VirtualClock; client: End; server: 
   const clock = new VirtualClock();
   const network = new VirtualNetwork({ clock, rng: createPrng(1), delayMsMax: 0 });
   const attach = (host: string) => network.attach(host, new VirtualProcess(clock, new VirtualClocks(clock)));
-  const [client, server, to] = [new End(), new End(), { host: "s", port: 1 }];
+  const client = new End();
+  const server = new End();
+  const to = { host: "s", port: 1 };
   network.machine("c").tcpLimits = { bytesPerMs: 100, sendBufferBytes: 60_000, receiveBufferBytes: 20_000 };
   await attach("s").listen(to, server.open);
   attach("c").dial({ to, timeoutMs: 100 }, client.open, expect.fail);

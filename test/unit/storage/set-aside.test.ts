@@ -110,7 +110,8 @@ describe("a truncation", () => {
   it("on a full disk drops uncommitted txns as Apache does, and never others", async () => {
     const files = await writeHistory([20, 40]);
     const { disk } = files;
-    const [paths, log] = [disk.paths(), disk.get(`${DIR}/log.2e`)];
+    const paths = disk.paths();
+    const log = disk.get(`${DIR}/log.2e`);
     const onDiskFull = vi.fn();
     disk.capacityBytes = disk.usedBytes;
     const truncate = (state: SetState) =>

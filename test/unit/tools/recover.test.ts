@@ -231,10 +231,8 @@ describe("the report states what each choice loses", () => {
 
 describe("a choice", () => {
   it("supersedes all epochs and safety state, and can be repeated", async () => {
-    const [one, two] = [
-      member(1).epochs("1 damaged", 1).write("safety.stop", "x"),
-      member(2).write("safety.a", "x"),
-    ];
+    const one = member(1).epochs("1 damaged", 1).write("safety.stop", "x");
+    const two = member(2).write("safety.a", "x");
     const sources = [one, two, await reportFile(member(3).epochs(4, 7))];
     expect((await recover(sources, { keep: 1 }, ["yes"])).code).toBe(0);
     const names = liveNames(one);

@@ -131,8 +131,10 @@ describe("frames", () => {
 
   it("copies a fragmented frame into its own buffer", async () => {
     const { recorder, port } = await listen({ frameBytesMax: 100_000 });
-    const [a, b] = [await WireClient.open(port), await WireClient.open(port)];
-    const [framesOfA, framesOfB] = [frame(Buffer.alloc(90_000, "a")), frame(Buffer.alloc(90_000, "b"))];
+    const a = await WireClient.open(port);
+    const b = await WireClient.open(port);
+    const framesOfA = frame(Buffer.alloc(90_000, "a"));
+    const framesOfB = frame(Buffer.alloc(90_000, "b"));
     for (let at = 0; at < framesOfA.length; at += 10_000) {
       a.send(framesOfA.subarray(at, at + 10_000));
       b.send(framesOfB.subarray(at, at + 10_000));
@@ -393,7 +395,8 @@ describe("limits", () => {
     recorder.onFrame = (connection, bytes) => {
       if (bytes.toString() === "one") connection.pauseReading();
     };
-    const [client, other] = [await WireClient.open(port), await WireClient.open(port)];
+    const client = await WireClient.open(port);
+    const other = await WireClient.open(port);
     client.send(Buffer.concat([frame(Buffer.from("one")), frame(Buffer.from("two"))]));
     await recorder.until(() => recorder.frames.length === 1);
     client.send(frame(Buffer.from("three")));
@@ -425,7 +428,8 @@ describe("closing", () => {
 
   it("detects a client that closes, and one whose connection breaks", async () => {
     const { recorder, port } = await listen();
-    const [closing, resetting] = [await WireClient.open(port), await WireClient.open(port)];
+    const closing = await WireClient.open(port);
+    const resetting = await WireClient.open(port);
     await recorder.until(() => recorder.connections.length === 2);
     closing.socket.end();
     resetting.socket.resetAndDestroy();
@@ -556,7 +560,8 @@ describe.runIf(process.platform !== "win32")("a connection that waits for the en
 
 describe("while connections wait for their admission", () => {
   it("the handshake of a client that has closed its connection is dropped", async () => {
-    const [turns, waits] = [[] as (() => void)[], [] as boolean[]];
+    const turns = [] as (() => void)[];
+    const waits = [] as boolean[];
     const timer = { soon: (callback: () => void) => turns.push(callback), after: () => () => {} };
     const admission = new ConnectionAdmission(timer, (_, isAbandoned) => waits.push(isAbandoned));
     const { recorder, port } = await listen({ admission });

@@ -14,7 +14,8 @@ import { CoreHarness } from "../../support/core/core-harness.ts";
 
 function start() {
   const due = { main: [] as (() => void)[], thread: [] as (() => void)[] };
-  const [budget, crossed] = [{ sharedBytes: 0 }, { bytes: 0 }];
+  const budget = { sharedBytes: 0 };
+  const crossed = { bytes: 0 };
   const timer = { soon: (callback: () => void) => void due.thread.push(callback) };
   const toMain = (batch: ArrayBuffer) => void due.main.push(() => readBatch(batch, link.handle.bind(link)));
   const relay = new SocketRelay(new Channel({ ...timer, post: toMain }), timer);
@@ -33,7 +34,8 @@ function start() {
     while (due.main.length + due.thread.length > 0) for (const side of ["main", "thread"] as const) run(side);
   };
   const connect = (id: number, isEncrypted = true) => {
-    const [written, received] = [[] as Buffer[], [] as Buffer[]];
+    const written = [] as Buffer[];
+    const received = [] as Buffer[];
     const socket = Object.assign(new EventEmitter(), {
       copiesWrites: isEncrypted,
       writableLength: 0,
@@ -127,7 +129,8 @@ it.each([
 ])("while another value is in use, an unused one of %i bytes stays stored: %s", (bytes, isKept) => {
   const { link, crossed, settle, connect } = start();
   const { remote, written } = connect(1);
-  const [large, small] = [reply(0, 1, bytes), reply(0, 2, 3000)];
+  const large = reply(0, 1, bytes);
+  const small = reply(0, 2, 3000);
   const replies = [large, small, small, small, large];
   for (const each of replies) {
     remote.write(each);

@@ -37,7 +37,8 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
   async function accepted(count: number, host: string | null = "127.0.0.1"): Promise<Socket[]> {
     const server = createServer().listen(0, host ?? undefined);
     await once(server, "listening");
-    const [sockets, clients] = [[] as Socket[], [] as Socket[]];
+    const sockets = [] as Socket[];
+    const clients = [] as Socket[];
     onTestFinished(() => {
       for (const socket of [...sockets, ...clients]) socket.destroy();
       server.close();
@@ -83,7 +84,8 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
     const table = Buffer.from(
       hosts.map((host) => row(`0a0000${hex(host)}`, "01", `000000${hex(host)}:00000000`)).join("\n"),
     );
-    const [file, offsets] = [await open("/proc/net/tcp"), new Map<unknown, number>()];
+    const file = await open("/proc/net/tcp");
+    const offsets = new Map<unknown, number>();
     await file.close();
     using _reads = vi
       .spyOn(Object.getPrototypeOf(file) as FileHandle, "readv")

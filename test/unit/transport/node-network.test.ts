@@ -126,7 +126,8 @@ describe("a link", () => {
   });
 
   it("does not mix queued data with later writes, on this link or another", async () => {
-    const [slow, other] = [await pair(), await pair()];
+    const slow = await pair();
+    const other = await pair();
     slow.accepted.link.pause();
     const expected: string[] = ["hello"];
     for (let turn = 0; slow.dialed.link.bufferedBytes === 0 || turn < 100; turn++) {

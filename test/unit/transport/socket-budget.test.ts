@@ -15,7 +15,8 @@ describe("SocketBudget", () => {
 
   it("is shared by the listeners, and is not consumed by rejected connections", () => {
     const limits = { perAddressMax: 1, totalMax: 0, sockets: new SocketBudget(4) };
-    const [plain, secure] = [new ConnectionCounts(limits), new ConnectionCounts(limits)];
+    const plain = new ConnectionCounts(limits);
+    const secure = new ConnectionCounts(limits);
     expect(plain.admit("a")).toBeUndefined();
     expect(plain.admit("a")).toMatch(/maxClientCnxns/);
     expect(secure.admit("b")).toBeUndefined();

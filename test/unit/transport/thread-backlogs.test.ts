@@ -13,14 +13,16 @@ import { frame } from "../../support/clients/wire-client.ts";
 
 /** Writes each output to a client that reads nothing, and returns the bytes that count and that the thread holds. */
 function backlogsOf(outputs: readonly Buffer[], packs: boolean): { counted: number; held: number } {
-  const [budget, copies] = [{ sharedBytes: 0 }, new OutputCopies(SHARED_COPY_BYTES_MIN)];
+  const budget = { sharedBytes: 0 };
+  const copies = new OutputCopies(SHARED_COPY_BYTES_MIN);
   const idle = { post() {}, soon() {} };
   const relay = new SocketRelay(new Channel(idle), idle);
   const link = new ThreadLink(
     { ...idle, post: (batch) => readBatch(batch, relay.handle.bind(relay)) },
     budget,
   );
-  let [counted, held] = [0, 0];
+  let counted = 0;
+  let held = 0;
   for (const [id, output] of outputs.entries()) {
     const stream = new Duplex({ read() {}, write() {} });
     const socket = new EncryptedSocket(stream as Socket, copies);

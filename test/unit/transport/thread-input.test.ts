@@ -10,7 +10,9 @@ import { ThreadLink } from "../../../src/transport/io-threads/thread-link.ts";
 test.each([[["end"]], [["bytes"]], [["bytes", "end"]]])(
   "afterReads waits for the %j that a thread has yet to read",
   (arrived) => {
-    const [immediates, seen, socket] = [[] as (() => void)[], [] as string[], new EventEmitter()];
+    const immediates = [] as (() => void)[];
+    const seen = [] as string[];
+    const socket = new EventEmitter();
     const soon = (callback: () => void): void => void immediates.push(callback);
     const endTurn = (): void => {
       for (const callback of immediates.splice(0)) callback();
@@ -43,7 +45,8 @@ test("a thread's input keeps its order through every sequence of five pauses, re
     new BacklogBudget(0),
   );
   for (let sequence = 0; sequence < 4 ** 5; sequence++) {
-    const [sent, seen]: [number[], number[]] = [[], []];
+    const sent: number[] = [];
+    const seen: number[] = [];
     const remote = link.open(sequence, 0, true).deliverTo(
       (bytes) => void seen.push(...bytes),
       () => {},

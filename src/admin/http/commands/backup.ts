@@ -48,7 +48,8 @@ function queryOf(parameters: ReadonlyMap<string, string>): BackupQuery {
   if (part === "checkpoint" || part === "snapshot") return { part };
   if (part !== "txns") throw new BackupError(400, "The parameter part must be checkpoint, snapshot or txns");
   const zxidOf = (name: string) => Number(parameters.get(name) || Number.NaN) as Zxid;
-  const [after, through] = [zxidOf("after"), zxidOf("through")];
+  const after = zxidOf("after");
+  const through = zxidOf("through");
   if (isExactZxid(after) && isExactZxid(through) && after >= 0 && after <= through)
     return { part, after, through };
   throw new BackupError(400, "The parameters after and through must be zxids in rising order, such as 0x1a");

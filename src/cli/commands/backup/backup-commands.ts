@@ -98,7 +98,8 @@ function printCatalog(catalog: Catalog, { print }: BackupContext): void {
 }
 
 function catalogEntry(entry: Part | DamagedPart): { cells: string[]; note?: string; json: object } {
-  const [name, size] = [entry.name, byteCount(entry.bytes)];
+  const name = entry.name;
+  const size = byteCount(entry.bytes);
   if (!isReadable(entry)) {
     const { kind, message } = entry.problem;
     const label = kind === "archived" ? "ARCHIVED" : "UNUSABLE";

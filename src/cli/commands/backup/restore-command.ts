@@ -81,7 +81,8 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
 async function load(context: BackupContext, at: PointInTime | undefined): Promise<RestoredData> {
   const { archive, flags, print, warn } = context;
   const data = await restoreBackup(archive, at, { allowsPartial: flags.allowPartial, branch: flags.branch });
-  const [{ position, damage }, znodes] = [data, data.database.tree.nodeCount];
+  const { position, damage } = data;
+  const znodes = data.database.tree.nodeCount;
   const json = {
     backupZxid: zxidText(position.zxid),
     time: new Date(position.timeMs).toISOString(),

@@ -22,7 +22,8 @@ export async function completeLine(
   variables: Variables,
 ): Promise<string> {
   const line = splitLine(variables.MENAGERIE_LINE ?? "", shell);
-  const [before, word] = [line.words.slice(1, -1), line.words.at(-1)!];
+  const before = line.words.slice(1, -1);
+  const word = line.words.at(-1)!;
   const path = commandPath(program, before[0] === "help" ? before.slice(1) : before);
   const { expected, values } = expectedAfter(
     path.at(-1)!,
@@ -50,7 +51,8 @@ function expectedAfter(
   const values: Record<string, unknown> = {};
   const names = subcommands.map(({ name }) => name);
   if (isHelp) return { expected: { choices: names }, values };
-  let [position, hasEnded] = [0, false];
+  let position = 0;
+  let hasEnded = false;
   let open: FlagDefinition | undefined;
   const record = (flag: FlagDefinition, value: string | true): void => {
     const key = flagNames(flag)

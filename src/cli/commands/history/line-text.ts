@@ -139,7 +139,8 @@ function fieldChange(
 }
 
 function dataChange({ path, before, after }: BeforeAndAfter, paint: Painter): string[] {
-  const [old, fresh] = [dataLines(path, before, after), dataLines(path, after, before)];
+  const old = dataLines(path, before, after);
+  const fresh = dataLines(path, after, before);
   const terminated = (lines: string[]) => lines.map((line) => `${line}\n`).join("");
   const patch = structuredPatch("", "", terminated(old), terminated(fresh), "", "", {
     context: 2,

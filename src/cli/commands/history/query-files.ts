@@ -27,7 +27,9 @@ export function queryFiles(options: FileFlags): QueryHistory {
     const bar = await stepProgress();
     const notes = new Set<string>();
     try {
-      const [disk, directory, indexDir] = [blockingDisk(), directoryOf(options, notes), options.indexDir];
+      const disk = blockingDisk();
+      const directory = directoryOf(options, notes);
+      const indexDir = options.indexDir;
       const reader = new HistoryReader({
         disk,
         directory,

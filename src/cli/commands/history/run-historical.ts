@@ -83,7 +83,8 @@ async function runRead(
   const read = READS[name];
   checkCount(name, args, read.argsMin, read.argsMax);
   const path = checkPath(args[0] ?? "/");
-  const [depth, dataBytesMax] = [read.depth(options), read.needsData ? undefined : 0];
+  const depth = read.depth(options);
+  const dataBytesMax = read.needsData ? undefined : 0;
   const query = { queryType: "state", path, depth, dataBytesMax, at: pointInTimeOf(options.at) } as const;
   // These commands only read.
   const client = (await historicalClient(query, context)) as Client;

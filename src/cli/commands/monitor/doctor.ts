@@ -106,10 +106,8 @@ async function examine(
     // If the command line names no server, the exit code covers an ensemble on this machine.
     const coversAll = flags.cluster || (isLocal && (args[0] ?? flags.server ?? flags.admin) === undefined);
     const isProbe = !coversAll && named.length < servers.length;
-    const [live, rules] = [
-      examineLive(servers),
-      await examineRules(servers, () => connectOptionsOf(flags, variables)),
-    ];
+    const live = examineLive(servers);
+    const rules = await examineRules(servers, () => connectOptionsOf(flags, variables));
     return {
       ...live,
       findings: [...live.findings, ...rules.findings],

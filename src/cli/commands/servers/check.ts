@@ -30,7 +30,8 @@ interface CheckCall extends Pick<ScriptInvocation, "configDir" | "configName"> {
 
 /** `menagerie check --json`: prints the output of `check` as one object. */
 export async function checkAsJson(call: CheckCall, variables: Variables, output: Output): Promise<number> {
-  const [messages, errors]: [string[], string[]] = [[], []];
+  const messages: string[] = [];
+  const errors: string[] = [];
   const into = (lines: string[]) => (text: string | Uint8Array) =>
     void lines.push(...String(text).trimEnd().split("\n"));
   const exitCode = await check(call, variables, { out: into(messages), err: into(errors) });

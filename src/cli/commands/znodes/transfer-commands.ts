@@ -26,7 +26,8 @@ export function copy(invocation: Invocation<ImportFlags>): Promise<number> {
       throw new CliError("Name a destination path, or another ensemble with --to-server.");
   }
   return withSession(invocation, async (source) => {
-    const [from, root] = [checkPath(args[0]!), checkPath(args[1] ?? args[0]!)];
+    const from = checkPath(args[0]!);
+    const root = checkPath(args[1] ?? args[0]!);
     const subtree = await withProgressBar("read", json, (update) =>
       readSubtree(source.client, from, update, source.signal),
     );
@@ -57,7 +58,8 @@ export function move(invocation: Invocation<ImportFlags>): Promise<number> {
   const { args, flags } = invocation;
   const { dryRun = false } = flags;
   return withSession(invocation, async ({ client, signal, isJson, out, err, deferTermination }) => {
-    const [source, path] = [checkPath(args[0]!), checkPath(args[1]!)];
+    const source = checkPath(args[0]!);
+    const path = checkPath(args[1]!);
     if (!dryRun) deferTermination();
     const { total, deleted, kept, warnings } = await withProgressBar("move", isJson, (update) => {
       const onProgress = ({ copied, deleted, total }: MoveProgress): void => {

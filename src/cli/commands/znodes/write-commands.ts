@@ -54,7 +54,8 @@ export function readFileOrInput(file: string, { readInput }: ProgramContext): Pr
 async function dataOf(
   invocation: Invocation<SetFlags | CreateFlags>,
 ): Promise<string | Uint8Array | undefined> {
-  const [{ file }, [, text]] = [invocation.flags, invocation.args];
+  const { file } = invocation.flags;
+  const [, text] = invocation.args;
   if (file !== undefined && text !== undefined)
     throw new CliError("Give the data as an argument or with --file, not both.");
   if (text === "-")

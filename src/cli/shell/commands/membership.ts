@@ -96,7 +96,8 @@ async function readRequest(args: ParsedArgs, synopsis: string): Promise<Reconfig
     throw new CliError("-v must be followed by a long (configuration version)");
   if (isReplacement && isPartial) throw new CliError(MIXED);
   if (args.has("file") && args.has("members")) throw new CliError(CONFLICTING);
-  const [joining, leaving] = [args.value("add")?.toLowerCase(), args.value("remove")?.toLowerCase()];
+  const joining = args.value("add")?.toLowerCase();
+  const leaving = args.value("remove")?.toLowerCase();
   const file = args.value("file");
   const members = file === undefined ? args.value("members")?.toLowerCase() : await membersOf(file);
   const fromConfig = version === undefined ? undefined : zxidFromHex(version.replace(/^\+/, ""));

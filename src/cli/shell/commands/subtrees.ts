@@ -213,7 +213,8 @@ function* compare(here: SubtreeExport, there: SubtreeExport): Iterable<Differenc
   const right = new Map(there.znodes.map((znode) => [znode.path, znode]));
   const paths = [...new Set([...left.keys(), ...right.keys()])].sort(byCodeUnit);
   for (const path of paths) {
-    const [a, b] = [left.get(path), right.get(path)];
+    const a = left.get(path);
+    const b = right.get(path);
     if (a === undefined) yield { path, sign: "+" };
     else if (b === undefined) yield { path, sign: "-" };
     else yield* compareZnodes(path, a, b);
@@ -221,9 +222,11 @@ function* compare(here: SubtreeExport, there: SubtreeExport): Iterable<Differenc
 }
 
 function* compareZnodes(path: string, a: ExportedZnode, b: ExportedZnode): Iterable<Difference> {
-  const [here, there] = [dataOf(a), dataOf(b)];
+  const here = dataOf(a);
+  const there = dataOf(b);
   if (!isSameData(here, there)) yield { path, sign: "~", here: dataText(here), there: dataText(there) };
-  const [mine, yours] = [a.acl?.join(","), b.acl?.join(",")];
+  const mine = a.acl?.join(",");
+  const yours = b.acl?.join(",");
   if (mine !== undefined && yours !== undefined && mine !== yours)
     yield { path, sign: "@", here: mine, there: yours };
 }

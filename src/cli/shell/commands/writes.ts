@@ -83,7 +83,9 @@ function rejectEmptyAcl(acl: readonly ACL[], context: CommandContext): void {
 }
 
 function readMode(args: ParsedArgs): { readonly mode: CreateMode; readonly ttlMs: number | undefined } {
-  const [isEphemeral, isSequential, isContainer] = [args.has("e"), args.has("s"), args.has("c")];
+  const isEphemeral = args.has("e");
+  const isSequential = args.has("s");
+  const isContainer = args.has("c");
   const ttlText = args.value("t");
   if (isContainer && (isEphemeral || isSequential)) {
     throw new CliError("-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.");

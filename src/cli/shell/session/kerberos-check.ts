@@ -13,7 +13,8 @@ export async function missingForKerberos(
   options: KerberosOptions,
   host: string,
 ): Promise<string | undefined> {
-  const [user, login] = [new KerberosUser(options), new KerberosLogin(options)];
+  const user = new KerberosUser(options);
+  const login = new KerberosLogin(options);
   try {
     await user.checkSetup();
     if (options.keyTab !== undefined) return undefined;

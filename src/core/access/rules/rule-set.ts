@@ -48,7 +48,8 @@ export class RuleSet {
       ...current.map((znode) => ({ rule: znode.rule!, id: znode.id, znode })),
       ...local.map((rule, at) => ({ rule, id: `local-${at + 1}`, znode: undefined })),
     ].map(({ rule: { scope, name, effect, max, readers, writers, text }, id, znode }, index) => {
-      const [key, isReportOnly] = [`${id} ${znode?.createdMs} ${text}`, znode?.stored?.reportOnly === true];
+      const key = `${id} ${znode?.createdMs} ${text}`;
+      const isReportOnly = znode?.stored?.reportOnly === true;
       return { scope, name, effect, max, readers, writers, text, id, key, index, isReportOnly, znode };
     });
     this.damaged = znodes.filter(({ rule }) => rule === undefined);

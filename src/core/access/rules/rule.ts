@@ -60,7 +60,8 @@ export function parseRule(written: string): Rule {
     return { ...selector, effect: "limit", max: limitsOf(settings, invalid) };
   if (scope !== "subtree") throw invalid("has read= or write=, so it must begin with subtree");
   if (!settings.every(isAccessSetting)) throw invalid("has read= or write=, so it can have no other setting");
-  const [readers, writers] = [clientsOf("read=", settings, invalid), clientsOf("write=", settings, invalid)];
+  const readers = clientsOf("read=", settings, invalid);
+  const writers = clientsOf("write=", settings, invalid);
   return {
     ...selector,
     effect: "restrict",

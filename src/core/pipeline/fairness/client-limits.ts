@@ -213,7 +213,8 @@ export class ClientLimits {
       return { rule, resource };
     }
     for (const { allowance } of exceeded) {
-      const [kind, path] = [opName(request.operation.type) ?? "", firstPathOf(request) ?? ""];
+      const kind = opName(request.operation.type) ?? "";
+      const path = firstPathOf(request) ?? "";
       this.#deps.rules.count(allowance.rule, membership.access, kind, path);
     }
     // A report-only rule is not charged for what it would have held back.

@@ -148,7 +148,8 @@ export class WatchEvents implements ChangeSink {
     if (this.#rules.mayRead(connection, path)) return true;
     this.#replies.forbidMove(connection);
     connection.withheldEvents ??= new Map();
-    const [withheld, key] = [connection.withheldEvents, `${type}${path}`];
+    const withheld = connection.withheldEvents;
+    const key = `${type}${path}`;
     // A repeated event moves to the end, so that the last one for a path tells its state.
     const isKept =
       withheld.delete(key) ||
@@ -216,7 +217,8 @@ export class WatchEvents implements ChangeSink {
   }
 
   #defer(type: WatchEventCode, path: string, aclId: number, watchers: number): DeferredEvent | undefined {
-    const [outbox, { deferred }] = [this.#outbox, this.watches];
+    const outbox = this.#outbox;
+    const { deferred } = this.watches;
     // A member without a leader has no further turns for this, and must know whose output it has withheld.
     if (outbox.isWithholding) return undefined;
     this.txnEvents += watchers;

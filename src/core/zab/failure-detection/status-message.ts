@@ -43,7 +43,13 @@ export interface StatusMessage {
 }
 
 const MAGIC = Buffer.from("\0status1", "latin1");
-const [VERSION_AT, MAGIC_AT, KIND_AT, LEADER_AT, EPOCH_AT, TOKEN_AT, BYTES] = [36, 40, 48, 52, 60, 64, 68];
+const VERSION_AT = 36;
+const MAGIC_AT = 40;
+const KIND_AT = 48;
+const LEADER_AT = 52;
+const EPOCH_AT = 60;
+const TOKEN_AT = 64;
+const BYTES = 68;
 
 /** Encodes a message of server `sid` as the payload of a notification. */
 export function encodeStatus(

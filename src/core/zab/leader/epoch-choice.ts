@@ -173,7 +173,8 @@ export class EpochChoice {
     const { currentEpoch: ownEpoch, lastZxid: ownZxid, lineage } = this.#own;
     const isNewer = isAhead(currentEpoch, zxid, ownEpoch, ownZxid);
     if (isNewer && !this.#isAcknowledged) {
-      const [theirs, ours] = [zxidText(zxid), zxidText(ownZxid)];
+      const theirs = zxidText(zxid);
+      const ours = zxidText(ownZxid);
       learners.close(
         learner,
         `it is ahead of this leader: epoch ${currentEpoch}, zxid ${theirs}, here ${ownEpoch}, ${ours}`,

@@ -70,7 +70,8 @@ export class Reconfiguration implements ReconfigHandler {
   /** Whether this server remains a voter at the same quorum addresses. */
   #keepsLeading(next: Membership): boolean {
     const { sid, view } = this.#context;
-    const [before, after] = [memberOf(view.committed, sid), memberOf(next, sid)];
+    const before = memberOf(view.committed, sid);
+    const after = memberOf(next, sid);
     const staysAt = before === undefined || after === undefined || sameQuorumAddresses(before, after);
     return quorumSystemOf(next).voters.has(sid) && staysAt;
   }

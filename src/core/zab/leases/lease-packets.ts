@@ -41,7 +41,9 @@ export function encodeLease({
 /** @throws JuteError if the data is malformed */
 export function decodeLease(data: Uint8Array | null): LeaseMessage {
   const reader = new JuteReader(requireData(data));
-  const [round, leaderMs, followerMs] = [reader.readLong(), reader.readLong(), reader.readLong()];
+  const round = reader.readLong();
+  const leaderMs = reader.readLong();
+  const followerMs = reader.readLong();
   return {
     round,
     leaderMs,

@@ -160,7 +160,9 @@ export class LeaseRounds {
 
   #start(): void {
     const { nowMs, peerOutbox, promises, sid } = this.#context;
-    const [followers, holders, untilMs] = [this.#followers, this.#holders, this.#extendedUntilMs];
+    const followers = this.#followers;
+    const holders = this.#holders;
+    const untilMs = this.#extendedUntilMs;
     const named = followers.flatMap((each) => [each.sid, ...(this.#replies.get(each)?.holders ?? [])]);
     const released = [...new Set([sid, ...named, ...promises.holders])].filter(
       (each) => !holders.includes(each) && this.#hasNoExtension(each),

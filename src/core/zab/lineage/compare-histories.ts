@@ -98,7 +98,8 @@ export function haveConflictingZnodes(a: History, b: History): boolean {
 
 /** Whether `b` has the zxid that created one of the oldest znodes of `a`, but not that znode, and has not deleted it. */
 function lacksZnodeOf(a: History, b: History): boolean {
-  const [ofA, ofB] = [a.root, b.root];
+  const ofA = a.root;
+  const ofB = b.root;
   if (!ofA || !ofB || (a.standaloneAfter ?? b.standaloneAfter) !== undefined) return false;
   // If `b` is a prefix of `a`, then `a` has all of its deletes.
   const mayHaveDeleted = ofB.hasDeleted && !hasZxid(a, ofB.zxid);
@@ -128,7 +129,8 @@ function predates(a: Lineage, b: Lineage): boolean {
 
 /** Whether `other` used the number of an epoch of `own` for another election. Its zxids then name other txns. */
 export function reuses(other: Lineage, own: Lineage, epoch: number): boolean {
-  const [theirs, ours] = [startOf(other, epoch), startOf(own, epoch)];
+  const theirs = startOf(other, epoch);
+  const ours = startOf(own, epoch);
   return Boolean(theirs?.id && ours?.id) && theirs!.id !== ours!.id;
 }
 

@@ -22,7 +22,8 @@ export function newestTxnOf({ committed, tree }: Database): Lineage["inherited"]
   const config = tree.lookup(CONFIG_PATH);
   let newest: Lineage["inherited"];
   visitZnodes(tree, (node) => {
-    const [zxid, wallMs] = [tree.mzxid(node), tree.mtime(node)];
+    const zxid = tree.mzxid(node);
+    const wallMs = tree.mtime(node);
     if (node !== config && zxid > ZXID_ZERO && wallMs > (newest?.wallMs ?? 0)) newest = { zxid, wallMs };
   });
   return newest;
@@ -43,7 +44,9 @@ export function lastChangeInSnapshot(
   const max = snapshotZxid || tree.lastProcessedZxid;
   // Only the record shows whether a client has set that ACL instead of the leader.
   const claimedRoot = !recorded?.max && hasInitialAcl(tree) ? tree.lookup("/") : NO_NODE;
-  let [mzxid, pzxid, isChanged] = [0, 0, false];
+  let mzxid = 0;
+  let pzxid = 0;
+  let isChanged = false;
   visitZnodes(tree, (node) => {
     isChanged ||= (node !== claimedRoot && tree.aversion(node) > 0) || tree.cversion(node) !== 0;
     // Every server sets this znode locally, to a version that is a txn only after a reconfig.

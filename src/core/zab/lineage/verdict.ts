@@ -183,7 +183,8 @@ export function relationOf(own: History, other: History): Relation {
   }
   const isRelated = areRelated(own.lineage, other.lineage);
   const areMembers = isRelated && own.provenance !== "non-member" && other.provenance !== "non-member";
-  const [ours, theirs] = [changesOnly(own), changesOnly(other)];
+  const ours = changesOnly(own);
+  const theirs = changesOnly(other);
   const lacksChanges = provesLossIn(theirs, own);
   const areApart = hasCommittedBeyond(ours, other) && hasCommittedBeyond(theirs, own);
   if (areApart && (lacksChanges || provesLossIn(ours, other))) return areMembers ? "diverged" : "foreign";

@@ -72,7 +72,8 @@ export class DataRepair {
     const hole = await findHole(this.#files, damage);
     const gap = await findGap(this.#files, damage, hole);
     const { disk, directory } = this.#files;
-    const [current, accepted] = [(await this.#epochs.readCurrent())!, (await this.#epochs.readAccepted())!];
+    const current = (await this.#epochs.readCurrent())!;
+    const accepted = (await this.#epochs.readAccepted())!;
     const safetyFiles = new SafetyFiles(disk, directory.snapDir, this.#log);
     const { lineage, committed } = await safetyFiles.read({ current, accepted });
     // Apache and earlier releases keep no commit record, and leave an existing one out of date.

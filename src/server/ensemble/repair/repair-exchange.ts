@@ -53,7 +53,8 @@ export class RepairExchange {
   /** Handles a notification from another server. */
   received(input: NotificationReceived): void {
     const { from, payload } = input;
-    const [vote, message] = [voteIn(payload), repairMessageIn(payload)];
+    const vote = voteIn(payload);
+    const message = repairMessageIn(payload);
     const isMember = isKnown(from, this.#context.machine.view);
     if (vote === undefined) this.#context.step(input);
     else if (message?.kind === "records") {

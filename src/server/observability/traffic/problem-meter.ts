@@ -44,7 +44,9 @@ export class ProblemMeter {
     slot.codes.set(error, (slot.codes.get(error) ?? 0) + 1);
     const weight = this.#failures.weightOf(1, nowMs);
     if (weight === 0) return;
-    const [code, client, usage] = [nameOf(error), labelOf(connection), usageOf(weight)];
+    const code = nameOf(error);
+    const client = labelOf(connection);
+    const usage = usageOf(weight);
     slot.clients.add(`${code} ${client.address} ${client.identity}`, { code, ...client }, usage);
     const path = pathLabel(request, this.#depthMax);
     if (path === undefined) return;

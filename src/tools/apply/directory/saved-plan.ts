@@ -21,7 +21,8 @@ type State = Pick<EnsemblePlan, "hosts" | "joining" | "origin" | "isAdopted" | "
 
 /** The ensemble that `init` wrote in a directory, or undefined if there is none. @throws DirectoryError */
 export function savedPlan(directory: string): EnsemblePlan | undefined {
-  const [settings, state] = [join(directory, SETTINGS_FILE), join(directory, STATE_FILE)];
+  const settings = join(directory, SETTINGS_FILE);
+  const state = join(directory, STATE_FILE);
   if (!existsSync(settings) || ![state, join(directory, QUORUM_CERTS, IDS)].some(existsSync))
     return undefined;
   return {

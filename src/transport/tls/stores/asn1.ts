@@ -55,7 +55,9 @@ export function derValues(bytes: Uint8Array): Asn1[] {
 
 function firstValue(bytes: Uint8Array, depth = 0): Asn1 {
   const [tag, first = 0] = [bytes[0]!, bytes[1]];
-  let [start, length, trailer] = [2, first, 0];
+  let start = 2;
+  let length = first;
+  let trailer = 0;
   if (first === INDEFINITE && tag & CONSTRUCTED) {
     [length, trailer] = [depth < DEPTH_MAX ? 0 : bytes.length, 2];
     while (bytes[start + length])

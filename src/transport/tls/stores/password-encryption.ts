@@ -79,7 +79,8 @@ async function decrypted(algorithm: Asn1 | undefined, data: Buffer, password: st
     const [cipher, keyBytes] = pkcs12;
     const derive = (purpose: 1 | 2, bytes: number) =>
       pkcs12KeyAsync({ ...stretching, hash: "sha1", password, purpose, bytes });
-    const [key, iv] = [await derive(1, keyBytes), await derive(2, 8)];
+    const key = await derive(1, keyBytes);
+    const iv = await derive(2, 8);
     if (cipher === "rc4") return decryptRc4(key, data);
     return cipher === "rc2"
       ? decryptRc2(key, iv, data)

@@ -74,7 +74,8 @@ function encrypted(
   iterations: number,
   wrap: (bytes: Buffer) => Buffer,
 ): [Buffer, Buffer] {
-  const [salt, iv] = [randomBytes(SALT_BYTES), randomBytes(16)];
+  const salt = randomBytes(SALT_BYTES);
+  const iv = randomBytes(16);
   const cipher = createCipheriv("aes-256-cbc", pbkdf2Sync(password, salt, iterations, 32, "sha256"), iv);
   const hash = sequence(oidValue("1.2.840.113549.2.9"), NULL);
   const stretching = sequence(octetString(salt), integer(iterations), integer(32), hash);

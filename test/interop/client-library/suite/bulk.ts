@@ -37,7 +37,8 @@ export function bulkSuite({ client, fresh }: SuiteWorld): void {
     });
 
     it("a cursor of either kind continues in another session", async () => {
-      const [zk, other] = [await client(), await client()];
+      const zk = await client();
+      const other = await client();
       const base = fresh();
       await zk.create(base);
       for (const name of ["a", "b", "c"]) await zk.create(`${base}/${name}`);

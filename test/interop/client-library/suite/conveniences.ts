@@ -19,7 +19,8 @@ export function conveniencesSuite(world: SuiteWorld): void {
       [{ flags: 3 }, "ephemeral sequential"],
       [{ createMode: "EPHEMERAL" }, "ephemeral"],
     ])("%j, in every kind of create", async (options, expected) => {
-      const [zk, base] = [await world.client(), world.fresh()];
+      const zk = await world.client();
+      const base = world.fresh();
       const provided = untyped(options);
       await zk.create(`${base}/a`, untyped({ ...options, makepath: true }));
       await zk.createAll(`${base}/b`, provided);
@@ -35,7 +36,8 @@ export function conveniencesSuite(world: SuiteWorld): void {
     });
 
     it("parents are created with any kind of value, and deleted recursively", async () => {
-      const [zk, base] = [await world.client(), world.fresh()];
+      const zk = await world.client();
+      const base = world.fresh();
       await zk.createJson(`${base}/x/json`, { a: 1 }, { parents: true });
       await zk.createIfAbsent(`${base}/y/text`, { data: "t", parents: true });
       expect([await textAt(zk, `${base}/x/json`), await textAt(zk, `${base}/y/text`)]).toEqual([
@@ -50,7 +52,8 @@ export function conveniencesSuite(world: SuiteWorld): void {
 
   describe("put", () => {
     it("creates a znode with its parents, and then replaces its data", async () => {
-      const [zk, path] = [await world.client(), `${world.fresh()}/a/b`];
+      const zk = await world.client();
+      const path = `${world.fresh()}/a/b`;
       await expect(zk.put(path, "0", { parents: false })).rejects.toMatchObject({ code: "NONODE" });
       expect((await zk.put(path, "1")).version).toBe(0);
       expect((await zk.putJson(path, [2])).version).toBe(1);
@@ -58,13 +61,16 @@ export function conveniencesSuite(world: SuiteWorld): void {
     });
 
     it("succeeds for every client that competes for a missing znode", async () => {
-      const [clients, path] = [[await world.client(), await world.client()], `${world.fresh()}/a`];
+      const clients = [await world.client(), await world.client()];
+      const path = `${world.fresh()}/a`;
       const stats = await Promise.all([...clients, ...clients].map((zk) => zk.put(path, "x")));
       expect(stats.map(({ version }) => version).sort()).toEqual([0, 1, 2, 3]);
     });
 
     it("takes an ephemeral znode over from another session, and keeps its ACL", async () => {
-      const [old, zk, path] = [await world.client(), await world.client(), world.fresh()];
+      const old = await world.client();
+      const zk = await world.client();
+      const path = world.fresh();
       const acl = parseAcl("world:anyone:rwa");
       await old.put(path, "old", { mode: "ephemeral", acl });
       const stat = await zk.put(path, "new", { mode: "ephemeral" });
@@ -98,7 +104,8 @@ export function conveniencesSuite(world: SuiteWorld): void {
     });
 
     it("serves recipes, and closes only its own watches", async () => {
-      const [zk, base] = [await world.client(), world.fresh()];
+      const zk = await world.client();
+      const base = world.fresh();
       const view = zk.namespace(base);
       await using _ = await new Lock(view, "/lock").acquire();
       expect(await new Lock(zk, `${base}/lock`).tryAcquire()).toBeUndefined();
@@ -119,7 +126,8 @@ export function conveniencesSuite(world: SuiteWorld): void {
   });
 
   it("a retry policy repeats reads and idempotent writes after a lost reply, but no other write", async () => {
-    const [zk, base] = [await world.client({ retry: true }), world.fresh()];
+    const zk = await world.client({ retry: true });
+    const base = world.fresh();
     const direct = await connect(`127.0.0.1:${world.server.port}`);
     world.adopt(direct);
     await zk.create(base);
@@ -144,10 +152,8 @@ export function conveniencesSuite(world: SuiteWorld): void {
   });
 
   it("a client with a name opens and resumes its session", async () => {
-    const [zk, path] = [
-      await world.client({ name: `billing \u{1F600}\n${"x".repeat(5000)}` }),
-      world.fresh(),
-    ];
+    const zk = await world.client({ name: `billing \u{1F600}\n${"x".repeat(5000)}` });
+    const path = world.fresh();
     const { stat } = await zk.create(path, { mode: "ephemeral" });
     await world.lose(zk);
     expect([await zk.exists(path), zk.session!.id]).toEqual([stat, stat.ephemeralOwner]);

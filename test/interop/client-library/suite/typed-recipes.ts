@@ -57,11 +57,9 @@ export function typedRecipesSuite(world: SuiteWorld): void {
     it("queues reject an invalid item, and skip a stored one without deleting it", async () => {
       const { zk, path, errors } = await begin();
       const options = { schema, onError: errors.take };
-      const [plain, sorted, locking] = [
-        new Queue(zk, `${path}/q`, options),
-        new PriorityQueue(zk, `${path}/p`, { ...options, layout: "curator" }),
-        new LockingQueue(zk, `${path}/l`, options),
-      ];
+      const plain = new Queue(zk, `${path}/q`, options);
+      const sorted = new PriorityQueue(zk, `${path}/p`, { ...options, layout: "curator" });
+      const locking = new LockingQueue(zk, `${path}/l`, options);
       await expect(plain.put(INVALID)).rejects.toBeInstanceOf(InvalidDataError);
       await new Queue(zk, plain.path).put("{");
       await new PriorityQueue(zk, sorted.path, { layout: "curator" }).put("{}", 0);
@@ -132,10 +130,8 @@ export function typedRecipesSuite(world: SuiteWorld): void {
 
   it("codecs store text and JSON as the client's calls do", async () => {
     const { zk, path } = await begin();
-    const [text, json] = [
-      new Queue(zk, path, { codec: textCodec }),
-      new Queue(zk, path, { codec: jsonCodec<number[]>() }),
-    ];
+    const text = new Queue(zk, path, { codec: textCodec });
+    const json = new Queue(zk, path, { codec: jsonCodec<number[]>() });
     expect((await zk.getJson(await json.put([1]))).value).toEqual([1]);
     expect((await zk.getText(await text.put("[2]"))).value).toBe("[2]");
     expect([await text.take(), await json.take()]).toEqual(["[1]", [2]]);

@@ -95,7 +95,8 @@ export function watchesSuite(world: SuiteWorld): void {
       const zk = await client();
       const path = fresh();
       await zk.create(path);
-      const [once, always] = [new Events<WatchEvent>(), new Events<WatchEvent | GapEvent>()];
+      const once = new Events<WatchEvent>();
+      const always = new Events<WatchEvent | GapEvent>();
       const watching = zk.watch(path, { mode: "persistent" });
       await zk.get(path, { watch: once.take });
       await using watch = await watching;
@@ -110,7 +111,8 @@ export function watchesSuite(world: SuiteWorld): void {
       const zk = await client();
       const path = fresh();
       await zk.create(path);
-      const [gone, kept] = [new Events<WatchEvent>(), new Events<WatchEvent>()];
+      const gone = new Events<WatchEvent>();
+      const kept = new Events<WatchEvent>();
       await zk.get(path, { watch: gone.take });
       await zk.get(path, { watch: kept.take });
       zk.unwatch(path, gone.take);

@@ -7,7 +7,8 @@ import { DataFixture } from "../../../unit/doctor/data-fixture.ts";
 
 /** A data directory with nine znodes, and the command line that backs it up to `backups`. */
 function source(t: FlagWorld) {
-  const [fixture, backups] = [new DataFixture(newDirectory(t.dir, "data")), `${t.dir}/backups`];
+  const fixture = new DataFixture(newDirectory(t.dir, "data"));
+  const backups = `${t.dir}/backups`;
   return { fixture, backups, backup: `backup ${backups} --data-dir ${fixture.dataDir}` };
 }
 

@@ -23,7 +23,8 @@ function member(t: FlagWorld, name = "data") {
 
 /** A member that has lost /n6 to /n9 to a leader. */
 async function truncatedMember(t: FlagWorld) {
-  const [own, disk] = [member(t), createNodeDisk()];
+  const own = member(t);
+  const disk = createNodeDisk();
   const directory = await openDataDirectory({ disk, dataDir: own.dataDir });
   const drop = { state: "doubtful", after: 5 as Zxid, last: 9 as Zxid } as const;
   await truncateLog({ disk, directory, zxid: 5 as Zxid, drop });
@@ -100,7 +101,8 @@ export default {
       expect((await reportOf(t, cfg)).setAside).toMatchObject([{ state: "acknowledged" }]);
     },
     async "--seed"(t) {
-      const [kept, other] = [member(t), member(t, "other")];
+      const kept = member(t);
+      const other = member(t, "other");
       kept.fixture.logAt(Date.now());
       const [, seed] = /starts from (.*)/.exec(await t.ok(`recover ${kept.cfg} ${KEEP} --yes`))!;
       await t.ok(`recover ${other.cfg} --seed ${seed} --yes`);

@@ -41,7 +41,8 @@ export default {
   // Both cases end before a server starts. scenario/ensemble/menagerie-ensemble.test.ts runs whole ensembles.
   ensemble: {
     async "--data-dir"(t) {
-      const [first, second] = [t.file("first", ""), t.file("second", "")];
+      const first = t.file("first", "");
+      const second = t.file("second", "");
       const port = await freeBasePort([0, 707, 1007, 1707]);
       const { code, err } = await t.run(
         `ensemble 1 --base-port ${port} --data-dir ${first} --data-dir ${second}`,

@@ -112,7 +112,8 @@ test("until the old CA may be retired, members keep its keys, and it still revok
 
 test("a revocation covers what any copy has issued under the name, also when it is used again or the CA changes", () => {
   const { apply, certificates, folders, hosts, path, old } = twoHosts();
-  const [holders, copy] = [[] as HostState[], `${folders.directory}.copy`];
+  const holders = [] as HostState[];
+  const copy = `${folders.directory}.copy`;
   const keep = ({ certificate }: Certified) =>
     holders.push({ ...old, live: { "tls/keystore.pem": `${certificate}` } });
   for (const replacesCa of [false, true]) {
@@ -190,7 +191,8 @@ test("a host keeps another copy's list until the revocations or the expiry diffe
 });
 
 test("a host's list is replaced if it has another signer, is not yet valid or is damaged", () => {
-  const [{ certificates, folders, old }, { folders: foreign }] = [twoHosts(), twoHosts()];
+  const { certificates, folders, old } = twoHosts();
+  const { folders: foreign } = twoHosts();
   const validToMs = Date.parse(folders.currentCa()!.validTo);
   const signedBy = (signer: typeof folders, validFromMs: number) =>
     newRevocationList({ serialNumbers: [], validFromMs, validToMs }, signer.find("authority"));
@@ -253,7 +255,8 @@ test("a directory that has lost the old CA's key keeps what another copy has rev
 
 test("a directory that has lost the old CA's key adopts no list that is worse in any respect", () => {
   const { certificates, folders, hosts, old, path } = twoHosts();
-  const [ca, toMs] = [folders.find("authority"), Date.parse(folders.currentCa()!.validTo)];
+  const ca = folders.find("authority");
+  const toMs = Date.parse(folders.currentCa()!.validTo);
   const hostWith = (serialNumbers: string[], validFromMs = 0, validToMs = toMs) =>
     withList(old, newRevocationList({ serialNumbers, validFromMs, validToMs }, ca));
   rmSync(path("authority/key.pem"));
@@ -281,7 +284,8 @@ test.each([true, false])("a damaged list of the old CA reaches no host (with its
 
 test("a replacement prefers a valid list to an expired or postdated one with the same entries", () => {
   const { certificates, folders, old } = twoHosts();
-  const [ca, toMs] = [folders.find("authority"), Date.parse(folders.currentCa()!.validTo)];
+  const ca = folders.find("authority");
+  const toMs = Date.parse(folders.currentCa()!.validTo);
   const listOf = (validFromMs: number, validToMs: number) =>
     newRevocationList({ serialNumbers: ["11"], validFromMs, validToMs }, ca);
   const lists = [listOf(0, 1000), listOf(toMs - 1, toMs), listOf(0, toMs)];
@@ -290,7 +294,8 @@ test("a replacement prefers a valid list to an expired or postdated one with the
 });
 
 test("a file with several lists keeps all revocations of its CA", () => {
-  const [{ certificates, folders, hosts, path }, other] = [twoHosts(), twoHosts()];
+  const { certificates, folders, hosts, path } = twoHosts();
+  const other = twoHosts();
   other.certificates.beginReplacement(other.hosts);
   other.certificates.continueReplacement();
   const listAfter = (signer: typeof folders, serialNumber: string) =>
@@ -336,7 +341,8 @@ test("a directory signs its own list again if that is not yet valid, but needs n
 });
 
 test("the files of another CA are edits, but those of a renewed CA are not", () => {
-  const [{ certificates, folders, old }, { old: foreign }] = [twoHosts(), twoHosts()];
+  const { certificates, folders, old } = twoHosts();
+  const { old: foreign } = twoHosts();
   folders.renew("authority");
   expect(certificates.editsOf(old, NO_FILES)).toEqual([]);
   expect(certificates.editsOf(foreign, NO_FILES).map(({ kind, name }) => `${kind} ${name}`)).toEqual([

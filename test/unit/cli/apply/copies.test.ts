@@ -12,7 +12,8 @@ const ENCRYPTION = "backup.passwordFile=/etc/zookeeper/key\n";
 
 test("an outdated copy shows what it would undo, and catches up without losing its own changes", async () => {
   const { apply, copy, hosts, read, steps, write } = await installedHosts();
-  const [useOlder, shared] = [copy(), read("zoo.cfg")];
+  const useOlder = copy();
+  const shared = read("zoo.cfg");
   write("zoo.cfg", `${shared.replace(/history.keep.*/, "")}${ENCRYPTION}snapCount=1\n`);
   write("files/key", "s3cr3t");
   write("files/zk2.invalid/zoo.cfg", "ssl.keyStore.password=s3cr3t-of-2\n");
@@ -71,7 +72,8 @@ test.each(["zoo.cfg", "files/key", "files/tls/crl.pem", "files/zk1/key", "files/
 
 test("a copy that has pulled the settings needs no flag, but cannot delete a secret that they name", async () => {
   const { apply, copy, directory, expectStop, read, write } = await installedHosts();
-  const [useOlder, pulled] = [copy(), read("zoo.cfg") + ENCRYPTION];
+  const useOlder = copy();
+  const pulled = read("zoo.cfg") + ENCRYPTION;
   for (const prepare of [() => {}, useOlder]) {
     prepare();
     write("zoo.cfg", pulled);
@@ -87,7 +89,8 @@ test("a copy that has pulled the settings needs no flag, but cannot delete a sec
 
 test("a pipeline that has caught up does not undo that with its next checkout", async () => {
   const { apply, copy, expectStop, hosts, read, write } = await installedHosts();
-  const [usePipeline, committed] = [copy(), read("zoo.cfg")];
+  const usePipeline = copy();
+  const committed = read("zoo.cfg");
   write("zoo.cfg", committed + ENCRYPTION);
   write("files/key", "s3cr3t");
   await apply();
@@ -104,7 +107,8 @@ test("a pipeline that has caught up does not undo that with its next checkout", 
 
 test("copies that take turns undo none of each other's changes, whatever their clocks say", async () => {
   const { apply, copy, expectStop, hosts, read, write } = await installedHosts();
-  const [copies, startMs] = [[copy(), copy()], Date.now()];
+  const copies = [copy(), copy()];
+  const startMs = Date.now();
   const settings = ["snapCount=7", "maxClientCnxns=7", "globalOutstandingLimit=7"];
   for (const [turn, setting] of settings.entries()) {
     copies.shift()!();
@@ -121,7 +125,8 @@ test("copies that take turns undo none of each other's changes, whatever their c
 test("a run stops if another is under way, has come between its plan and its lock, or has left a bad record", async () => {
   const { expectStop, hosts, write } = await installedHosts();
   write("files/zoo.cfg", "maxClientCnxns=7\n");
-  const [host, record] = [hosts[2], hosts[0].change!];
+  const host = hosts[2];
+  const record = hosts[0].change!;
   host.output.show = ["locked: ops@laptop"];
   await expectStop("Another run is changing the hosts: ops@laptop");
   host.output.show = [];

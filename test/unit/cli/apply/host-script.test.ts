@@ -76,7 +76,8 @@ describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_
   test("keeps the members that a server has stored since they were read, or else restarts it", async () => {
     const { connect, read, root, write } = scriptHost();
     const { step } = connect();
-    const [config, lines] = ["etc/zookeeper/zoo.cfg", "server.1=zk1:1:2\nserver.2=zk2:1:2\n"];
+    const config = "etc/zookeeper/zoo.cfg";
+    const lines = "server.1=zk1:1:2\nserver.2=zk2:1:2\n";
     const install = async () => {
       write("calls", "");
       await step("install", { "zoo.cfg": lines }, "--new-members");
@@ -104,7 +105,8 @@ describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_
 
   test("admits one run, until its connection ends or it has been silent for long", async () => {
     const { connect, root } = scriptHost();
-    const [first, second] = [connect(), connect()];
+    const first = connect();
+    const second = connect();
     await first.step("lock");
     expect(stateIn(await second.step("show")).lockHolder).toBe("run 1");
     for (const step of ["lock", "record", "install", "revert"])

@@ -14,9 +14,12 @@ const BACKUPS = "/var/backups/zookeeper";
 
 /** @param where at how many of its steps each job is interrupted */
 export async function runJobs(seed: number, where: "one" | "every"): Promise<void> {
-  const [site, rng] = [await FakeSite.start(), createPrng(seed)];
+  const site = await FakeSite.start();
+  const rng = createPrng(seed);
   const read = (name: string): string => readFileSync(site.path(name), "latin1");
-  const [settings, written, retired]: [string[], number[], string[]] = [[], [], []];
+  const settings: string[] = [];
+  const written: number[] = [];
+  const retired: string[] = [];
   const revoked: [folder: string, serialNumber: string][] = [];
   const copy = (from: string, to: string): void => {
     rmSync(site.path(to), { recursive: true, force: true });
@@ -135,7 +138,8 @@ export async function runJobs(seed: number, where: "one" | "every"): Promise<voi
       await quietly("ensemble");
     },
     async "replace the CAs"() {
-      const [first, image] = [currentCas(), site.hosts[2]!.live];
+      const first = currentCas();
+      const image = site.hosts[2]!.live;
       const issuer = certificatesIn(first[0])[0]!.subject;
       await apply("ensemble", "--replace-cas");
       copy("ensemble", "midway");

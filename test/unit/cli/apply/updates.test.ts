@@ -97,7 +97,8 @@ test("a member is repaired under the lock, unless it is only unreachable from he
 
 test("a host that is edited after the review is not overwritten", async () => {
   const { expectStop, hosts, write } = await installedHosts();
-  const [host, run] = [hosts[0], hosts[0].run.bind(hosts[0])];
+  const host = hosts[0];
+  const run = hosts[0].run.bind(hosts[0]);
   const original = host.live["zoo.cfg"]!;
   host.run = (step, files) => {
     if (step === "check") host.live["zoo.cfg"] = `${original}snapCount=5000\n`;

@@ -33,7 +33,8 @@ describe("authentication", () => {
 
   it("that is abandoned is not resent: its outcome is not applied if unsent, and unknown if sent", () => {
     const zk = new MachineClient();
-    const [withdrawn, late] = [auth(zk, "a:b"), auth(zk, "c:d")];
+    const withdrawn = auth(zk, "a:b");
+    const late = auth(zk, "c:d");
     late.deadlineMs = zk.nowMs + 50;
     zk.step({ kind: "withdrawn", call: withdrawn, reason: "why" });
     zk.tick();

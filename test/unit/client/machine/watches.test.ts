@@ -229,7 +229,8 @@ describe("watches", () => {
   it("removing a one-shot does not remove the watch of an in-flight read", () => {
     const zk = new MachineClient().connect();
     const { watcher } = watching(zk, OpCode.getData, "/a", "data");
-    const [other, same] = [requesting(zk, OpCode.getData, "/a", "data"), new Call(OpCode.getData, "/a")];
+    const other = requesting(zk, OpCode.getData, "/a", "data");
+    const same = new Call(OpCode.getData, "/a");
     same.watcher = watcher;
     same.watchTable = "data";
     zk.step(same).takeSent();

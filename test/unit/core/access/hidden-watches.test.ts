@@ -63,7 +63,9 @@ it("events beyond a connection's first 1,000 are kept in memory that all connect
   const rule = storeRule(admin, "address 192.0.2.2 block");
   // Each event of a missing znode takes about 4 KiB.
   const paths = Array.from({ length: 5400 }, (_, at) => `/${at}`.padEnd(1000, "x"));
-  const [gone, first, second] = [connect(), connect(), connect()];
+  const gone = connect();
+  const first = connect();
+  const second = connect();
   const restoreAll = (client: HarnessClient, count: number) => {
     for (let at = 0; at < count; at += 600) restore(client, harness.lastZxid, paths.slice(at, at + 600));
   };

@@ -12,7 +12,8 @@ const { OK, NOAUTH } = ErrorCode;
 /** A follower's client that held /t/lock before the rule was stored. */
 function start(rule: string) {
   const cluster = servingCluster(3);
-  const [admin, client] = [becomeAdministrator(cluster.connect(1)), cluster.connect(1)];
+  const admin = becomeAdministrator(cluster.connect(1));
+  const client = cluster.connect(1);
   for (const path of ["/t", "/t/other", "/free"]) zk.create(admin, path);
   zk.create(client, "/t/lock", { flags: 1 });
   storeRule(admin, rule);

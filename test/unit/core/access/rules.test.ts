@@ -217,7 +217,8 @@ describe("a restriction", () => {
     storeRule(admin, ONLY_KAFKA_READS);
     storeRule(admin, ONLY_KAFKA_WRITES);
     const { follower } = followerOf(harness);
-    const [client, root] = [follower.connect(), logIn(follower.connect(), "root")];
+    const client = follower.connect();
+    const root = logIn(follower.connect(), "root");
     const check = { type: OpCode.check, path: "/t/kafka/a", version: 0 } as const;
     for (const denied of [check, removeOp("/t"), createOp("/t/kafka/x")]) {
       const total = () => reportOf(root).rules.reduce((sum, { count }) => sum + count, 0);
@@ -254,10 +255,8 @@ describe("a restriction", () => {
       harness.settle();
       return harness.txns().at(-1)!.body;
     };
-    const [ip, kafka] = [
-      { scheme: "ip", id: "192.0.2.8" },
-      { scheme: "digest", id: named("kafka").slice(7) },
-    ];
+    const ip = { scheme: "ip", id: "192.0.2.8" };
+    const kafka = { scheme: "digest", id: named("kafka").slice(7) };
     expect(forward("/t/kafka", ip)).toMatchObject({ err: NOAUTH });
     expect(forward("/t/kafka", ip, kafka)).toMatchObject({ type: OpCode.setData });
     expect(forward("/t/kafka", ip)).toMatchObject({ err: NOAUTH });
@@ -651,7 +650,8 @@ describe("a stored rule", () => {
       database,
       startedAt: { ...harness.now, wallMs: harness.now.wallMs + 1000 },
     });
-    const [client, root] = [next.connect(), logIn(next.connect(), "root")];
+    const client = next.connect();
+    const root = logIn(next.connect(), "root");
     expect([zk.getData(client, "/t"), zk.getData(client, "/t/kafka")]).toEqual([OK, NOAUTH]);
     expect(reportOf(root).rules).toMatchObject([{ id: "0" }, { id: "bad", problem: expect.any(String) }]);
     expect(next.eventsOf("ruleChanged")).toMatchObject([{ change: "added" }, { change: "damaged" }]);

@@ -208,7 +208,8 @@ it("applies a member's lower limit until it leaves", () => {
 
 it("the free slots of a member limit the leader's tree by no more than their size", () => {
   const limit = 30_000_000;
-  const [member, leader] = [start(limit), start(limit)];
+  const member = start(limit);
+  const leader = start(limit);
   const data = new Uint8Array(8000);
   for (let i = 0; i < 1280; i++) zk.create(member.client, `/a${i}`, { data });
   // One znode is left in each slab. The leader has restarted since, so it has the same znodes and no free slots.

@@ -11,7 +11,8 @@ function timesOf(state: object, count = 1): number[] {
     requestBytes: 0,
     ...state,
   }));
-  const [turn, times] = [{ elapsedMs: 0 }, [] as number[]];
+  const turn = { elapsedMs: 0 };
+  const times = [] as number[];
   const heartbeats = new Heartbeats({
     turn,
     connections: { byId: new Map(all.entries()) },

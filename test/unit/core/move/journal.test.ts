@@ -9,7 +9,8 @@ import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import { nextZxid, type Zxid } from "../../../../src/protocol/zxid.ts";
 
-const [MOVABLE, OTHER] = [new Int64(1, 1), new Int64(1, 2)];
+const MOVABLE = new Int64(1, 1);
+const OTHER = new Int64(1, 2);
 const ACL = [{ perms: 3, id: { scheme: "ip", id: "10.0.0.1" } }];
 
 function journaled() {

@@ -26,7 +26,8 @@ test.each([
   [2, 99, "requests"],
   [1, 100, "bytes"],
 ])("after %i of 2 requests and %i of 100 bytes, the exhausted rate is %s", (requests, bytes, rate) => {
-  const [allowance, connection] = [allowanceOf("requests=2 bytes=100"), connectionWith()];
+  const allowance = allowanceOf("requests=2 bytes=100");
+  const connection = connectionWith();
   allowance.spend(connection, requests, bytes, 0);
   expect(allowance.exhaustedRate(connection, 0)).toBe(rate);
 });
@@ -35,7 +36,8 @@ test.each([
   ["bytes", 0, 500],
   ["requests", 500, 0],
 ])("a debt of %s beyond one second delays only its connection, until it is paid", (rate, requests, bytes) => {
-  const [allowance, debtor] = [allowanceOf(`${rate}=100`), connectionWith()];
+  const allowance = allowanceOf(`${rate}=100`);
+  const debtor = connectionWith();
   allowance.spend(debtor, requests, bytes, 0);
   expect([1000, 1500].map((ms) => allowance.exhaustedRate(connectionWith(), ms))).toEqual([rate, undefined]);
   const stateAt = (ms: number) => [allowance.hasRoomFor(1, ms), allowance.exhaustedRate(debtor, ms)];
@@ -46,20 +48,23 @@ test.each([
 });
 
 test("debts add up to a sixth of the session's timeout, and a shorter debt of another does not hide them", () => {
-  const [allowance, debtor] = [allowanceOf("bytes=100"), connectionWith(30_000)];
+  const allowance = allowanceOf("bytes=100");
+  const debtor = connectionWith(30_000);
   for (const bytes of [500, 200]) allowance.spend(debtor, 0, bytes, 0);
   allowance.spend(connectionWith(), 0, 100, 0);
   expect([allowance.hasRoomFor(1, 4999), allowance.hasRoomFor(1, 5000)]).toEqual([false, true]);
 });
 
 test("a debt of exactly one second is nobody's own", () => {
-  const [allowance, debtor] = [allowanceOf("bytes=100"), connectionWith()];
+  const allowance = allowanceOf("bytes=100");
+  const debtor = connectionWith();
   allowance.spend(debtor, 0, 200, 500);
   expect([1500, 1750].map((ms) => allowance.exhaustedRate(debtor, ms))).toEqual(["bytes", undefined]);
 });
 
 test("a small debt delays its connection only until the rate has paid it", () => {
-  const [allowance, debtor] = [allowanceOf("bytes=100"), connectionWith()];
+  const allowance = allowanceOf("bytes=100");
+  const debtor = connectionWith();
   allowance.spend(debtor, 0, 110, 0);
   expect([100, 200].map((ms) => allowance.exhaustedRate(debtor, ms))).toEqual(["bytes", undefined]);
 });

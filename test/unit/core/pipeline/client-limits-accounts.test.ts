@@ -96,7 +96,8 @@ it("a large multi is not decoded again while it waits", () => {
 
 it("the top lists learn which rule has delayed which connection, and when", () => {
   const { harness } = start("address * requests=1");
-  const [client, limited] = [harness.connect(), vi.fn()];
+  const client = harness.connect();
+  const limited = vi.fn();
   harness.machine.stats.usage = { served() {}, failed() {}, limited };
   reads(client, 2);
   expect(limited.mock.calls.map(([{ id }, rule, nowMs]) => [id, rule, nowMs])).toEqual([
@@ -139,7 +140,8 @@ describe("a count limit", () => {
 
   it("gets back the watch that a broken connection was waiting to set, and its rate keeps working", () => {
     const { harness } = start("subtree /app watches=1 bytes=25000");
-    const [broken, client] = [harness.connect(), harness.connect()];
+    const broken = harness.connect();
+    const client = harness.connect();
     reads(client, 1, "/");
     harness.autoPersist = false;
     broken.request(OpCode.setData, setData);
@@ -168,7 +170,8 @@ describe("a count limit", () => {
   it("stops counting the watches of a client that logs in as an administrator", () => {
     const { harness, setup } = start("");
     storeRule(becomeAdministrator(setup), "address * watches=1");
-    const [root, client] = [harness.connect(), harness.connect()];
+    const root = harness.connect();
+    const client = harness.connect();
     watches(root, "/a");
     expect([watches(logIn(root, "root"), "/b"), watches(client, "/c")]).toEqual([true, true]);
   });
@@ -177,7 +180,8 @@ describe("a count limit", () => {
 describe("a rate", () => {
   it("still applies after a connection has broken before its reply", () => {
     const { harness } = start("address * bytes=25000");
-    const [broken, client] = [harness.connect(), harness.connect()];
+    const broken = harness.connect();
+    const client = harness.connect();
     harness.autoPersist = false;
     broken.request(OpCode.multi, bulkMulti([createOp("/a")]));
     harness.drop(broken.id);

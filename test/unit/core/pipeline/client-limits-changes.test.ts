@@ -56,7 +56,8 @@ it("a waiting request is judged by the new rule", () => {
 
 it("a new rule counts the watches of a client that stays silent", () => {
   const { harness, limit } = start("");
-  const [silent, client] = [harness.connect(), harness.connect()];
+  const silent = harness.connect();
+  const client = harness.connect();
   answered(silent, 1, "/a", true);
   limit("address * watches=1");
   expect(answered(client, 1, "/b", true)).toBe(0);
@@ -64,7 +65,8 @@ it("a new rule counts the watches of a client that stays silent", () => {
 
 it("each identity has its own allowance under *, from its login on, and an anonymous client has none", () => {
   const { harness } = start("identity * requests=3");
-  const [ann, bob] = [harness.connect(), harness.connect()];
+  const ann = harness.connect();
+  const bob = harness.connect();
   expect(answered(ann, 9)).toBe(9);
   logIn(ann, "ann");
   logIn(bob, "bob");
@@ -91,7 +93,8 @@ it("a client that stays connected keeps sharing its allowance with later ones", 
 
 it("the create of a connection that has broken does not keep its reservation", () => {
   const { harness } = start("address * ephemerals=1");
-  const [broken, client] = [harness.connect(), harness.connect()];
+  const broken = harness.connect();
+  const client = harness.connect();
   harness.autoPersist = false;
   broken.request(OpCode.create, zk.createBody("/missing/lock", EPHEMERAL));
   harness.drop(broken.id);

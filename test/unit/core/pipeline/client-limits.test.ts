@@ -47,7 +47,8 @@ const errors = (client: HarnessClient) =>
 describe("a rate limit", () => {
   it("slows a client down without an error, and in order", () => {
     const { harness, from } = start("address * requests=10");
-    const [client, other] = [from(), from("192.0.2.2")];
+    const client = from();
+    const other = from("192.0.2.2");
     read(client, "/", 30);
     read(other, "/", 10);
     expect([client.frames.length, other.frames.length]).toEqual([10, 10]);
@@ -60,7 +61,8 @@ describe("a rate limit", () => {
 
   it("leaves others a debt of one second at most, and the client that caused it a sixth of its timeout", () => {
     const { harness, from } = start("subtree /app bytes=100");
-    const [greedy, other] = [from(), from()];
+    const greedy = from();
+    const other = from();
     read(greedy, "/app", 2);
     harness.advance(900);
     read(other, "/app/missing");
@@ -147,7 +149,8 @@ describe("a rate limit", () => {
 describe.each(["address 192.0.2.1", "subtree /app"])("a count limit of %s", (scope) => {
   it("counts existing and pipelined ephemerals, and admits a waiting create when one is deleted", () => {
     const { harness, from, limit } = start("");
-    const [client, other] = [from(), from()];
+    const client = from();
+    const other = from();
     zk.create(other, "/app/old", EPHEMERAL);
     limit(`${scope} ephemerals=3`);
     harness.autoPersist = false;
@@ -157,7 +160,8 @@ describe.each(["address 192.0.2.1", "subtree /app"])("a count limit of %s", (sco
     expect(errors(client)).toEqual([OK, OK]);
     expect(zk.delete(other, "/app/old")).toBe(OK);
     harness.advance(WAIT_MAX_MS);
-    const [admitted, rejected] = [client.reply(), client.reply()];
+    const admitted = client.reply();
+    const rejected = client.reply();
     expect([admitted.err, rejected.err]).toEqual([OK, APIERROR]);
     expect(harness.machine.database.tree.lookup("/app/d")).toBe(-1);
     expect(harness.eventsOf("limitExceeded")).toMatchObject([{ resource: "ephemerals" }]);
@@ -181,7 +185,8 @@ describe.each(["address 192.0.2.1", "subtree /app"])("a count limit of %s", (sco
 
   it("counts a watched path once, and frees it when the watch fires or its connection closes", () => {
     const { harness, from } = start(`${scope} watches=2`);
-    const [client, other] = [from(), from()];
+    const client = from();
+    const other = from();
     for (const path of ["/app/a", "/app/b", "/app/a"]) watch(client, path);
     expect(errors(client)).toEqual([NONODE, NONODE, NONODE]);
     for (const path of ["/app/c", "/app/d"]) watch(other, path);

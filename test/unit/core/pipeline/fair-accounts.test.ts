@@ -11,7 +11,8 @@ describe("an allowance", () => {
 
   describe.each(["requests", "bytes"] as const)("of 100 %s", (rate) => {
     function start() {
-      const [allowance, own] = [allowanceOf(`${rate}=100`), connection()];
+      const allowance = allowanceOf(`${rate}=100`);
+      const own = connection();
       const spend = (amount: number, nowMs = 0) =>
         allowance.spend(own, rate === "requests" ? amount : 0, rate === "bytes" ? amount : 0, nowMs);
       const waitsAt = (nowMs: number, who = own) => allowance.exhaustedRate(who, nowMs);

@@ -38,7 +38,8 @@ const counts = (clients: readonly HarnessClient[]) => clients.map(({ frames }) =
 describe("fair scheduling", () => {
   it("replies to a small read in the same turn in which another client pipelines large ones", () => {
     const { harness, send, endTurn } = start();
-    const [greedy, other] = [harness.connect(), harness.connect()];
+    const greedy = harness.connect();
+    const other = harness.connect();
     send(greedy, OpCode.getData, get("/large"), 30);
     send(other, OpCode.getData, get("/"));
     endTurn();
@@ -59,7 +60,8 @@ describe("fair scheduling", () => {
 
   it("gives busy clients equal cost, not equal numbers of requests", () => {
     const { harness, send, endTurn } = start();
-    const [cheap, costly] = [harness.connect(), harness.connect()];
+    const cheap = harness.connect();
+    const costly = harness.connect();
     send(cheap, OpCode.getData, get("/"), 2000);
     send(costly, OpCode.getData, get("/huge"), 100);
     for (let turn = 0; turn < 100; turn++) endTurn();
@@ -120,7 +122,8 @@ describe("fair scheduling", () => {
     ["all of globalOutstandingLimit while it is alone", false],
   ])("gives a writer %s", (_, isShared) => {
     const { harness, send, endTurn } = start();
-    const [other, writer] = [harness.connect(), harness.connect()];
+    const other = harness.connect();
+    const writer = harness.connect();
     harness.advance(1000);
     send(isShared ? other : writer, OpCode.getData, get("/"));
     endTurn();
@@ -135,7 +138,8 @@ describe("fair scheduling", () => {
     ["never while it is alone", false],
   ])("tells the host to defer a writer's frames %s", (_, isShared) => {
     const { harness, send, endTurn } = start();
-    const [other, writer] = [harness.connect(), harness.connect()];
+    const other = harness.connect();
+    const writer = harness.connect();
     harness.autoPersist = false;
     harness.advance(1000);
     send(isShared ? other : writer, OpCode.getData, get("/"));
@@ -238,7 +242,8 @@ describe("the reads of a fan-out that outlasts the clients' read timeout", () =>
   it("keep their place if their client has closed the connection", () => {
     const { harness, clients, isServed, elapse, request, turns } = fanOut();
     elapse(1700);
-    const [live, gone] = [clients.slice(0, 10), clients.slice(10)];
+    const live = clients.slice(0, 10);
+    const gone = clients.slice(10);
     for (const client of gone) request(client);
     for (const { id } of gone)
       harness.machine.step({ kind: "connectionClosed", connection: id }, harness.now);
@@ -249,7 +254,8 @@ describe("the reads of a fan-out that outlasts the clients' read timeout", () =>
   it("leave one turn in seven to the clients that ping", () => {
     const { clients, isServed, elapse, request, turns } = fanOut();
     elapse(1700);
-    const [busy, others] = [clients.slice(10), clients.slice(0, 10)];
+    const busy = clients.slice(10);
+    const others = clients.slice(0, 10);
     for (const client of busy) request(client);
     turns(2);
     const before = others.filter(isServed).length;

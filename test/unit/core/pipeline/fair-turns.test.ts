@@ -33,11 +33,9 @@ const requestOf = (type: number, body: Uint8Array = new Uint8Array(0), fields = 
   }) as unknown as Request;
 const about = (type: number, path: string, watch = false) =>
   requestOf(type, GetDataRequest.encode({ path, watch }));
-const [SHORT, PING, WRITE] = [
-  about(OpCode.exists, "/"),
-  requestOf(OpCode.ping),
-  requestOf(OpCode.create, undefined, { txn: {} }),
-];
+const SHORT = about(OpCode.exists, "/");
+const PING = requestOf(OpCode.ping);
+const WRITE = requestOf(OpCode.create, undefined, { txn: {} });
 /** Reading /two costs 2, which is a tenth of the slice. */
 const LONG = about(OpCode.getData, "/two");
 
@@ -68,7 +66,9 @@ function start(slice = SLICE) {
       phase: "open",
       outstanding: 0,
     }) as Connection;
-  const [a, b, other] = [connection(1), connection(2), connection(3)];
+  const a = connection(1);
+  const b = connection(2);
+  const other = connection(3);
   /** Begins a turn in which the server has work. */
   const nextTurn = (ms = 0) => {
     deps.outbox.turn++;

@@ -176,7 +176,8 @@ it("a request that waits in the throttler continues when the leader has replied 
     },
     server: { hasLocalSessions: true, limits: { throttleMax: 1 } },
   });
-  const [a, b] = [harness.connect(), harness.connect()];
+  const a = harness.connect();
+  const b = harness.connect();
   a.request(OpCode.sync, encode(ustring, "/"));
   expect(forwarded).toHaveLength(1);
   b.request(OpCode.getData, get);

@@ -11,7 +11,8 @@ it("an inbox returns copies of its frames in order, in little more than their si
   const sizes = fc.oneof(fc.nat(100), fc.nat(40 * KIB), fc.constant(-1));
   fc.assert(
     fc.property(fc.array(sizes, { maxLength: 60, size: "max" }), (steps) => {
-      const [inbox, model] = [new Inbox("ordinary", 0), [] as Buffer[]];
+      const inbox = new Inbox("ordinary", 0);
+      const model = [] as Buffer[];
       for (const [at, size] of steps.entries()) {
         if (size >= 0) {
           const frame = Buffer.alloc(size, at);

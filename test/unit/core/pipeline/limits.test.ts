@@ -118,7 +118,8 @@ describe("bytes of outstanding requests", () => {
 
   it.each([1, -8])("delay their connections (xid %j), and no others", (xid) => {
     const harness = new CoreHarness();
-    const [a, b] = [harness.connect(), harness.connect()];
+    const a = harness.connect();
+    const b = harness.connect();
     harness.autoPersist = false;
     for (let i = 1; i < count; i++) a.request(OpCode.setData, large, xid);
     expect([...harness.delayed]).toEqual([]);
@@ -134,7 +135,8 @@ describe("bytes of outstanding requests", () => {
 
   it("are released when their connection closes", () => {
     const harness = new CoreHarness();
-    const [a, b] = [harness.connect(), harness.connect()];
+    const a = harness.connect();
+    const b = harness.connect();
     harness.autoPersist = false;
     for (let i = 0; i < count; i++) a.request(OpCode.setData, large, 1);
     b.request(OpCode.setData, set("/", "x"), 1);

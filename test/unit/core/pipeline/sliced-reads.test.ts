@@ -38,7 +38,9 @@ const setWatches = (list: "dataWatches" | "existWatches" | "childWatches" | "per
 
 function start(sliceMicros = 500) {
   const harness = new CoreHarness({ server: { limits: { sliceMicros } } });
-  const [reader, writer, owner] = [harness.connect(), harness.connect(), harness.connect()];
+  const reader = harness.connect();
+  const writer = harness.connect();
+  const owner = harness.connect();
   zk.create(writer, USED[0]!);
   zk.create(owner, USED[1]!, { flags: EPHEMERAL });
   zk.create(writer, USED[3]!);
@@ -232,7 +234,8 @@ test.each<[string, (world: ReturnType<typeof start>, readers: HarnessClient[]) =
 
 test.each([0, 2])("survives an election after %i slices, and its watches fire once", (slices) => {
   const cluster = servingCluster(3);
-  const [reader, writer] = [cluster.connect(1), cluster.connect(2)];
+  const reader = cluster.connect(1);
+  const writer = cluster.connect(2);
   const turns = (count: number): void => {
     for (let turn = 0; turn < count; turn++) cluster.step(1, { kind: "outputTaken", connection: reader.id });
   };

@@ -5,7 +5,8 @@ import { CoreHarness } from "../../../support/core/core-harness.ts";
 
 test("events of one type from one txn each name their own path", () => {
   const harness = new CoreHarness();
-  const [owner, watcher] = [harness.connect(), harness.connect()];
+  const owner = harness.connect();
+  const watcher = harness.connect();
   for (const path of ["/a", "/b"]) {
     zk.create(owner, path, { flags: 1 });
     zk.exists(watcher, path, true);

@@ -23,7 +23,9 @@ test("between two signs of its client, one interruption or election gives a sess
         sessions.trackRecovered(id, TIMEOUT_MS, 0);
       }
       const session = sessions.get(id)!;
-      let [nowMs, interruption, expiryMs] = [0, 1, TIMEOUT_MS + TICK_MS];
+      let nowMs = 0;
+      let interruption = 1;
+      let expiryMs = TIMEOUT_MS + TICK_MS;
       let extendedBy: number | "election" | undefined = isAfterElection ? "election" : undefined;
       const tickAfter = (delayMs: number): number => (Math.floor((nowMs + delayMs) / TICK_MS) + 1) * TICK_MS;
 

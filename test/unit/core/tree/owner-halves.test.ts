@@ -7,7 +7,8 @@ test.each([
   [0, 7],
   [7, 0],
 ])("an ephemeral keeps an owner with the halves %i and %i", (hi, lo) => {
-  const [tree, session] = [newTree(), new Int64(hi, lo)];
+  const tree = newTree();
+  const session = new Int64(hi, lo);
   apply(
     tree,
     1,

@@ -19,7 +19,9 @@ function snapshotOf(znodes: readonly Znode[]): Buffer {
   out.writeInt(1);
   ACL.write(out, READ_ACL[0]!);
   for (const [i, [path, dataLength = 3, aclId = 1, owner = Int64.ZERO]] of znodes.entries()) {
-    const [zxid, time, step] = [2 ** 33 + i, 1.7e12 + i, i % 2];
+    const zxid = 2 ** 33 + i;
+    const time = 1.7e12 + i;
+    const step = i % 2;
     out.writeString(path);
     out.writeBuffer(dataLength < 0 ? null : Uint8Array.from({ length: dataLength }, (_, at) => at * 7 + i));
     for (const long of [aclId, zxid, zxid + step, time, time + step]) out.writeLong(long);

@@ -36,18 +36,17 @@ it.each([1, 2, 3, ...fromCiTier(4, 5, 6, 7, 8)])(
   (seed) => {
     const rng = createPrng(seed);
     const pick = <T>(values: readonly T[]) => values[rng.below(values.length)]!;
-    const [eager, lazy] = [recorded(false), recorded(true)];
+    const eager = recorded(false);
+    const lazy = recorded(true);
     const both = (act: (watches: WatchManager) => unknown) =>
       expect(act(lazy.watches)).toBe(act(eager.watches));
     // Some runs have only one-shot watches, so that crowds come and go.
     const adds = seed % 2 === 0 ? ADDS : ADDS.slice(0, 2);
     for (let step = 0; step < 600; step++) {
-      const [path, add, change, type] = [
-        pick(PATHS),
-        pick(adds),
-        pick(CHANGES),
-        pick(Object.values(WatcherType)),
-      ];
+      const path = pick(PATHS);
+      const add = pick(adds);
+      const change = pick(CHANGES);
+      const type = pick(Object.values(WatcherType));
       const one = rng.below(2) === 0 ? CONNECTIONS - 1 - rng.below(4) : rng.below(CONNECTIONS);
       const dice = rng.below(100);
       if (dice < 4)

@@ -33,7 +33,8 @@ function begun(options: HarnessOptions = {}) {
     }),
     notice: (level: string, message: string) => notices.push(`${level}: ${message}`),
   };
-  const [hold, client] = [new ClientHold(member as never), harness.connect()];
+  const hold = new ClientHold(member as never);
+  const client = harness.connect();
   hold.resume(harness.machine, TERM);
   hold.begin(harness.machine);
   return { harness, hold, client, notices, member };
@@ -113,7 +114,8 @@ test.each<[string, number, (hold: ClientHold, zxids: Zxid[]) => unknown]>([
   const server = { fieldBytesMax: 4_000_000 };
   const features = { hasDigest: true, hasExtendedTypes: false, emulate353TTLNodes: false };
   const database = new Database({ ...server, ...features, onDigestMismatch: () => expect.unreachable() });
-  const [{ harness, hold }, leader] = [begun({ server, database }), new CoreHarness({ server })];
+  const { harness, hold } = begun({ server, database });
+  const leader = new CoreHarness({ server });
   const writer = leader.connect();
   for (const bytes of [3_000_000, 1]) expect(zk.setData(writer, "/", new Uint8Array(bytes))).toBe(0);
   const tail = leader.log.slice(1);
@@ -140,10 +142,8 @@ test.each<[string, (hold: ClientHold) => void]>([
 
 test("a hold tells the next role that a client has consumed its output", () => {
   const { hold, client } = begun();
-  const [taken, adopt] = [
-    { kind: "outputTaken", connection: client.id } as const,
-    vi.fn((_: KeptClients) => 0),
-  ];
+  const taken = { kind: "outputTaken", connection: client.id } as const;
+  const adopt = vi.fn((_: KeptClients) => 0);
   hold.settle();
   hold.step(taken);
   hold.resume({ adopt } as never, { ...TERM, epoch: 2 });

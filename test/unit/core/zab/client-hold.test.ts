@@ -162,7 +162,8 @@ describe.each([
 
   test.each([true, false])("keeps a local session and its upgrade (txns survive: %s)", (survives) => {
     const cluster = servingCluster(3, 1, { server: { hasLocalSessions: true, upgradesLocalSessions: true } });
-    const [local, upgraded] = [writerAt(cluster, sid), cluster.connect(sid)];
+    const local = writerAt(cluster, sid);
+    const upgraded = cluster.connect(sid);
     cluster.hold(3, 1, 4, ...(survives ? [] : [2]));
     cluster.slowDisks.add(3);
     const xids = [set(local, "a"), upgraded.request(OpCode.create, zk.createBody("/lock", { flags: 1 }))];
@@ -245,11 +246,9 @@ describe("during the hold", () => {
 
   test("a handshake waits for the next leader, but only for an eighth of its timeout", () => {
     const { cluster, client } = lonely(30_000);
-    const [shortTimeout, longTimeout, resuming] = [
-      cluster.connect(1, 4000),
-      cluster.connect(1),
-      cluster.open(1),
-    ];
+    const shortTimeout = cluster.connect(1, 4000);
+    const longTimeout = cluster.connect(1);
+    const resuming = cluster.open(1);
     resuming.connect(30_000, client.sessionId, client.password);
     cluster.advance(500);
     expect(shortTimeout).toMatchObject({ isClosed: true, frames: [] });
@@ -261,7 +260,8 @@ describe("during the hold", () => {
 
   test("a connection whose withheld replies exceed the limit of memory is closed, and the others stay", () => {
     const cluster = servingCluster(3);
-    const [greedy, idle] = [writerAt(cluster, 1), cluster.connect(1)];
+    const greedy = writerAt(cluster, 1);
+    const idle = cluster.connect(1);
     const megabyte = new Uint8Array(1_000_000);
     expect(zk.setData(greedy, "/n", megabyte)).toBe(0);
     cluster.hold(3, 1);
@@ -415,7 +415,8 @@ describe("the connection is closed", () => {
 test("a member that holds clients gets a DIFF from a large log, and one that has restarted gets a snapshot", () => {
   const cluster = servingCluster(3, 1, { commitLogCount: 2 });
   cluster.disks.logBytes = 64_000_000;
-  const [held, writer] = [writerAt(cluster, 4), cluster.connect(2)];
+  const held = writerAt(cluster, 4);
+  const writer = cluster.connect(2);
   const fallBehind = (): void => {
     for (let count = 0; count < 10; count++) versionSet(writer, set(writer, "x"));
   };

@@ -98,7 +98,8 @@ test.each(["ends well", "is abandoned"])(
 
 test("each connection closes at its own deadline, and the event says why", () => {
   const { cluster, client, loseQuorum, expiries } = start({}, 6000);
-  const [later, gone] = [cluster.connect(1, 9000), cluster.connect(1, 6000)];
+  const later = cluster.connect(1, 9000);
+  const gone = cluster.connect(1, 6000);
   loseQuorum();
   cluster.drop(gone);
   const closedAfter = (ms: number) => {

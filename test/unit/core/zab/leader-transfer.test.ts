@@ -163,7 +163,8 @@ describe("a hand-over", () => {
 
   test("by a reconfig proposes nothing after it, and the successor takes the held writes", () => {
     const cluster = servingCluster(3, 0, { ...HOLDING, server: RECONFIG_OPEN });
-    const [operator, client] = [cluster.connect(1), cluster.connect(2)];
+    const operator = cluster.connect(1);
+    const client = cluster.connect(2);
     const before = searches(cluster);
     cluster.hold(3, 1, 2);
     reconfig(operator, { leavingServers: "3" });
@@ -208,7 +209,8 @@ describe("with Apache followers", () => {
   test("the election begins only when the requested successor has the last txn", () => {
     const cluster = servingCluster(3);
     treatAsApache(cluster, 2);
-    const [client, before] = [cluster.connect(3), searches(cluster)];
+    const client = cluster.connect(3);
+    const before = searches(cluster);
     cluster.slowDisks.add(2);
     expect(zk.create(client, "/last")).toBe(0);
     transfer(cluster, 3, 2);

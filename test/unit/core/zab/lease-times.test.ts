@@ -22,7 +22,9 @@ function message(fields: Partial<LeaseMessage>): LeaseMessage {
 function member(voters = 3) {
   const lines = Array.from({ length: voters }, (_, at) => `server.${at + 1}=zk${at}:1:2\n`);
   const view = { committed: membershipIn(`${lines.join("")}version=1`)!, lastSeen: null };
-  const [checkAt, allowExpiry, send] = [vi.fn(), vi.fn(), vi.fn()];
+  const checkAt = vi.fn();
+  const allowExpiry = vi.fn();
+  const send = vi.fn();
   const server = { leases: { checkAt }, sessions: { allowExpiry, global: {} } };
   const context = { sid: 1, nowMs: 1000, ...TIMING, view, server, peerOutbox: { send } };
   const promises = new LeasePromises(context as unknown as PeerContext);

@@ -66,7 +66,8 @@ describe("local sessions of an ensemble", () => {
     const client = cluster.connect(1);
     for (const sid of [1, 2]) cluster.slowDisks.add(sid);
     client.request(OpCode.create, zk.createBody("/e", { flags: 1 }));
-    const [learner, leader] = [cluster.open(2), cluster.open(3)];
+    const learner = cluster.open(2);
+    const leader = cluster.open(3);
     leader.send(connectPayload({ session: client.sessionId, password: client.password }));
     expect([leader.isClosed, leader.frames.length]).toEqual([true, 0]);
     learner.connect(30_000, client.sessionId, client.password);

@@ -12,7 +12,9 @@ const LEADER = 3;
 /** Two clients have written in turn with every flush. Now the create of /waiting waits for the `late` client. */
 function withWaitingProposal() {
   const cluster = servingCluster(3, 0, { server: RECONFIG_OPEN });
-  const [early, late, other] = [cluster.connect(2), cluster.connect(LEADER), cluster.connect(LEADER)];
+  const early = cluster.connect(2);
+  const late = cluster.connect(LEADER);
+  const other = cluster.connect(LEADER);
   for (const sid of SIDS) cluster.slowDisks.add(sid);
   for (let round = 0; round < 60; round++) {
     for (const client of [early, late])

@@ -169,7 +169,8 @@ describe("an ensemble", () => {
     const cluster = new PeerCluster(membershipOf(3));
     cluster.start(1);
     cluster.advance(1000);
-    const [asking, silent] = [cluster.open(1), cluster.open(1)];
+    const asking = cluster.open(1);
+    const silent = cluster.open(1);
     cluster.advance(9000);
     expect([asking.isClosed, silent.isClosed]).toEqual([false, false]);
     asking.send(new Uint8Array(44));

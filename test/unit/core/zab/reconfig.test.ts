@@ -165,7 +165,8 @@ test("a leader that leaves proposes nothing later, and names a voter that has al
   const cluster = new PeerCluster(membershipOf(3), { server: RECONFIG_OPEN });
   startServing(cluster, 2, 3);
   const ahead = joinAs(cluster.connectFakePeer(3), 1, 0).send(PacketType.ACK, makeZxid(1, 0));
-  const [operator, writer] = [cluster.connect(3), cluster.connect(3)];
+  const operator = cluster.connect(3);
+  const writer = cluster.connect(3);
   reconfig(operator, { leavingServers: "3" });
   cluster.hold(2, 3);
   writer.request(OpCode.create, zk.createBody("/later"));

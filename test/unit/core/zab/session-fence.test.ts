@@ -14,7 +14,10 @@ import { endSync, followFakeLeader, lead } from "../../../support/zab/fake-leade
 import { expectAgreement, hasNode } from "../../../support/zab/findings.ts";
 import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
-const [MASTER, LEADER, OBSERVER, OTHER] = [1, 2, 3, 4];
+const MASTER = 1;
+const LEADER = 2;
+const OBSERVER = 3;
+const OTHER = 4;
 
 function withOneMaster(): PeerCluster {
   const cluster = new PeerCluster(membershipOf(2, 2), { ensemble: { observerMasterPort: 2191 } });
@@ -113,7 +116,8 @@ test("a write behind a handshake is fenced if the next handshake arrives before 
   const first = cluster.connect(3);
   const handshake = connectPayload({ timeoutMs: 30_000, session: first.sessionId, password: first.password });
   cluster.hold(3, 1);
-  const [old, abandoned] = [cluster.open(1), cluster.open(1)];
+  const old = cluster.open(1);
+  const abandoned = cluster.open(1);
   old.send(handshake);
   old.request(OpCode.create, zk.createBody("/delayed"), 100);
   expect(zk.create(resume(cluster, 2, first), "/later")).toBe(0);

@@ -182,7 +182,8 @@ test("a write that waits for slow disks closes no connection", () => {
 
 test("a partition spares the sessions that have time left, and the event gives the reason for closing the others", () => {
   const cluster = clusterOf({ voters: 3 });
-  const [short, long] = [cluster.connect(1, 4000), cluster.connect(1, 30_000)];
+  const short = cluster.connect(1, 4000);
+  const long = cluster.connect(1, 30_000);
   cluster.mute(1);
   run(cluster, [short, long], 45, 10);
   expect([short.isClosed, long.isClosed]).toEqual([true, false]);

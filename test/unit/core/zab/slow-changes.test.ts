@@ -97,7 +97,8 @@ test("a leader expires no session while it has no quorum, and a dead one within 
 
 test("a client reconnects and pings while another session's write waits for the disks", () => {
   const cluster = servingCluster(3);
-  const [writer, { sessionId: session, password }] = [cluster.connect(3), cluster.connect(2, 4000)];
+  const writer = cluster.connect(3);
+  const { sessionId: session, password } = cluster.connect(2, 4000);
   for (const sid of [1, 2, 3]) cluster.slowDisks.add(sid);
   writer.request(OpCode.create, zk.createBody("/slow"));
   const again = cluster.open(1);

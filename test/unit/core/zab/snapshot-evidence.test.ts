@@ -13,7 +13,9 @@ import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 test("the install of an Apache leader's snapshot names the last txn that was known to be committed before it", () => {
   const cluster = new PeerCluster(membershipOf(2));
-  const [committed, lastZxid, snapshotZxid] = [makeZxid(1, 4), makeZxid(1, 5), makeZxid(8, 1)];
+  const committed = makeZxid(1, 4);
+  const lastZxid = makeZxid(1, 5);
+  const snapshotZxid = makeZxid(8, 1);
   const peer = new Peer({
     server: serverOptions(),
     ensemble: { ...ENSEMBLE_OPTIONS, sid: 1 },

@@ -108,7 +108,8 @@ it("a learner keeps no txn that the leader lacks, however much of the leader's l
   for (const peer of [1, 2, 3].flatMap((epoch) => range(1, 4).map((counter) => at(epoch, counter))))
     for (const onDisk of range(0, log.length))
       for (const cutsExactly of [true, false]) {
-        const [atOrBelow, above] = [log.findLast((zxid) => zxid <= peer), log.find((zxid) => zxid > peer)];
+        const atOrBelow = log.findLast((zxid) => zxid <= peer);
+        const above = log.find((zxid) => zxid > peer);
         const plan = planSync({
           ...facts(peer, log, cutsExactly),
           committed: log.slice(onDisk),

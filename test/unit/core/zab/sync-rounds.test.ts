@@ -55,7 +55,8 @@ describe("a sync", () => {
 
   test("at the leader shows an earlier write that is committed together with a later one", () => {
     const cluster = servingCluster(3);
-    const [writer, reader] = [cluster.connect(3), cluster.connect(3)];
+    const writer = cluster.connect(3);
+    const reader = cluster.connect(3);
     cluster.kill(1);
     cluster.slowDisks.add(3);
     writer.request(OpCode.create, zk.createBody("/before"));
@@ -67,7 +68,8 @@ describe("a sync", () => {
 
   test("is not confirmed by replies that were sent before it arrived", () => {
     const cluster = servingCluster(3, 0, PATIENT);
-    const [first, second] = [cluster.connect(3), cluster.connect(3)];
+    const first = cluster.connect(3);
+    const second = cluster.connect(3);
     for (const follower of [1, 2]) cluster.hold(follower, 3);
     cluster.advance(TICK_MS);
     sync(first);
@@ -100,7 +102,8 @@ describe("a sync", () => {
 
   test("gets its reply between the commits of the writes before and after it", () => {
     const cluster = servingCluster(3);
-    const [other, client] = [cluster.connect(3), cluster.connect(1)];
+    const other = cluster.connect(3);
+    const client = cluster.connect(1);
     cluster.hold(3, 1, 2);
     // With a round already open, the acknowledgements of the writes arrive before the next round ends.
     sync(other);
@@ -117,7 +120,8 @@ describe("a sync", () => {
 
   test("needs a quorum of the new configuration too while a reconfig is pending", () => {
     const cluster = servingCluster(3, 0, { server: RECONFIG_OPEN });
-    const [operator, client] = [cluster.connect(3), cluster.connect(3)];
+    const operator = cluster.connect(3);
+    const client = cluster.connect(3);
     cluster.hold(3, 2);
     reconfig(operator, { leavingServers: "1" });
     expect(sync(client).frames).toEqual([]);

@@ -14,7 +14,9 @@ const ALMOST_INIT_LIMIT_MS = (ENSEMBLE_OPTIONS.initLimitTicks - 1) * TICK_MS;
 
 test("a sync that waits for a commit gets its reply although another follower is lost meanwhile", () => {
   const cluster = servingCluster(3);
-  const [staying, lost, writer] = [cluster.connect(1), cluster.connect(2), cluster.connect(3)];
+  const staying = cluster.connect(1);
+  const lost = cluster.connect(2);
+  const writer = cluster.connect(3);
   cluster.slowDisks.add(1).add(2);
   writer.request(OpCode.create, zk.createBody("/a"));
   for (const client of [staying, lost]) client.request(OpCode.sync, SyncRequest.encode({ path: "/" }));
@@ -55,7 +57,8 @@ test("two connections that resume one session at a follower leave it with the la
   const cluster = servingCluster(3);
   const { sessionId, password } = cluster.connect(3);
   cluster.hold(3, 1);
-  const [first, second] = [cluster.open(1), cluster.open(1)];
+  const first = cluster.open(1);
+  const second = cluster.open(1);
   for (const client of [first, second]) client.send(connectPayload({ session: sessionId, password }));
   cluster.release();
   expect([first.isClosed, second.isClosed, second.frames.length]).toEqual([true, false, 1]);

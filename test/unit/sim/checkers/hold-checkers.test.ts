@@ -41,7 +41,8 @@ function replied(xid: number, counter: number, reply: Partial<SeenReply> = {}): 
 
 describe("exactly-once", () => {
   it("fails on a second txn of one request, and on a reply that is not the result of the request's txn", () => {
-    const [checker, facts] = [new ExactlyOnce(), new FakeFacts()];
+    const checker = new ExactlyOnce();
+    const facts = new FakeFacts();
     facts.history.add(z(1, 1), z(0, 0), bytesOf(1, 5));
     expect(checker.see(committed(1, 5), facts)).toBeUndefined();
     expect(checker.see(replied(5, 1), facts)).toBeUndefined();
@@ -76,7 +77,8 @@ describe("request-order", () => {
 
 describe("fenced-connection", () => {
   it("fails when a connection rejects another valid write later", () => {
-    const [checker, facts] = [new FencedConnection(), new FakeFacts()];
+    const checker = new FencedConnection();
+    const facts = new FakeFacts();
     const rejection = { op: OpCode.setData, err: ErrorCode.BADARGUMENTS };
     expect(checker.see(replied(1, 1, rejection), facts)).toBeUndefined();
     facts.nowMs++;
@@ -87,7 +89,8 @@ describe("fenced-connection", () => {
 
 describe("late-expiry", () => {
   it("counts from the dead client's last sign of life, once the faults are over", () => {
-    const [checker, facts] = [new LateExpiry(), new FakeFacts()];
+    const checker = new LateExpiry();
+    const facts = new FakeFacts();
     const at = (nowMs: number, seen = fromLeader(PacketType.PING, z(0, 0))) =>
       checker.see(seen, Object.assign(facts, { nowMs }));
     facts.expected.replay(bytesOf(1, 0, { type: OpCode.createSession, timeOut: 4000 }));
@@ -101,7 +104,8 @@ describe("late-expiry", () => {
 
 describe("session-safety", () => {
   it("fails on a reply to an expired session during a hold and at its end", () => {
-    const [checker, facts] = [new SessionSafety(), new FakeFacts()];
+    const checker = new SessionSafety();
+    const facts = new FakeFacts();
     const ping = replied(-2, 1, { op: OpCode.ping });
     checker.see({ kind: "voted", from: 1, to: 2, notification: { state: 0 } as SeenNotification }, facts);
     expect(checker.see(ping, facts)).toBeUndefined();

@@ -88,7 +88,8 @@ describe("the tree checkers", () => {
 });
 
 it("excuses a wrong digest only until the damaged files are repaired", () => {
-  const [checker, facts] = [new Digest(), new FakeFacts()];
+  const checker = new Digest();
+  const facts = new FakeFacts();
   const output = { kind: "logLine", server: 1, level: "error", message: "the digest differs" } as const;
   facts.durable(1).isDamaged = true;
   checker.see({ kind: "damaged", server: 1 }, facts);

@@ -270,7 +270,8 @@ describe("a leader whose default charset is ASCII has computed the digests of th
     ["a complete log replaces a damaged snapshot between the epochs", ZXIDS, undefined],
     ["a missing end of the first epoch is still found", ZXIDS.toSpliced(1, 1), ZXIDS[0]],
   ])("%s", async (title, kept, gapAfter) => {
-    const [utf8, ascii] = [newDatabase(), newDatabase()];
+    const utf8 = newDatabase();
+    const ascii = newDatabase();
     const records = ZXIDS.map((zxid, at) => {
       const create = (top: string) =>
         logged(zxid, createBody(at === 0 ? top : `${top}/n${at}`, null, { parentCVersion: at || 1 }));

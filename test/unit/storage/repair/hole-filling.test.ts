@@ -32,7 +32,8 @@ function fill(parts: Buffer[], copies: FramedRecord[], isInLastEpoch = false): B
 
 describe("filling a hole in a log", () => {
   it("uses the txns up to the next intact record, once it has all of them", () => {
-    const [sixth, seventh] = [record(1, 6), record(1, 7)];
+    const sixth = record(1, 6);
+    const seventh = record(1, 7);
     const parts = [GARBAGE, GARBAGE, record(1, 8).frame];
     expect(fill(parts, [sixth])).toBeUndefined();
     expect(fill(parts, [record(2, 1), seventh, sixth])).toEqual(Buffer.concat([sixth.frame, seventh.frame]));

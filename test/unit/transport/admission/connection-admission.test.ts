@@ -115,7 +115,9 @@ it("the queue serves overdue waiters last, and learns from those that give up un
 
 describe("during a round", () => {
   function inRound() {
-    const [due, seen, time] = [[] as (() => void)[], [] as string[], { nowMs: 0 }];
+    const due = [] as (() => void)[];
+    const seen = [] as string[];
+    const time = { nowMs: 0 };
     const after = (_: number, callback: () => void) => {
       callback();
       return () => {};

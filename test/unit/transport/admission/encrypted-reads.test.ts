@@ -18,7 +18,9 @@ function frameOf(length: number): Buffer {
 
 /** An established TLS connection during a round. Like TLS, the test may deliver the rest of a read after a pause. */
 function connectionInRound() {
-  const [lengths, records, paused] = [[] as number[], [] as number[], [] as (() => void)[]];
+  const lengths = [] as number[];
+  const records = [] as number[];
+  const paused = [] as (() => void)[];
   const socket = new Duplex({
     read() {},
     write(chunk, _, done) {

@@ -29,7 +29,8 @@ function eventLoop() {
 }
 
 it.each(["plain", "tls", "dial"] as const)("a turn starts a limited number of %s handshakes", (kind) => {
-  const [{ admission, due, turn }, start] = [eventLoop(), vi.fn()];
+  const { admission, due, turn } = eventLoop();
+  const start = vi.fn();
   for (let count = 0; count < 100; count++) admission.enqueue({ kind, start, setReading() {} });
   expect(due).toHaveLength(1);
   turn();
@@ -41,7 +42,8 @@ it.each([
   [OVERLOAD_WAIT_MS, false],
   [OVERLOAD_WAIT_MS + 1, true],
 ])("a wait of %i ms is reported once (as a delay: %s)", (waitMs, wasDelayed) => {
-  const [{ admission, observe, turn }, start] = [eventLoop(), vi.fn()];
+  const { admission, observe, turn } = eventLoop();
+  const start = vi.fn();
   turn(1000);
   const [abandon, end] = [1, 2].map(() => admission.enqueue({ kind: "plain", start }));
   turn(10);
@@ -69,7 +71,8 @@ it.each([0, 1])("no connection stays paused after a turn with %i ends above the 
 });
 
 it("after a long turn, accepting delays the output by at most half of the longest round", () => {
-  const [{ admission, turn }, output] = [eventLoop(), vi.fn()];
+  const { admission, turn } = eventLoop();
+  const output = vi.fn();
   const accept = (ms: number): void => {
     admission.accepted();
     turn(ms);

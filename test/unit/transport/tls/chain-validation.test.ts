@@ -4,7 +4,8 @@ import { chainRejection } from "../../../../src/transport/tls/chain-validation.t
 import { TestCa } from "../../../support/security/test-ca.ts";
 
 it("a certificate needs the signature of a trusted CA, not only its name", () => {
-  const [trusted, other] = [new TestCa("Same Name"), new TestCa("Same Name")];
+  const trusted = new TestCa("Same Name");
+  const other = new TestCa("Same Name");
   const trust = {
     anchors: [new X509Certificate(trusted.pem)],
     revocationLists: [],

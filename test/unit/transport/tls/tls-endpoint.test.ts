@@ -116,7 +116,8 @@ describe("certificates", () => {
 
   describe.each(["TLSv1.2", "TLSv1.3"])("%s", (protocol) => {
     it.each(Object.entries(bad))("rejects in both directions: %s", async (_, { pem, message }) => {
-      const [verifier, culprit] = [await side({ ...strict, protocol }), await side({}, { key: pem })];
+      const verifier = await side({ ...strict, protocol });
+      const culprit = await side({}, { key: pem });
       expect((await handshake(verifier, culprit)).atServer).toContain(message);
       expect((await handshake(culprit, verifier)).atClient).toContain(message);
     });
@@ -243,7 +244,8 @@ describe("Java's trust rules", () => {
   });
 
   it("rejects an expired client when trusted CAs have signed each other", async () => {
-    const [a, b] = [buildCa("A"), buildCa("B")];
+    const a = buildCa("A");
+    const b = buildCa("B");
     const crossed = [buildCa("A", { issuer: b, keyOf: a }), buildCa("B", { issuer: a, keyOf: b })];
     const server = await side({}, { trust: [...crossed, a, b].map(({ pem }) => pem).join("") });
     const verdict = async (peer: Built) =>
@@ -259,7 +261,8 @@ describe("Java's trust rules", () => {
   });
 
   it.each([old, twins[1]!])("still checks revocation (%#)", async (issuer) => {
-    const [kept, stolen] = [under(issuer), under(issuer)];
+    const kept = under(issuer);
+    const stolen = under(issuer);
     const listOf = (signer: Built, validity = validDays(-1, 1)) =>
       newRevocationList({ serialNumbers: [stolen.certificate.serialNumber], ...validity }, signer);
     const check = (peer: Built, crl: string) => verdicts(peer, { crlLocation: "crl" }, { crl });
@@ -288,7 +291,9 @@ describe("Java's trust rules", () => {
   it.each(rsaTwins)(
     "accepts either CA of a name when the handshake arrives in pieces (%#)",
     async (issuer) => {
-      const [server, outer, inner] = [await side({}, { trust }), await socketPair(), await socketPair()];
+      const server = await side({}, { trust });
+      const outer = await socketPair();
+      const inner = await socketPair();
       inner.dialed.pipe(outer.accepted);
       const forward = async () => {
         for await (const bytes of outer.accepted)
@@ -317,11 +322,9 @@ describe("Java's trust rules", () => {
     [under(rsaTwins[1]!, { rsaBits: 2048 }), /^(?!ok)/],
     [trusted.expired, /did not prove that it has the private key/],
   ])("rejects a client whose proof of its key is damaged (%#)", async ({ store }, expected) => {
-    const [server, outer, inner] = [
-      await side({ protocol: "TLSv1.2" }, { trust }),
-      await socketPair(),
-      await socketPair(),
-    ];
+    const server = await side({ protocol: "TLSv1.2" }, { trust });
+    const outer = await socketPair();
+    const inner = await socketPair();
     inner.dialed.pipe(outer.accepted);
     outer.accepted
       .resume()
@@ -350,10 +353,8 @@ describe("Java's trust rules", () => {
     [under(twins[1]!), /"subject":"CN=peer"/],
     [under(old, { days: EXPIRED }), /has expired/],
   ])("apply to a client's trustStore (%#)", async (peer, expected) => {
-    const [server, { dialed, accepted }] = [
-      await side({ clientAuth: "none" }, { key: peer.store }),
-      await socketPair(),
-    ];
+    const server = await side({ clientAuth: "none" }, { key: peer.store });
+    const { dialed, accepted } = await socketPair();
     const tls = await clientTlsOf({ trustStore: Buffer.from(trust) });
     server.endpoint.accept(accepted, { succeeded() {}, failed() {} });
     const socket = connectTls({ socket: dialed, secureContext: tls.context, rejectUnauthorized: false });
@@ -410,7 +411,8 @@ describe("settings", () => {
   });
 
   it("reloads changed files, and keeps the old ones while the new ones are missing or incomplete", async () => {
-    const [server, client] = [await side(), await side()];
+    const server = await side();
+    const client = await side();
     const subjectAfter = async (key: string | undefined) => {
       Object.assign(server.files, { key });
       await server.fire(RELOAD_CHECK_MS);
@@ -444,7 +446,8 @@ describe("a reload", () => {
     }
   });
 
-  const [old, twin] = [buildCa("Twin"), buildCa("Twin")];
+  const old = buildCa("Twin");
+  const twin = buildCa("Twin");
   const peers = {
     direct: build("direct", { issuer: old }).store,
     indirect: build("indirect", { issuer: buildCa("Middle", { issuer: old }) }).store,
@@ -483,7 +486,8 @@ describe("first bytes", () => {
   it.each([false, true])(
     "hands a plain connection over with all its bytes (silent at first: %s)",
     async (isSilent) => {
-      const [server, { dialed, accepted }] = [await side(), await socketPair()];
+      const server = await side();
+      const { dialed, accepted } = await socketPair();
       const text = "ruok".padEnd(200_000, "abc");
       let received = "";
       const ended = outcome((observer) => {
@@ -507,13 +511,15 @@ describe("first bytes", () => {
     ["", "sent nothing"],
     ["\x16\x03", "closed the connection"],
   ])("rejects a peer that sends %j and disconnects", async (text, message) => {
-    const [server, { dialed, accepted }] = [await side(), await socketPair()];
+    const server = await side();
+    const { dialed, accepted } = await socketPair();
     dialed.end(text);
     expect(await outcome((observer) => server.endpoint.accept(accepted, observer))).toContain(message);
   });
 
   it("gives up on a server that never responds", async () => {
-    const [client, { dialed }] = [await side(), await socketPair()];
+    const client = await side();
+    const { dialed } = await socketPair();
     const result = outcome((observer) => client.endpoint.connect(dialed, "localhost", observer));
     await client.fire(HANDSHAKE_MS);
     expect(await result).toBe("it did not finish the handshake within 10000 ms");

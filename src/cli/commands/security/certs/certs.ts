@@ -262,7 +262,8 @@ function warn(problems: readonly string[]): void {
 
 /** Reads all folders. A damaged one is reported and does not stop the others. */
 function everybody(folders: CertificateFolders): { found: Certified[]; problems: string[] } {
-  const [found, problems]: [Certified[], string[]] = [[], []];
+  const found: Certified[] = [];
+  const problems: string[] = [];
   for (const name of folders.names()) {
     try {
       found.push(folders.find(name));

@@ -18,7 +18,8 @@ serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory`;
 /** The same connection in four clients. */
 export function clientSettings(folder: string, hosts: readonly string[], port: number = SECURE_PORT): string {
   const servers = hosts.map((host) => hostAndPort(host, port)).join(",");
-  const [own, trusted] = [`${folder}/keystore.pem`, `${folder}/truststore.pem`];
+  const own = `${folder}/keystore.pem`;
+  const trusted = `${folder}/truststore.pem`;
   return `Menagerie (JavaScript):
 
 import { readFileSync } from "node:fs";

@@ -128,7 +128,8 @@ it.each([[[1, 2]], [[1, 3]], [[2, 3]]])(
 );
 
 describe("F19: a PROPOSAL before NEWLEADER (ZOOKEEPER-4394)", () => {
-  const [first, second] = [makeZxid(LED_EPOCH, 1), makeZxid(LED_EPOCH, 2)];
+  const first = makeZxid(LED_EPOCH, 1);
+  const second = makeZxid(LED_EPOCH, 2);
   const newLeader = [NEWLEADER, makeZxid(LED_EPOCH, 0)] as const;
   const upToDate = [UPTODATE, -1] as const;
   const commit = [COMMIT, second] as const;

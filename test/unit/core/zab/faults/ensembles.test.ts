@@ -137,7 +137,8 @@ describe("fault scenarios (quorum-protocol 8.3): digests", () => {
 
 test("F60: if the leader's clock jumps back, mtime decreases, but zxid order and session expiry are unaffected", () => {
   const cluster = servingCluster(3);
-  const [client, idle] = [cluster.connect(1, 6_000), cluster.connect(2, 6_000)];
+  const client = cluster.connect(1, 6_000);
+  const idle = cluster.connect(2, 6_000);
   expect(zk.create(idle, "/idle", { flags: 1 })).toBe(0);
   expect(zk.create(client, "/a")).toBe(0);
   const before = zk.stat(client, "/a");

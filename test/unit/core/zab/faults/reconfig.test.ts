@@ -134,7 +134,8 @@ describe("fault scenarios (quorum-protocol 8.3): faults of a reconfig", () => {
 
   test("F49: a second reconfig is rejected while the first is proposed, and the first continues", () => {
     const cluster = started(3);
-    const [first, second] = [cluster.connect(3), cluster.connect(2)];
+    const first = cluster.connect(3);
+    const second = cluster.connect(2);
     cluster.slowDisks.add(1).add(2);
     expect(reconfig(first, { joiningServers: MOVED })).toBeNaN();
     const proposed = cluster.peer(3).view.lastSeen!.version;
