@@ -103,10 +103,16 @@ export class PlannerElection {
     const stopListening = client.on("state", abort);
     signal?.addEventListener("abort", abort);
     try {
-      for (;;) {
-        const [first] = await this.#queue.contenders(deadline);
-        if (first === undefined || (await this.#probe(childOf(paths.planner, first), deadline))) return true;
+      let timeoutMs = ANSWER_TIMEOUT_MS;
+      let candidates = await this.#queue.contenders(deadline);
+      while (candidates[0] !== undefined) {
+        if (await this.#probe(childOf(paths.planner, candidates[0]), timeoutMs, deadline)) break;
+        const known = new Set(candidates);
+        candidates = await this.#queue.contenders(deadline);
+        // A planner that was merely slow stands again. With a fixed limit, a slow group would never finish a plan.
+        if (candidates.some((name) => !known.has(name))) timeoutMs *= 2;
       }
+      return true;
     } catch (error) {
       if (end.signal.aborted || isInterrupted(client, error)) return false;
       throw error;
@@ -117,7 +123,7 @@ export class PlannerElection {
   }
 
   /** Resolves with whether the planner has answered. Workers that probe at the same time share one write. */
-  async #probe(path: string, deadline: Deadline): Promise<boolean> {
+  async #probe(path: string, timeoutMs: number, deadline: Deadline): Promise<boolean> {
     const { client, lifecycle } = this.#context;
     const wakeup = new Wakeup();
     const stopWatching = wakeup.notifyOnEnd(client);
@@ -131,7 +137,7 @@ export class PlannerElection {
       do {
         const current = await client.get(path, { ...deadline.options, watch: wakeup.at(path) });
         if (current.stat.version > version) return true;
-      } while (await wakeup.waitAtMost(ANSWER_TIMEOUT_MS, deadline));
+      } while (await wakeup.waitAtMost(timeoutMs, deadline));
       await client.delete(path, { ...deadline.options, version });
       const message =
         "the worker that assigns the partitions does not respond, so another takes over that task";

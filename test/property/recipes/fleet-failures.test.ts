@@ -54,6 +54,12 @@ class World {
     this.#alive.delete(worker);
   }
 
+  /** Delays each message to and from a worker, as a slow link or a busy event loop does. */
+  slowDown(worker: PartitionWorker, byMs: number): void {
+    const machine = this.#alive.get(worker)!;
+    Object.defineProperty(machine.route, "stalledUntilMs", { get: () => machine.nowMs + byMs });
+  }
+
   async unownedAfter(ms: number): Promise<string[]> {
     await this.observer.sleep(ms);
     const owned = [...this.#alive.keys()].flatMap((worker) => worker.owned);
@@ -111,6 +117,17 @@ describe("PartitionWorker", () => {
     await second.close();
     expect(await world.unownedAfter(500)).toEqual([]);
   });
+
+  for (const change of ["join", "departure"])
+    scenario(`a ${change} does not replace slow planners for ever`, async (world) => {
+      const workers = await world.joinFour();
+      const leaver = change === "departure" ? workers.pop() : undefined;
+      for (const worker of workers) world.slowDown(worker, 600);
+      if (leaver === undefined) workers.push(await world.join("e"));
+      else void leaver.close();
+      expect(await world.unownedAfter(30_000)).toEqual([]);
+      expect(workers.map(({ owned }) => owned.length).sort()).toEqual(leaver ? [8, 8, 8] : [4, 5, 5, 5, 5]);
+    });
 
   scenario("a deployment beside a crash loop stops no partition", async (world) => {
     const workers = await world.joinFour();
