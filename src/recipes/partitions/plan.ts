@@ -169,14 +169,17 @@ function distribute(drafts: readonly Draft[], silent: readonly Draft[], nowMs: n
     draft.partitions = confirmedOf(draft);
     draft.offered = 0;
   }
-  // A worker on probation gets only what no other can handle, or one added partition would earn it a full share.
+  // A worker on probation gains only what no other can handle, or one added partition would earn it a full share.
+  // It keeps what it has, or the first worker to recover from a fleet's restart loop would take every partition.
   const lists = [
     ...new Set(responsive.filter((draft) => !isOnProbation(draft)).map(({ accepted }) => accepted)),
   ];
   const isUnlisted = (partition: string): boolean => !lists.some((list) => list.has(partition));
   const shares = balance(
     responsive.map((draft) =>
-      isOnProbation(draft) ? { ...draft, accepted: new Set([...draft.accepted].filter(isUnlisted)) } : draft,
+      isOnProbation(draft)
+        ? { ...draft, accepted: new Set([...draft.accepted].filter(isUnlisted).concat(draft.partitions)) }
+        : draft,
     ),
     silent.flatMap(({ partitions }) => partitions),
   );

@@ -129,6 +129,24 @@ describe("PartitionWorker", () => {
       expect(workers.map(({ owned }) => owned.length).sort()).toEqual(leaver ? [8, 8, 8] : [4, 5, 5, 5, 5]);
     });
 
+  scenario("a join beside workers on probation moves only the newcomer's share", async (world) => {
+    const planner = await world.join("a");
+    const restart = () => Promise.all(["b", "c", "d"].map((name) => world.join(name)));
+    for (let turn = 0; turn < 3; turn++) {
+      const workers = await restart();
+      await world.observer.sleep(10_000);
+      for (const worker of workers) await worker.close();
+    }
+    await restart();
+    await planner.close();
+    expect(await world.unownedAfter(1000)).toEqual([]);
+    expect(world.reports).toContain("restart-loop");
+    const { starts } = world;
+    expect((await world.join("e")).owned).toHaveLength(6);
+    await world.observer.sleep(60_000);
+    expect(world.starts - starts).toBe(6);
+  });
+
   scenario("a deployment beside a crash loop stops no partition", async (world) => {
     const workers = await world.joinFour();
     const crash = async (): Promise<string[]> => {
