@@ -1,4 +1,4 @@
-import { existsSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { parseDecimal } from "../../../base/decimal.ts";
 import { DiskError, type DiskLock } from "../../../base/ports.ts";
 import { lockDirectory, respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
@@ -54,7 +54,7 @@ export async function initialize(
 async function whileLocked(configFile: string, output: Output, work: () => void): Promise<number> {
   const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
   const existing = [dataDir, dataLogDir].flatMap((path) =>
-    path !== null && existsSync(path) ? realpathSync(path) : [],
+    path !== null && existsSync(path) && statSync(path).isDirectory() ? realpathSync(path) : [],
   );
   const log = { info: (_: unknown, text: string): void => output.err(`${text}\n`) };
   const locks: DiskLock[] = [];
