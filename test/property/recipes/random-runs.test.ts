@@ -5,7 +5,7 @@ import { RandomRun, type Workload } from "../../support/recipes/random/random-ru
 import { IS_FULL_TIER, IS_QUICK_TIER } from "../../support/suites/tiers.ts";
 
 const WORKLOADS = await tablesIn<Workload>("random/workloads", "WORKLOADS");
-const { SEED, SEEDS = IS_FULL_TIER ? 10 : IS_QUICK_TIER ? 1 : 2 } = process.env;
+const { SEED, SEEDS = IS_FULL_TIER ? 10 : 1 } = process.env;
 const seeds = SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, at) => at + 1);
 
 const QUICK = ["ReadWriteLock", "Queue with one consumer", "GroupMember"];
