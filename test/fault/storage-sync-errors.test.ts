@@ -1,6 +1,8 @@
 // Power failures are tested on the virtual disk. This file checks that the real disk issues the sync calls, and how it
 // handles errors that Linux does not return here.
+
 import { fstatSync, mkdtempSync, readFileSync, rmSync, statSync, write } from "node:fs";
+import { mkdir, readdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -102,13 +104,12 @@ test("a write for which the system accepts no bytes fails, unless it is empty", 
   await expect(file.write(Buffer.from("txn"), 0)).rejects.toThrow("the system wrote 0 bytes");
 });
 
-test("on macOS, a lock uses no socket if the system would truncate the socket's path", async () => {
-  const directory = newDirectory();
+test("on macOS, a lock's socket keeps its whole name although the system would truncate its path", async () => {
+  const directory = `${newDirectory()}/${"d".repeat(100)}`;
+  await mkdir(directory);
   pretendPlatform("darwin");
-  const stop = await createNodeLockSystem().listen(
-    directory,
-    "s".repeat(Math.max(1, 100 - directory.length)),
-  );
+  const stop = await createNodeLockSystem().listen(directory, "socket");
+  const names = await readdir(directory);
   await stop?.();
-  expect(stop).toBeUndefined();
+  expect(names).toEqual(["socket"]);
 });
