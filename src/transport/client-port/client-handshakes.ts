@@ -59,7 +59,10 @@ export function runHandshake(
     admit() {
       const rejection = limitRejection(tls);
       isOutstanding = rejection === undefined;
+      // An I/O thread reports the failure only after it has closed the socket, so the client could see it before the count.
       if (isOutstanding) counts.outstanding++;
+      else if (rejection === NOT_SERVING) counts.droppedEarly++;
+      else counts.exceeded++;
       return rejection;
     },
     succeeded(secure: Socket | DeliveringSocket, encryption: Encryption) {
@@ -69,9 +72,7 @@ export function runHandshake(
     failed(reason, rejection) {
       const { code } = rejection;
       if (isOutstanding) counts.outstanding--;
-      if (code === TOO_MANY) counts.exceeded++;
-      else if (code === NOT_SERVING.code) counts.droppedEarly++;
-      else if (code !== "NO_BYTES") counts.failed++;
+      if (code !== TOO_MANY && code !== NOT_SERVING.code && code !== "NO_BYTES") counts.failed++;
       if (code === "CLOSED") counts.abandoned++;
       rejected(reason, code === "NO_BYTES" || code === NOT_SERVING.code || reason === ABANDONED.reason);
     },
