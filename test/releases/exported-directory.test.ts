@@ -50,11 +50,13 @@ it.each(["4142a6e0", "ae4e6f32"])(
     ]);
     expect([(await exportTo(dir)).code, filesIn(dir)]).toEqual([0, { ...FILES, a: "3", foreign: "f" }]);
 
-    // That manifest has no identity of the root, so its age tells that the tree was lost before the upgrade.
+    // The manifest of 4142a6e0 has no identity of the root, so its age tells that the tree was lost before the upgrade.
     await runRelease("delete", "-R", "/app");
     await zk.put("/app/lock", "x", { parents: true });
     const earlier = new Date((await zk.exists("/app"))!.ctime - 1000);
     utimesSync(join(idle, ".menagerie-export/manifest.json"), earlier, earlier);
-    expect([(await exportTo(idle)).code, filesIn(idle)]).toEqual([1, { ...exported, lock: "x" }]);
+    // Later manifests mark the ephemerals, whose files do not outlast them.
+    const kept = commit === "4142a6e0" ? exported : { ...FILES, "old/x": "1" };
+    expect([(await exportTo(idle)).code, filesIn(idle)]).toEqual([1, { ...kept, lock: "x" }]);
   },
 );
