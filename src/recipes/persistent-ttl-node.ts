@@ -98,8 +98,8 @@ export class PersistentTtlNode implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    // The end of a scope is no request to remove another process's znode.
-    return this.close(this.#starting === undefined ? "byTtl" : "now");
+    // The end of a scope is no request to remove another process's znode, or one that `close` has left.
+    return this.close(this.#starting === undefined || this.#lifecycle.state === "closed" ? "byTtl" : "now");
   }
 
   async #run(deadline: Deadline): Promise<void> {

@@ -7,6 +7,7 @@ import {
   MisuseError,
   op,
   type Stat,
+  ZooKeeperError,
   type Zxid,
 } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
@@ -60,7 +61,7 @@ export class MaintainedZnode {
   readonly #options: MaintainedZnodeOptions;
   readonly #wakeup = new Wakeup();
   /** The confirmed data, followed by that of the pending calls of {@link setData}. */
-  readonly #versions: { readonly data: Data }[];
+  readonly #versions: { readonly data: Data; isSentByOther?: boolean }[];
   /** Our znode, while it is known to exist. */
   #znode: KnownZnode | undefined;
   /** Whether the connection has lasted since the znode was read, so that the watch would have reported a deletion. */
@@ -128,12 +129,16 @@ export class MaintainedZnode {
   }
 
   async setData(data: Data, deadline: Deadline): Promise<void> {
-    const version = { data };
+    const version = { data, isSentByOther: false };
     const versions = this.#versions;
     versions.push(version);
     try {
       // A retry sends the newest data, so that it cannot undo a later call.
-      const send = (options: CallOptions) => this.#client.set(this.#path, this.#data, options);
+      const send = (options: CallOptions) => {
+        const newest = versions.at(-1)!;
+        newest.isSentByOther ||= newest !== version;
+        return this.#client.set(this.#path, newest.data, options);
+      };
       for (;;) {
         const znode = this.#znode ?? (await this.#lifecycle.waitFor(() => this.#znode, deadline));
         const isCurrent = this.#isCurrent && this.#wakeup.isUnchanged(this.#path);
@@ -149,7 +154,7 @@ export class MaintainedZnode {
         this.#rejected.push(data);
         this.#wakeup.notify();
       }
-      throw error;
+      throw version.isSentByOther && error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
   }
 

@@ -1,0 +1,76 @@
+// Calls that overlap on one object, or follow a rejected call. The contract test makes one call at a time.
+import { expect } from "vitest";
+import { treeOf } from "../../support/recipes/actor.ts";
+import { faultAt, offline, resultOf, SET, scenario, within } from "../../support/recipes/scenario.ts";
+
+const P = "/recipe";
+
+scenario("an acknowledged setData survives a rejected later one", async (a, b) => {
+  const bad: string[] = [];
+  for (const mode of ["persistent", "ephemeral"] as const)
+    for (let i = 1; i < 8; i++) {
+      const p = P + mode + i;
+      const node = await new a.recipes.PersistentNode(a.zk, p, { mode, data: "0" }).start();
+      await offline(a, 200);
+      const stop = new AbortController();
+      let n = 0;
+      a.route.onRequest = () => {
+        if (++n === i) stop.abort();
+        return undefined;
+      };
+      const r = await Promise.all([
+        resultOf(node.setData("A")),
+        resultOf(node.setData("B", { signal: stop.signal })),
+      ]);
+      await a.sleep(500);
+      const v = (await treeOf(b.zk, p))[p];
+      if (v !== (r[1] === "ok" ? "B" : "A") && !r[1].includes("unknown")) bad.push(`${p} ${r} ${v}`);
+      await node.close();
+    }
+  expect(bad).toEqual([]);
+});
+
+scenario("a retried setData does not undo the newer object's", async (a, b) => {
+  const one = await new a.recipes.PersistentNode(a.zk, P, { data: "0" }).start();
+  faultAt(a, SET, "loseRequest", 500);
+  const r = resultOf(one.setData("old"));
+  await a.sleep(100);
+  void one.close();
+  await new a.recipes.PersistentNode(a.zk, P, { data: "new" }).start();
+  await r;
+  await a.sleep(2000);
+  expect(await treeOf(b.zk, P)).toEqual({ [P]: "new" });
+});
+
+scenario("reentry after two outages excludes a rival", async (a, b) => {
+  const l = new a.recipes.Lock(a.zk, P);
+  const h = [await l.acquire({ owner: 1 })];
+  for (const _ of [1, 2]) {
+    await offline(a, 200);
+    h.push(...(await Promise.all([1, 2].map(() => l.acquire({ owner: 1, deadlineMs: 5000 })))));
+  }
+  for (const x of h) {
+    expect(await new b.recipes.Lock(b.zk, P).tryAcquire()).toBeUndefined();
+    await x.release();
+  }
+  expect(await new b.recipes.Lock(b.zk, P).tryAcquire()).toBeDefined();
+});
+
+scenario("disposal after close byTtl keeps the subtree", async (a) => {
+  const n = await new a.recipes.PersistentTtlNode(a.zk, P, { ttlMs: 600_000 }).start();
+  await a.zk.create(`${P}/child`);
+  await n.close("byTtl");
+  await n[Symbol.asyncDispose]();
+  expect(await a.zk.exists(`${P}/child`)).not.toBeNull();
+});
+
+scenario("setPayload after a timed-out start settles", async (a) => {
+  await a.zk.exists("/");
+  await offline(a, 500);
+  const g = new a.recipes.GroupMember(a.zk, P, "m");
+  expect(await resultOf(g.start({ deadlineMs: 100 }))).not.toBe("ok");
+  const p = g.setPayload("x");
+  const before = await within(a, 60_000, p);
+  await a.zk.close();
+  expect([before, await within(a, 60_000, p)]).not.toContain("pending");
+});
