@@ -4,8 +4,8 @@ import { znodeData } from "../protocol/argument-schemas.ts";
 import { childOf } from "../protocol/path.ts";
 import type { CacheEvent } from "./cached-node.ts";
 import { ChildrenCache } from "./children-cache.ts";
-import { checkClientAndPath, ownData, znodeName } from "./internal/argument-schemas.ts";
-import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { checkClientAndPath, znodeName } from "./internal/argument-schemas.ts";
+import { startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
 import { OPEN, RESET } from "./internal/lifecycle.ts";
 import { ERRORS } from "./internal/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
@@ -41,8 +41,6 @@ export class GroupMember implements AsyncDisposable {
   readonly #node: PersistentNode;
   readonly #cache: ChildrenCache;
   readonly #isMember: boolean;
-  /** The latest start, unless it has succeeded. */
-  #starting: Promise<void> | undefined;
 
   /** @param id a name that is unique in the group, or undefined to observe the group without joining it */
   constructor(client: Client, path: string, id: string | undefined, options: GroupMemberOptions = {}) {
@@ -63,25 +61,16 @@ export class GroupMember implements AsyncDisposable {
   /** Joins the group. Resolves once this process is a member and has loaded the member list. */
   async start(options: WaitOptions = {}): Promise<this> {
     const deadline = startDeadline(`joining ${this.path}`, options, "GroupMember.start");
-    const before = this.#starting;
-    this.#starting = this.#start(deadline);
-    await this.#starting.catch((error) => {
-      // A second start of a running member changes nothing.
-      if (error instanceof MisuseError) this.#starting = before;
-      throw error;
-    });
-    this.#starting = undefined;
-    return this;
-  }
-
-  async #start(deadline: Deadline): Promise<void> {
-    if (this.#isMember) await this.#node[OPEN](deadline);
     try {
+      if (this.#isMember) await this.#node[OPEN](deadline);
       await this.#cache.start(deadline.options);
     } catch (error) {
+      // A second start must not undo the first.
+      if (error instanceof MisuseError) throw error;
       const isUndone = this.#node[RESET]();
       throw !isUndone && error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
+    return this;
   }
 
   /** Returns a map from each member's id to its payload. */
@@ -93,17 +82,13 @@ export class GroupMember implements AsyncDisposable {
   }
 
   /**
-   * Replaces this member's payload. After a start that rejected, it rejects with the same error.
+   * Replaces this member's payload.
    * @throws MisuseError if this instance only observes the group
    */
   async setPayload(payload: Data, options: WaitOptions = {}): Promise<void> {
     znodeData.check(payload, "GroupMember.setPayload", "payload");
     if (!this.#isMember) throw new MisuseError("GroupMember.setPayload: an observer (no id) has no payload");
-    const deadline = startDeadline(`setting the payload of ${this.id}`, options, "GroupMember.setPayload");
-    const own = ownData(payload);
-    // A rejected start is undone, so the znode that this call waits for would never exist.
-    if (this.#starting !== undefined) await deadline.until(this.#starting);
-    await this.#node.setData(own, deadline.options);
+    await this.#node.setData(payload, WAIT.validate(options, "GroupMember.setPayload"));
   }
 
   /**

@@ -44,6 +44,8 @@ export class PersistentNode implements AsyncDisposable {
   readonly #work: Work;
   readonly #isPersistent: boolean;
   #hasGivenUp = false;
+  /** The deadlines of the pending calls of `created` and `setData`. */
+  readonly #pendingCalls = new Set<Deadline>();
 
   constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
     checkClientAndPath("PersistentNode", client, path);
@@ -59,7 +61,7 @@ export class PersistentNode implements AsyncDisposable {
 
   /**
    * Starts maintaining the znode and resolves once it exists. A timeout or abort undoes the start, unless another
-   * session owns the znode: the node then keeps waiting until it is closed.
+   * session owns the znode or another call waits for it: the node then keeps trying until it is closed.
    * @throws MisuseError if this node was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
@@ -72,7 +74,8 @@ export class PersistentNode implements AsyncDisposable {
     } catch (error) {
       if (error instanceof DeadlineError || error instanceof AbortedError) {
         this.#hasGivenUp = true;
-        this.#resumeBehindOwner().catch(() => {});
+        if ([...this.#pendingCalls].some(isActive)) this.#resume();
+        else this.#resumeBehindOwner().catch(() => {});
       }
       throw error;
     }
@@ -92,14 +95,15 @@ export class PersistentNode implements AsyncDisposable {
   /** @internal Undoes that start in the background. Returns false if it has replaced something for good. */
   [RESET](): boolean {
     this.#lifecycle.reset();
+    this.#lifecycle.notify();
     return !this.#znode.isIrreversible;
   }
 
   /** Resolves once the znode exists, as far as this process knows. It resumes a start that timed out or was aborted. */
   async created(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.created");
-    this.#resume();
-    if (!this.#znode.isLeft) await this.#lifecycle.waitFor(() => this.#znode.exists || undefined, deadline);
+    const exists = () => this.#lifecycle.waitForWork(() => this.#znode.exists || undefined, deadline);
+    if (!this.#znode.isLeft) await this.#whileStarted(deadline, exists);
   }
 
   /** Replaces the znode's data. The new data is also used whenever the znode is recreated. */
@@ -107,8 +111,8 @@ export class PersistentNode implements AsyncDisposable {
     znodeData.check(data, "PersistentNode.setData", "data");
     const deadline = startDeadline(`setting ${this.path}`, options, "PersistentNode.setData");
     const write = (limit: Deadline) => this.#znode.setData(ownData(data), limit);
-    this.#resume();
-    await (this.#znode.isLeft ? write(deadline) : this.#lifecycle.call(deadline, write));
+    if (this.#znode.isLeft) await write(deadline);
+    else await this.#whileStarted(deadline, () => this.#lifecycle.call(deadline, write));
   }
 
   /**
@@ -126,6 +130,17 @@ export class PersistentNode implements AsyncDisposable {
     return this.close();
   }
 
+  /** Runs a call that needs the znode, and so resumes a start that times out before or during the call. */
+  async #whileStarted(deadline: Deadline, call: () => Promise<unknown>): Promise<void> {
+    this.#resume();
+    this.#pendingCalls.add(deadline);
+    try {
+      await call();
+    } finally {
+      this.#pendingCalls.delete(deadline);
+    }
+  }
+
   /** A standby process limits its `start`, and relies on taking over when the znode's owner ends. */
   async #resumeBehindOwner(): Promise<void> {
     if (this.#znode.isWaiting) return this.#resume();
@@ -136,5 +151,15 @@ export class PersistentNode implements AsyncDisposable {
 
   #resume(): void {
     if (this.#hasGivenUp && this.#lifecycle.state === "new") this.#lifecycle.start(this.#work);
+  }
+}
+
+/** A call that was aborted together with the start is still pending for a moment. */
+function isActive(deadline: Deadline): boolean {
+  try {
+    deadline.check();
+    return true;
+  } catch {
+    return false;
   }
 }

@@ -198,10 +198,12 @@ export class PersistentTtlNode implements AsyncDisposable {
       attempts.unshift([op.delete(childOf(path, TOUCH)), op.delete(path)]);
     else if (found.stat.dataLength !== 0) return;
     for (const txn of attempts) {
-      const deleted = writeTo(client, found, { isCurrent: true }, deadline, (call) =>
+      const deleted = writeTo(client, found, { isCurrent: txn === attempts[0] }, deadline, (call) =>
         client.multi(txn, call),
       );
-      if ((await deleted.catch(ignoreCode("NOTEMPTY", "BADVERSION"))) !== "gone") return;
+      const result = await deleted.catch(ignoreCode("NOTEMPTY", "BADVERSION"));
+      // Both results can mean that only the child is missing.
+      if (result !== "gone" && result !== "uncertain") return;
     }
   }
 }

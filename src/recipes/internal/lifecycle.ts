@@ -153,17 +153,33 @@ export class Lifecycle {
       const result = probe();
       if (result !== undefined) return result;
       let wake = (): void => {};
+      // Before the start, no work notices the end of the client.
+      const unstarted = this.#state === "new" ? new AbortController() : undefined;
       const woken = new Promise<void>((resolve, reject) => {
         // The error is taken now, because a failed start resets the state before the other calls continue.
         wake = () => (this.hasEnded ? reject(this.#endError("not-applied")) : resolve());
+        if (unstarted !== undefined)
+          rejectAtEnd(this.#client, unstarted.signal).catch(
+            (error) => unstarted.signal.aborted || reject(error),
+          );
       });
       this.#waiting.add(wake);
       try {
         await deadline.until(woken);
       } finally {
         this.#waiting.delete(wake);
+        unstarted?.abort();
       }
     }
+  }
+
+  /** Like {@link waitFor}, but also rejects after a start that was undone, since no work would produce the result. */
+  waitForWork<T>(probe: () => T | undefined, deadline: Deadline): Promise<T> {
+    return this.waitFor(() => {
+      if (this.#state === "new" && this.#stop.signal.aborted)
+        throw new ClosedError(`${this.#name} has failed to start`, "not-applied");
+      return probe();
+    }, deadline);
   }
 
   /** Wakes the calls in {@link waitFor}. */

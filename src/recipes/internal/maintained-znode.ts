@@ -134,13 +134,9 @@ export class MaintainedZnode {
     versions.push(version);
     try {
       // A retry sends the newest data, so that it cannot undo a later call.
-      const send = (options: CallOptions) => {
-        const newest = versions.at(-1)!;
-        newest.isSentByOther ||= newest !== version;
-        return this.#client.set(this.#path, newest.data, options);
-      };
+      const send = (options: CallOptions) => this.#client.set(this.#path, this.#dataToSend(version), options);
       for (;;) {
-        const znode = this.#znode ?? (await this.#lifecycle.waitFor(() => this.#znode, deadline));
+        const znode = this.#znode ?? (await this.#lifecycle.waitForWork(() => this.#znode, deadline));
         const isCurrent = this.#isCurrent && this.#wakeup.isUnchanged(this.#path);
         if ((await writeTo(this.#client, znode, { isCurrent }, deadline, send)) === "written") break;
         if (this.#znode === znode) this.#znode = undefined;
@@ -177,6 +173,13 @@ export class MaintainedZnode {
 
   get #data(): Data {
     return this.#versions.at(-1)!.data;
+  }
+
+  /** Returns the newest data. If its own call is not the sender, that call can no longer claim to have had no effect. */
+  #dataToSend(sender?: object): Data {
+    const newest = this.#versions.at(-1)!;
+    newest.isSentByOther ||= newest !== sender;
+    return newest.data;
   }
 
   get #outlastsClose(): boolean {
@@ -253,7 +256,11 @@ export class MaintainedZnode {
   async #create(shared: SharedPath, replaced: Stat | null, deadline: Deadline): Promise<void> {
     const path = this.#path;
     const { options } = deadline;
-    const znode = { data: shared.users.at(-1)!.#data, mode: this.#options.mode, acl: this.#options.acl };
+    const znode = {
+      data: shared.users.at(-1)!.#dataToSend(),
+      mode: this.#options.mode,
+      acl: this.#options.acl,
+    };
     const { created } = shared;
     shared.created = znode;
     this.isIrreversible ||= replaced !== null || this.#outlastsClose || this.#isAnonymous(znode.data);
@@ -270,7 +277,7 @@ export class MaintainedZnode {
 
   /** Gives an adopted znode our data, or undoes a rejected write. Resolves with false if the znode has changed meanwhile. */
   async #writeData({ version }: Stat, deadline: Deadline): Promise<boolean> {
-    const data = this.#data;
+    const data = this.#dataToSend();
     const rejected = [...this.#rejected];
     try {
       const found = await this.#client.get(this.#path, {

@@ -1,7 +1,8 @@
 // Calls that overlap on one object, or follow a rejected call. The contract test makes one call at a time.
 import { expect } from "vitest";
+import { OpCode } from "../../../src/protocol/opcode.ts";
 import { treeOf } from "../../support/recipes/actor.ts";
-import { faultAt, offline, resultOf, SET, scenario, within } from "../../support/recipes/scenario.ts";
+import { CREATE, faultAt, offline, resultOf, SET, scenario, within } from "../../support/recipes/scenario.ts";
 
 const P = "/recipe";
 
@@ -73,4 +74,74 @@ scenario("setPayload after a timed-out start settles", async (a) => {
   const before = await within(a, 60_000, p);
   await a.zk.close();
   expect([before, await within(a, 60_000, p)]).not.toContain("pending");
+});
+
+scenario("payloads that are set during the start keep their order", async (a, b) => {
+  const member = new a.recipes.GroupMember(a.zk, P, "m");
+  await Promise.all([
+    member.start(),
+    member.setPayload("old", { deadlineMs: 5000 }),
+    member.setPayload("new"),
+  ]);
+  await a.sleep(500);
+  expect((await treeOf(b.zk, P))[`${P}/m`]).toBe("new");
+});
+
+scenario("redundant starts do not affect a running member", async (a) => {
+  const member = await new a.recipes.GroupMember(a.zk, P, "m").start();
+  await Promise.allSettled([member.start(), member.start()]);
+  expect(await resultOf(member.setPayload("x"))).toBe("ok");
+});
+
+scenario("calls that are pending when the start times out settle", async (a) => {
+  await a.zk.exists("/");
+  await offline(a, 500);
+  const node = new a.recipes.PersistentNode(a.zk, "/node");
+  const member = new a.recipes.GroupMember(a.zk, P, "m");
+  const calls = [node.created(), node.setData("x"), member.setPayload("x")].map((call) =>
+    within(a, 60_000, call),
+  );
+  await Promise.allSettled([node.start({ deadlineMs: 100 }), member.start({ deadlineMs: 100 })]);
+  expect(await Promise.all(calls)).toEqual(["ok", "ok", "ClosedError not-applied"]);
+});
+
+scenario("a call that waits for a start ends with the client", async (a) => {
+  const leading = within(a, 60_000, new a.recipes.LeaderLatch(a.zk, P).lead());
+  await a.zk.close();
+  expect(await leading).toBe("ClosedError not-applied");
+});
+
+scenario("setData has an unknown outcome if an unanswered create has carried its data", async (a, b) => {
+  const node = await new a.recipes.PersistentNode(a.zk, P, { mode: "persistent", data: "0" }).start();
+  await offline(a, 100);
+  await b.zk.delete(P);
+  faultAt(a, CREATE, "loseReply", 4000);
+  expect(await resultOf(node.setData("X", { deadlineMs: 2000 }))).toBe("DeadlineError unknown");
+});
+
+for (const fault of ["loseReply", "loseRequest"] as const)
+  scenario(`a TTL node's rejected start removes its container despite ${fault}`, async (a, b) => {
+    await a.zk.exists("/");
+    const node = new a.recipes.PersistentTtlNode(a.zk, P, { ttlMs: 5000 });
+    faultAt(a, [OpCode.createTTL], "loseRequest", 1000);
+    expect(await resultOf(node.start({ deadlineMs: 300 }))).not.toBe("ok");
+    faultAt(a, [OpCode.multi], fault, 200);
+    await a.sleep(10_000);
+    expect(await treeOf(b.zk, P)).toEqual({});
+  });
+
+scenario("a start and a setData that are aborted together leave no znode", async (a, b) => {
+  await a.zk.exists("/");
+  await offline(a, 500);
+  const node = new a.recipes.PersistentNode(a.zk, P);
+  const stop = new AbortController();
+  const calls = Promise.allSettled([
+    node.start({ signal: stop.signal }),
+    node.setData("x", { signal: stop.signal }),
+  ]);
+  await a.sleep(100);
+  stop.abort();
+  await calls;
+  await a.sleep(5000);
+  expect(await treeOf(b.zk, P)).toEqual({});
 });
