@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
@@ -47,6 +47,16 @@ describe("zkServer", () => {
       `${config}: dataDir: dataDir is not set. Add a line like dataDir=/var/lib/zookeeper\n`,
     );
   });
+});
+
+test.each(["", "/log"])("initialize --force deletes nothing if dataLogDir is FILE%s", async (suffix) => {
+  mkdirSync(join(dataDir, "version-2"), { recursive: true });
+  const files = ["myid", "version-2/snapshot.1"].map((name) => join(dataDir, name));
+  for (const file of files) writeFileSync(file, "1");
+  writeFileSync(config, `dataDir=${dataDir}\ndataLogDir=${config}${suffix}\nclientPort=1\n`);
+  const { code, err } = await outcome(initialize, ["--force"]);
+  expect([code, err]).toEqual([1, expect.stringContaining("ENOTDIR")]);
+  expect(files.filter(existsSync)).toEqual(files);
 });
 
 describe("a data directory that is a file", () => {

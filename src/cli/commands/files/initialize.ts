@@ -1,4 +1,14 @@
-import { existsSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { parseDecimal } from "../../../base/decimal.ts";
 import { DiskError, type DiskLock } from "../../../base/ports.ts";
 import { lockDirectory, respondingHolderOf } from "../../../storage/directory/directory-lock.ts";
@@ -131,7 +141,10 @@ async function reject({ configFile, isForced }: InitializeOptions): Promise<stri
 /** Deletes any existing data, creates the directories and the marker file, and returns the message about `myid`. */
 function makeDirectories({ configFile, myid }: InitializeOptions): string {
   const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
-  for (const directory of new Set([dataDir ?? "", dataLogDir ?? dataDir ?? ""])) {
+  const directories = new Set([dataDir ?? "", dataLogDir ?? dataDir ?? ""]);
+  // An unusable dataLogDir must fail the command before anything in dataDir is deleted.
+  if (directories.size > 1) checkWritable(dataLogDir!);
+  for (const directory of directories) {
     rmSync(`${directory}/myid`, { force: true });
     rmSync(`${directory}/version-2`, { recursive: true, force: true });
     makeDirectory(`${directory}/version-2`);
@@ -141,4 +154,12 @@ function makeDirectories({ configFile, myid }: InitializeOptions): string {
   return myid === undefined
     ? `No myid provided, be sure to specify it in ${dataDir}/myid if using non-standalone`
     : `Using myid of ${myid}`;
+}
+
+/** Throws unless `version-2` can be emptied and created in `directory`. */
+function checkWritable(directory: string): void {
+  const data = `${directory}/version-2`;
+  if (!existsSync(data)) makeDirectory(data);
+  accessSync(directory, constants.W_OK);
+  if (lstatSync(data).isDirectory() && readdirSync(data).length > 0) accessSync(data, constants.W_OK);
 }
