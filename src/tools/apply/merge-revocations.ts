@@ -12,7 +12,7 @@ export function mergeRevocations(
   revokedOnHosts: readonly string[],
 ): string[] {
   const revokedHere = new Set(folders.revoked());
-  folders.recordHolders();
+  const unreadable = folders.recordHolders();
   const ours = parseIssued(folders.issued());
   const theirs = parseIssued(issuedOnHosts);
   const all = [...ours, ...theirs];
@@ -43,6 +43,11 @@ export function mergeRevocations(
       ? `Warning: ${name} was revoked, but ${what} has a new key, and is valid.`
       : [];
   });
+  for (const { name, serialNumber } of all)
+    if (unreadable.includes(name) && revoked.includes(serialNumber))
+      lines.push(
+        `Warning: ${name} was revoked, but the key store in ${basename(folders.directory)}/${name} cannot be read, so its certificate may still be valid. Unless it has a new key, make it readable and apply again.`,
+      );
   return [...new Set(lines)];
 }
 

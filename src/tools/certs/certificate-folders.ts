@@ -141,18 +141,24 @@ export class CertificateFolders {
       this.addIssued([`${name} ${each.serialNumber}`, `${name} ${each.serialNumber} ${keyIdOf(each)}`]);
   }
 
-  /** Records the certificate in each folder, because releases up to 0.5.0 issue them without recording their keys. */
-  recordHolders(): void {
+  /**
+   * Records the certificate in each folder, because releases up to 0.5.0 issue them without recording their keys.
+   * @returns the names whose key stores cannot be read
+   */
+  recordHolders(): string[] {
+    const unreadable: string[] = [];
     for (const name of readdirSync(this.directory).filter((each) => this.has(each))) {
       let pem: string;
       try {
         pem = this.#read(name, KEY_STORE);
       } catch {
         // A key store that was given to its application's user must not prevent the revocation of another name.
+        unreadable.push(name);
         continue;
       }
       this.record(name, ...certificatesIn(pem).slice(0, 1));
     }
+    return unreadable;
   }
 
   learnt(): string[] {

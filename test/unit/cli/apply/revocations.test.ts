@@ -111,3 +111,11 @@ test("an unreadable key store does not prevent the revocation of another name", 
   for (const line of ["certs revoke app", "apply --yes"]) await site.menagerie("ensemble", line);
   expect(site.admits("tls", readFileSync(site.path("ensemble/certs/app/keystore.pem"), "utf8"))).toBe(false);
 });
+
+test("apply warns if it cannot read the key store of a revoked name", async () => {
+  const { site } = await revokedElsewhere();
+  const keyStore = site.path("ensemble/certs/app/keystore.pem");
+  rmSync(keyStore);
+  mkdirSync(keyStore);
+  expect(await site.menagerie("ensemble", "apply --yes")).toContain("certs/app cannot be read");
+});
