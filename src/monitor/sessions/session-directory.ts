@@ -1,22 +1,12 @@
-import { type ClientLabel, TOP_ENTRIES_MAX, type TrafficView } from "../../admin/top-traffic.ts";
-import { forEachPaced, shared } from "../../base/pacing.ts";
-import { sleep, wallMs } from "../../base/real-time.ts";
+import type { ClientLabel, TrafficView } from "../../admin/top-traffic.ts";
+import { forEachPaced } from "../../base/pacing.ts";
+import { sleep } from "../../base/real-time.ts";
 import { parentOf } from "../../protocol/path.ts";
-import {
-  nameFromEphemerals,
-  type ReadableFilter,
-  type SessionName,
-  visibleNames,
-} from "../applications/session-names.ts";
-import { hexOf } from "../commands.ts";
+import { type ReadableFilter, visibleNames } from "../applications/session-names.ts";
 import type { EnsembleMonitor } from "../ensemble-monitor.ts";
-import { reportedRoleOf } from "../health-rules.ts";
 import { MONITOR_LIMITS } from "../limits.ts";
 import type { MemberMonitor } from "../member-monitor.ts";
-import { readTraffic } from "../read-traffic.ts";
 import type {
-  ConnectionSummary,
-  MemberStatus,
   SessionColumn,
   SessionDetail,
   SessionList,
@@ -25,14 +15,14 @@ import type {
   WatcherList,
   WatchScope,
 } from "../types.ts";
+import { readWatchers } from "./read-sessions.ts";
 import {
-  type PathsBySession,
-  readConnections,
-  readEphemerals,
-  readWatchers,
-  readWatches,
-} from "./read-sessions.ts";
-import { type WaitQueue, type Waits, waitsOf } from "./waits.ts";
+  type ConnectionList,
+  FRESH_MS,
+  InventoryReader,
+  type SessionInventory,
+} from "./session-inventory.ts";
+import type { WaitQueue } from "./waits.ts";
 
 const KEYS: Readonly<Record<SessionColumn, (session: SessionSummary) => string | number | null | undefined>> =
   {
@@ -48,61 +38,20 @@ const KEYS: Readonly<Record<SessionColumn, (session: SessionSummary) => string |
     watches: ({ watches }) => watches,
   };
 
-const FRESH_MS = 2000;
-/** Names rarely change, so pages that only label sessions accept an older list. */
-const NAMES_FRESH_MS = 10_000;
-
 /** Gives the viewer's permissions for identities and paths. Only a dashboard inside a server needs them. */
 export type ViewSource = () => Promise<TrafficView | undefined>;
 
 /** Which watches of a znode a member reports. */
 type WatcherExtent = "all" | "data" | "none";
 
-/** The connections of all members, by session. */
-interface ConnectionList {
-  readonly connections: ReadonlyMap<string, ConnectionSummary>;
-  readonly notes: readonly string[];
-  readonly isListed: boolean;
-  /** Whether every member that serves clients has listed its connections. */
-  readonly coversServing: boolean;
-}
-
-/** What the members have reported about all sessions. */
-interface SessionInventory extends Waits {
-  readonly connections: ReadonlyMap<string, ConnectionSummary>;
-  /** Also has the last known connection of each disconnected session. */
-  readonly lastConnections: ReadonlyMap<string, ConnectionSummary>;
-  /** Whether every member has listed its connections. */
-  readonly isComplete: boolean;
-  readonly isListed: boolean;
-  readonly names: ReadonlyMap<string, SessionName>;
-  readonly identities: ReadonlyMap<string, ClientLabel>;
-  readonly ephemerals: PathsBySession | undefined;
-  readonly watchesByMember: ReadonlyMap<string, PathsBySession | undefined>;
-  readonly ownIds: ReadonlySet<string>;
-  readonly notes: readonly string[];
-}
-
-/** Joins the members' lists of connections, ephemerals and watches by session. */
+/** Answers queries about sessions, with only the names and paths that the viewer may see. */
 export class SessionDirectory {
   readonly #ensemble: EnsembleMonitor;
-  readonly #ownIds: () => ReadonlySet<string>;
-  readonly #connections = shared(FRESH_MS, () => this.#readConnections());
-  readonly #inventory = shared(FRESH_MS, () => this.#listSessions());
-  readonly #recentInventory = shared(NAMES_FRESH_MS, () => this.#inventory());
-  /** Servers report identities only with the busiest sessions, so each is kept while its session is listed. */
-  #identities = new Map<string, ClientLabel>();
-  /** Servers forget a client's name and address with its connection, just when an operator needs them. */
-  #lastConnections = new Map<string, ConnectionSummary>();
-  /** Servers count pings as activity. So idle time is measured here, as the time for which a cxid has not changed. */
-  #activity = new Map<
-    string,
-    { readonly cxid: number; readonly since: number; readonly packets: number; readonly time: number }
-  >();
+  readonly #reader: InventoryReader;
 
   constructor(ensemble: EnsembleMonitor, ownIds: () => ReadonlySet<string>) {
     this.#ensemble = ensemble;
-    this.#ownIds = ownIds;
+    this.#reader = new InventoryReader(ensemble, ownIds);
   }
 
   /** The sessions whose id, name, address or server contains `filter`. By default those that block others come first. */
@@ -113,7 +62,7 @@ export class SessionDirectory {
     isDescending = true,
     viewOf?: ViewSource,
   ): Promise<SessionList> {
-    const inventory = await this.#inventory();
+    const inventory = await this.#reader.inventory();
     const matches = (id: string, name: string | null | undefined): boolean => {
       const connection = inventory.lastConnections.get(id);
       return [id, name, connection?.address, connection?.member]
@@ -148,7 +97,7 @@ export class SessionDirectory {
    * @param listable picks the paths whose children the visitor may see
    */
   async detail(id: string, listable: ReadableFilter, viewOf?: ViewSource): Promise<SessionDetail | null> {
-    const inventory = await this.#inventory();
+    const inventory = await this.#reader.inventory();
     const name = (await namesOf(inventory, [id], listable)).get(id);
     const summary = summaryOf(inventory, id, name ?? (await visibleIdentities(inventory, viewOf)).get(id));
     if (summary === undefined) return null;
@@ -210,7 +159,7 @@ export class SessionDirectory {
     const exact =
       zxid !== undefined && version?.includes("menagerie") ? await readWatchers(monitor, path) : undefined;
     if (exact !== undefined) return { member, extent: "all", found: exact };
-    const watches = (await this.#recentInventory()).watchesByMember.get(member);
+    const watches = (await this.#reader.recentInventory()).watchesByMember.get(member);
     const found = new Map<string, WatchScope[]>();
     for (const [id, paths] of watches ?? []) if (paths.includes(path)) found.set(id, ["data"]);
     return { member, extent: watches === undefined ? "none" : "data", found };
@@ -223,25 +172,25 @@ export class SessionDirectory {
   async disconnected(ids: readonly string[]): Promise<string[]> {
     const isAbsent = ({ connections, coversServing }: ConnectionList, id: string): boolean =>
       coversServing && !connections.has(id);
-    const cached = await this.#connections();
+    const cached = await this.#reader.connections();
     if (!ids.some((id) => isAbsent(cached, id))) return [];
     // A session that is younger than the cached list is missing from it too, so wait for the next list.
     let current = cached;
-    while (current === cached) current = await sleep(FRESH_MS / 8).then(this.#connections);
+    while (current === cached) current = await sleep(FRESH_MS / 8).then(this.#reader.connections);
     return ids.filter((id) => isAbsent(current, id));
   }
 
   /** A label for those of these sessions whose client is known: its address, after its name if it has one. */
   async addresses(ids: readonly string[], readable: ReadableFilter): Promise<Record<string, string>> {
-    const { connections } = await this.#connections();
+    const { connections } = await this.#reader.connections();
     const known = new Map(
       ids.flatMap((id) => {
-        const connection = connections.get(id) ?? this.#lastConnections.get(id);
+        const connection = connections.get(id) ?? this.#reader.lastConnectionOf(id);
         return connection === undefined ? [] : [[id, connection] as const];
       }),
     );
     const names = await this.names([...known.keys()], readable);
-    for (const [id, connection] of known) if (connections.has(id)) this.#lastConnections.set(id, connection);
+    for (const [id, connection] of known) if (connections.has(id)) this.#reader.remember(id, connection);
     return Object.fromEntries(
       [...known].map(([id, { address }]) => [id, names.has(id) ? `${names.get(id)} (${address})` : address]),
     );
@@ -250,122 +199,14 @@ export class SessionDirectory {
   /** The names that these clients gave themselves, or else those from ephemerals that the viewer may read. */
   async names(ids: readonly string[], readable: ReadableFilter): Promise<Map<string, string>> {
     if (ids.length === 0) return new Map();
-    const names = await namesOf(await this.#recentInventory(), ids, readable);
-    const { connections } = await this.#connections();
+    const names = await namesOf(await this.#reader.recentInventory(), ids, readable);
+    const { connections } = await this.#reader.connections();
     for (const id of ids) {
-      const name = (connections.get(id) ?? this.#lastConnections.get(id))?.clientName;
+      const name = (connections.get(id) ?? this.#reader.lastConnectionOf(id))?.clientName;
       if (name) names.set(id, name);
     }
     return names;
   }
-
-  async #readConnections(): Promise<ConnectionList> {
-    const monitors = await this.#ensemble.monitors();
-    const lists = await Promise.all(monitors.map(readConnections));
-    const now = wallMs();
-    const before = this.#activity;
-    const connections = new Map<string, ConnectionSummary>();
-    this.#activity = new Map();
-    for (const [index, rows] of lists.entries()) {
-      await forEachPaced(rows ?? [], (row) => {
-        const id = hexOf(row.session_id);
-        const cxid = row.last_cxid;
-        const known = before.get(id);
-        const since = known?.cxid === cxid ? known.since : cxid <= 0 ? row.established : now;
-        const activity = { cxid, since, packets: row.packets_received, time: now };
-        const rate = known ? (1000 * (activity.packets - known.packets)) / Math.max(1, now - known.time) : -1;
-        this.#activity.set(id, activity);
-        connections.set(id, {
-          address: row.remote_socket_address,
-          member: monitors[index]!.member.name,
-          clientName: row.client_name,
-          connectedMs: Math.max(0, now - row.established),
-          timeoutMs: row.session_timeout,
-          idleMs: Math.max(0, now - activity.since),
-          packets: row.packets_received,
-          requestsPerS: rate >= 0 ? rate : null,
-          outstanding: row.outstanding_requests,
-        });
-      });
-    }
-    const statuses = monitors.map(({ status }) => status);
-    return {
-      connections,
-      isListed: lists.some(Boolean),
-      coversServing:
-        lists.some(Boolean) &&
-        statuses.every((status, index) => lists[index] !== undefined || isDown(status, statuses)),
-      notes: missing(
-        "connections",
-        "cons",
-        monitors.filter((_, index) => !lists[index]),
-      ),
-    };
-  }
-
-  async #listSessions(): Promise<SessionInventory> {
-    const { connections, notes: connectionNotes, isListed } = await this.#connections();
-    const notes = [...connectionNotes];
-    const serving = (await this.#ensemble.monitors()).filter(({ status }) => status.zxid !== undefined);
-    if (serving.length === 0)
-      notes.push(
-        "No server is serving clients, so sessions and their locks cannot be listed. They may still exist.",
-      );
-    const smallEnough = (what: string, metric: string): MemberMonitor[] => {
-      const small = serving.filter(
-        ({ status }) => (status.numbers[metric] ?? 0) <= MONITOR_LIMITS.listedPathsMax,
-      );
-      if (small.length < serving.length)
-        notes.push(
-          `Servers with more than ${MONITOR_LIMITS.listedPathsMax} ${what} are not queried for them, because that would delay their clients.`,
-        );
-      return small;
-    };
-    let ephemerals: PathsBySession | undefined;
-    const sources = smallEnough("ephemerals", "ephemerals_count");
-    for (const monitor of sources) ephemerals ??= await readEphemerals(monitor);
-    if (ephemerals === undefined) notes.push(...missing("ephemerals", "dump", sources));
-    const watched = smallEnough("watches", "watch_count");
-    const watches = await Promise.all(watched.map(readWatches));
-    notes.push(
-      ...missing(
-        "watches",
-        "wchc",
-        watched.filter((_, index) => !watches[index]),
-      ),
-    );
-    const watchesByMember = new Map(watched.map(({ member }, index) => [member.name, watches[index]]));
-    const names = new Map<string, SessionName>();
-    await forEachPaced(ephemerals ?? [], ([id, paths]) => {
-      const name = nameFromEphemerals(paths);
-      if (name !== undefined) names.set(id, name);
-    });
-    const { sessions: busiest } = await readTraffic(serving, TOP_ENTRIES_MAX * serving.length);
-    // A session that has become idle keeps the paths by which its identity was visible.
-    for (const row of busiest)
-      if (row.identity !== "" && (row.private_paths?.length !== 0 || !this.#identities.has(row.session)))
-        this.#identities.set(row.session, row);
-    const lingering = [...this.#lastConnections].filter(([id]) => ephemerals?.has(id));
-    this.#lastConnections = new Map([...lingering, ...connections]);
-    this.#identities = new Map([...this.#identities].filter(([id]) => this.#lastConnections.has(id)));
-    return {
-      connections,
-      lastConnections: this.#lastConnections,
-      isListed,
-      isComplete: connectionNotes.length === 0,
-      names,
-      identities: this.#identities,
-      ephemerals,
-      watchesByMember,
-      notes,
-      ownIds: this.#ownIds(),
-      ...(await waitsOf(ephemerals ?? new Map())),
-    };
-  }
-}
-
-function isDown(status: MemberStatus, all: readonly MemberStatus[]): boolean {
-  return status.role === "unreachable" && reportedRoleOf(status, all) === undefined;
 }
 
 async function visibleIdentities(
@@ -385,18 +226,6 @@ function namesOf(
 ): Promise<Map<string, string>> {
   const named = ids.flatMap((id) => (names.has(id) ? [[id, names.get(id)!] as const] : []));
   return visibleNames(named.slice(0, MONITOR_LIMITS.namedMax), readable);
-}
-
-function missing(what: string, word: string, monitors: readonly MemberMonitor[]): string[] {
-  const reasonOf = ({ status }: MemberMonitor): string =>
-    status.role === "unreachable"
-      ? "it is unreachable"
-      : status.role === "looking"
-        ? "it is not serving clients"
-        : `enable its AdminServer, or add ${word} to 4lw.commands.whitelist`;
-  return monitors.map(
-    (monitor) => `The ${what} of ${monitor.member.name} are not listed: ${reasonOf(monitor)}.`,
-  );
 }
 
 function watchesOf(inventory: SessionInventory, id: string): readonly string[] | undefined {

@@ -1,0 +1,194 @@
+import { type ClientLabel, TOP_ENTRIES_MAX } from "../../admin/top-traffic.ts";
+import { forEachPaced, shared } from "../../base/pacing.ts";
+import { wallMs } from "../../base/real-time.ts";
+import { nameFromEphemerals, type SessionName } from "../applications/session-names.ts";
+import { hexOf } from "../commands.ts";
+import type { EnsembleMonitor } from "../ensemble-monitor.ts";
+import { reportedRoleOf } from "../health-rules.ts";
+import { MONITOR_LIMITS } from "../limits.ts";
+import type { MemberMonitor } from "../member-monitor.ts";
+import { readTraffic } from "../read-traffic.ts";
+import type { ConnectionSummary, MemberStatus } from "../types.ts";
+import { type PathsBySession, readConnections, readEphemerals, readWatches } from "./read-sessions.ts";
+import { type Waits, waitsOf } from "./waits.ts";
+
+export const FRESH_MS = 2000;
+/** Names rarely change, so pages that only label sessions accept an older list. */
+const NAMES_FRESH_MS = 10_000;
+
+/** The connections of all members, by session. */
+export interface ConnectionList {
+  readonly connections: ReadonlyMap<string, ConnectionSummary>;
+  readonly notes: readonly string[];
+  readonly isListed: boolean;
+  /** Whether every member that serves clients has listed its connections. */
+  readonly coversServing: boolean;
+}
+
+/** What the members have reported about all sessions. */
+export interface SessionInventory extends Waits {
+  readonly connections: ReadonlyMap<string, ConnectionSummary>;
+  /** Also has the last known connection of each disconnected session. */
+  readonly lastConnections: ReadonlyMap<string, ConnectionSummary>;
+  /** Whether every member has listed its connections. */
+  readonly isComplete: boolean;
+  readonly isListed: boolean;
+  readonly names: ReadonlyMap<string, SessionName>;
+  readonly identities: ReadonlyMap<string, ClientLabel>;
+  readonly ephemerals: PathsBySession | undefined;
+  readonly watchesByMember: ReadonlyMap<string, PathsBySession | undefined>;
+  readonly ownIds: ReadonlySet<string>;
+  readonly notes: readonly string[];
+}
+
+/** Joins the members' lists of connections, ephemerals and watches by session. All viewers share the result. */
+export class InventoryReader {
+  readonly #ensemble: EnsembleMonitor;
+  readonly #ownIds: () => ReadonlySet<string>;
+  readonly connections: () => Promise<ConnectionList> = shared(FRESH_MS, () => this.#readConnections());
+  readonly inventory: () => Promise<SessionInventory> = shared(FRESH_MS, () => this.#listSessions());
+  readonly recentInventory: () => Promise<SessionInventory> = shared(NAMES_FRESH_MS, () => this.inventory());
+  /** Servers report identities only with the busiest sessions, so each is kept while its session is listed. */
+  #identities = new Map<string, ClientLabel>();
+  /** Servers forget a client's name and address with its connection, just when an operator needs them. */
+  #lastConnections = new Map<string, ConnectionSummary>();
+  /** Servers count pings as activity. So idle time is measured here, as the time for which a cxid has not changed. */
+  #activity = new Map<
+    string,
+    { readonly cxid: number; readonly since: number; readonly packets: number; readonly time: number }
+  >();
+
+  constructor(ensemble: EnsembleMonitor, ownIds: () => ReadonlySet<string>) {
+    this.#ensemble = ensemble;
+    this.#ownIds = ownIds;
+  }
+
+  lastConnectionOf(id: string): ConnectionSummary | undefined {
+    return this.#lastConnections.get(id);
+  }
+
+  /** Keeps a connection that may end before the next inventory is read. */
+  remember(id: string, connection: ConnectionSummary): void {
+    this.#lastConnections.set(id, connection);
+  }
+
+  async #readConnections(): Promise<ConnectionList> {
+    const monitors = await this.#ensemble.monitors();
+    const lists = await Promise.all(monitors.map(readConnections));
+    const now = wallMs();
+    const before = this.#activity;
+    const connections = new Map<string, ConnectionSummary>();
+    this.#activity = new Map();
+    for (const [index, rows] of lists.entries()) {
+      await forEachPaced(rows ?? [], (row) => {
+        const id = hexOf(row.session_id);
+        const cxid = row.last_cxid;
+        const known = before.get(id);
+        const since = known?.cxid === cxid ? known.since : cxid <= 0 ? row.established : now;
+        const activity = { cxid, since, packets: row.packets_received, time: now };
+        const rate = known ? (1000 * (activity.packets - known.packets)) / Math.max(1, now - known.time) : -1;
+        this.#activity.set(id, activity);
+        connections.set(id, {
+          address: row.remote_socket_address,
+          member: monitors[index]!.member.name,
+          clientName: row.client_name,
+          connectedMs: Math.max(0, now - row.established),
+          timeoutMs: row.session_timeout,
+          idleMs: Math.max(0, now - activity.since),
+          packets: row.packets_received,
+          requestsPerS: rate >= 0 ? rate : null,
+          outstanding: row.outstanding_requests,
+        });
+      });
+    }
+    const statuses = monitors.map(({ status }) => status);
+    return {
+      connections,
+      isListed: lists.some(Boolean),
+      coversServing:
+        lists.some(Boolean) &&
+        statuses.every((status, index) => lists[index] !== undefined || isDown(status, statuses)),
+      notes: missing(
+        "connections",
+        "cons",
+        monitors.filter((_, index) => !lists[index]),
+      ),
+    };
+  }
+
+  async #listSessions(): Promise<SessionInventory> {
+    const { connections, notes: connectionNotes, isListed } = await this.connections();
+    const notes = [...connectionNotes];
+    const serving = (await this.#ensemble.monitors()).filter(({ status }) => status.zxid !== undefined);
+    if (serving.length === 0)
+      notes.push(
+        "No server is serving clients, so sessions and their locks cannot be listed. They may still exist.",
+      );
+    const smallEnough = (what: string, metric: string): MemberMonitor[] => {
+      const small = serving.filter(
+        ({ status }) => (status.numbers[metric] ?? 0) <= MONITOR_LIMITS.listedPathsMax,
+      );
+      if (small.length < serving.length)
+        notes.push(
+          `Servers with more than ${MONITOR_LIMITS.listedPathsMax} ${what} are not queried for them, because that would delay their clients.`,
+        );
+      return small;
+    };
+    let ephemerals: PathsBySession | undefined;
+    const sources = smallEnough("ephemerals", "ephemerals_count");
+    for (const monitor of sources) ephemerals ??= await readEphemerals(monitor);
+    if (ephemerals === undefined) notes.push(...missing("ephemerals", "dump", sources));
+    const watched = smallEnough("watches", "watch_count");
+    const watches = await Promise.all(watched.map(readWatches));
+    notes.push(
+      ...missing(
+        "watches",
+        "wchc",
+        watched.filter((_, index) => !watches[index]),
+      ),
+    );
+    const watchesByMember = new Map(watched.map(({ member }, index) => [member.name, watches[index]]));
+    const names = new Map<string, SessionName>();
+    await forEachPaced(ephemerals ?? [], ([id, paths]) => {
+      const name = nameFromEphemerals(paths);
+      if (name !== undefined) names.set(id, name);
+    });
+    const { sessions: busiest } = await readTraffic(serving, TOP_ENTRIES_MAX * serving.length);
+    // A session that has become idle keeps the paths by which its identity was visible.
+    for (const row of busiest)
+      if (row.identity !== "" && (row.private_paths?.length !== 0 || !this.#identities.has(row.session)))
+        this.#identities.set(row.session, row);
+    const lingering = [...this.#lastConnections].filter(([id]) => ephemerals?.has(id));
+    this.#lastConnections = new Map([...lingering, ...connections]);
+    this.#identities = new Map([...this.#identities].filter(([id]) => this.#lastConnections.has(id)));
+    return {
+      connections,
+      lastConnections: this.#lastConnections,
+      isListed,
+      isComplete: connectionNotes.length === 0,
+      names,
+      identities: this.#identities,
+      ephemerals,
+      watchesByMember,
+      notes,
+      ownIds: this.#ownIds(),
+      ...(await waitsOf(ephemerals ?? new Map())),
+    };
+  }
+}
+
+function isDown(status: MemberStatus, all: readonly MemberStatus[]): boolean {
+  return status.role === "unreachable" && reportedRoleOf(status, all) === undefined;
+}
+
+function missing(what: string, word: string, monitors: readonly MemberMonitor[]): string[] {
+  const reasonOf = ({ status }: MemberMonitor): string =>
+    status.role === "unreachable"
+      ? "it is unreachable"
+      : status.role === "looking"
+        ? "it is not serving clients"
+        : `enable its AdminServer, or add ${word} to 4lw.commands.whitelist`;
+  return monitors.map(
+    (monitor) => `The ${what} of ${monitor.member.name} are not listed: ${reasonOf(monitor)}.`,
+  );
+}
