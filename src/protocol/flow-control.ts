@@ -46,28 +46,34 @@ export interface OutputStatus {
   readonly isMoving: boolean;
 }
 
-/** Records whether a client's last frame was a ping that it sent while it was receiving replies. */
+/** Records whether a client has pinged between replies since its last request, which kazoo 2.8 never does. */
 export class PingHabit {
   pingsWhileReceiving = false;
   #repliedMs = Number.NEGATIVE_INFINITY;
-  /** Since when the client has been silent while replies have followed each other within {@link WAIT_MAX}. */
+  /** The time of the first reply since the last request or gap. */
   #receivingSinceMs = 0;
+
+  /** Forgets the earlier replies, because a ping that was sent before them may have waited behind this request. */
+  requested(): void {
+    this.pingsWhileReceiving = false;
+    this.#repliedMs = Number.NEGATIVE_INFINITY;
+  }
 
   /** Records the reply to a request other than a ping. */
   replied(nowMs: number, timeoutMs: number): void {
-    if (!this.#isReceiving(nowMs, timeoutMs)) this.#receivingSinceMs = nowMs;
+    if (this.#isGap(nowMs, timeoutMs)) this.#receivingSinceMs = nowMs;
     this.#repliedMs = nowMs;
   }
 
-  heard(isPing: boolean, nowMs: number, timeoutMs: number): void {
-    // A ping may have crossed the first reply, or have waited behind requests. Counting it would close a healthy kazoo 2.8.
-    const isConclusive = isPing && nowMs - this.#receivingSinceMs > timeoutMs * CHECK_INTERVAL;
-    this.pingsWhileReceiving = isConclusive && this.#isReceiving(nowMs, timeoutMs);
-    this.#receivingSinceMs = nowMs;
+  pinged(nowMs: number, timeoutMs: number): void {
+    // Counting a ping that has crossed the first reply would close a healthy kazoo 2.8.
+    const mayHaveCrossed = nowMs - this.#receivingSinceMs <= timeoutMs * CHECK_INTERVAL;
+    if (!mayHaveCrossed && !this.#isGap(nowMs, timeoutMs)) this.pingsWhileReceiving = true;
   }
 
-  #isReceiving(nowMs: number, timeoutMs: number): boolean {
-    return nowMs - this.#repliedMs <= timeoutMs * WAIT_MAX;
+  /** A gap must exceed {@link WAIT_MAX} clearly, or a strict client limit would prolong a frozen client's locks. */
+  #isGap(nowMs: number, timeoutMs: number): boolean {
+    return nowMs - this.#repliedMs > timeoutMs * WAITING_SILENCE;
   }
 }
 

@@ -119,6 +119,7 @@ export class ProxiedSession {
       client,
       kernelQueues: context.kernelQueues,
       isMemoryShort: context.isMemoryShort,
+      nowMs: () => context.clock.now().elapsedMs,
       server: () => this.#socket,
       hasPendingRequests: () => this.#pending > 0,
       ping: () => {

@@ -23,6 +23,7 @@ import { ServerReachability } from "./server-reachability.ts";
 export interface SlowClientHost {
   readonly client: ClientConnection;
   readonly kernelQueues: typeof kernelQueues;
+  nowMs(): number;
   server(): ServerLink | undefined;
   hasPendingRequests(): boolean;
   /** Whether the unread replies of all clients approach their limit. */
@@ -53,8 +54,6 @@ export class SlowClient {
   #hasNewReply = false;
   #eventBytes = 0;
   readonly #pingHabit = new PingHabit();
-  /** The time of the last tick, which saves reading the clock for each frame. */
-  #tickMs = 0;
   #heardMs = 0;
   #aliveMs = 0;
   #hasServerSent = true;
@@ -68,13 +67,16 @@ export class SlowClient {
   heard(isPing: boolean): void {
     this.#hasHeard = true;
     this.#isPinging = isPing;
-    this.#pingHabit.heard(isPing, this.#tickMs, this.timeoutMs);
+    if (isPing) this.#pingHabit.pinged(this.#host.nowMs(), this.timeoutMs);
+    else this.#pingHabit.requested();
     this.#hasPinged = this.#hasNewReply = false;
   }
 
   /** Records the reply to a request other than a ping. */
   replied(): void {
-    this.#pingHabit.replied(this.#tickMs, this.timeoutMs);
+    // Ticks are too coarse to find gaps. A busy client sends no pings, so its replies need not read the clock.
+    const isBusy = this.#hasHeard && !this.#isPinging;
+    if (!isBusy) this.#pingHabit.replied(this.#host.nowMs(), this.timeoutMs);
     this.#hasNewReply = true;
     this.#eventBytes = 0;
   }
@@ -110,7 +112,6 @@ export class SlowClient {
   }
 
   tick(nowMs: number): void {
-    this.#tickMs = nowMs;
     if (this.#hasHeard) this.#heardMs = this.#aliveMs = nowMs;
     this.#hasHeard = false;
     if (this.timeoutMs === 0) return;

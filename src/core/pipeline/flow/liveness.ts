@@ -39,7 +39,8 @@ export class Liveness {
     // its locks. A live client goes on sending, or takes its replies, which must count even after an old ping.
     const isOld = nowMs < activity.deadlockedMs + silenceLimitMs * CHECK_INTERVAL;
     activity.lastFrame = isOld ? "request" : frame;
-    activity.pingHabit.heard(activity.lastFrame === "ping", nowMs, silenceLimitMs);
+    if (activity.lastFrame === "ping") activity.pingHabit.pinged(nowMs, silenceLimitMs);
+    else activity.pingHabit.requested();
     if (isOld) return;
     activity.heardMs = nowMs;
     this.#keepAlive(connection);

@@ -8,7 +8,7 @@ import type { DurablePacket, Packet } from "../peer-io.ts";
 /** Asks a follower whether it is ready for a change of leader. */
 export const SUCCESSION_OFFER: Packet = encodeBare(PacketType.SUCCESSION, ZXID_NONE);
 
-/** Encodes the reply to the offer. It waits for the follower's log, so a follower with a backlog replies late. */
+/** Encodes the reply to the offer. It waits for the follower's log, so a follower that lags replies late. */
 export function encodeSuccessionReply(isAvailable: boolean): DurablePacket {
   const data = Uint8Array.of(isAvailable ? 1 : 0);
   return encodeWithData(PacketType.SUCCESSION, ZXID_NONE, data) as unknown as DurablePacket;

@@ -88,26 +88,37 @@ describe.each(ROUTES)("%s", (route) => {
       await expectAllReplies(scene);
     });
 
-    it.each(["has crossed the first reply", "has waited behind a request"])(
-      "stays connected if a ping %s",
-      async (cause) => {
-        const scene = await pinged();
-        await scene.clock.advance(TIMEOUT_MS / 3);
-        if (cause === "has waited behind a request") {
-          await flushSlowly(scene, TIMEOUT_MS / 3);
-          scene.client.send(WRITE);
-        } else await flushSlowly(scene, 100);
-        scene.client.ping();
-        await flushSlowly(scene, 2 * TIMEOUT_MS);
-        await expectAllReplies(scene);
-      },
-    );
+    it("stays connected if a ping has waited behind a request", async () => {
+      const scene = await pinged();
+      await scene.clock.advance(TIMEOUT_MS / 3);
+      await flushSlowly(scene, TIMEOUT_MS / 3);
+      scene.client.send(WRITE);
+      scene.client.ping();
+      await flushSlowly(scene, 2 * TIMEOUT_MS);
+      await expectAllReplies(scene);
+    });
 
-    it("loses its session on time if it pings again between replies, and freezes", async () => {
+    it.each([0, 80, 160])("stays connected if a ping crosses a reply that is %i ms later", async (lateMs) => {
+      const scene = await pinged();
+      await scene.clock.advance(TIMEOUT_MS / 3 + lateMs);
+      await flushSlowly(scene, 100);
+      scene.client.ping();
+      await flushSlowly(scene, 2 * TIMEOUT_MS);
+      await expectAllReplies(scene);
+    });
+
+    it.each([
+      ["between replies", 0],
+      ["between replies and then in a gap", 1],
+    ])("loses its session on time if it pings again %s, and freezes", async (_, gaps) => {
       const scene = await pinged();
       scene.link.receiveBufferBytes = 128_000;
       await flushSlowly(scene, TIMEOUT_MS / 3);
       scene.client.ping();
+      for (let gap = 0; gap < gaps; gap++) {
+        await scene.clock.advance(TIMEOUT_MS / 3);
+        scene.client.ping();
+      }
       scene.client.socket.pause();
       await flushSlowly(scene, EXPIRY_MS);
       expect(scene.hasSession).toBe(false);
@@ -120,6 +131,20 @@ describe.each(ROUTES)("%s", (route) => {
       await flushSlowly(scene, EXPIRY_MS);
       expect(scene.hasSession).toBe(false);
     });
+  });
+
+  it.each([1, 10])("a client that pings and freezes under a limit of %i expires on time", async (rate) => {
+    const scene = await new FlowScene(route).lock();
+    const { client, clock, server } = scene;
+    scene.limit(rate);
+    server.turnMs = 7;
+    client.send(WRITE, 200);
+    await clock.advance(TIMEOUT_MS / 3);
+    // The Java client sends a ping that is almost due when a reply wakes it.
+    for (const before = client.replies.length; client.replies.length === before; ) await clock.advance(5);
+    client.ping();
+    client.socket.pause();
+    await expectExpiry(scene, EXPIRY_MS);
   });
 
   it("a pause costs no connection if reads that cannot wait follow the extended output", async () => {
