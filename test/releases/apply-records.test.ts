@@ -105,7 +105,7 @@ it("ae4e6f32 and today's apply each catch up from the change record that the oth
   await addElsewhere("files/old", () => released(...APPLY));
   expect(await apply(1)).toContain("files/old was added");
   await apply(0, "--edits", "keep");
-  expect(JSON.parse(read("change.json")).pastCommits).toEqual([git(path(), "rev-parse", "HEAD")]);
+  expect(JSON.parse(read("change.json")).commit).toBe(git(path(), "rev-parse", "HEAD"));
 
   await addElsewhere("files/new", () => apply(0));
   expect((await released(...APPLY, "--edits", "keep")).stdout).toContain("files/new was added");

@@ -24,8 +24,6 @@ export interface ChangeRecord {
   readonly author: string;
   /** If the files came from a Git checkout: its latest commit that changed them. */
   readonly commit?: string | undefined;
-  /** The commits that runs have had checked out, with their ancestors, latest run first. A shallow clone needs them. */
-  readonly pastCommits?: readonly string[] | undefined;
   /** The operator's files, by their path in the directory. A host lacks those of the other hosts. */
   readonly files: HostFiles;
   readonly cas: Readonly<Record<Authority["source"], CaRecord>>;
@@ -50,7 +48,7 @@ export function parseChange(bytes: Uint8Array): ChangeRecord {
   } catch {
     throw new Error("it is not JSON");
   }
-  const { version = 0, timeMs, author, commit, pastCommits, files, cas, beforeMerge } = change;
+  const { version = 0, timeMs, author, commit, files, cas, beforeMerge } = change;
   if (version > VERSION) throw new Error("a later release has written it");
   const areTexts = (list: unknown): boolean =>
     Array.isArray(list) && list.every((each) => typeof each === "string");
@@ -60,13 +58,12 @@ export function parseChange(bytes: Uint8Array): ChangeRecord {
   const isValid =
     Number.isInteger(timeMs) &&
     (commit === undefined || (areTexts([commit]) && /^[\da-f]{40,64}$/.test(commit))) &&
-    areTexts(pastCommits ?? []) &&
     new Date(timeMs).getTime() > 0 &&
     areTexts([author, files?.["zoo.cfg"], beforeMerge ?? ""]) &&
     Object.entries(files).every(([path, text]) => PATH.test(path) && typeof text === "string") &&
     AUTHORITIES.every(({ source }) => isCa(cas?.[source]));
   if (!isValid) throw new Error("it is damaged");
-  return { timeMs, author, commit, pastCommits, files, cas, beforeMerge };
+  return { timeMs, author, commit, files, cas, beforeMerge };
 }
 
 export function describeChange({ author, timeMs }: ChangeRecord): string {

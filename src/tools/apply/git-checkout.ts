@@ -3,10 +3,9 @@ import { existsSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { CONFIG_FILE, EXTRA_FILES } from "./directory/ensemble-plan.ts";
 
-/** One run in a busy repository must not displace all the commits that earlier runs have recorded. */
-const RECENT_COMMITS = 100;
+const FETCH_TIMEOUT_MS = 120_000;
 
-/** The Git history of the operator's files. It is only read, and as it was when the run began. */
+/** The Git history of the operator's files, up to the commit that was checked out when the run began. */
 export class GitCheckout {
   readonly head: string;
   readonly #directory: string;
@@ -51,11 +50,17 @@ export class GitCheckout {
     return this.#lines("rev-list", ...range, "--", CONFIG_FILE, EXTRA_FILES).concat(first ?? []);
   }
 
-  /** The head and its latest ancestors. Even in a clone of depth 1, the head's own text names its parents. */
-  recentCommits(): string[] {
+  /** Even in a clone of depth 1, the head's own text names its parents. */
+  hasParent(commit: string): boolean {
     const [header = ""] = git(this.#directory, "cat-file", "commit", this.head)?.split("\n\n") ?? [];
-    const parents = header.match(/(?<=^parent ).+/gm) ?? [];
-    return [...this.#lines("rev-list", `--max-count=${RECENT_COMMITS}`, this.head), ...parents];
+    return header.split("\n").includes(`parent ${commit}`);
+  }
+
+  /** Completes a shallow clone from its own remote. After a failure, it is still shallow. */
+  fetchHistory(): void {
+    const env = { ...process.env, GIT_TERMINAL_PROMPT: "0" };
+    const args = ["fetch", "--unshallow", "--no-tags", "--no-recurse-submodules"];
+    spawnSync("git", args, { cwd: this.#directory, env, stdio: "ignore", timeout: FETCH_TIMEOUT_MS });
   }
 
   configAt(commit: string): string {

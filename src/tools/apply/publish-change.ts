@@ -4,22 +4,18 @@ import { CONFIG_FILE, folderOf } from "./directory/ensemble-plan.ts";
 import { describeChanges } from "./host-changes.ts";
 import { latestChange } from "./host-state.ts";
 
-const PAST_COMMITS_MAX = 1000;
-
 /**
  * Records on every host what is about to be applied, so that any copy of the directory can finish it. The directory
  * comes last: a change that only the directory had recorded would later look as if another copy had undone it.
  */
 export async function publishChange(deployment: Deployment, commit: string | undefined): Promise<void> {
-  const { hosts, files, certificates, seen, plan, options, checkout } = deployment;
+  const { hosts, files, certificates, seen, plan, options } = deployment;
   const latest = latestChange([...hosts, { change: seen }]);
   const isUnchanged = describeChanges(latest?.files ?? {}, files.all, [CONFIG_FILE]).length === 0;
-  const pastCommits = new Set([...(checkout?.recentCommits() ?? []), ...(latest?.pastCommits ?? [])]);
   const change: ChangeRecord = {
     timeMs: Math.max(Date.now(), (latest?.timeMs ?? 0) + 1),
     author: options.author,
     commit: commit ?? (isUnchanged ? latest?.commit : undefined),
-    pastCommits: [...pastCommits].slice(0, PAST_COMMITS_MAX),
     files: files.all,
     cas: Object.fromEntries(
       certificates.map((each) => [each.authority.source, each.record(hosts)]),

@@ -30,13 +30,18 @@ const ABOUT_MEMBERS = /^(No server failure|Non-optim|Peer type from)/;
 
 /**
  * Returns the commit that the hosts get. Like `git push`, it stops a checkout that lacks the hosts' commit, whose files
- * could undo later commits, such as a revert. A shallow clone lacks that commit even when it is ahead, so it stops only
- * at a commit that the hosts have passed.
+ * could undo later commits, such as a revert.
  */
 export function reviewCommit(deployment: Deployment, isForced: boolean, print: Print): string | undefined {
   const { checkout, files, hosts, seen } = deployment;
   const latest = latestChange([...hosts, { change: seen }]);
   const commit = latest?.commit;
+  // A shallow clone lacks that commit even when it is ahead.
+  if (commit !== undefined && !isForced && checkout?.isShallow && checkout.find(commit) === undefined) {
+    if (checkout.hasParent(commit)) return checkout.head;
+    print("Fetching the history of this shallow clone, to find the hosts' commit.");
+    checkout.fetchHistory();
+  }
   const base = commit && checkout?.find(commit);
   if (commit === undefined || base !== undefined || isForced) return checkout?.changes(base)[0];
   const applied = Object.assign({}, ...hosts.map(({ change }) => change?.files), latest!.files);
@@ -49,19 +54,10 @@ export function reviewCommit(deployment: Deployment, isForced: boolean, print: P
     throw new RolloutStoppedError(
       `Git cannot tell whether this checkout has the hosts' ${origin}:\n${failure}\nRepair that, or skip the check with --ignore-commit.`,
     );
-  if (checkout?.isShallow) {
-    const [own] = checkout.changes();
-    if (!latest!.pastCommits?.some((past) => past === own || past === checkout.head)) {
-      print(
-        `Warning: this shallow clone cannot show that it includes the hosts' ${origin}. To have that checked, run git fetch --unshallow first.`,
-      );
-      return own;
-    }
-  }
   if (checkout !== undefined)
     throw new RolloutStoppedError(
       `This checkout lacks the hosts' ${origin}. It differs from them in:\n  ${differences.join("\n  ")}\n` +
-        `Run git pull${checkout.isShallow ? " --unshallow" : ""} first. If that commit was rebased, or is to be undone, use --ignore-commit.`,
+        `${checkout.isShallow ? "Its history could not be fetched. Run git fetch --unshallow" : "Run git pull"} first. If that commit was rebased, or is to be undone, use --ignore-commit.`,
     );
   print(`Warning: Git has no history here to show that these files include the hosts' ${origin}.`);
   return undefined;

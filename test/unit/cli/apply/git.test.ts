@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseChange } from "../../../../src/tools/apply/change-record.ts";
@@ -97,48 +97,32 @@ describe.skipIf(lacksGit())("a directory in Git", () => {
     expect(recorded()).toBe(first);
   });
 
-  test("stops if it is shallow and repeats an earlier job", async () => {
-    const { commit, directory, expectApplied, expectStop } = await checkout();
+  test.each([true, false])("applies at depth 1 only what follows the hosts' commit (can fetch: %s)", async (canFetch) => {
+    const { commit, directory, expectApplied, expectStop, recorded } = await checkout();
     const setting = commit(100);
+    const neverApplied = commit(200);
+    commit(300);
     const revert = commit();
-    await expectApplied();
-    git(directory, "reset", "--hard", setting);
-    writeFileSync(join(directory, ".git/shallow"), `${revert}\n`);
-    await expectStop("--unshallow");
-  });
-
-  test("applies each new commit at depth 1, and stops the job of an earlier one", async () => {
-    const { commit, directory, expectApplied, expectStop, recorded, write } = await checkout();
-    const setting = commit(100);
-    git(directory, "commit", "--allow-empty", "--message", "Other work");
-    const unrelated = git(directory, "rev-parse", "HEAD");
-    const cancelled = commit(200);
-    const revert = commit();
+    const remote = join(directory, "remote.git");
+    git(directory, "clone", "--bare", ".", remote);
     const cloneAt = (target: string): void => {
-      git(directory, "reset", "--hard", target);
-      write(".git/shallow", `${target}\n`);
+      rmSync(join(directory, ".git"), { recursive: true });
+      git(directory, "init");
+      git(directory, "remote", "add", "origin", canFetch ? remote : join(directory, "missing"));
+      git(remote, "branch", "--force", "job", target);
+      git(directory, "fetch", "--depth=1", remote, "job");
+      git(directory, "checkout", "--force", "--detach", target);
     };
     cloneAt(setting);
-    expect(await expectApplied(100)).toContain("git fetch --unshallow");
-    cloneAt(unrelated);
-    await expectApplied(100);
+    expect(await expectApplied(100)).not.toContain("Fetching");
     cloneAt(revert);
-    await expectApplied();
+    if (!canFetch) await expectStop("--ignore-commit");
+    await expectApplied(undefined, ...(canFetch ? [] : ["--ignore-commit"]));
     expect(recorded()).toBe(revert);
-    for (const earlier of [setting, unrelated, cancelled]) {
+    for (const earlier of [setting, neverApplied]) {
       cloneAt(earlier);
-      await expectStop("lacks the hosts' commit");
+      await expectStop(canFetch ? "git pull" : "git fetch --unshallow");
     }
-  });
-
-  test("forgets the oldest of more than 1000 commits", async () => {
-    const { expectApplied, first, hosts, read, write } = await checkout();
-    const change = JSON.parse(read("change.json"));
-    const pastCommits = Array.from({ length: 1000 }, (_, index) => `${index}`.padStart(40, "0"));
-    write("change.json", JSON.stringify({ ...change, timeMs: change.timeMs + 1, pastCommits }));
-    await expectApplied();
-    expect(JSON.parse(hosts[0].change!).pastCommits).toEqual([first, ...pastCommits.slice(0, -1)]);
-    expect(() => parseChange(Buffer.from(JSON.stringify({ ...change, pastCommits: 1 })))).toThrow("damaged");
   });
 
   test("needs no flag after the applied commit was rewritten with the same files", async () => {
