@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { shellWords } from "../../base/shell-words.ts";
 import { certificateNames } from "../../transport/tls/client-certificate.ts";
-import { certificatesIn } from "../certs/certificate-folders.ts";
+import { certificatesIn } from "../certs/certified.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import { describeChange } from "./change-record.ts";
 import type { Deployment } from "./deployment.ts";
@@ -50,7 +50,7 @@ export function prepareCertificates(
   const { folders } = clientCa;
   if (!folders.has(ADMIN)) folders.make(ADMIN, "client", [], CERTIFICATE_DAYS);
   const { certificate } = folders.find(ADMIN);
-  if (folders.isRevoked(certificate))
+  if (folders.register.isRevoked(certificate))
     throw new RolloutStoppedError(
       `The administrator's certificate is revoked. Delete ${join(folders.directory, ADMIN)} to get a new key.`,
     );

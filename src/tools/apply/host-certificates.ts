@@ -1,12 +1,10 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { keyIdOf } from "../certs/ca-register.ts";
-import {
-  CA_FOLDER,
-  CertificateFolders,
-  certificatesIn,
-  type TrustFiles,
-} from "../certs/certificate-folders.ts";
+import { keyIdOf } from "../../transport/tls/key-entry.ts";
+import { adoptPreviousLists, forgetPrevious, setPrevious, succeedPrevious } from "../certs/ca-replacement.ts";
+import { CA_FOLDER } from "../certs/file-names.ts";
+import { CertificateFolders, type TrustFiles } from "../certs/certificate-folders.ts";
+import { certificatesIn } from "../certs/certified.ts";
 import { listsOf, revokedSerialNumbers, revokesAll, usableToMs } from "../certs/revocation-list.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { CaRecord } from "./change-record.ts";
@@ -76,7 +74,7 @@ export class HostCertificates {
     const delaysLists =
       phase === "none" && hosts.some((each) => isInstalled(each) && this.#hasRevokedKey(each));
     const ownKey = files.versionsOf(this.#keys, host).at(-1);
-    if (ownKey === undefined && this.folders.isRevoked(this.folders.find(folderOf(host)).certificate))
+    if (ownKey === undefined && this.folders.register.isRevoked(this.folders.find(folderOf(host)).certificate))
       throw new RolloutStoppedError(
         `The certificate of ${host.name} is revoked. Remove that member, or delete ${join(this.folders.directory, folderOf(host))} to get a new key.`,
       );
@@ -141,7 +139,8 @@ export class HostCertificates {
     const current = keyIdOf(this.folders.currentCa()!);
     const all = new Set([...this.#records(hosts).flatMap(idsIn), ...this.#ownCas().map(keyIdOf)]);
     const replaced = [...all].filter((id) => id !== current);
-    return { current, replaced, issued: this.folders.issued(), revoked: this.folders.revoked() };
+    const { register } = this.folders;
+    return { current, replaced, issued: register.issued(), revoked: register.revoked() };
   }
 
   /** What a host has from other CAs. A replaced CA is no edit, because it must not be kept. */
@@ -177,7 +176,7 @@ export class HostCertificates {
    */
   catchUp(hosts: readonly HostState[]): string[] {
     const { folders } = this;
-    const known = new Set(folders.issued());
+    const known = new Set(folders.register.issued());
     const issued = this.#records(hosts).flatMap((record) => record.issued);
     const revoked = hosts.flatMap((host) => [
       ...(host.change?.cas[this.authority.source].revoked ?? []),
@@ -188,7 +187,7 @@ export class HostCertificates {
     this.continueReplacement();
     folders.signLists();
     const previous = folders.previous();
-    if (previous?.hasKey === false) folders.adoptPreviousLists(this.#bestLists(previous, hosts));
+    if (previous?.hasKey === false) adoptPreviousLists(folders, this.#bestLists(previous, hosts));
     for (const host of hosts) this.#adoptRenewals(host, known);
     return lines;
   }
@@ -204,7 +203,7 @@ export class HostCertificates {
       (each) => includesKey([ca], each) && isIssuedBy(each, [ca]) && ageGap(each, ca) > 0,
     );
     if (renewedCa !== undefined) folders.adopt(CA_FOLDER, `${renewedCa}`);
-    if (theirs === undefined || !isIssuedBy(theirs, this.#ownCas()) || folders.isRevoked(theirs)) return;
+    if (theirs === undefined || !isIssuedBy(theirs, this.#ownCas()) || folders.register.isRevoked(theirs)) return;
     const ours = folders.has(name) ? folders.find(name).certificate : undefined;
     const line = `${name} ${theirs.serialNumber}`;
     const isRecorded = host.change?.cas[this.authority.source].issued.includes(line);
@@ -212,7 +211,7 @@ export class HostCertificates {
     // If this copy knows the host's certificate but lacks its folder, the operator has deleted that to get a new key.
     const gap = ours === undefined ? 0 : ageGap(theirs, ours);
     const isNewer = isIssuedBy(theirs, [ca]) && (gap > 0 || (gap === 0 && !known.has(line)));
-    if (!isNewer && (ours === undefined || !folders.isRevoked(ours))) return;
+    if (!isNewer && (ours === undefined || !folders.register.isRevoked(ours))) return;
     folders.adopt(name, host.live[this.#keys]!);
     this.continueReplacement();
   }
@@ -221,7 +220,7 @@ export class HostCertificates {
   beginReplacement(hosts: readonly HostState[]): void {
     if (this.folders.previous() !== undefined) {
       if (!this.isOutdated(hosts) && !this.isUnknownTo(hosts)) return;
-      this.folders.forgetPrevious();
+      forgetPrevious(this.folders);
     }
     const latest = latestChange(hosts)?.cas[this.authority.source].current;
     // A host from an old image has a key of a retired CA. That CA is left out, or all hosts would trust it again.
@@ -241,7 +240,7 @@ export class HostCertificates {
     if (issuers.length === 0)
       throw new RolloutStoppedError("No host is installed, so there is no CA to replace.");
     const certificates = issuers.join("");
-    this.folders.setPrevious({ certificates, lists: this.#bestLists({ certificates, lists: "" }, hosts) });
+    setPrevious(this.folders, { certificates, lists: this.#bestLists({ certificates, lists: "" }, hosts) });
   }
 
   /**
@@ -259,7 +258,7 @@ export class HostCertificates {
 
   /** Issues whatever a replacement still lacks. */
   continueReplacement(): void {
-    if (this.folders.previous() !== undefined) this.folders.succeedPrevious(this.authority.subject, CA_DAYS);
+    if (this.folders.previous() !== undefined) succeedPrevious(this.folders, this.authority.subject, CA_DAYS);
   }
 
   #ownCas(): X509Certificate[] {
@@ -301,7 +300,7 @@ export class HostCertificates {
 
   #hasRevokedKey(host: HostState): boolean {
     const certificate = this.#certificateOf(host);
-    return certificate !== undefined && this.folders.isRevoked(certificate);
+    return certificate !== undefined && this.folders.register.isRevoked(certificate);
   }
 
   #trusts({ live }: HostState, cas: readonly X509Certificate[]): boolean {

@@ -8,6 +8,7 @@ import { isServing } from "../../monitor/health-rules.ts";
 import type { ServerReport } from "../../monitor/server-state.ts";
 import type { MemberEditor } from "../../server/joining/member-editor.ts";
 import { RELOAD_CHECK_MS } from "../../transport/tls/tls-context.ts";
+import { dropPrevious } from "../certs/ca-replacement.ts";
 import { healthProblems, notServing, quorumProblems, type States } from "../rollout/readiness.ts";
 import { type Pace, RollingChange, RolloutStoppedError } from "../rollout/rolling-change.ts";
 import { RolloutLock } from "../rollout/rollout-lock.ts";
@@ -51,7 +52,7 @@ export class HostUpdates {
     try {
       while (await this.#sendCertificates());
       for (const each of deployment.certificates)
-        if (each.folders.previous() !== undefined && deployment.mayRetire(each)) each.folders.dropPrevious();
+        if (each.folders.previous() !== undefined && deployment.mayRetire(each)) dropPrevious(each.folders);
       await this.#startMembers();
       await deployment.survey();
       deployment.record({});

@@ -11,12 +11,13 @@ export function mergeRevocations(
   issuedOnHosts: readonly string[],
   revokedOnHosts: readonly string[],
 ): string[] {
-  const revokedHere = new Set(folders.revoked());
+  const { register } = folders;
+  const revokedHere = new Set(register.revoked());
   const unreadable = folders.recordHolders();
-  const ours = parseIssued(folders.issued());
+  const ours = parseIssued(register.issued());
   const theirs = parseIssued(issuedOnHosts);
   const all = [...ours, ...theirs];
-  const revokedThere = new Set(withSameKeys([...revokedOnHosts, ...folders.learnt()], all));
+  const revokedThere = new Set(withSameKeys([...revokedOnHosts, ...register.learnt()], all));
   const onlyIn = (some: Set<string>, others: Set<string>): Issued[] =>
     ours.filter(({ serialNumber }) => some.has(serialNumber) && !others.has(serialNumber));
   // The operator has revoked a name here, and so also means the certificates that other copies have issued under it.
@@ -30,10 +31,10 @@ export function mergeRevocations(
     learnt.some(({ serialNumber }) => serialNumber === each.serialNumber),
   );
   const unproven = without(unsent, namedIn(withKeys, learntKeys)).map(({ serialNumber }) => serialNumber);
-  folders.addLearnt(unproven.filter((each) => !revokedHere.has(each)));
-  folders.addRevoked([...revokedThere, ...unproven, ...meant.map(({ serialNumber }) => serialNumber)]);
-  folders.addIssued(issuedOnHosts);
-  const revoked = folders.revoked();
+  register.addLearnt(unproven.filter((each) => !revokedHere.has(each)));
+  register.addRevoked([...revokedThere, ...unproven, ...meant.map(({ serialNumber }) => serialNumber)]);
+  register.addIssued(issuedOnHosts);
+  const revoked = register.revoked();
   const lines = all.flatMap((each) => {
     const { name, serialNumber } = each;
     const what = `${basename(folders.directory)}/${name} with the serial number ${serialNumber}`;

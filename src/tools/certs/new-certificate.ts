@@ -38,7 +38,7 @@ export interface Issuer {
 /** The signature algorithm of our certificates and revocation lists. */
 export const ECDSA_SHA256 = sequence(oidValue("1.2.840.10045.4.3.2"));
 const EXTENSION = "2.5.29.";
-const SERVER_USE = "1.3.6.1.5.5.7.3.1";
+export const SERVER_USE = "1.3.6.1.5.5.7.3.1";
 const CLIENT_USE = "1.3.6.1.5.5.7.3.2";
 
 /** Creates a certificate, as DER. */

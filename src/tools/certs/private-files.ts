@@ -1,5 +1,6 @@
-import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { decodeText } from "../../base/decode-text.ts";
 import { replaceFileSync } from "../../base/replace-file.ts";
 import { makeDirectory } from "../../storage/node-directory.ts";
 import { permissionsOf } from "../posix-acl.ts";
@@ -39,4 +40,8 @@ export function replaceFiles(folder: string, files: Files): void {
     rmSync(temporary, { force: true });
     replaceFileSync(path, content, { temporary, like: permissionsOf(path) });
   }
+}
+
+export function readIfThere(...path: string[]): string | undefined {
+  return existsSync(join(...path)) ? decodeText(readFileSync(join(...path))) : undefined;
 }

@@ -24,7 +24,7 @@ export type SignatureHash = "sha1" | "sha224" | "sha256" | "sha384" | "sha512" |
 
 /** The values of a certificate (RFC 5280, 4.1), not yet decoded. Any of them may be missing. */
 type CertificateParts = { readonly isVersion1: boolean } & Readonly<
-  Record<"serialNumber" | "issuer" | "subject" | "algorithm" | "extensions", Asn1 | undefined>
+  Record<"serialNumber" | "issuer" | "subject" | "publicKey" | "algorithm" | "extensions", Asn1 | undefined>
 >;
 
 const VERSION_TAG = 0xa0;
@@ -56,10 +56,10 @@ export function certificateParts({ raw }: Pick<X509Certificate, "raw">): Certifi
   const [signed, algorithm] = childrenOf(derValues(raw)[0]);
   const fields = childrenOf(signed);
   const isVersion1 = fields[0]?.tag !== VERSION_TAG;
-  const [serialNumber, , issuer, , subject] = fields.slice(isVersion1 ? 0 : 1);
+  const [serialNumber, , issuer, , subject, publicKey] = fields.slice(isVersion1 ? 0 : 1);
   const wrapped = fields.find(({ tag }) => tag === EXTENSIONS_TAG);
   const extensions = wrapped && present(childrenOf(wrapped)[0]);
-  return { isVersion1, serialNumber, issuer, subject, algorithm, extensions };
+  return { isVersion1, serialNumber, issuer, subject, publicKey, algorithm, extensions };
 }
 
 /** @throws MalformedCertificateError */

@@ -31,7 +31,7 @@ export class OpenPeers {
     const subjects: string[] = [];
     for (const { raw, serialNumber, sockets } of this.#peers.values()) {
       // Parsing the certificates of thousands of clients would stall the server.
-      if (!lists.some((list) => list.hasSerialNumber(serialNumber))) continue;
+      if (!lists.some((list) => list.hasSerialNumber(serialNumber) || list.listsKeyOf({ raw }))) continue;
       const certificate = new X509Certificate(raw);
       // A CA and its successor can share their name and serial numbers. An intermediate CA is known only by name.
       const issuer = anchors.find((anchor) => hasSigned(anchor, certificate));

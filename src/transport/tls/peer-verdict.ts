@@ -68,8 +68,9 @@ function trustRejection(
   error: VerifyError | null,
   { trust, role, nowMs }: PeerRules,
 ): Rejection | undefined {
-  // With weak certificates allowed, OpenSSL checks no strength at all, so its approval is not enough.
-  if (error === null && !trust?.allowsWeakCertificates) return undefined;
+  // OpenSSL's approval is not always enough: it knows no revoked keys, and checks no strength if weak ones are allowed.
+  const hasListedKey = trust?.revocationLists.some((list) => list.listsKeyOf({ raw: leaf }));
+  if (error === null && !hasListedKey && !trust?.allowsWeakCertificates) return undefined;
   const original = error === null ? undefined : certificateRejection(error, new X509Certificate(leaf), nowMs);
   if (trust === undefined || original?.code === "CERT_REVOKED") return original;
   const decrypts = role === "server" && socket.getCipher().standardName.startsWith("TLS_RSA_");

@@ -1,5 +1,6 @@
 import { verify, type X509Certificate } from "node:crypto";
 import { certificateFields, childrenOf, extensionsIn, signatureHashOf } from "./certificate-fields.ts";
+import { isKeyEntry, keyEntryOf, keyIdOf } from "./key-entry.ts";
 import { type Asn1, derValues, present, Tag } from "./stores/asn1.ts";
 
 const UTC_TIME_TAG = 0x17;
@@ -17,6 +18,7 @@ export class RevocationList {
   readonly #parts: readonly Asn1[];
   readonly #issuer: Buffer;
   readonly #serialNumbers: ReadonlySet<string>;
+  readonly #hasKeys: boolean;
 
   /** @param pem a list that OpenSSL has parsed */
   constructor(pem: string) {
@@ -35,6 +37,7 @@ export class RevocationList {
       .every(({ oid, isCritical }) => !isCritical && !PARTIAL_LIST.includes(oid));
     this.#issuer = Buffer.from(present(issuer).bytes);
     this.#serialNumbers = new Set(entries.map(([serialNumber]) => hexOf(present(serialNumber).content)));
+    this.#hasKeys = [...this.#serialNumbers].some(isKeyEntry);
   }
 
   /** Whether the list has the name of the certificate's issuer. */
@@ -43,7 +46,11 @@ export class RevocationList {
   }
 
   lists(certificate: X509Certificate): boolean {
-    return this.#serialNumbers.has(hexOf(certificateFields(certificate).serialNumber));
+    return this.#serialNumbers.has(hexOf(certificateFields(certificate).serialNumber)) || this.listsKeyOf(certificate);
+  }
+
+  listsKeyOf(certificate: Pick<X509Certificate, "raw">): boolean {
+    return this.#hasKeys && this.hasSerialNumber(keyEntryOf(keyIdOf(certificate)));
   }
 
   /** @param hex as Node.js writes it, without the zero byte that keeps the number positive */

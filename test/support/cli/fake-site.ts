@@ -15,7 +15,7 @@ import type { HostFiles } from "../../../src/tools/apply/directory/ensemble-file
 import { HostShell } from "../../../src/tools/apply/host-shell.ts";
 import { settingsAmong } from "../../../src/tools/apply/host-state.ts";
 import { HostUnreachableError } from "../../../src/tools/apply/shell-session.ts";
-import { certificatesIn } from "../../../src/tools/certs/certificate-folders.ts";
+import { certificatesIn } from "../../../src/tools/certs/certified.ts";
 import { RolloutLock } from "../../../src/tools/rollout/rollout-lock.ts";
 import { RevocationList, revocationCode } from "../../../src/transport/tls/revocation-status.ts";
 import { pemBlocks } from "../../../src/transport/tls/stores/pem.ts";

@@ -1,9 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { type CertsVerb, certs } from "../../../src/cli/commands/security/certs/certs.ts";
 import { connect } from "../../../src/client/index.ts";
+import { CertificateFolders } from "../../../src/tools/certs/certificate-folders.ts";
 import { firstFailure, secureServer, tlsAs } from "../../support/security/secure-server.ts";
 
 it("menagerie certs revoke permanently revokes every certificate of a name, and no others", async () => {
@@ -42,4 +43,28 @@ it("menagerie certs revoke permanently revokes every certificate of a name, and 
 
   writeFileSync(join(dir, "authority/crl.pem"), "");
   expect(run("revoke", "bob")).toMatch(/^2 .*crl.pem is damaged/);
+});
+
+it("a server disconnects and rejects a renewal that the revoking copy has never seen", async () => {
+  const root = mkdtempSync(join(tmpdir(), "certs-revoke-"));
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  const revoking = new CertificateFolders(join(root, "revoking"), Date.now());
+  const older = new CertificateFolders(join(root, "older"), Date.now());
+  const tlsOf = (name: string) => tlsAs(older.serverFiles(name)["keystore.pem"]);
+  revoking.makeCa("CA", 10);
+  for (const name of ["alice", "bob"]) revoking.make(name, "client", [], 10);
+  cpSync(revoking.directory, older.directory, { recursive: true });
+  older.renew("alice");
+  const { certificates, lists } = revoking.trustFiles();
+  const { secure, write, expectLine } = await secureServer(
+    { "client.certReload": "true" },
+    { "ssl.trustStore.location": certificates, "ssl.crl.location": lists },
+  );
+  await using _alice = await connect(secure, { tls: tlsOf("alice") });
+
+  write("ssl.crl.location", readFileSync(revoking.revoke(["alice"])));
+  await expectLine(/closed the connections of a revoked certificate/);
+  for (const name of ["alice", "bob"]) older.renew(name);
+  expect(await firstFailure(secure, tlsOf("alice"))).toContain("has been revoked");
+  await (await connect(secure, { tls: tlsOf("bob") })).close();
 });

@@ -6,7 +6,8 @@ import type { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemb
 import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
-import { type Certified, certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
+import { type Certified, certificatesIn } from "../../../../src/tools/certs/certified.ts";
+import { dropPrevious } from "../../../../src/tools/certs/ca-replacement.ts";
 import { newRevocationList, revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { revocationListPem } from "../../../../src/transport/tls/revocation.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
@@ -63,7 +64,7 @@ function twoHosts() {
     } as ChangeRecord;
     for (const [at, host] of hosts.entries()) hosts[at] = { ...host, change };
     for (let round = 0; round < (mayRetire && folders.previous() ? 3 : 1); round++) step(mayRetire);
-    if (mayRetire && folders.previous() !== undefined) folders.dropPrevious();
+    if (mayRetire && folders.previous() !== undefined) dropPrevious(folders);
   };
   return { apply, certificates, folders, hosts, step, path, old: hosts[1]! };
 }
@@ -86,7 +87,7 @@ test.each([...fromCiTier(true), false])(
     expect(hosts.map((host) => accepts(host, old))).toEqual([false, false]);
     expect(certificateOf(hosts[1]!).publicKey.equals(certificateOf(old).publicKey)).toBe(false);
     expect(folders.find("b")).toMatchObject({ use: "server", hosts: ["b"] });
-    folders.dropPrevious();
+    dropPrevious(folders);
     expect([folders.previous(), certificatesIn(folders.serverFiles("a")["truststore.pem"]).length]).toEqual([
       undefined,
       1,
@@ -167,7 +168,7 @@ test("a directory from an old copy learns the revocations of the hosts", () => {
   certificates.catchUp([old]);
   expect(folders.trustFiles().lists).toBe(old.live["tls/crl.pem"]);
   certificates.catchUp([old, hosts[0]!]);
-  expect(folders.isRevoked(certificate)).toBe(true);
+  expect(folders.register.isRevoked(certificate)).toBe(true);
 });
 
 test("a host keeps another copy's list until the revocations or the expiry differ", () => {
@@ -226,7 +227,7 @@ test.each(DAMAGES)("a host's list with %s is repaired, and its revocations are k
   writeFileSync(path("authority/crl.pem"), old.live["tls/crl.pem"]!);
   certificates.catchUp([host]);
   const list = certificates.next(host, [host], NO_FILES, true)["tls/crl.pem"]!;
-  expect([list, folders.revoked()]).toEqual([intact, ["11"]]);
+  expect([list, folders.register.revoked()]).toEqual([intact, ["11"]]);
 });
 
 test.each(DAMAGES)("the replacement of a CA without its key repairs the latest list with %s", (_, damage) => {
@@ -316,7 +317,7 @@ test("text before the list stops neither a run nor a replacement", () => {
   apply();
   certificates.beginReplacement(hosts);
   apply(false);
-  expect(folders.revoked()).toEqual(["11"]);
+  expect(folders.register.revoked()).toEqual(["11"]);
 });
 
 test.each([[[]], [["11"]]])("a list of version 1 that revokes %j is read like ours", (revoked) => {
@@ -361,7 +362,7 @@ test("the files of another CA are edits, but those of a renewed CA are not", () 
 test("a damaged key or list is reported with its cause", () => {
   const { certificates, folders, old, path } = twoHosts();
   for (const name of ["a/keystore.pem", "authority/crl.pem"]) writeFileSync(path(name), "nonsense");
-  for (const read of [() => folders.find("a"), () => folders.isRevoked(certificateOf(old))])
+  for (const read of [() => folders.find("a"), () => folders.register.isRevoked(certificateOf(old))])
     expect(read).toThrow(expect.objectContaining({ cause: expect.any(Error) }));
   expect(() => certificates.catchUp([old])).toThrow(`${path("authority/crl.pem")} is damaged`);
 });
@@ -373,9 +374,9 @@ test("revocations outlast their list, and a line that is no serial number is an 
   expect(revokedSerialNumbers(folders.trustFiles().lists)).toEqual(["11"]);
   writeFileSync(path("authority/revoked"), "\uFEFF2a \r\n\r\n33");
   folders.revoke([], ["44"]);
-  expect(folders.revoked().sort()).toEqual(["11", "2A", "33", "44"]);
+  expect(folders.register.revoked().sort()).toEqual(["11", "2A", "33", "44"]);
   writeFileSync(path("authority/revoked"), "billing\n");
-  expect(() => folders.revoked()).toThrow("revoked is damaged");
+  expect(() => folders.register.revoked()).toThrow("revoked is damaged");
 });
 
 test("a revocation that arrives after a replacement has begun covers the holder's new key", () => {
@@ -384,6 +385,21 @@ test("a revocation that arrives after a replacement has begun covers the holder'
   certificates.beginReplacement(hosts);
   certificates.continueReplacement();
   const { certificate } = folders.renew("app");
-  folders.addRevoked([serialNumber]);
-  expect(folders.isRevoked(certificate)).toBe(true);
+  folders.register.addRevoked([serialNumber]);
+  expect(folders.register.isRevoked(certificate)).toBe(true);
+});
+
+test("a list of 0.5.0 gains its revoked keys, but not before the CA's key is at hand", () => {
+  const { certificates, folders, hosts, path } = twoHosts();
+  const { certificate } = folders.make("app", "client", [], 10);
+  const validToMs = Date.parse(folders.currentCa()!.validTo);
+  const content = { serialNumbers: [certificate.serialNumber], validFromMs: 0, validToMs };
+  writeFileSync(path("authority/crl.pem"), newRevocationList(content, folders.find("authority")));
+  const listsKeyAfter = (from: string, to: string): boolean => {
+    renameSync(path(from), path(to));
+    certificates.catchUp(hosts);
+    return new RevocationList(folders.trustFiles().lists).listsKeyOf(certificate);
+  };
+  expect(listsKeyAfter("authority/key.pem", "key")).toBe(false);
+  expect(listsKeyAfter("key", "authority/key.pem")).toBe(true);
 });

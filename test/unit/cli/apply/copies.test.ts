@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { parseChange } from "../../../../src/tools/apply/change-record.ts";
 import { unseenChanges } from "../../../../src/tools/apply/unseen-changes.ts";
-import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
+import { certificatesIn } from "../../../../src/tools/certs/certified.ts";
 import { directoryWith } from "../../../support/cli/directories.ts";
 import { installedHosts } from "../../../support/cli/fake-hosts.ts";
 import { combinations } from "../../../support/combinations.ts";

@@ -2,7 +2,7 @@
 import { appendFileSync, cpSync, readFileSync, rmSync } from "node:fs";
 import { expect } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
-import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
+import { certificatesIn } from "../../../../src/tools/certs/certified.ts";
 import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { FakeHost } from "../../../support/cli/fake-hosts.ts";
 import { FakeSite } from "../../../support/cli/fake-site.ts";
@@ -104,11 +104,10 @@ export async function runJobs(seed: number, where: "one" | "every"): Promise<voi
         const names = directory === "outdated" ? `app ${host.name}` : host.name;
         // Renewing the CAs renews every certificate.
         await site.menagerie(directory, `certs renew ${rng.below(2) === 0 ? "authority" : names}`);
+        const isAdmitted = () => site.admits("tls", read(`${directory}/certs/app/keystore.pem`));
+        expect(isAdmitted(), "the revoked client is admitted before the run").toBe(false);
         await quietly(directory);
-        expect(
-          site.admits("tls", read(`${directory}/certs/app/keystore.pem`)),
-          "the revoked client is admitted",
-        ).toBe(false);
+        expect(isAdmitted(), "the revoked client is admitted").toBe(false);
         expect(publicKey().equals(replacement), "the member has its new key").toBe(true);
       }
       await quietly("ensemble");

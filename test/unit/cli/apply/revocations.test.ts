@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { certificatesIn } from "../../../../src/tools/certs/certificate-folders.ts";
+import { certificatesIn } from "../../../../src/tools/certs/certified.ts";
 import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { FakeSite } from "../../../support/cli/fake-site.ts";
 import { fromCiTier } from "../../../support/suites/tiers.ts";
@@ -112,10 +112,19 @@ test("an unreadable key store does not prevent the revocation of another name", 
   expect(site.admits("tls", readFileSync(site.path("ensemble/certs/app/keystore.pem"), "utf8"))).toBe(false);
 });
 
-test("apply warns if it cannot read the key store of a revoked name", async () => {
-  const { site } = await revokedElsewhere();
-  const keyStore = site.path("ensemble/certs/app/keystore.pem");
-  rmSync(keyStore);
-  mkdirSync(keyStore);
-  expect(await site.menagerie("ensemble", "apply --yes")).toContain("certs/app cannot be read");
+test("a name whose key store is unreadable is revoked as far as it is recorded", async () => {
+  const site = await FakeSite.start();
+  await site.menagerie("ensemble", "certs client old");
+  forgetKeys(site, "ensemble");
+  await site.menagerie("ensemble", "certs client app");
+  const pathOf = (name: string): string => site.path(`ensemble/certs/${name}/keystore.pem`);
+  const keyStores = ["old", "app"].map((name) => readFileSync(pathOf(name), "utf8"));
+  writeFileSync(pathOf("old"), "damaged");
+  rmSync(pathOf("app"));
+  for (const name of ["app", "unrecorded"]) mkdirSync(pathOf(name), { recursive: true });
+
+  expect(await site.menagerie("ensemble", "certs revoke unrecorded", 2)).toContain("Correct the permissions");
+  for (const line of ["certs revoke old app", "apply --yes"])
+    expect((await site.menagerie("ensemble", line)).match(/\w+ cannot be read/g)).toEqual(["old cannot be read"]);
+  expect(keyStores.map((each) => site.admits("tls", each))).toEqual([false, false]);
 });

@@ -13,11 +13,9 @@ import {
 } from "../../../../tools/apply/directory/ensemble-plan.ts";
 import { updateHostFolders } from "../../../../tools/apply/directory/host-folders.ts";
 import { savedPlan } from "../../../../tools/apply/directory/saved-plan.ts";
-import {
-  CA_FOLDER,
-  CertificateFolders,
-  type Certified,
-} from "../../../../tools/certs/certificate-folders.ts";
+import { CA_FOLDER } from "../../../../tools/certs/file-names.ts";
+import { CertificateFolders } from "../../../../tools/certs/certificate-folders.ts";
+import { type Certified } from "../../../../tools/certs/certified.ts";
 import { CertsError } from "../../../../tools/certs/certs-error.ts";
 import type { Output } from "../../../print/output.ts";
 import { withExitCode } from "../../init/directory-errors.ts";
@@ -88,7 +86,7 @@ function issuersOf(
     each,
     args.filter(
       (name) =>
-        name === CA_FOLDER || each.has(name) || (includesDeleted && each.serialNumbersOf(name).length > 0),
+        name === CA_FOLDER || each.has(name) || (includesDeleted && each.register.issuedTo(name).length > 0),
     ),
   ]);
   for (const name of args) if (!issuers.some(([, names]) => names.includes(name))) folders.find(name);
@@ -180,7 +178,7 @@ function renewIn({ folders, authorities, args: names, options, nowMs, print }: C
   const prefix = authorities.length > 1 ? `${basename(folders.directory)}/` : "";
   const days = daysIn(options.days);
   const { found: all, problems } = everybody(folders);
-  const found = all.filter(({ certificate }) => !folders.isRevoked(certificate));
+  const found = all.filter(({ certificate }) => !folders.register.isRevoked(certificate));
   const due = found.filter((one) => isDue(one, nowMs));
   const chosen = new Set(
     (names.length === 0 ? due : names.map((name) => folders.find(name))).map(({ name }) => name),
@@ -197,9 +195,17 @@ function renewIn({ folders, authorities, args: names, options, nowMs, print }: C
 function revoke(call: Call): void {
   const { ensemble, args, nowMs, print } = call;
   const issuers = issuersOf(call, true);
+  // Early releases recorded no certificates, so only a readable key store shows what to revoke.
+  for (const [folders, names] of issuers)
+    for (const name of names) if (folders.register.issuedTo(name).length === 0) folders.find(name);
   // By an entry that the hosts lack, `apply` knows to revoke what other copies of the directory have issued too.
-  if (ensemble !== undefined) for (const [folders, names] of issuers) folders.reserveSerialNumbers(names);
+  if (ensemble !== undefined) for (const [folders, names] of issuers) folders.register.reserveSerialNumbers(names);
   const [path] = issuers.map(([folders, names]) => folders.revoke(names));
+  for (const [folders, names] of issuers)
+    for (const name of folders.recordHolders().filter((each) => names.includes(each)))
+      print(
+        `Warning: the key store in ${join(folders.directory, name)} cannot be read, and its key is not recorded. Make it readable and revoke it again, because its latest certificate may still be valid.`,
+      );
   for (const name of args) print(`${name}: revoked`);
   if (args.length === 0)
     print("No name was given, so nothing was revoked. The list has only earlier revocations.");
@@ -244,7 +250,7 @@ function list({ folders, ensemble, args: [name], options, nowMs, print }: Call):
   const rows = found.map((one) => {
     const hasExpired = Date.parse(one.certificate.validTo) < nowMs;
     const age = hasExpired ? "expired" : isDue(one, nowMs) ? "due" : "";
-    const state = folders.isRevoked(one.certificate) ? "revoked" : age;
+    const state = folders.register.isRevoked(one.certificate) ? "revoked" : age;
     return [one.name, one.use === CA_FOLDER ? "" : one.use, endOf(one), state, one.hosts.join(" ")];
   });
   if (options.json)
