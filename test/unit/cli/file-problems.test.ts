@@ -66,7 +66,7 @@ describe("a data directory that is a file", () => {
     const { code, err } = await outcome(initialize, []);
     expect(code).toBe(1);
     expect(err).toBe(
-      `ENOTDIR: not a directory, lstat '${dataDir}/myid'. Correct the path: a part of it is a file\n`,
+      `ENOTDIR: not a directory, scandir '${dataDir}'. Correct the path: a part of it is a file\n`,
     );
   });
 

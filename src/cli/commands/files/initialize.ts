@@ -2,7 +2,6 @@ import {
   accessSync,
   constants,
   existsSync,
-  lstatSync,
   readdirSync,
   realpathSync,
   rmSync,
@@ -142,8 +141,11 @@ async function reject({ configFile, isForced }: InitializeOptions): Promise<stri
 function makeDirectories({ configFile, myid }: InitializeOptions): string {
   const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
   const directories = new Set([dataDir ?? "", dataLogDir ?? dataDir ?? ""]);
-  // An unusable dataLogDir must fail the command before anything in dataDir is deleted.
-  if (directories.size > 1) checkWritable(dataLogDir!);
+  // A failure midway would leave a server with only some of its files, so both directories are checked first.
+  for (const directory of directories) {
+    if (existsSync(directory)) checkRemovable(directory, "version-2");
+    else makeDirectory(directory);
+  }
   for (const directory of directories) {
     rmSync(`${directory}/myid`, { force: true });
     rmSync(`${directory}/version-2`, { recursive: true, force: true });
@@ -156,10 +158,10 @@ function makeDirectories({ configFile, myid }: InitializeOptions): string {
     : `Using myid of ${myid}`;
 }
 
-/** Throws unless `version-2` can be emptied and created in `directory`. */
-function checkWritable(directory: string): void {
-  const data = `${directory}/version-2`;
-  if (!existsSync(data)) makeDirectory(data);
-  accessSync(directory, constants.W_OK);
-  if (lstatSync(data).isDirectory() && readdirSync(data).length > 0) accessSync(data, constants.W_OK);
+/** Throws unless the permissions allow replacing the entry `only`, or else deleting all. It follows no link. */
+function checkRemovable(directory: string, only?: string): void {
+  const entries = readdirSync(directory, { withFileTypes: true });
+  if (only !== undefined || entries.length > 0) accessSync(directory, constants.W_OK | constants.X_OK);
+  for (const entry of entries)
+    if (entry.isDirectory() && (only === undefined || entry.name === only)) checkRemovable(`${directory}/${entry.name}`);
 }
