@@ -1,3 +1,4 @@
+import { fstatSync } from "node:fs";
 import { PROGRAM } from "./definitions/index.ts";
 import { runCommandLine } from "./frame/run-command-line.ts";
 import { processOutput } from "./print/output.ts";
@@ -17,5 +18,6 @@ process.exit(
     output: processOutput,
     prompt: async () => (await import("./frame/terminal-prompt.ts")).terminalPrompt(),
     readInput: async () => (await import("node:stream/consumers")).buffer(process.stdin),
+    isInputRedirected: () => process.stderr.isTTY && !fstatSync(0).isCharacterDevice(),
   }),
 );

@@ -52,6 +52,8 @@ export interface ProgramContext {
   prompt(): Promise<((text: string) => Promise<string>) | undefined>;
   /** Reads all of standard input. */
   readInput(): Promise<Uint8Array>;
+  /** Whether input is redirected at a terminal. Elsewhere, as under cron or ssh, a pipe shows no intent. */
+  isInputRedirected?(): boolean;
 }
 
 /** A parsed command line. */

@@ -19,6 +19,9 @@ export interface DataOptions extends Pick<WatchableOptions, "watch" | "lineariza
 export async function showData(path: string, options: DataOptions, context: ViewContext): Promise<object> {
   const { client, out, outBytes, paint } = context;
   const { data, stat } = await client.get(path, { watch: options.watch, linearizable: options.linearizable });
+  // The shell, which has no `outBytes`, stays as silent as Apache's.
+  if (options.hex && options.base64 && outBytes !== undefined)
+    context.err("Warning: --base64 has no effect together with --hex.");
   const format = options.hex ? hexDump : options.base64 ? base64 : undefined;
   if (format !== undefined) out(format(data ?? Buffer.from("null")));
   else if (outBytes !== undefined && (options.raw || (!paint.isTerminal && isBinary(data)))) {

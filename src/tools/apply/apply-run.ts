@@ -63,6 +63,8 @@ export class ApplyRun {
     print(
       `Done. Members up to date and serving: ${deployment.hosts.length} of ${deployment.plan.hosts.length}.`,
     );
+    if (deployment.options.skippedIds.length > 0)
+      print("Warning: a skipped host gets no settings or revocations until you apply without --skip.");
     if (isChangingOver(deployment))
       print(
         `The clients' old CA is still trusted. Give each application its new folder from ${deployment.clientCa.folders.directory}, and then run menagerie apply --retire-cas.`,
@@ -102,8 +104,11 @@ export class ApplyRun {
     const problem = missingCas(deployment);
     if (problem !== undefined && !replaceCas) throw new RolloutStoppedError(problem);
     const hasUnseen = reviewUnseen(deployment, edits, replaceCas && !deployment.plan.isAdopted, print);
-    if (replaceCas && (problem !== undefined || !isChangingOver(deployment)) && !(await this.#replaceCas()))
-      return false;
+    if (replaceCas && problem === undefined && isChangingOver(deployment))
+      print("Warning: this run creates no CAs, but continues an earlier replacement. --retire-cas ends that.");
+    else if (replaceCas && !(await this.#replaceCas())) return false;
+    if (deployment.options.retiresCas && !isChangingOver(deployment))
+      print("Warning: no CA is being replaced, so there is none to retire. --replace-cas creates new ones.");
     prepareCertificates(deployment, print);
     const hasEdits = reviewEdits(deployment, edits, print);
     const hasWork = await reviewHosts(deployment, print);

@@ -20,6 +20,7 @@ export class EntryFilter {
   /** The subtree's path with a slash at its end. */
   readonly #prefix: string | undefined;
   readonly #session: Int64 | undefined;
+  #hasFoundPath = false;
 
   /** @throws ToolkitError naming the option that is wrong */
   constructor({ path, session, from, to }: FilterOptions, nowMs: number) {
@@ -41,7 +42,15 @@ export class EntryFilter {
   /** Whether one of the paths lies in the subtree. Without `--path`, this also holds for an empty list. */
   hasPath(paths: readonly (string | null)[]): boolean {
     const prefix = this.#prefix;
-    return prefix === undefined || paths.some((path) => `${path}/`.startsWith(prefix));
+    const isFound = prefix === undefined || paths.some((path) => `${path}/`.startsWith(prefix));
+    this.#hasFoundPath ||= isFound;
+    return isFound;
+  }
+
+  /** Call it after the listing. Without it, a misspelt path looks like a subtree in which nothing has happened. */
+  warnOfUnmatchedPath(print: (text: string) => void): void {
+    if (this.#prefix !== undefined && !this.#hasFoundPath)
+      print("Warning: no entry matches --path. A path has no wildcards, and includes its descendants.\n");
   }
 
   hasSession(id: Int64): boolean {

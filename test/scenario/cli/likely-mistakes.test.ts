@@ -10,6 +10,7 @@ const variables = () => ({ MENAGERIE_SERVER: world.server.connectString });
 const menagerie = (line: string) => runMenagerie(line.split(" "), { variables: variables() });
 
 test.each([
+  ["get ROOT -b -x", "--base64 has no effect"],
   ["set ROOT -", "--file -"],
   ["set ROOT --file -", "standard input is empty"],
   ["create ROOT/a --acl digest:bob:s3cr3t:r", "needs a hash"],
@@ -31,6 +32,24 @@ test.each([`acl set ROOT digest:bob:${"A".repeat(27)}=:r`, "find ROOT --larger-t
     expect(await menagerie(line.replace("ROOT", await world.plant()))).toMatchObject({ code: 0, err: "" });
   },
 );
+
+test("create warns of redirected input only if it has no data", async () => {
+  const root = await world.plant();
+  const create = (...args: string[]) =>
+    runMenagerie(["create", ...args], { variables: variables(), isInputRedirected: () => true });
+  expect(await create(`${root}/a`)).toMatchObject({ code: 0, err: expect.stringContaining("--file -") });
+  expect(await create(`${root}/b`, "")).toMatchObject({ code: 0, err: "" });
+});
+
+test.each([
+  ["*.log\n", true],
+  ["/*\r\n!/zoo.cfg\r\n", false],
+])("init with the .gitignore %j warns of its keys: %s", async (text, warns) => {
+  const dir = directoryWith();
+  writeFileSync(`${dir}/.gitignore`, text);
+  const { code, err } = await menagerie(`init zk1.invalid --dir ${dir}`);
+  expect([code, err.includes("private keys")]).toEqual([0, warns]);
+});
 
 test("initialize warns of an id that is no number", async () => {
   const dir = directoryWith();

@@ -88,6 +88,10 @@ test("a suggested rule is tried, enforced on every member, kept through a restar
       code: 0,
       err: expect.stringContaining("matches no"),
     });
+  expect(await rule("add subtree /kafka write=sasl:kafak")).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("admits sasl:kafak, which no server has seen"),
+  });
 });
 
 test("the dashboard lets only an administrator see and change the rules", async () => {

@@ -122,3 +122,8 @@ test("a truncated snapshot is printed up to the truncation", async () => {
     stderr: expect.stringContaining("is not an intact snapshot"),
   });
 });
+
+test("a --path that matches nothing gets a warning", async () => {
+  for (const list of [log, snapshot])
+    expect(await list({ path: "/app/*" })).toMatchObject({ code: 0, stdout: "", stderr: expect.stringContaining("no entry matches --path") });
+});

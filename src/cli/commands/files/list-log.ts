@@ -26,6 +26,7 @@ export function listLog(places: readonly string[], options: LogListingOptions, o
   if (options.setAside) {
     for (const { txn, set } of setAsideTxns(places, output, reportDamage))
       output.out(txnLines(txn, filter, options, set));
+    filter.warnOfUnmatchedPath(output.err);
     return exitCode;
   }
   for (const { name } of setsAt(places).filter(({ state }) => state === "doubtful"))
@@ -34,6 +35,7 @@ export function listLog(places: readonly string[], options: LogListingOptions, o
     );
   for (const file of places.flatMap((place) => logFilesAt(place, filter)))
     for (const txn of intactTxns(file, reportDamage)) output.out(txnLines(txn, filter, options));
+  filter.warnOfUnmatchedPath(output.err);
   return exitCode;
 }
 

@@ -19,7 +19,7 @@ export interface SnapshotListingOptions extends ListingOptions {
 export async function listSnapshot(
   place: string,
   options: SnapshotListingOptions,
-  { out }: Output,
+  { out, err }: Output,
 ): Promise<number> {
   const filter = new EntryFilter(options, Date.now());
   const acls = new Map<number, string[] | undefined>([[OPEN_ACL_ID, ["world:anyone:cdrwa"]]]);
@@ -51,6 +51,7 @@ export async function listSnapshot(
     },
   });
   if (damage !== undefined) throw new ToolkitError(`${damage}. What was printed may be incomplete or wrong.`);
+  if (!options.sessions) filter.warnOfUnmatchedPath(err);
   return 0;
 }
 

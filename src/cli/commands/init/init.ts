@@ -37,6 +37,7 @@ import {
 } from "../../../tools/apply/directory/server-files.ts";
 import { CertificateFolders } from "../../../tools/certs/certificate-folders.ts";
 import { CertsError } from "../../../tools/certs/certs-error.ts";
+import { readIfThere } from "../../../tools/certs/private-files.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import { withExitCode } from "./directory-errors.ts";
@@ -67,6 +68,10 @@ export function init({ args, flags, output }: Invocation<InitFlags>): number {
   const directory = resolve(flags.dir);
   try {
     output.out(flags.add ? addHosts(directory, args) : create(directory, args, flags));
+    if (!/^\/?\*$/m.test(readIfThere(directory, ".gitignore") ?? ""))
+      output.err(
+        `Warning: the existing .gitignore was kept, and may let Git take the private keys. It needs these lines:\n${IGNORE_FILE}`,
+      );
     return CliExit.ok;
   } catch (error) {
     if (!(error instanceof CertsError || (error instanceof Error && "syscall" in error)))

@@ -11,6 +11,7 @@ import {
 import { wallMs } from "../../../base/real-time.ts";
 import { formatTable } from "../../../base/table.ts";
 import { counted, shellWord } from "../../../base/text.ts";
+import { isNamed } from "../../../core/access/rules/client-access.ts";
 import { parseRule, RuleError } from "../../../core/access/rules/rule.ts";
 import { authoritiesText } from "../../../protocol/rule-authorities.ts";
 import type { RuleStatus, RulesReport } from "../../../protocol/rules.ts";
@@ -85,8 +86,26 @@ async function added(sessions: MemberSessions, id: string): Promise<Result> {
       ...authorityLines(reports),
       ...(status.reportOnly ? [next] : []),
     ],
-    warnings: ruleWarnings(reports, id),
+    warnings: [...ruleWarnings(reports, id), ...(await unknownWriters(sessions, status))],
   };
+}
+
+/** A misspelt login after `write=` is valid, and locks out the application that it was meant to admit. */
+async function unknownWriters({ clients }: MemberSessions, { id, rule, source }: RuleStatus): Promise<string[]> {
+  if (!rule.includes(" write=")) return [];
+  const { name, writers = [] } = parseRule(source ?? rule);
+  const lists = (await Promise.all(clients.map(readWriters)))
+    .flatMap((each) => each ?? [])
+    .filter(({ subtree }) => name === "/" || `${name}/`.startsWith(`${subtree}/`));
+  // A server records no names where there are too many.
+  if (lists.some((list) => list.writers === null)) return [];
+  const seen = lists.flatMap((list) => list.writers ?? []);
+  return writers
+    .filter((writer) => !writer.startsWith("ip:") && !seen.some((each) => isNamed(each, writer)))
+    .map(
+      (writer) =>
+        `Rule ${id} admits ${writer.replace(/^(digest:[^:]*):.*/, "$1:x")}, which no server has seen write in ${name} since its start. If it is misspelt, \`menagerie rule list\` will show the rejected client.`,
+    );
 }
 
 function authorityLines([report]: readonly RulesReport[]): string[] {

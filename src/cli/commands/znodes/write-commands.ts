@@ -104,6 +104,8 @@ export async function set(invocation: Invocation<SetFlags>): Promise<number> {
 export async function create(invocation: Invocation<CreateFlags>): Promise<number> {
   const { args, flags } = invocation;
   const data = (await dataOf(invocation)) ?? null;
+  if (data === null && invocation.isInputRedirected?.())
+    warn(invocation, "Warning: the znode gets no data. To store standard input, use --file -.");
   return withSession(invocation, async (context) => {
     const path = args[0]!;
     checkPath(path, flags.sequential ? "sequential" : "path");

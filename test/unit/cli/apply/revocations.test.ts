@@ -128,3 +128,13 @@ test("a name whose key store is unreadable is revoked as far as it is recorded",
     expect((await site.menagerie("ensemble", line)).match(/\w+ cannot be read/g)).toEqual(["old cannot be read"]);
   expect(keyStores.map((each) => site.admits("tls", each))).toEqual([false, false]);
 });
+
+test("apply warns if a flag leaves keys valid that the operator may take for withdrawn", async () => {
+  const site = await FakeSite.start();
+  const apply = (flags: string) => site.menagerie("ensemble", `apply --yes ${flags}`);
+  expect(await apply("--retire-cas")).toContain("none to retire");
+  expect(await apply("--skip 3")).toContain("no settings or revocations");
+  expect(await apply("--replace-cas")).not.toContain("Warning");
+  expect(await apply("--replace-cas --dry-run")).toContain("creates no CAs");
+  expect(await apply("--retire-cas --dry-run")).not.toContain("Warning");
+});
