@@ -86,14 +86,20 @@ export class CertificateFolders {
   recordHolders(): string[] {
     const unreadable: string[] = [];
     for (const name of readdirSync(this.directory)) {
-      try {
-        this.register.record(name, new X509Certificate(this.#read(name, KEY_STORE)));
-      } catch (error) {
-        // A key store that was given to its application's user must not prevent a revocation.
-        if (!["ENOENT", "ENOTDIR"].includes(codeOf(error))) unreadable.push(name);
-      }
+      const certificates = this.#certificatesOf(name);
+      if (certificates === undefined) unreadable.push(name);
+      else this.register.record(name, ...certificates);
     }
     return unreadable.filter((name) => !this.register.issuedTo(name).some(({ keyId }) => keyId));
+  }
+
+  /** Undefined if the key store is unreadable, as after it was given to its application's user. */
+  #certificatesOf(name: string): X509Certificate[] | undefined {
+    try {
+      return [new X509Certificate(this.#read(name, KEY_STORE))];
+    } catch (error) {
+      return ["ENOENT", "ENOTDIR"].includes(codeOf(error)) ? [] : undefined;
+    }
   }
 
   /** Takes over what another copy of this CA has issued: a key store, or the CA's renewed certificate. */
@@ -125,7 +131,8 @@ export class CertificateFolders {
     // Without the CA's key, the command fails, and must leave no revocation behind.
     this.find(CA_FOLDER);
     this.recordHolders();
-    const issued = names.flatMap((name) => this.register.issuedTo(name));
+    // The register does not find a folder whose name has a space, or was typed in another case on macOS.
+    const issued = names.flatMap((name) => [...this.register.issuedTo(name), ...(this.#certificatesOf(name) ?? [])]);
     this.register.addRevoked([...serialNumbers, ...issued.map(({ serialNumber }) => serialNumber)]);
     this.signLists();
     return join(this.directory, CA_FOLDER, REVOCATION_FILE);

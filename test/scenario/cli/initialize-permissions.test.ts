@@ -1,9 +1,8 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { buildSync } from "esbuild";
 import { expect, onTestFinished, test } from "vitest";
-import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 const NOBODY = 65_534;
 const FILES = ["data/myid", "data/version-2/snapshot.1", "log/version-2/log.1", "log/version-2/old/log.0"];
@@ -24,7 +23,8 @@ const PROGRAM = buildSync({
 }).outputFiles[0]!.text;
 
 function installation() {
-  const root = temporaryDirectory("initialize");
+  // Root's TMPDIR may be closed to other users.
+  const root = mkdtempSync("/tmp/menagerie-initialize-");
   const path = (name: string): string => join(root, name);
   onTestFinished(() => {
     execFileSync("chmod", ["-R", "u+rwx", root]);

@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -62,7 +62,8 @@ it("a server disconnects and rejects a renewal that the revoking copy has never 
   );
   await using _alice = await connect(secure, { tls: tlsOf("alice") });
 
-  write("ssl.crl.location", readFileSync(revoking.revoke(["alice"])));
+  renameSync(join(revoking.directory, "alice"), join(revoking.directory, "alice leaked"));
+  write("ssl.crl.location", readFileSync(revoking.revoke(["alice leaked"])));
   await expectLine(/closed the connections of a revoked certificate/);
   for (const name of ["alice", "bob"]) older.renew(name);
   expect(await firstFailure(secure, tlsOf("alice"))).toContain("has been revoked");

@@ -51,7 +51,7 @@ export async function listSnapshot(
     },
   });
   if (damage !== undefined) throw new ToolkitError(`${damage}. What was printed may be incomplete or wrong.`);
-  if (!options.sessions) filter.warnOfUnmatchedPath(err);
+  filter.warnOfUnmatchedPath(err);
   return 0;
 }
 
