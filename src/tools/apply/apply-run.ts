@@ -105,7 +105,9 @@ export class ApplyRun {
     if (problem !== undefined && !replaceCas) throw new RolloutStoppedError(problem);
     const hasUnseen = reviewUnseen(deployment, edits, replaceCas && !deployment.plan.isAdopted, print);
     if (replaceCas && problem === undefined && isChangingOver(deployment))
-      print("Warning: this run creates no CAs, but continues an earlier replacement. --retire-cas ends that.");
+      print(
+        "Warning: this run creates no CAs, but continues an earlier replacement. --retire-cas ends that.",
+      );
     else if (replaceCas && !(await this.#replaceCas())) return false;
     if (deployment.options.retiresCas && !isChangingOver(deployment))
       print("Warning: no CA is being replaced, so there is none to retire. --replace-cas creates new ones.");

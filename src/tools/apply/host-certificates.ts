@@ -2,9 +2,9 @@ import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import { keyIdOf } from "../../transport/tls/key-entry.ts";
 import { adoptPreviousLists, forgetPrevious, setPrevious, succeedPrevious } from "../certs/ca-replacement.ts";
-import { CA_FOLDER } from "../certs/file-names.ts";
 import { CertificateFolders, type TrustFiles } from "../certs/certificate-folders.ts";
 import { certificatesIn } from "../certs/certified.ts";
+import { CA_FOLDER } from "../certs/file-names.ts";
 import { listsOf, revokedSerialNumbers, revokesAll, usableToMs } from "../certs/revocation-list.ts";
 import { RolloutStoppedError } from "../rollout/rolling-change.ts";
 import type { CaRecord } from "./change-record.ts";
@@ -74,7 +74,10 @@ export class HostCertificates {
     const delaysLists =
       phase === "none" && hosts.some((each) => isInstalled(each) && this.#hasRevokedKey(each));
     const ownKey = files.versionsOf(this.#keys, host).at(-1);
-    if (ownKey === undefined && this.folders.register.isRevoked(this.folders.find(folderOf(host)).certificate))
+    if (
+      ownKey === undefined &&
+      this.folders.register.isRevoked(this.folders.find(folderOf(host)).certificate)
+    )
       throw new RolloutStoppedError(
         `The certificate of ${host.name} is revoked. Remove that member, or delete ${join(this.folders.directory, folderOf(host))} to get a new key.`,
       );
@@ -203,7 +206,8 @@ export class HostCertificates {
       (each) => includesKey([ca], each) && isIssuedBy(each, [ca]) && ageGap(each, ca) > 0,
     );
     if (renewedCa !== undefined) folders.adopt(CA_FOLDER, `${renewedCa}`);
-    if (theirs === undefined || !isIssuedBy(theirs, this.#ownCas()) || folders.register.isRevoked(theirs)) return;
+    if (theirs === undefined || !isIssuedBy(theirs, this.#ownCas()) || folders.register.isRevoked(theirs))
+      return;
     const ours = folders.has(name) ? folders.find(name).certificate : undefined;
     const line = `${name} ${theirs.serialNumber}`;
     const isRecorded = host.change?.cas[this.authority.source].issued.includes(line);

@@ -98,9 +98,7 @@ export class CaRegister {
   #serialNumbersIn(file: string): string[] {
     const lines = this.#lines(file).map((line) => line.toUpperCase());
     if (lines.every((line) => SERIAL_NUMBER.test(line))) return lines;
-    throw new CertsError(
-      `${join(this.#folder, file)} is damaged: each line must be one serial number`,
-    );
+    throw new CertsError(`${join(this.#folder, file)} is damaged: each line must be one serial number`);
   }
 
   #lines(file: string): string[] {

@@ -13,8 +13,7 @@ import { pemOf } from "./stores.ts";
 /** Begins to replace the CA that the servers trust, whose key may be lost. {@link succeedPrevious} follows. */
 export function setPrevious(folders: CertificateFolders, { certificates, lists }: TrustFiles): void {
   const own = folders.usableCa();
-  const isOwn =
-    own !== undefined && certificatesIn(certificates).every((ca) => ca.checkPrivateKey(own.key));
+  const isOwn = own !== undefined && certificatesIn(certificates).every((ca) => ca.checkPrivateKey(own.key));
   // Any other CA here is that of an outdated copy, and must not be taken for the successor.
   if (!isOwn) rmSync(join(folders.directory, CA_FOLDER, KEY_FILE), { force: true });
   makeFolder(join(folders.directory, CA_FOLDER), PREVIOUS, {
@@ -75,9 +74,9 @@ export function forgetPrevious(folders: CertificateFolders): void {
 
 /** The servers and clients that are not revoked. */
 function holdersIn(folders: CertificateFolders): Certified[] {
-  return folders.names()
+  return folders
+    .names()
     .slice(1)
     .map((name) => folders.find(name))
     .filter(({ certificate }) => !folders.register.isRevoked(certificate));
 }
-

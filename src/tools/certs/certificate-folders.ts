@@ -5,7 +5,15 @@ import { decodeText } from "../../base/decode-text.ts";
 import { codeOf } from "../../storage/node-errors.ts";
 import { isKeyEntry } from "../../transport/tls/key-entry.ts";
 import { CaRegister } from "./ca-register.ts";
-import { type Certified, CLOCKS_APART_MS, certificatesIn, certify, daysOf, newKey, parseHolder } from "./certified.ts";
+import {
+  type Certified,
+  CLOCKS_APART_MS,
+  certificatesIn,
+  certify,
+  daysOf,
+  newKey,
+  parseHolder,
+} from "./certified.ts";
 import { CertsError } from "./certs-error.ts";
 import { CA_FOLDER, CERTIFICATE_FILE, KEY_FILE, PREVIOUS, REVOCATION_FILE } from "./file-names.ts";
 import { makeFolder, readIfThere, replaceFiles } from "./private-files.ts";
@@ -132,7 +140,10 @@ export class CertificateFolders {
     this.find(CA_FOLDER);
     this.recordHolders();
     // The register does not find a folder whose name has a space, or was typed in another case on macOS.
-    const issued = names.flatMap((name) => [...this.register.issuedTo(name), ...(this.#certificatesOf(name) ?? [])]);
+    const issued = names.flatMap((name) => [
+      ...this.register.issuedTo(name),
+      ...(this.#certificatesOf(name) ?? []),
+    ]);
     this.register.addRevoked([...serialNumbers, ...issued.map(({ serialNumber }) => serialNumber)]);
     this.signLists();
     return join(this.directory, CA_FOLDER, REVOCATION_FILE);
@@ -147,8 +158,7 @@ export class CertificateFolders {
       const text = this.#readIfThere(join(folder, REVOCATION_FILE));
       const [list] = ca === undefined ? [] : listsOf(ca, text);
       const isComplete = list !== undefined && revokesAll(list, serialNumbers);
-      const isValid =
-        isComplete && list === text && usableToMs(list, this.nowMs) === Date.parse(ca!.validTo);
+      const isValid = isComplete && list === text && usableToMs(list, this.nowMs) === Date.parse(ca!.validTo);
       // An operator may keep the key elsewhere, and needs it only for a new revocation. Lists up to 0.5.0 name no keys.
       if (isValid || (list && revokesAll(list, withoutKeys) && this.usableCa() === undefined)) continue;
       const issuer = this.find(join(CA_FOLDER, folder));

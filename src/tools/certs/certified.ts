@@ -1,4 +1,10 @@
-import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
+import {
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  X509Certificate,
+} from "node:crypto";
 import { pemBlocks } from "../../transport/tls/stores/pem.ts";
 import { type CertificateContent, newCertificate, SERVER_USE } from "./new-certificate.ts";
 
@@ -17,7 +23,11 @@ export interface Certified {
 }
 
 /** Issues a certificate that does not outlast its issuer. Without one, it is self-signed. */
-export function certify({ key, days, ...names }: Omit<Certified, "certificate"> & { readonly days: number }, nowMs: number, issuer?: Certified): X509Certificate {
+export function certify(
+  { key, days, ...names }: Omit<Certified, "certificate"> & { readonly days: number },
+  nowMs: number,
+  issuer?: Certified,
+): X509Certificate {
   const endMs = issuer === undefined ? Number.POSITIVE_INFINITY : Date.parse(issuer.certificate.validTo);
   const validFromMs = nowMs - CLOCKS_APART_MS;
   const validToMs = Math.min(nowMs + days * DAY_MS, endMs);

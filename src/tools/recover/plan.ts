@@ -104,7 +104,9 @@ export function planKeep(
   ];
   const notMissing = without.filter((id) => !missing.includes(id));
   if (notMissing.length > 0)
-    lines.push(`Warning: --without has no effect on ${servers(notMissing)}. It only confirms that the files of a known member are lost, and removes no member.`);
+    lines.push(
+      `Warning: --without has no effect on ${servers(notMissing)}. It only confirms that the files of a known member are lost, and removes no member.`,
+    );
   if (forceNewCluster) {
     lines.push(
       `${membersFileOf(kept.config!)} is rewritten with server ${keep} as the only member.`,

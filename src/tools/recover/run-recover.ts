@@ -59,7 +59,9 @@ export async function runRecover(
   const disk = createNodeDisk();
   const { local, remote } = resolveSources(paths, options.dataLogDir, flags);
   if (options.acknowledge && local.length > 0 && remote.length > 0)
-    terminal.err(`Warning: a report cannot be acknowledged. Run this on ${servers(remote.map(({ id }) => id))} too.\n`);
+    terminal.err(
+      `Warning: a report cannot be acknowledged. Run this on ${servers(remote.map(({ id }) => id))} too.\n`,
+    );
   if (options.acknowledge) return await acknowledge(disk, local, terminal);
   const changed =
     isChoice && !options.dryRun ? local.filter(({ id }) => options.discard?.includes(id) ?? true) : [];

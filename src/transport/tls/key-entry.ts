@@ -10,7 +10,9 @@ import { present } from "./stores/asn1.ts";
 
 /** The SHA-256 hash of a certificate's SubjectPublicKeyInfo, in hexadecimal. */
 export function keyIdOf(certificate: Pick<X509Certificate, "raw">): string {
-  return createHash("sha256").update(present(certificateParts(certificate).publicKey).bytes).digest("hex");
+  return createHash("sha256")
+    .update(present(certificateParts(certificate).publicKey).bytes)
+    .digest("hex");
 }
 
 /** It has the 20 bytes that RFC 5280 allows. The first is fixed, which keeps the number positive. */

@@ -64,7 +64,7 @@ function verifyErrorOf(socket: TLSSocket): VerifyError | null {
 /** A chain that OpenSSL rejects is validated again by Java's rules. */
 function trustRejection(
   socket: TLSSocket,
-  leaf: Buffer,
+  leaf: PeerCertificate["raw"],
   error: VerifyError | null,
   { trust, role, nowMs }: PeerRules,
 ): Rejection | undefined {

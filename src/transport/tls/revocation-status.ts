@@ -46,7 +46,10 @@ export class RevocationList {
   }
 
   lists(certificate: X509Certificate): boolean {
-    return this.#serialNumbers.has(hexOf(certificateFields(certificate).serialNumber)) || this.listsKeyOf(certificate);
+    return (
+      this.#serialNumbers.has(hexOf(certificateFields(certificate).serialNumber)) ||
+      this.listsKeyOf(certificate)
+    );
   }
 
   listsKeyOf(certificate: Pick<X509Certificate, "raw">): boolean {

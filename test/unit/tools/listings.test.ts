@@ -125,5 +125,9 @@ test("a truncated snapshot is printed up to the truncation", async () => {
 
 test("a --path that matches nothing gets a warning", async () => {
   for (const list of [log, snapshot])
-    expect(await list({ path: "/app/*" })).toMatchObject({ code: 0, stdout: "", stderr: expect.stringContaining("no entry matches --path") });
+    expect(await list({ path: "/app/*" })).toMatchObject({
+      code: 0,
+      stdout: "",
+      stderr: expect.stringContaining("no entry matches --path"),
+    });
 });

@@ -419,6 +419,12 @@ describe("set-aside txns", () => {
 
 it("warns of members on which a flag has no effect", async () => {
   const sources = [member(1), await reportFile(member(2))];
-  expect(await recover(sources, { keep: 1, without: [2, 3, 9], dryRun: true })).toMatchObject({ code: 0, stdout: expect.stringContaining("no effect on servers 2, 9.") });
-  expect(await recover(sources, { acknowledge: true })).toMatchObject({ code: 0, stderr: expect.stringContaining("on server 2 too") });
+  expect(await recover(sources, { keep: 1, without: [2, 3, 9], dryRun: true })).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("no effect on servers 2, 9."),
+  });
+  expect(await recover(sources, { acknowledge: true })).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("on server 2 too"),
+  });
 });

@@ -163,5 +163,6 @@ function checkRemovable(directory: string, only?: string): void {
   const entries = readdirSync(directory, { withFileTypes: true });
   if (only !== undefined || entries.length > 0) accessSync(directory, constants.W_OK | constants.X_OK);
   for (const entry of entries)
-    if (entry.isDirectory() && (only === undefined || entry.name === only)) checkRemovable(`${directory}/${entry.name}`);
+    if (entry.isDirectory() && (only === undefined || entry.name === only))
+      checkRemovable(`${directory}/${entry.name}`);
 }

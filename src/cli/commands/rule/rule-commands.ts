@@ -91,7 +91,10 @@ async function added(sessions: MemberSessions, id: string): Promise<Result> {
 }
 
 /** A misspelt login after `write=` is valid, and locks out the application that it was meant to admit. */
-async function unknownWriters({ clients }: MemberSessions, { id, rule, source }: RuleStatus): Promise<string[]> {
+async function unknownWriters(
+  { clients }: MemberSessions,
+  { id, rule, source }: RuleStatus,
+): Promise<string[]> {
   if (!rule.includes(" write=")) return [];
   const { name, writers = [] } = parseRule(source ?? rule);
   const lists = (await Promise.all(clients.map(readWriters)))

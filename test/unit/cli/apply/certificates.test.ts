@@ -6,8 +6,8 @@ import type { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemb
 import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
-import { type Certified, certificatesIn } from "../../../../src/tools/certs/certified.ts";
 import { dropPrevious } from "../../../../src/tools/certs/ca-replacement.ts";
+import { type Certified, certificatesIn } from "../../../../src/tools/certs/certified.ts";
 import { newRevocationList, revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { revocationListPem } from "../../../../src/transport/tls/revocation.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";

@@ -97,33 +97,36 @@ describe.skipIf(lacksGit())("a directory in Git", () => {
     expect(recorded()).toBe(first);
   });
 
-  test.each([true, false])("applies at depth 1 only what follows the hosts' commit (can fetch: %s)", async (canFetch) => {
-    const { commit, directory, expectApplied, expectStop, recorded } = await checkout();
-    const setting = commit(100);
-    const neverApplied = commit(200);
-    commit(300);
-    const revert = commit();
-    const remote = join(directory, "remote.git");
-    git(directory, "clone", "--bare", ".", remote);
-    const cloneAt = (target: string): void => {
-      rmSync(join(directory, ".git"), { recursive: true });
-      git(directory, "init");
-      git(directory, "remote", "add", "origin", canFetch ? remote : join(directory, "missing"));
-      git(remote, "branch", "--force", "job", target);
-      git(directory, "fetch", "--depth=1", remote, "job");
-      git(directory, "checkout", "--force", "--detach", target);
-    };
-    cloneAt(setting);
-    expect(await expectApplied(100)).not.toContain("Fetching");
-    cloneAt(revert);
-    if (!canFetch) await expectStop("--ignore-commit");
-    await expectApplied(undefined, ...(canFetch ? [] : ["--ignore-commit"]));
-    expect(recorded()).toBe(revert);
-    for (const earlier of [setting, neverApplied]) {
-      cloneAt(earlier);
-      await expectStop(canFetch ? "git pull" : "git fetch --unshallow");
-    }
-  });
+  test.each([true, false])(
+    "applies at depth 1 only what follows the hosts' commit (can fetch: %s)",
+    async (canFetch) => {
+      const { commit, directory, expectApplied, expectStop, recorded } = await checkout();
+      const setting = commit(100);
+      const neverApplied = commit(200);
+      commit(300);
+      const revert = commit();
+      const remote = join(directory, "remote.git");
+      git(directory, "clone", "--bare", ".", remote);
+      const cloneAt = (target: string): void => {
+        rmSync(join(directory, ".git"), { recursive: true });
+        git(directory, "init");
+        git(directory, "remote", "add", "origin", canFetch ? remote : join(directory, "missing"));
+        git(remote, "branch", "--force", "job", target);
+        git(directory, "fetch", "--depth=1", remote, "job");
+        git(directory, "checkout", "--force", "--detach", target);
+      };
+      cloneAt(setting);
+      expect(await expectApplied(100)).not.toContain("Fetching");
+      cloneAt(revert);
+      if (!canFetch) await expectStop("--ignore-commit");
+      await expectApplied(undefined, ...(canFetch ? [] : ["--ignore-commit"]));
+      expect(recorded()).toBe(revert);
+      for (const earlier of [setting, neverApplied]) {
+        cloneAt(earlier);
+        await expectStop(canFetch ? "git pull" : "git fetch --unshallow");
+      }
+    },
+  );
 
   test("needs no flag after the applied commit was rewritten with the same files", async () => {
     const { commit, directory, expectApplied, recorded } = await checkout();

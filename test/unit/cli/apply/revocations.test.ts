@@ -125,7 +125,9 @@ test("a name whose key store is unreadable is revoked as far as it is recorded",
 
   expect(await site.menagerie("ensemble", "certs revoke unrecorded", 2)).toContain("Correct the permissions");
   for (const line of ["certs revoke old app", "apply --yes"])
-    expect((await site.menagerie("ensemble", line)).match(/\w+ cannot be read/g)).toEqual(["old cannot be read"]);
+    expect((await site.menagerie("ensemble", line)).match(/\w+ cannot be read/g)).toEqual([
+      "old cannot be read",
+    ]);
   expect(keyStores.map((each) => site.admits("tls", each))).toEqual([false, false]);
 });
 

@@ -13,10 +13,10 @@ import {
 } from "../../../../tools/apply/directory/ensemble-plan.ts";
 import { updateHostFolders } from "../../../../tools/apply/directory/host-folders.ts";
 import { savedPlan } from "../../../../tools/apply/directory/saved-plan.ts";
-import { CA_FOLDER } from "../../../../tools/certs/file-names.ts";
 import { CertificateFolders } from "../../../../tools/certs/certificate-folders.ts";
-import { type Certified } from "../../../../tools/certs/certified.ts";
+import type { Certified } from "../../../../tools/certs/certified.ts";
 import { CertsError } from "../../../../tools/certs/certs-error.ts";
+import { CA_FOLDER } from "../../../../tools/certs/file-names.ts";
 import type { Output } from "../../../print/output.ts";
 import { withExitCode } from "../../init/directory-errors.ts";
 import { clientSettings, serverSettings } from "./settings-text.ts";
@@ -199,7 +199,8 @@ function revoke(call: Call): void {
   for (const [folders, names] of issuers)
     for (const name of names) if (folders.register.issuedTo(name).length === 0) folders.find(name);
   // By an entry that the hosts lack, `apply` knows to revoke what other copies of the directory have issued too.
-  if (ensemble !== undefined) for (const [folders, names] of issuers) folders.register.reserveSerialNumbers(names);
+  if (ensemble !== undefined)
+    for (const [folders, names] of issuers) folders.register.reserveSerialNumbers(names);
   const [path] = issuers.map(([folders, names]) => folders.revoke(names));
   for (const [folders, names] of issuers)
     for (const name of folders.recordHolders().filter((each) => names.includes(each)))
