@@ -58,9 +58,8 @@ export class GitCheckout {
 
   /** Completes a shallow clone from its own remote. After a failure, it is still shallow. */
   fetchHistory(): void {
-    const env = { ...process.env, GIT_TERMINAL_PROMPT: "0" };
     const args = ["fetch", "--unshallow", "--no-tags", "--no-recurse-submodules"];
-    spawnSync("git", args, { cwd: this.#directory, env, stdio: "ignore", timeout: FETCH_TIMEOUT_MS });
+    spawnSync("git", args, { cwd: this.#directory, stdio: "ignore", timeout: FETCH_TIMEOUT_MS });
   }
 
   configAt(commit: string): string {
