@@ -44,7 +44,7 @@ export const partitionWorkers: ZnodeViewer = {
           const tone = problems.length > 0 ? "warn" : json.answered > 0 ? "good" : "plain";
           return [
             { text: String(json.identifier), path: status.path },
-            { text: json.answered > 0 ? "Working" : "Waiting", tone },
+            { text: json.isLeaving ? "Leaving" : json.answered > 0 ? "Working" : "Waiting", tone },
             count(assignment?.partitions?.length),
             { session: stat.owner },
             problems.join("; "),

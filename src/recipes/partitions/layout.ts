@@ -15,6 +15,8 @@ import type { PartitionProblem } from "./partition-error.ts";
 
 /** How long a worker or the planner may take to answer a probe. */
 export const ANSWER_TIMEOUT_MS = 2000;
+/** How long a worker that joins or leaves waits for a plan before it probes the planner. */
+export const PLAN_WAIT_MS = 500;
 
 export type PartitionPaths = Readonly<
   Record<"root" | "workers" | "assignments" | "planner" | "owners", string>
@@ -41,6 +43,8 @@ export interface WorkerStatus {
   /** False for the default identifier, which changes with each restart. */
   readonly isNamed: boolean;
   readonly host: string;
+  /** Whether the worker is closing, and only waits for successors. */
+  readonly isLeaving?: boolean | undefined;
   /** The last probe that the worker has seen. */
   readonly answered: number;
   /** Some of its handlers' current problems, for the dashboard. */
@@ -71,6 +75,7 @@ export const WORKER_STATUS: Schema<WorkerStatus> = parts({
   identifier: string.required(),
   isNamed: boolean.required(),
   host: string.required(),
+  isLeaving: boolean,
   answered: integer().required(),
   notices: notices.required(),
 });

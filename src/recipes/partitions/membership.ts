@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type KeeperError, op } from "../../client/index.ts";
+import { type GetResult, type KeeperError, op } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { Deadline } from "../internal/deadline.ts";
@@ -33,6 +33,8 @@ export class Membership {
   readonly #statusPath: string;
   readonly #assignmentPath: string;
   readonly #wakeup = new Wakeup();
+  /** The result of the last read of each znode. */
+  readonly #known = new Map<string, GetResult>();
   #assignment = NO_ASSIGNMENT;
   #mayExist = false;
 
@@ -111,7 +113,7 @@ export class Membership {
 
   async #refresh(deadline: Deadline): Promise<boolean> {
     const { client } = this.#context;
-    const read = (path: string) => readIfExists(client, path, deadline, this.#wakeup);
+    const read = (path: string) => this.#read(path, deadline);
     const [stored, status] = await Promise.all([read(this.#assignmentPath), read(this.#statusPath)]);
     const assignment = parseStored(ASSIGNMENT, stored?.data);
     if (assignment === undefined || status === undefined || !isSession(client, status.stat.ephemeralOwner))
@@ -121,6 +123,14 @@ export class Membership {
     if (textOf(status.data) !== this.#status())
       await client.set(this.#statusPath, this.#status(), deadline.options).catch(ignoreCode("NONODE"));
     return true;
+  }
+
+  async #read(path: string, deadline: Deadline): Promise<GetResult | undefined> {
+    if (this.#wakeup.isUnchanged(path) && this.#known.has(path)) return this.#known.get(path);
+    this.#known.delete(path);
+    const found = await readIfExists(this.#context.client, path, deadline, this.#wakeup);
+    if (found !== undefined) this.#known.set(path, found);
+    return found;
   }
 
   #assign(assignment: Assignment): void {

@@ -16,7 +16,14 @@ import { deleteOwned } from "../internal/deletion.ts";
 import { Lifecycle } from "../internal/lifecycle.ts";
 import { ERRORS } from "../internal/report.ts";
 import { awaitCleanup } from "../internal/shutdown.ts";
-import { type Assignment, type Notice, newNotices, partitionPaths, type WorkerContext } from "./layout.ts";
+import {
+  type Assignment,
+  type Notice,
+  newNotices,
+  PLAN_WAIT_MS,
+  partitionPaths,
+  type WorkerContext,
+} from "./layout.ts";
 import { Membership, type MembershipHost } from "./membership.ts";
 import { PartitionError } from "./partition-error.ts";
 import { type PartitionHandler, PartitionRunner, type RunnerOptions } from "./partition-runner.ts";
@@ -27,6 +34,8 @@ import { PlannerElection } from "./planner-election.ts";
 const LIST_BYTES_MAX = 900_000;
 /** How many problems of its handlers a worker stores for the dashboard. */
 const NOTICES_MAX = 3;
+/** Enough to replace a dead planner and to find all dead workers, which takes three unanswered probes. */
+const HANDOVER_MS_MAX = 8000;
 
 export const PARTITION_WORKER = options({
   /** The partitions that the group divides, as names without "/". */
@@ -69,6 +78,9 @@ export class PartitionWorker implements AsyncDisposable {
   readonly #notices = new Map<string, Notice>();
   readonly #cleanups = new Set<Promise<unknown>>();
   #membership: Membership | undefined;
+  /** Set once the worker is leaving, and aborted when it stops waiting for successors. */
+  #handover: AbortController | undefined;
+  #closed: Promise<void> | undefined;
 
   /** @throws MisuseError if the partitions take more than 900,000 bytes as JSON */
   constructor(client: Client, path: string, options: PartitionWorkerOptions) {
@@ -94,6 +106,7 @@ export class PartitionWorker implements AsyncDisposable {
         identifier,
         isNamed,
         host,
+        isLeaving: this.#handover !== undefined,
         notices: [...this.#notices.values()].slice(0, NOTICES_MAX),
       }),
       onAssignment: (after, before) => this.#assign(after, before),
@@ -133,12 +146,26 @@ export class PartitionWorker implements AsyncDisposable {
   }
 
   /**
-   * Leaves the group, aborts the handlers' signals, and resolves when the handlers have returned. A handler that takes
+   * Hands the partitions over, leaves the group, and resolves when the handlers have returned. A handler that takes
    * longer than `stopTimeoutMs` is not awaited, and keeps its partition until it returns or the session ends.
    */
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    this.#closed ??= this.#close();
+    return this.#closed;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  get #hasPartitions(): boolean {
+    return [...this.#runners.values()].some(({ isStopped }) => !isStopped);
+  }
+
+  async #close(): Promise<void> {
     const { client, lifecycle } = this.#context;
-    const needsPlan = !lifecycle.hasEnded && this.#runners.size > 0;
+    const needsPlan = !lifecycle.hasEnded && this.#hasPartitions;
+    if (needsPlan && client.state === "connected") await this.#handOver();
     await lifecycle.close();
     // This follows our own resignation, because the next candidate may be dead too.
     if (needsPlan)
@@ -149,8 +176,27 @@ export class PartitionWorker implements AsyncDisposable {
     await awaitCleanup(client, Promise.all([...releases, ...this.#cleanups]));
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+  /** Keeps the handlers running until their successors are ready, so that the search for those pauses no partition. */
+  async #handOver(): Promise<void> {
+    const { client, lifecycle } = this.#context;
+    const handover = new AbortController();
+    const { signal } = handover;
+    const deadline = new Deadline(`leaving ${this.path}`, { signal });
+    const timer = setTimeout(() => handover.abort(), HANDOVER_MS_MAX);
+    const stopListening = client.on("state", () => handover.abort());
+    this.#handover = handover;
+    this.#membership?.statusChanged();
+    try {
+      for (;;) {
+        await deadline.pause(PLAN_WAIT_MS);
+        await this.#election.replaceSilentPlanners(signal);
+      }
+    } catch (error) {
+      if (!signal.aborted) lifecycle.report(error);
+    } finally {
+      clearTimeout(timer);
+      stopListening();
+    }
   }
 
   async #stayMember(deadline: Deadline, onJoined: () => void): Promise<never> {
@@ -195,6 +241,10 @@ export class PartitionWorker implements AsyncDisposable {
     if (assignment.probe > 0 && assignment.probationMs === undefined) this.#election.makeEligible();
     const assigned = new Set(assignment.partitions);
     for (const [partition, runner] of this.#runners) if (!assigned.has(partition)) void runner.stop();
+    if (this.#handover !== undefined) {
+      if (!this.#hasPartitions) this.#handover.abort();
+      return;
+    }
     for (const partition of assigned) {
       const previous = this.#runners.get(partition);
       if (previous?.isStopped === false || !this.#accepted.has(partition)) continue;

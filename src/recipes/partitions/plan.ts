@@ -65,12 +65,19 @@ export class Plan {
   /** @param members oldest first */
   decide(members: readonly Member[], nowMs: number): Decision {
     this.#noteDepartures(members, nowMs);
+    const knownSilent = new Set([...this.#timings.values()].filter(({ isSilent }) => isSilent));
     const drafts = members.map((member) => this.#draftOf(member, nowMs));
-    const silent = drafts.filter(({ timing }) => timing.isSilent);
-    distribute(drafts, silent, nowMs);
-    this.#admit(drafts, nowMs);
-    addNotices(drafts, silent);
-    const times = drafts.map((draft) => (owesAnswer(draft) ? answerDueMs : probationEndMs)(draft.timing));
+    const leavers = drafts.filter(({ status }) => status.isLeaving);
+    const staying = drafts.filter(({ status }) => !status.isLeaving);
+    const silent = staying.filter(({ timing }) => timing.isSilent);
+    // Workers often die together. Offering a partition to one after another would take a timeout for each.
+    if (silent.some(({ timing, offered }) => offered > 0 && !knownSilent.has(timing)))
+      for (const draft of staying.filter(isAdmitted)) raiseProbe(draft, nowMs);
+    distribute(staying, silent, nowMs);
+    this.#admit(staying, nowMs);
+    if (leavers.length > 0) handOver(leavers, staying, nowMs);
+    addNotices(staying, silent);
+    const times = staying.map((draft) => (owesAnswer(draft) ? answerDueMs : probationEndMs)(draft.timing));
     return {
       assignments: drafts.map(({ partitions, probe, offered, timing: { probationMs }, notices }) => ({
         partitions,
@@ -190,6 +197,16 @@ function distribute(drafts: readonly Draft[], silent: readonly Draft[], nowMs: n
     if (gains > 0) raiseProbe(draft, nowMs);
     if (owesAnswer(draft)) draft.offered = gains;
   }
+}
+
+/** A leaver keeps each partition until a successor has confirmed it, or no possible successor is about to answer. */
+function handOver(leavers: readonly Draft[], staying: readonly Draft[], nowMs: number): void {
+  const confirmed = new Set(staying.flatMap(confirmedOf));
+  const awaited = staying.filter((draft) => owesAnswer(draft) && nowMs < answerDueMs(draft.timing));
+  for (const leaver of leavers)
+    leaver.partitions = leaver.partitions.filter(
+      (partition) => !confirmed.has(partition) && awaited.some(({ accepted }) => accepted.has(partition)),
+    );
 }
 
 function addNotices(drafts: readonly Draft[], silent: readonly Draft[]): void {

@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { op } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { Contention } from "../internal/contention.ts";
@@ -8,11 +9,8 @@ import { electionRules } from "../internal/election-rules.ts";
 import { isInterrupted, retry } from "../internal/retry.ts";
 import { Wakeup, waitUntil } from "../internal/wakeup.ts";
 import { readIfExists } from "../internal/znode-calls.ts";
-import { ANSWER_TIMEOUT_MS, type WorkerContext } from "./layout.ts";
+import { ANSWER_TIMEOUT_MS, PLAN_WAIT_MS, type WorkerContext } from "./layout.ts";
 import { PartitionError } from "./partition-error.ts";
-
-/** How long a newcomer waits for its admission before it probes the planner. */
-const ADMISSION_WAIT_MS = 500;
 
 /**
  * The election of the planner. A killed planner would hold up every move until its session expires, so a worker that
@@ -51,7 +49,7 @@ export class PlannerElection {
         if (last === undefined) break;
         if (!(await readIfExists(client, childOf(paths.planner, last), deadline, wakeup))) continue;
         if (hasProbed) await wakeup.wait(deadline);
-        else if (!(await wakeup.waitAtMost(ADMISSION_WAIT_MS, deadline)))
+        else if (!(await wakeup.waitAtMost(PLAN_WAIT_MS, deadline)))
           hasProbed = await this.replaceSilentPlanners(deadline.options.signal);
       }
     } finally {
@@ -91,7 +89,7 @@ export class PlannerElection {
   }
 
   /**
-   * Resolves with true once a planner has answered or no candidate is left. Without a connection it resolves with
+   * Resolves with true once a planner has answered or been replaced. Without a connection it resolves with
    * false, because silence then says nothing about the planner.
    */
   async replaceSilentPlanners(signal?: AbortSignal): Promise<boolean> {
@@ -103,14 +101,12 @@ export class PlannerElection {
     const stopListening = client.on("state", abort);
     signal?.addEventListener("abort", abort);
     try {
-      let timeoutMs = ANSWER_TIMEOUT_MS;
       let candidates = await this.#queue.contenders(deadline);
-      while (candidates[0] !== undefined) {
-        if (await this.#probe(childOf(paths.planner, candidates[0]), timeoutMs, deadline)) break;
-        const known = new Set(candidates);
+      // Whoever stands later is alive. Probing those too would keep a slow group from ever finishing a plan.
+      const suspects = new Set(candidates);
+      while (candidates[0] !== undefined && suspects.has(candidates[0])) {
+        if (await this.#probe(childOf(paths.planner, candidates[0]), deadline)) break;
         candidates = await this.#queue.contenders(deadline);
-        // A planner that was merely slow stands again. With a fixed limit, a slow group would never finish a plan.
-        if (candidates.some((name) => !known.has(name))) timeoutMs *= 2;
       }
       return true;
     } catch (error) {
@@ -123,8 +119,8 @@ export class PlannerElection {
   }
 
   /** Resolves with whether the planner has answered. Workers that probe at the same time share one write. */
-  async #probe(path: string, timeoutMs: number, deadline: Deadline): Promise<boolean> {
-    const { client, lifecycle } = this.#context;
+  async #probe(path: string, deadline: Deadline): Promise<boolean> {
+    const { client, paths, lifecycle } = this.#context;
     const wakeup = new Wakeup();
     const stopWatching = wakeup.notifyOnEnd(client);
     try {
@@ -137,8 +133,15 @@ export class PlannerElection {
       do {
         const current = await client.get(path, { ...deadline.options, watch: wakeup.at(path) });
         if (current.stat.version > version) return true;
-      } while (await wakeup.waitAtMost(timeoutMs, deadline));
-      await client.delete(path, { ...deadline.options, version });
+      } while (await wakeup.waitAtMost(ANSWER_TIMEOUT_MS, deadline));
+      // The next candidates may be dead too, so all are removed. Those that are alive stand again.
+      const others = (await this.#queue.contenders(deadline))
+        .map((name) => childOf(paths.planner, name))
+        .filter((other) => other !== path);
+      await client.multi(
+        [op.delete(path, { version }), ...others.map((other) => op.delete(other))],
+        deadline.options,
+      );
       const message =
         "the worker that assigns the partitions does not respond, so another takes over that task";
       lifecycle.report(new PartitionError("unresponsive", message));
