@@ -11,7 +11,7 @@ export const once = defineCommand<OnceFlags>({
   details:
     "Put the same line into each machine's crontab. The first machine to claim the due time runs your command and returns its exit code. " +
     "The others print nothing and exit with 0. " +
-    "If the previous run has not ended, a later one has started, or the ensemble is unavailable, the run is skipped, and the exit code is 75. " +
+    "If the previous run has not ended, a later one has started, this machine's clock is far ahead, or the ensemble is unavailable, the run is skipped, and the exit code is 75. " +
     "A run whose machine dies is not repeated. " +
     "Your command receives MENAGERIE_DUE_TIME. Its fencing token, signals and the exit code 76 are as for lock.",
   args: [{ syntax: "<path>", description: "the znode of the job; created if missing", complete: "znode" }],

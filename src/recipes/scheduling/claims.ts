@@ -2,6 +2,8 @@
 export type Claims = readonly (readonly [fromMs: number, toMs: number])[];
 
 const RANGES_MAX = 64;
+/** A machine whose due time is at most this far ahead of the ensemble's clock agrees with that clock. */
+const SKEW_MS_MAX = 60_000;
 
 export function isClaimed(claims: Claims, dueMs: number): boolean {
   return claims.some(([fromMs, toMs]) => fromMs <= dueMs && dueMs <= toMs);
@@ -13,6 +15,16 @@ export function isClaimed(claims: Claims, dueMs: number): boolean {
  */
 export function isSuperseded(claims: Claims, dueMs: number, ensembleMs: number): boolean {
   return claims.some(([fromMs]) => dueMs < fromMs && fromMs <= ensembleMs);
+}
+
+/**
+ * Whether a machine is so far ahead that its claims would fill the record, and block the due times between them. The
+ * last run must agree with the ensemble's clock, or a slow clock on the servers would stop the job.
+ */
+export function isEarly(claims: Claims, dueMs: number, ensembleMs: number, lastDueMs: number): boolean {
+  const nowMs = Math.max(ensembleMs, lastDueMs);
+  const ahead = claims.filter(([fromMs]) => nowMs < fromMs && fromMs < dueMs);
+  return lastDueMs <= ensembleMs + SKEW_MS_MAX && ahead.length >= RANGES_MAX / 2;
 }
 
 /** Returns the start of the gap ahead of the ensemble's clock that {@link withClaim} closes, if it has to close one. */

@@ -4,6 +4,7 @@ import { childOf } from "../../protocol/path.ts";
 import type { Hold } from "../hold.ts";
 import { checkClientAndPath, znodeName } from "../internal/argument-schemas.ts";
 import { Deadline } from "../internal/deadline.ts";
+import { observeBackgroundTasks, signalOfRelayedRun } from "./background-tasks.ts";
 import {
   BEGIN,
   perform,
@@ -40,6 +41,7 @@ export class CronCoordinator implements AsyncDisposable {
     this.path = path;
     this.#client = client;
     this.#options = SCHEDULED_JOB.read(options, "CronCoordinator");
+    observeBackgroundTasks();
   }
 
   /**
@@ -77,22 +79,19 @@ export class CronCoordinator implements AsyncDisposable {
   /** Called by node-cron when a task is due. Resolves with whether this machine has claimed the run. */
   async shouldRun(key: string): Promise<boolean> {
     string.check(key, "CronCoordinator.shouldRun", "key");
-    const run = await this.#begin(key);
-    if (run !== undefined) this.#runs.set(key, run);
-    return run !== undefined;
+    const dropped = signalOfRelayedRun();
+    const run = await this.#begin(key, dropped);
+    if (run === undefined) return false;
+    this.#runs.set(key, run);
+    if (dropped?.aborted) await this.#take(key)!.end("failed", "the task's process gave up before the start");
+    else dropped?.addEventListener("abort", () => void this.onComplete(key));
+    return true;
   }
 
   /** Called by node-cron when a run has ended. */
   async onComplete(key: string): Promise<void> {
     string.check(key, "CronCoordinator.onComplete", "key");
     await this.#take(key)?.end("ended");
-  }
-
-  /** Ends the run of a background task whose process has died, for which node-cron does not call `onComplete`. */
-  taskFailed(name: string): void {
-    string.check(name, "CronCoordinator.taskFailed", "name");
-    for (const key of this.#runs.keys())
-      if (KEY.exec(key)![1] === name) void this.#take(key)!.end("failed", "the task's process has died");
   }
 
   /** Closes all jobs. Stop the tasks first. */
@@ -105,14 +104,14 @@ export class CronCoordinator implements AsyncDisposable {
     return this.close();
   }
 
-  async #begin(key: string): Promise<StartedRun | undefined> {
+  async #begin(key: string, signal?: AbortSignal): Promise<StartedRun | undefined> {
     const [, name = "", due = ""] = KEY.exec(key) ?? [];
     const dueMs = Date.parse(due);
     if (Number.isNaN(dueMs))
       throw new MisuseError(
         `CronCoordinator.shouldRun: key must be a task's name, ":" and an ISO time, not ${JSON.stringify(key)}`,
       );
-    const run = await this.job(name)[BEGIN](dueMs, new Deadline(`the run ${key}`));
+    const run = await this.job(name)[BEGIN](dueMs, new Deadline(`the run ${key}`, { signal }));
     return typeof run === "string" ? undefined : run;
   }
 

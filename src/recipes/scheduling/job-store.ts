@@ -1,15 +1,23 @@
 import { integer, listOf, parts, type Schema, string, typed } from "../../base/arguments/index.ts";
-import { type Client, InvalidDataError, op, type Stat } from "../../client/index.ts";
+import {
+  AbortedError,
+  type Client,
+  DeadlineError,
+  InvalidDataError,
+  op,
+  type Stat,
+} from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { Deadline } from "../internal/deadline.ts";
 import type { OwnedZnode } from "../internal/deletion.ts";
 import { isSession, outcomeOf } from "../internal/retry.ts";
 import { parseStored } from "../internal/stored-json.ts";
+import { waitUntil } from "../internal/wakeup.ts";
 import { sendWrite } from "../internal/writes.ts";
-import { ensurePersistent } from "../internal/znode-calls.ts";
+import { ensurePersistent, readIfExists } from "../internal/znode-calls.ts";
 import { textOf } from "../internal/znode-path.ts";
-import { blockedAfterMs, type Claims, isClaimed, isSuperseded, withClaim } from "./claims.ts";
+import { blockedAfterMs, type Claims, isClaimed, isEarly, isSuperseded, withClaim } from "./claims.ts";
 
 /**
  * The state of a run. `ended` means that its result is not known: it returned after its signal had aborted, or its
@@ -34,7 +42,7 @@ export interface JobRun {
 }
 
 /** Why a machine did not run a job. */
-export type SkipReason = "claimed" | "overlap" | "superseded" | "unavailable";
+export type SkipReason = "claimed" | "overlap" | "superseded" | "early" | "unavailable";
 
 /** The data of `last-run`. */
 export interface JobRecord {
@@ -89,8 +97,11 @@ export class JobStore {
   async claim(claim: Claim, deadline: Deadline): Promise<OwnedZnode | SkipReason> {
     const client = this.#client;
     const { id, dueMs, identifier } = claim;
-    for (;;) {
-      const stored = await this.#readRecord(deadline);
+    let awaitedId: string | undefined;
+    let hasCurrentTime = false;
+    for (let isFirst = true; ; isFirst = false) {
+      // Later reads follow a write or an event, which the server has already applied.
+      const stored = await this.#readRecord(deadline, isFirst);
       if (stored === undefined) {
         await ensurePersistent(client, this.#recordPath, deadline);
         continue;
@@ -100,8 +111,23 @@ export class JobStore {
       if (lock !== undefined && isSession(client, lock.stat.ephemeralOwner)) return lock;
       // Our own claim from an expired session has not started the work, so it may be made again.
       const before = record.id === id ? claim.replaced! : record;
-      if (isClaimed(before.claims, dueMs)) return "claimed";
+      if (isClaimed(before.claims, dueMs)) {
+        const isOpen = before.run?.dueMs === dueMs && before.run.outcome === "running";
+        if (!isOpen || before.id === awaitedId || !(await this.#mayBeUndone(before.id, deadline)))
+          return "claimed";
+        awaitedId = before.id;
+        continue;
+      }
       if (isSuperseded(before.claims, dueMs, stat.mtime)) return "superseded";
+      if (before.run !== undefined && isEarly(before.claims, dueMs, stat.mtime, before.run.dueMs)) {
+        if (hasCurrentTime) return "early";
+        // Only a write tells the ensemble's time, and the last one may be long ago.
+        await client
+          .set(this.#recordPath, JSON.stringify(record), { ...deadline.options, version: stat.version })
+          .catch(ignoreCode("BADVERSION", "NONODE"));
+        hasCurrentTime = true;
+        continue;
+      }
       const run: JobRun = { dueMs, identifier, startedAtMs: Date.now(), outcome: "running" };
       const after: JobRecord = { id, run, claims: withClaim(before.claims, dueMs, stat.mtime) };
       claim.blockedAfterMs = blockedAfterMs(before.claims, dueMs, stat.mtime);
@@ -122,6 +148,11 @@ export class JobStore {
         if (!isCode(error, "BADVERSION", "NONODE")) throw error;
       }
     }
+  }
+
+  /** Tells the other machines that the claim `id` is final. If this write is lost, they only wait for longer. */
+  noteStart(id: string): void {
+    this.#client.set(this.#lockPath, id, { version: 0, retry: false }).catch(() => {});
   }
 
   /** Changes the record and deletes the lock, each only if it still belongs to the claim `id`. */
@@ -166,10 +197,33 @@ export class JobStore {
     }
   }
 
-  async #readRecord(deadline: Deadline): Promise<{ record: JobRecord; stat: Stat } | undefined> {
+  /**
+   * A machine that gives up before its work starts undoes its claim, and the due time would be lost if all others had
+   * left by then. So this waits for the start, and resolves with true if the lock of the claim `id` goes instead.
+   */
+  async #mayBeUndone(id: string | undefined, deadline: Deadline): Promise<boolean> {
+    try {
+      let version = (await this.#readLock(id, deadline))?.stat.version;
+      if (version === 0)
+        await waitUntil(this.#client, deadline, async (wakeup) => {
+          const lock = await readIfExists(this.#client, this.#lockPath, deadline, wakeup);
+          version = lock !== undefined && textOf(lock.data) === id ? lock.stat.version : undefined;
+          return version !== 0;
+        });
+      return version === undefined;
+    } catch (error) {
+      if (error instanceof AbortedError || error instanceof DeadlineError) return false;
+      throw error;
+    }
+  }
+
+  async #readRecord(
+    deadline: Deadline,
+    linearizable = true,
+  ): Promise<{ record: JobRecord; stat: Stat } | undefined> {
     const path = this.#recordPath;
     const found = await this.#client
-      .get(path, { ...deadline.options, linearizable: true })
+      .get(path, { ...deadline.options, linearizable })
       .catch(ignoreCode("NONODE"));
     if (found === undefined) return undefined;
     const record = found.data?.length ? parseStored(JOB_RECORD, found.data) : { claims: [] };

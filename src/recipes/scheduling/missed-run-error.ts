@@ -4,6 +4,7 @@ import { ZooKeeperError } from "../../client/index.ts";
 const TEXTS: Readonly<Record<MissedRunError["reason"], string>> = {
   overlap: "was skipped, because the previous run has not ended",
   superseded: "was skipped, because a later one is due",
+  early: "was left to other machines, because this machine's clock is far ahead",
   unavailable: "was skipped, because the ensemble did not respond in time",
   lost: "may be incomplete, because its session ended before it did",
   abandoned: "was skipped, because the machine that had claimed it gave up before the start",
@@ -19,7 +20,7 @@ export class MissedRunError extends ZooKeeperError {
 
   override readonly name = "MissedRunError";
   /** Why the run was skipped, or may have been. */
-  readonly reason: "overlap" | "superseded" | "unavailable" | "lost" | "abandoned" | "clock";
+  readonly reason: "overlap" | "superseded" | "early" | "unavailable" | "lost" | "abandoned" | "clock";
   /** The job's path. */
   readonly path: string;
   /** The run's due time, in milliseconds since 1970. */

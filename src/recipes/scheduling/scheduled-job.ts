@@ -213,6 +213,7 @@ export class ScheduledJob implements AsyncDisposable {
   }
 
   #started(claim: Claim, hold: Hold, deadline: Deadline): StartedRun {
+    this.#store.noteStart(claim.id);
     const previous = claim.replaced?.run;
     if (previous?.outcome === "running")
       this.#lifecycle.report(new MissedRunError(this.path, previous.dueMs, "lost"));

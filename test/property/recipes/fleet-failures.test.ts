@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { MissedRunError, PartitionError, PartitionWorker } from "../../../src/recipes/index.ts";
 import { abortOf, runScript } from "../../support/recipes/actor.ts";
 import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
+import { faultAt, resultOf, within } from "../../support/recipes/scenario.ts";
 
 const PARTITIONS = Array.from({ length: 24 }, (_, n) => `p${n}`);
 const MULTI = 14;
@@ -66,6 +67,17 @@ class World {
     return PARTITIONS.filter((partition) => !owned.includes(partition)).sort();
   }
 
+  /** Closes workers, and resolves with the time for which any of their partitions had no owner. */
+  async pauseMsOfClosing(...workers: PartitionWorker[]): Promise<number> {
+    const owned = workers.flatMap((worker) => worker.owned);
+    const closed = within(this.observer, 7000, Promise.all(workers.map((worker) => worker.close())));
+    let pauseMs = 0;
+    for (let ms = 0; ms < 7000; ms += 50)
+      if ((await this.unownedAfter(50)).some((partition) => owned.includes(partition))) pauseMs += 50;
+    expect(await closed).toBe("ok");
+    return pauseMs;
+  }
+
   job({ recipes, zk }: Machine) {
     return new recipes.ScheduledJob(zk, "/job", {
       onError: (error) => this.reports.push((error as MissedRunError).reason),
@@ -101,6 +113,67 @@ describe("PartitionWorker", () => {
       expect(world.reports).toContain("unresponsive");
       expect(await world.unownedAfter(35_000)).toEqual([]);
     });
+
+  for (const [killed, leaving] of [
+    [[0], [11]],
+    [[1], [0]],
+    [[0, 1, 2, 3, 4, 5, 6, 7, 8, 9], [11]],
+    [
+      [1, 2, 3, 4, 5, 6, 7, 8],
+      [0, 9, 10],
+    ],
+  ] as const)
+    scenario(`workers ${leaving} hand over promptly after ${killed} were killed`, async (world) => {
+      const workers: PartitionWorker[] = [];
+      for (let n = 0; n < 12; n++) workers.push(await world.join(`w${n}`));
+      for (const at of killed) world.kill(workers[at]!);
+      expect(await world.pauseMsOfClosing(...leaving.map((at) => workers[at]!))).toBeLessThan(200);
+    });
+
+  scenario("the last healthy worker hands over to a newcomer that waits for a killed one", async (world) => {
+    const leaver = await world.join("a");
+    world.kill(await world.join("b"));
+    await world.join("c");
+    expect(await world.pauseMsOfClosing(leaver)).toBeLessThan(200);
+  });
+
+  scenario("a whole group closes at once, also if each worker is closed twice", async (world) => {
+    const workers = await world.joinFour();
+    const { starts, observer } = world;
+    for (const worker of workers) void worker.close();
+    expect(await within(observer, 200, Promise.all(workers.map((worker) => worker.close())))).toBe("ok");
+    expect([world.starts, world.reports]).toEqual([starts, []]);
+    expect((await observer.zk.children("/group/owners")).children).toEqual([]);
+  });
+
+  scenario("a handover that gets no answers ends after eight seconds", async (world) => {
+    const leaver = (await world.joinFour())[3]!;
+    world.slowDown(leaver, 9000);
+    void leaver.close();
+    expect(await world.unownedAfter(7900)).toEqual([]);
+    expect(await world.unownedAfter(200)).toHaveLength(6);
+  });
+
+  scenario("a close at any moment after a rejected and a repeated start leaves nothing", async (world) => {
+    await world.join("a");
+    for (let ms = 0; ms < 60; ms += 2) {
+      const { recipes, zk, sleep, timers, id } = world.machine();
+      const worker = new recipes.PartitionWorker(zk, "/group", {
+        identifier: id,
+        partitions: PARTITIONS,
+        handler() {},
+      });
+      await zk.when("connected");
+      expect(await resultOf(worker.start({ deadlineMs: 1 }))).toMatch("DeadlineError");
+      const started = resultOf(worker.start());
+      expect(await resultOf(worker.start())).toMatch("MisuseError");
+      await sleep(ms);
+      await Promise.race([worker.close(), worker.close()]);
+      expect(await started).toMatch(/ok|ClosedError/);
+      expect(await world.unownedAfter(100)).toEqual([]);
+      expect([await zk.ephemerals(), timers.size]).toEqual([[], 0]);
+    }
+  });
 
   scenario("a newcomer replaces a killed planner", async (world) => {
     world.kill(await world.join("a", ["other"]));
@@ -255,7 +328,10 @@ describe("ScheduledJob", () => {
         };
         const result = leaving.run(2, () => {}).catch((error) => error.name);
         await machine.sleep(200);
-        expect(await staying.run(2, () => {})).toEqual({ hasRun: false, reason: "claimed" });
+        expect(await staying.run(2, () => {}, { deadlineMs: 100 })).toEqual({
+          hasRun: false,
+          reason: "claimed",
+        });
         await leaving.close();
         expect(await result).toBe("ClosedError");
         await machine.sleep(5000);
@@ -274,12 +350,37 @@ describe("ScheduledJob", () => {
     expect(world.reports).toEqual(["clock"]);
   });
 
-  scenario("taskFailed lets the next run of a background task start", async ({ observer }) => {
-    const jobs = new observer.recipes.CronCoordinator(observer.zk, "/jobs", { onError() {} });
-    const claimBoth = (ms: number) =>
-      Promise.all(["a", "b"].map((name) => jobs.shouldRun(`${name}:${new Date(ms).toJSON()}`)));
-    await claimBoth(1);
-    jobs.taskFailed("a");
-    expect(await claimBoth(2)).toEqual([true, false]);
+  scenario("a rival waits for the start of a run, and not for its end", async (world) => {
+    const { sleep } = world.observer;
+    const machine = world.machine();
+    faultAt(machine, [MULTI], "loseReply", 1500);
+    const running = world.job(machine).run(1, () => sleep(20_000));
+    await sleep(200);
+    const rival = world.job(world.observer).run(1, () => {});
+    expect(await within(machine, 1000, rival)).toBe("pending");
+    expect(await Promise.race([rival, sleep(5000)])).toEqual({ hasRun: false, reason: "claimed" });
+    expect((await running).hasRun).toBe(true);
+  });
+
+  for (const every of [1, 2])
+    scenario(`no due time is lost beside a fast clock that claims one in ${every}`, async (world) => {
+      const fast = world.job(world.machine());
+      const healthy = world.job(world.observer);
+      const firstMs = world.server.clock.now().wallMs;
+      const started: number[] = [];
+      for (let n = 0; n < 400; n++) {
+        if (n < 180 && n % every === 0)
+          await fast.run(firstMs + (n + 200) * 1000, () => started.push(n + 200));
+        await healthy.run(firstMs + n * 1000, () => started.push(n));
+        await world.observer.sleep(firstMs + (n + 1) * 1000 - world.server.clock.now().wallMs);
+      }
+      expect(started.sort((a, b) => a - b)).toEqual(Array.from({ length: 400 }, (_, n) => n));
+      expect(new Set(world.reports)).toEqual(new Set(["early"]));
+    });
+
+  scenario("a slow clock on the servers does not stop the job", async (world) => {
+    const job = world.job(world.observer);
+    for (const n of [...Array(40).keys(), -1, 40])
+      expect((await job.run(Date.UTC(2100, 0) + n, () => {})).hasRun).toBe(true);
   });
 });

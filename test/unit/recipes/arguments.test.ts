@@ -91,7 +91,6 @@ const CLASSES: Readonly<Record<string, Subject>> = {
       job: [one("name", "a", "text", "path")],
       task: [WORK],
       shouldRun: [one("key", "a:2026-01-01T00:00:00.000Z")],
-      taskFailed: [one("name", "a", ...TEXT)],
       onComplete: [one("key", "a", ...TEXT)],
       close: [],
     },

@@ -95,21 +95,23 @@ export function jobSuite(address: () => string): void {
     const { fleet, a, b } = await start();
     const { result } = await loseClaimReply(a, b, () => a.job.run(1, done));
     if (expires) await a.expire();
-    expect(await b.job.run(1, done)).toEqual(skipped("claimed"));
+    const rival = b.job.run(1, done);
+    if (expires) await rival;
     a.proxy.heal();
-    expect(await result).toEqual(RAN);
+    expect(await Promise.all([result, rival])).toEqual([RAN, skipped("claimed")]);
     expect(fleet.errors).toEqual([]);
   });
 
-  test("an aborted claim is given back", async () => {
+  test("an aborted claim goes to a machine that was due meanwhile", async () => {
     const { a, b } = await start();
     const stop = new AbortController();
     const { result } = await loseClaimReply(a, b, () => a.job.run(1, done, { signal: stop.signal }));
+    const rival = b.job.run(1, done);
+    await b.job.lastRun();
     stop.abort();
     await expect(result).rejects.toMatchObject({ name: "AbortError" });
     a.proxy.heal();
-    await soon("the claim is gone", async () => (await b.job.lastRun()) === undefined);
-    expect(await b.job.run(1, done)).toEqual(RAN);
+    expect(await rival).toEqual(RAN);
   });
 
   test("a run whose session ends is lost, is not repeated, and does not disturb its successor", async () => {

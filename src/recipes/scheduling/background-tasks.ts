@@ -1,0 +1,57 @@
+/**
+ * node-cron runs a task that is given as a file in a child process, and relays its calls to the coordinator. If that
+ * process exits during a run, or stops waiting for `shouldRun`, nothing calls `onComplete`, and the run would block the
+ * job on every machine. Not all of these cases have a public event, so this module observes the process itself.
+ */
+import type { ChildProcess } from "node:child_process";
+import { subscribe } from "node:diagnostics_channel";
+
+/** The parts of node-cron's messages that concern a run. */
+interface Message {
+  readonly type?: string;
+  readonly key?: string;
+  readonly event?: string;
+  readonly context?: { readonly date?: string };
+}
+
+const DAEMON = /node-cron[\\/].*daemon\.c?js$/;
+
+let isSubscribed = false;
+let relayed: AbortSignal | undefined;
+
+/** Observes the processes that node-cron starts from now on. */
+export function observeBackgroundTasks(): void {
+  if (isSubscribed) return;
+  isSubscribed = true;
+  subscribe("child_process", (message) => {
+    const child = (message as { process: ChildProcess }).process;
+    child.once("spawn", () => DAEMON.test(child.spawnargs.at(-1) ?? "") && observe(child));
+  });
+}
+
+/** While node-cron relays a `shouldRun`, returns a signal that aborts if the task's process drops that run. */
+export function signalOfRelayedRun(): AbortSignal | undefined {
+  return relayed;
+}
+
+function observe(child: ChildProcess): void {
+  const runs = new Map<string | undefined, AbortController>();
+  // node-cron's own listener calls the coordinator between these two.
+  child.prependListener("message", (message: Message | null) => {
+    if (message?.type !== "coordinator:shouldRun") return;
+    const run = new AbortController();
+    runs.set(message.key, run);
+    relayed = run.signal;
+  });
+  child.on("message", (message: Message | null) => {
+    relayed = undefined;
+    if (message?.type === "coordinator:complete") runs.delete(message.key);
+    if (message?.event !== "execution:skipped") return;
+    const skipped = [...runs.keys()].find((key) => key?.endsWith(`:${message.context?.date}`));
+    runs.get(skipped)?.abort();
+    runs.delete(skipped);
+  });
+  child.once("exit", () => {
+    for (const run of runs.values()) run.abort();
+  });
+}
