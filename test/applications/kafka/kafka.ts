@@ -12,6 +12,12 @@ export class Kafka implements Application {
   readonly registry = "/brokers/ids";
   /** The brokers by id, then the driver. */
   readonly processes: JavaProcess[] = [];
+  readonly #properties: readonly string[];
+
+  /** @param properties further lines of each broker's configuration */
+  constructor(properties: readonly string[] = []) {
+    this.#properties = properties;
+  }
 
   /** @param loginFlags JVM flags for a SASL login. With them, the brokers set ACLs and keep their default timeout. */
   async start(connectString: string, directory: string, loginFlags: readonly string[] = []): Promise<void> {
@@ -28,6 +34,7 @@ export class Kafka implements Application {
         "auto.create.topics.enable=false",
         // The cleaner's buffer would take a third of the heap.
         "log.cleaner.enable=false",
+        ...this.#properties,
       ];
       mkdirSync(home);
       writeFileSync(join(home, "server.properties"), config.join("\n"));

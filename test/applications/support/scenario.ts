@@ -17,6 +17,11 @@ export async function runScenario(application: Application): Promise<void> {
     members: ["menagerie", "menagerie", "menagerie"],
     config: { tickTime: 2000 },
   });
+  await runScenarioOn(ensemble, application);
+}
+
+/** The same on an ensemble that is already serving. */
+export async function runScenarioOn(ensemble: EnsembleProcesses, application: Application): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "application-"));
   try {
     await application.start(ensemble.connectString, directory);
@@ -34,7 +39,10 @@ export async function runScenario(application: Application): Promise<void> {
 }
 
 async function runFaults(application: Application, ensemble: EnsembleProcesses): Promise<void> {
-  const readTree = async (): Promise<ServerTree> => readServerTree((await ensemble.leader()).address);
+  const readTree = async (): Promise<ServerTree> => {
+    const { address, tls } = await ensemble.leader();
+    return readServerTree(address, tls);
+  };
   const registeredSessions = async (): Promise<bigint[]> =>
     [...(await readTree()).values()]
       .filter(({ path }) => path.startsWith(`${application.registry}/`))

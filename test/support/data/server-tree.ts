@@ -1,4 +1,10 @@
-import { type Client, connect, KeeperError, type Stat } from "../../../src/client/index.ts";
+import {
+  type Client,
+  type ConnectOptions,
+  connect,
+  KeeperError,
+  type Stat,
+} from "../../../src/client/index.ts";
 import { RULES_PATH } from "../../../src/protocol/rules.ts";
 
 export interface TreeNode {
@@ -11,8 +17,8 @@ export interface TreeNode {
 export type ServerTree = ReadonlyMap<string, TreeNode>;
 
 /** Reads one server's tree after a sync, so it includes everything committed earlier. */
-export async function readServerTree(address: string): Promise<ServerTree> {
-  const client = await connect(address, { connectDeadlineMs: 20_000, sessionTimeoutMs: 20_000 });
+export async function readServerTree(address: string, tls?: ConnectOptions["tls"]): Promise<ServerTree> {
+  const client = await connect(address, { tls, connectDeadlineMs: 20_000, sessionTimeoutMs: 20_000 });
   try {
     await client.sync("/");
     const nodes = new Map<string, TreeNode>();

@@ -46,8 +46,8 @@ async function probe(ensemble: EnsembleProcesses) {
 
 async function treesOf(ensemble: EnsembleProcesses): Promise<Map<number, ServerTree>> {
   const trees = new Map<number, ServerTree>();
-  for (const { sid, address, isRunning } of ensemble.members)
-    if (isRunning) trees.set(sid, await readServerTree(address));
+  for (const { sid, address, tls, isRunning } of ensemble.members)
+    if (isRunning) trees.set(sid, await readServerTree(address, tls));
   return trees;
 }
 

@@ -116,6 +116,11 @@ export class ServerProcess implements AsyncDisposable {
     return `${this.host}:${this.port}`;
   }
 
+  /** What a client of {@link address} needs, if that port has TLS. */
+  get tls(): ServerProcessOptions["tls"] {
+    return this.#options.tls;
+  }
+
   get child(): ChildProcess {
     if (this.#child === undefined) throw new Error(`${this.kind} has never run`);
     return this.#child;
