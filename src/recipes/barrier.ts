@@ -63,6 +63,8 @@ export class Barrier {
   /** Resolves once the barrier is open. */
   async wait(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`waiting at the barrier ${this.path}`, options, "Barrier.wait");
+    // The first read must not overtake an earlier `close` of this client.
+    await inTurn(this.#client, this.path, deadline, async () => {});
     await waitUntil(
       this.#client,
       deadline,

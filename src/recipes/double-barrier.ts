@@ -38,8 +38,8 @@ export class DoubleBarrier {
   readonly #client: Client;
   readonly #options: Complete<typeof DOUBLE_BARRIER.fields>;
   readonly #rendezvous: Rendezvous;
-  /** True from the call of `enter` until that rejects, or until `leave` settles. */
-  #isMember = false;
+  /** A member is `inside` from the end of `enter` until `leave` settles. */
+  #state: "outside" | "entering" | "inside" = "outside";
   /** The flag of the round that this member has entered. By the time of `leave`, the next round may have begun. */
   #ready: Promise<Stat | null> = Promise.resolve(null);
   #own: OwnedZnode | undefined;
@@ -59,7 +59,7 @@ export class DoubleBarrier {
    */
   async enter(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`entering ${this.path}`, options, "DoubleBarrier.enter");
-    if (this.#isMember)
+    if (this.#state !== "outside")
       throw new MisuseError(
         `this member has entered ${this.path} already: each member needs its own DoubleBarrier`,
       );
@@ -68,7 +68,7 @@ export class DoubleBarrier {
       layout === "curator"
         ? { prefix: crypto.randomUUID(), mode: "ephemeral", data }
         : { prefix: hexGuid(), mode: "ephemeral", data, parentMode: "persistent" };
-    this.#isMember = true;
+    this.#state = "entering";
     try {
       // After a `leave` that timed out, the others may still be in that round, whose flag would let us pass alone.
       if (this.#own !== undefined) await this.#leave(this.#own, deadline);
@@ -76,8 +76,9 @@ export class DoubleBarrier {
       this.#ready = readStat(this.#client, this.#rendezvous.flagPath, new Deadline(deadline.what)).catch(
         () => null,
       );
+      this.#state = "inside";
     } catch (error) {
-      this.#isMember = false;
+      this.#state = "outside";
       throw error;
     }
   }
@@ -92,7 +93,7 @@ export class DoubleBarrier {
     const own = this.#own;
     if (own === undefined) throw new MisuseError(`this member has not entered ${this.path}`);
     const deadline = new Deadline(`leaving ${this.path}`, provided);
-    await this.#leave(own, deadline).finally(() => (this.#isMember = false));
+    await this.#leave(own, deadline);
   }
 
   async #leave(own: OwnedZnode, deadline: Deadline): Promise<void> {
@@ -106,8 +107,11 @@ export class DoubleBarrier {
     } catch (error) {
       this.#rendezvous.withdraw(own);
       throw error;
+    } finally {
+      // Calls can overlap, and a slow one must not end the round that this member has entered since.
+      if (this.#own === own && this.#state === "inside") this.#state = "outside";
     }
-    this.#own = undefined;
+    if (this.#own === own) this.#own = undefined;
   }
 
   #waitForOthers(own: OwnedZnode, ready: Stat | null, deadline: Deadline): Promise<void> {

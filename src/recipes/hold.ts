@@ -74,7 +74,10 @@ export class Hold implements AsyncDisposable {
     this.#probe();
   }
 
-  /** Aborted with a {@link LostError} when the hold may have been lost. A release aborts it only in a `LeaderLatch`. */
+  /**
+   * Aborted with a {@link LostError} when the hold may have been lost, or when its recipe asks the holder to stop. A
+   * release aborts it only in a `LeaderLatch`.
+   */
   get signal(): AbortSignal {
     // Node.js is slow to create an AbortSignal, and many holders never read it. Together with the early list in
     // contention.ts, this saves about a fifth of the CPU time of a lock.

@@ -9,6 +9,7 @@ export type { CachedNode, CacheEvent, NodeOf, TypedNode } from "./cached-node.ts
 export { ChildrenCache } from "./children-cache.ts";
 export { jsonCodec, textCodec, type ValueCodec } from "./codecs.ts";
 export { type Counted, Counter, type CounterOptions } from "./counter.ts";
+export { Registration } from "./discovery/registration.ts";
 export type { ServiceEvent } from "./discovery/registry.ts";
 export { DoubleBarrier, type DoubleBarrierOptions } from "./double-barrier.ts";
 export { type DubboCategory, DubboRegistry } from "./dubbo-registry.ts";
@@ -59,7 +60,6 @@ export { Semaphore, type SemaphoreOptions } from "./semaphore.ts";
 export {
   type PickOptions,
   type RegisterOptions,
-  Registration,
   ServiceDiscovery,
   type ServiceDiscoveryOptions,
 } from "./service-discovery.ts";

@@ -1,9 +1,11 @@
-import { callable, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
-import type { Client } from "../client/index.ts";
+import { callable, lenient, type OptionsOf, options, string, typed } from "../base/arguments/index.ts";
+import type { Client, GetResult, Zxid } from "../client/index.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
 import { childOf } from "../protocol/path.ts";
 import { checkClientAndPath, count, number } from "./internal/argument-schemas.ts";
+import { inTurn } from "./internal/conflicts.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { ERRORS, report, sharedIdentityError } from "./internal/report.ts";
 import { retry, retryAcrossSessions } from "./internal/retry.ts";
 import { retryWrite, sendWrite, settlesSoon } from "./internal/writes.ts";
 import { textOf } from "./internal/znode-path.ts";
@@ -26,6 +28,8 @@ export const LEASE = options({
    * clock.
    */
   wallClock: callable<() => number>().defaultText("the system's clock"),
+  /** Called if another participant renews the lease with the same `holder`. Default: logs a warning. */
+  onError: lenient(ERRORS.fields.onError),
 });
 /** Options for {@link Lease}. */
 export interface LeaseOptions extends OptionsOf<typeof LEASE> {}
@@ -59,6 +63,9 @@ export class Lease {
   readonly path: string;
   readonly #client: Client;
   readonly #options: LeaseOptions;
+  /** The zxid of our last write, unless a later one may have been applied too. */
+  #writtenZxid: Zxid | undefined;
+  #isTwinReported = false;
 
   constructor(client: Client, path: string, options: LeaseOptions) {
     checkClientAndPath("Lease", client, path);
@@ -92,20 +99,33 @@ export class Lease {
     const found = await retry(() => this.#client.get(path, deadline.options)).catch(ignoreCode("NONODE"));
     const now = timeOf(this.#options);
     if (found !== undefined && statusOf(found.data, holder, now) === "taken") return undefined;
+    if (found !== undefined) this.#reportTwin(found);
+    this.#writtenZxid = undefined;
     const end = new Date(now + durationMs).toISOString().slice(0, 19);
     const text = `{"version": ${FORMAT_VERSION}, "holder": ${JSON.stringify(holder)}, "end": "${end}"}`;
     try {
       // Both writes are conditional, so if we have lost the lock in the meantime we cannot overwrite a newer holder.
-      await sendWrite<unknown>(this.#client, deadline, (call) =>
+      const { mzxid } = await sendWrite(this.#client, deadline, (call) =>
         found === undefined
-          ? this.#client.create(path, { data: text, ...call })
+          ? this.#client.create(path, { data: text, ...call }).then(({ stat }) => stat)
           : this.#client.set(path, text, { version: found.stat.version, ...call }),
       );
+      this.#writtenZxid = mzxid;
     } catch (error) {
       if (isCode(error, "NODEEXISTS", "BADVERSION", "NONODE")) return undefined;
       throw error;
     }
     return Date.parse(`${end}Z`);
+  }
+
+  /** Before our first write, a record with our name may be that of this program before a restart. */
+  #reportTwin({ data, stat }: GetResult): void {
+    const { holder, onError } = this.#options;
+    if (this.#isTwinReported || this.#writtenZxid === undefined || stat.mzxid === this.#writtenZxid) return;
+    if (recordOf(data).holder !== holder) return;
+    this.#isTwinReported = true;
+    const error = sharedIdentityError(`the holder ${JSON.stringify(holder)}`, "Both of them get the lease");
+    report(`the lease ${this.path}`, error, { client: this.#client, onError });
   }
 }
 
@@ -115,8 +135,12 @@ function timeOf({ wallClock = Date.now }: LeaseOptions): number {
   return now;
 }
 
+function recordOf(data: Uint8Array | null): HolderRecord {
+  return JSON.parse(textOf(data)) as HolderRecord;
+}
+
 function statusOf(data: Uint8Array | null, holder: string, now: number): "free" | "ours" | "taken" {
-  const record = JSON.parse(textOf(data)) as HolderRecord;
+  const record = recordOf(data);
   // An unknown format version was written by a newer program that may be using the lease, so treat it as taken.
   if (record.version !== FORMAT_VERSION) return "taken";
   if (now < Date.parse(`${record.end}Z`)) return record.holder === holder ? "ours" : "taken";
@@ -131,12 +155,14 @@ function statusOf(data: Uint8Array | null, holder: string, now: number): "free" 
 export class MultiLease {
   readonly #client: Client;
   readonly #options: LeaseOptions;
+  readonly #path: string;
   readonly #leases: readonly Lease[];
 
   constructor(client: Client, path: string, options: MultiLeaseOptions) {
     checkClientAndPath("MultiLease", client, path);
     const { count, ...lease } = MULTI_LEASE.read(options, "MultiLease");
     this.#client = client;
+    this.#path = path;
     this.#options = lease;
     this.#leases = Array.from(
       { length: count },
@@ -149,15 +175,22 @@ export class MultiLease {
     options: WaitOptions = {},
   ): Promise<{ readonly path: string; readonly endMs: number } | undefined> {
     const deadline = startDeadline("one of several leases", options, "MultiLease.obtain");
-    for (const lease of await this.#candidates(deadline)) {
+    // Overlapping calls of one holder could otherwise take a lease each.
+    return inTurn(this.#client, this.#path, deadline, () => this.#obtain(deadline));
+  }
+
+  async #obtain(deadline: Deadline): ReturnType<MultiLease["obtain"]> {
+    for (const tried = new Set<Lease>(); ; ) {
+      const lease = await this.#choose(tried, deadline);
+      if (lease === undefined) return undefined;
+      tried.add(lease);
       const endMs = await lease.obtain(deadline.options);
       if (endMs !== undefined) return { path: lease.path, endMs };
     }
-    return undefined;
   }
 
-  /** The leases to try. Our own comes first, or a renewal would take a second lease that has become free. */
-  async #candidates(deadline: Deadline): Promise<Lease[]> {
+  /** The next lease to try. Our own comes first, or a renewal would take a second lease that has become free. */
+  async #choose(tried: ReadonlySet<Lease>, deadline: Deadline): Promise<Lease | undefined> {
     const paths = this.#leases.map(({ path }) => childOf(path, HOLDER));
     const read = () => this.#client.getMany(paths, deadline.options);
     const records = await retryAcrossSessions(this.#client, read);
@@ -170,6 +203,10 @@ export class MultiLease {
         return "free";
       }
     });
-    return ["ours", "free"].flatMap((status) => this.#leases.filter((_, at) => statuses[at] === status));
+    const untried = (status: string) =>
+      this.#leases.filter((each, at) => statuses[at] === status && !tried.has(each));
+    const free = untried("free");
+    // After a lost race the choice is random, or simultaneous callers would all race for each lease in turn.
+    return untried("ours")[0] ?? free[tried.size === 0 ? 0 : Math.floor(Math.random() * free.length)];
   }
 }

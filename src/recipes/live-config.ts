@@ -189,6 +189,7 @@ export class LiveConfig<T> implements AsyncDisposable {
   }
 
   async #apply(data: Uint8Array): Promise<void> {
+    if (this.#closed.signal.aborted) return;
     const before = this.#current;
     const source = data.length === 0 ? "default" : "znode";
     if (before !== undefined && Buffer.compare(before.data, data) === 0) {
@@ -197,12 +198,12 @@ export class LiveConfig<T> implements AsyncDisposable {
       return;
     }
     try {
-      const value =
-        source === "default" ? this.#valueIfMissing() : await this.#format.decode(this.path, data);
+      const value = source === "default" ? this.#valueIfMissing() : await this.#decode(data);
       this.#current = { value, data, source };
       this.#error = undefined;
       if (before !== undefined) this.#changes.emit([value, before.value]);
     } catch (error) {
+      if (this.#closed.signal.aborted) return;
       this.#error = error as InvalidDataError;
       const { default: value, onInvalid } = this.#options;
       if (value !== undefined && onInvalid !== "reject")
@@ -215,6 +216,12 @@ export class LiveConfig<T> implements AsyncDisposable {
       report(`the cache file of ${this.path} is outdated`, error, this.#options),
     );
     await this.#saved;
+  }
+
+  /** A schema may be asynchronous, and must neither change the value nor delay `settled` after `close`. */
+  #decode(data: Uint8Array): Promise<T> {
+    const untilClosed = new Deadline(`decoding ${this.path}`, { signal: this.#closed.signal });
+    return untilClosed.until(Promise.resolve(this.#format.decode(this.path, data)));
   }
 
   #valueIfMissing(): T {

@@ -5,6 +5,7 @@ import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { ItemStore, PUT } from "./internal/item-store.ts";
 import { type Item, ItemValues } from "./internal/item-values.ts";
 import { type ItemLocking, lockItem, lockingPaths } from "./internal/lock-item.ts";
+import { pendingCleanups } from "./internal/pending-cleanups.ts";
 import { QueueConsumer } from "./internal/queue-consumer.ts";
 import { KAZOO_PRIORITY, kazooPriorities, kazooQueue } from "./internal/queue-layout.ts";
 import {
@@ -50,10 +51,7 @@ export class LockingQueue<T = Uint8Array, Input = Uninferred<T>> {
     this.#locking = {
       ...paths,
       decodesFirst: values.isTyped,
-      async decode(at, { data, stat }) {
-        const items = [data ?? new Uint8Array(0)];
-        return values.isTyped ? values.read(at, stat.mzxid, () => items) : (items as T[]);
-      },
+      decode: (at, { data, stat }) => values.read(at, stat.mzxid, () => [data ?? new Uint8Array(0)]),
     };
   }
 
@@ -67,6 +65,8 @@ export class LockingQueue<T = Uint8Array, Input = Uninferred<T>> {
   async take(options: WaitOptions = {}): Promise<TakenItem<T>> {
     const deadline = startDeadline(`taking from ${this.path}`, options, "LockingQueue.take");
     const lock = (name: string) => lockItem(this.#client, this.#locking, name, deadline);
+    const cleanups = pendingCleanups(this.#client, this.#locking.locks);
+    if (cleanups !== undefined) await deadline.until(cleanups);
     return waitFor(this.#client, deadline, (wakeup) => this.#consumer.claim(lock, deadline, wakeup));
   }
 

@@ -4,7 +4,7 @@ import { aclEntries, znodeData } from "../protocol/argument-schemas.ts";
 import { checkClientAndPath, ownData } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { awaitRemoval, withinSession } from "./internal/deletion.ts";
-import { Lifecycle, OPEN, RESET, type Work } from "./internal/lifecycle.ts";
+import { CLEANED_UP, Lifecycle, OPEN, RESET, type Work } from "./internal/lifecycle.ts";
 import { MaintainedZnode } from "./internal/maintained-znode.ts";
 import { ERRORS } from "./internal/report.ts";
 import { readStat } from "./internal/znode-calls.ts";
@@ -97,6 +97,12 @@ export class PersistentNode implements AsyncDisposable {
     this.#lifecycle.reset();
     this.#lifecycle.notify();
     return !this.#znode.isIrreversible;
+  }
+
+  /** @internal Resolves once a rejected start or `close` has removed the znode, however long that takes. */
+  async [CLEANED_UP](): Promise<void> {
+    await this.#lifecycle.workEnded;
+    await this.#znode.remove();
   }
 
   /** Resolves once the znode exists, as far as this process knows. It resumes a start that timed out or was aborted. */

@@ -15,7 +15,7 @@ import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { awaitRemoval, deleteSubtree } from "./internal/deletion.ts";
 import { Lifecycle } from "./internal/lifecycle.ts";
-import { ERRORS, twinError } from "./internal/report.ts";
+import { ERRORS, sharedIdentityError } from "./internal/report.ts";
 import { retryAcrossSessions } from "./internal/retry.ts";
 import { Wakeup } from "./internal/wakeup.ts";
 import { identify, type KnownZnode, writeTo } from "./internal/writes.ts";
@@ -56,7 +56,11 @@ export class PersistentTtlNode implements AsyncDisposable {
   #starting: Promise<void> | undefined;
   /** Set from our create of the container until its first refresh. It has the container once that has been read. */
   #created: { stat?: Stat | null } | undefined;
+  /** Whether `close` has asked for a removal that has not succeeded yet. Undefined before `close`. */
+  #isRemovalDue: boolean | undefined;
   #mayHaveReplacedData = false;
+  /** Whether the last read of the container has succeeded. */
+  #isWatched = false;
   #needsData = true;
   #isTwinReported = false;
 
@@ -90,16 +94,17 @@ export class PersistentTtlNode implements AsyncDisposable {
   /** Stops refreshing the znode. "now" (the default) deletes it immediately, and "byTtl" lets it expire. */
   async close(removal: "byTtl" | "now" = "now"): Promise<void> {
     REMOVAL.check(removal, "PersistentTtlNode.close", "removal");
+    this.#isRemovalDue = removal === "now";
     const remove = async (): Promise<void> => {
       await this.#lifecycle.close();
-      if (removal === "now") await this.#remove();
+      if (removal === "now") await this.#remove().then(() => (this.#isRemovalDue = false));
     };
     await awaitRemoval(this.#client, remove(), (error) => this.#lifecycle.report(error));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     // The end of a scope is no request to remove another process's znode, or one that `close` has left.
-    return this.close(this.#starting === undefined || this.#lifecycle.state === "closed" ? "byTtl" : "now");
+    return this.close((this.#isRemovalDue ?? this.#starting !== undefined) ? "now" : "byTtl");
   }
 
   async #run(deadline: Deadline): Promise<void> {
@@ -138,10 +143,12 @@ export class PersistentTtlNode implements AsyncDisposable {
         this.#mayHaveReplacedData ||= this.#created === undefined;
         if (this.#needsData) await client.set(path, this.#options.data, deadline.options);
         this.#needsData = false;
-        if (changed.isUnchanged(path) && this.#znode !== undefined) return;
+        if (changed.isUnchanged(path) && this.#isWatched) return;
+        this.#isWatched = false;
         const { stat } = await readZnode(client, path, deadline, changed);
         deadline.check();
         this.#znode = { path, stat };
+        this.#isWatched = true;
         this.#created = undefined;
         return;
       } catch (error) {
@@ -159,7 +166,7 @@ export class PersistentTtlNode implements AsyncDisposable {
     if (this.#isTwinReported || before?.czxid !== stat.czxid || stat.version === before.version + 1) return;
     this.#isTwinReported = true;
     this.#lifecycle.report(
-      twinError(`the name ${this.path}`, "It has the data of the one that started last"),
+      sharedIdentityError(`the name ${this.path}`, "It has the data of the one that started last"),
     );
   }
 
@@ -182,14 +189,14 @@ export class PersistentTtlNode implements AsyncDisposable {
     const created = this.#created;
     // A program closes an object that it never started in order to remove what a predecessor has left.
     const removesAny = this.#starting === undefined;
-    this.#starting ??= Promise.resolve();
     if (!removesAny && this.#znode === undefined && created === undefined) return;
     const deadline = new Deadline(`removing ${path}`);
     const found = await identify(client, path, deadline);
+    if (this.#starting === undefined) this.#znode = found;
+    this.#starting ??= Promise.resolve();
     this.#created = undefined;
     if (found === undefined) return;
-    if (removesAny || found.stat.czxid === this.#znode?.stat.czxid)
-      return deleteSubtree(client, found, deadline);
+    if (found.stat.czxid === this.#znode?.stat.czxid) return deleteSubtree(client, found, deadline);
     if (created === undefined) return;
     // Another process may have created or adopted the container. So it goes only if it has nothing but our own child,
     // or if nobody has used it.

@@ -8,6 +8,7 @@ import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadl
 import { abandonOwned, type OwnedZnode, releaseOwned } from "./internal/deletion.ts";
 import { resumeAfterDenial } from "./internal/denials.ts";
 import { createOwned } from "./internal/owned-znode.ts";
+import { pendingCleanups } from "./internal/pending-cleanups.ts";
 import { isSession, isSessionExpired, isSessionRenewed, retryAcrossSessions } from "./internal/retry.ts";
 import { type Wakeup, waitFor } from "./internal/wakeup.ts";
 import { childrenIfExists, ensurePersistent, readZnode } from "./internal/znode-calls.ts";
@@ -148,6 +149,8 @@ export class Semaphore {
   }
 
   async #count(deadline: Deadline, wakeup?: Wakeup): Promise<number> {
+    const cleanups = pendingCleanups(this.#client, this.#places.leases);
+    if (cleanups !== undefined) await deadline.until(cleanups);
     return (await childrenIfExists(this.#client, this.#places.leases, deadline, wakeup))?.length ?? 0;
   }
 

@@ -13,12 +13,12 @@ import { decodeJson } from "../base/values/codecs.ts";
 import { type Client, DeadlineError, InvalidDataError, MisuseError } from "../client/index.ts";
 import { childOf, parentOf } from "../protocol/path.ts";
 import type { CachedNode, TypedNode } from "./cached-node.ts";
+import { type InstanceWriter, Registration } from "./discovery/registration.ts";
 import { type Listed, Registry, type ServiceEvent } from "./discovery/registry.ts";
 import { RegistryFile } from "./discovery/registry-file.ts";
-import { checkClientAndPath } from "./internal/argument-schemas.ts";
-import { Deadline, startDeadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
-import { Lifecycle, OPEN } from "./internal/lifecycle.ts";
-import { Mutex } from "./internal/mutex.ts";
+import { checkClientAndPath, ifObject } from "./internal/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "./internal/deadline.ts";
+import { CLEANED_UP, Lifecycle, OPEN } from "./internal/lifecycle.ts";
 import { DECODE_WITH } from "./internal/node-decoder.ts";
 import { ERRORS } from "./internal/report.ts";
 import { awaitCleanup } from "./internal/shutdown.ts";
@@ -26,12 +26,10 @@ import { OPTIONAL_VALUES, type Uninferred, ValueFormat, type ValueOptions } from
 import { textOf, utf8 } from "./internal/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
 import {
-  CHANGES,
   completed,
   formatInstance,
   parseInstance,
   SERVICE,
-  type ServiceChanges,
   type ServiceDescription,
   type ServiceInstance,
   type ServiceType,
@@ -80,9 +78,6 @@ export interface PickOptions<T = unknown> {
 }
 
 const anInstance: Schema<object> = parts({ name: string.required(), id: string.required() });
-
-/** Returns the JSON of an instance. */
-type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<string>;
 
 /**
  * A service registry. Processes register their instances, and clients look them up by service name.
@@ -231,16 +226,25 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     try {
       await registering.call(deadline, (limit) => node[OPEN](limit));
     } catch (error) {
-      this.#nodes.delete(node);
+      this.#forgetOnceRemoved(node);
       throw error;
     }
     return new Registration(instance, node, write, () => this.#unregister(node));
   }
 
   #unregister(node: PersistentNode): Promise<void> {
-    const closed = node.close().finally(() => this.#nodes.delete(node));
+    const closed = node.close();
+    this.#forgetOnceRemoved(node);
     // No expiry removes a STATIC instance, so it would stay for ever if the client were closed too early.
     return this.#nodes.get(node) === "STATIC" ? closed : awaitCleanup(this.#client, closed);
+  }
+
+  /** Until then, `close` waits for the removal, or tries it again. The node itself reports a failure. */
+  #forgetOnceRemoved(node: PersistentNode): void {
+    node[CLEANED_UP]().then(
+      () => this.#nodes.delete(node),
+      () => {},
+    );
   }
 
   #writerFor(path: string): InstanceWriter<T> {
@@ -365,11 +369,6 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   }
 }
 
-/** As a callback of `map` or `forEach`, a method receives an index or a key in place of its options. */
-function ifObject<Options>(options: Options): Options | undefined {
-  return typeof options === "object" && options !== null ? options : undefined;
-}
-
 /** @throws InvalidDataError */
 function instanceOf<T>(path: string, data: Uint8Array | null): ServiceInstance<T> {
   try {
@@ -381,81 +380,5 @@ function instanceOf<T>(path: string, data: Uint8Array | null): ServiceInstance<T
       : instance;
   } catch (cause) {
     throw new InvalidDataError(`${path}: the data is not a service instance`, path, [], cause);
-  }
-}
-
-const FIXED = ["name", "id", "serviceType"] as const;
-
-/** One instance that this process has registered. */
-export class Registration<T = unknown> implements AsyncDisposable {
-  #instance: ServiceInstance<T>;
-  readonly #write: InstanceWriter<T>;
-  readonly #node: PersistentNode;
-  readonly #unregister: () => Promise<void>;
-  /** Updates are written in turn, so that none carries the changes of one that is rejected. */
-  readonly #updating = new Mutex();
-  readonly #pending = new Set<ServiceChanges<T>>();
-
-  /** @internal */
-  constructor(
-    instance: ServiceInstance<T>,
-    node: PersistentNode,
-    write: InstanceWriter<T>,
-    unregister: () => Promise<void>,
-  ) {
-    this.#write = write;
-    this.#instance = instance;
-    this.#node = node;
-    this.#unregister = unregister;
-  }
-
-  /** The current description of the instance. */
-  get instance(): ServiceInstance<T> {
-    return this.#pending.size === 0 ? this.#instance : Object.assign({}, this.#instance, ...this.#pending);
-  }
-
-  /** Updates fields of the instance. Its name, id and type cannot be changed. */
-  update(changes: ServiceChanges<T>, options: WaitOptions | undefined): Promise<void>;
-  /** Updates them without a time limit. */
-  update(changes: ServiceChanges<T>): Promise<void>;
-  async update(changes: ServiceChanges<T>, options: WaitOptions = {}): Promise<void> {
-    const before = this.#instance;
-    // The changes may be a copy of the whole instance, which deserves no warning.
-    const isCopy = FIXED.every(
-      (field) => (changes as Partial<ServiceInstance> | null)?.[field] === before[field],
-    );
-    const own = isCopy ? { ...changes, name: undefined, id: undefined, serviceType: undefined } : changes;
-    const defined = Object.entries(CHANGES.validate(own, "Registration.update")).filter(
-      ([, value]) => value !== undefined,
-    );
-    const deadline = startDeadline(
-      `updating ${this.#node.path}`,
-      ifObject(options) ?? {},
-      "Registration.update",
-    );
-    const fields = Object.fromEntries(defined);
-    let unlock: (() => void) | undefined;
-    this.#pending.add(fields);
-    try {
-      unlock = await this.#updating.lock(deadline);
-      const after = { ...this.#instance, ...fields };
-      await this.#node.setData(await deadline.until(Promise.resolve(this.#write(after))), deadline.options);
-      this.#instance = after;
-    } finally {
-      this.#pending.delete(fields);
-      unlock?.();
-    }
-  }
-
-  /**
-   * Removes the instance from the registry. A PERMANENT instance stays registered. Without a connection it resolves
-   * after two seconds, or a session timeout for a STATIC instance, and the removal continues in the background.
-   */
-  unregister(): Promise<void> {
-    return this.#unregister();
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.unregister();
   }
 }

@@ -100,14 +100,15 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     version.check(expected, "SharedValue.trySet", "version");
     const deadline = startDeadline(`setting ${this.path}`, options, "SharedValue.trySet");
     const data = this.#encoded(value);
-    return (await this.#write(data instanceof Promise ? await data : data, expected, deadline)) !== undefined;
+    const bytes = data instanceof Promise ? await deadline.until(data) : data;
+    return (await this.#write(bytes, expected, deadline)) !== undefined;
   }
 
   /** Sets the value unconditionally and resolves with it and its new version. */
   async set(value: Storable<T, Input>, options: WaitOptions = {}): Promise<Versioned<T>> {
     const deadline = startDeadline(`setting ${this.path}`, options, "SharedValue.set");
     const data = this.#encoded(value);
-    if (data instanceof Promise) await data;
+    if (data instanceof Promise) await deadline.until(data);
     const own = (this.#codec as unknown) === RAW ? (ownData(value as Data) as Input) : value;
     return (await this.#update(() => own, deadline)).after;
   }
@@ -130,14 +131,15 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     change: Change<T, Input>,
     deadline: Deadline,
   ): Promise<{ readonly before: Versioned<T>; readonly after: Versioned<T> }> {
-    return retryConflicts(this.#client, this.path, deadline, async () => {
+    return retryConflicts(this.#client, this.path, deadline, async (onRead) => {
       const before = await this.#read(deadline);
+      onRead(before.version);
       const value = change(before.value);
       if (typeof (value as Partial<PromiseLike<T>> | null | undefined)?.then === "function")
         throw new MisuseError(
           `SharedValue ${this.path}: what \`change\` returns must be the value, not a Promise`,
         );
-      const [data, output] = await Promise.all([this.#encoded(value), this.#outputOf(value)]);
+      const [data, output] = await deadline.until(Promise.all([this.#encoded(value), this.#outputOf(value)]));
       const stat = await this.#write(data, before.version, deadline);
       return stat && { before, after: { value: output, version: stat.version } };
     });
@@ -209,7 +211,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
 
   async #read(deadline: Deadline): Promise<Versioned<T>> {
     const { data, stat } = await this.#load(deadline);
-    return this.#decoded(data, stat);
+    return deadline.until(this.#decoded(data, stat));
   }
 
   async #decoded(data: Uint8Array | null, { version }: Stat): Promise<Versioned<T>> {
@@ -251,9 +253,9 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
   }
 
   async #create(deadline: Deadline): Promise<void> {
-    const data = await this.#encoded(this.#initial);
+    const data = await deadline.until(Promise.resolve(this.#encoded(this.#initial)));
     const create = () => this.#client.createAll(this.path, { data, ...deadline.options });
-    await retryAcrossSessions(this.#client, create).catch(ignoreCode("NODEEXISTS"));
+    await deadline.until(retryAcrossSessions(this.#client, create)).catch(ignoreCode("NODEEXISTS"));
   }
 
   /** Writes if the version matches. Resolves with undefined if the write certainly did not happen. */

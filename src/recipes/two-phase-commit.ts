@@ -10,6 +10,7 @@ import {
   MisuseError,
   op,
   type ZooKeeperError,
+  type Zxid,
 } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
@@ -19,7 +20,6 @@ import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.t
 import { deleteSubtree } from "./internal/deletion.ts";
 import { resumeAfterDenial } from "./internal/denials.ts";
 import { report } from "./internal/report.ts";
-import { retryAcrossSessions } from "./internal/retry.ts";
 import { SITE_PREFIX, VoteCount } from "./internal/vote-count.ts";
 import { waitFor } from "./internal/wakeup.ts";
 import {
@@ -55,6 +55,8 @@ export class TwoPhaseCommit {
   /** The transaction's znode. */
   readonly path: string;
   readonly #client: Client;
+  /** The transaction that this object has last used had begun by this zxid. */
+  #begunZxid: Zxid | undefined;
 
   constructor(client: Client, path: string, ...none: readonly never[]) {
     checkClientAndPath("TwoPhaseCommit", client, path);
@@ -74,16 +76,19 @@ export class TwoPhaseCommit {
     znodeData.check(data, "TwoPhaseCommit.begin", "data");
     const deadline = startDeadline(`beginning ${this.path}`, options, "TwoPhaseCommit.begin");
     const parent = this.path.slice(0, this.path.lastIndexOf("/"));
-    if (parent !== "")
-      await retryAcrossSessions(this.#client, () => this.#client.ensurePath(parent, deadline.options));
+    if (parent !== "") await ensurePersistent(this.#client, parent, deadline);
     const creates = [op.create(this.path, { data }), ...sites.map((site) => op.create(this.#siteOf(site)))];
+    this.#begunZxid = undefined;
     await sendWrite(this.#client, deadline, (call) => this.#client.multi(creates, call));
+    this.#begunZxid = this.#client.lastZxid;
   }
 
   /** Resolves with the proposal that the coordinator passed to {@link begin}. A site calls this before voting. */
   async proposal(options: WaitOptions = {}): Promise<Uint8Array> {
     const deadline = startDeadline(`reading ${this.path}`, options, "TwoPhaseCommit.proposal");
-    return (await readZnode(this.#client, this.path, deadline)).data ?? new Uint8Array(0);
+    const { data, stat } = await readZnode(this.#client, this.path, deadline);
+    this.#begunZxid = stat.czxid;
+    return data ?? new Uint8Array(0);
   }
 
   /**
@@ -95,7 +100,7 @@ export class TwoPhaseCommit {
     aVote.check(vote, "TwoPhaseCommit.vote", "vote");
     const deadline = startDeadline(`voting in ${this.path}`, options, "TwoPhaseCommit.vote");
     const path = this.#siteOf(site);
-    const ballot = await identify(this.#client, path, deadline);
+    const ballot = await this.#identify(path, deadline);
     try {
       await this.#writeTo(ballot, path, deadline, (call) =>
         this.#client.set(path, vote, { version: 0, ...call }),
@@ -149,8 +154,20 @@ export class TwoPhaseCommit {
   /** Deletes the transaction's znodes. Call it after all sites have acted on the decision. */
   async forget(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`forgetting ${this.path}`, options, "TwoPhaseCommit.forget");
-    const transaction = await identify(this.#client, this.path, deadline);
+    const transaction = await this.#identify(this.path, deadline);
     if (transaction !== undefined) await deleteSubtree(this.#client, transaction, deadline);
+    this.#begunZxid = undefined;
+  }
+
+  /** During an outage, the next transaction can begin. A call that has waited for a connection must not act on that one. */
+  async #identify(path: string, deadline: Deadline): Promise<KnownZnode | undefined> {
+    const expected = this.#begunZxid;
+    let wasInterrupted = this.#client.state !== "connected";
+    const stopListening = this.#client.on("state", () => (wasInterrupted = true));
+    const found = await identify(this.#client, path, deadline).finally(stopListening);
+    if (wasInterrupted && expected !== undefined && (found?.stat.czxid ?? 0) > expected) return undefined;
+    this.#begunZxid = found?.stat.czxid;
+    return found;
   }
 
   #siteOf(site: string): string {
@@ -170,11 +187,12 @@ export class TwoPhaseCommit {
     const path = childOf(this.path, DECISION);
     // The sites of a deleted transaction are still waiting, so `abort` creates its znode again.
     while (transaction === undefined) {
-      transaction = await identify(this.#client, this.path, deadline);
+      transaction = await this.#identify(this.path, deadline);
       // After an outage, another coordinator may have decided and forgotten the transaction.
       if (transaction === undefined && hasRejected()) return vote;
       if (transaction === undefined) await ensurePersistent(this.#client, this.path, deadline);
     }
+    this.#begunZxid = transaction.stat.czxid;
     // A request that the network delays must not commit a transaction that was begun again meanwhile.
     const checks =
       vote === "commit" ? [...versions].map(([site, version]) => op.check(site, { version })) : [];

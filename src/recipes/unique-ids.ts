@@ -8,6 +8,7 @@ import { checkClientAndPath, count, znodeName } from "./internal/argument-schema
 import { retryConflicts } from "./internal/conflicts.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { createOwned, tryCreateOwned } from "./internal/owned-znode.ts";
+import { pendingCleanups } from "./internal/pending-cleanups.ts";
 import { isInterrupted, retryAcrossSessions } from "./internal/retry.ts";
 import { childrenEnsured } from "./internal/znode-calls.ts";
 import { hexGuid } from "./internal/znode-path.ts";
@@ -117,14 +118,20 @@ export class WorkerIds {
   async claim(options: WaitOptions = {}): Promise<{ readonly id: number; readonly hold: Hold }> {
     const deadline = startDeadline(`a worker id of ${this.path}`, options, "WorkerIds.claim");
     // NONODE means that the parent was deleted after it had been listed.
-    const attempt = () =>
-      retryAcrossSessions(this.#client, () => this.#claim(deadline)).catch(ignoreCode("NONODE"));
+    const attempt = (onRead: (updates: number) => void) =>
+      retryAcrossSessions(this.#client, () => this.#claim(deadline, onRead)).catch(ignoreCode("NONODE"));
     return retryConflicts(this.#client, this.path, deadline, attempt);
   }
 
   /** Resolves with undefined if another process was faster. */
-  async #claim(deadline: Deadline): Promise<{ readonly id: number; readonly hold: Hold } | undefined> {
+  async #claim(
+    deadline: Deadline,
+    onRead: (updates: number) => void,
+  ): Promise<{ readonly id: number; readonly hold: Hold } | undefined> {
+    const cleanups = pendingCleanups(this.#client, this.path);
+    if (cleanups !== undefined) await deadline.until(cleanups);
     const taken = new Set(await childrenEnsured(this.#client, this.path, deadline));
+    onRead(taken.size);
     for (let id = 0; id < this.#count; id++) {
       if (taken.has(String(id))) continue;
       const znode = await tryCreateOwned(this.#client, childOf(this.path, String(id)), hexGuid(), deadline);

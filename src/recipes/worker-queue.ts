@@ -11,7 +11,7 @@ import { type Client, MisuseError } from "../client/index.ts";
 import { childOf, nameOf } from "../protocol/path.ts";
 import { checkClientAndPath } from "./internal/argument-schemas.ts";
 import { type DeadLetter, DeadLetters } from "./internal/dead-letters.ts";
-import { startDeadline, type WaitOptions } from "./internal/deadline.ts";
+import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.ts";
 import { delayedLayout } from "./internal/delayed-jobs.ts";
 import { ItemStore } from "./internal/item-store.ts";
 import { ItemValues } from "./internal/item-values.ts";
@@ -92,14 +92,15 @@ export class WorkerQueue<T = unknown, Input = Uninferred<T>> {
    */
   async put(job: Storable<T, Input>, options: WorkerQueuePutOptions = {}): Promise<string> {
     const { delayMs = 0, priority, ...put } = WORKER_QUEUE_PUT.read(options, "WorkerQueue.put");
+    const deadline = new Deadline(`putting into ${this.path}`, put);
     const encoded = this.#format.encode(this.path, job);
-    const data = encoded instanceof Promise ? await encoded : encoded;
+    const data = encoded instanceof Promise ? await deadline.until(encoded) : encoded;
     if (data.length > JOB_BYTES_MAX)
       throw new MisuseError(
         `WorkerQueue.put: job must take at most ${JOB_BYTES_MAX} bytes, not ${data.length}`,
       );
     const items = delayMs > 0 ? this.#delayed(Math.ceil(Date.now() + delayMs)) : this.#items;
-    return nameOf(await items.put("WorkerQueue.put", data, priority, put));
+    return nameOf(await items.put("WorkerQueue.put", data, priority, { ...put, ...deadline.options }));
   }
 
   /** Starts a worker that calls `handler` with each job and its {@link Job}, and returns that worker. */

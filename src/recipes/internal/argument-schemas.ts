@@ -61,3 +61,8 @@ const NONE = options({});
 export function checkNoOptions(call: string, rest: readonly unknown[]): void {
   NONE.validate(rest[0], call);
 }
+
+/** As a callback of `map` or `forEach`, a method receives an index or a key in place of its options. */
+export function ifObject<Options>(options: Options): Options | undefined {
+  return typeof options === "object" && options !== null ? options : undefined;
+}

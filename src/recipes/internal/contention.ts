@@ -5,6 +5,7 @@ import type { Layout } from "./argument-schemas.ts";
 import type { Deadline } from "./deadline.ts";
 import { abandonOwned, type OwnedZnode, releaseOwned } from "./deletion.ts";
 import { createOwned } from "./owned-znode.ts";
+import { pendingCleanups } from "./pending-cleanups.ts";
 import { isSession, isSessionExpired, retry, retryAcrossSessions } from "./retry.ts";
 import { isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { Wakeup } from "./wakeup.ts";
@@ -62,7 +63,9 @@ export class Contention {
   }
 
   /** Joins the queue. If another contender blocks us, leaves again and resolves with undefined. */
-  tryAcquire(deadline: Deadline): Promise<OwnedZnode | undefined> {
+  async tryAcquire(deadline: Deadline): Promise<OwnedZnode | undefined> {
+    const cleanups = pendingCleanups(this.#client, this.#base);
+    if (cleanups !== undefined) await deadline.until(cleanups);
     return this.#contend(deadline, async (place, listed) => {
       const blocker = await this.#blocker(place, deadline, listed);
       if (typeof blocker !== "string") return blocker ?? place;

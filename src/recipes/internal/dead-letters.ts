@@ -112,7 +112,7 @@ export class DeadLetters<T> {
     if (stored === undefined) return undefined;
     const data = stored.data ?? new Uint8Array(0);
     const { attempts = 0, error = "" } = (await unlessInvalid(() => JSON.parse(textOf(failure!.data)))) ?? {};
-    const value = await unlessInvalid(() => this.#format.decode(path, data));
+    const value = await deadline.until(unlessInvalid(() => this.#format.decode(path, data)));
     return { id, value, data, attempts, error, failedAtMs: stored.stat.ctime };
   }
 }

@@ -65,7 +65,8 @@ export class Deadline {
 
   /** Waits for `promise`, but rejects if the deadline passes or the signal is aborted first. */
   async until<T>(promise: Promise<T>): Promise<T> {
-    if (!this.isLimited) return promise;
+    // Both cases take equally many microtasks, so that a call without a limit does not overtake an earlier one.
+    if (!this.isLimited) return await Promise.race([promise]);
     // If the check throws, nothing else handles a later rejection.
     promise.catch(() => {});
     this.check();

@@ -4,6 +4,7 @@ import { type CallOptions, type Client, DeadlineError, type Stat } from "../../c
 import { ignoreCode } from "../../protocol/is-code.ts";
 import { Deadline } from "./deadline.ts";
 import { Denials } from "./denials.ts";
+import { recordCleanup } from "./pending-cleanups.ts";
 import { type ErrorListener, report } from "./report.ts";
 import { isEnded, isSessionExpired } from "./retry.ts";
 import { identify, type KnownZnode, type WriteGuard, type WriteResult, writeTo } from "./writes.ts";
@@ -65,10 +66,12 @@ export function abandonOwned(client: Client, znode: OwnedZnode): void {
  */
 export function cleanUp(client: Client, path: string, work: (deadline: Deadline) => Promise<unknown>): void {
   const deadline = new Deadline(`removing ${path}`);
-  const attempt = () => work(deadline).catch(ignoreCode("NONODE"));
-  new Denials(deadline.what, { client })
+  let latest: Promise<unknown> | undefined;
+  const attempt = () => (latest = work(deadline).catch(ignoreCode("NONODE")));
+  const ended = new Denials(deadline.what, { client })
     .retry(attempt, deadline)
     .catch((error) => report(`${deadline.what} has failed`, error, { client }));
+  recordCleanup(client, path, { attempted: Promise.allSettled([latest]), ended });
 }
 
 /**

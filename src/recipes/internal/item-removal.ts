@@ -12,6 +12,7 @@ import {
 import { isCode } from "../../protocol/is-code.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { Deadline } from "./deadline.ts";
+import { recordCleanup } from "./pending-cleanups.ts";
 import { report } from "./report.ts";
 import { outcomeOf, retryAcrossSessions } from "./retry.ts";
 import { identify, retryWrite, writeTo } from "./writes.ts";
@@ -57,9 +58,10 @@ export async function removeItem(
     return result === "written" || (result === "uncertain" && options.acceptsDuplicate);
   } catch (error) {
     if (replies.length === 0 || !(error instanceof ZooKeeperError)) throw error;
-    putBack(client, item, options, replies).catch((cause) =>
+    const ended = putBack(client, item, options, replies).catch((cause) =>
       report(`${item.path} is lost`, cause, { client }),
     );
+    recordCleanup(client, item.path, { attempted: ended, ended });
     throw error instanceof AbortedError || error instanceof DeadlineError
       ? error.withOutcome("unknown")
       : error;

@@ -1,6 +1,5 @@
 import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
-import type { Data } from "../../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ownData } from "./argument-schemas.ts";
@@ -8,6 +7,7 @@ import { Deadline, startDeadline, WAIT, type WaitOptions } from "./deadline.ts";
 import { deleteCurrent } from "./deletion.ts";
 import { readItem, removeItem } from "./item-removal.ts";
 import type { ItemValues } from "./item-values.ts";
+import { pendingCleanups } from "./pending-cleanups.ts";
 import { type Claim, QueueConsumer } from "./queue-consumer.ts";
 import { itemBytes, itemsOf, itemsToTake, type QueueLayout } from "./queue-layout.ts";
 import { isSessionRenewed, outcomeOf } from "./retry.ts";
@@ -62,12 +62,10 @@ export class ItemStore<T> {
    * Resolves with the item's path when it is in the queue.
    * @throws MisuseError if the queue's sequence counter has reached its end
    */
-  put(call: string, item: unknown, priority: number, options: PutOptions): Promise<string> {
-    return this.#values.store(call, item, (data) => this.#put(data, priority, options));
-  }
-
-  async #put(data: Data, priority: number, options: PutOptions): Promise<string> {
+  async put(call: string, item: unknown, priority: number, options: PutOptions): Promise<string> {
     const deadline = new Deadline(`putting into ${this.path}`, options);
+    const encoded = this.#values.encode(call, item);
+    const data = encoded instanceof Promise ? await deadline.until(encoded) : encoded;
     const path = childOf(this.path, this.#layout.prefixOf(priority));
     const bytes = this.#layout.encode(itemBytes(ownData(data ?? "")));
     const create = () => this.#create(path, bytes, deadline);
@@ -145,6 +143,8 @@ export class ItemStore<T> {
   async #takeNow(deadline: Deadline, options: TakeOptions, wakeup?: Wakeup): Promise<T | undefined> {
     this.#consumer ??= new QueueConsumer(this.#client, { items: this.path }, this.#layout);
     const remove = (name: string) => this.#remove(childOf(this.path, name), deadline, options);
+    const cleanups = pendingCleanups(this.#client, this.path);
+    if (cleanups !== undefined) await deadline.until(cleanups);
     while (this.#rest.length === 0) {
       const items = await this.#consumer.claim(remove, deadline, wakeup);
       if (items === undefined) break;
@@ -158,19 +158,16 @@ export class ItemStore<T> {
     const item = await readItem(this.#client, path, deadline).catch(ignoreCode("NONODE"));
     if (item === undefined) return "missed";
     const items = (): Uint8Array[] => this.#layout.decode(item.data ?? new Uint8Array(0));
-    // A typed item is decoded before its znode is deleted, so an invalid one is not lost.
-    const values = this.#values.isTyped
-      ? await deadline.until(this.#values.read(path, item.stat.mzxid, items))
-      : undefined;
-    if (this.#values.isTyped && values === undefined) return "skipped";
-    const taken = (): T[] => values ?? (items() as T[]);
+    // An item is decoded before its znode is deleted, so an invalid one is not lost.
+    const values = await deadline.until(this.#values.read(path, item.stat.mzxid, items));
+    if (values === undefined) return "skipped";
     const removal = {
       acceptsDuplicate: options.onLoss !== "drop",
       keep: () => {
-        this.#rest.push(...taken());
+        this.#rest.push(...values);
         for (const { wakeup } of this.#takers) wakeup?.notify();
       },
     };
-    return (await removeItem(this.#client, item, removal, deadline)) ? { item: taken() } : "missed";
+    return (await removeItem(this.#client, item, removal, deadline)) ? { item: values } : "missed";
   }
 }

@@ -44,21 +44,19 @@ export class ItemValues<T> {
     return this.#format !== undefined;
   }
 
-  /** Calls `put` with the item's data. That happens at once unless the schema is asynchronous, so puts keep their order. */
-  store(call: string, item: unknown, put: (data: Data) => Promise<string>): Promise<string> {
-    if (this.#format === undefined) {
-      znodeData.check(item, call, "data");
-      return put(item);
-    }
-    const data = this.#format.encode(this.#path, item as T);
-    return data instanceof Promise ? data.then(put) : put(data);
+  /** Returns a promise only if the schema is asynchronous, so that other puts are sent at once and keep their order. */
+  encode(call: string, item: unknown): Data | Promise<Data> {
+    if (this.#format !== undefined) return this.#format.encode(this.#path, item as T);
+    znodeData.check(item, call, "data");
+    return item;
   }
 
   /** Resolves with the values of a znode's items. If one is invalid, it reports that and resolves with undefined. */
   async read(path: string, mzxid: Zxid, items: () => readonly Uint8Array[]): Promise<T[] | undefined> {
     try {
+      if (this.#format === undefined) return items() as T[];
       const values: T[] = [];
-      for (const data of items()) values.push(await this.#format!.decode(path, data));
+      for (const data of items()) values.push(await this.#format.decode(path, data));
       return values;
     } catch (error) {
       this.#invalid.report(`${mzxid} ${path}`, error);

@@ -17,6 +17,7 @@ import { settlesSoon } from "./writes.ts";
 /** Name the methods with which a recipe starts a `PersistentNode`, and undoes that. Subclasses cannot collide with them. */
 export const OPEN: unique symbol = Symbol("open");
 export const RESET: unique symbol = Symbol("reset");
+export const CLEANED_UP: unique symbol = Symbol("cleaned up");
 
 /** The background work of a recipe. It ends when `deadline` is aborted, and removes its znodes and watches first. */
 export type Work = (deadline: Deadline) => Promise<void>;
@@ -57,6 +58,11 @@ export class Lifecycle {
 
   get hasEnded(): boolean {
     return this.#state === "failed" || this.#state === "closed";
+  }
+
+  /** Resolves when the work has ended and cleaned up. */
+  get workEnded(): Promise<void> | undefined {
+    return this.#ended;
   }
 
   /** Whether a call is waiting for the work, and would receive its error. */

@@ -38,12 +38,12 @@ export async function lockItem<T>(
   let lock: OwnedZnode | undefined;
   try {
     const early = decodesFirst ? await read() : undefined;
-    let values = early && (await decode(path, early));
+    let values = early && (await deadline.until(decode(path, early)));
     if (early !== undefined && values === undefined) return "skipped";
     lock = await tryCreateOwned(client, childOf(locks, name), hexGuid(), deadline);
     if (lock === undefined) return "missed";
     const stored = await read();
-    if (stored.stat.mzxid !== early?.stat.mzxid) values = await decode(path, stored);
+    if (stored.stat.mzxid !== early?.stat.mzxid) values = await deadline.until(decode(path, stored));
     if (values !== undefined) {
       const entry = { path, data: stored.data ?? new Uint8Array(0), value: values[0]!, stat: stored.stat };
       return { item: new TakenItem(client, entry, lock) };

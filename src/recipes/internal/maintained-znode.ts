@@ -17,7 +17,7 @@ import { deleteZnode } from "./deletion.ts";
 import type { Lifecycle } from "./lifecycle.ts";
 import { PathMap } from "./path-map.ts";
 import { itemBytes } from "./queue-layout.ts";
-import { twinError } from "./report.ts";
+import { sharedIdentityError, twinError } from "./report.ts";
 import { isEnded, isSession, isSessionExpired, outcomeOf, retryAcrossSessions } from "./retry.ts";
 import { Wakeup } from "./wakeup.ts";
 import { type KnownZnode, writeTo } from "./writes.ts";
@@ -70,6 +70,8 @@ export class MaintainedZnode {
   #needsData = false;
   /** The data of rejected calls of {@link setData}, which may have reached the znode. */
   #rejected: Data[] = [];
+  /** The same for a persistent znode, where they are not undone. */
+  #unanswered: Data[] = [];
   /** What the last run has left to remove, and the removal that is in progress. */
   #leftover: SharedPath | undefined;
   #removal: Promise<void> | undefined;
@@ -143,13 +145,14 @@ export class MaintainedZnode {
         this.#wakeup.notify();
       }
       versions.splice(0, Math.max(0, versions.indexOf(version)));
+      this.#unanswered = [];
     } catch (error) {
       if (versions.includes(version)) versions.splice(versions.indexOf(version), 1);
       // Other processes may write to a persistent znode, so an undo could overwrite their data.
       if (this.#options.mode === "ephemeral" && this.#hasExisted) {
         this.#rejected.push(data);
         this.#wakeup.notify();
-      }
+      } else if (version.isSentByOther || outcomeOf(error) === "unknown") this.#unanswered.push(data);
       throw version.isSentByOther && error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
   }
@@ -230,12 +233,27 @@ export class MaintainedZnode {
         this.#znode = shared.znode;
         this.#isCurrent = true;
         this.#hasExisted = true;
-        return this.#lifecycle.notify();
+        this.#lifecycle.notify();
+        return shared.users.length === 1 ? this.#reportForeignData(stat, deadline) : undefined;
       }
       this.#znode = undefined;
       if (stat !== null && !this.#mayReplace(stat, shared)) return;
       await this.#create(shared, stat, deadline);
     }
+  }
+
+  /** No session owns a persistent registration, so a second process with its id shows only by replacing the data. */
+  async #reportForeignData({ czxid, version }: Stat, deadline: Deadline): Promise<void> {
+    // Any process may write to the znode of a plain `PersistentNode`.
+    if (this.isDataInitial || this.#options.mode === "ephemeral") return;
+    if (version === 0 || czxid === this.#reportedForeign) return;
+    const own = [...this.#versions.map(({ data }) => data), ...this.#unanswered];
+    const found = await this.#client
+      .get(this.#path, { ...deadline.options, retry: false })
+      .catch(ignoreCode("NONODE", "NOAUTH"));
+    if (found === undefined || own.some((data) => isSameData(found.data, data))) return;
+    this.#reportedForeign = czxid;
+    this.#lifecycle.report(sharedIdentityError(`the name ${this.#path}`, "It has replaced the data"));
   }
 
   /**
@@ -266,7 +284,7 @@ export class MaintainedZnode {
     this.isIrreversible ||= replaced !== null || this.#outlastsClose || this.#isAnonymous(znode.data);
     try {
       // One txn replaces the znode, so that its owner cannot create it again in between.
-      if (replaced === null) await this.#client.createAll(path, { ...znode, ...options });
+      if (replaced === null) shared.znode = await this.#client.createAll(path, { ...znode, ...options });
       else await this.#client.multi([op.delete(path), op.create(path, znode)], options);
       this.#needsData = znode.data !== this.#data;
     } catch (error) {
@@ -304,7 +322,9 @@ export class MaintainedZnode {
   #stop(shared: SharedPath): void {
     const wasNewest = shared.users.at(-1) === this;
     shared.users.splice(shared.users.indexOf(this), 1);
-    const successor = shared.users.at(-1);
+    // An ephemeral node does not adopt a persistent znode, but waits until that is gone.
+    const isPersistent = shared.znode?.stat.ephemeralOwner?.isZero() === true;
+    const successor = shared.users.findLast((user) => !isPersistent || user.#options.mode === "persistent");
     const isLeft = this.#outlastsClose;
     this.#isCurrent = false;
     if (!isLeft) this.#znode = undefined;
@@ -316,9 +336,9 @@ export class MaintainedZnode {
         successor.#requestData();
       return;
     }
-    sharedPaths.delete(this.#client, this.#path);
+    if (shared.users.length === 0) sharedPaths.delete(this.#client, this.#path);
     if (isLeft || (shared.znode === undefined && shared.created === undefined)) return;
-    this.#leftover = shared;
+    this.#leftover = { ...shared };
     this.#removal = undefined;
     // Once the start has succeeded, only `close` may delete a persistent znode. That call reports its own error.
     const { state } = this.#lifecycle;
@@ -333,11 +353,15 @@ export class MaintainedZnode {
   async #remove({ znode, created }: SharedPath, deadline: Deadline): Promise<void> {
     const client = this.#client;
     const path = this.#path;
-    if (created === undefined)
-      return void (await deleteZnode(client, { path, stat: znode!.stat }, { isCurrent: false }, deadline));
+    const deleteKnown = async (): Promise<undefined> =>
+      void (await deleteZnode(client, { path, stat: znode!.stat }, { isCurrent: false }, deadline));
+    if (created === undefined) return deleteKnown();
     if (this.#isAnonymous(created.data) && this.#lifecycle.state !== "closed") return;
     const read = () => client.get(path, { ...deadline.options, linearizable: true });
-    const found = await retryAcrossSessions(client, read).catch(ignoreCode("NONODE"));
+    const found = await retryAcrossSessions(client, read).catch((error) =>
+      // The ACL that we gave the znode may deny us this read.
+      isCode(error, "NOAUTH") && znode !== undefined ? deleteKnown() : ignoreCode("NONODE")(error),
+    );
     if (found === undefined || this.#isForeign(found.stat)) return;
     if (
       this.#options.mode === "ephemeral" ||

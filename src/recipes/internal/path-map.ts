@@ -4,6 +4,10 @@ import type { Client } from "../../client/index.ts";
 export class PathMap<V> {
   readonly #byClient = new WeakMap<object, Map<string, V>>();
 
+  get(client: Client, path: string): V | undefined {
+    return this.#byClient.get(keyOf(client))?.get(client.chroot + path);
+  }
+
   getOrCreate(client: Client, path: string, create: () => V): V {
     const byPath = this.#byClient.get(keyOf(client)) ?? new Map<string, V>();
     const value = byPath.get(client.chroot + path) ?? create();

@@ -5,6 +5,7 @@ import type { Deadline } from "./deadline.ts";
 import { cleanUp, deleteOwned, deleteZnode, type OwnedZnode } from "./deletion.ts";
 import { resumeAfterDenial } from "./denials.ts";
 import { createOwned, type OwnedZnodeOptions } from "./owned-znode.ts";
+import { pendingCleanups } from "./pending-cleanups.ts";
 import { isSession, retryAcrossSessions } from "./retry.ts";
 import { Wakeup } from "./wakeup.ts";
 import { retryWrite, sendWrite } from "./writes.ts";
@@ -83,6 +84,9 @@ export class Rendezvous {
         await this.#removeUnusedFlag(flag, deadline);
         await readFlag();
       }
+      // The znode of a rejected attempt would count as a second member.
+      const cleanups = pendingCleanups(client, this.#path, "ended");
+      if (cleanups !== undefined) await deadline.until(cleanups);
       own = await createOwned(client, this.#path, member, deadline);
       while (!isComplete && (await readFlag()) === null) {
         const found = await readIfExists(client, own.path, deadline, wakeup);

@@ -37,3 +37,10 @@ export function twinError(identity: string, consequence: string): MisuseError {
       "expires. Otherwise, give each process its own",
   );
 }
+
+/** The same for an identity that belongs to no session, so that a crash cannot be the cause. */
+export function sharedIdentityError(identity: string, consequence: string): MisuseError {
+  return new MisuseError(
+    `another participant also uses ${identity}. ${consequence}. Give each process its own`,
+  );
+}

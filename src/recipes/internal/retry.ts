@@ -26,9 +26,16 @@ export function isEnded(error: unknown): boolean {
   return error instanceof ClosedError || error instanceof AuthFailedError;
 }
 
+/** Whether a call was not executed because the server throttles the client, or the client has too many pending calls. */
+export function isThrottled(error: unknown): boolean {
+  return error instanceof MisuseError
+    ? error.message.includes("pendingCallsMax")
+    : isCode(error, "THROTTLEDOP");
+}
+
 /** Whether the error is transient: the client or the server was overloaded or had no quorum, so nothing was done. */
 export function isTransient(error: unknown): boolean {
-  if (error instanceof MisuseError) return error.message.includes("pendingCallsMax");
+  if (isThrottled(error)) return true;
   return error instanceof KeeperError && (error.retryable || error.code === "NOTREADONLY");
 }
 
@@ -49,7 +56,7 @@ export async function retry<T>(call: () => Promise<T>): Promise<T> {
     try {
       return await call();
     } catch (error) {
-      if (isCode(error, "THROTTLEDOP")) await new Promise((resolve) => setTimeout(resolve, BUSY_PAUSE_MS));
+      if (isThrottled(error)) await new Promise((resolve) => setTimeout(resolve, BUSY_PAUSE_MS));
       else if (!isConnectionLost(error)) throw error;
     }
   }

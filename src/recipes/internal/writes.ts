@@ -16,6 +16,7 @@ import {
   isConnectionLost,
   isInterrupted,
   isSession,
+  isThrottled,
   outcomeOf,
   retry,
   retryAcrossSessions,
@@ -59,14 +60,13 @@ export async function sendWrite<T>(
   deadline: Deadline,
   send: (options: CallOptions) => Promise<T>,
 ): Promise<T> {
-  const { options } = deadline;
-  if (!deadline.isLimited) return send(options);
-  const cancel = new AbortController();
-  const reply = send({ signal: cancel.signal, deadlineMs: Number.POSITIVE_INFINITY });
+  deadline.check();
+  const cancel = deadline.isLimited ? new AbortController() : undefined;
+  const reply = send({ signal: cancel?.signal, deadlineMs: Number.POSITIVE_INFINITY });
   try {
     await deadline.until(Promise.allSettled([reply]));
   } catch (limit) {
-    if (!(await settlesSoon(client, reply))) cancel.abort();
+    if (!(await settlesSoon(client, reply))) cancel?.abort();
     return reply.catch((error) => {
       const isUnanswered = error instanceof AbortedError || isConnectionLost(error);
       throw isUnanswered ? (limit as ZooKeeperError).withOutcome(outcomeOf(error)) : error;
@@ -91,7 +91,7 @@ export async function retryWrite<T>(
       if (!(error instanceof ZooKeeperError)) throw error;
       mayBeApplied ||= error.outcome === "unknown";
       // If the deadline ends this pause, the next attempt reports it.
-      if (isCode(error, "THROTTLEDOP")) await deadline.pause(BUSY_PAUSE_MS).catch(() => {});
+      if (isThrottled(error)) await deadline.pause(BUSY_PAUSE_MS).catch(() => {});
       else if (!isInterrupted(client, error)) throw mayBeApplied ? error.withOutcome("unknown") : error;
     }
   }

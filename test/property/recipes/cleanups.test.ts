@@ -10,6 +10,7 @@ import {
   faultAt,
   offline,
   type Process,
+  resultOf,
   SET,
   scenario,
 } from "../../support/recipes/scenario.ts";
@@ -322,4 +323,41 @@ scenario("a latch whose terms are released offline leads again, and closes", asy
   await latch.lead();
   await latch.close();
   await new b.recipes.LeaderLatch(b.zk, P).start().lead({ deadlineMs: 100 });
+});
+
+scenario(
+  "closing a registry waits for the cleanup of a STATIC registration that was aborted",
+  async (a, b) => {
+    await a.zk.ensurePath(`${P}/web`);
+    const services = new a.recipes.ServiceDiscovery(a.zk, P);
+    faultAt(a, CREATE, "loseReply", 500);
+    const instance = { name: "web", id: "1", address: "a", serviceType: "STATIC" } as const;
+    await expect(services.register(instance, { deadlineMs: 100 })).rejects.toThrow("deadline");
+    await services.close();
+    await a.zk.close();
+    expect(await b.zk.exists(`${P}/web/1`)).toBeNull();
+  },
+);
+
+scenario("disposing of a TTL node waits for a close that is in progress", async (a, b) => {
+  const node = await new a.recipes.PersistentTtlNode(a.zk, P, { ttlMs: 60_000 }).start();
+  void resultOf(node.close());
+  await node[Symbol.asyncDispose]();
+  await a.zk.close();
+  expect(await b.zk.exists(P)).toBeNull();
+});
+
+scenario("disposing of a closed TTL node needs no client", async (a) => {
+  const node = await new a.recipes.PersistentTtlNode(a.zk, P, { ttlMs: 60_000 }).start();
+  await node.close();
+  await a.zk.close();
+  expect(await resultOf(node[Symbol.asyncDispose]())).toBe("ok");
+});
+
+scenario("a poll does not destroy an item that is not in Curator's format", async (a) => {
+  await a.zk.create(P);
+  const { path } = await a.zk.create(`${P}/queue-`, { mode: "persistent-sequential", data: "precious" });
+  await resultOf(new a.recipes.Queue(a.zk, P, { layout: "curator" }).poll());
+  await a.sleep(1000);
+  expect(await a.zk.exists(path)).not.toBeNull();
 });

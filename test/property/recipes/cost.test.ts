@@ -10,7 +10,7 @@ const PATH = "/recipe";
 interface Cost {
   /** The most requests for each participant. */
   readonly budget: number;
-  /** Whether separate sessions conflict. Ten times as many sessions then cost each one up to three more attempts. */
+  /** Whether separate sessions conflict. Each then needs up to three more attempts on average, whatever their number. */
   readonly backsOff?: boolean;
   /** Whether each participant lists all others, which makes the largest size slow. */
   readonly listsAll?: boolean;
@@ -38,6 +38,14 @@ const COSTS: Readonly<Record<string, Cost>> = {
       const claims = await Promise.all(clients.map((zk) => new recipes.WorkerIds(zk, PATH).claim()));
       expect(new Set(claims.map(({ id }) => id))).toEqual(new Set(clients.keys()));
     },
+  },
+  "MultiLease.obtain": {
+    budget: 30,
+    listsAll: true,
+    run: each(async ({ recipes, rng }, zk, count) => {
+      const options = { count, holder: String(rng.uint32()), durationMs: 3_600_000 };
+      expect(await new recipes.MultiLease(zk, PATH, options).obtain()).toBeDefined();
+    }),
   },
   "TwoPhaseCommit.decide": {
     budget: 7,
@@ -87,6 +95,6 @@ describe.each(Object.entries(COSTS))("%s", (_, { budget, backsOff, listsAll, run
     const clients = Array.from({ length: count }, (_, at) => actors[at % sessions]!.zk);
     await runScript(server.clock, 600_000, run(actors[0]!, clients));
     const requests = actors.reduce((sum, { route }) => sum + route.requests, -1);
-    expect(requests / count).toBeLessThanOrEqual(budget + (backsOff ? 6 * Math.log10(sessions) : 0));
+    expect(requests / count).toBeLessThanOrEqual(budget + (backsOff && sessions > 1 ? 6 : 0));
   });
 });

@@ -145,3 +145,9 @@ scenario("a start and a setData that are aborted together leave no znode", async
   await a.sleep(5000);
   expect(await treeOf(b.zk, P)).toEqual({});
 });
+
+scenario("a wait that follows a pending close does not pass the barrier", async (a) => {
+  await a.zk.exists("/");
+  const barrier = new a.recipes.Barrier(a.zk, P);
+  expect(await within(a, 1000, Promise.all([barrier.close(), barrier.wait()]))).toBe("pending");
+});

@@ -1,0 +1,84 @@
+import { ifObject } from "../internal/argument-schemas.ts";
+import { startDeadline, type WaitOptions } from "../internal/deadline.ts";
+import { Mutex } from "../internal/mutex.ts";
+import type { PersistentNode } from "../persistent-node.ts";
+import { CHANGES, type ServiceChanges, type ServiceInstance } from "../service-instance.ts";
+
+/** Returns the JSON of an instance. */
+export type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<string>;
+
+const FIXED = ["name", "id", "serviceType"] as const;
+
+/** One instance that this process has registered. */
+export class Registration<T = unknown> implements AsyncDisposable {
+  #instance: ServiceInstance<T>;
+  readonly #write: InstanceWriter<T>;
+  readonly #node: PersistentNode;
+  readonly #unregister: () => Promise<void>;
+  /** Updates are written in turn, so that none carries the changes of one that is rejected. */
+  readonly #updating = new Mutex();
+  readonly #pending = new Set<ServiceChanges<T>>();
+
+  /** @internal */
+  constructor(
+    instance: ServiceInstance<T>,
+    node: PersistentNode,
+    write: InstanceWriter<T>,
+    unregister: () => Promise<void>,
+  ) {
+    this.#write = write;
+    this.#instance = instance;
+    this.#node = node;
+    this.#unregister = unregister;
+  }
+
+  /** The current description of the instance. */
+  get instance(): ServiceInstance<T> {
+    return this.#pending.size === 0 ? this.#instance : Object.assign({}, this.#instance, ...this.#pending);
+  }
+
+  /** Updates fields of the instance. Its name, id and type cannot be changed. */
+  update(changes: ServiceChanges<T>, options: WaitOptions | undefined): Promise<void>;
+  /** Updates them without a time limit. */
+  update(changes: ServiceChanges<T>): Promise<void>;
+  async update(changes: ServiceChanges<T>, options: WaitOptions = {}): Promise<void> {
+    const before = this.#instance;
+    // The changes may be a copy of the whole instance, which deserves no warning.
+    const isCopy = FIXED.every(
+      (field) => (changes as Partial<ServiceInstance> | null)?.[field] === before[field],
+    );
+    const own = isCopy ? { ...changes, name: undefined, id: undefined, serviceType: undefined } : changes;
+    const defined = Object.entries(CHANGES.validate(own, "Registration.update")).filter(
+      ([, value]) => value !== undefined,
+    );
+    const deadline = startDeadline(
+      `updating ${this.#node.path}`,
+      ifObject(options) ?? {},
+      "Registration.update",
+    );
+    const fields = Object.fromEntries(defined);
+    let unlock: (() => void) | undefined;
+    this.#pending.add(fields);
+    try {
+      unlock = await this.#updating.lock(deadline);
+      const after = { ...this.#instance, ...fields };
+      await this.#node.setData(await deadline.until(Promise.resolve(this.#write(after))), deadline.options);
+      this.#instance = after;
+    } finally {
+      this.#pending.delete(fields);
+      unlock?.();
+    }
+  }
+
+  /**
+   * Removes the instance from the registry. A PERMANENT instance stays registered. Without a connection it resolves
+   * after two seconds, or a session timeout for a STATIC instance, and the removal continues in the background.
+   */
+  unregister(): Promise<void> {
+    return this.#unregister();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.unregister();
+  }
+}
