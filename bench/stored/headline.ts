@@ -11,7 +11,7 @@ const ROWS = [
   ["Production workload: operations per second", "production", "rate"],
   ["Production workload: memory of one server", "production", "RSS"],
   ["p99 of writes with 1,000 TLS sessions on one member", "own-core", "p99 of writes"],
-  ["Synchronous TLS reads per second from one member", "threads-0", "synchronous reads"],
+  ["Synchronous TLS reads per second from one member", "threads-auto", "synchronous reads"],
 ] as const;
 
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */
