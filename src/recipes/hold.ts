@@ -1,7 +1,7 @@
 import { type OptionsOf, oneOf, options } from "../base/arguments/index.ts";
 import { shareIdentity } from "../base/share-identity.ts";
 import type { Client, ClientState, Zxid } from "../client/index.ts";
-import { type OwnedZnode, releaseOwned } from "./internal/deletion.ts";
+import { abandonOwned, type OwnedZnode, releaseOwned } from "./internal/deletion.ts";
 import { DeletionWatch } from "./internal/deletion-watch.ts";
 import { isSession } from "./internal/retry.ts";
 import { selfCheckingSignal } from "./internal/self-checking-signal.ts";
@@ -177,9 +177,9 @@ export class Hold implements AsyncDisposable {
     this.#deletion.start();
   }
 
-  /** @internal Releases the hold in the background and ignores errors. */
+  /** @internal Releases the hold of a rejected call in the background. */
   abandon(): void {
-    this.release().catch(() => {});
+    if (this.#end() && !this.isDeleted) abandonOwned(this.#client, this.znode);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

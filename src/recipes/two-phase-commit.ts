@@ -10,7 +10,6 @@ import {
   MisuseError,
   op,
   type ZooKeeperError,
-  type Zxid,
 } from "../client/index.ts";
 import { znodeData } from "../protocol/argument-schemas.ts";
 import { ignoreCode, isCode } from "../protocol/is-code.ts";
@@ -20,6 +19,7 @@ import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.t
 import { deleteSubtree } from "./internal/deletion.ts";
 import { resumeAfterDenial } from "./internal/denials.ts";
 import { report } from "./internal/report.ts";
+import { type IsSuccessor, TransactionGuard } from "./internal/transaction-guard.ts";
 import { SITE_PREFIX, VoteCount } from "./internal/vote-count.ts";
 import { waitFor } from "./internal/wakeup.ts";
 import {
@@ -55,13 +55,13 @@ export class TwoPhaseCommit {
   /** The transaction's znode. */
   readonly path: string;
   readonly #client: Client;
-  /** The transaction that this object has last used had begun by this zxid. */
-  #begunZxid: Zxid | undefined;
+  readonly #guard: TransactionGuard;
 
   constructor(client: Client, path: string, ...none: readonly never[]) {
     checkClientAndPath("TwoPhaseCommit", client, path);
     checkNoOptions("TwoPhaseCommit", none);
     this.#client = client;
+    this.#guard = new TransactionGuard(client);
     this.path = path;
   }
 
@@ -78,16 +78,15 @@ export class TwoPhaseCommit {
     const parent = this.path.slice(0, this.path.lastIndexOf("/"));
     if (parent !== "") await ensurePersistent(this.#client, parent, deadline);
     const creates = [op.create(this.path, { data }), ...sites.map((site) => op.create(this.#siteOf(site)))];
-    this.#begunZxid = undefined;
     await sendWrite(this.#client, deadline, (call) => this.#client.multi(creates, call));
-    this.#begunZxid = this.#client.lastZxid;
+    this.#guard.bind();
   }
 
   /** Resolves with the proposal that the coordinator passed to {@link begin}. A site calls this before voting. */
   async proposal(options: WaitOptions = {}): Promise<Uint8Array> {
     const deadline = startDeadline(`reading ${this.path}`, options, "TwoPhaseCommit.proposal");
-    const { data, stat } = await readZnode(this.#client, this.path, deadline);
-    this.#begunZxid = stat.czxid;
+    const { data } = await readZnode(this.#client, this.path, deadline);
+    this.#guard.bind();
     return data ?? new Uint8Array(0);
   }
 
@@ -100,7 +99,7 @@ export class TwoPhaseCommit {
     aVote.check(vote, "TwoPhaseCommit.vote", "vote");
     const deadline = startDeadline(`voting in ${this.path}`, options, "TwoPhaseCommit.vote");
     const path = this.#siteOf(site);
-    const ballot = await this.#identify(path, deadline);
+    const ballot = await this.#identify("vote", path, deadline);
     try {
       await this.#writeTo(ballot, path, deadline, (call) =>
         this.#client.set(path, vote, { version: 0, ...call }),
@@ -110,6 +109,7 @@ export class TwoPhaseCommit {
       const found = textOf((await readZnode(this.#client, path, deadline).catch(keepOutcomeOf(error))).data);
       if (found !== vote) throw new MisuseError(`${site} has voted ${found} already`);
     }
+    this.#guard.unbind("vote");
   }
 
   /**
@@ -129,7 +129,11 @@ export class TwoPhaseCommit {
     });
     let hasRejected = false;
     // The sites wait for the decision, so storing it has no deadline.
-    const decided = counted.then((vote) => this.#store(vote, count, () => hasRejected));
+    const decided = this.#guard.run("decide", async (isSuccessor) => {
+      const decision = await this.#store(await counted, count, isSuccessor, () => hasRejected);
+      this.#guard.unbind("vote", "decide");
+      return decision;
+    });
     try {
       await deadline.until(Promise.allSettled([decided]));
     } catch (limit) {
@@ -145,29 +149,27 @@ export class TwoPhaseCommit {
   /** Waits for the coordinator's decision and resolves with it. A site calls this after voting. */
   async outcome(options: WaitOptions = {}): Promise<Vote> {
     const deadline = startDeadline(`the outcome of ${this.path}`, options, "TwoPhaseCommit.outcome");
-    return waitFor(this.#client, deadline, async (wakeup) => {
+    const decision = await waitFor(this.#client, deadline, async (wakeup) => {
       const stat = await readStat(this.#client, childOf(this.path, DECISION), deadline, wakeup);
       return stat === null ? undefined : this.#read(deadline).catch(ignoreCode("NONODE"));
     });
+    this.#guard.unbind("vote", "decide");
+    return decision;
   }
 
   /** Deletes the transaction's znodes. Call it after all sites have acted on the decision. */
   async forget(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`forgetting ${this.path}`, options, "TwoPhaseCommit.forget");
-    const transaction = await this.#identify(this.path, deadline);
+    const transaction = await this.#identify("forget", this.path, deadline);
     if (transaction !== undefined) await deleteSubtree(this.#client, transaction, deadline);
-    this.#begunZxid = undefined;
+    this.#guard.unbind("vote", "decide", "forget");
   }
 
-  /** During an outage, the next transaction can begin. A call that has waited for a connection must not act on that one. */
-  async #identify(path: string, deadline: Deadline): Promise<KnownZnode | undefined> {
-    const expected = this.#begunZxid;
-    let wasInterrupted = this.#client.state !== "connected";
-    const stopListening = this.#client.on("state", () => (wasInterrupted = true));
-    const found = await identify(this.#client, path, deadline).finally(stopListening);
-    if (wasInterrupted && expected !== undefined && (found?.stat.czxid ?? 0) > expected) return undefined;
-    this.#begunZxid = found?.stat.czxid;
-    return found;
+  #identify(call: "vote" | "forget", path: string, deadline: Deadline): Promise<KnownZnode | undefined> {
+    return this.#guard.run(call, async (isSuccessor) => {
+      const found = await identify(this.#client, path, deadline);
+      return found === undefined || isSuccessor(found) ? undefined : found;
+    });
   }
 
   #siteOf(site: string): string {
@@ -182,22 +184,26 @@ export class TwoPhaseCommit {
   }
 
   /** Stores the decision and returns it. If a decision already exists, returns that one instead. */
-  async #store(vote: Vote, { transaction, versions }: VoteCount, hasRejected: () => boolean): Promise<Vote> {
+  async #store(
+    vote: Vote,
+    { transaction, versions }: VoteCount,
+    isSuccessor: IsSuccessor,
+    hasRejected: () => boolean,
+  ): Promise<Vote> {
     const deadline = new Deadline(`deciding ${this.path}`);
     const path = childOf(this.path, DECISION);
     // The sites of a deleted transaction are still waiting, so `abort` creates its znode again.
     while (transaction === undefined) {
-      transaction = await this.#identify(this.path, deadline);
+      transaction = await identify(this.#client, this.path, deadline);
       // After an outage, another coordinator may have decided and forgotten the transaction.
       if (transaction === undefined && hasRejected()) return vote;
       if (transaction === undefined) await ensurePersistent(this.#client, this.path, deadline);
     }
-    this.#begunZxid = transaction.stat.czxid;
     // A request that the network delays must not commit a transaction that was begun again meanwhile.
     const checks =
       vote === "commit" ? [...versions].map(([site, version]) => op.check(site, { version })) : [];
     try {
-      await this.#writeTo(transaction, this.path, deadline, (call) =>
+      await this.#writeTo(isSuccessor(transaction) ? undefined : transaction, this.path, deadline, (call) =>
         this.#client.multi([op.create(path, { data: vote }), ...checks], call),
       );
       return vote;

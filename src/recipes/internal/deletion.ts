@@ -52,7 +52,11 @@ export async function deleteOwned(client: Client, znode: OwnedZnode, isCurrent =
 
 /** Starts {@link deleteOwned}, and waits for it for at most one session timeout. */
 export function releaseOwned(client: Client, znode: OwnedZnode, isCurrent = false): Promise<void> {
-  return withinSession(client, deleteOwned(client, znode, isCurrent));
+  const deleted = deleteOwned(client, znode, isCurrent);
+  const ended = deleted.catch(() => {});
+  // The caller may stop waiting at its deadline.
+  recordCleanup(client, znode.path, { attempted: ended, ended });
+  return withinSession(client, deleted);
 }
 
 /** Runs {@link deleteOwned} in the background. */

@@ -337,8 +337,11 @@ export class MaintainedZnode {
       return;
     }
     if (shared.users.length === 0) sharedPaths.delete(this.#client, this.#path);
-    if (isLeft || (shared.znode === undefined && shared.created === undefined)) return;
-    this.#leftover = { ...shared };
+    const leftover = { ...shared };
+    shared.znode = undefined;
+    shared.created = undefined;
+    if (isLeft || (leftover.znode === undefined && leftover.created === undefined)) return;
+    this.#leftover = leftover;
     this.#removal = undefined;
     // Once the start has succeeded, only `close` may delete a persistent znode. That call reports its own error.
     const { state } = this.#lifecycle;

@@ -170,7 +170,7 @@ export const CLASSES: Readonly<Record<string, readonly string[]>> = {
   "GroupMember and Party": ["group-member#GroupMember", "party#Party"],
   ServiceDiscovery: [
     "service-discovery#ServiceDiscovery",
-    "service-discovery#Registration",
+    "discovery/registration#Registration",
     "dubbo-registry#DubboRegistry",
   ],
   "PersistentNode and PersistentTtlNode": [

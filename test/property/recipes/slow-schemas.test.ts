@@ -11,7 +11,6 @@ const slowSchema = ({ sleep }: Process): { schema: StandardSchema<unknown> } => 
   schema: {
     "~standard": {
       version: 1,
-      vendor: "test",
       validate: async (value) => (value === "slow" ? sleep(10_000).then(() => ({ value })) : { value }),
     },
   },

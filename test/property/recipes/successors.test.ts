@@ -1,10 +1,13 @@
 // A call that was delayed or rejected must not disturb the calls that follow it.
 import { expect } from "vitest";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { treeOf } from "../../support/recipes/actor.ts";
 import {
   CREATE,
   DELETE,
   faultAt,
   offline,
+  type Process,
   resultOf,
   scenario,
   within,
@@ -108,4 +111,98 @@ scenario("the first puts into a missing queue keep their order if only one has a
   const queue = new a.recipes.Queue(a.zk, P);
   const paths = await Promise.all([queue.put("1", { deadlineMs: 5000 }), queue.put("2")]);
   expect(paths).toEqual(paths.toSorted());
+});
+
+/** Completes one transaction and begins the next, whose existence `a` has seen. */
+async function secondTransaction(a: Process, b: Process) {
+  const reused = new a.recipes.TwoPhaseCommit(a.zk, P);
+  const other = new b.recipes.TwoPhaseCommit(b.zk, P);
+  await other.begin(["s"]);
+  await reused.vote("s", "commit");
+  await reused.decide();
+  await reused.outcome();
+  await other.forget();
+  await other.begin(["s"]);
+  await a.zk.exists(P);
+  return { reused, other };
+}
+
+scenario("a reused object votes in a transaction that began before the outage", async (a, b) => {
+  const { reused } = await secondTransaction(a, b);
+  await offline(a, 200);
+  expect(await resultOf(reused.vote("s", "commit"))).toBe("ok");
+});
+
+scenario("a reused object stores its abort after the reconnect", async (a, b) => {
+  const { reused, other } = await secondTransaction(a, b);
+  await offline(a, 1000);
+  expect(await resultOf(reused.decide({ deadlineMs: 100 }))).toBe("DeadlineError unknown");
+  expect(await within(b, 60_000, other.outcome())).toBe("ok");
+});
+
+scenario("a reused object forgets a transaction that began before the outage", async (a, b) => {
+  const { reused, other } = await secondTransaction(a, b);
+  await other.vote("s", "commit");
+  await other.decide();
+  await reused.outcome();
+  await offline(a, 200);
+  await reused.forget();
+  expect(await treeOf(b.zk, P)).toEqual({});
+});
+
+scenario("a decide that waits through an outage leaves the next transaction alone", async (a, b) => {
+  const first = new a.recipes.TwoPhaseCommit(a.zk, P);
+  const standby = new b.recipes.TwoPhaseCommit(b.zk, P);
+  await first.begin(["s"], "first");
+  await offline(a, 2000);
+  const decided = first.decide({ deadlineMs: 20_000 }).catch(() => "rejected");
+  expect(await standby.decide({ deadlineMs: 100 })).toBe("abort");
+  await standby.forget();
+  await standby.begin(["s"], "second");
+  await standby.vote("s", "commit");
+  expect(await decided).not.toBe("commit");
+  expect(await b.zk.exists(`${P}/decision`)).toBeNull();
+});
+
+scenario("a rejected DYNAMIC registration leaves a PERMANENT instance with its id", async (a, b) => {
+  const services = new a.recipes.ServiceDiscovery(a.zk, P);
+  const instance = { name: "web", id: "one", address: "host" };
+  const permanent = await services.register({ ...instance, serviceType: "PERMANENT" });
+  const dynamic = resultOf(services.register(instance, { deadlineMs: 1000 }));
+  await a.sleep(100);
+  await permanent.unregister();
+  expect(await dynamic).toBe("DeadlineError not-applied");
+  await a.sleep(1000);
+  expect(await b.zk.exists(`${P}/web/one`)).not.toBeNull();
+});
+
+scenario("a semaphore's tryAcquire is not blocked by its own rejected acquire", async (a, b) => {
+  const held = await new b.recipes.Semaphore(b.zk, P, { maxLeases: 1 }).acquire();
+  const semaphore = new a.recipes.Semaphore(a.zk, P, { maxLeases: 1 });
+  const rejected = resultOf(semaphore.acquire({ deadlineMs: 500 }));
+  await a.sleep(200);
+  await offline(a, 1000);
+  await held.release();
+  expect(await rejected).not.toBe("ok");
+  expect(await semaphore.tryAcquire()).toBeDefined();
+});
+
+scenario("a multi-lock's tryAcquire is not blocked by its own rejected acquire", async (a, b) => {
+  const held = await new b.recipes.Lock(b.zk, "/y").acquire();
+  const locks = new a.recipes.MultiLock(a.zk, ["/x", "/y"]);
+  const rejected = resultOf(locks.acquire({ deadlineMs: 500 }));
+  await a.sleep(200);
+  await offline(a, 1000);
+  await held.release();
+  expect(await rejected).not.toBe("ok");
+  expect(await locks.tryAcquire()).toBeDefined();
+});
+
+scenario("a locking queue keeps its order after a take that timed out with the lock", async (a) => {
+  const queue = new a.recipes.LockingQueue(a.zk, P);
+  const first = await queue.put("first");
+  await queue.put("second");
+  faultAt(a, [OpCode.getData], "loseRequest", 1000);
+  expect(await resultOf(queue.take({ deadlineMs: 300 }))).not.toBe("ok");
+  expect((await queue.take()).path).toBe(first);
 });

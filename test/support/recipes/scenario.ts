@@ -18,9 +18,9 @@ export function scenario(
   });
 }
 
-export const DELETE = [OpCode.delete];
-export const SET = [OpCode.setData];
-export const CREATE = [OpCode.create, OpCode.create2, OpCode.createContainer];
+export const DELETE: number[] = [OpCode.delete];
+export const SET: number[] = [OpCode.setData];
+export const CREATE: number[] = [OpCode.create, OpCode.create2, OpCode.createContainer];
 
 export function faultAt(
   a: Process,

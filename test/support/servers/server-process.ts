@@ -12,7 +12,6 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ConnectionOptions } from "node:tls";
 import { type ConfiguredRole, type ServerLine, serverAddress } from "../ensemble/ensemble-files.ts";
 import { freePort } from "../free-port.ts";
 import { freeze } from "../processes/freeze.ts";
@@ -56,7 +55,7 @@ export interface ServerProcessOptions {
   /** Default: a free port. */
   readonly port?: number;
   /** The certificates for four-letter words, if the port uses TLS. */
-  readonly tls?: ConnectionOptions;
+  readonly tls?: { readonly ca: string; readonly cert: string; readonly key: string };
   /** Its `server.N` line, if it is a member. */
   readonly line?: ServerLine;
   /** Only its own configuration lists this member until a reconfig adds it. */
