@@ -38,9 +38,10 @@ export function reviewCommit(deployment: Deployment, isForced: boolean, print: P
   const commit = latest?.commit;
   // A shallow clone lacks that commit even when it is ahead.
   if (commit !== undefined && !isForced && checkout?.isShallow && checkout.find(commit) === undefined) {
-    if (checkout.hasParent(commit)) return checkout.head;
     print("Fetching the history of this shallow clone, to find the hosts' commit.");
     checkout.fetchHistory();
+    // The parent shows that the clone is ahead, but only the history tells a revert from an outdated file.
+    if (checkout.isShallow && checkout.hasParent(commit)) return checkout.head;
   }
   const base = commit && checkout?.find(commit);
   if (commit === undefined || base !== undefined || isForced) return checkout?.changes(base)[0];
@@ -88,7 +89,9 @@ export function reviewUnseen(
     if (isKept) keepUnseen(change, deployment.files);
   }
   if (deployment.checkout && choice !== "discard" && changes.some(({ path }) => path === CONFIG_FILE))
-    print(`Git tracks ${CONFIG_FILE}, so try git pull first. After --edits keep, commit that file.`);
+    print(
+      `Git tracks ${CONFIG_FILE}, so try ${deployment.checkout.isShallow ? "git fetch --unshallow" : "git pull"} first. After --edits keep, commit that file.`,
+    );
   if (isUndecided)
     throw new RolloutStoppedError(
       `Applying this directory would undo them. Catch up with: ${applyCommand(deployment.plan)} --edits keep`,

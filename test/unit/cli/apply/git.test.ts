@@ -116,7 +116,7 @@ describe.skipIf(lacksGit())("a directory in Git", () => {
         git(directory, "checkout", "--force", "--detach", target);
       };
       cloneAt(setting);
-      expect(await expectApplied(100)).not.toContain("Fetching");
+      await expectApplied(100);
       cloneAt(revert);
       if (!canFetch) await expectStop("--ignore-commit");
       await expectApplied(undefined, ...(canFetch ? [] : ["--ignore-commit"]));
@@ -127,6 +127,18 @@ describe.skipIf(lacksGit())("a directory in Git", () => {
       }
     },
   );
+
+  test("applies at depth 1 a revert of the commit that a colleague has applied", async () => {
+    const { commit, directory, expectApplied, pullOnly } = await checkout();
+    commit(100);
+    await expectApplied(100);
+    pullOnly(commit());
+    const remote = join(directory, "remote.git");
+    git(directory, "clone", "--bare", ".", remote);
+    git(directory, "remote", "add", "origin", remote);
+    git(directory, "fetch", "--depth=1", "origin");
+    expect(await expectApplied()).toContain("Fetching");
+  });
 
   test("needs no flag after the applied commit was rewritten with the same files", async () => {
     const { commit, directory, expectApplied, recorded } = await checkout();
