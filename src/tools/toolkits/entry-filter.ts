@@ -49,8 +49,12 @@ export class EntryFilter {
 
   /** Call it after the listing. Without it, a misspelt path looks like a subtree in which nothing has happened. */
   warnOfUnmatchedPath(print: (text: string) => void): void {
-    if (this.#prefix !== undefined && !this.#hasFoundPath)
-      print("Warning: no entry matches --path. A path has no wildcards, and includes its descendants.\n");
+    if (this.#prefix === undefined || this.#hasFoundPath) return;
+    // The other filters skip entries and whole files, in which the path may occur.
+    const others = this.#session || this.from || this.to ? " together with the other filters" : "";
+    print(
+      `Warning: no entry matches --path${others}. A path has no wildcards, and includes its descendants.\n`,
+    );
   }
 
   hasSession(id: Int64): boolean {

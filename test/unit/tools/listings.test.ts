@@ -131,3 +131,7 @@ test("a --path that matches nothing gets a warning", async () => {
       stderr: expect.stringContaining("no entry matches --path"),
     });
 });
+
+test("the warning does not blame --path alone if another filter may be the cause", async () => {
+  expect((await log({ path: "/", session: "0xdead" })).stderr).toContain("together with the other filters");
+});
