@@ -29,6 +29,7 @@ export interface ClientTls {
   readonly context: SecureContext;
   /** Set with a `trustStore`, which follows Java's rules. `ca` alone follows Node's. */
   readonly trust: Trust | undefined;
+  readonly revocationLists: readonly RevocationList[];
   /** The client's own certificates as PEM; empty without any. */
   readonly cert: string;
 }
@@ -60,12 +61,13 @@ async function open(options: TlsConnectionOptions): Promise<ClientTls> {
     // Java trusts every certificate of a trust store, including those that are not self-signed.
     allowPartialTrustChain: options.trustStore !== undefined,
   });
+  const revocationLists = lists.map((pem) => new RevocationList(pem));
   const trust = options.trustStore && {
     anchors: pemBlocks([contents.ca].flat().join("\n"), "CERTIFICATE").map((pem) => new X509Certificate(pem)),
-    revocationLists: lists.map((pem) => new RevocationList(pem)),
+    revocationLists,
     allowsWeakCertificates: false,
   };
-  return { options, context, trust, cert: String(contents.cert ?? "") };
+  return { options, context, trust, revocationLists, cert: String(contents.cert ?? "") };
 }
 
 /** Opens a TLS connection. `link` is opened only after the server's certificate has passed. */
@@ -108,7 +110,7 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
 async function serverRejection(
   socket: TLSSocket,
   host: string,
-  { options: { server = "verified" }, trust }: ClientTls,
+  { options: { server = "verified" }, trust, revocationLists }: ClientTls,
 ): Promise<Rejection | undefined> {
   if (server === "unverified") return undefined;
   // A certificate that fits by Node's rules or by Apache's is accepted. They differ in when the CN counts.
@@ -120,6 +122,7 @@ async function serverRejection(
     expected,
     role: "server",
     trust,
+    revocationLists,
     nowMs: wallMs(),
   });
   return "code" in verdict ? verdict : undefined;

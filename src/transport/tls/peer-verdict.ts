@@ -6,6 +6,7 @@ import { chainRejection, type Trust, UNSUPPORTED_EXTENSION } from "./chain-valid
 import { certificateNames, issuerName } from "./client-certificate.ts";
 import { type ExpectedHost, hostRejection } from "./host-verification.ts";
 import { certificateRejection, type Rejection } from "./rejection.ts";
+import type { RevocationList } from "./revocation-status.ts";
 
 /** What the other side of a handshake must present. */
 export interface PeerRules {
@@ -13,8 +14,10 @@ export interface PeerRules {
   /** Undefined when host names are not verified. */
   readonly expected: ExpectedHost | undefined;
   readonly role: "client" | "server";
-  /** Undefined leaves the decision to OpenSSL alone. */
+  /** Undefined leaves the chain to OpenSSL alone. */
   readonly trust: Trust | undefined;
+  /** The lists that may name revoked keys. The default is those of `trust`. */
+  readonly revocationLists?: readonly RevocationList[];
   readonly nowMs: number;
   /** Called with a certificate that has passed all checks. */
   readonly verified?: (certificate: PeerCertificate, subject: string) => void;
@@ -66,11 +69,13 @@ function trustRejection(
   socket: TLSSocket,
   leaf: PeerCertificate["raw"],
   error: VerifyError | null,
-  { trust, role, nowMs }: PeerRules,
+  { trust, revocationLists = trust?.revocationLists ?? [], role, nowMs }: PeerRules,
 ): Rejection | undefined {
   // OpenSSL's approval is not always enough: it knows no revoked keys, and checks no strength if weak ones are allowed.
-  const hasListedKey = trust?.revocationLists.some((list) => list.listsKeyOf({ raw: leaf }));
-  if (error === null && !hasListedKey && !trust?.allowsWeakCertificates) return undefined;
+  const listing = revocationLists.filter((list) => list.listsKeyOf({ raw: leaf }));
+  if (error === null && listing.length === 0 && !trust?.allowsWeakCertificates) return undefined;
+  if (trust === undefined && listing.some((list) => list.covers(new X509Certificate(leaf))))
+    return certificateRejection({ code: "CERT_REVOKED", message: "" }, new X509Certificate(leaf), nowMs);
   const original = error === null ? undefined : certificateRejection(error, new X509Certificate(leaf), nowMs);
   if (trust === undefined || original?.code === "CERT_REVOKED") return original;
   const decrypts = role === "server" && socket.getCipher().standardName.startsWith("TLS_RSA_");

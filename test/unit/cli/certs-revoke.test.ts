@@ -69,3 +69,22 @@ it("a server disconnects and rejects a renewal that the revoking copy has never 
   expect(await firstFailure(secure, tlsOf("alice"))).toContain("has been revoked");
   await (await connect(secure, { tls: tlsOf("bob") })).close();
 });
+
+it("a client with `ca` and `crl` rejects a server's renewal of a revoked key", async () => {
+  const root = mkdtempSync(join(tmpdir(), "certs-revoke-"));
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  const revoking = new CertificateFolders(join(root, "revoking"), Date.now());
+  const older = new CertificateFolders(join(root, "older"), Date.now());
+  revoking.makeCa("CA", 10);
+  for (const name of ["zk1", "zk2"]) revoking.make(name, "server", ["localhost", "127.0.0.1"], 10);
+  cpSync(revoking.directory, older.directory, { recursive: true });
+  older.renew("zk1");
+  const { secure } = await secureServer(
+    { "ssl.clientAuth": "none" },
+    { "ssl.keyStore.location": older.serverFiles("zk1")["keystore.pem"]! },
+  );
+  const ca = revoking.trustFiles().certificates;
+  const afterRevoking = (name: string) => ({ ca, crl: readFileSync(revoking.revoke([name]), "utf8") });
+  await (await connect(secure, { tls: afterRevoking("zk2") })).close();
+  expect(await firstFailure(secure, afterRevoking("zk1"))).toContain("has been revoked");
+});
