@@ -1,6 +1,6 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { keyIdOf } from "../../transport/tls/key-entry.ts";
+import { isKeyEntry, keyIdOf } from "../../transport/tls/key-entry.ts";
 import { adoptPreviousLists, forgetPrevious, setPrevious, succeedPrevious } from "../certs/ca-replacement.ts";
 import { CertificateFolders, type TrustFiles } from "../certs/certificate-folders.ts";
 import { certificatesIn } from "../certs/certified.ts";
@@ -66,6 +66,7 @@ export class HostCertificates {
       throw new RolloutStoppedError(
         `The CA ${retired.subject} is retired. Remove it from ${this.#trust} in the folder files.`,
       );
+    this.#requireDeliverableList(host);
     const lists = [
       ...trusted.map((each) => this.#bestLists(each, [], host.live[this.#lists])),
       ...added(this.#lists),
@@ -90,6 +91,17 @@ export class HostCertificates {
           ? host.live[this.#keys]!
           : this.folders.serverFiles(folderOf(host))["keystore.pem"]!),
     };
+  }
+
+  /** A host keeps a list that has an entry which ours lacks. Without the key to sign both, it would miss our revocations. */
+  #requireDeliverableList(host: HostState): void {
+    if (this.folders.usableCa() !== undefined) return;
+    const chosen = this.#bestLists(this.folders.trustFiles(), [], host.live[this.#lists]);
+    const serialNumbers = this.folders.register.revoked().filter((each) => !isKeyEntry(each));
+    if (chosen !== "" && !revokesAll(chosen, serialNumbers))
+      throw new RolloutStoppedError(
+        `${host.name} needs a new revocation list. Put the CA's key back in ${join(this.folders.directory, CA_FOLDER)}, and apply again.`,
+      );
   }
 
   #phaseOf(hosts: readonly HostState[], mayRetire: boolean): Phase {

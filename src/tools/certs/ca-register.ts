@@ -3,6 +3,7 @@
 import type { X509Certificate } from "node:crypto";
 import { appendFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { unescape as percentDecode } from "node:querystring";
 import { isKeyEntry, keyEntryOf, keyIdOf } from "../../transport/tls/key-entry.ts";
 import { CertsError } from "./certs-error.ts";
 import { CA_FOLDER, REVOCATION_FILE } from "./file-names.ts";
@@ -48,7 +49,10 @@ export class CaRegister {
   /** Records certificates with their keys. 0.5.0 looks for the line without the key. */
   record(name: string, ...certificates: X509Certificate[]): void {
     for (const each of certificates)
-      this.addIssued([`${name} ${each.serialNumber}`, `${name} ${each.serialNumber} ${keyIdOf(each)}`]);
+      this.addIssued([
+        issuedLine(name, each.serialNumber),
+        issuedLine(name, each.serialNumber, keyIdOf(each)),
+      ]);
   }
 
   /** All certificates that a name has had, even if its folder has been deleted. */
@@ -72,7 +76,7 @@ export class CaRegister {
   /** Records an unused serial number for each name, so that its next revocation differs from all earlier ones. */
   reserveSerialNumbers(names: readonly string[]): void {
     const holders = names.filter((name) => name !== CA_FOLDER);
-    this.addIssued(holders.map((name) => `${name} ${newSerialNumber().toString("hex").toUpperCase()}`));
+    this.addIssued(holders.map((name) => issuedLine(name, newSerialNumber().toString("hex").toUpperCase())));
   }
 
   /** Whether a certificate or its key is revoked. */
@@ -116,10 +120,19 @@ export class CaRegister {
   }
 }
 
+/** White space is percent-encoded, or 0.5.0 would sign the second word of `app copy` as a serial number of `app`. */
+export function issuedLine(name: string, ...fields: string[]): string {
+  return [name.replace(/[\s%]/g, (character) => encodeURIComponent(character)), ...fields].join(" ");
+}
+
 export function parseIssued(lines: readonly string[]): Issued[] {
   return lines
     .map((line) => line.split(" "))
-    .map(([name = "", serialNumber = "", keyId]) => ({ name: basename(name), serialNumber, keyId }))
+    .map(([name = "", serialNumber = "", keyId]) => ({
+      name: percentDecode(basename(name)),
+      serialNumber,
+      keyId,
+    }))
     .filter(({ serialNumber }) => SERIAL_NUMBER.test(serialNumber));
 }
 

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { keyIdOf } from "../../transport/tls/key-entry.ts";
+import { issuedLine } from "./ca-register.ts";
 import type { CertificateFolders, TrustFiles } from "./certificate-folders.ts";
 import { type Certified, certificatesIn, certify, daysOf, newKey } from "./certified.ts";
 import { CA_FOLDER, CERTIFICATE_FILE, KEY_FILE, PREVIOUS, REVOCATION_FILE } from "./file-names.ts";
@@ -51,7 +52,7 @@ export function succeedPrevious(folders: CertificateFolders, subject: string, da
     const key = newKey();
     const successor = certify({ name, use, hosts, key, days: daysOf(certificate) }, folders.nowMs, issuer);
     // Another copy may have revoked this holder, and a new CA must not admit it again.
-    folders.register.addIssued([`${name} ${successor.serialNumber} ${keyIdOf(certificate)}`]);
+    folders.register.addIssued([issuedLine(name, successor.serialNumber, keyIdOf(certificate))]);
     folders.reissue(name, key, successor);
   }
 }

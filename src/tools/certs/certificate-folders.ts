@@ -139,7 +139,7 @@ export class CertificateFolders {
     // Without the CA's key, the command fails, and must leave no revocation behind.
     this.find(CA_FOLDER);
     this.recordHolders();
-    // The register does not find a folder whose name has a space, or was typed in another case on macOS.
+    // The register does not find a folder whose name was typed in another case on macOS.
     const issued = names.flatMap((name) => [
       ...this.register.issuedTo(name),
       ...(this.#certificatesOf(name) ?? []),

@@ -9,6 +9,7 @@ import { type HostState, parseHostState } from "../../../../src/tools/apply/host
 import { dropPrevious } from "../../../../src/tools/certs/ca-replacement.ts";
 import { type Certified, certificatesIn } from "../../../../src/tools/certs/certified.ts";
 import { newRevocationList, revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
+import { keyEntryOf } from "../../../../src/transport/tls/key-entry.ts";
 import { revocationListPem } from "../../../../src/transport/tls/revocation.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
 import { partsOf, readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts";
@@ -402,4 +403,29 @@ test("a list of 0.5.0 gains its revoked keys, but not before the CA's key is at 
   };
   expect(listsKeyAfter("authority/key.pem", "key")).toBe(false);
   expect(listsKeyAfter("key", "authority/key.pem")).toBe(true);
+});
+
+test("a revocation needs the CA's key if only the hosts' list names some revoked key", () => {
+  const { apply, folders, hosts, path } = twoHosts();
+  const { certificate } = folders.make("app", "client", [], 10);
+  const validToMs = Date.parse(folders.currentCa()!.validTo);
+  const content = { serialNumbers: [keyEntryOf("ab".repeat(32))], validFromMs: 0, validToMs };
+  const list = newRevocationList(content, folders.find("authority"));
+  hosts[0] = { ...hosts[0]!, live: { ...hosts[0]!.live, "tls/crl.pem": list } };
+  folders.revoke(["app"]);
+  renameSync(path("authority/key.pem"), path("key"));
+  expect(() => apply()).toThrow("Put the CA's key back");
+  renameSync(path("key"), path("authority/key.pem"));
+  apply();
+  expect(revokedSerialNumbers(hosts[0]!.live["tls/crl.pem"]!)).toContain(certificate.serialNumber);
+});
+
+test("a folder name with a space is one field of the register", () => {
+  const { apply, certificates, folders, hosts, path } = twoHosts();
+  cpSync(path("a"), path("a copy"), { recursive: true });
+  folders.register.reserveSerialNumbers(["a copy"]);
+  certificates.beginReplacement(hosts);
+  apply(false);
+  for (const line of folders.register.issued()) expect(line).toMatch(/^\S+ [\dA-F]+( [\da-f]{64})?$/);
+  expect(folders.register.issuedTo("a copy")).not.toEqual([]);
 });

@@ -124,10 +124,10 @@ test("a name whose key store is unreadable is revoked as far as it is recorded",
   for (const name of ["app", "unrecorded"]) mkdirSync(pathOf(name), { recursive: true });
 
   expect(await site.menagerie("ensemble", "certs revoke unrecorded", 2)).toContain("Correct the permissions");
-  for (const line of ["certs revoke old app", "apply --yes"])
-    expect((await site.menagerie("ensemble", line)).match(/\w+ cannot be read/g)).toEqual([
-      "old cannot be read",
-    ]);
+  const revoking = await site.menagerie("ensemble", "certs revoke old app", 2);
+  expect(revoking.match(/\w+: revoked/g)).toEqual(["app: revoked"]);
+  for (const output of [revoking, await site.menagerie("ensemble", "apply --yes")])
+    expect(output.match(/\w+ cannot be read/g)).toEqual(["old cannot be read"]);
   expect(keyStores.map((each) => site.admits("tls", each))).toEqual([false, false]);
 });
 
@@ -139,4 +139,14 @@ test("apply warns if a flag leaves keys valid that the operator may take for wit
   expect(await apply("--replace-cas")).not.toContain("Warning");
   expect(await apply("--replace-cas --dry-run")).toContain("creates no CAs");
   expect(await apply("--retire-cas --dry-run")).not.toContain("Warning");
+});
+
+test("revoke warns of a deleted folder whose key is not recorded", async () => {
+  const site = await FakeSite.start();
+  await site.menagerie("ensemble", "certs client old");
+  forgetKeys(site, "ensemble");
+  await site.menagerie("ensemble", "certs client app");
+  for (const name of ["old", "app"]) rmSync(site.path(`ensemble/certs/${name}`), { recursive: true });
+  const output = await site.menagerie("ensemble", "certs revoke old app");
+  expect(output.match(/\w+ is not recorded/g)).toEqual(["old is not recorded"]);
 });

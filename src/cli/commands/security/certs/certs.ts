@@ -193,7 +193,7 @@ function renewIn({ folders, authorities, args: names, options, nowMs, print }: C
 }
 
 function revoke(call: Call): void {
-  const { ensemble, args, nowMs, print } = call;
+  const { ensemble, args, print } = call;
   const issuers = issuersOf(call, true);
   // Early releases recorded no certificates, so only a readable key store shows what to revoke.
   for (const [folders, names] of issuers)
@@ -202,14 +202,37 @@ function revoke(call: Call): void {
   if (ensemble !== undefined)
     for (const [folders, names] of issuers) folders.register.reserveSerialNumbers(names);
   const [path] = issuers.map(([folders, names]) => folders.revoke(names));
+  const unreadable = issuers.flatMap(([folders, names]) =>
+    folders
+      .recordHolders()
+      .filter((name) => names.includes(name))
+      .map((name) => join(folders.directory, name)),
+  );
+  for (const name of args)
+    if (!unreadable.some((folder) => basename(folder) === name)) print(`${name}: revoked`);
   for (const [folders, names] of issuers)
-    for (const name of folders.recordHolders().filter((each) => names.includes(each)))
-      print(
-        `Warning: the key store in ${join(folders.directory, name)} cannot be read, and its key is not recorded. Make it readable and revoke it again, because its latest certificate may still be valid.`,
-      );
-  for (const name of args) print(`${name}: revoked`);
+    for (const name of names)
+      if (!folders.has(name) && !folders.register.issuedTo(name).some(({ keyId }) => keyId))
+        print(
+          `Warning: the key of ${name} is not recorded, so another copy of this CA can still renew it. Revoke it in every copy.`,
+        );
   if (args.length === 0)
     print("No name was given, so nothing was revoked. The list has only earlier revocations.");
+  distributeList(call, issuers, path!);
+  warn(
+    unreadable.map(
+      (folder) =>
+        `the key store in ${folder} cannot be read, and its key is not recorded. Make it readable and revoke it again, because its latest certificate may still be valid.`,
+    ),
+  );
+}
+
+/** Updates the hosts' folders, if there are any, and says how the list at `path` takes effect. */
+function distributeList(
+  { ensemble, nowMs, print }: Call,
+  issuers: readonly [CertificateFolders, string[]][],
+  path: string,
+): void {
   if (ensemble === undefined) {
     print(`Copy ${path} to every server. If this CA signs the clients, name it in ssl.crl.location.`);
     print(
