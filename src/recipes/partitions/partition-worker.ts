@@ -241,10 +241,7 @@ export class PartitionWorker implements AsyncDisposable {
     if (assignment.probe > 0 && assignment.probationMs === undefined) this.#election.makeEligible();
     const assigned = new Set(assignment.partitions);
     for (const [partition, runner] of this.#runners) if (!assigned.has(partition)) void runner.stop();
-    if (this.#handover !== undefined) {
-      if (!this.#hasPartitions) this.#handover.abort();
-      return;
-    }
+    // A leaver runs its gains too: their last owner may have let go because of an answer that this worker sent earlier.
     for (const partition of assigned) {
       const previous = this.#runners.get(partition);
       if (previous?.isStopped === false || !this.#accepted.has(partition)) continue;
@@ -254,6 +251,7 @@ export class PartitionWorker implements AsyncDisposable {
         () => this.#runners.get(partition) === runner && this.#runners.delete(partition),
       );
     }
+    if (this.#handover !== undefined && !this.#hasPartitions) this.#handover.abort();
   }
 
   #setNotice(partition: string, notice: Notice | undefined): void {

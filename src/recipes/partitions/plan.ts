@@ -22,6 +22,8 @@ interface Timing {
   probedAtMs: number;
   /** Doubles with each late answer, or a slow worker would gain and lose the same partitions for ever. */
   answerTimeoutMs: number;
+  /** An answer before this time resets the timeout, or old outages would slow down every later handover. */
+  promptUntilMs: number;
   /** Whether its answer is overdue. It then keeps the partitions that it has confirmed, and gets no more. */
   isSilent: boolean;
   probationMs: number | undefined;
@@ -116,6 +118,7 @@ export class Plan {
         joinedAtMs: nowMs,
         probedAtMs: nowMs,
         answerTimeoutMs: ANSWER_TIMEOUT_MS,
+        promptUntilMs: nowMs,
         isSilent: false,
         probationMs,
       };
@@ -129,6 +132,7 @@ export class Plan {
       this.#restarts.forget(timing.name);
     }
     if (timing.isSilent && !owesAnswer(draft)) timing.answerTimeoutMs *= 2;
+    if (nowMs < timing.promptUntilMs && !owesAnswer(draft)) timing.answerTimeoutMs = ANSWER_TIMEOUT_MS;
     const wasReported = assignment.notices.some(({ problem }) => problem === "unresponsive");
     timing.isSilent = isAdmitted(draft) && owesAnswer(draft) && (wasReported || nowMs >= answerDueMs(timing));
     return draft;
@@ -158,6 +162,7 @@ function raiseProbe(draft: Draft, nowMs: number): void {
   draft.probe++;
   draft.offered = 0;
   draft.timing.probedAtMs = nowMs;
+  draft.timing.promptUntilMs = nowMs + ANSWER_TIMEOUT_MS;
 }
 
 /** The partitions that a worker had when it last answered. */

@@ -5,6 +5,7 @@
  */
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
+import { DROPPED } from "./scheduled-job.ts";
 
 /** The parts of node-cron's messages that concern a run. */
 interface Message {
@@ -48,10 +49,10 @@ function observe(child: ChildProcess): void {
     if (message?.type === "coordinator:complete") runs.delete(message.key);
     if (message?.event !== "execution:skipped") return;
     const skipped = [...runs.keys()].find((key) => key?.endsWith(`:${message.context?.date}`));
-    runs.get(skipped)?.abort();
+    runs.get(skipped)?.abort(DROPPED);
     runs.delete(skipped);
   });
   child.once("exit", () => {
-    for (const run of runs.values()) run.abort();
+    for (const run of runs.values()) run.abort(DROPPED);
   });
 }

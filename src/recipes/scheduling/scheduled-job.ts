@@ -56,6 +56,9 @@ export interface StartedRun {
 /** Names the method for schedulers that claim a run in one step, and end it in another. */
 export const BEGIN: unique symbol = Symbol("begin");
 
+/** The abort reason of a scheduler that can no longer start the work. Its due time is skipped as `unavailable`. */
+export const DROPPED: unique symbol = Symbol("dropped");
+
 const ABANDONED_MAX = 16;
 
 const dueTime: Schema<Date | number> = typed(
@@ -121,6 +124,7 @@ export class ScheduledJob implements AsyncDisposable {
   async [BEGIN](dueMs: number, deadline: Deadline): Promise<StartedRun | SkipReason> {
     const result = await this.#lifecycle.call(deadline, async (limit) => {
       const { signal, deadlineMs } = limit.options;
+      const isDropped = (): boolean => signal!.reason === DROPPED;
       const skip = new AbortController();
       const timer = setTimeout(
         () => skip.abort("unavailable"),
@@ -135,8 +139,10 @@ export class ScheduledJob implements AsyncDisposable {
           dueMs,
           new Deadline(limit.what, { signal: skip.signal, deadlineMs }),
           deadline,
+          isDropped,
         );
       } catch (error) {
+        if (error instanceof AbortedError && isDropped()) return "unavailable";
         if (error instanceof AbortedError && !signal!.aborted) return skip.signal.reason as SkipReason;
         throw error;
       } finally {
@@ -177,13 +183,23 @@ export class ScheduledJob implements AsyncDisposable {
   }
 
   /** @param callDeadline limits the wait for the outcome to be stored */
-  async #claim(dueMs: number, deadline: Deadline, callDeadline: Deadline): Promise<StartedRun | SkipReason> {
+  async #claim(
+    dueMs: number,
+    deadline: Deadline,
+    callDeadline: Deadline,
+    isDropped: () => boolean,
+  ): Promise<StartedRun | SkipReason> {
     const { identifier = `${hostname()}:${process.pid}` } = this.#options;
     const claim: Claim = { id: hexGuid(), dueMs, identifier };
     const unlock = await this.#claiming.lock(deadline);
     let result: Hold | SkipReason | undefined;
     try {
       result = await this.#acquire(claim, deadline);
+      // Nothing here would start the work, so the claim is undone for another machine to take.
+      if (result instanceof Hold && isDropped()) {
+        result.detach();
+        result = "unavailable";
+      }
       // The skip stands whether or not the dashboard learns of it.
       if (result === "overlap") await this.#store.noteOverlap(claim, deadline).catch(() => {});
       return typeof result === "string" ? result : this.#started(claim, result, callDeadline);

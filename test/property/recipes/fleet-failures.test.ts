@@ -1,4 +1,6 @@
 // Kills, restart loops and wrong clocks in a fleet, on virtual time.
+import { channel } from "node:diagnostics_channel";
+import { EventEmitter } from "node:events";
 import { describe, expect, it } from "vitest";
 import type { MissedRunError, PartitionError, PartitionWorker } from "../../../src/recipes/index.ts";
 import { abortOf, runScript } from "../../support/recipes/actor.ts";
@@ -48,6 +50,10 @@ class World {
 
   async joinFour(): Promise<PartitionWorker[]> {
     return [await this.join("a"), await this.join("b"), await this.join("c"), await this.join("d")];
+  }
+
+  cutOff(worker: PartitionWorker, forMs: number): void {
+    disconnect(this.#alive.get(worker)!, forMs);
   }
 
   kill(worker: PartitionWorker): void {
@@ -129,6 +135,46 @@ describe("PartitionWorker", () => {
       for (const at of killed) world.kill(workers[at]!);
       expect(await world.pauseMsOfClosing(...leaving.map((at) => workers[at]!))).toBeLessThan(200);
     });
+
+  scenario("a planned stop is prompt beside a killed worker that once answered late", async (world) => {
+    const workers = await world.joinFour();
+    const victim = workers[3]!;
+    for (const outageMs of [3000, 5000, 9000]) {
+      world.cutOff(victim, outageMs);
+      const visitor = await world.join(`visitor${outageMs}`);
+      await world.observer.sleep(20_000);
+      await visitor.close();
+      await world.observer.sleep(60_000);
+    }
+    const { owned } = victim;
+    world.kill(victim);
+    await workers[2]!.close();
+    expect(await world.unownedAfter(1000)).toEqual(owned);
+  });
+
+  for (const killed of [1, 2, 3])
+    for (const secondMs of [150, 250, 350])
+      scenario(
+        `three stops hand over promptly beside ${killed} killed, the second at ${secondMs} ms`,
+        async (world) => {
+          const [, first, second, third] = await world.joinFour();
+          const victims: PartitionWorker[] = [];
+          for (let n = 0; n < killed; n++) victims.push(await world.join(`victim${n}`));
+          for (const victim of victims) world.kill(victim);
+          world.slowDown(third!, 100);
+          void first!.close();
+          await world.observer.sleep(secondMs);
+          void world.observer.sleep(250).then(() => third!.close());
+          const { owned } = second!;
+          const closed = within(world.observer, 7000, second!.close());
+          // The partitions pass through the slow worker at different times, so each has its own total.
+          const samples: string[] = [];
+          for (let ms = 0; ms < 7000; ms += 50) samples.push(...(await world.unownedAfter(50)));
+          for (const partition of owned)
+            expect(50 * samples.filter((each) => each === partition).length).toBeLessThan(1000);
+          expect(await closed).toBe("ok");
+        },
+      );
 
   scenario("the last healthy worker hands over to a newcomer that waits for a killed one", async (world) => {
     const leaver = await world.join("a");
@@ -382,5 +428,49 @@ describe("ScheduledJob", () => {
     const job = world.job(world.observer);
     for (const n of [...Array(40).keys(), -1, 40])
       expect((await job.run(Date.UTC(2100, 0) + n, () => {})).hasRun).toBe(true);
+  });
+});
+
+const DUE = "2020-01-01T03:00:00.000Z";
+
+/** Sends the messages of a background task's process, which waits five seconds. Resolves with whether the task starts. */
+async function backgroundRun(world: World, { recipes, zk, sleep }: Machine): Promise<boolean> {
+  const jobs = new recipes.CronCoordinator(zk, "/", {
+    onError: (error) => world.reports.push((error as MissedRunError).reason),
+  });
+  const child = Object.assign(new EventEmitter(), {
+    spawnfile: "node",
+    spawnargs: ["node", "node-cron/dist/daemon.js"],
+  });
+  let isAllowed = false;
+  channel("child_process").publish({ process: child });
+  child.on("message", async ({ type, key }) => {
+    if (type === "coordinator:shouldRun") isAllowed = await jobs.shouldRun(key).catch(() => false);
+  });
+  child.emit("spawn");
+  child.emit("message", { type: "coordinator:shouldRun", key: `job:${DUE}` });
+  await sleep(5000);
+  if (!isAllowed) child.emit("message", { event: "execution:skipped", context: { date: DUE } });
+  return isAllowed;
+}
+
+describe("CronCoordinator", () => {
+  scenario("a background task that is skipped in an outage is reported", async (world) => {
+    const machine = world.machine();
+    await machine.zk.when("connected");
+    disconnect(machine, 8000);
+    expect(await backgroundRun(world, machine)).toBe(false);
+    await machine.sleep(70_000);
+    expect(world.reports).toEqual(["unavailable"]);
+  });
+
+  scenario("a rival runs the due time that a background task gave up before its start", async (world) => {
+    const machine = world.machine();
+    const rival = world.job(world.observer);
+    await rival.run(1, () => {});
+    faultAt(machine, [MULTI], "stall", 5400);
+    expect(await backgroundRun(world, machine)).toBe(false);
+    await machine.sleep(1000);
+    expect((await rival.run(new Date(DUE), () => {})).hasRun).toBe(true);
   });
 });
