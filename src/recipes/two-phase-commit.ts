@@ -123,14 +123,16 @@ export class TwoPhaseCommit {
     const deadline = startDeadline(`the votes of ${this.path}`, options, "TwoPhaseCommit.decide");
     const client = this.#client;
     const count = new VoteCount(client, this.path);
-    const counted = resumeAfterDenial(client, deadline, () => count.result(deadline)).catch((error): Vote => {
-      if (error instanceof DeadlineError || error instanceof AbortedError) return "abort";
-      throw error;
-    });
     let hasRejected = false;
-    // The sites wait for the decision, so storing it has no deadline.
     const decided = this.#guard.run("decide", async (isSuccessor) => {
-      const decision = await this.#store(await counted, count, isSuccessor, () => hasRejected);
+      const vote = await resumeAfterDenial(client, deadline, () => count.result(deadline, isSuccessor)).catch(
+        (error): Vote => {
+          if (error instanceof DeadlineError || error instanceof AbortedError) return "abort";
+          throw error;
+        },
+      );
+      // The sites wait for the decision, so storing it has no deadline.
+      const decision = await this.#store(vote, count, isSuccessor, () => hasRejected);
       this.#guard.unbind("vote", "decide");
       return decision;
     });
@@ -199,11 +201,13 @@ export class TwoPhaseCommit {
       if (transaction === undefined && hasRejected()) return vote;
       if (transaction === undefined) await ensurePersistent(this.#client, this.path, deadline);
     }
+    // A znode without sites is the one that this call has just created.
+    const isReplaced = isSuccessor(transaction) && transaction.stat.numChildren !== 0;
     // A request that the network delays must not commit a transaction that was begun again meanwhile.
     const checks =
       vote === "commit" ? [...versions].map(([site, version]) => op.check(site, { version })) : [];
     try {
-      await this.#writeTo(isSuccessor(transaction) ? undefined : transaction, this.path, deadline, (call) =>
+      await this.#writeTo(isReplaced ? undefined : transaction, this.path, deadline, (call) =>
         this.#client.multi([op.create(path, { data: vote }), ...checks], call),
       );
       return vote;

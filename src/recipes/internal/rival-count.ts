@@ -1,7 +1,8 @@
 import type { Client } from "../../client/index.ts";
 import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
 
-const RIVALS_PER_UPDATE_MAX = 30;
+/** A single update of a rival then causes a wait of half a second at most. */
+const RIVALS_PER_UPDATE_MAX = 60;
 
 /**
  * Estimates how many clients are ahead of one optimistic update. A failed write takes a zxid too, so each rival is among

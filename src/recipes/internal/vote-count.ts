@@ -3,6 +3,7 @@ import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import type { Deadline } from "./deadline.ts";
 import { retryAcrossSessions } from "./retry.ts";
+import type { IsSuccessor } from "./transaction-guard.ts";
 import { type Wakeup, waitFor } from "./wakeup.ts";
 import type { KnownZnode } from "./writes.ts";
 import { mapCalls, readIfExists, readStat } from "./znode-calls.ts";
@@ -27,12 +28,13 @@ export class VoteCount {
     this.#path = path;
   }
 
-  result(deadline: Deadline): Promise<"commit" | "abort"> {
+  result(deadline: Deadline, isSuccessor: IsSuccessor): Promise<"commit" | "abort"> {
     return waitFor(this.#client, deadline, async (wakeup) => {
       if (!this.#isListed || !wakeup.isUnchanged(this.#path)) {
         const children = await this.#list(deadline, wakeup);
-        // An earlier call has aborted a deleted transaction. Storing this result reads that decision.
-        if (this.#votes.size === 0 && children.includes("decision")) return "abort";
+        // Storing this result reads the earlier decision instead, or rejects for a later transaction.
+        if (children.includes("decision") || (this.transaction && isSuccessor(this.transaction)))
+          return "abort";
         if (this.#votes.size === 0) throw new MisuseError(`${this.#path} has no sites: call begin first`);
       }
       const paths = [...this.#votes.keys()];

@@ -1,0 +1,43 @@
+// A coordinator of a two-phase commit meets outages, deletions and other coordinators.
+import { expect } from "vitest";
+import { offline, resultOf, scenario, within } from "../../support/recipes/scenario.ts";
+
+const P = "/recipe";
+
+scenario("decide aborts a deleted transaction after an earlier reconnect", async (a, b) => {
+  const coordinator = new a.recipes.TwoPhaseCommit(a.zk, P);
+  await coordinator.begin(["one", "two"]);
+  const site = new b.recipes.TwoPhaseCommit(b.zk, P);
+  await site.vote("one", "commit");
+  const outcome = within(b, 60_000, site.outcome());
+  const decided = resultOf(coordinator.decide({ deadlineMs: 10_000 }));
+  await a.sleep(500);
+  await offline(a, 200);
+  await a.zk.when("connected");
+  await a.sleep(500);
+  await b.zk.deleteAll(P);
+  expect([await decided, await outcome]).toEqual(["ok", "ok"]);
+});
+
+scenario("decide settles when its transaction is replaced during an outage", async (a, b) => {
+  const coordinator = new a.recipes.TwoPhaseCommit(a.zk, P);
+  await coordinator.begin(["one"]);
+  const decided = within(a, 60_000, coordinator.decide());
+  await a.sleep(500);
+  await offline(a, 2000);
+  const other = new b.recipes.TwoPhaseCommit(b.zk, P);
+  await other.vote("one", "commit");
+  await other.decide();
+  await other.forget();
+  await other.begin(["two"]);
+  await other.vote("two", "commit");
+  await other.decide();
+  expect(await decided).not.toBe("pending");
+});
+
+scenario("decide returns the decision that another coordinator has stored", async (a, b) => {
+  const first = new b.recipes.TwoPhaseCommit(b.zk, P);
+  await first.begin(["dead"]);
+  expect(await first.decide({ deadlineMs: 500 })).toBe("abort");
+  expect(await within(a, 60_000, new a.recipes.TwoPhaseCommit(a.zk, P).decide())).toBe("ok");
+});
