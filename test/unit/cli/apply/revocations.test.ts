@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { certificatesIn } from "../../../../src/tools/certs/certified.ts";
 import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
@@ -149,4 +149,18 @@ test("revoke warns of a deleted folder whose key is not recorded", async () => {
   for (const name of ["old", "app"]) rmSync(site.path(`ensemble/certs/${name}`), { recursive: true });
   const output = await site.menagerie("ensemble", "certs revoke old app");
   expect(output.match(/\w+ is not recorded/g)).toEqual(["old is not recorded"]);
+});
+
+test("revoke succeeds with a warning for an inaccessible folder whose key is not recorded", async () => {
+  const site = await FakeSite.start();
+  await site.menagerie("ensemble", "certs client old");
+  forgetKeys(site, "ensemble");
+  const path = site.path("ensemble/certs/old/keystore.pem");
+  const keyStore = readFileSync(path, "utf8");
+  // Permissions do not stop root, but a link to itself makes both stat and open fail for every user.
+  rmSync(path);
+  symlinkSync(path, path);
+  expect(await site.menagerie("ensemble", "certs revoke old")).toContain("old cannot be read");
+  await site.menagerie("ensemble", "apply --yes");
+  expect(site.admits("tls", keyStore)).toBe(false);
 });

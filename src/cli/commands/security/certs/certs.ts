@@ -202,10 +202,11 @@ function revoke(call: Call): void {
   if (ensemble !== undefined)
     for (const [folders, names] of issuers) folders.register.reserveSerialNumbers(names);
   const [path] = issuers.map(([folders, names]) => folders.revoke(names));
+  // An inaccessible folder is only a warning, because released scripts go on to `apply` after it.
   const unreadable = issuers.flatMap(([folders, names]) =>
     folders
       .recordHolders()
-      .filter((name) => names.includes(name))
+      .filter((name) => names.includes(name) && folders.has(name))
       .map((name) => join(folders.directory, name)),
   );
   for (const name of args)
@@ -214,17 +215,18 @@ function revoke(call: Call): void {
     for (const name of names)
       if (!folders.has(name) && !folders.register.issuedTo(name).some(({ keyId }) => keyId))
         print(
-          `Warning: the key of ${name} is not recorded, so another copy of this CA can still renew it. Revoke it in every copy.`,
+          existsSync(join(folders.directory, name))
+            ? `Warning: ${unreadableText(join(folders.directory, name))}`
+            : `Warning: the key of ${name} is not recorded, so another copy of this CA can still renew it. Revoke it in every copy.`,
         );
   if (args.length === 0)
     print("No name was given, so nothing was revoked. The list has only earlier revocations.");
   distributeList(call, issuers, path!);
-  warn(
-    unreadable.map(
-      (folder) =>
-        `the key store in ${folder} cannot be read, and its key is not recorded. Make it readable and revoke it again, because its latest certificate may still be valid.`,
-    ),
-  );
+  warn(unreadable.map(unreadableText));
+}
+
+function unreadableText(folder: string): string {
+  return `the key store in ${folder} cannot be read, and its key is not recorded. Make it readable and revoke it again, because its latest certificate may still be valid.`;
 }
 
 /** Updates the hosts' folders, if there are any, and says how the list at `path` takes effect. */
