@@ -19,6 +19,7 @@ import { Deadline, startDeadline, type WaitOptions } from "./internal/deadline.t
 import { deleteSubtree } from "./internal/deletion.ts";
 import { resumeAfterDenial } from "./internal/denials.ts";
 import { report } from "./internal/report.ts";
+import { outcomeOf } from "./internal/retry.ts";
 import { type IsSuccessor, TransactionGuard } from "./internal/transaction-guard.ts";
 import { SITE_PREFIX, VoteCount } from "./internal/vote-count.ts";
 import { waitFor } from "./internal/wakeup.ts";
@@ -78,7 +79,11 @@ export class TwoPhaseCommit {
     const parent = this.path.slice(0, this.path.lastIndexOf("/"));
     if (parent !== "") await ensurePersistent(this.#client, parent, deadline);
     const creates = [op.create(this.path, { data }), ...sites.map((site) => op.create(this.#siteOf(site)))];
-    await sendWrite(this.#client, deadline, (call) => this.#client.multi(creates, call));
+    await sendWrite(this.#client, deadline, (call) => this.#client.multi(creates, call)).catch((error) => {
+      // The next transaction may now be our own.
+      if (outcomeOf(error) === "unknown") this.#guard.unbind("vote", "decide", "forget");
+      throw error;
+    });
     this.#guard.bind();
   }
 

@@ -118,13 +118,13 @@ export class ItemStore<T> {
       .length;
   }
 
-  /** Resolves once the queue has no items, with whether it had any. */
-  async drained(deadline: Deadline): Promise<boolean> {
-    for (let hadItems = false; ; hadItems = true) {
+  /** Resolves once the queue has no items. */
+  async drained(deadline: Deadline): Promise<void> {
+    for (;;) {
       const last = itemsToTake(this.#layout, this.path, await this.#children(deadline))
         .sort()
         .at(-1);
-      if (last === undefined) return hadItems;
+      if (last === undefined) return;
       // Watching the parent would take a listing for each item.
       await waitUntil(this.#client, deadline, async (wakeup) => {
         const stat = await readStat(this.#client, childOf(this.path, last), deadline, wakeup).catch(

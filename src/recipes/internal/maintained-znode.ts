@@ -351,7 +351,7 @@ export class MaintainedZnode {
 
   /**
    * After an unanswered create, a persistent znode counts as ours only if it is exactly what we sent. If a twin has made
-   * it, no data is lost, and the twin creates it again.
+   * it, no data is lost, and the twin creates it again. After an answered create, `close` deletes it whatever it holds.
    */
   async #remove({ znode, created }: SharedPath, deadline: Deadline): Promise<void> {
     const client = this.#client;
@@ -368,6 +368,7 @@ export class MaintainedZnode {
     if (found === undefined || this.#isForeign(found.stat)) return;
     if (
       this.#options.mode === "ephemeral" ||
+      (this.#lifecycle.state === "closed" && found.stat.czxid === znode?.stat.czxid) ||
       (found.stat.version === 0 && isSameData(found.data, created.data))
     )
       await deleteZnode(client, { path, stat: found.stat }, { isCurrent: true }, deadline);

@@ -124,7 +124,9 @@ export class ScheduledJob implements AsyncDisposable {
   async [BEGIN](dueMs: number, deadline: Deadline): Promise<StartedRun | SkipReason> {
     const result = await this.#lifecycle.call(deadline, async (limit) => {
       const { signal, deadlineMs } = limit.options;
-      const isDropped = (): boolean => signal!.reason === DROPPED;
+      // `close` may abort `signal` first, which would hide the caller's reason.
+      const callerSignal = deadline.options.signal;
+      const isDropped = (): boolean => callerSignal?.reason === DROPPED;
       const skip = new AbortController();
       const timer = setTimeout(
         () => skip.abort("unavailable"),

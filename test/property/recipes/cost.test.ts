@@ -10,7 +10,7 @@ const PATH = "/recipe";
 interface Cost {
   /** The most requests for each participant. */
   readonly budget: number;
-  /** Whether separate sessions conflict. Each then needs up to three more attempts on average, whatever their number. */
+  /** Whether separate sessions conflict. Each then needs up to three more attempts on average, at all three sizes. */
   readonly backsOff?: boolean;
   /** Whether each participant lists all others, which makes the largest size slow. */
   readonly listsAll?: boolean;

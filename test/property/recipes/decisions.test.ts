@@ -1,6 +1,7 @@
 // A coordinator of a two-phase commit meets outages, deletions and other coordinators.
 import { expect } from "vitest";
-import { offline, resultOf, scenario, within } from "../../support/recipes/scenario.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { faultAt, offline, resultOf, scenario, within } from "../../support/recipes/scenario.ts";
 
 const P = "/recipe";
 
@@ -40,4 +41,18 @@ scenario("decide returns the decision that another coordinator has stored", asyn
   await first.begin(["dead"]);
   expect(await first.decide({ deadlineMs: 500 })).toBe("abort");
   expect(await within(a, 60_000, new a.recipes.TwoPhaseCommit(a.zk, P).decide())).toBe("ok");
+});
+
+scenario("forget removes the transaction of a begin whose reply was lost", async (a, b) => {
+  const coordinator = new a.recipes.TwoPhaseCommit(a.zk, P);
+  const site = new b.recipes.TwoPhaseCommit(b.zk, P);
+  await coordinator.begin(["ada"]);
+  await site.vote("ada", "commit");
+  await coordinator.decide();
+  await site.outcome();
+  await site.forget();
+  faultAt(a, [OpCode.multi], "loseReply", 500);
+  expect(await resultOf(coordinator.begin(["ada"]))).toContain("unknown");
+  await coordinator.forget();
+  expect(await b.zk.exists(P)).toBeNull();
 });

@@ -151,3 +151,58 @@ scenario("a wait that follows a pending close does not pass the barrier", async 
   const barrier = new a.recipes.Barrier(a.zk, P);
   expect(await within(a, 1000, Promise.all([barrier.close(), barrier.wait()]))).toBe("pending");
 });
+
+scenario("close deletes a STATIC instance that was updated while it was created again", async (a, b) => {
+  const path = `${P}/web/one`;
+  const services = new a.recipes.ServiceDiscovery(a.zk, P);
+  const own = await services.register({ name: "web", id: "one", address: "host", serviceType: "STATIC" });
+  faultAt(a, CREATE, "stall", 200);
+  await b.zk.delete(path);
+  await a.sleep(100);
+  faultAt(a, SET, "loseReply", 1000);
+  const updated = resultOf(own.update({ port: 81 }));
+  await a.sleep(400);
+  expect((await b.zk.exists(path))?.version).toBe(1);
+  await services.close();
+  await updated;
+  await a.sleep(5000);
+  expect(await b.zk.exists(path)).toBeNull();
+});
+
+scenario("close deletes a persistent znode whose data was set during the start", async (a, b) => {
+  await a.zk.exists("/");
+  const node = new a.recipes.PersistentNode(a.zk, P, { mode: "persistent", data: "0" });
+  faultAt(a, CREATE, "stall", 200);
+  const started = resultOf(node.start());
+  await a.sleep(100);
+  faultAt(a, SET, "stall", 1000);
+  const written = resultOf(node.setData("1"));
+  await a.sleep(400);
+  await node.close();
+  await Promise.all([started, written]);
+  await a.sleep(5000);
+  expect(await b.zk.exists(P)).toBeNull();
+});
+
+scenario("drained waits for a delayed job that was added between its two reads", async (a, b) => {
+  await a.zk.exists("/");
+  const queue = new b.recipes.WorkerQueue<string>(b.zk, P);
+  await queue.put("first", { delayMs: 600_000 });
+  const delayed = `${P}/delayed`;
+  const drained = new a.recipes.WorkerQueue(a.zk, P).drained();
+  await a.sleep(200);
+  a.route.onRequest = (frame) => {
+    if (!frame.includes(`${P}/entries`)) return undefined;
+    a.route.onRequest = undefined;
+    a.route.offlineUntilMs = a.nowMs + 1000;
+    return "loseRequest";
+  };
+  // As a handler would, each job adds the next before it is completed, so the queue is never empty.
+  const second = await queue.put("second");
+  const { children } = await b.zk.children(`${delayed}/entries`);
+  await b.zk.delete(`${delayed}/entries/${children[0]}`);
+  await a.sleep(200);
+  await queue.put("third", { delayMs: 600_000 });
+  await b.zk.delete(`${P}/entries/${second}`);
+  expect(await within(a, 10_000, drained)).toBe("pending");
+});

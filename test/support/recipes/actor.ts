@@ -58,6 +58,7 @@ export class Actor {
     return this.#time.now().elapsedMs;
   }
 
+  /** Waits on the virtual clock, which takes no real time and gives the same order of events in every run. */
   readonly sleep = (ms: number): Promise<void> => new Promise((resolve) => this.#time.after(ms, resolve));
 }
 
