@@ -80,8 +80,8 @@ export class TwoPhaseCommit {
     if (parent !== "") await ensurePersistent(this.#client, parent, deadline);
     const creates = [op.create(this.path, { data }), ...sites.map((site) => op.create(this.#siteOf(site)))];
     await sendWrite(this.#client, deadline, (call) => this.#client.multi(creates, call)).catch((error) => {
-      // The next transaction may now be our own.
-      if (outcomeOf(error) === "unknown") this.#guard.unbind("vote", "decide", "forget");
+      // The next transaction may now be our own, which the program must be able to remove.
+      if (outcomeOf(error) === "unknown") this.#guard.unbind("forget");
       throw error;
     });
     this.#guard.bind();

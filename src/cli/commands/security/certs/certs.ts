@@ -215,7 +215,7 @@ function revoke(call: Call): void {
     for (const name of names)
       if (!folders.has(name) && !folders.register.issuedTo(name).some(({ keyId }) => keyId))
         print(
-          existsSync(join(folders.directory, name))
+          folders.recordHolders().includes(name)
             ? `Warning: ${unreadableText(join(folders.directory, name))}`
             : `Warning: the key of ${name} is not recorded, so another copy of this CA can still renew it. Revoke it in every copy.`,
         );
