@@ -52,7 +52,7 @@ export class Liveness {
     if (xid !== PROXY_PING_XID) this.heard(connection, "ping");
     else {
       connection.activity.lastFrame = "proxyPing";
-      if (!this.#mayBeFrozenOwner(connection)) this.#keepAlive(connection);
+      this.#keepAlive(connection);
     }
   }
 
@@ -85,27 +85,13 @@ export class Liveness {
     if (nowMs < this.nextDeadline) return;
     this.nextDeadline = NEVER;
     for (const connection of connections.byId.values()) {
-      const { activity, flow, id, inbox, phase, silenceLimitMs } = connection;
+      const { activity, flow, id, phase, silenceLimitMs } = connection;
       if (phase !== "open" || flow.service === "ended") continue;
       const earliestMs = activity.heardMs + silenceLimitMs * earliestCheck(connection);
-      if (this.#mayBeFrozenOwner(connection)) {
-        // The limit yields in time for a healthy client to take its replies and ping.
-        if (nowMs - activity.aliveMs >= silenceLimitMs * WAITING_SILENCE) inbox!.urgent = inbox!.length;
-      } else if (earliestMs <= nowMs && needsCheck(connection, nowMs))
+      if (earliestMs <= nowMs && needsCheck(connection, nowMs))
         outbox.event({ kind: "outputQueried", connection: id });
       this.#tickBy(Math.max(earliestMs, nowMs + silenceLimitMs * CHECK_INTERVAL));
     }
-  }
-
-  /**
-   * A frozen client looks the same as one that waits for a client limit. Once an owner of ephemerals has been silent for
-   * a timeout and two checks, its wait is no longer a sign of life, or the limit would prolong its locks without bound.
-   */
-  #mayBeFrozenOwner({ activity, inbox, isLimited, sessionId, silenceLimitMs }: Connection): boolean {
-    if (!isLimited || inbox!.urgent > 0) return false;
-    const { database, turn } = this.#context;
-    const isOverdue = turn.elapsedMs - activity.heardMs >= silenceLimitMs * (1 + 2 * CHECK_INTERVAL);
-    return isOverdue && database.tree.ephemeralCountOf(sessionId) > 0;
   }
 
   /**

@@ -120,7 +120,7 @@ export class Limit implements Stage {
     const waitMaxMs = connection.sessionTimeoutMs * WAIT_MAX;
     // The ephemeral of a delete may not have existed yet when the delete arrived.
     const isRelease = request.operation.type === OpCode.delete && this.isRelease(request);
-    const isUrgent = inbox.urgent > 0 || isRelease;
+    const isUrgent = inbox.urgent > 0 || isRelease || this.#mayBeFrozenOwner(connection);
     const ignoresRates = isUrgent || nowMs - inbox.firstSinceMs >= waitMaxMs;
     const shortage = this.#limits.admit(request, connection, ignoresRates);
     if (shortage === undefined) return false;
@@ -129,6 +129,17 @@ export class Limit implements Stage {
     if (!isUrgent && !isOverdue && !this.isShedding(connection)) return true;
     this.#reject(request, connection, shortage);
     return false;
+  }
+
+  /**
+   * A client's wait for a limit keeps its session alive, and a frozen client looks the same as one that waits. So the
+   * limit yields when an owner of ephemerals has been silent for a timeout, or it would prolong its locks without bound.
+   */
+  #mayBeFrozenOwner({ activity, sessionId, sessionTimeoutMs }: Connection): boolean {
+    const { database, turn } = this.#context;
+    return (
+      turn.elapsedMs - activity.heardMs >= sessionTimeoutMs && database.tree.ephemeralCountOf(sessionId) > 0
+    );
   }
 
   /** Whether requests must fail to make room, because a lock release may be stuck in the socket. */

@@ -234,15 +234,15 @@ describe("a limited client", () => {
     expect([errors(client), client.isClosed]).toEqual([Array(100).fill(OK), false]);
   });
 
-  it("stays limited for more than a timeout if it is silent and holds a lock, and then gets all replies", () => {
+  it("stays limited for a timeout if it is silent and holds a lock, and then gets all replies", () => {
     const { harness, client, isHeld } = holder("address * requests=1");
     const wait = (tenths: number) => {
       while (tenths-- > 0) harness.advance(TIMEOUT_MS / 10);
     };
     read(client, "/", 100);
-    wait(12);
-    expect(client.frames.length).toBeLessThan((1.3 * TIMEOUT_MS) / 1000);
-    wait(4);
+    wait(9);
+    expect(client.frames.length).toBeLessThan(TIMEOUT_MS / 1000);
+    wait(2);
     expect([errors(client), client.isClosed, isHeld()]).toEqual([Array(100).fill(OK), false, true]);
   });
 

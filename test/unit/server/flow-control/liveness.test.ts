@@ -87,12 +87,6 @@ describe.each(ROUTES)("%s", (route) => {
       await expectExpiry(scene, TIMEOUT_MS + EXPIRY_MS);
     });
 
-    it("stays under a client limit for longer than a timeout, although it holds a lock", async () => {
-      const { clock, connection } = await delayed(route, DELAYS["Client limit"]!);
-      await clock.advance(connection.activity.heardMs + 1.2 * TIMEOUT_MS - clock.now().elapsedMs);
-      expect(connection.isLimited).toBe(true);
-    });
-
     it("times out before it expires if it is cut off after a limit has yielded to its silence", async () => {
       const { client, clock, connection } = await delayed(route, DELAYS["Client limit"]!);
       while (connection.isLimited) await clock.advance(20);
