@@ -25,7 +25,6 @@ import {
   ValueFormat,
   type ValueOptions,
 } from "./internal/value-format.ts";
-import { readStat } from "./internal/znode-calls.ts";
 import { LOCKING_QUEUE_PUT } from "./locking-queue.ts";
 import { type JobHandler, QueueWorker, type WorkOptions } from "./queue-worker.ts";
 
@@ -126,14 +125,12 @@ export class WorkerQueue<T = unknown, Input = Uninferred<T>> {
   /** Resolves once every job has been completed or has become a dead letter. */
   async drained(options: WaitOptions = {}): Promise<void> {
     const deadline = startDeadline(`draining ${this.path}`, options, "WorkerQueue.drained");
-    const delayed = this.#delayed();
-    const lastChange = async () => (await readStat(this.#client, delayed.path, deadline))?.pzxid;
-    // A job of either kind may add one of the other, so no delayed job may come or go while both lists are read.
-    for (;;) {
-      const before = await lastChange();
-      await delayed.drained(deadline);
-      await this.#items.drained(deadline);
-      if ((await lastChange()) === before) return;
+    // A job of either kind may add one of the other, so the waiting jobs must stay empty while the delayed ones are listed.
+    for (let before = await this.#items.drained(deadline); ; ) {
+      await this.#delayed().drained(deadline);
+      const after = await this.#items.drained(deadline);
+      if (after === before) return;
+      before = after;
     }
   }
 

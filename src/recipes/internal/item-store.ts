@@ -1,5 +1,5 @@
 import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
-import type { CallOptions, Client } from "../../client/index.ts";
+import type { CallOptions, Client, Zxid } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ownData } from "./argument-schemas.ts";
@@ -10,7 +10,7 @@ import type { ItemValues } from "./item-values.ts";
 import { pendingCleanups } from "./pending-cleanups.ts";
 import { type Claim, QueueConsumer } from "./queue-consumer.ts";
 import { itemBytes, itemsOf, itemsToTake, type QueueLayout } from "./queue-layout.ts";
-import { isSessionRenewed, outcomeOf } from "./retry.ts";
+import { isSessionRenewed, outcomeOf, retryAcrossSessions } from "./retry.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { type Wakeup, waitFor, waitUntil } from "./wakeup.ts";
 import { retryWrite, sendWrite } from "./writes.ts";
@@ -118,13 +118,15 @@ export class ItemStore<T> {
       .length;
   }
 
-  /** Resolves once the queue has no items. */
-  async drained(deadline: Deadline): Promise<void> {
+  /** Resolves once the queue has no items, with the zxid of its last change, or undefined if its znode is missing. */
+  async drained(deadline: Deadline): Promise<Zxid | undefined> {
+    const list = () => this.#client.children(this.path, deadline.options);
     for (;;) {
-      const last = itemsToTake(this.#layout, this.path, await this.#children(deadline))
+      const listed = await retryAcrossSessions(this.#client, list).catch(ignoreCode("NONODE"));
+      const last = itemsToTake(this.#layout, this.path, listed?.children ?? [])
         .sort()
         .at(-1);
-      if (last === undefined) return;
+      if (last === undefined) return listed?.stat.pzxid;
       // Watching the parent would take a listing for each item.
       await waitUntil(this.#client, deadline, async (wakeup) => {
         const stat = await readStat(this.#client, childOf(this.path, last), deadline, wakeup).catch(
