@@ -8,13 +8,14 @@ import { deleteCurrent } from "./deletion.ts";
 import { readItem, removeItem } from "./item-removal.ts";
 import type { ItemValues } from "./item-values.ts";
 import { pendingCleanups } from "./pending-cleanups.ts";
+import { PutOrder } from "./put-order.ts";
 import { type Claim, QueueConsumer } from "./queue-consumer.ts";
 import { itemBytes, itemsOf, itemsToTake, type QueueLayout } from "./queue-layout.ts";
 import { isSessionRenewed, outcomeOf, retryAcrossSessions } from "./retry.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "./sequence-end.ts";
 import { type Wakeup, waitFor, waitUntil } from "./wakeup.ts";
 import { retryWrite, sendWrite } from "./writes.ts";
-import { childrenIfExists, ensurePersistent, readStat } from "./znode-calls.ts";
+import { childrenIfExists, readStat } from "./znode-calls.ts";
 
 export const PUT = options({
   /**
@@ -48,6 +49,7 @@ export class ItemStore<T> {
   readonly #rest: T[] = [];
   /** The calls of {@link take} that are in progress. */
   readonly #takers = new Set<{ wakeup?: Wakeup }>();
+  readonly #putOrder: PutOrder;
   readonly #values: ItemValues<T>;
   #consumer: QueueConsumer | undefined;
 
@@ -56,6 +58,7 @@ export class ItemStore<T> {
     this.path = path;
     this.#client = client;
     this.#layout = layout;
+    this.#putOrder = new PutOrder(client, path);
   }
 
   /**
@@ -78,13 +81,16 @@ export class ItemStore<T> {
   }
 
   async #create(path: string, bytes: Uint8Array, deadline: Deadline): Promise<string> {
+    const order = this.#putOrder;
+    const callNumber = order.nextNumber();
+    if (order.isCreating) await deadline.until(order.created(callNumber));
     for (;;) {
       try {
         const create = (call: CallOptions) =>
           this.#client.create(path, { data: bytes, mode: "persistent-sequential", ...call });
         return (await sendWrite(this.#client, deadline, create)).path;
       } catch (error) {
-        if (isCode(error, "NONODE")) await ensurePersistent(this.#client, this.path, deadline);
+        if (isCode(error, "NONODE")) await deadline.until(order.created(callNumber));
         else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(deadline)))
           throw sequenceEndError(this.path);
         else if (!isSessionRenewed(this.#client, error) || outcomeOf(error) === "unknown") throw error;

@@ -206,3 +206,12 @@ scenario("drained waits for a delayed job that was added between its two reads",
   await b.zk.delete(`${P}/entries/${second}`);
   expect(await within(a, 10_000, drained)).toBe("pending");
 });
+
+scenario("puts keep their order while the first one creates the queue and its parents", async (a) => {
+  await a.zk.exists("/");
+  const queue = new a.recipes.Queue(a.zk, `${P}/with/missing/parents`);
+  const paths = await Promise.all(
+    Array.from({ length: 30 }, (_, ms) => a.sleep(ms).then(() => queue.put("item"))),
+  );
+  expect(paths).toEqual(paths.toSorted());
+});
