@@ -2,6 +2,7 @@ import { DiskError } from "../../base/ports.ts";
 import { ConfigError } from "../../config/config-error.ts";
 import { holderOf } from "../../storage/directory/directory-lock.ts";
 import { createNodeLockSystem } from "../../storage/node-lock-system.ts";
+import { fileProblem } from "./file-problems.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
 
 /** A server that has the data directory of a configuration open, however it was started. */
@@ -35,6 +36,12 @@ export async function runningServerOf(
     return { directory, name, pid: isHere ? holder.pid : undefined };
   }
   return undefined;
+}
+
+/** Turns a `DiskError` of {@link runningServerOf} into a warning. Rethrows any other error. */
+export function unknownServerWarning(error: unknown): string {
+  if (!(error instanceof DiskError)) throw error;
+  return `Cannot tell whether a server is running: ${fileProblem(error)}\n`;
 }
 
 function directoriesOf(configFile: string): string[] {

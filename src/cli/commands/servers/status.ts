@@ -1,13 +1,13 @@
 import { NOT_SERVING } from "../../../admin/not-serving.ts";
 import { fieldsInSrvr, NEXT_STEPS, safetyIn, safetyText } from "../../../admin/safety-report.ts";
-import { DiskError } from "../../../base/ports.ts";
 import { ConfigError } from "../../../config/config-error.ts";
 import { condition } from "../../../monitor/health/conditions.ts";
 import { printable } from "../../../tools/printable.ts";
 import { queryOverTls, sendFourLetterWord } from "../../../transport/dialling/four-letter-client.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../../installation/pid-file.ts";
-import { runningServerOf } from "../../installation/running-server.ts";
+import { runningServerOf, unknownServerWarning } from "../../installation/running-server.ts";
 import type { ScriptEnvironment, ServerVerb } from "../../installation/script-environment.ts";
+import type { Output } from "../../print/output.ts";
 import { type ClientPortAddress, locateClientPort } from "./client-port.ts";
 
 const TIMEOUT_MS = 5000;
@@ -37,7 +37,7 @@ export const status: ServerVerb = async ({ environment, output }) => {
   const safety = safetyIn(fields);
   if (mode !== undefined) output.out(`${mode}\n`);
   if (safety !== undefined) output.out(`${printable(safetyText(safety))}\n`);
-  else if (mode === undefined) output.out(`${await explain(response, found, environment)}\n`);
+  else if (mode === undefined) output.out(`${await explain(response, found, environment, output)}\n`);
   if ("set_aside_doubtful" in fields)
     output.out(`It has set aside txns that may have been acknowledged. ${NEXT_STEPS.doubtful}\n`);
   return mode === undefined ? 1 : 0;
@@ -58,25 +58,26 @@ async function explain(
   response: string | undefined,
   { host, port, isSecure }: ClientPortAddress,
   environment: ScriptEnvironment,
+  output: Output,
 ): Promise<string> {
   if (response?.startsWith(NOT_SERVING))
     return `It is running, but does not serve: it waits for a quorum. ${condition("no-quorum").fix}`;
   if (response !== undefined && response !== "")
     return `${host}:${port} is in use, but not by a ZooKeeper server: stop it, or choose another clientPort.`;
-  const running = isSecure ? undefined : await runningServer(environment);
+  const running = isSecure ? undefined : await runningServer(environment, output);
   if (running === undefined) return "Error contacting service. It is probably not running.";
   return `${running} is running, but ${host}:${port} is not open. It may still be reading its data: see ${environment.outFile}`;
 }
 
 /** Names the running server: by its pid file if that is readable, or else by the lock on its data directory. */
-async function runningServer(environment: ScriptEnvironment): Promise<string | undefined> {
+async function runningServer(environment: ScriptEnvironment, output: Output): Promise<string | undefined> {
   try {
     const pid = readPid(pidFileOf(environment));
     if (pid !== undefined && isZooKeeper(pid)) return `Process ${pid}`;
     const running = await runningServerOf(environment.configFile);
     return running && `${running.name[0]!.toUpperCase()}${running.name.slice(1)}`;
   } catch (error) {
-    if (!(error instanceof ConfigError) && !(error instanceof DiskError)) throw error;
+    if (!(error instanceof ConfigError)) output.err(unknownServerWarning(error));
     return undefined;
   }
 }

@@ -2,7 +2,11 @@ import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileProblem } from "../../installation/file-problems.ts";
 import { isAlive, isZooKeeper, pidFileOf, readPid, removePidFile } from "../../installation/pid-file.ts";
-import { type DirectoryHolder, runningServerOf } from "../../installation/running-server.ts";
+import {
+  type DirectoryHolder,
+  runningServerOf,
+  unknownServerWarning,
+} from "../../installation/running-server.ts";
 import type { ServerVerb } from "../../installation/script-environment.ts";
 
 const POLL_MS = 10;
@@ -16,7 +20,7 @@ export const stop: ServerVerb = async ({ environment, output }) => {
   const pidFile = pidFileOf(environment);
   if (!existsSync(pidFile)) {
     output.out(`no zookeeper to stop (could not find file ${pidFile})\n`);
-    output.err(othersServer(await runningServerOf(environment.configFile)));
+    output.err(await runningServerOf(environment.configFile).then(othersServer, unknownServerWarning));
     return 0;
   }
   const pid = readPid(pidFile);
