@@ -122,7 +122,7 @@ export const ensembleOptions = {
     importance: "should",
     since: "Menagerie 0.3",
   }),
-  /** Gives this member Apache's timing: no hold, early detection, session leases, drain or transfer at a stop, or pacing. */
+  /** Uses Apache's timing for elections, expiry and shutdown. Two clients can then hold one lock during a partition. */
   hasApacheTiming: passThrough({
     key: "apacheTiming",
     type: bool(),
