@@ -30,11 +30,13 @@ export async function followChanges(
       if (await follower.refresh()) isDue = true;
       isRefreshed = true;
       if (isDue && !signal.aborted) await follower.react();
-      [isDue, retryMs] = [false, RETRY_MS.first];
+      isDue = false;
+      retryMs = RETRY_MS.first;
     } catch (error) {
       if (signal.aborted) return;
       follower.onFailure(error, retryMs);
-      [pauseMs, retryMs] = [retryMs, Math.min(2 * retryMs, RETRY_MS.max)];
+      pauseMs = retryMs;
+      retryMs = Math.min(2 * retryMs, RETRY_MS.max);
     }
     // A failed refresh may leave its changes unconsumed, and is repeated at once only for a new event.
     if (isRefreshed ? !watch.hasChanges : watch.events === events) await watch.nextEvent(pauseMs, signal);

@@ -27,7 +27,10 @@ export class RecentTxns {
   record(event: ChangeEvent): void {
     this.events++;
     if (event.type === "gap" || event.zxid === undefined || this.#paths >= PATHS_MAX) {
-      [this.#lastUnknown, this.#current, this.#paths, this.multis] = [this.events, undefined, 0, []];
+      this.#lastUnknown = this.events;
+      this.#current = undefined;
+      this.#paths = 0;
+      this.multis = [];
       return;
     }
     if (this.#current?.zxid !== event.zxid) this.#current = { zxid: event.zxid, paths: [], lastEvent: 0 };

@@ -65,7 +65,10 @@ export function deletionStart(root: string, changes: readonly SubtreeChange[]): 
       first: change,
       isStepwise: isContinued || zxid !== (attempt?.first.zxid ?? zxid),
     });
-    [start, returning, hasNewData, isEarlierRoot] = [change, returning + gained.size, false, false];
+    start = change;
+    returning += gained.size;
+    hasNewData = false;
+    isEarlierRoot = false;
     for (const each of lost) reverted.add(each);
     for (const set of [gained, lost, deleted, builders]) set.clear();
   }

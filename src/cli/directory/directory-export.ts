@@ -146,7 +146,8 @@ export class DirectoryExport {
     this.#published = undefined;
     if (isFullCheck) this.#fullCheckAtMs = performance.now() + FULL_CHECK_MS;
     const update = await this.#writer.update(layout, isFullCheck || isUncertain);
-    [this.#published, this.#shown] = [this.#version, layout.entries];
+    this.#published = this.#version;
+    this.#shown = layout.entries;
     mirror.txns.forget(mirror.readEvents);
     // Without a root, this update has only removed the files of ephemerals. Another follows at once, to report the failure.
     this.watch.dueAtMs = this.#hasRoot ? guard.releaseAtMs : 0;
@@ -272,7 +273,8 @@ export class DirectoryExport {
     const lost = [...layout.kept].sort();
     if (!isDeepStrictEqual(lost, recorded)) await state.writeLost(lost);
     if (!isDeepStrictEqual(tree, manifest.tree)) await state.writeManifest({ ...manifest, tree });
-    [manifest.tree, this.lost] = [tree, lost];
+    manifest.tree = tree;
+    this.lost = lost;
     return layout;
   }
 }

@@ -84,7 +84,8 @@ async function markedOperation(archive: Archive, record: LogRecord): Promise<Log
   };
   const add = (zxid: Zxid, paths: readonly string[]): void => {
     if (paths.length === 0) return;
-    [found.first, found.last] = [Math.min(found.first, zxid) as Zxid, Math.max(found.last, zxid) as Zxid];
+    found.first = Math.min(found.first, zxid) as Zxid;
+    found.last = Math.max(found.last, zxid) as Zxid;
     found.txns++;
     if (found.changed.paths.size <= PATHS_MAX) for (const path of paths) found.changed.paths.add(path);
   };
@@ -157,9 +158,14 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Log
       if (++unrelated > UNRELATED_TXNS_MAX) break;
       continue;
     }
-    [scope, count] = [commonAncestor([scope, ...deleted]), count + 1];
+    scope = commonAncestor([scope, ...deleted]);
+    count++;
     // A second deletion of the root belongs to a later znode.
-    if (scope !== root && deleted.includes(scope)) [root, last, txns] = [scope, zxid, count];
+    if (scope !== root && deleted.includes(scope)) {
+      root = scope;
+      last = zxid;
+      txns = count;
+    }
   }
   const changed = { paths: new Set(root === undefined ? paths : [root]), areSubtrees: true };
   let first = own.zxid;
@@ -230,7 +236,8 @@ async function* sessionTxns(
     for (const bytes of direction > 0 ? own : own.reverse()) {
       const txn = txnOf({ bytes });
       if (Math.abs(txn.timeMs - lastMs) > pauseMs()) return;
-      [position, lastMs] = [txn.zxid, txn.timeMs];
+      position = txn.zxid;
+      lastMs = txn.timeMs;
       yield txn;
     }
   }

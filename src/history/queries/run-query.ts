@@ -59,7 +59,8 @@ export async function* runQuery(provided: HistoryQuery, options: QueryOptions): 
       planNotes.push(
         `${zxidText(to)} is one of ${txns} txns of one operation, from ${zxidText(first)} to ${zxidText(last)}. The plan reverts them together`,
       );
-    [from, to] = [(first - 1) as Zxid, last];
+    from = (first - 1) as Zxid;
+    to = last;
     const shared = await changedByOthers(archive, operation);
     if (changed?.areSubtrees && [...shared].some((each) => isInScope(scope, each)))
       planNotes.push(SHARED_NOTE);

@@ -29,7 +29,8 @@ export class RemoteAuthors {
     let bytes: number = 0;
     const flush = async (): Promise<HistoryLine[]> => {
       const held = batch;
-      [batch, bytes] = [[], 0];
+      batch = [];
+      bytes = 0;
       const wanted = held.filter(lacksAuthor).filter(({ session }) => !known.has(session));
       const found = wanted.length === 0 ? {} : await this.#lookUp(wanted, calls);
       for (const { session } of wanted) known.set(session, found[session]);

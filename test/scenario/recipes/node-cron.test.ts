@@ -115,7 +115,8 @@ describe("an inline task", () => {
     "a stop keeps a run that is working after a delay of up to %d ms",
     async (maxRandomDelay) => {
       const { jobs, createTask, reports, rival, runNext } = await startJobs();
-      const [started, finish] = [gate(), gate()];
+      const started = gate();
+      const finish = gate();
       const work = (): Promise<void> => {
         started.open();
         return finish.opened;

@@ -254,7 +254,8 @@ describe("a waiting call", () => {
 
   it.each(Object.entries(WAITS))("of a %s rejects when an ACL denies it", async (_, wait) => {
     await using server = await startTestServer();
-    const [other, zk] = [await server.connect(), await server.connect()];
+    const other = await server.connect();
+    const zk = await server.connect();
     wait(other).catch(() => {});
     await steps(other);
     const result = wait(zk).catch((error: unknown) => error);
@@ -266,7 +267,8 @@ describe("a waiting call", () => {
 
   it("resumes after a restriction of writes", async () => {
     await using server = await startWithSuperUser();
-    const [admin, zk] = [await server.connect(), await server.connect()];
+    const admin = await server.connect();
+    const zk = await server.connect();
     await admin.addAuth("digest", "super:s3cr3t");
     const taken = new recipes.Queue(zk, P, JSON_VALUES).take();
     await steps(zk);
@@ -310,7 +312,8 @@ describe("a waiting call", () => {
 
   it.each(Object.entries(BLOCKED))("of a %s outlasts a rule that denies its next step", async (_, block) => {
     await using server = await startWithSuperUser();
-    const [admin, zk] = [await server.connect(), await server.connect()];
+    const admin = await server.connect();
+    const zk = await server.connect();
     await admin.addAuth("digest", "super:s3cr3t");
     const { call, unblock } = await block(zk, admin);
     const result = call.then(
@@ -327,7 +330,8 @@ describe("a waiting call", () => {
 
   it("of a coordinator outlasts a quota", async () => {
     await using server = await startTestServer({ settings: { enforceQuota: true } });
-    const [other, zk] = [await server.connect(), await server.connect()];
+    const other = await server.connect();
+    const zk = await server.connect();
     const { call, unblock } = await BLOCKED.coordinator!(zk, other);
     const result = call.catch((error: unknown) => error);
     await steps(zk);

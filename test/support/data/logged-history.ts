@@ -53,7 +53,8 @@ export class LoggedHistory {
   }
 
   #commit(zxid: Zxid, ephemeral: boolean): Uint8Array {
-    const [type, data] = [OpCode.create, Buffer.alloc(100, "x")] as const;
+    const type = OpCode.create;
+    const data = Buffer.alloc(100, "x");
     const header = { clientId: new Int64(1, 2), cxid: 1, zxid, time: 1_700_000_000_000, type };
     const body = { type, path: `/n${zxid.toString(16)}`, data, acl: ACL, ephemeral, parentCVersion: -1 };
     this.database.replay(encodeTxn({ header, body, digest: undefined }));

@@ -7,7 +7,9 @@ import { commandsOf } from "../../support/clients/backup-commands.ts";
 import { LoggedHistory } from "../../support/data/logged-history.ts";
 import { newDisk, scanLog } from "../../support/data/storage.ts";
 
-const [FIRST, MIDDLE, LAST] = ["log.100000001", "log.200000001", "log.300000001"] as const;
+const FIRST = "log.100000001";
+const MIDDLE = "log.200000001";
+const LAST = "log.300000001";
 
 /** A directory with three epochs of 20 txns. With `hasBackup`, `/backups` holds the first. */
 async function directory({ hasBackup = false } = {}) {

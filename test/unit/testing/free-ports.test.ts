@@ -13,7 +13,8 @@ async function firstOf(...candidates: number[]): Promise<number> {
 }
 
 it("a reserved port is not handed out again until it is released", async () => {
-  const [port, spare] = [await freePort(), await freePort()];
+  const port = await freePort();
+  const spare = await freePort();
   const reserved = await reservePorts(1, () => port);
   expect(await firstOf(port, spare)).toBe(spare);
   await reserved.release();
@@ -21,7 +22,8 @@ it("a reserved port is not handed out again until it is released", async () => {
 });
 
 it("a port in use is skipped", async () => {
-  const [port, spare] = [await freePort(), await freePort()];
+  const port = await freePort();
+  const spare = await freePort();
   const server = createServer().listen(port, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");

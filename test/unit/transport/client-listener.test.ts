@@ -238,7 +238,8 @@ describe("four-letter words", () => {
 describe("limits", () => {
   it("resets a connection above the limit before reading from it", async () => {
     const { recorder, port } = await listen({ perAddressMax: 2 });
-    const [first] = [await WireClient.open(port), await WireClient.open(port)];
+    const first = await WireClient.open(port);
+    await WireClient.open(port);
     await recorder.until(() => recorder.connections.length === 2);
     const third = connect(port, "127.0.0.1");
     const error = await new Promise<NodeJS.ErrnoException>((resolve) => third.once("error", resolve));

@@ -15,9 +15,10 @@ export function splitLine(line: string, shell: string): SplitLine {
     const char = line[at]!;
     if (char === escapeChar && openQuote !== "'") word = (word ?? "") + (line[++at] ?? "");
     else if (char === openQuote) openQuote = undefined;
-    else if (openQuote === undefined && (char === '"' || char === "'"))
-      [openQuote, word] = [char, word ?? ""];
-    else if (openQuote !== undefined || !/[ \t\n]/.test(char)) word = (word ?? "") + char;
+    else if (openQuote === undefined && (char === '"' || char === "'")) {
+      openQuote = char;
+      word ??= "";
+    } else if (openQuote !== undefined || !/[ \t\n]/.test(char)) word = (word ?? "") + char;
     else if (word !== undefined) {
       words.push(word);
       word = undefined;

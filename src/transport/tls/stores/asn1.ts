@@ -54,12 +54,14 @@ export function derValues(bytes: Uint8Array): Asn1[] {
 }
 
 function firstValue(bytes: Uint8Array, depth = 0): Asn1 {
-  const [tag, first = 0] = [bytes[0]!, bytes[1]];
+  const tag = bytes[0]!;
+  const first = bytes[1] ?? 0;
   let start = 2;
   let length = first;
   let trailer = 0;
   if (first === INDEFINITE && tag & CONSTRUCTED) {
-    [length, trailer] = [depth < DEPTH_MAX ? 0 : bytes.length, 2];
+    length = depth < DEPTH_MAX ? 0 : bytes.length;
+    trailer = 2;
     while (bytes[start + length])
       length += firstValue(bytes.subarray(start + length), depth + 1).bytes.length;
   } else if (first >= 0x80) {

@@ -143,10 +143,8 @@ describe("truncation", () => {
   });
 
   it("fails on txns that the leader's own epoch committed, but not on those that only a later one did", () => {
-    const [before, later] = [
-      { id: 1, learner: 1, leader: 3, isRelayed: false },
-      { id: 2, learner: 2, leader: 1, isRelayed: false },
-    ] as const;
+    const before = { id: 1, learner: 1, leader: 3, isRelayed: false } as const;
+    const later = { id: 2, learner: 2, leader: 1, isRelayed: false } as const;
     const facts = new FakeFacts();
     facts.log(z(4, 1), z(0, 0));
     facts.log(z(4, 2), z(4, 1));
