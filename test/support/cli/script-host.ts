@@ -9,7 +9,8 @@ import { temporaryDirectory } from "../servers/test-server.ts";
 
 /** The programs that need root, systemd, a network or time. Those of interest add a line to `calls`. */
 const STAND_INS: Readonly<Record<string, string>> = {
-  ssh: 'echo ssh >>"$ROOT/calls"; printf "a title without a line end"; exec sh',
+  // `ssh -G` only prints the configuration, and opens no connection.
+  ssh: '[ "$1" != -G ] || exit 0; echo ssh >>"$ROOT/calls"; printf "a title without a line end"; exec sh',
   id: '[ "$*" != -u ] || exec echo 0; cat "$ROOT/uid"',
   sudo: "",
   getent: '[ "$*" = "group 999" ] || [ -e "$ROOT/uid" ]',

@@ -29,6 +29,16 @@ describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_
     ]);
   });
 
+  test("opens one connection under nohup too", async () => {
+    const { connect, read } = scriptHost();
+    process.on("SIGHUP", ignoreHangup);
+    onTestFinished(() => void process.off("SIGHUP", ignoreHangup));
+    const { step } = connect();
+    await step("show");
+    await step("show");
+    expect(read("calls")).toBe("ssh\n");
+  });
+
   test("reverts to the files from before the first attempt, and keeps the password of the backups", async () => {
     const { connect, read, root } = scriptHost();
     const version = (text: string) => ({
