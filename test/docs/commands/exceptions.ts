@@ -240,6 +240,12 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "docs/internals/simulation.md",
+    command: "npm run sim -- --seeds 100 --mode congested",
+    why: "takes minutes, and test/simulation/congested-seeds.test.ts runs these seeds",
+    instead: "npm run sim -- --seeds 1 --mode congested --faults 3",
+  },
+  {
+    page: "docs/internals/simulation.md",
     command: "npm run sim -- --seeds 100 --memory",
     why: "takes minutes",
     instead: "npm run sim -- --seeds 1 --memory --faults 3",

@@ -101,6 +101,7 @@ export const FIRST_TIER: Readonly<Record<Tier, readonly string[]>> = {
     "interop/reliability/linearizability", // the checkers of the simulator and of interop/ensemble
     "interop/reliability/memory-cap", // scenario/ensemble/memory-limit
     "package/git-url", // package/packed, package/checkout
+    "simulation/congested-seeds", // simulation/ensemble-modes
     // These test the checkers, the fuzzer and the mutation tool, and not the product.
     "simulation/planted-bugs",
     "unit/reliability/fuzz",
