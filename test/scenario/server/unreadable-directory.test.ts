@@ -36,3 +36,9 @@ test("status warns of an unreadable directory", async () => {
   const { code, stderr } = await zkServer("status");
   expect([code, stderr]).toEqual([1, expect.stringMatching(WARNING)]);
 });
+
+test("status warns if the unreadable directory also holds the pid file", async () => {
+  symlinkSync("data", checkout.path("data"));
+  const { code, stderr } = await zkServer("status");
+  expect([code, stderr]).toEqual([1, expect.stringMatching(WARNING)]);
+});

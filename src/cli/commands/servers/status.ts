@@ -74,10 +74,14 @@ async function runningServer(environment: ScriptEnvironment, output: Output): Pr
   try {
     const pid = readPid(pidFileOf(environment));
     if (pid !== undefined && isZooKeeper(pid)) return `Process ${pid}`;
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+  }
+  try {
     const running = await runningServerOf(environment.configFile);
     return running && `${running.name[0]!.toUpperCase()}${running.name.slice(1)}`;
   } catch (error) {
-    if (!(error instanceof ConfigError)) output.err(unknownServerWarning(error));
+    output.err(unknownServerWarning(error));
     return undefined;
   }
 }
