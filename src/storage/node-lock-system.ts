@@ -44,8 +44,9 @@ export function createNodeLockSystem(): LockSystem {
     isListening,
     startTicksOf: async (pid) => {
       const stat = procText(`/proc/${pid}/stat`, readText);
+      if (stat === "") return processExists(pid) ? "" : undefined;
       const { isDead, startTicks } = processStat(stat);
-      return stat === "" || isDead ? undefined : startTicks;
+      return isDead ? undefined : startTicks;
     },
     heartbeat: (path) => {
       const timer = setInterval(() => {
@@ -157,6 +158,15 @@ async function withShortLink(
 function kernelName(): string {
   const machine = `${process.platform} ${hostname()}`;
   return IS_WINDOWS ? machine : `${machine} ${Math.floor(wallMs() / 1000) - Math.floor(uptime())}`;
+}
+
+/** Uses a signal, because /proc hides other users' processes under `hidepid` or systemd's `ProtectProc`. */
+function processExists(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return codeOf(error) !== "ESRCH";
+  }
 }
 
 function readText(path: string): string {

@@ -42,7 +42,7 @@ export interface LockSystem {
   listen(directory: string, name: string): Promise<(() => Promise<void>) | undefined>;
   /** Whether a process on this kernel is listening on the socket, or undefined if that cannot be determined. */
   isListening(directory: string, name: string): Promise<boolean | undefined>;
-  /** Returns the start time of process `pid` in our own scope, or undefined if there is no such process. */
+  /** Returns the start time of process `pid` in our own scope: "" if unknown, undefined if there is no such process. */
   startTicksOf(pid: number): Promise<string | undefined>;
   /** Starts a heartbeat that updates the file's mtime every {@link HEARTBEAT_MS}. The returned function stops it. */
   heartbeat(path: string): () => void;
@@ -124,8 +124,12 @@ export async function lockDirectory(
  * It judges a lock file as {@link lockDirectory} does, so it may wait for a heartbeat: a socket that cannot be reached
  * does not prove that its server has stopped.
  */
-export function holderOf(system: LockSystem, directory: string): Promise<Partial<LockHolder> | undefined> {
-  return new Contenders(system, directory, "", { info: () => {} }).findHolder();
+export function holderOf(
+  system: LockSystem,
+  directory: string,
+  log: Pick<Log, "info"> = { info: () => {} },
+): Promise<Partial<LockHolder> | undefined> {
+  return new Contenders(system, directory, "", log).findHolder();
 }
 
 /** Like {@link holderOf} without waiting, so it can miss a holder. It suits only callers that go on to take the lock. */
@@ -213,7 +217,8 @@ class Contenders {
     if (isListening === true) return true;
     if (isListening === false && holder !== undefined && (await this.#isWithinReach(holder))) return false;
     if (holder !== undefined && holder.scope !== "" && holder.scope === self.scope) {
-      return (await this.#system.startTicksOf(holder.pid)) === holder.startTicks;
+      const startTicks = await this.#system.startTicksOf(holder.pid);
+      if (startTicks !== "") return startTicks === holder.startTicks;
     }
     return await this.#hasHeartbeat(lockFile);
   }
