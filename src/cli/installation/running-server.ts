@@ -2,6 +2,7 @@ import { DiskError } from "../../base/ports.ts";
 import { ConfigError } from "../../config/config-error.ts";
 import { holderOf } from "../../storage/directory/directory-lock.ts";
 import { createNodeLockSystem } from "../../storage/node-lock-system.ts";
+import type { Output } from "../print/output.ts";
 import { fileProblem } from "./file-problems.ts";
 import { dataDirectoriesOf } from "./static-config.ts";
 
@@ -17,11 +18,12 @@ export interface DirectoryHolder {
 /**
  * Finds the server that is using the data directories of `configFile`. It checks the directory lock, which lasts as
  * long as the server. A pid file covers only servers started by `zkServer.sh start`, and may be damaged or missing.
+ * @throws ConfigError if the file cannot be read
  * @throws DiskError if a directory exists but cannot be examined
  */
 export async function runningServerOf(
   configFile: string,
-  findHolder = holderOf,
+  findHolder: typeof holderOf,
 ): Promise<DirectoryHolder | undefined> {
   const system = createNodeLockSystem();
   for (const directory of directoriesOf(configFile)) {
@@ -38,18 +40,18 @@ export async function runningServerOf(
   return undefined;
 }
 
-/** Turns a `DiskError` of {@link runningServerOf} into a warning. Rethrows any other error. */
+/** Returns a {@link holderOf} that prints the reason when it has to wait. */
+export function verboseHolderOf(output: Output): typeof holderOf {
+  return (system, directory) => holderOf(system, directory, { info: (_, text) => output.err(`${text}\n`) });
+}
+
+/** Turns a `ConfigError` or `DiskError` of {@link runningServerOf} into a warning. Rethrows any other error. */
 export function unknownServerWarning(error: unknown): string {
-  if (!(error instanceof DiskError)) throw error;
+  if (!(error instanceof ConfigError || error instanceof DiskError)) throw error;
   return `Cannot tell whether a server is running: ${fileProblem(error)}\n`;
 }
 
 function directoriesOf(configFile: string): string[] {
-  try {
-    const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
-    return [dataDir, dataLogDir].filter((directory) => directory !== null);
-  } catch (error) {
-    if (error instanceof ConfigError) return [];
-    throw error;
-  }
+  const { dataDir, dataLogDir } = dataDirectoriesOf(configFile);
+  return [...new Set([dataDir, dataLogDir])].filter((directory) => directory !== null);
 }

@@ -5,7 +5,7 @@ import { condition } from "../../../monitor/health/conditions.ts";
 import { printable } from "../../../tools/printable.ts";
 import { queryOverTls, sendFourLetterWord } from "../../../transport/dialling/four-letter-client.ts";
 import { isZooKeeper, pidFileOf, readPid } from "../../installation/pid-file.ts";
-import { runningServerOf, unknownServerWarning } from "../../installation/running-server.ts";
+import { runningServerOf, unknownServerWarning, verboseHolderOf } from "../../installation/running-server.ts";
 import type { ScriptEnvironment, ServerVerb } from "../../installation/script-environment.ts";
 import type { Output } from "../../print/output.ts";
 import { type ClientPortAddress, locateClientPort } from "./client-port.ts";
@@ -64,8 +64,9 @@ async function explain(
     return `It is running, but does not serve: it waits for a quorum. ${condition("no-quorum").fix}`;
   if (response !== undefined && response !== "")
     return `${host}:${port} is in use, but not by a ZooKeeper server: stop it, or choose another clientPort.`;
-  const running = isSecure ? undefined : await runningServer(environment, output);
+  const running = await runningServer(environment, output);
   if (running === undefined) return "Error contacting service. It is probably not running.";
+  if (isSecure) return `${running} is running, but ${host}:${port} did not answer over TLS.`;
   return `${running} is running, but ${host}:${port} is not open. It may still be reading its data: see ${environment.outFile}`;
 }
 
@@ -78,7 +79,7 @@ async function runningServer(environment: ScriptEnvironment, output: Output): Pr
     if (!(error instanceof ConfigError)) throw error;
   }
   try {
-    const running = await runningServerOf(environment.configFile);
+    const running = await runningServerOf(environment.configFile, verboseHolderOf(output));
     return running && `${running.name[0]!.toUpperCase()}${running.name.slice(1)}`;
   } catch (error) {
     output.err(unknownServerWarning(error));

@@ -6,6 +6,7 @@ import {
   type DirectoryHolder,
   runningServerOf,
   unknownServerWarning,
+  verboseHolderOf,
 } from "../../installation/running-server.ts";
 import type { ServerVerb } from "../../installation/script-environment.ts";
 
@@ -18,9 +19,11 @@ const TIMEOUT_MS = 60_000;
 export const stop: ServerVerb = async ({ environment, output }) => {
   output.out("Stopping zookeeper ... ");
   const pidFile = pidFileOf(environment);
+  const findServer = (): Promise<DirectoryHolder | undefined> =>
+    runningServerOf(environment.configFile, verboseHolderOf(output));
   if (!existsSync(pidFile)) {
     output.out(`no zookeeper to stop (could not find file ${pidFile})\n`);
-    output.err(await runningServerOf(environment.configFile).then(othersServer, unknownServerWarning));
+    output.err(await findServer().then(othersServer, unknownServerWarning));
     return 0;
   }
   const pid = readPid(pidFile);
@@ -32,7 +35,7 @@ export const stop: ServerVerb = async ({ environment, output }) => {
   if (pid === undefined || !isZooKeeper(pid)) {
     const reason = pid === undefined ? "it names no process" : `process ${pid} is not a server`;
     output.err(`${pidFile} is left over: ${reason}\n`);
-    const running = await runningServerOf(environment.configFile);
+    const running = await findServer();
     if (running !== undefined) return failed(othersServer(running));
   } else {
     try {
