@@ -218,7 +218,8 @@ class Contenders {
     if (isListening === false && holder !== undefined && (await this.#isWithinReach(holder))) return false;
     if (holder !== undefined && holder.scope !== "" && holder.scope === self.scope) {
       const startTicks = await this.#system.startTicksOf(holder.pid);
-      if (startTicks !== "") return startTicks === holder.startTicks;
+      // A hidden process counts as the holder even without a heartbeat, or a paused server could lose its data.
+      return startTicks === "" || startTicks === holder.startTicks;
     }
     return await this.#hasHeartbeat(lockFile);
   }

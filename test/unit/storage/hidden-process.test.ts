@@ -11,10 +11,9 @@ const PID = 2 ** 22 + 1;
 const LOCK_FILE = `menagerie.lock.${PID}.x`;
 
 test.each([
-  { holder: "a hidden server", code: "EPERM", isBeating: true, outcome: "EBUSY", waits: true },
-  { holder: "a hidden program with a reused pid", code: "EPERM", outcome: "locked", waits: true },
-  { holder: "a dead server", code: "ESRCH", outcome: "locked", waits: false },
-])("a lock file that names $holder: $outcome", async ({ code, isBeating, outcome, waits }) => {
+  { holder: "a hidden, paused server", code: "EPERM", outcome: "EBUSY", files: [LOCK_FILE] },
+  { holder: "a dead server", code: "ESRCH", outcome: "locked", files: [] },
+])("a lock file that names $holder: $outcome", async ({ code, outcome, files }) => {
   const directory = mkdtempSync(join(tmpdir(), "menagerie-hidden-"));
   const kill = vi.spyOn(process, "kill").mockImplementation(() => {
     throw Object.assign(new Error(code), { code });
@@ -26,19 +25,13 @@ test.each([
   const real = createNodeLockSystem();
   const self = { ...real.self, scope: "here", startTicks: "100" };
   writeFileSync(join(directory, LOCK_FILE), JSON.stringify({ ...self, pid: PID, isHeld: true }));
-  let sleeps = 0;
-  const system = {
-    ...real,
-    self,
-    sleep: async () => void sleeps++,
-    modifiedAt: async () => (isBeating ? sleeps : 0),
-  };
+  const system = { ...real, self, sleep: vi.fn(async () => {}) };
 
   const result = await lockDirectory(system, directory, new RecordedLog()).then(
     (lock) => lock.release().then(() => "locked"),
     (error) => error.code,
   );
 
-  expect([result, sleeps > 0]).toEqual([outcome, waits]);
-  expect(readdirSync(directory)).toEqual(isBeating ? [LOCK_FILE] : []);
+  expect([result, readdirSync(directory)]).toEqual([outcome, files]);
+  expect(system.sleep).not.toHaveBeenCalled();
 });
