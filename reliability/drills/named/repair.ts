@@ -66,6 +66,7 @@ export const DRILLS: readonly Drill[] = [
       "After a majority has served without acknowledged writes, the operator keeps the member that has them.",
     async run(op) {
       await serveWithoutAcknowledgedWrites(op);
+      await op.awaitSessions();
       op.stepIn("the service");
       await op.stop();
       await keepHistoryOf(op, 1);
