@@ -19,6 +19,8 @@ export interface Role {
   readonly zabPhase: ZabPhase;
   /** The sync mode while a learner is being synchronized, otherwise undefined. */
   readonly syncMode?: SyncMode | undefined;
+  /** If a leader has ended for lack of a quorum: when it last lost a learner. */
+  readonly quorumLostMs?: number | undefined;
   readonly nextDeadline: number;
   tick(): void;
   linkAccepted(input: LinkAccepted): void;

@@ -21,8 +21,10 @@ import { LeaderTransfer } from "./transfer/leader-transfer.ts";
 
 /** How long to wait for a better vote once a quorum agrees on one (FastLeaderElection's finalizeWait). */
 const FINALIZE_WAIT_MS = 200;
-/** The minimum time spent in LOOKING before a read-only server starts (quorum-protocol 4.8). */
+/** The minimum time without a quorum before a read-only server starts (quorum-protocol 4.8). */
 const READ_ONLY_DELAY_MIN_MS = 2000;
+/** Read-only mode closes all client connections, so an election gets at least this long to succeed first. */
+const READ_ONLY_ELECTION_MIN_MS = 2 * FINALIZE_WAIT_MS;
 /** When a search that has found no leader is first explained in the log, and how often after that. */
 const FIRST_REPORT_MS = 10_000;
 const REPORT_INTERVAL_MS = 60_000;
@@ -45,6 +47,7 @@ export class Roles {
   #reason = "";
   #vote: ElectionVote | undefined;
   #readOnlyAtMs = NEVER;
+  #quorumLostMs: number | undefined;
   #reportAtMs = NEVER;
   #lookingSinceMs: number | undefined;
   #isEstablished = false;
@@ -267,7 +270,10 @@ export class Roles {
     context.peerOutbox.forgetNotifications();
     this.#vote = undefined;
     if (context.ensemble.hasReadOnlyMode) {
-      this.#readOnlyAtMs = context.nowMs + Math.max(READ_ONLY_DELAY_MIN_MS, context.tickMs);
+      // A leader steps down up to a tick after it has lost its quorum. That time counts towards the delay, or a member
+      // that took over from a stopping leader would serve reads later than it would have as a follower.
+      const dueMs = (this.#quorumLostMs ?? context.nowMs) + Math.max(READ_ONLY_DELAY_MIN_MS, context.tickMs);
+      this.#readOnlyAtMs = Math.max(dueMs, context.nowMs + READ_ONLY_ELECTION_MIN_MS);
     }
     this.#startElection();
     // The election need not wait for that server's vote.
@@ -426,6 +432,7 @@ export class Roles {
     this.#isEstablished = false;
     const role = this.#current;
     this.#takeover?.roleEnded(role);
+    this.#quorumLostMs = role?.quorumLostMs;
     this.#current = null;
     this.#reason = reason;
     this.#next = next;

@@ -30,6 +30,7 @@ import { SyncRounds } from "./sync-rounds.ts";
  */
 export class Leader implements Role {
   readonly state = "leading";
+  quorumLostMs: number | undefined;
   readonly #context: PeerContext;
   readonly #end: RoleEnd;
   readonly #leadership: Leadership;
@@ -47,6 +48,7 @@ export class Leader implements Role {
   readonly #packets: LearnerPackets;
   readonly #startedMs: number;
   #servingSinceMs: number | undefined;
+  #learnerLeftMs: number | undefined;
   #nextPingMs: number;
   #isTickDue = false;
   #isAlone = false;
@@ -230,6 +232,7 @@ export class Leader implements Role {
   #gone(learner: ServedLearner): void {
     this.#leadership.linkEnded(learner.link);
     this.#leases?.left(learner);
+    if (learner.isForwarding) this.#learnerLeftMs = this.#context.nowMs;
     if (learner.isForwarding) this.#context.oracle?.followerLeft(learner.sid);
     this.#leadership.proposals?.forget(learner);
     this.#context.server?.memory.memberLeft(learner.sid);
@@ -380,6 +383,7 @@ export class Leader implements Role {
     this.#nextPingMs = nowMs + tickMs / 2;
     this.#isTickDue = !this.#isTickDue;
     if (!this.#isTickDue && this.isServing && !this.#hasQuorum()) {
+      this.quorumLostMs = this.#learnerLeftMs;
       this.#end.ended("not enough followers are alive and in sync for a quorum");
       return;
     }

@@ -84,6 +84,13 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
     check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
   },
   {
+    case: "a leader with `readonlymode.enabled` loses its quorum",
+    apache: "steps down within a tick, and then waits the whole delay before it serves reads",
+    menagerie: "counts the delay from the loss, but first tries an election for at least 0.4 s",
+    why: "a member that has taken over from a stopping leader would otherwise serve reads a tick later than Apache's follower",
+    check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
+  },
+  {
     case: "weights that can never form a quorum",
     apache: "never elects a leader",
     menagerie: "refuses to start",
