@@ -21,7 +21,7 @@ import { LeaderTransfer } from "./transfer/leader-transfer.ts";
 
 /** How long to wait for a better vote once a quorum agrees on one (FastLeaderElection's finalizeWait). */
 const FINALIZE_WAIT_MS = 200;
-/** The minimum time without a quorum before a read-only server starts (quorum-protocol 4.8). */
+/** The minimum time without a quorum before a read-only server starts. Apache's rule is in quorum-protocol 4.8. */
 const READ_ONLY_DELAY_MIN_MS = 2000;
 /** Read-only mode closes all client connections, so an election gets at least this long to succeed first. */
 const READ_ONLY_ELECTION_MIN_MS = 2 * FINALIZE_WAIT_MS;

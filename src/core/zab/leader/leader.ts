@@ -48,6 +48,7 @@ export class Leader implements Role {
   readonly #packets: LearnerPackets;
   readonly #startedMs: number;
   #servingSinceMs: number | undefined;
+  /** When a learner last left, unless the quorum has been checked since. */
   #learnerLeftMs: number | undefined;
   #nextPingMs: number;
   #isTickDue = false;
@@ -387,6 +388,7 @@ export class Leader implements Role {
       this.#end.ended("not enough followers are alive and in sync for a quorum");
       return;
     }
+    if (!this.#isTickDue) this.#learnerLeftMs = undefined;
     this.#learners.ping(this.lastProposed);
     if (this.isServing) this.#leases?.tick(true);
   }

@@ -86,7 +86,8 @@ export const ENSEMBLE_ROWS: readonly Difference[] = [
   {
     case: "a leader with `readonlymode.enabled` loses its quorum",
     apache: "steps down within a tick, and then waits the whole delay before it serves reads",
-    menagerie: "counts the delay from the loss, but first tries an election for at least 0.4 s",
+    menagerie:
+      "counts the delay from the loss, but first tries an election for at least 0.4 s; it holds its clients' connections only until then",
     why: "a member that has taken over from a stopping leader would otherwise serve reads a tick later than Apache's follower",
     check: whenSet("read-only-mode", /^readonlymode\.enabled=true$/i),
   },

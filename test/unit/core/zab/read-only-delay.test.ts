@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
+import { grant, pair } from "../../../support/zab/oracle-pair.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 const OPTIONS = { ensemble: { hasReadOnlyMode: true } };
@@ -40,4 +41,14 @@ test("an earlier loss of the quorum does not shorten the next delay", () => {
   untilServing(cluster, 2, 3);
   cluster.kill(2);
   expect(timeToReadOnly(cluster, 3).totalMs).toBeGreaterThanOrEqual(2000);
+});
+
+test("a follower that left long before the oracle withdraws does not shorten the delay", () => {
+  const cluster = pair(OPTIONS);
+  cluster.kill(1);
+  grant(cluster, 2);
+  cluster.advance(10.5 * TICK_MS);
+  expect(cluster.peer(2).state).toBe("leading");
+  grant(cluster);
+  expect(timeToReadOnly(cluster, 2).totalMs).toBeGreaterThanOrEqual(2000);
 });
