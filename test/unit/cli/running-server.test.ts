@@ -30,11 +30,11 @@ async function configure(portKey: string) {
   writeFileSync(path("zoo.cfg"), `dataDir=${root}\n${address}`);
 }
 
-test("stop with a stale pid file does not report success if the configuration is unreadable", async () => {
+test("stop with a stale pid file warns of an unreadable configuration, and keeps Apache's exit code", async () => {
   mkdirSync(path("zoo.cfg"));
   writeFileSync(path("pid"), "stale");
   const { code, text } = await zkServer("stop");
-  expect([code, text]).toEqual([1, expect.stringContaining("EISDIR")]);
+  expect([code, text]).toEqual([0, expect.stringMatching(/nothing was stopped\nCannot tell whether.*EISDIR/)]);
   expect(text).not.toContain("STOPPED");
 });
 

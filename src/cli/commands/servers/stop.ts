@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { ConfigError } from "../../../config/config-error.ts";
 import { fileProblem } from "../../installation/file-problems.ts";
 import { isAlive, isZooKeeper, pidFileOf, readPid, removePidFile } from "../../installation/pid-file.ts";
 import {
@@ -35,8 +36,16 @@ export const stop: ServerVerb = async ({ environment, output }) => {
   if (pid === undefined || !isZooKeeper(pid)) {
     const reason = pid === undefined ? "it names no process" : `process ${pid} is not a server`;
     output.err(`${pidFile} is left over: ${reason}\n`);
-    const running = await findServer();
-    if (running !== undefined) return failed(othersServer(running));
+    try {
+      const running = await findServer();
+      if (running !== undefined) return failed(othersServer(running));
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      // With ZOOPIDFILE, scripts can call `stop` without a readable configuration, and rely on Apache's exit code.
+      output.out("nothing was stopped\n");
+      output.err(unknownServerWarning(error));
+      return 0;
+    }
   } else {
     try {
       process.kill(pid, "SIGTERM");
