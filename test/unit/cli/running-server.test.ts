@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { callZkServer } from "../../../src/cli/commands/servers/zk-server-call.ts";
+import { runningServerOf } from "../../../src/cli/installation/running-server.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { freePort } from "../../support/free-port.ts";
 
@@ -34,7 +35,10 @@ test("stop with a stale pid file warns of an unreadable configuration, and keeps
   mkdirSync(path("zoo.cfg"));
   writeFileSync(path("pid"), "stale");
   const { code, text } = await zkServer("stop");
-  expect([code, text]).toEqual([0, expect.stringMatching(/nothing was stopped\nCannot tell whether.*EISDIR/)]);
+  expect([code, text]).toEqual([
+    0,
+    expect.stringMatching(/nothing was stopped\nCannot tell whether.*EISDIR/),
+  ]);
   expect(text).not.toContain("STOPPED");
 });
 
@@ -50,6 +54,13 @@ test("status names a running server that it cannot query over TLS", async () => 
   await lock.release();
   expect(code).toBe(1);
   expect(text).toMatch(new RegExp(`Process ${process.pid} is running, but \\S+ did not answer over TLS`));
+});
+
+test("a directory that is both dataDir and dataLogDir is checked once", async () => {
+  writeFileSync(path("zoo.cfg"), `dataDir=${root}\ndataLogDir=${root}\n`);
+  const checked: string[] = [];
+  await runningServerOf(path("zoo.cfg"), async (_, directory) => void checked.push(directory));
+  expect(checked).toEqual([root]);
 });
 
 test.each(["stop", "status"])("%s says why it waits for the lock of an earlier boot", async (verb) => {

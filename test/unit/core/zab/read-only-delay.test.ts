@@ -43,6 +43,19 @@ test("an earlier loss of the quorum does not shorten the next delay", () => {
   expect(timeToReadOnly(cluster, 3).totalMs).toBeGreaterThanOrEqual(2000);
 });
 
+test("a former leader waits the whole delay when it later loses its quorum as a follower", () => {
+  const cluster = servingCluster(3, 0, OPTIONS);
+  cluster.cut(3, 1);
+  cluster.cut(3, 2);
+  cluster.until(() => cluster.peer(3).server?.role === "read-only");
+  untilServing(cluster, 1, 2);
+  cluster.heal();
+  cluster.until(() => cluster.peer(3).state === "following");
+  untilServing(cluster, 3);
+  cluster.kill(1, 2);
+  expect(timeToReadOnly(cluster, 3).totalMs).toBeGreaterThanOrEqual(2000);
+});
+
 test("a follower that left long before the oracle withdraws does not shorten the delay", () => {
   const cluster = pair(OPTIONS);
   cluster.kill(1);
