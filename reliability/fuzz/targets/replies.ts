@@ -7,7 +7,7 @@ import { resolveOptions } from "../../../src/client/options.ts";
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { buffer } from "../../../src/protocol/record.ts";
 import type { Stat } from "../../../src/protocol/records/data.ts";
-import { parseInstance } from "../../../src/recipes/service-instance.ts";
+import { parseInstance } from "../../../src/recipes/discovery/service-instance.ts";
 import { CoreHarness, encode, OPEN_ACL } from "../../../test/support/core/core-harness.ts";
 import { ManualPorts } from "../../../test/support/core/manual-ports.ts";
 import { inTwoChunks, joinRecords, splitRecords, type Target, texts } from "../target.ts";

@@ -1,7 +1,7 @@
 import { wallMs } from "../../base/real-time.ts";
-import { Deadline } from "../../recipes/internal/deadline.ts";
 import { MissedRunError } from "../../recipes/scheduling/missed-run-error.ts";
 import { BEGIN, ScheduledJob, type StartedRun } from "../../recipes/scheduling/scheduled-job.ts";
+import { Deadline } from "../../recipes/shared/deadline.ts";
 import { printable } from "../../tools/printable.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";

@@ -1,4 +1,4 @@
-import type { ServiceInstance } from "../service-instance.ts";
+import type { ServiceInstance } from "./service-instance.ts";
 
 interface Entry<T> {
   instance: ServiceInstance<T>;

@@ -1,8 +1,8 @@
-import { ifObject } from "../internal/argument-schemas.ts";
-import { startDeadline, type WaitOptions } from "../internal/deadline.ts";
-import { Mutex } from "../internal/mutex.ts";
-import type { PersistentNode } from "../persistent-node.ts";
-import { CHANGES, type ServiceChanges, type ServiceInstance } from "../service-instance.ts";
+import type { PersistentNode } from "../membership/persistent-node.ts";
+import { ifObject } from "../shared/argument-schemas.ts";
+import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { Mutex } from "../shared/mutex.ts";
+import { CHANGES, type ServiceChanges, type ServiceInstance } from "./service-instance.ts";
 
 /** Returns the JSON of an instance. */
 export type InstanceWriter<T> = (instance: ServiceInstance<T>) => string | Promise<string>;

@@ -2,13 +2,13 @@ import { resolve } from "node:path";
 import { listOf, parts, string } from "../../base/arguments/index.ts";
 import { Int64, InvalidDataError, type Stat } from "../../client/index.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
-import type { CachedNode } from "../cached-node.ts";
-import { readCacheFile, writeCacheFile } from "../internal/cache-file.ts";
-import type { Deadline } from "../internal/deadline.ts";
-import { type ErrorSink, report } from "../internal/report.ts";
-import { parseStored } from "../internal/stored-json.ts";
-import { Wakeup } from "../internal/wakeup.ts";
-import { textOf, utf8 } from "../internal/znode-path.ts";
+import { readCacheFile, writeCacheFile } from "../caches/cache-file.ts";
+import type { CachedNode } from "../caches/cached-node.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import { type ErrorSink, report } from "../shared/report.ts";
+import { parseStored } from "../shared/stored-json.ts";
+import { Wakeup } from "../shared/wakeup.ts";
+import { textOf, utf8 } from "../shared/znode-path.ts";
 import type { Registry } from "./registry.ts";
 
 /** Each write has the whole registry, so the changes of a large deployment share writes. */

@@ -1,8 +1,8 @@
 import { Emitter } from "../../base/emitter.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
-import type { CachedNode, CacheEvent } from "../cached-node.ts";
-import type { ServiceInstance } from "../service-instance.ts";
+import type { CachedNode, CacheEvent } from "../caches/cached-node.ts";
 import { InstancePool } from "./instance-pool.ts";
+import type { ServiceInstance } from "./service-instance.ts";
 
 /** A change in a service registry. */
 export type ServiceEvent<T = unknown> = CacheEvent & {

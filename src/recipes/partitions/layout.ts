@@ -10,7 +10,7 @@
 import { boolean, integer, listOf, parts, type Schema, string } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
-import type { Lifecycle } from "../internal/lifecycle.ts";
+import type { Lifecycle } from "../shared/lifecycle.ts";
 import type { PartitionProblem } from "./partition-error.ts";
 
 /** How long a worker or the planner may take to answer a probe. */

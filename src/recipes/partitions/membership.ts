@@ -2,12 +2,12 @@ import { createHash } from "node:crypto";
 import { type GetResult, type KeeperError, op } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
-import { Deadline } from "../internal/deadline.ts";
-import { isSession, outcomeOf } from "../internal/retry.ts";
-import { parseStored } from "../internal/stored-json.ts";
-import { Wakeup } from "../internal/wakeup.ts";
-import { ensurePersistent, readIfExists } from "../internal/znode-calls.ts";
-import { hexGuid, textOf } from "../internal/znode-path.ts";
+import { Deadline } from "../shared/deadline.ts";
+import { isSession, outcomeOf } from "../shared/retry.ts";
+import { parseStored } from "../shared/stored-json.ts";
+import { Wakeup } from "../shared/wakeup.ts";
+import { ensurePersistent, readIfExists } from "../shared/znode-calls.ts";
+import { hexGuid, textOf } from "../shared/znode-path.ts";
 import {
   ASSIGNMENT,
   type Assignment,

@@ -1,14 +1,14 @@
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
-import { Hold, type HoldOptions } from "../hold.ts";
-import { Deadline } from "../internal/deadline.ts";
-import { deleteOwned, type OwnedZnode } from "../internal/deletion.ts";
-import { failureText } from "../internal/failure-text.ts";
-import { tryCreateOwned } from "../internal/owned-znode.ts";
-import { settlesWithin } from "../internal/shutdown.ts";
-import { waitUntil } from "../internal/wakeup.ts";
-import { ensurePersistent, readIfExists } from "../internal/znode-calls.ts";
-import { hexGuid } from "../internal/znode-path.ts";
+import { Hold, type HoldOptions } from "../holds/hold.ts";
+import { tryCreateOwned } from "../holds/owned-znode.ts";
+import { Deadline } from "../shared/deadline.ts";
+import { deleteOwned, type OwnedZnode } from "../shared/deletion.ts";
+import { failureText } from "../shared/failure-text.ts";
+import { settlesWithin } from "../shared/shutdown.ts";
+import { waitUntil } from "../shared/wakeup.ts";
+import { ensurePersistent, readIfExists } from "../shared/znode-calls.ts";
+import { hexGuid } from "../shared/znode-path.ts";
 import type { Notice, WorkerContext } from "./layout.ts";
 import { PartitionError } from "./partition-error.ts";
 

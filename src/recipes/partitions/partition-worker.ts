@@ -9,13 +9,13 @@ import {
   options,
 } from "../../base/arguments/index.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
-import { HOLD } from "../hold.ts";
-import { checkClientAndPath, znodeName } from "../internal/argument-schemas.ts";
-import { Deadline, startDeadline, type WaitOptions } from "../internal/deadline.ts";
-import { deleteOwned } from "../internal/deletion.ts";
-import { Lifecycle } from "../internal/lifecycle.ts";
-import { ERRORS } from "../internal/report.ts";
-import { awaitCleanup } from "../internal/shutdown.ts";
+import { HOLD } from "../holds/hold.ts";
+import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
+import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { deleteOwned } from "../shared/deletion.ts";
+import { Lifecycle } from "../shared/lifecycle.ts";
+import { ERRORS } from "../shared/report.ts";
+import { awaitCleanup } from "../shared/shutdown.ts";
 import {
   type Assignment,
   type Notice,

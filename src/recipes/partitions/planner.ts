@@ -1,15 +1,15 @@
 import { type KeeperError, op } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
-import type { CachedNode } from "../cached-node.ts";
-import { Hold } from "../hold.ts";
-import type { Deadline } from "../internal/deadline.ts";
-import type { OwnedZnode } from "../internal/deletion.ts";
-import { retry } from "../internal/retry.ts";
-import { parseStored } from "../internal/stored-json.ts";
-import { Wakeup } from "../internal/wakeup.ts";
-import { mapCalls, readIfExists } from "../internal/znode-calls.ts";
-import { TreeCache } from "../tree-cache.ts";
+import type { CachedNode } from "../caches/cached-node.ts";
+import { TreeCache } from "../caches/tree-cache.ts";
+import { Hold } from "../holds/hold.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import type { OwnedZnode } from "../shared/deletion.ts";
+import { retry } from "../shared/retry.ts";
+import { parseStored } from "../shared/stored-json.ts";
+import { Wakeup } from "../shared/wakeup.ts";
+import { mapCalls, readIfExists } from "../shared/znode-calls.ts";
 import {
   ANSWER_TIMEOUT_MS,
   ASSIGNMENT,

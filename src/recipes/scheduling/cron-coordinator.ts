@@ -1,9 +1,9 @@
 import { aFunction, string } from "../../base/arguments/index.ts";
 import { type Client, ClosedError, MisuseError } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
-import type { Hold } from "../hold.ts";
-import { checkClientAndPath, znodeName } from "../internal/argument-schemas.ts";
-import { Deadline } from "../internal/deadline.ts";
+import type { Hold } from "../holds/hold.ts";
+import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
+import { Deadline } from "../shared/deadline.ts";
 import { CANCELLED, observeBackgroundTasks, signalOfRelayedRun } from "./background-tasks.ts";
 import { type CronTask, observeRandomDelay } from "./random-delay.ts";
 import {

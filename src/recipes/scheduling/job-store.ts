@@ -9,14 +9,14 @@ import {
 } from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
-import type { Deadline } from "../internal/deadline.ts";
-import type { OwnedZnode } from "../internal/deletion.ts";
-import { isSession, outcomeOf } from "../internal/retry.ts";
-import { parseStored } from "../internal/stored-json.ts";
-import { waitUntil } from "../internal/wakeup.ts";
-import { sendWrite } from "../internal/writes.ts";
-import { ensurePersistent, readIfExists } from "../internal/znode-calls.ts";
-import { textOf } from "../internal/znode-path.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import type { OwnedZnode } from "../shared/deletion.ts";
+import { isSession, outcomeOf } from "../shared/retry.ts";
+import { parseStored } from "../shared/stored-json.ts";
+import { waitUntil } from "../shared/wakeup.ts";
+import { sendWrite } from "../shared/writes.ts";
+import { ensurePersistent, readIfExists } from "../shared/znode-calls.ts";
+import { textOf } from "../shared/znode-path.ts";
 import { blockedAfterMs, type Claims, isClaimed, isEarly, isSuperseded, withClaim } from "./claims.ts";
 
 /**

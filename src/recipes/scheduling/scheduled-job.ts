@@ -13,16 +13,16 @@ import {
 } from "../../base/arguments/index.ts";
 import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
 import { AbortedError, type Client } from "../../client/index.ts";
-import { HOLD, Hold } from "../hold.ts";
-import { checkClientAndPath } from "../internal/argument-schemas.ts";
-import { Deadline, startDeadline, type WaitOptions } from "../internal/deadline.ts";
-import { failureText } from "../internal/failure-text.ts";
-import { Lifecycle } from "../internal/lifecycle.ts";
-import { Mutex } from "../internal/mutex.ts";
-import { ERRORS } from "../internal/report.ts";
-import { awaitCleanup, settlesWithin } from "../internal/shutdown.ts";
-import { settlesSoon } from "../internal/writes.ts";
-import { hexGuid } from "../internal/znode-path.ts";
+import { HOLD, Hold } from "../holds/hold.ts";
+import { checkClientAndPath } from "../shared/argument-schemas.ts";
+import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { failureText } from "../shared/failure-text.ts";
+import { Lifecycle } from "../shared/lifecycle.ts";
+import { Mutex } from "../shared/mutex.ts";
+import { ERRORS } from "../shared/report.ts";
+import { awaitCleanup, settlesWithin } from "../shared/shutdown.ts";
+import { settlesSoon } from "../shared/writes.ts";
+import { hexGuid } from "../shared/znode-path.ts";
 import { type Claim, type JobRecord, type JobRun, JobStore, type SkipReason } from "./job-store.ts";
 import { MissedRunError } from "./missed-run-error.ts";
 

@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
 import * as recipes from "../../../src/recipes/index.ts";
-import { WAIT } from "../../../src/recipes/internal/deadline.ts";
+import { WAIT } from "../../../src/recipes/shared/deadline.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { docsPath, readDocs, tableRows, withSection } from "../../support/repository/generated-section.ts";
 import { callTable } from "../call-table.ts";
@@ -52,8 +52,8 @@ it("every page and section has its tables, and every page is listed", () => {
 
 // `npx vitest run test/docs/recipe-pages -u` regenerates the tables.
 it("README: the tables of common options and of Hold match the source", async () => {
-  const table = optionTable("recipes/internal/deadline.ts", "WAIT", WAIT);
-  const hold = callTable("recipes/hold.ts", "Hold", "sentence");
+  const table = optionTable("recipes/shared/deadline.ts", "WAIT", WAIT);
+  const hold = callTable("recipes/holds/hold.ts", "Hold", "sentence");
   const whole = withSection(withSection(readPage("README"), "options", table), "Hold", hold);
   await expect(whole).toMatchFileSnapshot(docsPath("reference/recipes/README.md"));
 });

@@ -4,7 +4,7 @@ import { options } from "../../../src/base/arguments/index.ts";
 import { IF_ABSENT } from "../../../src/client/bulk/bulk-options.ts";
 import { ACL_VERSION, CREATE, VERSION, WATCH } from "../../../src/client/call-options.ts";
 import { CONNECT, resolveOptions } from "../../../src/client/options.ts";
-import { WORK } from "../../../src/recipes/queue-worker.ts";
+import { WORK } from "../../../src/recipes/queues/queue-worker.ts";
 
 let warnings: string[];
 beforeEach(() => {

@@ -29,8 +29,8 @@ it("the comment before an option is its description in the manual", () => {
   const hold = ["export const HOLD = options({", "  /** Of the hold. */", "  waitMs: duration,", "});"].join(
     "\n",
   );
-  const read = (path: string): string => (path === "recipes/lock.ts" ? lock : hold);
-  expect([...commentsOf("recipes/lock.ts", "LOCK", read)]).toEqual([
+  const read = (path: string): string => (path === "recipes/locks/lock.ts" ? lock : hold);
+  expect([...commentsOf("recipes/locks/lock.ts", "LOCK", read)]).toEqual([
     ["waitMs", "Of the hold."],
     ["size", "How many `Lock`s."],
     ["mode", "Two lines."],

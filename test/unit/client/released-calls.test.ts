@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, expectTypeOf, it, vi
 import { type Fields, Options } from "../../../src/base/arguments/index.ts";
 import { type Client, connectLazily, MisuseError, op, READ_ACL } from "../../../src/client/index.ts";
 import * as recipes from "../../../src/recipes/index.ts";
-import { textOf } from "../../../src/recipes/internal/znode-path.ts";
+import { textOf } from "../../../src/recipes/shared/znode-path.ts";
 import type { RunningServer } from "../../../src/server/index.ts";
 import {
   startFaultProxy,

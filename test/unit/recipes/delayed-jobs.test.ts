@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
-import { Deadline } from "../../../src/recipes/internal/deadline.ts";
-import { DelayedJobs, delayedLayout } from "../../../src/recipes/internal/delayed-jobs.ts";
+import { DelayedJobs, delayedLayout } from "../../../src/recipes/queues/delayed-jobs.ts";
+import { Deadline } from "../../../src/recipes/shared/deadline.ts";
 
 beforeEach(() => void vi.useFakeTimers({ now: 1000 }));
 afterEach(() => void vi.useRealTimers());

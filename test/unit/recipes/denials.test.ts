@@ -1,9 +1,9 @@
 import { expect, test, vi } from "vitest";
 import { type Client, KeeperError, type WatchEvent } from "../../../src/client/index.ts";
-import { Deadline } from "../../../src/recipes/internal/deadline.ts";
-import type { OwnedZnode } from "../../../src/recipes/internal/deletion.ts";
-import { DeletionWatch } from "../../../src/recipes/internal/deletion-watch.ts";
-import { Denials } from "../../../src/recipes/internal/denials.ts";
+import { DeletionWatch } from "../../../src/recipes/holds/deletion-watch.ts";
+import { Deadline } from "../../../src/recipes/shared/deadline.ts";
+import type { OwnedZnode } from "../../../src/recipes/shared/deletion.ts";
+import { Denials } from "../../../src/recipes/shared/denials.ts";
 
 const errorOf = (code: string): KeeperError =>
   new KeeperError({ code, codeNumber: -1, path: "/q", op: "get", zxid: 0 } as never);

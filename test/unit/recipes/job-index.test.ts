@@ -1,9 +1,9 @@
 import { afterEach, expect, test, vi } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
 import { LockingQueue } from "../../../src/recipes/index.ts";
-import { Deadline } from "../../../src/recipes/internal/deadline.ts";
-import { DelayedJobs } from "../../../src/recipes/internal/delayed-jobs.ts";
-import { JobIndex } from "../../../src/recipes/internal/job-index.ts";
+import { DelayedJobs } from "../../../src/recipes/queues/delayed-jobs.ts";
+import { JobIndex } from "../../../src/recipes/queues/job-index.ts";
+import { Deadline } from "../../../src/recipes/shared/deadline.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
+import { bySequence, nextLower } from "../../../src/recipes/holds/contention.ts";
 import { partition } from "../../../src/recipes/index.ts";
-import { bySequence, nextLower } from "../../../src/recipes/internal/contention.ts";
 import {
   curatorPriorityQueue,
   curatorQueue,
   kazooQueue,
   zookeeperQueue,
-} from "../../../src/recipes/internal/queue-layout.ts";
-import { sequenceOf } from "../../../src/recipes/internal/znode-path.ts";
+} from "../../../src/recipes/queues/queue-layout.ts";
+import { sequenceOf } from "../../../src/recipes/shared/znode-path.ts";
 
 describe("sequence numbers", () => {
   it.each([

@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
 import { type Client, DeadlineError } from "../../../src/client/index.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
-import { Deadline } from "../../../src/recipes/internal/deadline.ts";
-import { tryCreateOwned } from "../../../src/recipes/internal/owned-znode.ts";
+import { tryCreateOwned } from "../../../src/recipes/holds/owned-znode.ts";
+import { Deadline } from "../../../src/recipes/shared/deadline.ts";
 
 test.each([
   ["own", ["/lock"]],

@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
 import type { Stat } from "../../../src/client/index.ts";
-import { Deadline } from "../../../src/recipes/internal/deadline.ts";
-import { QueueIndex } from "../../../src/recipes/internal/queue-index.ts";
-import type { QueueReads } from "../../../src/recipes/internal/queue-reads.ts";
+import { QueueIndex } from "../../../src/recipes/queues/queue-index.ts";
+import type { QueueReads } from "../../../src/recipes/queues/queue-reads.ts";
+import { Deadline } from "../../../src/recipes/shared/deadline.ts";
 
 const item = (sequence: number): string => `qn-${String(sequence).padStart(10, "0")}`;
 const ITEMS = Array.from({ length: 100 }, (_, at) => item(at));

@@ -1,7 +1,7 @@
 import type { Client } from "../../../client/client.ts";
 import { AbortedError, DeadlineError } from "../../../client/errors.ts";
-import type { Hold } from "../../../recipes/hold.ts";
-import { Lock } from "../../../recipes/lock.ts";
+import type { Hold } from "../../../recipes/holds/hold.ts";
+import { Lock } from "../../../recipes/locks/lock.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";

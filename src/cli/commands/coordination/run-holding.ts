@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import type { Client } from "../../../client/client.ts";
-import type { Hold } from "../../../recipes/hold.ts";
+import type { Hold } from "../../../recipes/holds/hold.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";

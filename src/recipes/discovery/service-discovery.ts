@@ -1,0 +1,384 @@
+import {
+  callable,
+  duration,
+  lenient,
+  type OptionsOf,
+  oneOf,
+  options,
+  parts,
+  type Schema,
+  string,
+} from "../../base/arguments/index.ts";
+import { decodeJson } from "../../base/values/codecs.ts";
+import { type Client, DeadlineError, InvalidDataError, MisuseError } from "../../client/index.ts";
+import { childOf, parentOf } from "../../protocol/path.ts";
+import type { CachedNode, TypedNode } from "../caches/cached-node.ts";
+import { DECODE_WITH } from "../caches/node-decoder.ts";
+import { TreeCache } from "../caches/tree-cache.ts";
+import { PersistentNode } from "../membership/persistent-node.ts";
+import { checkClientAndPath, ifObject } from "../shared/argument-schemas.ts";
+import { Deadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
+import { CLEANED_UP, Lifecycle, OPEN } from "../shared/lifecycle.ts";
+import { ERRORS } from "../shared/report.ts";
+import { awaitCleanup } from "../shared/shutdown.ts";
+import { OPTIONAL_VALUES, type Uninferred, ValueFormat, type ValueOptions } from "../shared/value-format.ts";
+import { textOf, utf8 } from "../shared/znode-path.ts";
+import { type InstanceWriter, Registration } from "./registration.ts";
+import { type Listed, Registry, type ServiceEvent } from "./registry.ts";
+import { RegistryFile } from "./registry-file.ts";
+import {
+  completed,
+  formatInstance,
+  parseInstance,
+  SERVICE,
+  type ServiceDescription,
+  type ServiceInstance,
+  type ServiceType,
+} from "./service-instance.ts";
+
+/** How long a start waits for the servers if it has a cache file, as in `liveConfig`. */
+const START_WAIT_MS = 2000;
+const DOWN_MS_DEFAULT = 30_000;
+
+export const SERVICE_DISCOVERY = options({
+  /** Validates the instances' payloads and gives them their type. An instance with an invalid one is not listed. */
+  schema: OPTIONAL_VALUES.fields.schema,
+  /** Converts between payloads and their JSON text, which becomes part of the instance's JSON. */
+  codec: OPTIONAL_VALUES.fields.codec,
+  /** A local file that keeps the instances, for a start while the servers are unreachable. */
+  cacheFile: lenient(string),
+  /** How long `pick` avoids an instance after `noteError`. Default: 30000. */
+  downMs: lenient(duration.defaultText("30000")),
+  ...ERRORS.fields,
+});
+/** Options for {@link ServiceDiscovery}. */
+export interface ServiceDiscoveryOptions<T = unknown, Input = Uninferred<T>>
+  extends ValueOptions<T, Input>,
+    Pick<OptionsOf<typeof SERVICE_DISCOVERY>, "cacheFile" | "downMs"> {}
+
+export const REGISTER = options({
+  /**
+   * What to do if another session has registered this `id`, as after a crash: "wait" until that session ends, which is
+   * reported to `onError`, or "replace" its instance. Default: "wait".
+   */
+  onForeign: lenient(oneOf("wait", "replace").defaultText('"wait"')),
+  ...WAIT.fields,
+});
+/** Options for {@link ServiceDiscovery.register}. */
+export interface RegisterOptions extends OptionsOf<typeof REGISTER> {}
+
+export const PICK = options({
+  /** Returns whether an instance may be picked, for example by the zone or version in its payload. */
+  filter: lenient(callable<(instance: never) => boolean>()),
+});
+/** Options for {@link ServiceDiscovery.pick}. */
+export interface PickOptions<T = unknown> {
+  /** Returns whether an instance may be picked, for example by the zone or version in its payload. */
+  readonly filter?: ((instance: ServiceInstance<T>) => boolean) | undefined;
+}
+
+const anInstance: Schema<object> = parts({ name: string.required(), id: string.required() });
+
+/**
+ * A service registry. Processes register their instances, and clients look them up by service name.
+ *
+ * Layout (Curator's ServiceDiscovery): one znode `<path>/<name>/<id>` per instance, ephemeral for DYNAMIC and
+ * persistent for STATIC and PERMANENT. Its data is JSON; see {@link formatInstance}.
+ * @example
+ * ```ts
+ * const services = await new ServiceDiscovery(zk, "/services").start();
+ * await services.register({ name: "web", id: "web-1", address: "10.0.0.1", port: 80 });
+ * await services.settled();
+ * console.log(services.pick("web")?.address);
+ * ```
+ */
+export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements AsyncDisposable {
+  /** The base path of the registry. */
+  readonly path: string;
+  readonly #client: Client;
+  readonly #options: OptionsOf<typeof SERVICE_DISCOVERY>;
+  readonly #lifecycle: Lifecycle;
+  /** Registering works without a start, and must not fail with one. */
+  #registering: Lifecycle;
+  /** The znodes of the registrations, including pending ones. */
+  readonly #nodes = new Map<PersistentNode, ServiceType>();
+  /** By service, for a subclass that overrides {@link instances}. */
+  readonly #turns = new Map<string, number>();
+  readonly #registry = new Registry<T>();
+  readonly #file: RegistryFile<T> | undefined;
+  readonly #cache: TreeCache<ServiceInstance<T>>;
+  readonly #payloads: ValueFormat<T> | undefined;
+  #source: "servers" | "file" | undefined;
+
+  constructor(client: Client, path: string, options: ServiceDiscoveryOptions<T, Input> = {}) {
+    checkClientAndPath("ServiceDiscovery", client, path);
+    this.path = path;
+    this.#client = client;
+    const provided = SERVICE_DISCOVERY.validate(options, "ServiceDiscovery");
+    this.#options = provided;
+    this.#payloads = ValueFormat.ifGiven(provided);
+    this.#cache = new TreeCache(client, path, { depth: 2, onError: provided.onError });
+    this.#cache[DECODE_WITH](this.#payloads && { decode: (at, data) => this.#read(at, data) }, 2);
+    this.#cache.on((event) =>
+      this.#registry.apply(event, "node" in event ? this.#instanceIn(event.node) : undefined),
+    );
+    this.#lifecycle = new Lifecycle(client, `the service registry ${path}`, provided);
+    this.#registering = new Lifecycle(client, `the service registry ${path}`, provided);
+    const { cacheFile, onError } = provided;
+    this.#file = cacheFile
+      ? new RegistryFile(cacheFile, path, this.#registry, { client, onError })
+      : undefined;
+  }
+
+  /**
+   * Loads the registry and starts watching it. This is needed for {@link names}, {@link instances}, {@link pick} and
+   * {@link on}, but not for registering.
+   */
+  async start(options: WaitOptions = {}): Promise<this> {
+    const { signal, deadlineMs = Number.POSITIVE_INFINITY } = WAIT.validate(options, "start");
+    const what = `loading the registry ${this.path}`;
+    const lifecycle = this.#lifecycle;
+    const stored = this.#file && (await this.#readFile(this.#file));
+    lifecycle.start((deadline) => this.#follow(deadline, stored !== undefined));
+    try {
+      const limitMs = stored === undefined ? deadlineMs : Math.min(deadlineMs, START_WAIT_MS);
+      await lifecycle.waitFor(() => this.#source, new Deadline(what, { signal, deadlineMs: limitMs }));
+    } catch (error) {
+      if (this.#source !== undefined && !lifecycle.hasEnded) return this;
+      if (stored === undefined || !(error instanceof DeadlineError)) {
+        lifecycle.reset();
+        throw error;
+      }
+      this.#source = "file";
+      this.#registry.addUnconfirmed(stored);
+      lifecycle.report(
+        new DeadlineError(`${this.path} cannot be read yet, so its cache file is used`, "not-applied"),
+      );
+    }
+    return this;
+  }
+
+  /** Whether the instances come from the "servers" or still from the cache "file". Undefined before the start. */
+  get instanceSource(): "servers" | "file" | undefined {
+    return this.#source;
+  }
+
+  async #follow(deadline: Deadline, hasFallback: boolean): Promise<void> {
+    // The cache keeps running if it was loaded just as an earlier start gave up.
+    if (this.#source !== "servers")
+      await this.#lifecycle.retry(
+        () => this.#cache.start(deadline.options),
+        deadline,
+        () => !hasFallback,
+      );
+    this.#source = "servers";
+    this.#registry.removeUnconfirmed();
+    this.#lifecycle.notify();
+    await this.#file?.keepCurrent(deadline);
+  }
+
+  async #readFile(file: RegistryFile<T>): Promise<Listed<T>[] | undefined> {
+    const nodes = await file.read();
+    if (nodes === undefined) return undefined;
+    const listed: Listed<T>[] = [];
+    for (const node of nodes.filter(({ path }) => this.#isInstancePath(path))) {
+      const instance = await this.#read(node.path, node.data).catch((error) => this.#lifecycle.report(error));
+      if (instance) listed.push({ node, instance });
+    }
+    return listed;
+  }
+
+  /**
+   * Registers an instance and resolves with its {@link Registration}. The instance is registered again after a session
+   * expiry, until it is unregistered or this object is closed.
+   * @throws MisuseError if the description is invalid or its type is DYNAMIC_SEQUENTIAL
+   */
+  register(service: ServiceDescription<T>, options?: RegisterOptions): Promise<Registration<T>>;
+  /** Registers an instance whose payload has the schema's input type. */
+  register<Payload extends Input = Input>(
+    service: ServiceDescription<NoInfer<Payload>>,
+    options?: RegisterOptions,
+  ): Promise<Registration<Payload>>;
+  async register(
+    service: ServiceDescription<T | Input>,
+    options: RegisterOptions = {},
+  ): Promise<Registration<T> | Registration<Input>> {
+    const { onForeign, ...wait } = REGISTER.validate(options, "ServiceDiscovery.register");
+    SERVICE.validate(service, "ServiceDiscovery.register");
+    const instance = completed(service, Date.now()) as ServiceInstance<T>;
+    if (instance.serviceType === "DYNAMIC_SEQUENTIAL")
+      throw new MisuseError("DYNAMIC_SEQUENTIAL instances can be read, not registered: use DYNAMIC");
+    const path = childOf(childOf(this.path, instance.name), instance.id);
+    const write = this.#writerFor(path);
+    const deadline = new Deadline(`registering ${path}`, wait);
+    const registering = this.#registering;
+    const data = await registering.call(deadline, async (limit) =>
+      limit.until(Promise.resolve(write(instance))),
+    );
+    const node = new PersistentNode(this.#client, path, {
+      data,
+      mode: instance.serviceType === "DYNAMIC" ? "ephemeral" : "persistent",
+      onClose: instance.serviceType === "PERMANENT" ? "leave" : "delete",
+      onForeign,
+      onError: this.#options.onError,
+    });
+    this.#nodes.set(node, instance.serviceType);
+    try {
+      await registering.call(deadline, (limit) => node[OPEN](limit));
+    } catch (error) {
+      this.#forgetOnceRemoved(node);
+      throw error;
+    }
+    return new Registration(instance, node, write, () => this.#unregister(node));
+  }
+
+  #unregister(node: PersistentNode): Promise<void> {
+    const closed = node.close();
+    this.#forgetOnceRemoved(node);
+    // No expiry removes a STATIC instance, so it would stay for ever if the client were closed too early.
+    return this.#nodes.get(node) === "STATIC" ? closed : awaitCleanup(this.#client, closed);
+  }
+
+  /** Until then, `close` waits for the removal, or tries it again. The node itself reports a failure. */
+  #forgetOnceRemoved(node: PersistentNode): void {
+    node[CLEANED_UP]().then(
+      () => this.#nodes.delete(node),
+      () => {},
+    );
+  }
+
+  #writerFor(path: string): InstanceWriter<T> {
+    const payloads = this.#payloads;
+    if (payloads === undefined) return formatInstance;
+    return async (instance) =>
+      formatInstance({
+        ...instance,
+        payload: decodeJson(path, await payloads.encode(path, instance.payload)),
+      });
+  }
+
+  async #read(path: string, data: Uint8Array | null): Promise<ServiceInstance<T>> {
+    const instance = instanceOf<T>(path, data);
+    if (this.#payloads === undefined) return instance;
+    return {
+      ...instance,
+      payload: await this.#payloads.decode(path, utf8(JSON.stringify(instance.payload))),
+    };
+  }
+
+  #isInstancePath(path: string): boolean {
+    return parentOf(parentOf(path) ?? "/") === this.path;
+  }
+
+  #instanceIn(node: CachedNode): ServiceInstance<T> | undefined {
+    if (!this.#isInstancePath(node.path)) return undefined;
+    const { value, error } = node as TypedNode<ServiceInstance<T>>;
+    if (this.#payloads !== undefined) return error === undefined ? value : undefined;
+    try {
+      return instanceOf(node.path, node.data);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Names of the services that have been registered. */
+  names(): string[] {
+    return [...new Set([...this.#cache.children(), ...this.#registry.pools.keys()])].sort();
+  }
+
+  /** Returns the current instances of a service, including disabled ones. Znodes with invalid data are skipped. */
+  instances(name: string): ServiceInstance<T>[] {
+    string.check(name, "ServiceDiscovery.instances", "name");
+    return (
+      this.#registry.pools
+        .get(name)
+        ?.list()
+        .map((instance) => this.#copyOf(instance)) ?? []
+    );
+  }
+
+  /** Callers may modify a result. What a schema or codec returns cannot be copied in general, and is shared. */
+  #copyOf(instance: ServiceInstance<T>): ServiceInstance<T> {
+    return this.#payloads === undefined ? structuredClone(instance) : instance;
+  }
+
+  /**
+   * Returns an enabled instance of a service, chosen round robin, or undefined if there is none. An instance that was
+   * passed to {@link noteError} is chosen only if no other is left.
+   */
+  pick<Options extends PickOptions<T> = PickOptions<T>>(
+    name: string,
+    options: NoInfer<Options> | undefined,
+  ): ServiceInstance<T> | undefined;
+  /** Picks among all enabled instances. */
+  pick(name: string): ServiceInstance<T> | undefined;
+  // The type parameter above lets a subclass declare a second parameter of its own.
+  pick(name: string, options?: PickOptions<T>): ServiceInstance<T> | undefined {
+    string.check(name, "ServiceDiscovery.pick", "name");
+    const { filter = () => true } = PICK.validate(
+      ifObject(options),
+      "ServiceDiscovery.pick",
+    ) as PickOptions<T>;
+    const pool = this.#registry.pools.get(name);
+    const nowMs = performance.now();
+    if (this.instances === ServiceDiscovery.prototype.instances) {
+      const chosen = pool?.pick(filter, nowMs);
+      return chosen && this.#copyOf(chosen);
+    }
+    // A subclass may remove, add, repeat or rewrite instances, so the turns follow its list.
+    const enabled = this.instances(name).filter((instance) => instance.enabled && filter(instance));
+    const up = enabled.filter((instance) => !pool?.isDown(instance, nowMs));
+    const choices = up.length > 0 ? up : enabled;
+    const turn = this.#turns.get(name) ?? 0;
+    this.#turns.set(name, turn + 1);
+    return choices[turn % choices.length];
+  }
+
+  /** Reports that a request to an instance has failed, so that {@link pick} avoids it for `downMs` in this process. */
+  noteError(instance: ServiceInstance<T>): void {
+    anInstance.check(instance, "ServiceDiscovery.noteError", "instance");
+    const { downMs = DOWN_MS_DEFAULT } = this.#options;
+    this.#registry.pools.get(instance.name)?.markDown(instance, performance.now() + downMs);
+  }
+
+  /** Calls `listener` for each change in the registry, with its `instance`. Returns a function that removes it. */
+  on(listener: (event: ServiceEvent<T>) => void): () => void {
+    return this.#registry.events.on(listener);
+  }
+
+  /** Resolves once every watch event received so far has been applied to the cache. */
+  settled(): Promise<void> {
+    return this.#cache.settled();
+  }
+
+  /** Unregisters the instances registered through this object, except PERMANENT ones, and stops watching. */
+  async close(): Promise<void> {
+    const removals = [...this.#nodes.keys()].map((node) => this.#unregister(node));
+    // Only pending registrations are rejected. A later one lasts until it is unregistered, or until the next close.
+    const registering = this.#registering;
+    this.#registering = new Lifecycle(this.#client, `the service registry ${this.path}`, this.#options);
+    try {
+      await Promise.all([registering.close(), this.#lifecycle.close(), ...removals]);
+    } finally {
+      await this.#cache.close();
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+/** @throws InvalidDataError */
+function instanceOf<T>(path: string, data: Uint8Array | null): ServiceInstance<T> {
+  try {
+    const instance = parseInstance(textOf(data)) as ServiceInstance<T>;
+    // Spring Cloud takes an instance out of service through its metadata.
+    const payload = instance.payload as { metadata?: { instance_status?: unknown } } | null;
+    return payload?.metadata?.instance_status === "OUT_OF_SERVICE"
+      ? { ...instance, enabled: false }
+      : instance;
+  } catch (cause) {
+    throw new InvalidDataError(`${path}: the data is not a service instance`, path, [], cause);
+  }
+}

@@ -1,0 +1,121 @@
+import { type OptionsOf, options, string } from "../../base/arguments/index.ts";
+import { Emitter } from "../../base/emitter.ts";
+import { type Client, ClosedError, MisuseError, type Zxid } from "../../client/index.ts";
+import { HOLD, type Hold } from "../holds/hold.ts";
+import { checkClientAndPath } from "../shared/argument-schemas.ts";
+import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { Lifecycle } from "../shared/lifecycle.ts";
+import { ERRORS } from "../shared/report.ts";
+import { Campaign } from "./campaign.ts";
+
+export const LEADER_LATCH = options({
+  /** The id under which this candidate appears in {@link LeaderLatch.participants}. Default: a random UUID. */
+  id: string.defaultText("a random UUID"),
+  ...HOLD.fields,
+  ...ERRORS.fields,
+});
+/** Options for {@link LeaderLatch}. */
+export interface LeaderLatchOptions extends OptionsOf<typeof LEADER_LATCH> {}
+
+/**
+ * `lead` means that this process has become the leader, and `loss` that it no longer is.
+ * `hold.signal.reason` gives the cause of a loss.
+ */
+export type LeaderEvent = { readonly type: "lead" | "loss"; readonly hold: Hold };
+
+/**
+ * Elects one leader among all processes that start a latch on the same path. The others take over in the order in which
+ * they joined. The leader steps down when its connection is suspended (see `onSuspended`), and resumes if its session
+ * turns out to be alive.
+ *
+ * Layout (Curator's LeaderLatch): ephemeral sequential znodes `<path>/_c_<uuid>-latch-<seq>`, with the id as data. The
+ * candidate with the lowest number leads, and each other candidate watches its predecessor.
+ *
+ * @example
+ * ```ts
+ * await using latch = new LeaderLatch(zk, "/election", { id: "host-7" }).start();
+ * const hold = await latch.lead();
+ * await work({ signal: hold.signal, token: hold.fencingToken });
+ * ```
+ */
+export class LeaderLatch implements AsyncDisposable {
+  /** The parent path of the candidates' znodes. */
+  readonly path: string;
+  /** The id that other candidates see for this one. */
+  readonly id: string;
+  readonly #lifecycle: Lifecycle;
+  readonly #campaign: Campaign;
+  readonly #events = new Emitter<LeaderEvent>();
+
+  constructor(client: Client, path: string, options: LeaderLatchOptions = {}) {
+    checkClientAndPath("LeaderLatch", client, path);
+    const { id, onSuspended, onError } = LEADER_LATCH.read(options, "LeaderLatch");
+    this.#lifecycle = new Lifecycle(client, `the leader latch of ${path}`, { onError });
+    this.#campaign = new Campaign(client, path, this.#lifecycle, { id, onSuspended, kind: "latch" });
+    this.path = path;
+    this.id = this.#campaign.id;
+  }
+
+  /**
+   * Joins the election in the background and returns the latch.
+   * @throws MisuseError if the latch was already started
+   */
+  start(): this {
+    this.#lifecycle.start((deadline) => this.#campaign.run((hold) => this.#serve(hold), deadline));
+    return this;
+  }
+
+  /** Whether this process is the leader now, as far as it can know. */
+  get isLeader(): boolean {
+    return this.#campaign.hold !== undefined;
+  }
+
+  /** The fencing token of the current term, or undefined if this process is not the leader. */
+  get fencingToken(): Zxid | undefined {
+    return this.#campaign.hold?.fencingToken;
+  }
+
+  /** Calls `listener` when leadership is gained or lost. Returns a function that removes the listener. */
+  on(listener: (event: LeaderEvent) => void): () => void {
+    return this.#events.on(listener);
+  }
+
+  /**
+   * Resolves with the {@link Hold} once this process is the leader. If the election fails or the client ends, rejects
+   * with that error. Releasing the hold resigns: the latch rejoins at the end of the queue.
+   * @throws MisuseError if the latch was closed
+   */
+  async lead(options: WaitOptions = {}): Promise<Hold> {
+    const deadline = startDeadline("the leadership", options, "LeaderLatch.lead");
+    try {
+      return await this.#lifecycle.waitFor(() => this.#campaign.hold, deadline);
+    } catch (error) {
+      const isClosed = error instanceof ClosedError && this.#lifecycle.state === "closed";
+      throw isClosed ? new MisuseError("the leader latch was closed") : error;
+    }
+  }
+
+  /** Resolves with the ids of all candidates, the leader first. */
+  participants(): Promise<string[]> {
+    return this.#campaign.participants();
+  }
+
+  /** Gives up leadership and leaves the election. Resolves once the candidate's znode is deleted. */
+  close(): Promise<void> {
+    return this.#campaign.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #serve(hold: Hold): Promise<"continue"> {
+    // All callers of `lead` and all listeners share the hold, so the others must stop when one of them releases it.
+    hold.onReleased = () => hold.abort("closed");
+    this.#events.emit({ type: "lead", hold });
+    this.#lifecycle.notify();
+    if (!hold.signal.aborted) await new Promise((resolve) => hold.signal.addEventListener("abort", resolve));
+    this.#events.emit({ type: "loss", hold });
+    return "continue";
+  }
+}

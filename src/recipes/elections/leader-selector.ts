@@ -1,0 +1,126 @@
+import {
+  aFunction,
+  isNumber,
+  lenient,
+  type OptionsOf,
+  options,
+  string,
+  typed,
+} from "../../base/arguments/index.ts";
+import type { Client } from "../../client/index.ts";
+import { HOLD, type Hold } from "../holds/hold.ts";
+import { checkClientAndPath, layout } from "../shared/argument-schemas.ts";
+import { Deadline } from "../shared/deadline.ts";
+import { Lifecycle } from "../shared/lifecycle.ts";
+import { ERRORS } from "../shared/report.ts";
+import { isEnded, isSessionExpired } from "../shared/retry.ts";
+import { Campaign } from "./campaign.ts";
+
+export const LEADER_SELECTOR = options({
+  /** The id under which this candidate appears in {@link LeaderSelector.participants}. Default: a random UUID. */
+  id: string.defaultText("a random UUID"),
+  /** "curator" interoperates with Curator's LeaderSelector, and "kazoo" with kazoo's Election. Default: "curator". */
+  layout,
+  ...HOLD.fields,
+  /** Called with problems that do not end `run`, such as a mixture of elections. Default: logs a warning. */
+  onError: lenient(ERRORS.fields.onError),
+});
+/** Options for {@link LeaderSelector}. */
+export interface LeaderSelectorOptions extends OptionsOf<typeof LEADER_SELECTOR> {}
+
+/** A run has at least one term, so smaller numbers mean 1. Fractions are rounded up. */
+const termCount = typed<number>("a whole number, 1 …, or Infinity", isNumber);
+
+export const LEADER_SELECTOR_RUN = options({
+  /** The number of terms as leader after which `run` resolves. Default: until `close`. */
+  terms: termCount.defaultText("until `close`"),
+});
+/** Options for {@link LeaderSelector.run}. */
+export interface LeaderSelectorRunOptions extends OptionsOf<typeof LEADER_SELECTOR_RUN> {}
+
+/**
+ * A leader election that runs a callback while this process is the leader. When the callback finishes, leadership
+ * passes to the next candidate and this process rejoins at the end of the queue.
+ *
+ * Layout: the same as {@link Lock}, with the id as data.
+ *
+ * @example
+ * ```ts
+ * const selector = new LeaderSelector(zk, "/election");
+ * await selector.run(async (hold) => { await work(hold.signal); });   // until close()
+ * ```
+ */
+export class LeaderSelector implements AsyncDisposable {
+  /** The parent path of the candidates' znodes. */
+  readonly path: string;
+  /** The id that other candidates see for this one. */
+  readonly id: string;
+  readonly #campaign: Campaign;
+  readonly #lifecycle: Lifecycle;
+
+  constructor(client: Client, path: string, options: LeaderSelectorOptions = {}) {
+    checkClientAndPath("LeaderSelector", client, path);
+    const { id, layout, onSuspended, onError } = LEADER_SELECTOR.read(options, "LeaderSelector");
+    this.#lifecycle = new Lifecycle(client, `the leader selector of ${path}`, { onError });
+    this.#campaign = new Campaign(client, path, this.#lifecycle, { id, onSuspended, kind: layout });
+    this.path = path;
+    this.id = this.#campaign.id;
+  }
+
+  /** True while the callback is running and leadership has not been lost. */
+  get isLeader(): boolean {
+    return this.#campaign.hold !== undefined;
+  }
+
+  /**
+   * Joins the election and calls `lead` each time this process becomes the leader. Resolves after {@link close}, or
+   * after `terms` terms.
+   *
+   * `lead` must return when its signal is aborted, which means that leadership was lost or the selector is closing. If
+   * `lead` throws before that, `run` rejects with the error.
+   * @throws MisuseError if `run` was already called
+   */
+  async run(
+    lead: (hold: Hold, signal: AbortSignal) => Promise<void> | void,
+    options: LeaderSelectorRunOptions = {},
+  ): Promise<void> {
+    aFunction.check(lead, "LeaderSelector.run", "lead");
+    const provided = LEADER_SELECTOR_RUN.validate(options, "LeaderSelector.run");
+    let termsLeft = provided.terms ?? Number.POSITIVE_INFINITY;
+    let isComplete = false;
+    const serve = async (hold: Hold): Promise<"continue" | "end"> => {
+      try {
+        await lead(hold, hold.signal);
+      } catch (error) {
+        if (!hold.signal.aborted) throw error;
+      }
+      isComplete = !(--termsLeft > 0);
+      return isComplete ? "end" : "continue";
+    };
+    const lifecycle = this.#lifecycle;
+    lifecycle.start((deadline) => this.#campaign.run(serve, deadline).then(() => lifecycle.notify()));
+    try {
+      await lifecycle.waitFor(() => isComplete || undefined, new Deadline(`the election ${this.path}`));
+      await lifecycle.close();
+    } catch (error) {
+      const hasFailed = lifecycle.state === "failed";
+      // `run` never settles while the callback is running.
+      await lifecycle.close();
+      if (hasFailed && !(isComplete && (isEnded(error) || isSessionExpired(error)))) throw error;
+    }
+  }
+
+  /** Resolves with the ids of all candidates, the leader first. */
+  participants(): Promise<string[]> {
+    return this.#campaign.participants();
+  }
+
+  /** Aborts the callback's signal, waits for the callback to finish, and leaves the election. */
+  close(): Promise<void> {
+    return this.#campaign.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

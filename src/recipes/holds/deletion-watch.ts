@@ -1,0 +1,72 @@
+import type { Client, WatchEvent } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import type { OwnedZnode } from "../shared/deletion.ts";
+import { retry } from "../shared/retry.ts";
+
+/** A watch costs a request and an event. Holds that are released within this time do without one. */
+const START_DELAY_MS = 10;
+
+type Loss = "deleted" | "suspended";
+
+/** Reports that a znode was deleted, or replaced by another with the same name, even before the watch started. */
+export class DeletionWatch {
+  readonly #client: Client;
+  readonly #znode: OwnedZnode;
+  readonly #onLost: (reason: Loss) => void;
+  readonly #timer: ReturnType<typeof setTimeout>;
+  /** A request of the holder that deletes the znode. Its reply follows the event, and makes a read unnecessary. */
+  ownDeletion: Promise<unknown> | undefined;
+  /** Whether the last read found the znode, and no event has arrived since. */
+  isConfirmed = false;
+  #state: "waiting" | "watching" | "stopped" = "waiting";
+
+  constructor(client: Client, znode: OwnedZnode, onLost: (reason: Loss) => void) {
+    this.#client = client;
+    this.#znode = znode;
+    this.#onLost = onLost;
+    this.#timer = setTimeout(() => this.start(), START_DELAY_MS);
+    // A fake timer may be a number.
+    this.#timer.unref?.();
+  }
+
+  /** Starts watching without the delay. */
+  start(): void {
+    if (this.#state !== "waiting") return;
+    clearTimeout(this.#timer);
+    this.#state = "watching";
+    this.#check();
+  }
+
+  stop(): void {
+    if (this.#state === "watching") this.#client.unwatch(this.#znode.path, this.#check);
+    clearTimeout(this.#timer);
+    this.#state = "stopped";
+  }
+
+  /** Reads the znode even after a deletion event, because the end of the session causes that event too. */
+  readonly #check = (event?: WatchEvent): void => {
+    this.isConfirmed = false;
+    void this.#loss(event).then((loss) => {
+      this.isConfirmed = loss === undefined;
+      if (loss !== undefined && this.#state === "watching") this.#onLost(loss);
+    });
+  };
+
+  async #loss(event: WatchEvent | undefined): Promise<Loss | undefined> {
+    const { path, stat } = this.#znode;
+    // `exists` would leave a watch on a name that is never created again.
+    const options = { watch: this.#check, deadlineMs: Number.POSITIVE_INFINITY };
+    if (this.ownDeletion !== undefined) await this.ownDeletion;
+    try {
+      return await retry(async () => {
+        if (this.#state !== "watching") return undefined;
+        return (await this.#client.get(path, options)).stat.czxid === stat.czxid ? undefined : "deleted";
+      });
+    } catch (error) {
+      // Without a watch, the holder would not notice a later deletion.
+      if (isCode(error, "NOAUTH")) return event?.type === "deleted" ? "deleted" : "suspended";
+      // The holder learns of the end of the session or the client from the client's state.
+      return isCode(error, "NONODE") ? "deleted" : undefined;
+    }
+  }
+}

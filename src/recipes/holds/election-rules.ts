@@ -1,0 +1,40 @@
+import { MisuseError } from "../../client/index.ts";
+import type { Layout } from "../shared/argument-schemas.ts";
+import { type ContentionRules, nextLower } from "./contention.ts";
+
+const LOCK_NAME = /(?:__lock__|lock-)-?\d{10}$/;
+const LATCH_NAME = /latch-\d{10}$/;
+
+/** Returns the contention rules of a lock, which allow one holder at a time. */
+export function exclusiveRules(layout: Layout): ContentionRules {
+  return {
+    layout,
+    marker: layout === "curator" ? "lock-" : "__lock__",
+    blockerOf: nextLower,
+    isContender: (name) => LOCK_NAME.test(name),
+  };
+}
+
+/**
+ * Returns the rules of one candidate in an election. A latch has names of its own, and the other candidates have those
+ * of a lock. All kinds wait in one queue, so that a path never has a leader of each kind.
+ * @param onMixture called once if the queue has both kinds
+ */
+export function electionRules(kind: Layout | "latch", onMixture: (error: Error) => void): ContentionRules {
+  const own = kind === "latch" ? { ...exclusiveRules("curator"), marker: "latch-" } : exclusiveRules(kind);
+  let isReported = false;
+  return {
+    ...own,
+    isContender: (name) => LOCK_NAME.test(name) || LATCH_NAME.test(name),
+    onListed(names) {
+      const latches = names.filter((name) => LATCH_NAME.test(name)).length;
+      if (isReported || latches === 0 || latches === names.length) return;
+      isReported = true;
+      onMixture(new MisuseError(MIXTURE));
+    },
+  };
+}
+
+const MIXTURE =
+  "the election has a mixture of candidates: a LeaderLatch, and a LeaderSelector, a Lock or `menagerie elect`. " +
+  "Use one kind, because Curator and Menagerie before 0.6.0 elect one leader of each";

@@ -1,0 +1,232 @@
+import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
+import { shareIdentity } from "../../base/share-identity.ts";
+import type { Client, ClientState, Zxid } from "../../client/index.ts";
+import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
+import { isSession } from "../shared/retry.ts";
+import { DeletionWatch } from "./deletion-watch.ts";
+import { type LossReason, LostError } from "./lost-error.ts";
+import { selfCheckingSignal } from "./self-checking-signal.ts";
+
+export const HOLD = options({
+  /**
+   * What to do when the connection breaks and the session may or may not be alive. "stop" treats the hold as lost
+   * immediately. "keep" waits until the session is known to have expired. Two processes may then act as the holder for
+   * a while, so use "keep" only for work that checks the fencing token. Default: "stop".
+   */
+  onSuspended: oneOf("stop", "keep").default("stop"),
+});
+/** Options that control how a {@link Hold} reacts to a broken connection. */
+export interface HoldOptions extends OptionsOf<typeof HOLD> {}
+
+const LOSSES: Partial<Record<ClientState, LossReason>> = {
+  suspended: "suspended",
+  expired: "expired",
+  closed: "closed",
+  authFailed: "closed",
+};
+
+/**
+ * An acquired lock, lease or leadership, backed by an ephemeral znode. Stop working when {@link signal} is aborted.
+ * Release the hold with {@link release} or `await using`, even after it was lost, because the znode may still exist.
+ */
+export class Hold implements AsyncDisposable {
+  static {
+    shareIdentity(Hold, "Hold");
+  }
+
+  /** The path of the ephemeral znode that backs this hold. */
+  readonly path: string;
+  /**
+   * A number that increases with each new holder: the zxid that created the znode. A storage system that remembers the
+   * highest token it has seen can reject a process that has lost the lock without noticing.
+   */
+  readonly fencingToken: Zxid;
+  readonly #client: Client;
+  /** @internal */
+  readonly znode: OwnedZnode;
+  readonly #controller = new AbortController();
+  #signal: AbortSignal | undefined;
+  #loss: LossReason | undefined;
+  readonly #options: HoldOptions;
+  readonly #removeListener: () => void;
+  readonly #deletion: DeletionWatch;
+  /** @internal Called before the last release gives up the znode. */
+  onReleased: () => void = () => {};
+  #depth = 1;
+  /** The holds on this znode that have not been released. There are several after {@link renew}. */
+  #sharing = { count: 1 };
+  #released: Promise<void> | undefined;
+
+  /** @internal */
+  constructor(
+    client: Client,
+    znode: OwnedZnode,
+    options: HoldOptions = {},
+    fencingToken: Zxid = znode.stat.czxid,
+  ) {
+    this.path = znode.path;
+    this.fencingToken = fencingToken;
+    this.#client = client;
+    this.znode = znode;
+    this.#options = options;
+    this.#deletion = new DeletionWatch(client, znode, (reason) => this.#watchEnded(reason));
+    this.#removeListener = client.on("state", (state) => this.#stateChanged(state));
+    this.#probe();
+  }
+
+  /**
+   * Aborted with a {@link LostError} when the hold may have been lost, or when its recipe asks the holder to stop. A
+   * release aborts it only in a `LeaderLatch`.
+   */
+  get signal(): AbortSignal {
+    // Node.js is slow to create an AbortSignal, and many holders never read it. Together with the early list in
+    // contention.ts, this saves about a fifth of the CPU time of a lock.
+    this.#signal ??= selfCheckingSignal(this.#controller.signal, () => this.#probe());
+    return this.#signal;
+  }
+
+  /** True until the hold is lost or released. */
+  get isHeld(): boolean {
+    // State listeners are notified asynchronously, so check the client directly to avoid a stale result.
+    this.#probe();
+    return this.#depth > 0 && this.#loss === undefined;
+  }
+
+  /**
+   * Whether the client still has the session that created the znode. If so, a call made now either runs in that session
+   * or fails.
+   */
+  get isOurSession(): boolean {
+    return isSession(this.#client, this.znode.stat.ephemeralOwner);
+  }
+
+  /** @internal Whether the znode is known to be deleted. Its name may belong to another client by now. */
+  get isDeleted(): boolean {
+    return this.#loss === "deleted";
+  }
+
+  /** @internal Whether every hold on the znode has been released. */
+  get isReleased(): boolean {
+    return this.#sharing.count === 0;
+  }
+
+  /** @internal Returns a new hold on the same znode, which is deleted once both are released. */
+  renew(): Hold {
+    const hold = new Hold(this.#client, this.znode, this.#options, this.fencingToken);
+    hold.#sharing = this.#sharing;
+    hold.onReleased = this.onReleased;
+    this.#sharing.count++;
+    return hold;
+  }
+
+  /**
+   * Acquires the hold once more, so that it takes one more {@link release} to give it up. Returns this hold.
+   * @throws LostError if the hold was lost or released
+   */
+  reenter(): this {
+    if (!this.isHeld) throw new LostError(this.path, this.#loss ?? "deleted");
+    this.#depth++;
+    return this;
+  }
+
+  /**
+   * Releases the hold and resolves once the znode is deleted. Further calls do nothing.
+   *
+   * While disconnected, it waits for at most one session timeout. By then either the servers have expired the session
+   * or the ensemble is not serving any client.
+   */
+  async release(): Promise<void> {
+    if (this.#depth > 1) {
+      this.#depth--;
+      return;
+    }
+    const isWatched = this.#deletion.isConfirmed && this.#loss === undefined;
+    if (this.#end() && !this.isDeleted) this.#released = releaseOwned(this.#client, this.znode, isWatched);
+    await this.#released;
+  }
+
+  /** @internal Ends the hold without deleting the znode, which is now up to the caller. */
+  detach(): void {
+    this.#end();
+  }
+
+  /** @internal Releases a hold whose znode the holder has deleted in a txn of its own. */
+  releaseDeleted(): void {
+    this.#end();
+  }
+
+  /** Returns whether this call has ended the last hold on the znode. */
+  #end(): boolean {
+    if (this.#depth === 0) return false;
+    this.#depth = 0;
+    this.#stopListening();
+    if (--this.#sharing.count > 0) return false;
+    this.onReleased();
+    return true;
+  }
+
+  /** @internal Releases the hold if `deletion` succeeds, a txn of the holder that deletes the znode. */
+  releaseBy(deletion: Promise<unknown>): Promise<void> {
+    const released = deletion.then(() => this.releaseDeleted());
+    this.#deletion.ownDeletion = released.catch(() => {});
+    return released;
+  }
+
+  /** @internal Watches for the deletion of the znode at once, for a hold that is expected to last. */
+  watchNow(): void {
+    this.#deletion.start();
+  }
+
+  /** @internal Releases the hold of a rejected call in the background. */
+  abandon(): void {
+    if (this.#end() && !this.isDeleted) abandonOwned(this.#client, this.znode);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+
+  /** @internal */
+  lose(reason: LossReason): void {
+    if (this.#depth > 0) this.abort(reason);
+  }
+
+  /** @internal Aborts the signal, but keeps the hold, so that the holder can finish its work. */
+  requestStop(): void {
+    this.#controller.abort(new LostError(this.path, "closed"));
+  }
+
+  /** @internal Aborts the signal, even after a release. */
+  abort(reason: LossReason): void {
+    if (this.#loss !== undefined) return;
+    this.#loss = reason;
+    // A loss is final. Remove the listener now, or an election loop would leak one per term.
+    this.#stopListening();
+    this.#controller.abort(new LostError(this.path, reason));
+  }
+
+  #stopListening(): void {
+    this.#removeListener();
+    this.#deletion.stop();
+  }
+
+  #watchEnded(reason: LossReason): void {
+    // The end of the session deletes the znode too, and is the more precise reason.
+    this.#probe();
+    this.lose(reason);
+  }
+
+  #probe(): void {
+    const { state } = this.#client;
+    if (!this.isOurSession) this.lose(state === "closed" || state === "authFailed" ? "closed" : "expired");
+    else this.#stateChanged(state === "connected" && !this.#client.isSessionSure ? "suspended" : state);
+  }
+
+  #stateChanged(state: ClientState): void {
+    const { onSuspended = "stop" } = this.#options;
+    const reason = LOSSES[state];
+    if (reason !== undefined) this.#deletion.isConfirmed = false;
+    if (reason === undefined || (reason === "suspended" && onSuspended === "keep")) return;
+    this.lose(reason);
+  }
+}

@@ -1,0 +1,126 @@
+import { type ACL, type Client, type CreateMode, type Data, ZooKeeperError } from "../../client/index.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { childOf, nameOf } from "../../protocol/path.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import { cleanUp, deleteOwned, deleteZnode, type OwnedZnode } from "../shared/deletion.ts";
+import { isConnectionLost, isEnded, isSessionExpired, retry } from "../shared/retry.ts";
+import { ensureContainer, ensurePersistent } from "../shared/znode-calls.ts";
+import { textOf } from "../shared/znode-path.ts";
+
+export interface OwnedZnodeOptions {
+  /** The znode's name, which must contain a GUID. In the sequential modes the server appends a number to it. */
+  readonly prefix: string;
+  readonly mode: CreateMode;
+  readonly data: Data;
+  readonly acl?: readonly ACL[] | undefined;
+  /**
+   * The mode in which a missing parent is created. The default is a container, which the server deletes once it is
+   * empty. kazoo needs a persistent parent, because it checks for it only once and fails if it disappears.
+   */
+  readonly parentMode?: "container" | "persistent" | undefined;
+}
+
+/**
+ * Creates a znode exactly once. After a lost reply it searches for the GUID before retrying. If the call times out or
+ * is aborted, any znode that it created is deleted in the background.
+ */
+export async function createOwned(
+  client: Client,
+  parent: string,
+  options: OwnedZnodeOptions,
+  deadline: Deadline,
+): Promise<OwnedZnode> {
+  const { prefix, parentMode, mode, data, acl } = options;
+  const ensureParent = parentMode === "persistent" ? ensurePersistent : ensureContainer;
+  const path = childOf(parent, prefix);
+  let wasReplyLost = false;
+  try {
+    for (;;) {
+      try {
+        const made = await client.create(path, { mode, data, acl, ...deadline.options });
+        return { path: made.path, name: nameOf(made.path), stat: made.stat };
+      } catch (error) {
+        if (isCode(error, "NONODE")) await ensureParent(client, parent, deadline);
+        else if (!isConnectionLost(error) && !isCode(error, "NODEEXISTS")) throw error;
+        else wasReplyLost = true;
+      }
+      const found = wasReplyLost ? await findOwned(client, parent, prefix, deadline) : undefined;
+      if (found !== undefined) return found;
+    }
+  } catch (error) {
+    const mayExist = !isSessionExpired(error) && !isEnded(error) && error instanceof ZooKeeperError;
+    if (mayExist && (wasReplyLost || error.outcome === "unknown"))
+      cleanUp(client, path, (unlimited) => abandon(client, parent, prefix, unlimited));
+    throw error;
+  }
+}
+
+/** Finds the child whose name starts with `prefix`, which an earlier attempt may have created. */
+async function findOwned(
+  client: Client,
+  parent: string,
+  prefix: string,
+  deadline: Deadline,
+): Promise<OwnedZnode | undefined> {
+  // Sync first, because the new server may not yet have applied a create that the previous server accepted.
+  await retry(() => client.sync(parent, deadline.options));
+  const listed = await retry(() => client.children(parent, deadline.options)).catch(ignoreCode("NONODE"));
+  const name = listed?.children.find((child) => child.startsWith(prefix));
+  if (name === undefined) return undefined;
+  const path = childOf(parent, name);
+  const stat = await retry(() => client.exists(path, deadline.options));
+  return stat === null ? undefined : { path, name, stat };
+}
+
+async function abandon(client: Client, parent: string, prefix: string, deadline: Deadline): Promise<void> {
+  const znode = await findOwned(client, parent, prefix, deadline);
+  if (znode !== undefined) await deleteOwned(client, znode);
+}
+
+/**
+ * Tries to create an ephemeral znode that other clients compete for, and resolves with undefined if one of them owns
+ * it. The unique `id` is stored as its data and identifies the owner after a lost reply. The parent must exist.
+ */
+export async function tryCreateOwned(
+  client: Client,
+  path: string,
+  id: string,
+  deadline: Deadline,
+): Promise<OwnedZnode | undefined> {
+  let wasReplyLost = false;
+  try {
+    for (;;) {
+      try {
+        const { stat } = await client.create(path, { data: id, mode: "ephemeral", ...deadline.options });
+        return { path, name: nameOf(path), stat, isNameReused: true };
+      } catch (error) {
+        if (isCode(error, "NODEEXISTS"))
+          return wasReplyLost ? await readOwned(client, path, id, deadline) : undefined;
+        if (!isConnectionLost(error)) throw error;
+        wasReplyLost = true;
+      }
+    }
+  } catch (error) {
+    if (wasReplyLost || (error instanceof ZooKeeperError && error.outcome === "unknown"))
+      cleanUp(client, path, (unlimited) => abandonClaim(client, path, id, unlimited));
+    throw error;
+  }
+}
+
+async function readOwned(
+  client: Client,
+  path: string,
+  id: string,
+  deadline: Deadline,
+): Promise<OwnedZnode | undefined> {
+  const found = await retry(() => client.get(path, deadline.options)).catch(ignoreCode("NONODE"));
+  if (found === undefined || textOf(found.data) !== id) return undefined;
+  return { path, name: nameOf(path), stat: found.stat, isNameReused: true };
+}
+
+/** Cleans up after a claim with an unknown outcome, whose znode would otherwise remain until the session ends. */
+async function abandonClaim(client: Client, path: string, id: string, deadline: Deadline): Promise<void> {
+  await retry(() => client.sync(path, deadline.options));
+  const znode = await readOwned(client, path, id, deadline);
+  if (znode !== undefined) await deleteZnode(client, znode, { isCurrent: true }, deadline);
+}

@@ -1,0 +1,171 @@
+import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
+import { AbortedError, type Client, type Data, DeadlineError } from "../../client/index.ts";
+import { aclEntries, znodeData } from "../../protocol/argument-schemas.ts";
+import { checkClientAndPath, ownData } from "../shared/argument-schemas.ts";
+import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { awaitRemoval, withinSession } from "../shared/deletion.ts";
+import { CLEANED_UP, Lifecycle, OPEN, RESET, type Work } from "../shared/lifecycle.ts";
+import { ERRORS } from "../shared/report.ts";
+import { readStat } from "../shared/znode-calls.ts";
+import { MaintainedZnode } from "./maintained-znode.ts";
+
+export const PERSISTENT_NODE = options({
+  /**
+   * An "ephemeral" znode exists only while this process is alive. A "persistent" one outlives it. Default: "ephemeral".
+   */
+  mode: oneOf("ephemeral", "persistent").default("ephemeral"),
+  /** The data to store in the znode. It replaces existing data, unless `onClose` is "leave". Default: empty. */
+  data: znodeData.default("", "empty"),
+  /** The znode's access control list. Default: `OPEN_ACL`. */
+  acl: aclEntries.defaultText("`OPEN_ACL`"),
+  /**
+   * What to do if another session owns an ephemeral znode at this path, as can happen just after this program restarts:
+   * "wait" until it is gone, or "replace" it at the start. A wait is reported to `onError`. Default: "wait".
+   */
+  onForeign: oneOf("wait", "replace").default("wait"),
+  /** Whether `close` deletes a persistent znode or leaves it. An ephemeral one is always deleted. Default: "delete". */
+  onClose: oneOf("delete", "leave").default("delete"),
+  ...ERRORS.fields,
+});
+/** Options for {@link PersistentNode}. */
+export interface PersistentNodeOptions extends OptionsOf<typeof PERSISTENT_NODE> {}
+
+/**
+ * Keeps a znode in existence by recreating it whenever the session expires or another client deletes it.
+ *
+ * Layout (Curator's PersistentNode): the znode `<path>`. Missing parents are created.
+ */
+export class PersistentNode implements AsyncDisposable {
+  /** The path of the znode. */
+  readonly path: string;
+  readonly #client: Client;
+  readonly #lifecycle: Lifecycle;
+  readonly #znode: MaintainedZnode;
+  readonly #work: Work;
+  readonly #isPersistent: boolean;
+  #hasGivenUp = false;
+  /** The deadlines of the pending calls of `created` and `setData`. */
+  readonly #pendingCalls = new Set<Deadline>();
+
+  constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
+    checkClientAndPath("PersistentNode", client, path);
+    const settings = PERSISTENT_NODE.read(options, "PersistentNode");
+    this.path = path;
+    this.#client = client;
+    this.#lifecycle = new Lifecycle(client, `the persistent node ${path}`, settings);
+    this.#isPersistent = settings.mode === "persistent";
+    const hasData = options?.data !== undefined;
+    this.#znode = new MaintainedZnode(client, path, this.#lifecycle, { ...settings, hasData });
+    this.#work = (deadline) => this.#znode.run(deadline);
+  }
+
+  /**
+   * Starts maintaining the znode and resolves once it exists. A timeout or abort undoes the start, unless another
+   * session owns the znode or another call waits for it: the node then keeps trying until it is closed.
+   * @throws MisuseError if this node was already started
+   */
+  async start(options: WaitOptions = {}): Promise<this> {
+    const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.start");
+    this.#znode.isDataInitial = true;
+    try {
+      const hasResumed = this.#hasGivenUp && this.#lifecycle.state === "running";
+      await (hasResumed ? this.created(options) : this[OPEN](deadline));
+      return this;
+    } catch (error) {
+      if (error instanceof DeadlineError || error instanceof AbortedError) {
+        this.#hasGivenUp = true;
+        if ([...this.#pendingCalls].some(isActive)) this.#resume();
+        else this.#resumeBehindOwner().catch(() => {});
+      }
+      throw error;
+    }
+  }
+
+  /** @internal The start of the recipes that are built on this one. It is always undone if it rejects. */
+  async [OPEN](deadline: Deadline): Promise<void> {
+    this.#hasGivenUp = false;
+    await this.#lifecycle.open(
+      this.#work,
+      () => this.#znode.exists,
+      deadline,
+      () => this.#znode.isIrreversible,
+    );
+  }
+
+  /** @internal Undoes that start in the background. Returns false if it has replaced something for good. */
+  [RESET](): boolean {
+    this.#lifecycle.reset();
+    this.#lifecycle.notify();
+    return !this.#znode.isIrreversible;
+  }
+
+  /** @internal Resolves once a rejected start or `close` has removed the znode, however long that takes. */
+  async [CLEANED_UP](): Promise<void> {
+    await this.#lifecycle.workEnded;
+    await this.#znode.remove();
+  }
+
+  /** Resolves once the znode exists, as far as this process knows. It resumes a start that timed out or was aborted. */
+  async created(options: WaitOptions = {}): Promise<void> {
+    const deadline = startDeadline(`creating ${this.path}`, options, "PersistentNode.created");
+    const exists = () => this.#lifecycle.waitForWork(() => this.#znode.exists || undefined, deadline);
+    if (!this.#znode.isLeft) await this.#whileStarted(deadline, exists);
+  }
+
+  /** Replaces the znode's data. The new data is also used whenever the znode is recreated. */
+  async setData(data: Data, options: WaitOptions = {}): Promise<void> {
+    znodeData.check(data, "PersistentNode.setData", "data");
+    const deadline = startDeadline(`setting ${this.path}`, options, "PersistentNode.setData");
+    const write = (limit: Deadline) => this.#znode.setData(ownData(data), limit);
+    if (this.#znode.isLeft) await write(deadline);
+    else await this.#whileStarted(deadline, () => this.#lifecycle.call(deadline, write));
+  }
+
+  /**
+   * Stops maintaining the znode and deletes it, unless it is persistent and `onClose` is "leave". While disconnected, it
+   * waits for at most one session timeout, and the deletion continues in the background.
+   */
+  async close(): Promise<void> {
+    const removed = this.#lifecycle.close().then(() => this.#znode.remove());
+    if (this.#isPersistent)
+      await awaitRemoval(this.#client, removed, (error) => this.#lifecycle.report(error));
+    else await withinSession(this.#client, removed);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Runs a call that needs the znode, and so resumes a start that times out before or during the call. */
+  async #whileStarted(deadline: Deadline, call: () => Promise<unknown>): Promise<void> {
+    this.#resume();
+    this.#pendingCalls.add(deadline);
+    try {
+      await call();
+    } finally {
+      this.#pendingCalls.delete(deadline);
+    }
+  }
+
+  /** A standby process limits its `start`, and relies on taking over when the znode's owner ends. */
+  async #resumeBehindOwner(): Promise<void> {
+    if (this.#znode.isWaiting) return this.#resume();
+    // The start may have ended before its first read.
+    const stat = await readStat(this.#client, this.path, new Deadline(`reading ${this.path}`));
+    if (stat !== null && this.#hasGivenUp && this.#znode.waitsSilentlyFor(stat)) this.#resume();
+  }
+
+  #resume(): void {
+    if (this.#hasGivenUp && this.#lifecycle.state === "new") this.#lifecycle.start(this.#work);
+  }
+}
+
+/** A call that was aborted together with the start is still pending for a moment. */
+function isActive(deadline: Deadline): boolean {
+  try {
+    deadline.check();
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,216 @@
+import {
+  type Complete,
+  integer,
+  type OptionsOf,
+  oneOf,
+  options,
+  type Schema,
+} from "../../base/arguments/index.ts";
+import { type Client, op, type Stat } from "../../client/index.ts";
+import { znodeData } from "../../protocol/argument-schemas.ts";
+import { TTL_MS_MAX } from "../../protocol/ephemeral-owner.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { childOf } from "../../protocol/path.ts";
+import { checkClientAndPath } from "../shared/argument-schemas.ts";
+import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { awaitRemoval, deleteSubtree } from "../shared/deletion.ts";
+import { Lifecycle } from "../shared/lifecycle.ts";
+import { ERRORS, sharedIdentityError } from "../shared/report.ts";
+import { retryAcrossSessions } from "../shared/retry.ts";
+import { Wakeup } from "../shared/wakeup.ts";
+import { identify, type KnownZnode, writeTo } from "../shared/writes.ts";
+import { ensureContainer, readStat, readZnode } from "../shared/znode-calls.ts";
+
+export const PERSISTENT_TTL_NODE = options({
+  /** How long the znode survives after its last refresh. It is refreshed every `ttlMs / 2`. */
+  ttlMs: integer({ from: 2, to: TTL_MS_MAX, unit: "ms" }).required(),
+  /** The data to store in the znode. Default: empty. */
+  data: znodeData.default("", "empty"),
+  ...ERRORS.fields,
+});
+/** Options for {@link PersistentTtlNode}. */
+export interface PersistentTtlNodeOptions extends OptionsOf<typeof PERSISTENT_TTL_NODE> {}
+
+const REMOVAL: Schema<"byTtl" | "now"> = oneOf("byTtl", "now");
+
+const TOUCH = "touch";
+
+/**
+ * A znode that survives connection losses and session expiry, but not the end of its process. The process refreshes it
+ * periodically, and the server deletes it after `ttlMs` without a refresh. Requires `extendedTypesEnabled` on the
+ * servers.
+ *
+ * Layout (Curator's PersistentTtlNode): the container `<path>` stores the data, and its child `<path>/touch` has the
+ * TTL.
+ */
+export class PersistentTtlNode implements AsyncDisposable {
+  /** The path of the znode. */
+  readonly path: string;
+  readonly #client: Client;
+  readonly #options: Complete<typeof PERSISTENT_TTL_NODE.fields>;
+  readonly #lifecycle: Lifecycle;
+  /** The container, once it has been refreshed. */
+  #znode: KnownZnode | undefined;
+  /** The child after our last refresh, unless a later one may have been applied too. */
+  #touched: Stat | undefined;
+  #starting: Promise<void> | undefined;
+  /** Set from our create of the container until its first refresh. It has the container once that has been read. */
+  #created: { stat?: Stat | null } | undefined;
+  /** Whether `close` has asked for a removal that has not succeeded yet. Undefined before `close`. */
+  #isRemovalDue: boolean | undefined;
+  #mayHaveReplacedData = false;
+  /** Whether the last read of the container has succeeded. */
+  #isWatched = false;
+  #needsData = true;
+  #isTwinReported = false;
+
+  constructor(client: Client, path: string, options: PersistentTtlNodeOptions) {
+    checkClientAndPath("PersistentTtlNode", client, path);
+    this.path = path;
+    this.#client = client;
+    this.#options = PERSISTENT_TTL_NODE.read(options, "PersistentTtlNode");
+    this.#lifecycle = new Lifecycle(client, `the TTL node ${path}`, this.#options);
+  }
+
+  /**
+   * Creates the znode and starts refreshing it. A second call only waits for the first.
+   * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers
+   */
+  async start(options: WaitOptions = {}): Promise<this> {
+    const deadline = startDeadline(`creating ${this.path}`, options, "PersistentTtlNode.start");
+    if (this.#lifecycle.state === "running") await deadline.until(this.#starting!);
+    else {
+      this.#starting = this.#lifecycle.open(
+        (limit) => this.#run(limit),
+        () => this.#znode !== undefined,
+        deadline,
+        () => this.#mayHaveReplacedData,
+      );
+      await this.#starting;
+    }
+    return this;
+  }
+
+  /** Stops refreshing the znode. "now" (the default) deletes it immediately, and "byTtl" lets it expire. */
+  async close(removal: "byTtl" | "now" = "now"): Promise<void> {
+    REMOVAL.check(removal, "PersistentTtlNode.close", "removal");
+    this.#isRemovalDue = removal === "now";
+    const remove = async (): Promise<void> => {
+      await this.#lifecycle.close();
+      if (removal === "now") await this.#remove().then(() => (this.#isRemovalDue = false));
+    };
+    await awaitRemoval(this.#client, remove(), (error) => this.#lifecycle.report(error));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    // The end of a scope is no request to remove another process's znode, or one that `close` has left.
+    return this.close((this.#isRemovalDue ?? this.#starting !== undefined) ? "now" : "byTtl");
+  }
+
+  async #run(deadline: Deadline): Promise<void> {
+    const { ttlMs } = this.#options;
+    const changed = new Wakeup();
+    const stop = changed.notifyOnEnd(this.#client);
+    const refresh = (limit: Deadline) =>
+      retryAcrossSessions(this.#client, () => this.#refresh(changed, limit));
+    this.#needsData = true;
+    try {
+      await refresh(deadline);
+      this.#lifecycle.notify();
+      for (;;) {
+        await changed.waitAtMost(ttlMs / 2, deadline);
+        // A failed refresh is not fatal: it is reported and retried after another half TTL.
+        await refresh(
+          new Deadline(`refreshing ${this.path}`, { ...deadline.options, deadlineMs: ttlMs }),
+        ).catch((error) => {
+          deadline.check();
+          this.#lifecycle.report(error);
+        });
+      }
+    } finally {
+      stop();
+      // The server never deletes a container that has had no child, so a failed start must.
+      if (this.#znode === undefined) await this.#remove();
+    }
+  }
+
+  async #refresh(changed: Wakeup, deadline: Deadline): Promise<void> {
+    const client = this.#client;
+    const { path } = this;
+    for (;;) {
+      try {
+        await this.#touch(deadline);
+        this.#mayHaveReplacedData ||= this.#created === undefined;
+        if (this.#needsData) await client.set(path, this.#options.data, deadline.options);
+        this.#needsData = false;
+        if (changed.isUnchanged(path) && this.#isWatched) return;
+        this.#isWatched = false;
+        const { stat } = await readZnode(client, path, deadline, changed);
+        deadline.check();
+        this.#znode = { path, stat };
+        this.#isWatched = true;
+        this.#created = undefined;
+        return;
+      } catch (error) {
+        if (!isCode(error, "NONODE")) throw error;
+      }
+      await this.#create(deadline);
+    }
+  }
+
+  async #touch(deadline: Deadline): Promise<void> {
+    const before = this.#touched;
+    this.#touched = undefined;
+    const stat = await this.#client.set(childOf(this.path, TOUCH), "", deadline.options);
+    this.#touched = stat;
+    if (this.#isTwinReported || before?.czxid !== stat.czxid || stat.version === before.version + 1) return;
+    this.#isTwinReported = true;
+    this.#lifecycle.report(
+      sharedIdentityError(`the name ${this.path}`, "It has the data of the one that started last"),
+    );
+  }
+
+  async #create(deadline: Deadline): Promise<void> {
+    const { ttlMs } = this.#options;
+    this.#needsData = true;
+    if ((await readStat(this.#client, this.path, deadline)) === null) {
+      this.#created = {};
+      await ensureContainer(this.#client, this.path, deadline);
+      this.#created.stat = await readStat(this.#client, this.path, deadline);
+    }
+    await this.#client
+      .create(childOf(this.path, TOUCH), { mode: "persistent-ttl", ttlMs, ...deadline.options })
+      .catch(ignoreCode("NODEEXISTS", "NONODE"));
+  }
+
+  async #remove(): Promise<void> {
+    const client = this.#client;
+    const { path } = this;
+    const created = this.#created;
+    // A program closes an object that it never started in order to remove what a predecessor has left.
+    const removesAny = this.#starting === undefined;
+    if (!removesAny && this.#znode === undefined && created === undefined) return;
+    const deadline = new Deadline(`removing ${path}`);
+    const found = await identify(client, path, deadline);
+    if (this.#starting === undefined) this.#znode = found;
+    this.#starting ??= Promise.resolve();
+    this.#created = undefined;
+    if (found === undefined) return;
+    if (found.stat.czxid === this.#znode?.stat.czxid) return deleteSubtree(client, found, deadline);
+    if (created === undefined) return;
+    // Another process may have created or adopted the container. So it goes only if it has nothing but our own child,
+    // or if nobody has used it.
+    const attempts = [[op.delete(path, { version: 0 })]];
+    if (found.stat.czxid === created.stat?.czxid)
+      attempts.unshift([op.delete(childOf(path, TOUCH)), op.delete(path)]);
+    else if (found.stat.dataLength !== 0) return;
+    for (const txn of attempts) {
+      const deleted = writeTo(client, found, { isCurrent: txn === attempts[0] }, deadline, (call) =>
+        client.multi(txn, call),
+      );
+      const result = await deleted.catch(ignoreCode("NOTEMPTY", "BADVERSION"));
+      // Both results can mean that only the child is missing.
+      if (result !== "gone" && result !== "uncertain") return;
+    }
+  }
+}

@@ -1,0 +1,127 @@
+import { type Client, type KeeperError, op, zxidToHex } from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { childOf, nameOf } from "../../protocol/path.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import { failureText } from "../shared/failure-text.ts";
+import type { ValueFormat } from "../shared/value-format.ts";
+import { retryWrite, sendWrite } from "../shared/writes.ts";
+import { childrenIfExists, ensurePersistent, mapCalls, readIfExists } from "../shared/znode-calls.ts";
+import { textOf } from "../shared/znode-path.ts";
+import type { TakenItem } from "./taken-item.ts";
+
+/** A job that has failed too often, or whose data is invalid. */
+export interface DeadLetter<T> {
+  /** Identifies it for `retry` and `discard`. */
+  readonly id: string;
+  /** The job, or undefined if its data is invalid. */
+  readonly value: T | undefined;
+  /** The job's data as it was stored. */
+  readonly data: Uint8Array;
+  /** How often a handler was started for it. */
+  readonly attempts: number;
+  /** The message of the last error, followed by those of its causes, up to 1,000 characters. */
+  readonly error: string;
+  /** When it became a dead letter, in milliseconds since 1970. */
+  readonly failedAtMs: number;
+}
+
+const FAILURE = "failure";
+/** Captures the part of an entry's name before the sequence number, which holds the priority. */
+const ID = /^(entry-\d{3}-)(?:\d{13}-)?\d{10}-[0-9a-f]+$/;
+const JOB_ID = /^entry-\d{3}-(?:\d{13}-)?\d{10}$/;
+
+/** Keeps a worker queue's dead letters. Each move from or to the queue is one txn, so no job is lost or doubled. */
+export class DeadLetters<T> {
+  readonly #client: Client;
+  readonly #path: string;
+  readonly #entries: string;
+  readonly #format: ValueFormat<T>;
+
+  constructor(client: Client, queue: string, format: ValueFormat<T>) {
+    this.#client = client;
+    this.#path = childOf(queue, "dead");
+    this.#entries = childOf(queue, "entries");
+    this.#format = format;
+  }
+
+  /** Resolves with false if the item is no longer ours. */
+  async add(
+    item: TakenItem<unknown>,
+    attempts: number,
+    error: unknown,
+    deadline: Deadline,
+  ): Promise<boolean> {
+    await ensurePersistent(this.#client, this.#path, deadline);
+    // An entry's name is used again if `entries` is deleted, but its czxid is not.
+    const path = childOf(this.#path, `${nameOf(item.path)}-${zxidToHex(item.stat.czxid)}`);
+    const message = failureText(error);
+    const failure = op.create(childOf(path, FAILURE), { data: JSON.stringify({ attempts, error: message }) });
+    return item.consumeWith([op.create(path, { data: item.data }), failure], deadline);
+  }
+
+  async list(deadline: Deadline): Promise<DeadLetter<T>[]> {
+    const listed = await childrenIfExists(this.#client, this.#path, deadline);
+    const ids = listed?.filter((id) => ID.test(id)) ?? [];
+    const letters = await mapCalls(ids, (id) => this.#read(id, deadline));
+    return letters
+      .filter((letter) => letter !== undefined)
+      .sort((a, b) => a.failedAtMs - b.failedAtMs || (a.id < b.id ? -1 : 1));
+  }
+
+  /** Removes a dead letter, and with `isRetried` appends it to the queue. Resolves with false if there is none. */
+  async remove(given: string, isRetried: boolean, deadline: Deadline): Promise<boolean> {
+    const id = JOB_ID.test(given) ? await this.#latestOf(given, deadline) : given;
+    const prefix = ID.exec(id)?.[1];
+    if (prefix === undefined) return false;
+    const path = childOf(this.#path, id);
+    const stored = await readIfExists(this.#client, path, deadline);
+    if (stored === undefined) return false;
+    const entry = op.create(childOf(this.#entries, prefix), {
+      data: stored.data,
+      mode: "persistent-sequential",
+    });
+    const failure = stored.stat.numChildren > 0 ? [op.delete(childOf(path, FAILURE))] : [];
+    const deletions = [...failure, op.delete(path)];
+    const operations = isRetried ? [...deletions, entry] : deletions;
+    return retryWrite(this.#client, deadline, async (mayBeApplied) => {
+      for (;;) {
+        try {
+          await sendWrite(this.#client, deadline, (call) => this.#client.multi(operations, call));
+          return true;
+        } catch (error) {
+          if (!isCode(error, "NONODE")) throw error;
+          if ((error as KeeperError).index! < deletions.length) return mayBeApplied;
+          await ensurePersistent(this.#client, this.#entries, deadline);
+        }
+      }
+    });
+  }
+
+  /** Resolves with the id of a job's dead letter, or with "" if it has none. */
+  async #latestOf(jobId: string, deadline: Deadline): Promise<string> {
+    const listed = (await childrenIfExists(this.#client, this.#path, deadline)) ?? [];
+    const ids = listed.filter((id) => id.startsWith(`${jobId}-`));
+    return ids.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).at(-1) ?? "";
+  }
+
+  async #read(id: string, deadline: Deadline): Promise<DeadLetter<T> | undefined> {
+    const path = childOf(this.#path, id);
+    const [failure, stored] = await Promise.all(
+      [childOf(path, FAILURE), path].map((at) => readIfExists(this.#client, at, deadline)),
+    );
+    if (stored === undefined) return undefined;
+    const data = stored.data ?? new Uint8Array(0);
+    const { attempts = 0, error = "" } = (await unlessInvalid(() => JSON.parse(textOf(failure!.data)))) ?? {};
+    const value = await deadline.until(unlessInvalid(() => this.#format.decode(path, data)));
+    return { id, value, data, attempts, error, failedAtMs: stored.stat.ctime };
+  }
+}
+
+/** One damaged znode must not hide the other dead letters. */
+async function unlessInvalid<R>(decode: () => R | Promise<R>): Promise<R | undefined> {
+  try {
+    return await decode();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,150 @@
+import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
+import type { Client, GapEvent, Watch, WatchEvent } from "../../client/index.ts";
+import { nameOf, parentOf } from "../../protocol/path.ts";
+import { CollisionBackoff } from "../shared/collision-backoff.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import { retryAcrossSessions } from "../shared/retry.ts";
+import { childrenEnsured } from "../shared/znode-calls.ts";
+import { lockingPaths } from "./lock-item.ts";
+import type { Claimer } from "./queue-consumer.ts";
+import { kazooQueue, type QueueLayout } from "./queue-layout.ts";
+import { SortedNames } from "./sorted-names.ts";
+
+const NAME = /^(entry-\d{3})-(\d{13})-\d{10}$/;
+/** The most events that are kept while the worker is busy. */
+const EVENTS_MAX = 10_000;
+
+/** `entry-<ppp>-<due>-<seq>`, which sorts by priority and then by the time at which a job is due. */
+export function delayedLayout(dueMs = 0): QueueLayout {
+  return {
+    ...kazooQueue,
+    prefixOf: (priority) => `${kazooQueue.prefixOf(priority)}${String(dueMs).padStart(13, "0")}-`,
+    isItem: (name) => NAME.test(name),
+  };
+}
+
+/** A delayed job that is due and has no lock. */
+export interface DueJob {
+  readonly name: string;
+  /** The start of the names of all jobs with its priority. */
+  readonly prefix: string;
+  readonly dueMs: number;
+}
+
+/**
+ * One worker's view of the jobs that were added with a delay. They form a locking queue of their own, so consumers that
+ * know no delays cannot take one early. Their names cannot be guessed, so a recursive watch reports them.
+ */
+export class DelayedJobs {
+  readonly #client: Client;
+  readonly #path: string;
+  readonly #notify: () => void;
+  readonly #backoff = new CollisionBackoff();
+  readonly #skipped = new Set<string>();
+  #names = new SortedNames();
+  #locked = new Set<string>();
+  /** The events since the last claim, or undefined if the queue has to be listed. */
+  #events: WatchEvent[] | undefined;
+  #watch: Watch | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  /** @param notify called when a job may have become due */
+  constructor(client: Client, path: string, notify: () => void) {
+    this.#client = client;
+    this.#path = path;
+    this.#notify = notify;
+  }
+
+  /** Waits if a job is due and this worker has recently lost a race for one. */
+  async backOff(deadline: Deadline): Promise<void> {
+    if ((await this.first(deadline)) !== undefined) await this.#backoff.wait(deadline);
+  }
+
+  /** Resolves with undefined if the job was missed or skipped. */
+  async claim<R>(name: string, claimer: Claimer<R>): Promise<R | undefined> {
+    this.#backoff.started();
+    const claim = await claimer(name, false);
+    if (typeof claim === "object") {
+      this.#backoff.succeeded();
+      return claim.item;
+    }
+    if (claim === "skipped") this.#skipped.add(name);
+    else this.#backoff.collided();
+    // The event that explains a miss arrives before the reply, unless events were lost.
+    if (claim === "missed" && this.#events?.length === 0) this.#events = undefined;
+    return undefined;
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+    this.#client.unwatch(this.#path, this.invalidate);
+    void this.#watch?.close();
+  }
+
+  /** If no job is due, it sets the timer for the next one. */
+  async first(deadline: Deadline): Promise<DueJob | undefined> {
+    await this.#update(deadline);
+    clearTimeout(this.#timer);
+    let waitMs = Number.POSITIVE_INFINITY;
+    for (let name = this.#names.after(""); name !== undefined; name = this.#names.after(name)) {
+      if (this.#locked.has(name) || this.#skipped.has(name)) continue;
+      const [, priority, dueMs] = NAME.exec(name)!;
+      const leftMs = Number(dueMs) - Date.now();
+      if (leftMs <= 0) return { name, prefix: priority!, dueMs: Number(dueMs) };
+      waitMs = Math.min(waitMs, leftMs, TIMEOUT_MS_MAX);
+      // Sorts after all names with this priority.
+      name = `${priority}.`;
+    }
+    if (Number.isFinite(waitMs)) this.#timer = setTimeout(this.#notify, waitMs);
+    return undefined;
+  }
+
+  async #update(deadline: Deadline): Promise<void> {
+    while (this.#events === undefined) {
+      this.#events = [];
+      await this.#list(deadline).catch((error) => {
+        this.#events = undefined;
+        throw error;
+      });
+    }
+    const { items, locks } = lockingPaths(this.#path);
+    for (const { type, path } of this.#events.splice(0)) {
+      const parent = parentOf(path);
+      const name = nameOf(path);
+      const names = parent === items ? this.#names : parent === locks ? this.#locked : undefined;
+      if (parent === items) this.#skipped.delete(name);
+      if (type === "deleted") names?.delete(name);
+      else names?.add(name);
+    }
+  }
+
+  async #list(deadline: Deadline): Promise<void> {
+    const client = this.#client;
+    const path = this.#path;
+    if (this.#watch === undefined) {
+      const exists = () => client.exists(path, { ...deadline.options, watch: this.invalidate });
+      if ((await retryAcrossSessions(client, exists)) === null) return;
+      client.unwatch(path, this.invalidate);
+      const watch = () => client.watch(path, { ...deadline.options, mode: "persistent-recursive" });
+      this.#watch = await retryAcrossSessions(client, watch);
+      this.#watch.on((event) => this.#record(event));
+    }
+    const { items, locks } = lockingPaths(path);
+    const names = await childrenEnsured(client, items, deadline);
+    this.#names = new SortedNames(names.filter((name) => NAME.test(name)));
+    this.#locked = new Set(await childrenEnsured(client, locks, deadline));
+    this.#skipped.clear();
+  }
+
+  #record(event: WatchEvent | GapEvent): void {
+    if (event.type === "gap" || (this.#events?.length ?? 0) >= EVENTS_MAX) this.#events = undefined;
+    else if (NAME.test(nameOf(event.path))) this.#events?.push(event);
+    this.#notify();
+  }
+
+  /** Makes the next claim list the jobs, including those that were skipped. */
+  readonly invalidate = (): void => {
+    this.#events = undefined;
+    this.#notify();
+  };
+}

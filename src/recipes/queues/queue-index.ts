@@ -1,0 +1,125 @@
+import type { Stat } from "../../client/index.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import { creationCount, isCounterAtEnd } from "../shared/sequence-end.ts";
+import type { QueueReads } from "./queue-reads.ts";
+import { SortedNames } from "./sorted-names.ts";
+
+const SEQUENCE_DIGITS = 10;
+/** Testing for one name takes about as many bytes as listing this many. */
+const TEST_COST = 3;
+/** How many items are expected to be deleted during one round trip. */
+const LOOKAHEAD = 4;
+
+/** `contended` means that other consumers took items during the update, and `stale` that a new listing is required. */
+export type IndexUpdate = "current" | "contended" | "stale";
+
+/**
+ * A listing of a queue that is kept up to date without listing the items again. After an update it has every item that
+ * existed when the update began, so claiming its names in order is equivalent to claiming those of a new listing:
+ *
+ * - A name is removed only when a read shows that it is gone. The parent's Stat counts deletions but does not name them.
+ * - Every create that the Stat counts must be found under its sequence number, or the index is stale.
+ * - Every update lists the locks.
+ */
+export class QueueIndex {
+  readonly #reads: QueueReads;
+  readonly #names: SortedNames;
+  /** The names without their sequence numbers. Each priority has its own. */
+  readonly #prefixes: readonly string[];
+  /** The number of children that are not items. */
+  readonly #foreignCount: number;
+  /** The locks at the last read, and the items that were claimed since. */
+  #locked: Set<string>;
+  /** The latest claimed items that may still exist. Testing them in an update's first read usually saves the second. */
+  #claimed: string[] = [];
+  #stat: Stat;
+  /** The first sequence number that the index does not cover. */
+  #nextSequence: number;
+
+  constructor(reads: QueueReads, stat: Stat, names: readonly string[], locked: Set<string>) {
+    this.#reads = reads;
+    this.#names = new SortedNames(names);
+    this.#prefixes = [...new Set(names.map((name) => name.slice(0, -SEQUENCE_DIGITS)))];
+    this.#foreignCount = stat.numChildren - names.length;
+    this.#locked = locked;
+    this.#stat = stat;
+    this.#nextSequence = creationCount(stat);
+  }
+
+  /** The latest Stat of the items' parent. */
+  get stat(): Stat {
+    return this.#stat;
+  }
+
+  /** Yields the unlocked names in order. Some may have been deleted. */
+  *candidates(): Generator<string> {
+    for (const name of this.#names.all) if (!this.#locked.has(name)) yield name;
+  }
+
+  /** Returns the first `count` candidates that are not `skipped`. */
+  first(count: number, skipped: ReadonlySet<string>): string[] {
+    const names: string[] = [];
+    for (const name of this.candidates()) if (!skipped.has(name) && names.push(name) === count) break;
+    return names;
+  }
+
+  /** Records that this consumer or another one has taken an item. The next update verifies it. */
+  markClaimed(name: string): void {
+    this.#locked.add(name);
+    this.#claimed = [...this.#claimed, name].slice(-LOOKAHEAD);
+  }
+
+  /** Adds the new items, and removes deleted ones until the first candidate that is not `skipped` exists. */
+  async update(skipped: ReadonlySet<string>, deadline: Deadline): Promise<IndexUpdate> {
+    const deletedBefore = this.#deletedCount;
+    let existing = await this.#read([...this.#claimed, ...this.first(1, skipped)], deadline);
+    const takenCount = this.#takenCount;
+    let newCount = creationCount(this.#stat) - this.#nextSequence;
+    for (let lookahead = LOOKAHEAD; existing !== undefined && newCount >= 0; lookahead *= 2) {
+      const [head] = this.first(1, skipped);
+      const isHeadKnown = head === undefined || existing.has(head) || this.#deletedCount === 0;
+      if (isHeadKnown && newCount === 0) return this.#takenCount > takenCount ? "contended" : "current";
+
+      const count = isHeadKnown ? 1 : Math.max(0, this.#deletedCount - deletedBefore) + lookahead;
+      if ((count + newCount * this.#prefixes.length) * TEST_COST > this.#stat.numChildren) break;
+      const guessed = this.#nextNames(newCount);
+      existing = await this.#read([...this.first(count, skipped), ...guessed], deadline);
+      const knownCount = this.#names.all.length;
+      for (const name of guessed) if (existing?.has(name)) this.#names.add(name);
+      // A missing item has been deleted or has a new priority, and only a listing shows which.
+      if (this.#names.all.length !== knownCount + newCount) break;
+      this.#nextSequence += newCount;
+      newCount = 0;
+    }
+    return "stale";
+  }
+
+  /** The number of deletions whose names are not known yet. */
+  get #deletedCount(): number {
+    const newCount = creationCount(this.#stat) - this.#nextSequence;
+    return this.#names.all.length + this.#foreignCount + newCount - this.#stat.numChildren;
+  }
+
+  /** The number of children that are locked or have ever been deleted. */
+  get #takenCount(): number {
+    return creationCount(this.#stat) - this.#stat.numChildren + this.#locked.size;
+  }
+
+  #nextNames(count: number): string[] {
+    const suffixes = Array.from({ length: count }, (_, at) =>
+      String(this.#nextSequence + at).padStart(SEQUENCE_DIGITS, "0"),
+    );
+    return this.#prefixes.flatMap((prefix) => suffixes.map((suffix) => prefix + suffix));
+  }
+
+  /** Refreshes the Stat and the locks. Resolves with the `names` that exist, or with undefined if the index is stale. */
+  async #read(names: readonly string[], deadline: Deadline): Promise<ReadonlySet<string> | undefined> {
+    const sample = await this.#reads.sample(names, deadline);
+    if (sample?.stat.czxid !== this.#stat.czxid || sample.stat.pzxid < this.#stat.pzxid) return undefined;
+    this.#stat = sample.stat;
+    this.#locked = sample.locked;
+    this.#claimed = this.#claimed.filter((name) => sample.locked.has(name));
+    for (const name of names) if (!sample.existing.has(name)) this.#names.delete(name);
+    return isCounterAtEnd(sample.stat) ? undefined : sample.existing;
+  }
+}

@@ -1,0 +1,382 @@
+import {
+  integer,
+  lenient,
+  type OptionsOf,
+  oneOf,
+  options,
+  type Schema,
+  typed,
+} from "../../base/arguments/index.ts";
+import { Emitter } from "../../base/emitter.ts";
+import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
+import { type Client, DeadlineError, type Zxid } from "../../client/index.ts";
+import { nameOf } from "../../protocol/path.ts";
+import { LostError } from "../holds/lost-error.ts";
+import { selfCheckingSignal } from "../holds/self-checking-signal.ts";
+import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { type ErrorSink, report } from "../shared/report.ts";
+import { isEnded, isSessionExpired, isSessionRenewed, outcomeOf } from "../shared/retry.ts";
+import type { ValueOptions } from "../shared/value-format.ts";
+import { Wakeup } from "../shared/wakeup.ts";
+import type { DeadLetters } from "./dead-letters.ts";
+import { isSuspect, recordFailure, recordStart } from "./interruptions.ts";
+import { type AttemptKind, Isolation } from "./isolation.ts";
+import { JobSource, type TakenJob } from "./job-source.ts";
+
+const duration: Schema<number> = integer({ from: 1, to: TIMEOUT_MS_MAX - 1, unit: "ms" });
+
+type TimeLimit<T> = number | ((value: T) => number | undefined);
+
+const timeLimit = typed<TimeLimit<never>>(
+  `a whole number of ms, 1 … ${TIMEOUT_MS_MAX - 1}, or a function`,
+  (value) =>
+    typeof value === "number"
+      ? Number.isInteger(value) && value >= 1 && value < TIMEOUT_MS_MAX
+      : typeof value === "function",
+);
+
+const BACKOFF = options({
+  /** The delay after the first failure. Default: 1000. */
+  initialMs: duration.default(1000),
+  /** The longest delay. Default: 60000, or `initialMs` if that is longer. */
+  maxMs: duration,
+});
+
+export const WORK = options({
+  /** How many jobs this worker handles at a time. Default: 1. */
+  concurrency: integer({ from: 1 }).default(1),
+  /** How often a job is tried before it becomes a dead letter. Default: 5. */
+  attemptsMax: integer({ from: 1 }).default(5),
+  /** The delay before a job's next attempt. It doubles each time. Default: `{ initialMs: 1000, maxMs: 60000 }`. */
+  backoff: BACKOFF.defaultText("`{ initialMs: 1000, maxMs: 60000 }`"),
+  /**
+   * The time limit of an attempt, or a function that returns it for a job's value. When it passes, `job.signal` aborts
+   * and the attempt has failed. Default: no limit.
+   */
+  timeoutMs: lenient(timeLimit.defaultText("no limit")),
+  /**
+   * What to do with a job that this worker's schema or codec rejects: make it a "dead" letter, "leave" it to other
+   * workers, or "wait" for them until the queue has been idle for five minutes. Default: "wait".
+   */
+  onInvalid: lenient(oneOf("wait", "leave", "dead").defaultText('"wait"')),
+});
+/** Options for {@link WorkerQueue.work}. Give all workers of a queue the same `attemptsMax` and `backoff`. */
+export interface WorkOptions<T = unknown> extends OptionsOf<typeof WORK> {
+  /**
+   * The time limit of an attempt, or a function that returns it for a job's value. When it passes, `job.signal` aborts
+   * and the attempt has failed. Default: no limit.
+   */
+  readonly timeoutMs?: TimeLimit<T> | undefined;
+}
+
+/** One attempt at a job. */
+export interface Job {
+  /** The id that `put` resolved with. */
+  readonly id: string;
+  /** The number of this attempt, starting at 1. It includes attempts by workers that crashed. */
+  readonly attempt: number;
+  /** Aborted when another worker may take the job, at `timeoutMs`, or when `stop` gives up waiting for it. */
+  readonly signal: AbortSignal;
+  /** A number that increases with each attempt. See {@link Hold.fencingToken}. */
+  readonly fencingToken: Zxid;
+}
+
+/** Processes a job. If it throws or rejects, the attempt has failed. */
+export type JobHandler<T> = (value: T, job: Job) => unknown;
+
+/**
+ * The end of an attempt. A `failed` job is tried again, and a `dead` one has become a dead letter. If the handler
+ * succeeded after the job's lock was lost, the attempt has `failed` with a {@link LostError}.
+ */
+export type WorkerEvent =
+  | { readonly type: "completed"; readonly id: string; readonly attempt: number }
+  | {
+      readonly type: "failed" | "dead";
+      readonly id: string;
+      readonly attempt: number;
+      readonly error: unknown;
+    };
+
+/** What a worker needs of its queue. */
+interface WorkerContext<T> {
+  readonly client: Client;
+  readonly path: string;
+  readonly deadLetters: DeadLetters<T>;
+  readonly options: ValueOptions<T> & ErrorSink;
+}
+
+interface Failure {
+  readonly error: unknown;
+  /** Whether the attempt was aborted before it failed, so that the job is not at fault. */
+  readonly wasAborted: boolean;
+}
+
+/** How long a worker waits after an unexpected error, such as NOAUTH, before it tries the same step again. */
+const ERROR_PAUSE_MS = 1000;
+/** How long `stop` waits for a connection, to record the results of the last attempts. */
+const RECONNECT_MS = 2000;
+/** How long a job that this process cannot admit stays locked, before other processes get a chance to take it. */
+const POSTPONE_MS = 5000;
+
+/** A crash interrupts the jobs of all queues in the process, so its workers share this. */
+const ISOLATION = new Isolation();
+
+/**
+ * Takes jobs from a {@link WorkerQueue} and runs a handler for each, until it is stopped or its client is closed.
+ *
+ * The version of a job's znode counts its attempts. A job stays locked during its backoff, but does not count towards
+ * the concurrency. The queue therefore needs no znodes that a kazoo consumer would leave behind.
+ */
+export class QueueWorker<T = unknown> implements AsyncDisposable {
+  readonly #queue: WorkerContext<T>;
+  readonly #handler: JobHandler<T>;
+  readonly #concurrency: number;
+  readonly #attemptsMax: number;
+  readonly #backoff: { readonly initialMs: number; readonly maxMs: number };
+  readonly #timeoutMs: TimeLimit<T> | undefined;
+  readonly #events = new Emitter<WorkerEvent>();
+  readonly #slotFreed = new Wakeup();
+  /** Has a controller for each attempt that is running. */
+  readonly #running = new Set<AbortController>();
+  /** Has a controller for each job in its backoff. */
+  readonly #delayed = new Set<AbortController>();
+  /** Has a promise for each handler that is running. */
+  readonly #handlers = new Set<Promise<unknown>>();
+  readonly #stop = new AbortController();
+  readonly #done: Promise<void>;
+
+  /** @internal */
+  constructor(queue: WorkerContext<T>, handler: JobHandler<T>, options: WorkOptions<T>) {
+    const { concurrency, attemptsMax, backoff, timeoutMs, onInvalid } = WORK.read(
+      options,
+      "WorkerQueue.work",
+    );
+    this.#queue = queue;
+    this.#handler = handler;
+    this.#concurrency = concurrency;
+    this.#attemptsMax = attemptsMax;
+    const { initialMs, maxMs = Math.max(60_000, initialMs) } = BACKOFF.read(backoff, "WorkerQueue.work");
+    this.#backoff = { initialMs, maxMs };
+    this.#timeoutMs = timeoutMs as TimeLimit<T> | undefined;
+    this.#done = this.#takeJobs(new JobSource(queue.client, queue.path, queue.options, onInvalid ?? "wait"));
+  }
+
+  /** Calls `listener` with a {@link WorkerEvent} after each attempt. Returns a function that removes the listener. */
+  on(listener: (event: WorkerEvent) => void): () => void {
+    return this.#events.on(listener);
+  }
+
+  /**
+   * Stops taking jobs, and resolves once the running ones have ended. If the wait times out or is aborted, it aborts
+   * their signals and rejects. Each job stays locked until its handler returns or the client is closed. Without a
+   * connection it waits two more seconds at most, and a job whose result is not recorded by then may run again.
+   */
+  async stop(options: WaitOptions = {}): Promise<void> {
+    const deadline = startDeadline(`stopping a worker of ${this.#queue.path}`, options, "QueueWorker.stop");
+    this.#stop.abort();
+    for (const delay of this.#delayed) delay.abort();
+    try {
+      await deadline.until(this.#stopped());
+    } catch (error) {
+      for (const attempt of this.#running) attempt.abort(error);
+      throw error;
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #stopped(): Promise<void> {
+    for (;;) {
+      await Promise.allSettled(this.#handlers);
+      try {
+        return await new Deadline("stopping", { deadlineMs: RECONNECT_MS }).until(this.#done);
+      } catch {
+        if (this.#handlers.size === 0 && this.#queue.client.state !== "connected") return;
+      }
+    }
+  }
+
+  async #takeJobs(source: JobSource<T>): Promise<void> {
+    const { client, path } = this.#queue;
+    const { signal } = this.#stop;
+    const deadline = new Deadline(`working on ${path}`, { signal });
+    const tasks = new Set<Promise<void>>();
+    const releaseAfter = (job: TakenJob<T>, work: Promise<void>): void => {
+      const task: Promise<void> = work
+        .then(() => job.release())
+        .catch((error) => this.#report(error))
+        .then(() => void tasks.delete(task));
+      tasks.add(task);
+    };
+    while (!signal.aborted) {
+      try {
+        while (this.#running.size >= this.#concurrency) await this.#slotFreed.wait(deadline);
+        const job = await source.take(deadline);
+        // The last attempt's worker may have stopped during the backoff. Both times are the servers', so clocks may differ.
+        const delayMs = this.#backoffAfter(job.stat.version);
+        const leftMs = Math.min(delayMs, job.stat.mtime + delayMs - job.takenAtMs);
+        const kind = this.#nextAttemptOf(job);
+        const leave = leftMs > 0 ? undefined : ISOLATION.admit(this, kind);
+        if (leave === undefined) {
+          releaseAfter(job, leftMs > 0 ? this.#delay(job, leftMs) : this.#postpone(job, kind));
+          continue;
+        }
+        const runsAlone = kind === "suspect" || kind === "extra";
+        if (runsAlone) await this.#idle(deadline);
+        releaseAfter(job, this.#process(job, leave));
+        if (runsAlone) await this.#idle(deadline);
+      } catch (error) {
+        if (signal.aborted || isEnded(error) || (isSessionExpired(error) && !isSessionRenewed(client, error)))
+          break;
+        this.#report(error);
+        await deadline.pause(ERROR_PAUSE_MS).catch(() => {});
+      }
+    }
+    source.close();
+    await Promise.all(tasks);
+  }
+
+  #nextAttemptOf({ stat }: TakenJob<T>): AttemptKind {
+    if (stat.version === 0) return "first";
+    if (stat.version === this.#attemptsMax) return "extra";
+    return stat.version < this.#attemptsMax && isSuspect(stat) ? "suspect" : "retry";
+  }
+
+  /** Resolves once no attempt is running, or the worker stops. */
+  async #idle(deadline: Deadline): Promise<void> {
+    // A handler that ignores its signal must not stall the worker.
+    while (!this.#stop.signal.aborted && [...this.#running].some(({ signal }) => !signal.aborted))
+      await this.#slotFreed.wait(deadline).catch(() => {});
+  }
+
+  /** Keeps a job locked without a slot, as in a backoff, so that the worker takes the jobs behind it. */
+  async #postpone(job: TakenJob<T>, kind: AttemptKind): Promise<void> {
+    const delay = new AbortController();
+    const off = ISOLATION.onAdmissible(this, kind, () => delay.abort());
+    await this.#delay(job, POSTPONE_MS, delay);
+    off();
+  }
+
+  /** Runs an attempt and its backoff, and never rejects. It occupies a slot before it returns. */
+  async #process(job: TakenJob<T>, leave: () => void): Promise<void> {
+    if (this.#stop.signal.aborted) return leave();
+    const attempt = new AbortController();
+    const ended = (): void => {
+      leave();
+      this.#slotFreed.notify();
+    };
+    attempt.signal.addEventListener("abort", ended);
+    this.#running.add(attempt);
+    const backoffMs = await this.#attempt(job, attempt).catch((error) => {
+      this.#report(error);
+      return ERROR_PAUSE_MS;
+    });
+    this.#running.delete(attempt);
+    ended();
+    if (backoffMs > 0) await this.#delay(job, backoffMs);
+  }
+
+  /** Resolves with the time for which the job has to stay locked. */
+  async #attempt(job: TakenJob<T>, controller: AbortController): Promise<number> {
+    const { value: decoded, signal: held, fencingToken } = job;
+    const attempts = job.stat.version;
+    if ("error" in decoded) return this.#moveToDeadLetters(job, attempts, decoded.error);
+    // If the last attempt was interrupted, the job gets one more. The limit stops a job that crashes every worker.
+    if (attempts > this.#attemptsMax)
+      return this.#moveToDeadLetters(job, attempts, new Error("its worker crashed or lost its connection"));
+    held.addEventListener("abort", () => controller.abort(held.reason), { once: true });
+    if (held.aborted) return 0;
+    const { client } = this.#queue;
+    // The writes are pipelined, so that another job's crash is unlikely to separate them.
+    const [isCounted] = await Promise.all([job.incrementVersion(), recordStart(client, job)]);
+    if (!isCounted || held.aborted) return 0;
+    const ended = { id: nameOf(job.path), attempt: attempts + 1 };
+    const signal = selfCheckingSignal(controller.signal, () => void held.aborted);
+    const failure = await this.#handle(decoded.value, { ...ended, signal, fencingToken }, controller);
+    if (failure !== undefined) {
+      const { error, wasAborted } = failure;
+      if (ended.attempt >= this.#attemptsMax && !wasAborted)
+        return this.#moveToDeadLetters(job, ended.attempt, error);
+      this.#events.emit({ type: "failed", ...ended, error });
+      if (!held.aborted) await recordFailure(client, job);
+      return this.#backoffAfter(ended.attempt);
+    }
+    const isCompleted = await job.consume().catch((error) => {
+      // An unknown outcome also means that the lock has ended with the session, so another worker may have run the job.
+      if (!isSessionExpired(error) && outcomeOf(error) !== "unknown") throw error;
+    });
+    if (isCompleted) this.#events.emit({ type: "completed", ...ended });
+    else this.#reportLoss(job, ended.attempt);
+    return 0;
+  }
+
+  /** Runs the handler within the time limit. Resolves with undefined if it succeeds. */
+  async #handle(value: T, job: Job, controller: AbortController): Promise<Failure | undefined> {
+    const limit = this.#timeoutMs;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const handled = new Promise<Failure | undefined>((resolve) => {
+      const fail = (error: unknown): void => resolve({ error, wasAborted: job.signal.aborted });
+      const timeOut = (timeoutMs: number): void => {
+        const error = new DeadlineError(
+          `the job ${job.id} exceeded its time limit of ${timeoutMs} ms`,
+          "unknown",
+        );
+        fail(error);
+        controller.abort(error);
+      };
+      const run = async (): Promise<unknown> => {
+        const timeoutMs = typeof limit === "function" ? limit(value) : limit;
+        if (timeoutMs !== undefined) {
+          duration.check(timeoutMs, "WorkerQueue.work", "the result of timeoutMs");
+          timer = setTimeout(timeOut, timeoutMs, timeoutMs);
+        }
+        return this.#handler(value, job);
+      };
+      run().then(() => resolve(undefined), fail);
+    });
+    this.#handlers.add(handled);
+    await handled;
+    clearTimeout(timer);
+    this.#handlers.delete(handled);
+    return handled;
+  }
+
+  async #moveToDeadLetters(job: TakenJob<T>, attempt: number, error: unknown): Promise<0> {
+    const what = `${job.path} has become a dead letter`;
+    if (await this.#queue.deadLetters.add(job, attempt, error, new Deadline(what)))
+      this.#announce(what, { type: "dead", id: nameOf(job.path), attempt, error });
+    else if (attempt > job.stat.version) this.#reportLoss(job, attempt);
+    return 0;
+  }
+
+  #reportLoss({ path, signal }: TakenJob<T>, attempt: number): void {
+    const error: unknown = signal.aborted ? signal.reason : new LostError(path, "deleted");
+    this.#announce(`${path} may run again`, { type: "failed", id: nameOf(path), attempt, error });
+  }
+
+  /** Emits an event that must not go unnoticed, or reports its error if there is no listener. */
+  #announce(what: string, event: WorkerEvent & { readonly error: unknown }): void {
+    if (this.#events.hasListeners) this.#events.emit(event);
+    else report(what, event.error, this.#queue.options);
+  }
+
+  #backoffAfter(attempts: number): number {
+    const { initialMs, maxMs } = this.#backoff;
+    return attempts === 0 ? 0 : Math.min(maxMs, initialMs * 2 ** (attempts - 1));
+  }
+
+  /** Waits, unless the worker stops or the lock is lost. */
+  async #delay(item: TakenJob<T>, delayMs: number, delay = new AbortController()): Promise<void> {
+    if (this.#stop.signal.aborted || item.signal.aborted) return;
+    item.signal.addEventListener("abort", () => delay.abort(), { once: true });
+    this.#delayed.add(delay);
+    await new Deadline("a backoff", { signal: delay.signal }).pause(delayMs).catch(() => {});
+    this.#delayed.delete(delay);
+  }
+
+  #report(error: unknown): void {
+    report(`a worker of ${this.#queue.path}`, error, this.#queue.options);
+  }
+}

@@ -1,0 +1,138 @@
+import {
+  type CallOptions,
+  type Client,
+  type KeeperError,
+  op,
+  type Stat,
+  type WriteOp,
+  type Zxid,
+} from "../../client/index.ts";
+import { isCode } from "../../protocol/is-code.ts";
+import { Hold } from "../holds/hold.ts";
+import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import type { OwnedZnode } from "../shared/deletion.ts";
+import { isInterrupted, outcomeOf } from "../shared/retry.ts";
+import { identify, keepOutcomeOf, writeTo } from "../shared/writes.ts";
+
+/** An item as it was read after locking it. */
+interface Entry<T> {
+  readonly path: string;
+  readonly data: Uint8Array;
+  readonly value: T;
+  readonly stat: Stat;
+}
+
+/** An item that this process has locked. `await using` returns it to the queue unless it was consumed. */
+export class TakenItem<T = Uint8Array> implements AsyncDisposable {
+  /** The item's data, which is empty if the znode has none. */
+  readonly data: Uint8Array;
+  /** The decoded item, or its data if the queue has no codec or schema. */
+  readonly value: T;
+  /** The item's znode. */
+  readonly path: string;
+  /** @internal The Stat of the item's znode when it was taken. */
+  readonly stat: Stat;
+  /** @internal When it was taken, by the servers' clock. */
+  readonly takenAtMs: number;
+  readonly #client: Client;
+  readonly #hold: Hold;
+  /** The version that a worker has written. A new item has another, even if it has this name after a deletion. */
+  #version: number | undefined;
+  /** The error of an attempt to consume that may have been applied, until a call has found out. */
+  #unanswered: unknown;
+
+  /** @internal */
+  constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode) {
+    this.value = value;
+    this.stat = stat;
+    this.takenAtMs = lock.stat.ctime;
+    this.data = data;
+    this.path = path;
+    this.#client = client;
+    this.#hold = new Hold(client, lock);
+  }
+
+  /** Aborted with a `LostError` when the lock may have been lost, so that another consumer could take the item. */
+  get signal(): AbortSignal {
+    return this.#hold.signal;
+  }
+
+  /** A number that increases each time this item is taken. See {@link Hold.fencingToken}. */
+  get fencingToken(): Zxid {
+    return this.#hold.fencingToken;
+  }
+
+  /**
+   * Marks the item as processed by removing it from the queue, and resolves with true. Resolves with false if the lock
+   * was released, deleted or lost with the session. Another consumer may then process the item, or have done so.
+   * @throws ConnectionError with `outcome: "unknown"` if the reply was lost, the session has ended and the item is
+   *   gone. Either this call or another consumer removed it.
+   */
+  async consume(options: WaitOptions = {}): Promise<boolean> {
+    return this.consumeWith([], startDeadline(`consuming ${this.path}`, options, "TakenItem.consume"));
+  }
+
+  /** @internal Like {@link consume}, with further operations in the same txn. */
+  async consumeWith(operations: readonly WriteOp[], deadline: Deadline): Promise<boolean> {
+    const hold = this.#hold;
+    if (hold.isReleased || (hold.isDeleted && this.#unanswered === undefined)) {
+      hold.detach();
+      return false;
+    }
+    const txn = [
+      op.delete(hold.path, { version: 0 }),
+      op.delete(this.path, { version: this.#version }),
+      ...operations,
+    ];
+    const send = (call: CallOptions): Promise<void> =>
+      hold.releaseBy(this.#client.multi(txn, call)).catch((error) => {
+        if (outcomeOf(error) === "unknown") this.#unanswered = error;
+        throw error;
+      });
+    const guard = { isCurrent: hold.isHeld, session: hold.znode.stat.ephemeralOwner };
+    try {
+      if ((await writeTo(this.#client, hold.znode, guard, deadline, send)) === "written") return true;
+    } catch (error) {
+      const isReplaced = isCode(error, "BADVERSION") && (error as KeeperError).index === 1;
+      if (!isReplaced) throw error;
+    }
+    const hadSession = hold.isOurSession;
+    const unanswered = this.#unanswered;
+    const item =
+      unanswered === undefined
+        ? this
+        : await identify(this.#client, this.path, deadline).catch(keepOutcomeOf(unanswered));
+    if (hadSession) await deadline.until(hold.release()).catch(() => {});
+    if (item?.stat.czxid === this.stat.czxid) return false;
+    // The item is gone. While our session and its lock lasted, no other consumer can have removed it.
+    if (hadSession) return true;
+    throw unanswered;
+  }
+
+  /** @internal Increments the version of the item's znode. Resolves with false if the item is no longer ours. */
+  async incrementVersion(): Promise<boolean> {
+    const operations = [
+      op.check(this.#hold.path),
+      op.set(this.path, this.data, { version: this.stat.version }),
+    ];
+    // Any loss of the connection ends the hold, so a write whose reply was lost is not repeated.
+    if (!this.#hold.isHeld) return false;
+    try {
+      await this.#client.multi(operations, { deadlineMs: Number.POSITIVE_INFINITY });
+      this.#version = this.stat.version + 1;
+      return this.#hold.isHeld;
+    } catch (error) {
+      if (isCode(error, "NONODE", "BADVERSION") || isInterrupted(this.#client, error)) return false;
+      throw error;
+    }
+  }
+
+  /** Unlocks the item without removing it, so that another consumer can take it. */
+  release(): Promise<void> {
+    return this.#hold.release();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+}

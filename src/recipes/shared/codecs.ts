@@ -1,0 +1,28 @@
+import { string } from "../../base/arguments/index.ts";
+import { decodeJson, decodeText, encodeJson } from "../../base/values/codecs.ts";
+import { utf8 } from "./znode-path.ts";
+
+/** Converts between a value and the bytes stored in a znode. */
+export interface ValueCodec<T> {
+  /** Encodes a value. If it throws, the call rejects with that error and nothing is written. */
+  readonly encode: (value: T) => Uint8Array;
+  /** Decodes a value. A cache or a configuration does not call it for an empty znode. */
+  readonly decode: (data: Uint8Array) => T;
+}
+
+/** Stores strings as UTF-8, and reads them as `getText` does. */
+export const textCodec: ValueCodec<string> = {
+  encode(value) {
+    string.check(value, "textCodec", "value");
+    return utf8(value);
+  },
+  decode: (data) => decodeText("", data),
+};
+
+/** Returns the codec that stores values as `setJson` does. `T` is not checked; use a `schema` for that. */
+export function jsonCodec<T = unknown>(): ValueCodec<T> {
+  return {
+    encode: (value) => utf8(encodeJson(value, "jsonCodec")),
+    decode: (data) => decodeJson("", data) as T,
+  };
+}
