@@ -83,7 +83,7 @@ export { type RunResult, ScheduledJob, type ScheduledJobOptions } from "./schedu
 export type { Layout } from "./shared/argument-schemas.ts";
 export { jsonCodec, textCodec, type ValueCodec } from "./shared/codecs.ts";
 export type { WaitOptions } from "./shared/deadline.ts";
-export type { ErrorListener, ErrorOptions } from "./shared/report.ts";
+export type { ErrorListener, ErrorOptions, ReportOptions, WarningListener } from "./shared/report.ts";
 export type { ValueOptions } from "./shared/value-format.ts";
 export { TwoPhaseCommit, type Vote } from "./transactions/two-phase-commit.ts";
 export { AtomicLong, type AtomicLongOptions } from "./values/atomic-long.ts";

@@ -35,7 +35,8 @@ export class Rendezvous {
 
   /** Resolves with our znode once the group is complete. A waiting member whose znode is deleted joins again. */
   async join(newMember: () => OwnedZnodeOptions, deadline: Deadline): Promise<OwnedZnode> {
-    const attempt = () => retryAcrossSessions(this.#client, () => this.#joinOnce(newMember(), deadline));
+    const attempt = () =>
+      retryAcrossSessions(this.#client, () => this.#joinOnce(newMember(), deadline), deadline);
     for (;;) {
       const own = await resumeAfterDenial(this.#client, deadline, attempt);
       if (own !== undefined) return own;
@@ -75,7 +76,11 @@ export class Rendezvous {
       wakeup.notify();
     };
     const readFlag = () =>
-      retryAcrossSessions(client, () => client.exists(this.flagPath, { watch, ...deadline.options }));
+      retryAcrossSessions(
+        client,
+        () => client.exists(this.flagPath, { watch, ...deadline.options }),
+        deadline,
+      );
     let own: OwnedZnode | undefined;
     try {
       // Set the watch before creating our znode, so that we cannot miss the flag when our znode completes the group.

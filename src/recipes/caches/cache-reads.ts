@@ -23,8 +23,10 @@ export async function loadChildren(
   try {
     if (stat.numChildren <= STEP_ZNODES) {
       // One unreadable child fails this call, whereas the reads below have a result for each child.
-      const all = await retryAcrossSessions(client, () =>
-        client.childrenWithData(path, deadline.options),
+      const all = await retryAcrossSessions(
+        client,
+        () => client.childrenWithData(path, deadline.options),
+        deadline,
       ).catch(ignoreCode("NOAUTH"));
       if (all !== undefined)
         return await keep(
@@ -33,7 +35,11 @@ export async function loadChildren(
     }
     const read = async (names: string[]): Promise<void> => {
       const paths = names.map((name) => childOf(path, name));
-      const results = await retryAcrossSessions(client, () => client.getMany(paths, deadline.options));
+      const results = await retryAcrossSessions(
+        client,
+        () => client.getMany(paths, deadline.options),
+        deadline,
+      );
       const nodes: CachedNode[] = [];
       for (const [at, result] of results.entries()) {
         if (result.isOk) nodes.push({ path: paths[at]!, data: result.data, stat: result.stat });
@@ -43,15 +49,19 @@ export async function loadChildren(
       await keep(nodes);
     };
     let cursor: string | undefined;
-    await retryAcrossSessions(client, async () => {
-      for await (const page of readAhead(
-        client.childrenPages(path, { ...deadline.options, pageSize: PAGE_SIZE, cursor }),
-      )) {
-        // With two requests in flight, the server reads one part while the other is decoded here.
-        await inParallel(batches(page.children, HALF_STEPS), read, 2);
-        cursor = page.cursor;
-      }
-    });
+    await retryAcrossSessions(
+      client,
+      async () => {
+        for await (const page of readAhead(
+          client.childrenPages(path, { ...deadline.options, pageSize: PAGE_SIZE, cursor }),
+        )) {
+          // With two requests in flight, the server reads one part while the other is decoded here.
+          await inParallel(batches(page.children, HALF_STEPS), read, 2);
+          cursor = page.cursor;
+        }
+      },
+      deadline,
+    );
   } catch (error) {
     if (!isCode(error, "NONODE")) throw error;
   }
@@ -65,5 +75,5 @@ export async function listChildren(client: Client, path: string, deadline: Deadl
       pages.push(children);
     return pages.flat();
   };
-  return (await retryAcrossSessions(client, list).catch(ignoreCode("NONODE"))) ?? [];
+  return (await retryAcrossSessions(client, list, deadline).catch(ignoreCode("NONODE"))) ?? [];
 }

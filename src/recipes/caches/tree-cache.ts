@@ -95,7 +95,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
       // Add the watch before reading, so that no change during the initial load is missed. The signal closes it.
       const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
       const add = () => this.#client.watch(this.path, { mode, ...limit.options });
-      (await retryAcrossSessions(this.#client, add)).on((event) => this.#onEvent(event));
+      (await retryAcrossSessions(this.#client, add, deadline)).on((event) => this.#onEvent(event));
       await this.#refreshes.run(load, limit);
     };
     await this.#lifecycle.open(work, () => isLoaded, deadline);

@@ -44,7 +44,7 @@ export class Campaign {
     this.#base = base;
     this.#lifecycle = lifecycle;
     this.#options = options;
-    const rules = electionRules(options.kind, (error) => lifecycle.report(error));
+    const rules = electionRules(options.kind, (warning) => lifecycle.warn(warning));
     this.#contention = new Contention(client, base, rules, this.id);
   }
 
@@ -146,7 +146,7 @@ export class Campaign {
   async #reportTwin(deadline: Deadline): Promise<void> {
     const ids = await this.#contention.contenderTexts(deadline, COMPARED_MAX).catch(ignoreCode("NOAUTH"));
     if ((ids ?? []).filter((id) => id === this.id).length > 1)
-      this.#lifecycle.report(twinError(`the id ${JSON.stringify(this.id)}`, "Only one of them leads"));
+      this.#lifecycle.warn(twinError(`the id ${JSON.stringify(this.id)}`, "Only one of them leads"));
   }
 
   /**

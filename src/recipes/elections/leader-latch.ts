@@ -5,14 +5,14 @@ import { HOLD, type Hold } from "../holds/hold.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { Lifecycle } from "../shared/lifecycle.ts";
-import { ERRORS } from "../shared/report.ts";
+import { REPORTS } from "../shared/report.ts";
 import { Campaign } from "./campaign.ts";
 
 export const LEADER_LATCH = options({
   /** The id under which this candidate appears in {@link LeaderLatch.participants}. Default: a random UUID. */
   id: string.defaultText("a random UUID"),
   ...HOLD.fields,
-  ...ERRORS.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link LeaderLatch}. */
 export interface LeaderLatchOptions extends OptionsOf<typeof LEADER_LATCH> {}
@@ -49,8 +49,8 @@ export class LeaderLatch implements AsyncDisposable {
 
   constructor(client: Client, path: string, options: LeaderLatchOptions = {}) {
     checkClientAndPath("LeaderLatch", client, path);
-    const { id, onSuspended, onError } = LEADER_LATCH.read(options, "LeaderLatch");
-    this.#lifecycle = new Lifecycle(client, `the leader latch of ${path}`, { onError });
+    const { id, onSuspended, onError, onWarning } = LEADER_LATCH.read(options, "LeaderLatch");
+    this.#lifecycle = new Lifecycle(client, `the leader latch of ${path}`, { onError, onWarning });
     this.#campaign = new Campaign(client, path, this.#lifecycle, { id, onSuspended, kind: "latch" });
     this.path = path;
     this.id = this.#campaign.id;

@@ -12,7 +12,7 @@ import { HOLD, type Hold } from "../holds/hold.ts";
 import { checkClientAndPath, layout } from "../shared/argument-schemas.ts";
 import { Deadline } from "../shared/deadline.ts";
 import { Lifecycle } from "../shared/lifecycle.ts";
-import { ERRORS } from "../shared/report.ts";
+import { ERRORS, WARNINGS } from "../shared/report.ts";
 import { isEnded, isSessionExpired } from "../shared/retry.ts";
 import { Campaign } from "./campaign.ts";
 
@@ -22,8 +22,9 @@ export const LEADER_SELECTOR = options({
   /** "curator" interoperates with Curator's LeaderSelector, and "kazoo" with kazoo's Election. Default: "curator". */
   layout,
   ...HOLD.fields,
-  /** Called with problems that do not end `run`, such as a mixture of elections. Default: logs a warning. */
+  /** Called with failures that do not end `run`, such as a denied request. Default: logs a warning. */
   onError: lenient(ERRORS.fields.onError),
+  ...WARNINGS.fields,
 });
 /** Options for {@link LeaderSelector}. */
 export interface LeaderSelectorOptions extends OptionsOf<typeof LEADER_SELECTOR> {}
@@ -60,8 +61,8 @@ export class LeaderSelector implements AsyncDisposable {
 
   constructor(client: Client, path: string, options: LeaderSelectorOptions = {}) {
     checkClientAndPath("LeaderSelector", client, path);
-    const { id, layout, onSuspended, onError } = LEADER_SELECTOR.read(options, "LeaderSelector");
-    this.#lifecycle = new Lifecycle(client, `the leader selector of ${path}`, { onError });
+    const { id, layout, onSuspended, onError, onWarning } = LEADER_SELECTOR.read(options, "LeaderSelector");
+    this.#lifecycle = new Lifecycle(client, `the leader selector of ${path}`, { onError, onWarning });
     this.#campaign = new Campaign(client, path, this.#lifecycle, { id, onSuspended, kind: layout });
     this.path = path;
     this.id = this.#campaign.id;

@@ -5,7 +5,7 @@ import { childOf } from "../../protocol/path.ts";
 import { checkClientAndPath, count, number } from "../shared/argument-schemas.ts";
 import { inTurn } from "../shared/conflicts.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
-import { ERRORS, report, sharedIdentityError } from "../shared/report.ts";
+import { ERRORS, sharedIdentityError, WARNINGS, warn } from "../shared/report.ts";
 import { retry, retryAcrossSessions } from "../shared/retry.ts";
 import { retryWrite, sendWrite, settlesSoon } from "../shared/writes.ts";
 import { childrenIfExists } from "../shared/znode-calls.ts";
@@ -30,6 +30,8 @@ export const LEASE = options({
    */
   wallClock: callable<() => number>().defaultText("the system's clock"),
   /** Called if another participant renews the lease with the same `holder`. Default: logs a warning. */
+  onWarning: WARNINGS.fields.onWarning,
+  /** Never called, because a lease has no background work. */
   onError: lenient(ERRORS.fields.onError),
 });
 /** Options for {@link Lease}. */
@@ -99,7 +101,9 @@ export class Lease {
   async #obtainLocked(deadline: Deadline): Promise<number | undefined> {
     const { holder, durationMs } = this.#options;
     const path = childOf(this.path, HOLDER);
-    const found = await retry(() => this.#client.get(path, deadline.options)).catch(ignoreCode("NONODE"));
+    const found = await retry(() => this.#client.get(path, deadline.options), deadline).catch(
+      ignoreCode("NONODE"),
+    );
     const now = timeOf(this.#options);
     if (found !== undefined && statusOf(found.data, holder, now) === "taken") return undefined;
     if (found !== undefined) this.#reportTwin(found);
@@ -123,12 +127,12 @@ export class Lease {
 
   /** Before our first write, a record with our name may be that of this program before a restart. */
   #reportTwin({ data, stat }: GetResult): void {
-    const { holder, onError } = this.#options;
+    const { holder, onWarning } = this.#options;
     if (this.#isTwinReported || this.#writtenZxid === undefined || stat.mzxid === this.#writtenZxid) return;
     if (recordOf(data).holder !== holder) return;
     this.#isTwinReported = true;
     const error = sharedIdentityError(`the holder ${JSON.stringify(holder)}`, "Both of them get the lease");
-    report(`the lease ${this.path}`, error, { client: this.#client, onError });
+    warn(`the lease ${this.path}`, error, { client: this.#client, onWarning });
   }
 }
 
@@ -214,7 +218,7 @@ export class MultiLease {
     const used = await this.#withoutUnused(names, deadline);
     const paths = used.map((name) => childOf(childOf(this.#path, name), HOLDER));
     const read = () => this.#client.getMany(paths, deadline.options);
-    const records = await retryAcrossSessions(this.#client, read);
+    const records = await retryAcrossSessions(this.#client, read, deadline);
     const now = timeOf(this.#options);
     const taken = new Set<string>();
     for (const [at, record] of records.entries()) {

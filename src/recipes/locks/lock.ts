@@ -7,6 +7,7 @@ import { HOLD, Hold, type HoldOptions } from "../holds/hold.ts";
 import { checkClientAndPath, layout } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
+import { retryOverload } from "../shared/retry.ts";
 import { readStat } from "../shared/znode-calls.ts";
 
 /** @internal A symbol keeps the method out of the public names of a lock. */
@@ -136,7 +137,7 @@ export class Lock {
   /** Acquires the lock if it is free. Resolves with undefined if another contender holds it or is waiting for it. */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
     const deadline = startDeadline(`the lock ${this.path}`, options, "Lock.tryAcquire");
-    const place = await this.#contention.tryAcquire(deadline);
+    const place = await retryOverload(() => this.#contention.tryAcquire(deadline), deadline);
     return place === undefined ? undefined : new Hold(this.#client, place, this.#hold);
   }
 

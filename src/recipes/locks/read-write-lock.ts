@@ -8,7 +8,7 @@ import { createOwned } from "../holds/owned-znode.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
-import { retry } from "../shared/retry.ts";
+import { retry, retryOverload } from "../shared/retry.ts";
 import { LOCK, type LockOptions } from "./lock.ts";
 
 const MARKERS = {
@@ -73,12 +73,13 @@ export class ReadWriteLock {
     // The reader takes the writer's sequence number. At the end of the queue it would wait for other writers, which
     // in turn wait for `write`.
     const prefix = contenderPrefix(layout, MARKERS[layout].read) + SEQUENCE.exec(write.path)![0];
-    const place = await createOwned(this.#client, this.path, { prefix, mode: "ephemeral", data }, deadline);
+    const create = () => createOwned(this.#client, this.path, { prefix, mode: "ephemeral", data }, deadline);
+    const place = await retryOverload(create, deadline);
     // It keeps the writer's fencing token too, because the tokens of those who wait must be higher.
     const read = new Hold(this.#client, place, { onSuspended }, write.fencingToken);
     try {
       // If the writer's znode was deleted before the reader's was created, the next writer may already have the lock.
-      const writer = await retry(() => this.#client.exists(write.path, deadline.options));
+      const writer = await retry(() => this.#client.exists(write.path, deadline.options), deadline);
       if (writer === null) throw new LostError(write.path, "deleted");
       return read;
     } catch (error) {

@@ -9,7 +9,13 @@ import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadli
 import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
-import { isSession, isSessionExpired, isSessionRenewed, retryAcrossSessions } from "../shared/retry.ts";
+import {
+  isSession,
+  isSessionExpired,
+  isSessionRenewed,
+  retryAcrossSessions,
+  retryOverload,
+} from "../shared/retry.ts";
 import { type Wakeup, waitFor } from "../shared/wakeup.ts";
 import { childrenIfExists, ensurePersistent, readZnode } from "../shared/znode-calls.ts";
 import { hexGuid, textOf } from "../shared/znode-path.ts";
@@ -95,6 +101,10 @@ export class Semaphore {
    */
   async tryAcquire(options: WaitOptions = {}): Promise<Hold | undefined> {
     const deadline = startDeadline(`the semaphore ${this.path}`, options, "Semaphore.tryAcquire");
+    return retryOverload(() => this.#tryAcquire(deadline), deadline);
+  }
+
+  async #tryAcquire(deadline: Deadline): Promise<Hold | undefined> {
     for (let isFull = false; !isFull; ) {
       try {
         await this.#check(deadline);
@@ -180,7 +190,7 @@ export class Semaphore {
           `${this.path} has ${found} leases, not ${wanted}: all participants must use the same maxLeases`,
         );
       const store = () => this.#client.set(this.path, wanted, { version: stat.version, ...deadline.options });
-      await retryAcrossSessions(this.#client, store).catch(ignoreCode("BADVERSION"));
+      await retryAcrossSessions(this.#client, store, deadline).catch(ignoreCode("BADVERSION"));
     }
   }
 }

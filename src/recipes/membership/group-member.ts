@@ -7,7 +7,7 @@ import { ChildrenCache } from "../caches/children-cache.ts";
 import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { OPEN, RESET } from "../shared/lifecycle.ts";
-import { ERRORS } from "../shared/report.ts";
+import { REPORTS } from "../shared/report.ts";
 import { PersistentNode } from "./persistent-node.ts";
 
 export const GROUP_MEMBER = options({
@@ -15,10 +15,10 @@ export const GROUP_MEMBER = options({
   payload: znodeData.default("", "empty"),
   /**
    * What to do if another session uses this id: "wait" until its znode is gone, or "replace" it at the start. A wait is
-   * reported to `onError`. Default: "wait".
+   * reported to `onWarning`. Default: "wait".
    */
   onForeign: oneOf("wait", "replace").default("wait"),
-  ...ERRORS.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link GroupMember}. */
 export interface GroupMemberOptions extends OptionsOf<typeof GROUP_MEMBER> {}
@@ -46,7 +46,7 @@ export class GroupMember implements AsyncDisposable {
   constructor(client: Client, path: string, id: string | undefined, options: GroupMemberOptions = {}) {
     checkClientAndPath("GroupMember", client, path);
     if (id !== undefined) znodeName.check(id, "GroupMember", "id");
-    const { payload, onForeign, onError } = GROUP_MEMBER.read(options, "GroupMember");
+    const { payload, onForeign, onError, onWarning } = GROUP_MEMBER.read(options, "GroupMember");
     this.path = path;
     this.id = id ?? "";
     this.#isMember = id !== undefined;
@@ -54,6 +54,7 @@ export class GroupMember implements AsyncDisposable {
       data: payload,
       onForeign,
       onError,
+      onWarning,
     });
     this.#cache = new ChildrenCache(client, path, { onError });
   }

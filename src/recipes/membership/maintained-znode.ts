@@ -210,7 +210,7 @@ export class MaintainedZnode {
   #share(): SharedPath {
     const shared = sharedPaths.getOrCreate(this.#client, this.#path, () => ({ users: [] }));
     if (shared.users.some((user) => !user.#signal?.aborted))
-      this.#lifecycle.report(
+      this.#lifecycle.warn(
         new MisuseError(`this client maintains ${this.#path} twice: the later data applies`),
       );
     shared.users.push(this);
@@ -253,7 +253,7 @@ export class MaintainedZnode {
       .catch(ignoreCode("NONODE", "NOAUTH"));
     if (found === undefined || own.some((data) => isSameData(found.data, data))) return;
     this.#reportedForeign = czxid;
-    this.#lifecycle.report(sharedIdentityError(`the name ${this.#path}`, "It has replaced the data"));
+    this.#lifecycle.warn(sharedIdentityError(`the name ${this.#path}`, "It has replaced the data"));
   }
 
   /**
@@ -265,7 +265,7 @@ export class MaintainedZnode {
     if (!this.#hasExisted) this.#firstForeign ??= czxid;
     if (this.#options.onForeign === "replace" && (wasOurs || czxid === this.#firstForeign)) return true;
     if (!wasOurs && czxid !== this.#reportedForeign)
-      this.#lifecycle.report(twinError(`the name ${this.#path}`, "This one waits until that znode is gone"));
+      this.#lifecycle.warn(twinError(`the name ${this.#path}`, "This one waits until that znode is gone"));
     this.#reportedForeign = czxid;
     return false;
   }
@@ -361,7 +361,7 @@ export class MaintainedZnode {
     if (created === undefined) return deleteKnown();
     if (this.#isAnonymous(created.data) && this.#lifecycle.state !== "closed") return;
     const read = () => client.get(path, { ...deadline.options, linearizable: true });
-    const found = await retryAcrossSessions(client, read).catch((error) =>
+    const found = await retryAcrossSessions(client, read, deadline).catch((error) =>
       // The ACL that we gave the znode may deny us this read.
       isCode(error, "NOAUTH") && znode !== undefined ? deleteKnown() : ignoreCode("NONODE")(error),
     );

@@ -5,7 +5,7 @@ import { checkClientAndPath, ownData } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { awaitRemoval, withinSession } from "../shared/deletion.ts";
 import { CLEANED_UP, Lifecycle, OPEN, RESET, type Work } from "../shared/lifecycle.ts";
-import { ERRORS } from "../shared/report.ts";
+import { REPORTS } from "../shared/report.ts";
 import { readStat } from "../shared/znode-calls.ts";
 import { MaintainedZnode } from "./maintained-znode.ts";
 
@@ -20,12 +20,12 @@ export const PERSISTENT_NODE = options({
   acl: aclEntries.defaultText("`OPEN_ACL`"),
   /**
    * What to do if another session owns an ephemeral znode at this path, as can happen just after this program restarts:
-   * "wait" until it is gone, or "replace" it at the start. A wait is reported to `onError`. Default: "wait".
+   * "wait" until it is gone, or "replace" it at the start. A wait is reported to `onWarning`. Default: "wait".
    */
   onForeign: oneOf("wait", "replace").default("wait"),
   /** Whether `close` deletes a persistent znode or leaves it. An ephemeral one is always deleted. Default: "delete". */
   onClose: oneOf("delete", "leave").default("delete"),
-  ...ERRORS.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link PersistentNode}. */
 export interface PersistentNodeOptions extends OptionsOf<typeof PERSISTENT_NODE> {}

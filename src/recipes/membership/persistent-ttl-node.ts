@@ -15,7 +15,7 @@ import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { awaitRemoval, deleteSubtree } from "../shared/deletion.ts";
 import { Lifecycle } from "../shared/lifecycle.ts";
-import { ERRORS, sharedIdentityError } from "../shared/report.ts";
+import { REPORTS, sharedIdentityError } from "../shared/report.ts";
 import { retryAcrossSessions } from "../shared/retry.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import { identify, type KnownZnode, writeTo } from "../shared/writes.ts";
@@ -26,7 +26,7 @@ export const PERSISTENT_TTL_NODE = options({
   ttlMs: integer({ from: 2, to: TTL_MS_MAX, unit: "ms" }).required(),
   /** The data to store in the znode. Default: empty. */
   data: znodeData.default("", "empty"),
-  ...ERRORS.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link PersistentTtlNode}. */
 export interface PersistentTtlNodeOptions extends OptionsOf<typeof PERSISTENT_TTL_NODE> {}
@@ -112,7 +112,7 @@ export class PersistentTtlNode implements AsyncDisposable {
     const changed = new Wakeup();
     const stop = changed.notifyOnEnd(this.#client);
     const refresh = (limit: Deadline) =>
-      retryAcrossSessions(this.#client, () => this.#refresh(changed, limit));
+      retryAcrossSessions(this.#client, () => this.#refresh(changed, limit), limit);
     this.#needsData = true;
     try {
       await refresh(deadline);
@@ -165,7 +165,7 @@ export class PersistentTtlNode implements AsyncDisposable {
     this.#touched = stat;
     if (this.#isTwinReported || before?.czxid !== stat.czxid || stat.version === before.version + 1) return;
     this.#isTwinReported = true;
-    this.#lifecycle.report(
+    this.#lifecycle.warn(
       sharedIdentityError(`the name ${this.path}`, "It has the data of the one that started last"),
     );
   }

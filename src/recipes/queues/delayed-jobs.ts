@@ -123,10 +123,10 @@ export class DelayedJobs {
     const path = this.#path;
     if (this.#watch === undefined) {
       const exists = () => client.exists(path, { ...deadline.options, watch: this.invalidate });
-      if ((await retryAcrossSessions(client, exists)) === null) return;
+      if ((await retryAcrossSessions(client, exists, deadline)) === null) return;
       client.unwatch(path, this.invalidate);
       const watch = () => client.watch(path, { ...deadline.options, mode: "persistent-recursive" });
-      this.#watch = await retryAcrossSessions(client, watch);
+      this.#watch = await retryAcrossSessions(client, watch, deadline);
       this.#watch.on((event) => this.#record(event));
     }
     const { items, locks } = lockingPaths(path);

@@ -34,7 +34,9 @@ export interface RemovalOptions {
 export async function readItem(client: Client, path: string, deadline: Deadline): Promise<StoredItem> {
   const [stored, access] = await Promise.all([
     readZnode(client, path, deadline),
-    deadline.isLimited ? retryAcrossSessions(client, () => client.getAcl(path, deadline.options)) : undefined,
+    deadline.isLimited
+      ? retryAcrossSessions(client, () => client.getAcl(path, deadline.options), deadline)
+      : undefined,
   ]);
   return { ...stored, path, acl: access?.acl };
 }

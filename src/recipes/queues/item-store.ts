@@ -6,7 +6,7 @@ import { ownData } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { deleteCurrent } from "../shared/deletion.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
-import { isSessionRenewed, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
+import { isClientFull, isSessionRenewed, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
 import { isCounterAtEnd, isEndSuffix, sequenceEndError } from "../shared/sequence-end.ts";
 import { type Wakeup, waitFor, waitUntil } from "../shared/wakeup.ts";
 import { retryWrite, sendWrite } from "../shared/writes.ts";
@@ -83,7 +83,7 @@ export class ItemStore<T> {
   async #create(path: string, bytes: Uint8Array, deadline: Deadline): Promise<string> {
     const order = this.#putOrder;
     const callNumber = order.nextNumber();
-    if (order.isCreating) await deadline.until(order.created(callNumber));
+    if (order.isBlocked) await deadline.until(order.resumed(callNumber));
     for (;;) {
       try {
         const create = (call: CallOptions) =>
@@ -91,6 +91,7 @@ export class ItemStore<T> {
         return (await sendWrite(this.#client, deadline, create)).path;
       } catch (error) {
         if (isCode(error, "NONODE")) await deadline.until(order.created(callNumber));
+        else if (isClientFull(error)) await deadline.until(order.resumed(callNumber));
         else if (isCode(error, "NODEEXISTS") && (await this.#isAtEnd(deadline)))
           throw sequenceEndError(this.path);
         else if (!isSessionRenewed(this.#client, error) || outcomeOf(error) === "unknown") throw error;
@@ -130,7 +131,7 @@ export class ItemStore<T> {
   async drained(deadline: Deadline): Promise<Zxid | undefined> {
     const list = () => this.#client.children(this.path, deadline.options);
     for (;;) {
-      const listed = await retryAcrossSessions(this.#client, list).catch(ignoreCode("NONODE"));
+      const listed = await retryAcrossSessions(this.#client, list, deadline).catch(ignoreCode("NONODE"));
       const last = itemsToTake(this.#layout, this.path, listed?.children ?? [])
         .sort()
         .at(-1);

@@ -32,7 +32,7 @@ export async function lockItem<T>(
   deadline: Deadline,
 ): Promise<Claim<TakenItem<T>>> {
   const path = childOf(items, name);
-  const read = (): Promise<GetResult> => retry(() => client.get(path, deadline.options));
+  const read = (): Promise<GetResult> => retry(() => client.get(path, deadline.options), deadline);
   // If the deadline passes, the deletion continues in the background.
   const unlock = (own: OwnedZnode) => deadline.until(releaseOwned(client, own));
   let lock: OwnedZnode | undefined;

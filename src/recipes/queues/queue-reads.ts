@@ -48,7 +48,7 @@ export class QueueReads {
     const { items } = this.#paths;
     const list = () => this.#client.children(items, { ...deadline.options, watch: wakeup?.at(items) });
     for (;;) {
-      const listed = await retryAcrossSessions(this.#client, list).catch(ignoreCode("NONODE"));
+      const listed = await retryAcrossSessions(this.#client, list, deadline).catch(ignoreCode("NONODE"));
       if (listed !== undefined || wakeup === undefined) return listed;
       await ensurePersistent(this.#client, items, deadline);
     }
@@ -83,7 +83,7 @@ export class QueueReads {
     const results: ReadResult<ReadOp>[] = [];
     for (const batch of this.#hasMultiRead ? batches(operations, BATCH) : []) {
       const read = () => this.#client.multiRead(batch, deadline.options);
-      const part = await retryAcrossSessions(this.#client, read).catch(ignoreCode("UNIMPLEMENTED"));
+      const part = await retryAcrossSessions(this.#client, read, deadline).catch(ignoreCode("UNIMPLEMENTED"));
       this.#hasMultiRead = part !== undefined;
       if (part === undefined) return [];
       results.push(...part);

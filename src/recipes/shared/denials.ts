@@ -1,8 +1,7 @@
 import { type Client, KeeperError } from "../../client/index.ts";
-import { isCode } from "../../protocol/is-code.ts";
 import type { Deadline } from "./deadline.ts";
 import { type ErrorSink, report } from "./report.ts";
-import { retryAcrossSessions } from "./retry.ts";
+import { isDenied, type RetryPolicy, repeat, retryAcrossSessions } from "./retry.ts";
 import { hexGuid } from "./znode-path.ts";
 
 const PAUSE_MS_MIN = 50;
@@ -13,10 +12,7 @@ export function retryPauseMs(count: number): number {
   return Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** count);
 }
 
-/** Whether a rule, an ACL, a quota or the memory limit rejected the call. An operator can lift each of them. */
-export function isDenied(error: unknown): boolean {
-  return isCode(error, "NOAUTH", "QUOTAEXCEEDED", "APIERROR");
-}
+export { isDenied };
 
 /** Denials that are known to come from an ACL, so that an enclosing retry loop does not repeat the work. */
 const aclDenials = new WeakSet<KeeperError>();
@@ -29,9 +25,9 @@ async function isDeniedByRule(
 ): Promise<boolean> {
   const missing = `${path.replace(/\/$/, "")}/rule-probe-${hexGuid()}`;
   try {
-    await retryAcrossSessions(client, () => client.exists(missing, deadline.options));
+    await retryAcrossSessions(client, () => client.exists(missing, deadline.options), deadline);
     // A restriction may deny only writes.
-    await retryAcrossSessions(client, () => client.set(missing, "", deadline.options));
+    await retryAcrossSessions(client, () => client.set(missing, "", deadline.options), deadline);
     return false;
   } catch (error) {
     if (!(error instanceof KeeperError)) throw error;
@@ -80,20 +76,19 @@ export class Denials {
     this.#suspectsAcl = false;
   }
 
-  /** Calls `work` until it is not denied, or until a denial `isFinal`. */
-  async retry<T>(
+  /** Calls `work` until it is not denied, or until a denial `isFinal`. `policy` names what else it outlasts. */
+  retry<T>(
     work: () => Promise<T>,
     deadline: Deadline,
     isFinal?: (error: KeeperError) => boolean | Promise<boolean>,
+    policy?: RetryPolicy,
   ): Promise<T> {
-    for (this.reset(); ; ) {
-      try {
-        return await work();
-      } catch (error) {
-        if (!isDenied(error) || (await isFinal?.(error as KeeperError))) throw error;
-        await this.pause(error, deadline);
-      }
-    }
+    const onDenied = async (error: KeeperError): Promise<void> => {
+      if (await isFinal?.(error)) throw error;
+      await this.pause(error, deadline);
+    };
+    this.reset();
+    return repeat(() => work(), { ...policy, onDenied }, deadline);
   }
 }
 

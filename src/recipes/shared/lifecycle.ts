@@ -3,15 +3,13 @@ import {
   AbortedError,
   type Client,
   ClosedError,
-  type KeeperError,
   MisuseError,
   type Outcome,
   ZooKeeperError,
 } from "../../client/index.ts";
 import { Deadline } from "./deadline.ts";
-import { Denials, isDenied } from "./denials.ts";
-import { type ErrorOptions, type ErrorSink, report } from "./report.ts";
-import { BUSY_PAUSE_MS, isInterrupted, isTransient } from "./retry.ts";
+import { Denials } from "./denials.ts";
+import { type ErrorSink, type ReportOptions, report, warn } from "./report.ts";
 import { settlesSoon } from "./writes.ts";
 
 /** Name the methods with which a recipe starts a `PersistentNode`, and undoes that. Subclasses cannot collide with them. */
@@ -46,10 +44,10 @@ export class Lifecycle {
   readonly #calls = new Set<AbortController>();
 
   /** @param name names the recipe in messages, such as "the cache of /config" */
-  constructor(client: Client, name: string, { onError }: ErrorOptions) {
+  constructor(client: Client, name: string, { onError, onWarning }: ReportOptions) {
     this.#client = client;
     this.#name = name;
-    this.#errors = { client, onError };
+    this.#errors = { client, onError, onWarning };
   }
 
   get state(): LifecycleState {
@@ -120,6 +118,20 @@ export class Lifecycle {
     }
   }
 
+  /** Like {@link open}, but resolves if the recipe is closed meanwhile, because a shutdown need not await the start. */
+  openUnlessClosed(work: Work, isReady: () => boolean, deadline: Deadline): Promise<void> {
+    return this.unlessClosed(this.open(work, isReady, deadline));
+  }
+
+  /** Resolves when `call` does, or when `close` ends it. */
+  async unlessClosed(call: Promise<unknown>): Promise<void> {
+    try {
+      await call;
+    } catch (error) {
+      if (this.#state !== "closed" || !(error instanceof ClosedError)) throw error;
+    }
+  }
+
   /** Undoes a start: the work stops and cleans up in the background, and the recipe can be started again. */
   reset(): void {
     if (this.#state === "closed") return;
@@ -132,7 +144,7 @@ export class Lifecycle {
    * Calls `step` until it succeeds, through lost connections, new sessions, overload and denials.
    * @param isFinal whether a denial ends the attempts. By default, a call must be waiting and an ACL must be the cause.
    */
-  async retry<T>(
+  retry<T>(
     step: () => Promise<T>,
     deadline: Deadline,
     isFinal: (isFromAcl: () => Promise<boolean>) => boolean | Promise<boolean> = (isFromAcl) =>
@@ -140,16 +152,16 @@ export class Lifecycle {
   ): Promise<T> {
     const client = this.#client;
     const denials = new Denials(this.#name, this.#errors);
-    for (;;) {
-      try {
-        return await step();
-      } catch (error) {
-        const isFromAcl = () => denials.isFromAcl(client, error as KeeperError, deadline);
-        if (isDenied(error) && !(await isFinal(isFromAcl))) await denials.pause(error, deadline);
-        else if (isTransient(error)) await deadline.pause(BUSY_PAUSE_MS);
-        else if (!isInterrupted(client, error)) throw error;
-      }
-    }
+    return denials.retry(
+      step,
+      deadline,
+      (error) => isFinal(() => denials.isFromAcl(client, error, deadline)),
+      {
+        reconnects: true,
+        acrossSessionsOf: client,
+        awaitsQuorum: true,
+      },
+    );
   }
 
   /** Resolves with the result of `probe`, which runs again at each {@link notify}. Rejects once the recipe has ended. */
@@ -211,7 +223,12 @@ export class Lifecycle {
     }
   }
 
-  /** Reports a problem after which the work continues. */
+  /** Gives advice about a situation in which the recipe still works. */
+  warn(warning: Error): void {
+    warn(this.#name, warning, this.#errors);
+  }
+
+  /** Reports a failure after which the work continues. */
   report(error: unknown): void {
     report(this.#name, error, this.#errors);
   }

@@ -1,4 +1,4 @@
-import { callable, type OptionsOf, options } from "../../base/arguments/index.ts";
+import { callable, lenient, type OptionsOf, options } from "../../base/arguments/index.ts";
 import { queueMicrotask } from "../../base/real-time.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
 import { isEnded, isSessionExpired } from "./retry.ts";
@@ -13,21 +13,43 @@ export const ERRORS = options({
 /** Options for recipes that work in the background. */
 export interface ErrorOptions extends OptionsOf<typeof ERRORS> {}
 
-/** Where a recipe's background errors go. */
-export interface ErrorSink extends ErrorOptions {
+/** Receives advice about a situation in which a recipe still works, such as two processes with one identity. */
+export type WarningListener = (warning: Error) => void;
+
+export const WARNINGS = options({
+  /** Called with advice while the recipe still works, such as a duplicate identity. Default: logs a warning. */
+  onWarning: lenient(callable<WarningListener>().defaultText("logs a warning")),
+});
+
+export const REPORTS = options({ ...ERRORS.fields, ...WARNINGS.fields });
+/** Options for recipes that work in the background and also give advice. */
+export interface ReportOptions extends OptionsOf<typeof REPORTS> {}
+
+/** Where a recipe's background errors and warnings go. */
+export interface ErrorSink extends ReportOptions {
   readonly client: Client;
 }
 
 /**
- * Passes a background error to `onError`, or else to the client's logger, or else emits a process warning. Errors caused
- * by the end of the client or its session are skipped, because the client already reports those.
+ * Passes a background error to `onError`, or else logs it. Errors caused by the end of the client or its session are
+ * skipped, because the client already reports those.
  */
 export function report(what: string, error: unknown, { client, onError }: ErrorSink): void {
   if (isEnded(error) || isSessionExpired(error)) return;
-  const message = (): string => `${what}: ${error instanceof Error ? error.message : String(error)}`;
-  if (onError !== undefined) queueMicrotask(() => onError(error));
-  else if (client.recipeLog !== undefined) client.recipeLog.warn({ err: error }, message());
-  else process.emitWarning(message());
+  if (onError === undefined) log(client, what, error);
+  else queueMicrotask(() => onError(error));
+}
+
+/** Passes advice to `onWarning`, or else logs it. It never goes to `onError`, in which programs exit or close the recipe. */
+export function warn(what: string, warning: Error, { client, onWarning }: ErrorSink): void {
+  if (onWarning === undefined) log(client, what, warning);
+  else queueMicrotask(() => onWarning(warning));
+}
+
+function log(client: Client, what: string, error: unknown): void {
+  const message = `${what}: ${error instanceof Error ? error.message : String(error)}`;
+  if (client.recipeLog === undefined) process.emitWarning(message);
+  else client.recipeLog.warn({ err: error }, message);
 }
 
 /** The error that reports two participants with one identity. */

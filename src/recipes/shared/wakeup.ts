@@ -28,8 +28,10 @@ export class Wakeup {
   async follow(client: Client, paths: readonly string[], deadline: Deadline): Promise<boolean> {
     if (this.#watches.length === paths.length) return false;
     for (const path of paths.slice(this.#watches.length)) {
-      const watch = await retryAcrossSessions(client, () =>
-        client.watch(path, { mode: "persistent", ...deadline.options }),
+      const watch = await retryAcrossSessions(
+        client,
+        () => client.watch(path, { mode: "persistent", ...deadline.options }),
+        deadline,
       );
       watch.on(this.notify);
       this.#watches.push(watch);

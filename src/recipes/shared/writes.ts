@@ -11,16 +11,7 @@ import {
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
 import type { Deadline } from "./deadline.ts";
-import {
-  BUSY_PAUSE_MS,
-  isConnectionLost,
-  isInterrupted,
-  isSession,
-  isThrottled,
-  outcomeOf,
-  retry,
-  retryAcrossSessions,
-} from "./retry.ts";
+import { isConnectionLost, isSession, outcomeOf, repeat, retry, retryAcrossSessions } from "./retry.ts";
 
 /** How long a call still waits for the reply to such a write after its deadline or abort, while it has a connection. */
 export const REPLY_GRACE_MS = 1000;
@@ -79,22 +70,12 @@ export async function sendWrite<T>(
  * Calls `attempt` again after a lost connection, in a new session and after throttling. Its argument says whether an
  * earlier attempt may have been applied. If so, any error of the whole call has `outcome: "unknown"`.
  */
-export async function retryWrite<T>(
+export function retryWrite<T>(
   client: Client,
   deadline: Deadline,
   attempt: (mayBeApplied: boolean) => Promise<T>,
 ): Promise<T> {
-  for (let mayBeApplied = false; ; ) {
-    try {
-      return await attempt(mayBeApplied);
-    } catch (error) {
-      if (!(error instanceof ZooKeeperError)) throw error;
-      mayBeApplied ||= error.outcome === "unknown";
-      // If the deadline ends this pause, the next attempt reports it.
-      if (isThrottled(error)) await deadline.pause(BUSY_PAUSE_MS).catch(() => {});
-      else if (!isInterrupted(client, error)) throw mayBeApplied ? error.withOutcome("unknown") : error;
-    }
-  }
+  return repeat(attempt, { reconnects: true, acrossSessionsOf: client, isWrite: true }, deadline);
 }
 
 /** `gone` means that the znode was deleted or replaced before the write, and `uncertain` that a write may have come first. */
@@ -144,7 +125,7 @@ async function stillExists(client: Client, { path, stat }: KnownZnode, deadline:
 
 /** Reads a Stat after a sync, because a new server may not yet have applied a write that the previous one accepted. */
 export function latestStat(client: Client, path: string, deadline: Deadline): Promise<Stat | null> {
-  return retry(() => client.exists(path, { ...deadline.options, linearizable: true }));
+  return retry(() => client.exists(path, { ...deadline.options, linearizable: true }), deadline);
 }
 
 /** Resolves with the znode that has this path now, or with undefined if there is none. */
@@ -155,7 +136,7 @@ export async function identify(
 ): Promise<KnownZnode | undefined> {
   const read = () => latestStat(client, path, deadline);
   // An ACL may permit the write without permitting reads. Such a znode cannot be told from its successor.
-  const stat = await retryAcrossSessions(client, read).catch(ignoreCode("NOAUTH"));
+  const stat = await retryAcrossSessions(client, read, deadline).catch(ignoreCode("NOAUTH"));
   return stat === null ? undefined : { path, stat: stat ?? { czxid: ZXID_ZERO } };
 }
 

@@ -22,8 +22,10 @@ export function readZnode(
   deadline: Deadline,
   wakeup?: Wakeup,
 ): Promise<GetResult> {
-  return retryAcrossSessions(client, () =>
-    client.get(path, { ...deadline.options, watch: wakeup?.at(path) }),
+  return retryAcrossSessions(
+    client,
+    () => client.get(path, { ...deadline.options, watch: wakeup?.at(path) }),
+    deadline,
   );
 }
 
@@ -43,8 +45,10 @@ export function readStat(
   deadline: Deadline,
   wakeup?: Wakeup,
 ): Promise<Stat | null> {
-  return retryAcrossSessions(client, () =>
-    client.exists(path, { ...deadline.options, watch: wakeup?.at(path) }),
+  return retryAcrossSessions(
+    client,
+    () => client.exists(path, { ...deadline.options, watch: wakeup?.at(path) }),
+    deadline,
   );
 }
 
@@ -56,7 +60,7 @@ export async function childrenIfExists(
   wakeup?: Wakeup,
 ): Promise<string[] | undefined> {
   const list = () => client.children(path, { ...deadline.options, watch: wakeup?.at(path) });
-  return (await retryAcrossSessions(client, list).catch(ignoreCode("NONODE")))?.children;
+  return (await retryAcrossSessions(client, list, deadline).catch(ignoreCode("NONODE")))?.children;
 }
 
 /** Lists the children of `path`, which is created again whenever it is missing. */
@@ -79,7 +83,7 @@ export async function childrenEnsured(
  */
 export async function ensureContainer(client: Client, path: string, deadline: Deadline): Promise<void> {
   if (path === "/") {
-    await retry(() => ensurePath(client, "/", deadline));
+    await retry(() => ensurePath(client, "/", deadline), deadline);
     return;
   }
   let mode: CreateMode = "container";
@@ -89,7 +93,7 @@ export async function ensureContainer(client: Client, path: string, deadline: De
       return;
     } catch (error) {
       if (isCode(error, "NODEEXISTS")) return;
-      if (isCode(error, "NONODE")) await retry(() => ensurePath(client, parentOf(path)!, deadline));
+      if (isCode(error, "NONODE")) await retry(() => ensurePath(client, parentOf(path)!, deadline), deadline);
       else if (isCode(error, "UNIMPLEMENTED")) mode = "persistent";
       else if (!isConnectionLost(error)) throw error;
     }
@@ -98,7 +102,7 @@ export async function ensureContainer(client: Client, path: string, deadline: De
 
 /** Creates `path` and its ancestors as persistent znodes if they are missing, as kazoo does. */
 export async function ensurePersistent(client: Client, path: string, deadline: Deadline): Promise<void> {
-  await retryAcrossSessions(client, () => ensurePath(client, path, deadline));
+  await retryAcrossSessions(client, () => ensurePath(client, path, deadline), deadline);
 }
 
 /** The client gives each level the whole time limit, so the deadline is enforced here too. */

@@ -75,7 +75,7 @@ export class VoteCount {
     const list = () => this.#client.children(path, { ...deadline.options, watch: wakeup.at(path) });
     this.#isListed = false;
     try {
-      const { children, stat } = await retryAcrossSessions(this.#client, list);
+      const { children, stat } = await retryAcrossSessions(this.#client, list, deadline);
       if (stat.czxid !== this.transaction?.stat.czxid) this.mayBeCommitted = true;
       this.transaction = { path, stat };
       this.#isListed = true;

@@ -189,7 +189,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     const changed = new Wakeup();
     // The signal of the deadline closes the watch.
     const add = () => this.#client.watch(this.path, { mode: "persistent", ...deadline.options });
-    (await retryAcrossSessions(this.#client, add)).on(({ type }) => {
+    (await retryAcrossSessions(this.#client, add, deadline)).on(({ type }) => {
       if (type !== "childrenChanged" && type !== "deleted") changed.notify();
     });
     let seen: Stat | undefined;
@@ -264,7 +264,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
   async #create(deadline: Deadline): Promise<void> {
     const data = await deadline.until(Promise.resolve(this.#encoded(this.#initial)));
     const create = () => this.#client.createAll(this.path, { data, ...deadline.options });
-    await deadline.until(retryAcrossSessions(this.#client, create)).catch(ignoreCode("NODEEXISTS"));
+    await deadline.until(retryAcrossSessions(this.#client, create, deadline)).catch(ignoreCode("NODEEXISTS"));
   }
 
   /** Writes if the version matches. Resolves with the reason if the write certainly did not happen. */
@@ -278,7 +278,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
       if (isSessionRenewed(this.#client, error) && outcomeOf(error) === "not-applied") return "interrupted";
       if (!isInterrupted(this.#client, error)) throw error;
       const read = () => latestStat(this.#client, this.path, deadline);
-      const stat = await retryAcrossSessions(this.#client, read).catch(keepOutcomeOf(error));
+      const stat = await retryAcrossSessions(this.#client, read, deadline).catch(keepOutcomeOf(error));
       if (stat?.version === version) return "interrupted";
       // The version has changed, but we cannot tell whether our write or another client's changed it.
       throw error;

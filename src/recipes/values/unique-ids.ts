@@ -119,7 +119,9 @@ export class WorkerIds {
     const deadline = startDeadline(`a worker id of ${this.path}`, options, "WorkerIds.claim");
     // NONODE means that the parent was deleted after it had been listed.
     const attempt = (onRead: (updates: number) => void) =>
-      retryAcrossSessions(this.#client, () => this.#claim(deadline, onRead)).catch(ignoreCode("NONODE"));
+      retryAcrossSessions(this.#client, () => this.#claim(deadline, onRead), deadline).catch(
+        ignoreCode("NONODE"),
+      );
     return retryConflicts(this.#client, this.path, deadline, attempt);
   }
 
@@ -161,5 +163,5 @@ export async function uniqueName(
       { prefix: `${prefix}${hexGuid()}-`, mode: "ephemeral-sequential", data: "" },
       deadline,
     );
-  return new Hold(client, await retryAcrossSessions(client, create));
+  return new Hold(client, await retryAcrossSessions(client, create, deadline));
 }

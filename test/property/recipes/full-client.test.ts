@@ -78,3 +78,72 @@ scenario(
   },
   LIMITED,
 );
+
+type Call = (a: Process, options: { deadlineMs?: number }) => Promise<unknown>;
+
+const CALLS: Record<string, Call> = {
+  "Lock.acquire": ({ recipes, zk }, options) => new recipes.Lock(zk, P).acquire(options),
+  "Lock.tryAcquire": ({ recipes, zk }, options) => new recipes.Lock(zk, P).tryAcquire(options),
+  "MultiLock.acquire": ({ recipes, zk }, options) => new recipes.MultiLock(zk, [P]).acquire(options),
+  "ReadWriteLock.read": ({ recipes, zk }, options) => new recipes.ReadWriteLock(zk, P).acquireRead(options),
+  "Semaphore.acquire": ({ recipes, zk }, options) =>
+    new recipes.Semaphore(zk, P, { maxLeases: 1 }).acquire(options),
+  "Semaphore.tryAcquire": ({ recipes, zk }, options) =>
+    new recipes.Semaphore(zk, P, { maxLeases: 1 }).tryAcquire(options),
+  "Lease.obtain": ({ recipes, zk }, options) =>
+    new recipes.Lease(zk, P, { holder: "h", durationMs: 60_000 }).obtain(options),
+  "LeaderLatch.lead": ({ recipes, zk }, options) => new recipes.LeaderLatch(zk, P).start().lead(options),
+  "Counter.add": ({ recipes, zk }, options) => new recipes.Counter(zk, P).add(1, options),
+  "Queue.put": ({ recipes, zk }, options) => new recipes.Queue(zk, P).put("item", options),
+  "Queue.poll": ({ recipes, zk }, options) => new recipes.Queue(zk, P).poll(options),
+  "LockingQueue.put": ({ recipes, zk }, options) => new recipes.LockingQueue(zk, P).put("item", options),
+  "Barrier.close": ({ recipes, zk }, options) => new recipes.Barrier(zk, P).close(options),
+  "Barrier.open": ({ recipes, zk }, options) => new recipes.Barrier(zk, P).open(options),
+  "DoubleBarrier.enter": ({ recipes, zk }, options) =>
+    new recipes.DoubleBarrier(zk, P, { members: 1 }).enter(options),
+  "UniqueIds.next": ({ recipes, zk }, options) => new recipes.UniqueIds(zk, P).next(options),
+  "WorkerIds.claim": ({ recipes, zk }, options) => new recipes.WorkerIds(zk, P, { count: 4 }).claim(options),
+  "TreeCache.start": ({ recipes, zk }, options) => new recipes.TreeCache(zk, P).start(options),
+  "PersistentNode.start": ({ recipes, zk }, options) => new recipes.PersistentNode(zk, P).start(options),
+};
+
+for (const [name, call] of Object.entries(CALLS)) {
+  const fill = async (a: Process): Promise<void> => {
+    await a.zk.when("connected");
+    a.route.stalledUntilMs = a.nowMs + 1200;
+    burst(a);
+  };
+
+  scenario(
+    `${name} waits at the limit of pending calls`,
+    async (a) => {
+      await fill(a);
+      expect(await resultOf(call(a, {}))).toBe("ok");
+    },
+    LIMITED,
+  );
+
+  scenario(
+    `${name} keeps its deadline at the limit of pending calls`,
+    async (a) => {
+      await fill(a);
+      const startMs = a.nowMs;
+      expect(await resultOf(call(a, { deadlineMs: 100 }))).toBe("DeadlineError not-applied");
+      expect(a.nowMs - startMs).toBeLessThanOrEqual(101);
+    },
+    LIMITED,
+  );
+}
+
+scenario(
+  "overlapping puts keep their order at the limit of pending calls",
+  async (a) => {
+    const queue = new a.recipes.Queue(a.zk, P);
+    const items = Array.from({ length: 130 }, (_, at) => String(at));
+    const early = items.slice(0, 120).map((item) => queue.put(item));
+    await a.sleep(100);
+    await Promise.all([...early, ...items.slice(120).map((item) => queue.put(item))]);
+    for (const item of items) expect(Buffer.from((await queue.take())!).toString()).toBe(item);
+  },
+  LIMITED,
+);

@@ -76,7 +76,7 @@ export const CASES: CallCases = {
       return () => zk.delete(OWN);
     },
     prepare({ recipes, zk }) {
-      const standby = new recipes.PersistentNode(zk, OWN, { onError() {} });
+      const standby = new recipes.PersistentNode(zk, OWN, { onWarning() {} });
       standby.start({ deadlineMs: 10 }).catch(() => {});
       return { call: (wait) => standby.created(wait), close: () => standby.close(), isRunning: true };
     },
