@@ -1,4 +1,5 @@
 import { bytes, nonEmptyString, oneOf, type Schema, string } from "../base/arguments/index.ts";
+import type { Clock, Timer } from "../base/ports.ts";
 import { OpCode } from "../protocol/opcode.ts";
 import { LAST_CHANGE_ZXID } from "../protocol/operation-marker.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -49,6 +50,16 @@ export abstract class SessionMethods {
    */
   get isSessionSure(): boolean {
     return this.#shared.ports.clock.now().elapsedMs < this.#shared.machine.sessionEndsMs;
+  }
+
+  /** A time on the clock of {@link ports} after which a quorum has committed a write of this client. @internal */
+  get confirmedMs(): number {
+    return this.#shared.machine.confirmedMs;
+  }
+
+  /** The clock and the timer by which the client measures its session. @internal */
+  get ports(): { readonly clock: Clock; readonly timer: Timer } {
+    return this.#shared.ports;
   }
 
   /** The `log` option, for the warnings of recipes. @internal */

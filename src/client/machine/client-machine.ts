@@ -13,6 +13,7 @@ import { closedError } from "./pending-calls.ts";
 import type { ClientInput, ClientReady } from "./ready.ts";
 import { RequestFlow } from "./request-flow.ts";
 import type { DialTarget } from "./server-list.ts";
+import { WriteProof } from "./write-proof.ts";
 
 /**
  * The state machine of one client. It is pure and synchronous: each step is given the time, and {@link takeReady}
@@ -25,6 +26,7 @@ export class ClientMachine {
   readonly #attempts: Attempts;
   readonly #auth: Authentication;
   readonly #life: ConnectionLife;
+  readonly #writes = new WriteProof();
 
   constructor(options: ClientMachineOptions) {
     this.options = options;
@@ -45,6 +47,11 @@ export class ClientMachine {
   /** The monotonic time in milliseconds until which the servers are certain to keep the session. */
   get sessionEndsMs(): number {
     return this.#flow.proof.endsMs;
+  }
+
+  /** A monotonic time in milliseconds after which a quorum has committed a write of this client. */
+  get confirmedMs(): number {
+    return this.#writes.confirmedMs;
   }
 
   /** Highest zxid of any reply. */
@@ -154,6 +161,7 @@ export class ClientMachine {
 
   takeReady(): ClientReady {
     const life = this.#life;
+    this.#writes.settle();
     const ready = {
       output: this.#flow.takeOutput(),
       hangUp: life.hangUp,
@@ -171,6 +179,7 @@ export class ClientMachine {
 
   #submit(call: Call, nowMs: number): void {
     const { endError, isClosing, canSend } = this.#life;
+    this.#writes.submitted(call, nowMs);
     if (endError !== undefined) this.#flow.calls.fail(call, endError("not-applied"));
     else if (isClosing) this.#flow.calls.fail(call, closedError("not-applied"));
     else this.#flow.submit(call, canSend, nowMs);

@@ -1,19 +1,24 @@
-import { type OptionsOf, oneOf, options } from "../../base/arguments/index.ts";
+import { type OptionsOf, oneOf, options, type Schema } from "../../base/arguments/index.ts";
 import { shareIdentity } from "../../base/share-identity.ts";
 import type { Client, ClientState, Zxid } from "../../client/index.ts";
 import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
 import { isSession } from "../shared/retry.ts";
 import { DeletionWatch } from "./deletion-watch.ts";
+import { Grace, type GraceMember } from "./grace.ts";
 import { type LossReason, LostError } from "./lost-error.ts";
 import { selfCheckingSignal } from "./self-checking-signal.ts";
+
+/** The values of `onSuspended`. */
+export const onSuspended: Schema<"stop" | "grace" | "keep"> = oneOf("stop", "grace", "keep");
 
 export const HOLD = options({
   /**
    * What to do when the connection breaks and the session may or may not be alive. "stop" treats the hold as lost
-   * immediately. "keep" waits until the session is known to have expired. Two processes may then act as the holder for
-   * a while, so use "keep" only for work that checks the fencing token. Default: "stop".
+   * immediately. "grace" keeps it for a moment in which the session cannot expire, so that it survives a quick
+   * reconnect. With "keep", a holder that is cut off never stops, so use it only for work that checks the fencing token.
+   * Default: "stop".
    */
-  onSuspended: oneOf("stop", "keep").default("stop"),
+  onSuspended: onSuspended.default("stop"),
 });
 /** Options that control how a {@link Hold} reacts to a broken connection. */
 export interface HoldOptions extends OptionsOf<typeof HOLD> {}
@@ -50,6 +55,7 @@ export class Hold implements AsyncDisposable {
   readonly #options: HoldOptions;
   readonly #removeListener: () => void;
   readonly #deletion: DeletionWatch;
+  #grace: { readonly shared: Grace; readonly member: GraceMember } | undefined;
   /** @internal Called before the last release gives up the znode. */
   onReleased: () => void = () => {};
   #depth = 1;
@@ -71,6 +77,7 @@ export class Hold implements AsyncDisposable {
     this.#options = options;
     this.#deletion = new DeletionWatch(client, znode, (reason) => this.#watchEnded(reason));
     this.#removeListener = client.on("state", (state) => this.#stateChanged(state));
+    this.setGrace(options.onSuspended === "grace");
     this.#probe();
   }
 
@@ -177,6 +184,17 @@ export class Hold implements AsyncDisposable {
     this.#deletion.start();
   }
 
+  /** @internal Switches between "grace" and "stop", for a holder that knows only now how long it needs to stop. */
+  setGrace(hasGrace: boolean): void {
+    if (!hasGrace) {
+      this.#grace?.shared.leave(this.#grace.member);
+      this.#grace = undefined;
+    } else if (this.#grace === undefined && this.#loss === undefined && this.isOurSession) {
+      const member = { client: this.#client, path: this.path, probe: () => this.#probe() };
+      this.#grace = { shared: Grace.join(member), member };
+    }
+  }
+
   /** @internal Releases the hold of a rejected call in the background. */
   abandon(): void {
     if (this.#end() && !this.isDeleted) abandonOwned(this.#client, this.znode);
@@ -208,6 +226,7 @@ export class Hold implements AsyncDisposable {
   #stopListening(): void {
     this.#removeListener();
     this.#deletion.stop();
+    this.#grace?.shared.leave(this.#grace.member);
   }
 
   #watchEnded(reason: LossReason): void {
@@ -223,10 +242,14 @@ export class Hold implements AsyncDisposable {
   }
 
   #stateChanged(state: ClientState): void {
-    const { onSuspended = "stop" } = this.#options;
     const reason = LOSSES[state];
     if (reason !== undefined) this.#deletion.isConfirmed = false;
-    if (reason === undefined || (reason === "suspended" && onSuspended === "keep")) return;
-    this.lose(reason);
+    if (reason !== undefined && reason !== "suspended") this.lose(reason);
+    else if (!this.#outlasts(state)) this.lose("suspended");
+  }
+
+  #outlasts(state: ClientState): boolean {
+    if (this.#grace !== undefined) return this.#grace.shared.covers(state === "connected");
+    return state !== "suspended" || this.#options.onSuspended === "keep";
   }
 }

@@ -4,7 +4,8 @@ import { ZooKeeperError } from "../../client/index.ts";
 /**
  * Why a hold was lost, or may have been:
  *
- * - `suspended`: the connection broke, and the session may or may not be alive. Or a rule denies watching the znode.
+ * - `suspended`: the connection broke or no quorum confirms the session, which may or may not be alive. Or a rule denies
+ *   watching the znode.
  * - `expired`: the session has expired.
  * - `deleted`: another client deleted the znode.
  * - `closed`: the client or the recipe was closed, or the leader of a latch has resigned.

@@ -13,7 +13,7 @@ import {
 } from "../../base/arguments/index.ts";
 import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
 import { AbortedError, type Client } from "../../client/index.ts";
-import { HOLD, Hold } from "../holds/hold.ts";
+import { Hold, onSuspended } from "../holds/hold.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { failureText } from "../shared/failure-text.ts";
@@ -35,7 +35,11 @@ export const SCHEDULED_JOB = options({
   graceMs: integer({ from: 0, unit: "ms" }).default(0),
   /** How long `close` then waits for the run to return. Default: 10000. */
   stopTimeoutMs: duration.default(10_000),
-  ...HOLD.fields,
+  /**
+   * What a run does when the connection breaks. With "grace" it survives a quick reconnect, and "stop" aborts its signal
+   * immediately. With "keep", a run that is cut off never stops. Default: "grace".
+   */
+  onSuspended: onSuspended.default("grace"),
   ...ERRORS.fields,
 });
 /** Options for {@link ScheduledJob} and `CronCoordinator`. */

@@ -59,6 +59,7 @@ const MAY_IMPORT: Record<string, readonly string[]> = {
     "proxy",
   ],
   sim: [
+    "recipes",
     "base",
     "protocol",
     "core",
