@@ -41,6 +41,7 @@ function runIfFirst(invocation: Invocation<OnceFlags>, path: string): Promise<nu
     async ({ client }) => {
       const job = new ScheduledJob(client, path, {
         identifier: idOf(flags),
+        onSuspended: flags.onSuspended,
         // A longer wait would let the commands of several due times pile up during an outage.
         startWithinMs: Math.min(flags.wait * 1000, periodMs),
         onError(error) {

@@ -2,6 +2,7 @@ import type { OnceFlags } from "../commands/once.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { SESSION_FLAGS } from "../frame/flags.ts";
 import { seconds } from "../frame/values.ts";
+import { onSuspendedFlag, WAIT_FOR_FLAG } from "./coordination.ts";
 
 /** `menagerie once`. */
 export const once = defineCommand<OnceFlags>({
@@ -53,6 +54,8 @@ export const once = defineCommand<OnceFlags>({
         "when the connection is lost, the delay between SIGTERM and SIGKILL (default: a sixth of the session timeout)",
       parse: seconds(0, 3600),
     },
+    onSuspendedFlag("grace, unless --kill-after exceeds a sixth of the session timeout"),
+    WAIT_FOR_FLAG,
     ...SESSION_FLAGS,
   ],
   examples: [

@@ -193,7 +193,27 @@ describe.skipIf(lacks("/proc"))("the processes that a command has started", () =
     expect(isAlive(pid)).toBe(true);
   });
 
-  test.each(["nohup sleep 600", "setsid sleep 600", "sleep 600 >/dev/null 2>&1"])(
+  test("keep the lock with --wait-for all, even if they have detached themselves", async () => {
+    const path = newPath();
+    const script = `exec 3<&0; setsid sh -c 'echo held; exec >&- 2>&-; read line <&3' & exit 7`;
+    const { child, closed } = await start("lock", path, "--wait-for", "all", "--", "sh", "-c", script);
+    expect(String(await once(child.stderr, "data"))).toContain("Waiting for what it has started");
+    expect((await run("lock", path, "--wait", "0", "--", "true")).code).toBe(75);
+    child.stdin.end();
+    expect(await closed).toBe(7);
+  });
+
+  test("do not keep the lock with --wait-for command, but end at an interruption", async () => {
+    const args = ["lock", newPath(), "--wait-for", "command", "--", "sh", "-c"];
+    const { exited, first } = await start(...args, "sleep 600 & echo $!");
+    onTestFinished(() => void process.kill(Number(first)));
+    expect([await exited, isAlive(Number(first))]).toEqual([0, true]);
+    const { child, closed } = await start(...args, "(echo held; exec sleep 600) & wait");
+    child.kill("SIGTERM");
+    expect(await closed).toBe(143);
+  });
+
+  test.each(["nohup sleep 600", "setsid sleep 600", "sleep 600 >/dev/null 2>&1", "sleep 600 >/dev/zero"])(
     "may be a service: %s",
     async (service) => {
       const { exited, first } = await start("lock", newPath(), "--", "sh", "-c", `${service} & echo $!`);

@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import type { Client } from "../../../client/client.ts";
+import { STOP_TIME } from "../../../recipes/holds/grace.ts";
 import type { Hold } from "../../../recipes/holds/hold.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
@@ -19,6 +20,8 @@ export interface HoldFlags extends SessionFlags {
   readonly id?: string;
   readonly sessionTimeout: number;
   readonly killAfter?: number;
+  readonly onSuspended?: "stop" | "grace";
+  readonly waitFor: "command" | "output" | "all";
   readonly list?: boolean;
 }
 
@@ -33,12 +36,14 @@ export function idOf({ id }: HoldFlags): string {
  * Runs the user's command for as long as a hold lasts, forwards signals to it, and resolves with its exit code.
  * @param subject names the hold in messages, such as "the lock /locks/deploy"
  * @param acquire resolves with undefined if there is nothing to do
+ * @param onStarted is called if the command's program could be started
  */
 export async function runHolding(
   invocation: Invocation<HoldFlags>,
   client: Client,
   subject: string,
   acquire: (signal: AbortSignal) => Promise<Hold | undefined>,
+  onStarted?: () => void,
 ): Promise<number> {
   const { flags, trailing, variables } = invocation;
   const interrupt = new AbortController();
@@ -58,6 +63,8 @@ export async function runHolding(
     });
     if (interrupt.signal.aborted) return exitCodeOfSignal(interrupt.signal.reason);
     if (!hold) return CliExit.ok;
+    if (flags.onSuspended === "grace") hold.setGrace(true);
+    const killAfterMs = trailing.length === 0 ? 0 : limitStop(invocation, client, hold);
     const lost = abortOf(hold.signal);
     const fencingToken = String(hold.fencingToken);
     if (trailing.length === 0) {
@@ -68,13 +75,16 @@ export async function runHolding(
       command = new SupervisedCommand(
         trailing,
         { ...variables, MENAGERIE_FENCING_TOKEN: fencingToken },
-        { onWarning: (text) => invocation.output.err(`${printable(text)}\n`) },
+        {
+          onWarning: (text) => invocation.output.err(`${printable(text)}\n`),
+          allowsBackground: flags.waitFor === "command",
+          awaitsServices: flags.waitFor === "all",
+        },
       );
+      if (command.hasStarted) onStarted?.();
       const exitCode = await Promise.race([command.exitCode, lost]);
       if (exitCode !== undefined && hold.isHeld) return exitCode;
-      // The client notices a silent server after two thirds of the timeout, and the session outlives that by a third.
-      const timeoutMs = client.session?.timeoutMs ?? flags.sessionTimeout * 1000;
-      await command.stop(flags.killAfter === undefined ? timeoutMs / 6 : flags.killAfter * 1000);
+      await command.stop(killAfterMs);
     }
     const outcome = command === undefined ? "" : " The command was stopped.";
     throw new CliError(`Lost ${subject} (${hold.signal.reason?.reason}).${outcome}`, HoldExit.lost, "LOST");
@@ -83,6 +93,23 @@ export async function runHolding(
     process.removeListener("SIGHUP", reload);
     process.removeListener("SIGTSTP", ignore);
   }
+}
+
+/**
+ * Returns the delay between SIGTERM and SIGKILL. Grace leaves only a part of the session's timeout for that, so with a
+ * longer delay it applies only on request. The servers may have granted another timeout than the flag names.
+ */
+function limitStop({ flags, output }: Invocation<HoldFlags>, client: Client, hold: Hold): number {
+  const stopMs = (client.session?.timeoutMs ?? flags.sessionTimeout * 1000) * STOP_TIME;
+  if (flags.killAfter === undefined) return stopMs;
+  const killAfterMs = flags.killAfter * 1000;
+  if (killAfterMs <= Math.ceil(stopMs)) return killAfterMs;
+  if (flags.onSuspended !== "grace") hold.setGrace(false);
+  else
+    output.err(
+      `Warning: --on-suspended grace leaves ${Math.round(stopMs)} ms to stop, but --kill-after is longer. A command that stops slowly may overlap the next one.\n`,
+    );
+  return killAfterMs;
 }
 
 function abortOf(signal: AbortSignal): Promise<undefined> {

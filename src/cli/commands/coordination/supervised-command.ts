@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { closeSync, openSync } from "node:fs";
 import { constants } from "node:os";
 import { clearTimeout, performance, setTimeout, sleep } from "../../../base/real-time.ts";
@@ -7,12 +8,12 @@ import {
   listProcesses,
   type RunningProcess,
   sendSignal,
-  sharesOutput,
   withDescendants,
 } from "../../../tools/process-tree.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import type { Variables } from "../../installation/script-environment.ts";
 import { HANGUP_VARIABLE, stopSignals } from "../../process/end-on-signal.ts";
+import { hasOurOutput, hasVariable } from "./process-traits.ts";
 import { startWatchdog } from "./watchdog.ts";
 
 const IS_WINDOWS = process.platform === "win32";
@@ -55,6 +56,8 @@ export interface SupervisionOptions {
   readonly onWarning?: (text: string) => void;
   /** Whether a program that exits by itself may leave any process running, because no lock has to cover it. */
   readonly allowsBackground?: boolean;
+  /** Whether even the processes that have detached themselves must end before the command counts as ended. */
+  readonly awaitsServices?: boolean;
 }
 
 /**
@@ -73,13 +76,17 @@ export class SupervisedCommand {
   #sessions: ReadonlySet<number>;
   /** The ending signals that have been sent. */
   readonly #sent = new Set<NodeJS.Signals>();
+  /** An environment variable that only its processes have. It finds those that have left both session and parent. */
+  readonly #marker: string | undefined;
   #hasEnded = false;
 
   constructor([program = "", ...args]: readonly string[], env: Variables, options: SupervisionOptions = {}) {
     if (program === "") throw new CliError("Cannot run a command with an empty name.");
     const watchdog = startWatchdog();
     this.#options = options;
-    this.#child = spawn(program, args, { env, stdio: "inherit", detached: !IS_WINDOWS });
+    if (options.awaitsServices) this.#marker = `MENAGERIE_RUN_${randomBytes(8).toString("hex")}`;
+    const marked = this.#marker === undefined ? env : { ...env, [this.#marker]: "1" };
+    this.#child = spawn(program, args, { env: marked, stdio: "inherit", detached: !IS_WINDOWS });
     const { pid } = this.#child;
     this.#sessions = new Set(pid === undefined ? [] : [pid]);
     if (pid === undefined) watchdog?.end();
@@ -90,6 +97,11 @@ export class SupervisedCommand {
       watchdog?.end("\n");
       return code;
     });
+  }
+
+  /** False if the program is missing or cannot be run. */
+  get hasStarted(): boolean {
+    return this.#child.pid !== undefined;
   }
 
   /** Whether the program catches or ignores SIGHUP. */
@@ -146,8 +158,9 @@ export class SupervisedCommand {
 
   /** The processes that must end before the command counts as ended. After an ending signal, that is all of them. */
   #awaited(): RunningProcess[] {
+    const awaitsAll = this.#sent.size > 0 || this.#options.awaitsServices;
     const list = (): RunningProcess[] =>
-      this.#processes().filter((each) => this.#sent.size > 0 || !this.#isService(each));
+      this.#processes().filter((each) => awaitsAll || !this.#isService(each));
     const awaited = list();
     // A listing is not atomic, and misses a process that forks and exits meanwhile. The next one has its child.
     return awaited.length > 0 ? awaited : list();
@@ -155,10 +168,10 @@ export class SupervisedCommand {
 
   /**
    * A deployment script may start a service, and waiting for that would hold the lock for ever. A service is a process
-   * that was detached in one of the usual ways: by `setsid`, by `nohup`, or by redirecting both outputs.
+   * that was detached in one of the usual ways: by `setsid`, by `nohup`, or by redirecting its standard output.
    */
   #isService({ pid, session }: RunningProcess): boolean {
-    return session !== this.#child.pid || hangupDisposition(pid) === "ignored" || !sharesOutput(pid);
+    return session !== this.#child.pid || hangupDisposition(pid) === "ignored" || !hasOurOutput(pid);
   }
 
   #processes(): RunningProcess[] {
@@ -166,7 +179,11 @@ export class SupervisedCommand {
     const all = listProcesses();
     if (all === undefined)
       return sendSignal(-pid, 0) ? [{ pid, parent: process.pid, group: pid, session: pid }] : [];
-    const found = withDescendants(all, ({ session }) => this.#sessions.has(session));
+    const marker = this.#marker;
+    const found = withDescendants(
+      all,
+      (each) => this.#sessions.has(each.session) || (marker !== undefined && hasVariable(each.pid, marker)),
+    );
     // Other sessions are forgotten once they are empty, because an unrelated process may get their number.
     this.#sessions = new Set([pid, ...found.map(({ session }) => session)]);
     return found;

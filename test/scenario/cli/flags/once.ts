@@ -6,12 +6,14 @@ import type { FlagCases } from "../../../support/cli/flag-cases.ts";
 import type { FlagWorld } from "../../../support/cli/flag-world.ts";
 import { framesOf } from "../../../support/cli/recording-relay.ts";
 import { until } from "../../../support/until.ts";
+import { supervisionCases } from "./coordination.ts";
 
 const lastRun = (t: FlagWorld) => new ScheduledJob(t.zk, t.path).lastRun();
 
 export default {
   once: {
     line: (t) => `once ${t.path} --last`,
+    ...supervisionCases("once", "stop"),
     async "--period"(t) {
       await t.ok(`once ${t.path} --period 10000019 -- true`);
       expect((await lastRun(t))!.dueMs % 10_000_019_000).toBe(0);
