@@ -72,8 +72,13 @@ export class MultiHold implements AsyncDisposable {
   /** @internal */
   constructor(holds: readonly Hold[]) {
     this.holds = holds;
-    const any = AbortSignal.any(holds.map((hold) => hold.signal));
-    this.signal = selfCheckingSignal(any, () => void this.isHeld);
+    // Node.js never frees the result of `AbortSignal.any` while it has a listener, and a release does not abort it.
+    const any = new AbortController();
+    for (const { signal } of holds) {
+      if (signal.aborted) any.abort(signal.reason);
+      else signal.addEventListener("abort", () => any.abort(signal.reason));
+    }
+    this.signal = selfCheckingSignal(any.signal, () => void this.isHeld);
   }
 
   /** Whether all locks are still held. */
