@@ -82,7 +82,8 @@ export class LeaderSelector implements AsyncDisposable {
    * @throws MisuseError if `run` was already called
    */
   async run(
-    lead: (hold: Hold, signal: AbortSignal) => Promise<void> | void,
+    // biome-ignore lint/suspicious/noExplicitAny: a callback may be synchronous, and a wrapper may use it as a promise
+    lead: (hold: Hold, signal: AbortSignal) => any,
     options: LeaderSelectorRunOptions = {},
   ): Promise<void> {
     aFunction.check(lead, "LeaderSelector.run", "lead");

@@ -145,6 +145,10 @@ export class Lock {
    * Acquires the lock, calls `work`, and releases the lock even if `work` throws. Resolves with the result of `work`,
    * which must stop when `hold.signal` is aborted.
    */
+  run<T>(work: (hold: Hold) => Promise<T> | T, options?: AcquireOptions): Promise<T>;
+  /** A wrapper or test double of `run` gets this type for `work`, so it can treat the result as a promise. */
+  // biome-ignore lint/suspicious/noExplicitAny: no other type accepts a synchronous callback and can be used as a promise
+  run<T>(work: (hold: Hold) => any, options?: AcquireOptions): Promise<T>;
   async run<T>(work: (hold: Hold) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
     aFunction.check(work, "Lock.run", "work");
     const hold = await this.acquire(ACQUIRE.validate(options, "Lock.run"));
