@@ -23,7 +23,7 @@ export abstract class CacheView<T> implements AsyncDisposable {
   }
 
   /**
-   * Starts the cache and resolves with it once the initial load is complete.
+   * Starts the cache and resolves with it once the initial load is complete, or the cache is closed.
    * @throws MisuseError if the cache was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {

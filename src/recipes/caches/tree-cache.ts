@@ -78,7 +78,8 @@ export class TreeCache<T = never> implements AsyncDisposable {
   }
 
   /**
-   * Starts the cache and resolves with it once the initial load is complete. If it rejects, it can be called again.
+   * Starts the cache and resolves with it once the initial load is complete, or the cache is closed. If it rejects, it
+   * can be called again.
    * @throws MisuseError if the cache was already started
    */
   async start(options: WaitOptions = {}): Promise<this> {
@@ -95,10 +96,10 @@ export class TreeCache<T = never> implements AsyncDisposable {
       // Add the watch before reading, so that no change during the initial load is missed. The signal closes it.
       const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
       const add = () => this.#client.watch(this.path, { mode, ...limit.options });
-      (await retryAcrossSessions(this.#client, add, deadline)).on((event) => this.#onEvent(event));
+      (await retryAcrossSessions(this.#client, add, limit)).on((event) => this.#onEvent(event));
       await this.#refreshes.run(load, limit);
     };
-    await this.#lifecycle.open(work, () => isLoaded, deadline);
+    await this.#lifecycle.openUnlessClosed(work, () => isLoaded, deadline);
     return this;
   }
 

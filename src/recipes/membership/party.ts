@@ -4,7 +4,7 @@ import { childOf } from "../../protocol/path.ts";
 import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { OPEN } from "../shared/lifecycle.ts";
-import { ERRORS } from "../shared/report.ts";
+import { REPORTS } from "../shared/report.ts";
 import { childrenIfExists, mapCalls, readIfExists } from "../shared/znode-calls.ts";
 import { hexGuid, textOf } from "../shared/znode-path.ts";
 import { PersistentNode } from "./persistent-node.ts";
@@ -17,7 +17,7 @@ export const PARTY = options({
    * listing the members takes only one request. Default: "party".
    */
   kind: oneOf("party", "shallow").default("party"),
-  ...ERRORS.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link Party}. */
 export interface PartyOptions extends OptionsOf<typeof PARTY> {}
@@ -42,7 +42,7 @@ export class Party implements AsyncDisposable {
 
   constructor(client: Client, path: string, options: PartyOptions = {}) {
     checkClientAndPath("Party", client, path);
-    const { identifier, kind, onError } = PARTY.read(options, "Party");
+    const { identifier, kind, onError, onWarning } = PARTY.read(options, "Party");
     if (kind === "shallow" && identifier !== "") znodeName.check(identifier, "Party", "identifier");
     this.path = path;
     this.identifier = identifier;
@@ -52,6 +52,7 @@ export class Party implements AsyncDisposable {
     this.#node = new PersistentNode(client, childOf(path, name), {
       data: this.identifier,
       onError,
+      onWarning,
     });
   }
 

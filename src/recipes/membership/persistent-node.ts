@@ -6,6 +6,7 @@ import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts
 import { awaitRemoval, withinSession } from "../shared/deletion.ts";
 import { CLEANED_UP, Lifecycle, OPEN, RESET, type Work } from "../shared/lifecycle.ts";
 import { REPORTS } from "../shared/report.ts";
+import { settlesSoon } from "../shared/writes.ts";
 import { readStat } from "../shared/znode-calls.ts";
 import { MaintainedZnode } from "./maintained-znode.ts";
 
@@ -46,6 +47,8 @@ export class PersistentNode implements AsyncDisposable {
   #hasGivenUp = false;
   /** The deadlines of the pending calls of `created` and `setData`. */
   readonly #pendingCalls = new Set<Deadline>();
+  /** The pending updates of a znode that outlasts `close`. */
+  readonly #lastingWrites = new Set<Promise<void>>();
 
   constructor(client: Client, path: string, options: PersistentNodeOptions = {}) {
     checkClientAndPath("PersistentNode", client, path);
@@ -116,9 +119,15 @@ export class PersistentNode implements AsyncDisposable {
   async setData(data: Data, options: WaitOptions = {}): Promise<void> {
     znodeData.check(data, "PersistentNode.setData", "data");
     const deadline = startDeadline(`setting ${this.path}`, options, "PersistentNode.setData");
-    const write = (limit: Deadline) => this.#znode.setData(ownData(data), limit);
-    if (this.#znode.isLeft) await write(deadline);
-    else await this.#whileStarted(deadline, () => this.#lifecycle.call(deadline, write));
+    const znode = this.#znode;
+    const write = (limit: Deadline) => znode.setData(ownData(data), limit);
+    if (znode.isLeft) return write(deadline);
+    if (!znode.exists) return this.#whileStarted(deadline, () => this.#lifecycle.call(deadline, write));
+    // An update just before `close` does not fail: its znode either goes, or stays and gets the data.
+    if (!znode.outlastsClose) return this.#lifecycle.unlessClosed(this.#lifecycle.call(deadline, write));
+    const written = write(deadline);
+    this.#lastingWrites.add(written);
+    await written.finally(() => this.#lastingWrites.delete(written));
   }
 
   /**
@@ -127,9 +136,10 @@ export class PersistentNode implements AsyncDisposable {
    */
   async close(): Promise<void> {
     const removed = this.#lifecycle.close().then(() => this.#znode.remove());
-    if (this.#isPersistent)
-      await awaitRemoval(this.#client, removed, (error) => this.#lifecycle.report(error));
+    if (this.#isPersistent) await awaitRemoval(this.#client, removed, (late) => this.#lifecycle.warn(late));
     else await withinSession(this.#client, removed);
+    if (this.#lastingWrites.size > 0)
+      await settlesSoon(this.#client, Promise.allSettled(this.#lastingWrites));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -48,7 +48,10 @@ export class PersistentTtlNode implements AsyncDisposable {
   readonly path: string;
   readonly #client: Client;
   readonly #options: Complete<typeof PERSISTENT_TTL_NODE.fields>;
-  readonly #lifecycle: Lifecycle;
+  /** Each start after `close` has a new one. */
+  #lifecycle: Lifecycle;
+  /** Resolves when the last `close` has finished its removal. */
+  #closed: Promise<unknown> | undefined;
   /** The container, once it has been refreshed. */
   #znode: KnownZnode | undefined;
   /** The child after our last refresh, unless a later one may have been applied too. */
@@ -69,23 +72,33 @@ export class PersistentTtlNode implements AsyncDisposable {
     this.path = path;
     this.#client = client;
     this.#options = PERSISTENT_TTL_NODE.read(options, "PersistentTtlNode");
-    this.#lifecycle = new Lifecycle(client, `the TTL node ${path}`, this.#options);
+    this.#lifecycle = this.#newLifecycle();
   }
 
   /**
-   * Creates the znode and starts refreshing it. A second call only waits for the first.
+   * Creates the znode and starts refreshing it. A second call only waits for the first, and a call after `close`
+   * starts the node again.
    * @throws KeeperError UNIMPLEMENTED if TTL znodes are not enabled on the servers
    */
   async start(options: WaitOptions = {}): Promise<this> {
     const deadline = startDeadline(`creating ${this.path}`, options, "PersistentTtlNode.start");
-    if (this.#lifecycle.state === "running") await deadline.until(this.#starting!);
+    if (this.#lifecycle.state === "closed") {
+      const closed = this.#closed!;
+      await deadline.until(closed);
+      // A `close` that has come meanwhile ends this start too.
+      if (this.#closed !== closed) return this;
+      if (this.#lifecycle.state === "closed") this.#reopen();
+    }
+    const lifecycle = this.#lifecycle;
+    if (lifecycle.state === "running") await deadline.until(this.#starting!);
     else {
-      this.#starting = this.#lifecycle.open(
+      const opened = lifecycle.open(
         (limit) => this.#run(limit),
         () => this.#znode !== undefined,
         deadline,
         () => this.#mayHaveReplacedData,
       );
+      this.#starting = lifecycle.unlessClosed(opened);
       await this.#starting;
     }
     return this;
@@ -99,12 +112,24 @@ export class PersistentTtlNode implements AsyncDisposable {
       await this.#lifecycle.close();
       if (removal === "now") await this.#remove().then(() => (this.#isRemovalDue = false));
     };
-    await awaitRemoval(this.#client, remove(), (error) => this.#lifecycle.report(error));
+    const removed = remove();
+    this.#closed = Promise.allSettled([this.#closed, removed]).then(() => {});
+    await awaitRemoval(this.#client, removed, (late) => this.#lifecycle.warn(late));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     // The end of a scope is no request to remove another process's znode, or one that `close` has left.
     return this.close((this.#isRemovalDue ?? this.#starting !== undefined) ? "now" : "byTtl");
+  }
+
+  #newLifecycle(): Lifecycle {
+    return new Lifecycle(this.#client, `the TTL node ${this.path}`, this.#options);
+  }
+
+  #reopen(): void {
+    this.#lifecycle = this.#newLifecycle();
+    this.#znode = this.#touched = this.#isRemovalDue = undefined;
+    this.#mayHaveReplacedData = false;
   }
 
   async #run(deadline: Deadline): Promise<void> {

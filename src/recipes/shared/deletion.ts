@@ -5,7 +5,7 @@ import { ignoreCode } from "../../protocol/is-code.ts";
 import { Deadline } from "./deadline.ts";
 import { Denials, isDenied } from "./denials.ts";
 import { recordCleanup } from "./pending-cleanups.ts";
-import { type ErrorListener, report } from "./report.ts";
+import { report, type WarningListener } from "./report.ts";
 import { isEnded, isSessionExpired } from "./retry.ts";
 import { identify, type KnownZnode, type WriteGuard, type WriteResult, writeTo } from "./writes.ts";
 
@@ -108,7 +108,7 @@ const REMOVAL_WAIT_MS = 30_000;
 export async function awaitRemoval(
   client: Client,
   work: Promise<void>,
-  onLate: ErrorListener,
+  onLate: WarningListener,
 ): Promise<void> {
   const deadlineMs = client.session?.timeoutMs ?? REMOVAL_WAIT_MS;
   try {

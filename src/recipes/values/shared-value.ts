@@ -177,7 +177,7 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     this.#watches.add(lifecycle);
     const work: Work = (deadline) =>
       this.#follow(lifecycle, deliver, deadline).finally(() => this.#watches.delete(lifecycle));
-    await lifecycle.open(work, () => isLoaded, new Deadline(what));
+    await lifecycle.openUnlessClosed(work, () => isLoaded, new Deadline(what));
     return () => lifecycle.close();
   }
 

@@ -1,0 +1,266 @@
+import { invariant } from "../../base/invariant.ts";
+import { type Client, type Data, MisuseError, op, type Stat } from "../../client/index.ts";
+import { ignoreCode, isCode } from "../../protocol/is-code.ts";
+import { inTurn } from "../shared/conflicts.ts";
+import { Deadline } from "../shared/deadline.ts";
+import { deleteZnode } from "../shared/deletion.ts";
+import { PathMap } from "../shared/path-map.ts";
+import { sharedIdentityError, twinError } from "../shared/report.ts";
+import { outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
+import type { KnownZnode } from "../shared/writes.ts";
+import { readStat } from "../shared/znode-calls.ts";
+import type { MaintainedZnode } from "./maintained-znode.ts";
+import { includesData } from "./wanted-data.ts";
+
+/**
+ * - `absent`: no znode is known.
+ * - `foreign`: another session has the path.
+ * - `creating`: a create was sent, and the next read shows its result.
+ * - `present`: our znode was read on this connection, so a watch would report its deletion.
+ * - `unconfirmed`: it was present, but the connection has changed or a new read is under way.
+ */
+type OwnerState = "absent" | "foreign" | "creating" | "present" | "unconfirmed";
+
+const NEXT: Readonly<Record<OwnerState, readonly OwnerState[]>> = {
+  absent: ["foreign", "creating", "present"],
+  foreign: ["absent", "creating", "present"],
+  creating: ["absent", "foreign", "present"],
+  present: ["absent", "unconfirmed"],
+  unconfirmed: ["absent", "foreign", "present"],
+};
+
+type Mode = "ephemeral" | "persistent";
+
+/** The two modes want different znodes, so they compete for a path as two processes do. */
+const OWNERS = { ephemeral: new PathMap<PathOwner>(), persistent: new PathMap<PathOwner>() };
+
+/**
+ * Creates, adopts and removes one znode for all objects of a client that maintain it, because the server cannot tell
+ * them apart. The newest user decides the data, and the znode goes with the last one. An owner is never used again.
+ */
+export class PathOwner {
+  readonly #client: Client;
+  readonly #path: string;
+  readonly #mode: Mode;
+  /** Oldest first. */
+  readonly #users: MaintainedZnode[] = [];
+  /** The users whose data the znode may lack. */
+  readonly #unwritten = new Set<MaintainedZnode>();
+  #state: OwnerState = "absent";
+  /** The last znode that was ours. */
+  #last: KnownZnode | undefined;
+  /** A create that may have been applied, until its znode has been read. */
+  #created: { readonly data: Data } | undefined;
+  #removal: Promise<void> | undefined;
+
+  private constructor(client: Client, path: string, mode: Mode) {
+    this.#client = client;
+    this.#path = path;
+    this.#mode = mode;
+  }
+
+  /** Adds a user to the path's owner, and returns that owner. */
+  static join(client: Client, path: string, user: MaintainedZnode): PathOwner {
+    const { mode } = user.options;
+    const owner = OWNERS[mode].getOrCreate(client, path, () => new PathOwner(client, path, mode));
+    invariant(!owner.#users.includes(user), "a handle joins once");
+    if (owner.#users.some(({ isRunning }) => isRunning))
+      user.lifecycle.warn(new MisuseError(`this client maintains ${path} twice: the later data applies`));
+    owner.#users.push(user);
+    if (user.replacesData) owner.#unwritten.add(user);
+    return owner;
+  }
+
+  get state(): OwnerState {
+    return this.#state;
+  }
+
+  /** Our znode, while it is known to exist. */
+  get znode(): KnownZnode | undefined {
+    return this.#state === "present" || this.#state === "unconfirmed" ? this.#last : undefined;
+  }
+
+  /** Records that the watch may miss a change. */
+  doubt(): void {
+    if (this.#state === "present") this.#enter("unconfirmed");
+  }
+
+  /** Records that this znode is gone. */
+  forget(znode: KnownZnode | undefined): void {
+    if (znode !== undefined && znode === this.znode) this.#enter("absent");
+  }
+
+  /** Creates the znode if needed and watches it. Ends without a znode if another session owns the path. */
+  ensure(user: MaintainedZnode, deadline: Deadline): Promise<void> {
+    // Taking turns also keeps an earlier owner's removal from deleting the znode after this one has adopted it.
+    return inTurn(this.#client, this.#path, deadline, async () => {
+      invariant(this.#users.includes(user), "only a user ensures the znode");
+      for (;;) {
+        this.doubt();
+        const stat = await readStat(this.#client, this.#path, deadline, user.wakeup);
+        if (stat === null || user.isForeign(stat)) {
+          this.#enter(stat === null ? "absent" : "foreign");
+          if (stat !== null && !this.#mayReplace(user, stat)) return;
+          await this.#create(user, stat !== null, deadline);
+        } else if (await this.#writeData(user, stat, deadline)) return this.#adopt(user, stat, deadline);
+      }
+    });
+  }
+
+  /** Removes a user. Returns whether it was the last one, and leaves something to {@link remove}. */
+  leave(user: MaintainedZnode): boolean {
+    const users = this.#users;
+    invariant(users.includes(user), "a handle leaves once");
+    const wasNewest = users.at(-1) === user;
+    users.splice(users.indexOf(user), 1);
+    this.#unwritten.delete(user);
+    const successor = users.at(-1);
+    if (successor === undefined) {
+      OWNERS[this.#mode].delete(this.#client, this.#path);
+      this.doubt();
+      return !user.outlastsClose && (this.#last ?? this.#created) !== undefined;
+    }
+    // An older user has not written its data while this one decided it, and must not do so later.
+    if (wasNewest && user.hasExisted) this.#unwritten.clear();
+    // The data goes as the znode would, unless it is meant to outlast its user.
+    if (wasNewest && !user.outlastsClose && !successor.outlastsClose && successor.options.hasData) {
+      this.#unwritten.add(successor);
+      successor.wakeup.notify();
+    }
+    return false;
+  }
+
+  /** Deletes the znode after the last `user` has left. After a failure, another call tries again. */
+  remove(user: MaintainedZnode): Promise<void> {
+    invariant(this.#users.length === 0, "the znode stays while it has a user");
+    const deadline = new Deadline(`removing ${this.#path}`);
+    this.#removal ??= inTurn(this.#client, this.#path, deadline, () => this.#remove(user, deadline)).catch(
+      (error) => {
+        this.#removal = undefined;
+        throw error;
+      },
+    );
+    return this.#removal;
+  }
+
+  #enter(state: OwnerState): void {
+    invariant(
+      state === this.#state || NEXT[this.#state].includes(state),
+      `${this.#state} cannot lead to ${state}`,
+    );
+    this.#state = state;
+  }
+
+  async #adopt(user: MaintainedZnode, stat: Stat, deadline: Deadline): Promise<void> {
+    deadline.check();
+    this.#created = undefined;
+    this.#last = { path: this.#path, stat };
+    this.#enter("present");
+    user.hasExisted = true;
+    for (const { lifecycle } of this.#users) lifecycle.notify();
+    // Any process may write to the znode of a plain `PersistentNode`. No session owns a persistent registration, so a
+    // second process with its id shows only by replacing the data.
+    if (this.#mode === "ephemeral" || user.isDataInitial || this.#users.length > 1) return;
+    if (stat.version === 0 || stat.czxid === user.reportedZxid) return;
+    const isOwn = user.data.recogniser();
+    const found = await this.#client
+      .get(this.#path, { ...deadline.options, retry: false })
+      .catch(ignoreCode("NONODE", "NOAUTH"));
+    if (found === undefined || isOwn(found.data)) return;
+    user.reportedZxid = stat.czxid;
+    user.lifecycle.warn(sharedIdentityError(`the name ${this.#path}`, "It has replaced the data"));
+  }
+
+  /**
+   * Only the znode found at the start is replaced, or our own from an earlier session. Two processes that always
+   * replaced each other would write without end.
+   */
+  #mayReplace(user: MaintainedZnode, { czxid }: Stat): boolean {
+    const wasOurs = czxid === this.#last?.stat.czxid;
+    if (!user.hasExisted) user.firstForeignZxid ??= czxid;
+    if (user.options.onForeign === "replace" && (wasOurs || czxid === user.firstForeignZxid)) return true;
+    if (!wasOurs && czxid !== user.reportedZxid)
+      user.lifecycle.warn(twinError(`the name ${this.#path}`, "This one waits until that znode is gone"));
+    user.reportedZxid = czxid;
+    return false;
+  }
+
+  /** The caller reads the path again afterwards, which also shows what a lost reply or another client has done. */
+  async #create(user: MaintainedZnode, replaces: boolean, deadline: Deadline): Promise<void> {
+    const path = this.#path;
+    const { options } = deadline;
+    const znode = { data: this.#users.at(-1)!.data.toSend(), mode: this.#mode, acl: user.options.acl };
+    const before = this.#created;
+    this.#created = znode;
+    this.#enter("creating");
+    user.isIrreversible ||= replaces || user.outlastsClose || this.#isAnonymous(znode.data);
+    try {
+      // One txn replaces the znode, so that its owner cannot create it again in between.
+      if (replaces) await this.#client.multi([op.delete(path), op.create(path, znode)], options);
+      else this.#last = await this.#client.createAll(path, { ...znode, ...options });
+      this.#noteSent(user, znode.data);
+    } catch (error) {
+      if (outcomeOf(error) === "not-applied") this.#created = before;
+      if (!isCode(error, "NODEEXISTS", "NONODE")) throw error;
+    }
+  }
+
+  /** Gives the znode the newest user's data, or undoes a rejected update. Resolves with false if it must be read again. */
+  async #writeData(user: MaintainedZnode, { version }: Stat, deadline: Deadline): Promise<boolean> {
+    // Other processes may write to a persistent znode, so an undo could overwrite their data.
+    const rejected = this.#mode === "ephemeral" ? [...user.data.rejected] : [];
+    if (user !== this.#users.at(-1) || (!this.#unwritten.has(user) && rejected.length === 0)) return true;
+    const data = user.data.toSend();
+    try {
+      const read = { ...deadline.options, linearizable: true, retry: false };
+      const found = await this.#client.get(this.#path, read);
+      const isReplaceable = this.#unwritten.has(user) || includesData(rejected, found.data);
+      if (isReplaceable && !includesData([data], found.data)) {
+        user.isIrreversible = true;
+        await this.#client.set(this.#path, data, { version, ...deadline.options });
+      }
+    } catch (error) {
+      if (isCode(error, "NONODE", "BADVERSION")) return false;
+      // The znode exists, which is all that its ACL may allow us to ensure.
+      if (!isCode(error, "NOAUTH")) throw error;
+      user.lifecycle.warn(error as Error);
+    }
+    user.data.rejected.splice(0, rejected.length);
+    this.#noteSent(user, data);
+    return !this.#unwritten.has(user);
+  }
+
+  #noteSent(user: MaintainedZnode, data: Data): void {
+    if (data === user.data.newest) this.#unwritten.delete(user);
+    else this.#unwritten.add(user);
+  }
+
+  /** Whether a znode with this data would have neither a session nor contents by which we could recognise it. */
+  #isAnonymous(data: Data): boolean {
+    return this.#mode === "persistent" && !data?.length;
+  }
+
+  /**
+   * After an unanswered create, a persistent znode counts as ours only if it is exactly what we sent. If a twin has made
+   * it, no data is lost, and the twin creates it again. After an answered create, `close` deletes it whatever it holds.
+   */
+  async #remove(user: MaintainedZnode, deadline: Deadline): Promise<void> {
+    const [client, path, last, created] = [this.#client, this.#path, this.#last, this.#created];
+    const deleteLast = async (): Promise<undefined> =>
+      void (await deleteZnode(client, { path, stat: last!.stat }, { isCurrent: false }, deadline));
+    if (created === undefined) return deleteLast();
+    if (this.#isAnonymous(created.data) && user.lifecycle.state !== "closed") return;
+    const read = () => client.get(path, { ...deadline.options, linearizable: true });
+    const found = await retryAcrossSessions(client, read, deadline).catch((error) =>
+      // The ACL that we gave the znode may deny us this read.
+      isCode(error, "NOAUTH") && last !== undefined ? deleteLast() : ignoreCode("NONODE")(error),
+    );
+    if (found === undefined || user.isForeign(found.stat)) return;
+    if (
+      this.#mode === "ephemeral" ||
+      (user.lifecycle.state === "closed" && found.stat.czxid === last?.stat.czxid) ||
+      (found.stat.version === 0 && includesData([created.data], found.data))
+    )
+      await deleteZnode(client, { path, stat: found.stat }, { isCurrent: true }, deadline);
+  }
+}

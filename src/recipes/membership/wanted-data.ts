@@ -1,0 +1,53 @@
+import { Buffer } from "node:buffer";
+import { type Data, ZooKeeperError } from "../../client/index.ts";
+import { itemBytes } from "../queues/queue-layout.ts";
+import { outcomeOf } from "../shared/retry.ts";
+
+/** The data that a program wants in its znode, through overlapping and rejected updates. */
+export class WantedData {
+  /** The data of rejected updates that may have reached the znode, until an undo or a later update replaces it. */
+  rejected: Data[] = [];
+  /** The confirmed data, followed by that of the pending updates. */
+  readonly #versions: { readonly data: Data; isSentByOther?: boolean }[];
+
+  constructor(data: Data) {
+    this.#versions = [{ data }];
+  }
+
+  get newest(): Data {
+    return this.#versions.at(-1)!.data;
+  }
+
+  /** Returns the newest data. If its own update is not the sender, that can no longer claim to have had no effect. */
+  toSend(sender?: object): Data {
+    const newest = this.#versions.at(-1)!;
+    newest.isSentByOther ||= newest !== sender;
+    return newest.data;
+  }
+
+  /** Returns a test for the data that the program may have written by now. */
+  recogniser(): (found: Data) => boolean {
+    const own = [...this.#versions.map(({ data }) => data), ...this.rejected];
+    return (found) => includesData(own, found);
+  }
+
+  /** Runs one update. Each attempt of `write` must send the newest data, so that it cannot undo a later update. */
+  async update(data: Data, write: (newest: () => Data) => Promise<void>): Promise<void> {
+    const version = { data, isSentByOther: false };
+    const versions = this.#versions;
+    versions.push(version);
+    try {
+      await write(() => this.toSend(version));
+      versions.splice(0, Math.max(0, versions.indexOf(version)));
+    } catch (error) {
+      if (versions.includes(version)) versions.splice(versions.indexOf(version), 1);
+      if (version.isSentByOther && error instanceof ZooKeeperError) error.withOutcome("unknown");
+      if (outcomeOf(error) === "unknown") this.rejected.push(data);
+      throw error;
+    }
+  }
+}
+
+export function includesData(all: readonly Data[], found: Data): boolean {
+  return all.some((data) => Buffer.compare(itemBytes(data ?? ""), itemBytes(found ?? "")) === 0);
+}
