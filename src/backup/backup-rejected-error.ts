@@ -13,6 +13,7 @@ export type RejectionKind =
   | "out-of-range"
   | "log-gone"
   | "unreachable"
+  | "disk"
   | "usage";
 
 /** A backup cannot be taken or restored. The message tells the operator what is wrong, where, and what to do. */

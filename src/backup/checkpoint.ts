@@ -1,6 +1,5 @@
 import type { Database } from "../core/tree/database.ts";
 import { type Zxid, zxidText } from "../protocol/zxid.ts";
-import { snapshotBytesOf } from "./snapshot-stream.ts";
 
 /** Listing more top-level znodes than this would delay the clients of a server. */
 const TOP_ZNODES_MAX = 10_000;
@@ -55,7 +54,7 @@ export function checkpointOf(database: Database, timeMs: number): Checkpoint {
     sessions: database.sessions.size,
     digest: tree.digests.isEnabled ? BigInt.asUintN(64, tree.treeDigest().toBigInt()).toString(16) : null,
     oldest: creations.sort((a, b) => a.czxid - b.czxid)[0] ?? null,
-    snapshotBytes: snapshotBytesOf(database),
+    snapshotBytes: database.snapshotBytes,
   };
 }
 

@@ -11,8 +11,6 @@ import type { Chunks } from "./format/byte-stream.ts";
 /** The limit for one txn or znode. The `jute.maxbuffer` of the server that wrote it is not known here. */
 export const FIELD_BYTES_MAX = 1024 * 1024 * 1024;
 const SLICE_BYTES = 64 * 1024;
-/** What a znode takes in a snapshot beside its path and data: two lengths, the id of its ACL and its stat. */
-const ZNODE_BYTES = 76;
 
 /**
  * The options of a database that can hold the data of any server. It needs no extended types: nothing expires here, and
@@ -31,11 +29,6 @@ export function databaseOptions(): DatabaseOptions {
 /** Creates a database that can hold the data of any server. */
 export function emptyDatabase(): Database {
   return new Database(databaseOptions());
-}
-
-/** The approximate size of a database's snapshot, for progress bars. */
-export function snapshotBytesOf({ tree }: Database): number {
-  return tree.approximateDataBytes + tree.nodeCount * ZNODE_BYTES;
 }
 
 /** Yields a database as a snapshot file. The database must not change meanwhile. */

@@ -12,7 +12,7 @@ import { BackupRejectedError } from "./backup-rejected-error.ts";
 import { makeDurableDirectory, namesIn, writeChunks } from "./locations/disk-streams.ts";
 import { counted, type Progress } from "./progress.ts";
 import type { RestoredData } from "./restore-backup.ts";
-import { encodeSnapshot, snapshotBytesOf } from "./snapshot-stream.ts";
+import { encodeSnapshot } from "./snapshot-stream.ts";
 
 /** Rejects directories that hold data. What an interrupted restore has left does not count. */
 export async function requireNoData(disk: Disk, directories: ServerDirectories): Promise<void> {
@@ -52,7 +52,7 @@ export async function writeDataDirectory(
     const chunks = counted(
       encodeSnapshot(database),
       "Writing the snapshot",
-      snapshotBytesOf(database),
+      database.snapshotBytes,
       progress,
     );
     await writeAtomically(disk, directory.snapDir, snapshotName(zxid, ""), (file) =>

@@ -163,6 +163,10 @@ export const RESOURCE_GAUGES = {
     fedBy: "host",
     help: "The longest wait of a new connection in the last minute, or 0 if none waited for over 250 ms",
   },
+  history_start_time: {
+    fedBy: "host",
+    help: "Unix time in seconds back to which the server's snapshots and logs reach; absent before its first txn",
+  },
   memory_shortage: {
     fedBy: "host",
     help: "1 while the process uses over 85 % of its memory or heap, otherwise 0",

@@ -5,6 +5,7 @@ import type { AssembledServer } from "./assembled-server.ts";
 import type { ServerBackupContext } from "./backup/backup-context.ts";
 import { DiskWatch } from "./disk/disk-watch.ts";
 import { startPurges } from "./disk/purge-schedule.ts";
+import { watchHistoryStart } from "./history/history-start.ts";
 import { startHistoryMaintenance } from "./history/maintenance-schedule.ts";
 import { startStallMonitor } from "./observability/stall-monitor.ts";
 import { PendingSteps } from "./pending-steps.ts";
@@ -25,6 +26,8 @@ export class BackgroundServices {
 
   constructor(context: BackgroundContext) {
     this.#context = context;
+    // It has worked since the recovery, so a start that fails must stop it too.
+    this.#stoppers.set("a purge for space", () => context.storage.space.stop());
   }
 
   /** The AdminServer's bound port, or null if it has not been started. */
@@ -39,8 +42,13 @@ export class BackgroundServices {
 
   /** Starts the services that the configuration enables. */
   async start(): Promise<void> {
-    const { config, ports, storage, metrics, history, timeline } = this.#context;
+    const { config, ports, storage, metrics, history, timeline, machine, snapshots } = this.#context;
     this.#stoppers.set("a purge", startPurges(config.storage, ports, storage.directory, storage.owner));
+    storage.space.start({
+      snapshotBytes: () => machine().database.snapshotBytes,
+      startSnapshot: () => snapshots.startEarly(),
+      warned: (text) => timeline.add("disk_space", "warn", text),
+    });
     this.#stoppers.set("set-aside files", storage.setAside.start(ports.measureDisk));
     if (ports.measureDisk !== undefined) {
       const directories = [config.files.dataDir, config.files.dataLogDir];
@@ -48,8 +56,10 @@ export class BackgroundServices {
       this.#diskWatch = watch;
       this.#stoppers.set("the disk watch", watch.stop);
     }
-    if (ports.maintainsHistory !== false)
+    if (ports.maintainsHistory !== false) {
       this.#stoppers.set("history", startHistoryMaintenance(this.#context, history));
+      this.#stoppers.set("the start of history", watchHistoryStart(this.#context));
+    }
     this.#stoppers.set("traffic reports", this.#context.traffic.startReports());
     if (config.log.watchesStalls)
       this.#stoppers.set(

@@ -1,13 +1,9 @@
 import type { Clock, Disk, Log, Rng, Timer } from "../base/ports.ts";
 import type { WorkingMemory } from "../base/working-memory.ts";
 import type { MemoryBudget } from "../core/memory/memory-budget.ts";
+import type { MeasureDisk } from "../storage/disk-room.ts";
 import type { TlsEndpoint } from "../transport/tls/tls-endpoint.ts";
 import type { OptionalDisks } from "./disk/optional-disks.ts";
-
-/** Queries the space on the file system of a directory. The result is null if that is unknown. */
-export type MeasureDisk = (
-  directory: string,
-) => Promise<{ readonly freeBytes: number; readonly totalBytes: number } | null>;
 
 /** The machine on which a server runs, real or simulated. */
 export interface HostPorts {

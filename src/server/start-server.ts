@@ -44,6 +44,8 @@ export interface ServerPorts {
   readonly waiting?: () => void;
   /** Loads the plugin that is served at `/`. It is untyped here, so that users need no types of fastify. @internal */
   readonly dashboard?: () => Promise<unknown>;
+  /** Reports the space on a replaced {@link disk}. @internal */
+  readonly measureDisk?: (directory: string) => Promise<{ freeBytes: number; totalBytes: number } | null>;
 }
 
 export const SILENT_LOG: Log = { debug() {}, info() {}, warn() {}, error() {}, fatal() {} };
@@ -95,7 +97,7 @@ export async function startServer(config: Config, ports: ServerPorts = {}): Prom
     const bind = ports.listen ?? listenForClients;
     const listen: typeof bind = (listener) => bind({ ...listener, sockets, backlogs, oversize, admission });
     const network = ports.network ?? createNodeNetwork();
-    const measureDisk = ports.disk === undefined ? diskSpace : undefined;
+    const measureDisk = ports.measureDisk ?? (ports.disk === undefined ? diskSpace : undefined);
     const dashboard = ports.dashboard as ServerSystem["dashboard"];
     const tlsEndpoints: ServerSystem["tlsEndpoints"] = new Set();
     const system = {

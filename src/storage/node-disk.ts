@@ -245,6 +245,15 @@ export async function diskSpace(
   }
 }
 
+/** Whether two directories share their free space. Subvolumes of btrfs do, although their device numbers differ. */
+export async function isSameDisk(a: string, b: string): Promise<boolean> {
+  const [first, second] = await Promise.all([a, b].map((path) => fs.promises.stat(path).catch(() => null)));
+  if (!first || !second) return false;
+  if (first.dev === second.dev) return true;
+  const [one, other] = await Promise.all([a, b].map(diskSpace));
+  return !!one && one.totalBytes === other?.totalBytes && one.freeBytes === other.freeBytes;
+}
+
 /** When the file or its attributes last changed, or undefined if that cannot be read. */
 export function changedAtMs(file: URL): number | undefined {
   try {

@@ -1,16 +1,8 @@
-import { Buffer } from "node:buffer";
 import { DiskError } from "../base/ports.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { readPart } from "./directory/file-chunks.ts";
 import { type LogName, logNames, pathIn, type SnapshotName, snapshotNames } from "./directory/file-names.ts";
 import { unlessMissing } from "./disk-errors.ts";
-import {
-  LOG_HEADER_BYTES,
-  PAYLOAD_BYTES_MIN,
-  payloadZxid,
-  RECORD_HEAD_BYTES,
-  timeOf,
-} from "./log/log-format.ts";
+import { firstTimeMs } from "./history-start.ts";
 import { filesFrom } from "./log/log-reader.ts";
 import type { ServerFiles } from "./set-aside/set-aside.ts";
 import { purgeSets } from "./set-aside/set-retention.ts";
@@ -67,19 +59,63 @@ export async function purge(options: PurgeOptions, deletion: Deletion = (step) =
   const { oldest: needed, damaged } = await findOldestKept(options, snapshots, count);
   if (needed === undefined) return { removed: expired, damaged };
   const oldest = await oldestForHistory(options, snapshots, logs, needed);
+  const removed = await removeBefore(options, { snapshots, logs }, oldest, deletion);
+  return { removed: [...expired, ...removed], damaged };
+}
 
-  const snapshotsToDelete = snapshots.filter((snapshot) => snapshot.zxid < oldest).reverse();
-  const logsToDelete = logs.slice(0, logs.length - filesFrom(logs, oldest).length);
-  const removed = [...expired];
+/**
+ * Frees space. It deletes what {@link purge} would delete without `history.keep`, but no set-aside files: one snapshot
+ * with its logs at a time, oldest first, until `isEnough` says so. Throws DiskError.
+ */
+export async function purgeOldest(
+  options: Omit<PurgeOptions, "history" | "nowMs">,
+  isEnough: (deletedBytesIn: (directory: string) => number) => Promise<boolean>,
+  deletion: Deletion = (step) => step(),
+): Promise<Purged> {
+  const { disk, directory } = options;
+  const count = Math.max(SNAP_RETAIN_COUNT_MIN, options.snapRetainCount);
+  let logs = logNames(await disk.list(directory.logDir));
+  let snapshots = snapshotNames(await disk.list(directory.snapDir));
+  const removed: string[] = [];
+  // Verifying is expensive, and a disk can stay nearly full for a long time.
+  const newestKept = snapshots.slice(0, count).at(-1)?.zxid;
+  if (newestKept === undefined || (snapshots.length <= count && filesFrom(logs, newestKept)[0] === logs[0]))
+    return { removed, damaged: [] };
+  const { oldest: needed, damaged } = await findOldestKept(options, snapshots, count);
+  if (needed === undefined) return { removed, damaged };
+  const deletedBytes = new Map<string, number>();
+  const counted = async (folder: string, path: string): Promise<void> => {
+    deletedBytes.set(folder, (deletedBytes.get(folder) ?? 0) + ((await disk.size(path)) ?? 0));
+  };
+  for (const { zxid } of snapshots.filter((snapshot) => snapshot.zxid <= needed).reverse()) {
+    removed.push(...(await removeBefore(options, { snapshots, logs }, zxid, deletion, counted)));
+    snapshots = snapshots.filter((snapshot) => snapshot.zxid >= zxid);
+    logs = filesFrom(logs, zxid);
+    if (removed.length > 0 && (await isEnough((folder) => deletedBytes.get(folder) ?? 0))) break;
+  }
+  return { removed, damaged };
+}
+
+/** Deletes the snapshots before `oldest` and the logs that only they need, and returns their paths. */
+async function removeBefore(
+  { disk, directory }: ServerFiles,
+  { snapshots, logs }: { readonly snapshots: readonly SnapshotName[]; readonly logs: readonly LogName[] },
+  oldest: Zxid,
+  deletion: Deletion,
+  beforeEach?: (folder: string, path: string) => Promise<void>,
+): Promise<string[]> {
+  const removed: string[] = [];
   const removeAll = async (folder: string, files: readonly { name: string }[]): Promise<void> => {
-    for (const path of files.map(({ name }) => pathIn(folder, name)))
+    for (const path of files.map(({ name }) => pathIn(folder, name))) {
+      if (beforeEach !== undefined) await beforeEach(folder, path);
       await deletion(() => disk.remove(path).then(() => removed.push(path), unlessMissing));
+    }
     if (files.length > 0) await disk.syncDirectory(folder);
   };
   // Delete snapshots before logs, oldest first, so that a crash never leaves a snapshot without its log.
-  await removeAll(snapDir, snapshotsToDelete);
-  await removeAll(logDir, logsToDelete);
-  return { removed, damaged };
+  await removeAll(directory.snapDir, snapshots.filter((snapshot) => snapshot.zxid < oldest).reverse());
+  await removeAll(directory.logDir, logs.slice(0, logs.length - filesFrom(logs, oldest).length));
+  return removed;
 }
 
 /**
@@ -130,22 +166,11 @@ async function oldestForHistory(
     oldest = snapshot.zxid;
     const next = logs.find(({ zxid }) => zxid > snapshot.zxid);
     // A snapshot is older than the first txn of the next log. File times are not used, because copying changes them.
-    const isOld =
-      keep.ageMs !== null && next !== undefined && (await beginsBy(options, next, keep.nowMs - keep.ageMs));
+    const timeMs = keep.ageMs === null ? undefined : next && (await firstTimeMs(options, next));
+    const isOld = timeMs !== undefined && timeMs <= keep.nowMs - keep.ageMs!;
     if (isOld && (await isIntact(options, snapshot))) break;
   }
   return oldest;
-}
-
-/** Whether the first txn of a log file is stamped `timeMs` or earlier. */
-async function beginsBy({ disk, directory }: ServerFiles, log: LogName, timeMs: number): Promise<boolean> {
-  const path = pathIn(directory.logDir, log.name);
-  const header = await readPart(disk, path, LOG_HEADER_BYTES + RECORD_HEAD_BYTES, PAYLOAD_BYTES_MIN).catch(
-    unlessMissing,
-  );
-  if (header === undefined) return false;
-  const bytes = Buffer.concat([header], PAYLOAD_BYTES_MIN);
-  return payloadZxid(bytes) === log.zxid && timeOf({ bytes }) <= timeMs;
 }
 
 async function isIntact({ disk, directory }: ServerFiles, snapshot: SnapshotName): Promise<boolean> {

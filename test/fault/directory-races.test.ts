@@ -19,6 +19,7 @@ import { unlessMissing } from "../../src/storage/disk-errors.ts";
 import { LOG_HEADER } from "../../src/storage/log/log-format.ts";
 import { DamagedFiles } from "../../src/storage/repair/damaged-files.ts";
 import type { LogHole } from "../../src/storage/repair/log-hole.ts";
+import { purgeOldest } from "../../src/storage/retention.ts";
 import { setName } from "../../src/storage/set-aside/set-names.ts";
 import { setsOn } from "../support/data/set-aside.ts";
 import { logBytes, range, TURNS, zx } from "../support/data/storage.ts";
@@ -62,6 +63,10 @@ type Member = Awaited<ReturnType<typeof open>>;
 
 const USERS: Record<string, (member: Member) => Promise<unknown>> = {
   purge: ({ ports, directory, owner }) => startPurges(CONFIG.storage, ports, directory, owner)(),
+  "a purge for space": ({ disk, directory, owner }) =>
+    owner.cleanUp((deletion) =>
+      purgeOldest({ disk, directory, snapRetainCount: 3 }, async () => false, deletion),
+    ),
   "a cron job": ({ disk }) =>
     Promise.all(
       [
@@ -71,7 +76,7 @@ const USERS: Record<string, (member: Member) => Promise<unknown>> = {
         "log.2",
         "snapshot.9.tmp",
         `${EXPIRED}.log.1`,
-        `${EXPIRED}.unknown`,
+        `${EXPIRED}.uncommitted`,
       ].map((name) => disk.remove(`${DIR}/${name}`).catch(unlessMissing)),
     ),
   async install(member) {
@@ -91,7 +96,8 @@ const USERS: Record<string, (member: Member) => Promise<unknown>> = {
     const stop = setAside.start(async () => ({ freeBytes: 0, totalBytes: 2 ** 30 }));
     await Promise.resolve();
     await stop();
-    expect(setsOn(disk).map(({ name }) => name)).not.toContain(EXPIRED);
+    // Without its marker, which the cron job may have deleted first, nothing says that the set has no txns.
+    expect(setsOn(disk).filter(({ name, state }) => name === EXPIRED && state !== undefined)).toEqual([]);
   },
   async backup(member) {
     const loaded = await loadDirectory(member.disk, member.directory, () => {}).catch((error: Error) => {
@@ -130,8 +136,8 @@ async function writeFiles(): Promise<VirtualDisk> {
     database.replay(txn(zxid));
     if (zxid < LAST) await snapshots.write(database.snapshotSource());
   }
-  for (const name of ["snapshot.9.tmp", `${EXPIRED}.log.1`, `${EXPIRED}.unknown`])
-    disk.put(`${DIR}/${name}`, LOG_HEADER);
+  for (const name of ["snapshot.9.tmp", `${EXPIRED}.log.1`]) disk.put(`${DIR}/${name}`, LOG_HEADER);
+  disk.put(`${DIR}/${EXPIRED}.uncommitted`, Buffer.from('{"after":1,"last":1}'));
   return disk;
 }
 

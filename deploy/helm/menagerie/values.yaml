@@ -87,6 +87,7 @@ tls:
 
 # An upgrade cannot change these values.
 persistence:
+  # At least 1 GB plus five times the data. History uses what is left, and gives way when the volume is nearly full.
   size: 10Gi
   # The default is the cluster's default class. With "-", the claims have no class and bind to existing volumes.
   storageClass: ""

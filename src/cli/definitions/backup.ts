@@ -73,7 +73,7 @@ const backup = backupCommand("backup", {
   newer-format  a later release wrote the file
   out-of-range  no backup contains that time or zxid
   unreachable   a server or store is unavailable
-  disk          a local file cannot be read or written
+  disk          a local file cannot be read or written, or would fill the log's disk
   usage         an option is invalid`,
   flags: [
     { syntax: "--full", description: "take a full backup, even if an incremental one is possible" },

@@ -55,6 +55,8 @@ export interface RemovedEphemerals {
 export type TxnObserver = (txn: LoggedTxn, sink: ChangeSink) => ChangeSink;
 
 const COMMIT_LOG_COUNT = 500;
+/** What a znode takes in a snapshot beside its path and data: two lengths, the id of its ACL and its stat. */
+const ZNODE_BYTES = 76;
 
 /**
  * All replicated state: the tree and the global sessions. It is recovered from a snapshot and the log, changed by txns,
@@ -103,6 +105,11 @@ export class Database {
   /** The zxid of the snapshot that this database was loaded from, if any. */
   get snapshotZxid(): Zxid | undefined {
     return this.#snapshotZxid;
+  }
+
+  /** The approximate size of a snapshot, without compression. */
+  get snapshotBytes(): number {
+    return this.tree.approximateDataBytes + this.tree.nodeCount * ZNODE_BYTES;
   }
 
   get lastProcessedZxid(): Zxid {

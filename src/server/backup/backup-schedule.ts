@@ -1,8 +1,11 @@
+import { sparingDataDisks } from "../../backup/locations/spare-data-disks.ts";
 import type { BackupStore } from "../../backup/locations/store.ts";
 import { openArchive } from "../../backup/open-archive.ts";
 import type { Source } from "../../backup/source.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
+import type { Disk } from "../../base/ports.ts";
 import { zxidText } from "../../protocol/zxid.ts";
+import { isSameDisk } from "../../storage/node-disk.ts";
 import { diskFor } from "../disk/optional-disks.ts";
 import { within } from "../timers.ts";
 import { awaitLocation } from "./await-location.ts";
@@ -128,6 +131,14 @@ class BackupSchedule {
     };
   }
 
+  #disk(): Disk {
+    const { ports, storage } = this.#context;
+    const { measureDisk: measure } = ports;
+    const awaitRoom = () => storage.space.makeRoom();
+    const dataDisks = measure && { directory: storage.directory, measure, isSameDisk, awaitRoom };
+    return sparingDataDisks(diskFor(ports, "backups"), () => dataDisks);
+  }
+
   /** Returns the time until the next attempt, in ms. */
   async #attempt(): Promise<number> {
     const { config, ports } = this.#context;
@@ -136,7 +147,7 @@ class BackupSchedule {
     try {
       if (ports.measureDisk !== undefined) await awaitLocation(location, signal);
       signal.throwIfAborted();
-      const storePorts = { ...ports, disk: diskFor(ports, "backups") };
+      const storePorts = { ...ports, disk: this.#disk() };
       const archive = await openArchive({ ...config.backup, location }, storePorts, () =>
         signal.throwIfAborted(),
       );

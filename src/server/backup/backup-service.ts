@@ -136,10 +136,11 @@ export class BackupService implements Backups {
 
   /** A full disk stops the server, so a command must not fill it. */
   async #requireSpace(bytes: number): Promise<void> {
-    const { config, ports } = this.#context;
+    const { config, ports, storage } = this.#context;
     const { dataDir } = config.files;
-    const space = await ports.measureDisk?.(dataDir);
     const needed = bytes + config.storage.preallocateBytes;
+    await storage.space.makeRoom(bytes);
+    const space = await ports.measureDisk?.(dataDir);
     if (!space || space.freeBytes >= needed) return;
     throw new BackupError(
       507,

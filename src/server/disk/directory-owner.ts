@@ -9,6 +9,12 @@ class StalePlanError extends Error {}
 export class DirectoryOwner {
   #queue: Promise<unknown> = Promise.resolve();
   #replacements = 0;
+  #changes = 0;
+
+  /** Increases after each replacement or deletion. */
+  get changes(): number {
+    return this.#changes;
+  }
 
   /** Runs work alone, after all that was queued before it. */
   exclusively<T>(work: () => Promise<T>): Promise<T> {
@@ -24,7 +30,7 @@ export class DirectoryOwner {
   replace<T>(work: () => Promise<T>): Promise<T> {
     return this.exclusively(() => {
       this.#replacements++;
-      return work();
+      return this.#counted(work());
     });
   }
 
@@ -38,12 +44,18 @@ export class DirectoryOwner {
       try {
         return await work((step) =>
           this.exclusively(() =>
-            planned === this.#replacements ? step() : Promise.reject(new StalePlanError()),
+            planned === this.#replacements ? this.#counted(step()) : Promise.reject(new StalePlanError()),
           ),
         );
       } catch (error) {
         if (!(error instanceof StalePlanError)) throw error;
       }
     }
+  }
+
+  #counted<T>(change: Promise<T>): Promise<T> {
+    const count = (): void => void this.#changes++;
+    change.then(count, count);
+    return change;
   }
 }

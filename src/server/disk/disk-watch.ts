@@ -1,6 +1,7 @@
 import { type DiskSpace, isNearlyFull } from "../../admin/insights.ts";
 import type { Log } from "../../base/ports.ts";
-import type { MeasureDisk, ServicePorts } from "../host-ports.ts";
+import type { MeasureDisk } from "../../storage/disk-room.ts";
+import type { ServicePorts } from "../host-ports.ts";
 import type { Timeline } from "../observability/timeline.ts";
 import { repeat } from "../timers.ts";
 

@@ -20,6 +20,7 @@ import type { ModulePorts } from "../lazy-modules.ts";
 import { DirectoryOwner } from "./directory-owner.ts";
 import { purgeIfNearlyFull } from "./purge-schedule.ts";
 import { SetAsideWatch } from "./set-aside-watch.ts";
+import { SpaceKeeper } from "./space-keeper.ts";
 import { StorageFactory, type StorageObserver } from "./storage-factory.ts";
 
 /** A server's data, recovered and open for writing. */
@@ -38,6 +39,7 @@ export interface OpenStorage {
   readonly snapshots: SnapshotStore;
   readonly policy: SnapshotPolicy;
   readonly setAside: SetAsideWatch;
+  readonly space: SpaceKeeper;
   /** Set if this is a member whose data was damaged at the start. `database` is empty in that case. */
   readonly repair?: DataRepair | undefined;
 }
@@ -63,6 +65,8 @@ export async function openStorage(
     const setAside = new SetAsideWatch({ disk: ports.disk, directory }, ports, owner);
     await setAside.load();
     await purgeIfNearlyFull(config.storage, ports, directory);
+    const space = new SpaceKeeper(config.storage, ports, directory, owner);
+    await space.makeRoom();
     const logs = logNames(await ports.disk.list(directory.logDir));
     const { target, ...facts } = recovered;
     let database: Database | undefined = target;
@@ -74,6 +78,7 @@ export async function openStorage(
       repair,
       logStarts: logs.map(({ zxid }) => zxid).filter((zxid) => zxid <= facts.lastZxid),
       setAside,
+      space,
       get database() {
         invariant(database !== undefined, "the recovered database is read after the start");
         return database;
@@ -81,8 +86,8 @@ export async function openStorage(
       releaseDatabase() {
         database = undefined;
       },
-      log: storageFactory.openLog(directory, recovered.logTail),
-      snapshots: storageFactory.openSnapshots(directory),
+      log: storageFactory.openLog(directory, recovered.logTail, space.logDisk),
+      snapshots: storageFactory.openSnapshots(directory, space.snapshotDisk),
       policy: storageFactory.createPolicy(recovered.recordsReplayed),
     };
   } catch (error) {

@@ -1,16 +1,14 @@
 import { NEXT_STEPS } from "../../admin/safety-report.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
-import { pathIn, snapshotNames } from "../../storage/directory/file-names.ts";
+import { criticalBytes, type MeasureDisk, measureDataDisks } from "../../storage/disk-room.ts";
 import { listSets, type ServerFiles, SetAside } from "../../storage/set-aside/set-aside.ts";
 import { type SetFiles, setName } from "../../storage/set-aside/set-names.ts";
-import { isExpendable, surplusSets } from "../../storage/set-aside/set-retention.ts";
-import type { MeasureDisk, ServicePorts } from "../host-ports.ts";
+import { isExpendable, spareFiles, surplusSets } from "../../storage/set-aside/set-retention.ts";
+import type { ServicePorts } from "../host-ports.ts";
 import type { DirectoryOwner } from "./directory-owner.ts";
 
 const CHECK_INTERVAL_MS = 1000;
-/** Expendable sets are deleted once a disk has less room than two snapshots and this, or a tenth of a small disk. */
-const RESERVE_BYTES = 128 * 1024 * 1024;
 
 /** Set-aside txns that may have been acknowledged to a client. They lie above `after`, up to `last`. */
 export interface DoubtfulSet {
@@ -21,7 +19,7 @@ export interface DoubtfulSet {
 
 /**
  * Looks after a running server's set-aside files. It reports the doubtful sets until an operator acknowledges them, and
- * deletes expendable ones before they fill the disk. It does no I/O while there are none.
+ * deletes the files that hold no set-aside txn before they fill the disk. It does no I/O while there are no sets.
  */
 export class SetAsideWatch {
   readonly #files: ServerFiles;
@@ -115,40 +113,35 @@ export class SetAsideWatch {
     if (this.#doubtful.length > 0) await this.#refresh();
     if (!this.#sets.some(isExpendable) || !(await this.#isShortOfSpace())) return;
     await this.#refresh();
-    const isValuable = ({ state }: SetFiles): number => Number(state === "unknown");
-    for (const set of this.#sets.filter(isExpendable).sort((a, b) => isValuable(a) - isValuable(b))) {
-      await this.#remove(set);
+    for (const set of this.#sets) {
+      const spare = await spareFiles(this.#files, set);
+      if (spare.length === 0) continue;
+      await this.#remove(set, spare);
       this.#ports.log.warn(
         { files: `${set.name}.*` },
-        "deleted set-aside files, because the disk is almost full",
+        "deleted the files of a set that hold no set-aside txn, because the disk is almost full",
       );
       if (!(await this.#isShortOfSpace())) return;
     }
   }
 
   async #isShortOfSpace(): Promise<boolean> {
-    const { disk, directory } = this.#files;
-    const { snapDir, logDir } = directory;
-    const [newest] = snapshotNames(await disk.list(snapDir));
-    const snapshotBytes = (newest && (await disk.size(pathIn(snapDir, newest.name)))) ?? 0;
-    return (await this.#lacks(logDir, 0)) || (await this.#lacks(snapDir, 2 * snapshotBytes));
-  }
-
-  async #lacks(folder: string, bytes: number): Promise<boolean> {
-    const space = await this.#measure?.(folder);
-    return space != null && space.freeBytes < bytes + Math.min(RESERVE_BYTES, space.totalBytes / 10);
+    const disks = this.#measure === undefined ? [] : await measureDataDisks(this.#files, this.#measure);
+    return disks.some((disk) => disk.freeBytes < disk.snapshotRoomBytes + criticalBytes(disk));
   }
 
   async #removeSurplus(): Promise<void> {
     for (const set of await surplusSets(this.#files, this.#sets)) await this.#remove(set);
   }
 
-  async #remove(set: SetFiles): Promise<void> {
+  async #remove(set: SetFiles, files = set.files): Promise<void> {
     this.#deleting = set;
-    await new SetAside(this.#files, set.name).remove(set.files).finally(() => {
+    await new SetAside(this.#files, set.name).remove(files).finally(() => {
       this.#deleting = undefined;
     });
-    this.#sets = this.#sets.filter((other) => other !== set);
+    const left = set.files.filter((file) => !files.includes(file));
+    const rest = left.length === 0 ? [] : { ...set, files: left };
+    this.#sets = this.#sets.flatMap((other) => (other === set ? rest : other));
   }
 
   async #refresh(): Promise<void> {

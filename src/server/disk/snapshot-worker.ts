@@ -99,6 +99,11 @@ export class SnapshotWorker {
     if (this.#wantsExtra && this.#running === undefined && !this.#tryStart()) this.#interval.retry();
   }
 
+  /** Starts an extra snapshot, if that is possible now, so that the log before it can be purged sooner. */
+  startEarly(): void {
+    if (!this.#lacksRoom) this.#tryStart();
+  }
+
   /**
    * Starts a snapshot now or after the minimum interval. `logBytes` is the size of the txns since the last one was due.
    */

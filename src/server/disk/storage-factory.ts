@@ -1,4 +1,4 @@
-import type { Clock } from "../../base/ports.ts";
+import type { Clock, Disk } from "../../base/ports.ts";
 import { Summary } from "../../base/summary.ts";
 import type { Config } from "../../config/config.ts";
 import { fixedBudget } from "../../core/memory/memory-budget.ts";
@@ -131,9 +131,9 @@ export class StorageFactory {
   }
 
   /** Opens the log for appending after the recovered records. */
-  openLog(directory: DataDirectory, after: LogTail): TxnLog {
+  openLog(directory: DataDirectory, after: LogTail, disk: Disk): TxnLog {
     const { storage } = this.#config;
-    const { disk, clock, timer, log } = this.#ports;
+    const { clock, timer, log } = this.#ports;
     return new TxnLog({
       groupCommit: new GroupCommit(clock, timer),
       disk,
@@ -156,10 +156,10 @@ export class StorageFactory {
     });
   }
 
-  openSnapshots(directory: DataDirectory): SnapshotStore {
+  openSnapshots(directory: DataDirectory, disk: Disk): SnapshotStore {
     const { snapshotCompression, writesLastProcessedZxid } = this.#config.storage;
     return new SnapshotStore({
-      disk: this.#ports.disk,
+      disk,
       timer: this.#ports.timer,
       directory: directory.snapDir,
       compression: snapshotCompression === "none" ? "" : snapshotCompression,

@@ -114,7 +114,10 @@ export class StorageManager {
   /** Rejects if the disk fails or the data is damaged, after which the server cannot continue. */
   perform(job: StorageJob): Promise<JobDone> {
     const { snapshots, storage } = this.#options;
-    return snapshots.exclusively(() => storage.owner.replace(() => this.#perform(job)));
+    const bytes = job.kind === "installSnapshot" ? job.database.snapshotBytes : 0;
+    return snapshots.exclusively(() =>
+      storage.space.replacing(bytes, () => storage.owner.replace(() => this.#perform(job))),
+    );
   }
 
   async #perform(job: StorageJob): Promise<JobDone> {
@@ -224,7 +227,7 @@ export class StorageManager {
   #openLog(after: LogTail, recordsReplayed: number): void {
     const { storage, createWorker } = this.#options;
     const { directory, storageFactory } = storage;
-    this.#log = storageFactory.openLog(directory, after);
+    this.#log = storageFactory.openLog(directory, after, storage.space.logDisk);
     this.#worker = createWorker(this.#log, storageFactory.createPolicy(recordsReplayed));
   }
 }

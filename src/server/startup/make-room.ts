@@ -1,6 +1,8 @@
 import type { Config } from "../../config/config.ts";
-import { openDataDirectory } from "../../storage/directory/data-directory.ts";
+import { type DataDirectory, openDataDirectory } from "../../storage/directory/data-directory.ts";
 import { isOutOfSpace } from "../../storage/disk-errors.ts";
+import { measureDataDisks, shortDisks, untilRoom } from "../../storage/disk-room.ts";
+import { purgeOldest } from "../../storage/retention.ts";
 import { directoryOptionsOf } from "../disk/open-storage.ts";
 import { purgeNow, purges } from "../disk/purge-schedule.ts";
 import type { HostPorts } from "../host-ports.ts";
@@ -8,8 +10,8 @@ import { ServerFailure } from "./exit-code.ts";
 import { startFailure } from "./start-failure.ts";
 
 /**
- * Runs a step of the start that opens the data directory. If it fails for lack of space, the purge that the server
- * would run after its start is run now, and the step is repeated. Nothing is deleted that this purge would keep.
+ * Runs a step of the start that opens the data directory. If it fails for lack of space, the server purges, and repeats
+ * the step for as long as that deletes something. Nothing is deleted that a purge without `history.keep` would keep.
  */
 export async function withRoom<T>(config: Config, ports: HostPorts, step: () => Promise<T>): Promise<T> {
   for (let hasPurged = false; ; hasPurged = true) {
@@ -17,26 +19,50 @@ export async function withRoom<T>(config: Config, ports: HostPorts, step: () => 
       return await step();
     } catch (error) {
       if (!isOutOfSpace(error)) throw error;
-      if (!hasPurged && (await purgeFullDisk(config, ports))) continue;
+      if (await purgeFullDisk(config, ports, hasPurged)) continue;
       const { exitCode, message } = startFailure(error, config);
       throw new ServerFailure(exitCode, `${message.replace(/\.$/, "")}. ${adviceFor(config)}`, error);
     }
   }
 }
 
-async function purgeFullDisk(config: Config, ports: HostPorts): Promise<boolean> {
+/** Returns whether it has deleted anything. */
+async function purgeFullDisk(config: Config, ports: HostPorts, hasPurged: boolean): Promise<boolean> {
   if (!purges(config.storage)) return false;
-  ports.log.warn({}, "the disk is full: purging old snapshots and logs before the start");
+  if (!hasPurged) ports.log.warn({}, "the disk is full: purging old snapshots and logs before the start");
   const directory = await openDataDirectory({
     ...directoryOptionsOf(config, ports.disk),
     isLockOptional: true,
   });
-  return purgeNow(config.storage, ports, directory).finally(() => directory.release());
+  try {
+    if (!hasPurged && (await purgeNow(config.storage, ports, directory))) return true;
+    return await giveWay(config, ports, directory);
+  } finally {
+    await directory.release();
+  }
+}
+
+/** If no disk looks full, as under a quota, only the oldest snapshot goes with its logs. */
+async function giveWay({ storage }: Config, ports: HostPorts, directory: DataDirectory): Promise<boolean> {
+  const { disk, log, measureDisk = async () => null } = ports;
+  const files = { disk, directory, snapRetainCount: storage.purgeRetainCount };
+  try {
+    const short = shortDisks(await measureDataDisks(files, measureDisk));
+    const { removed } = await purgeOldest(files, untilRoom(short, measureDisk));
+    if (removed.length === 0) return false;
+    log.warn(
+      {},
+      `history gives way, because the disk is full: deleted the ${removed.length} oldest snapshots and logs`,
+    );
+    return true;
+  } catch (error) {
+    log.warn({}, `a purge for space failed: ${(error as Error).message}`);
+    return false;
+  }
 }
 
 function adviceFor({ storage }: Config): string {
   if (!purges(storage))
     return "To delete old snapshots and logs, set autopurge.purgeInterval=1, or run menagerie purge (zkCleanup.sh) -n 3";
-  const limits = storage.historyKeep === null ? "" : " or history.keep";
-  return `The purge has not made enough room: add space, or lower autopurge.snapRetainCount${limits}`;
+  return "The purge has not made enough room: add space, move backups or set-aside files to another disk, or lower autopurge.snapRetainCount";
 }

@@ -1,3 +1,5 @@
+import { nextZxid } from "../../protocol/zxid.ts";
+import { logNames, snapshotNames } from "../directory/file-names.ts";
 import { listSets, type ServerFiles, SetAside } from "./set-aside.ts";
 import type { SetFiles } from "./set-names.ts";
 
@@ -24,6 +26,18 @@ export async function surplusSets(files: ServerFiles, sets: readonly SetFiles[])
     if (counts.get(group)! > SETS_PER_STATE_MAX) surplus.unshift(set);
   }
   return surplus;
+}
+
+/** The files of a set that may be deleted for space, because all their txns are known to remain in the member's history. */
+export async function spareFiles(files: ServerFiles, set: SetFiles): Promise<readonly string[]> {
+  if (!isExpendable(set) || set.state === undefined) return [];
+  const { after, last } = await new SetAside(files, set.name).readDrop(set.state);
+  if (after === 0) return [];
+  // A leader without a lineage cannot prove that it has even the txns up to `after`.
+  if (last <= after) return set.state === "uncommitted" && last > 0 ? set.files : [];
+  // A log ends where the next one begins.
+  const logs = logNames(set.files).filter((_, at, all) => (all[at + 1]?.zxid ?? Infinity) <= nextZxid(after));
+  return [...snapshotNames(set.files).filter(({ zxid }) => zxid <= after), ...logs].map(({ name }) => name);
 }
 
 /** Deletes the expendable sets that are older than {@link SET_AGE_MIN_MS}, and returns the paths of their files. */

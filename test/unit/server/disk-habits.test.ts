@@ -84,13 +84,20 @@ describe("a start on a full disk", () => {
     expect(await run(disk, 0, { "autopurge.purgeInterval": "1" })).toBe(100);
   });
 
+  test("gives up only the oldest history if that is enough", async () => {
+    const disk = await filled();
+    const before = await filesOf(disk, "snapshot.");
+    expect(await run(disk, 0, { "history.keep": "7d" })).toBe(100);
+    expect((await filesOf(disk, "snapshot.")).slice(0, before.length - 1)).toEqual(before.slice(1));
+  });
+
   test.each([
     [{}, "set autopurge.purgeInterval=1, or run menagerie purge"],
     [
       { "autopurge.purgeInterval": "1", "autopurge.snapRetainCount": "999" },
       "lower autopurge.snapRetainCount",
     ],
-    [{ "history.keep": "7d" }, "or history.keep"],
+    [{ "history.keep": "7d", "autopurge.snapRetainCount": "999" }, "add space"],
   ])("deletes nothing that %j keeps, and says what to do", async (entries, advice) => {
     const disk = await filled();
     const before = await disk.list(FILES);

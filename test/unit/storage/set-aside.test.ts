@@ -192,7 +192,9 @@ describe("a running server", () => {
       const disk = newDisk();
       const kept = range(1, SETS_PER_STATE_MAX + 2).map((at) => putSet(disk, setName(kind, at), state));
       const { change, files, wait } = await watching(disk, () => 0);
-      await change(async (set) => void putSet(disk, set.name, "uncommitted"));
+      await change(async (set) =>
+        disk.put(`${DIR}/${set.name}.uncommitted`, Buffer.from('{"after":9,"last":9}')),
+      );
       await wait();
       await purge({ ...files, snapRetainCount: 3, nowMs: 100 * SET_AGE_MIN_MS });
       expect(setsOn(disk).map(({ name }) => name)).toEqual(kept);
@@ -223,16 +225,31 @@ describe("a running server", () => {
     expect([names[0], names.length]).toEqual([replaced, 1 + SETS_PER_STATE_MAX]);
   });
 
-  it("frees a filling disk, the least valuable set first, and never deletes a doubtful one", async () => {
-    const disk = newDisk();
-    const states = ["doubtful", "unknown", "uncommitted"] as const;
-    for (const [at, state] of states.entries()) putSet(disk, setName("dropped", at), state);
-    let setsThatFit = 3;
-    const { wait } = await watching(disk, () => (setsOn(disk).length > setsThatFit ? 0 : 2 ** 40));
-    for (const count of [3, 2, 0]) {
-      setsThatFit = count;
+  it.each([
+    ["uncommitted", 9, 9, []],
+    ["uncommitted", 5, 9, ["log.6", "log.8", "snapshot.7", "uncommitted"]],
+    ["unknown", 6, 9, ["log.6", "log.8", "snapshot.7", "unknown"]],
+    ["unknown", 9, 9, "all"],
+    ["unknown", 0, 9, "all"],
+    ["uncommitted", 0, 0, "all"],
+    ["acknowledged", 0, 9, "all"],
+    ["doubtful", 5, 9, "all"],
+  ] as const)(
+    "on a full disk, keeps the txns of a set that is %s after %i up to %i",
+    async (state, after, last, left) => {
+      const disk = newDisk();
+      const name = setName("dropped", 1);
+      const files = ["log.1", "log.6", "log.8", "snapshot.0", "snapshot.5", "snapshot.7", state].sort();
+      for (const file of files)
+        disk.put(`${DIR}/${name}.${file}`, Buffer.from(JSON.stringify({ after, last })));
+      const filesLeft = () => setsOn(disk).flatMap((set) => set.files.toSorted());
+      let freeBytes = 2 ** 40;
+      const { wait } = await watching(disk, () => freeBytes);
       await wait();
-      expect(setsOn(disk).map(({ state }) => state)).toEqual(states.slice(0, Math.max(1, count)));
-    }
-  });
+      expect(filesLeft()).toEqual(files);
+      freeBytes = 0;
+      await wait();
+      expect(filesLeft()).toEqual(left === "all" ? files : left);
+    },
+  );
 });

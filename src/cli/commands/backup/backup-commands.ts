@@ -14,9 +14,11 @@ import { verifyBackups } from "../../../backup/restore-backup.ts";
 import { takeBackup } from "../../../backup/take-backup.ts";
 import { formatTable } from "../../../base/table.ts";
 import { zxidText } from "../../../protocol/zxid.ts";
+import { versionDirectories } from "../../../storage/directory/data-directory.ts";
 import { byteCount } from "../../print/byte-count.ts";
 import { type BackupContext, EXIT_PARTIAL } from "./backup-context.ts";
 import { findServer } from "./find-server.ts";
+import { RemoteServer } from "./remote-server.ts";
 
 /** `menagerie backup`. */
 export async function backup(context: BackupContext): Promise<number> {
@@ -29,6 +31,11 @@ export async function backup(context: BackupContext): Promise<number> {
   const source = await (dataDir === undefined
     ? findServer(context)
     : directorySource(context, { dataDir, dataLogDir }, (text) => caveats.push(text)));
+  const directory =
+    source instanceof RemoteServer
+      ? await source.directories()
+      : versionDirectories({ dataDir: dataDir!, dataLogDir });
+  if (directory !== undefined) context.spareDisksOf(directory);
   const policy = {
     isFull: flags.full,
     keepCount: flags.keep,

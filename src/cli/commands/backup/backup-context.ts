@@ -1,6 +1,8 @@
 import type { BackupArchive } from "../../../backup/backup-archive.ts";
+import type { DataDisks } from "../../../backup/locations/spare-data-disks.ts";
 import type { ArchiveSettings } from "../../../backup/open-archive.ts";
 import type { Clock, Disk, Rng } from "../../../base/ports.ts";
+import type { VersionDirectories } from "../../../storage/directory/data-directory.ts";
 import type { AdminFlags } from "../../frame/flags.ts";
 import type { Variables } from "../../installation/script-environment.ts";
 
@@ -27,6 +29,8 @@ export interface BackupSystem {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly variables?: Variables;
+  /** Absent unless {@link disk} is the real one. */
+  readonly space?: Omit<DataDisks, "directory">;
   /** Returns the user's answer. Undefined if there is no terminal. */
   readonly prompt: ((query: string) => Promise<string>) | undefined;
 }
@@ -35,6 +39,8 @@ export interface BackupSystem {
 export interface BackupContext extends BackupSystem {
   readonly flags: BackupFlags;
   readonly archive: BackupArchive;
+  /** Keeps the backup from filling the disks of these directories, if they are on this machine. */
+  spareDisksOf(directory: VersionDirectories): void;
   /** Prints a line of the result: the text, or with `--json` the object if there is one. */
   print(text: string, json?: object): void;
   /** Prints a line on standard error. */

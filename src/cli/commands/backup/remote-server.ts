@@ -10,6 +10,7 @@ import { ByteStream, type Chunks } from "../../../backup/format/byte-stream.ts";
 import { decodeTxns, type Txns } from "../../../backup/format/txn-stream.ts";
 import type { Source } from "../../../backup/source.ts";
 import type { Zxid } from "../../../protocol/zxid.ts";
+import type { VersionDirectories } from "../../../storage/directory/data-directory.ts";
 import { commandUrl } from "../../frame/admin-access.ts";
 
 const JSON_BYTES_MAX = 1024 * 1024;
@@ -23,6 +24,8 @@ interface AdminResponse {
   readonly error?: string | null;
   readonly is_leader?: boolean;
   readonly leader_id?: number;
+  readonly data_dir?: unknown;
+  readonly data_log_dir?: unknown;
   readonly members?: readonly MemberLocation[];
   readonly warnings?: readonly string[];
 }
@@ -54,6 +57,14 @@ export class RemoteServer implements Source {
   async *txns(after: Zxid, through: Zxid): Txns {
     const { response } = await this.#read(`part=txns&after=${after}&through=${through}`);
     yield* decodeTxns(this.#body(response), `The answer of ${this.name}`);
+  }
+
+  /** Where the server keeps its files on its own machine, or undefined if it does not say. */
+  async directories(): Promise<VersionDirectories | undefined> {
+    const { data_dir: snapDir, data_log_dir: logDir } = await this.#call("configuration")
+      .then((response) => this.#json(response))
+      .catch((): AdminResponse => ({}));
+    return typeof snapDir === "string" && typeof logDir === "string" ? { snapDir, logDir } : undefined;
   }
 
   /** The server that accepts a restore: this one, or its leader. */

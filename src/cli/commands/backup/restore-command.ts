@@ -4,7 +4,7 @@ import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
 import { positionText } from "../../../backup/checkpoint.ts";
 import { counted } from "../../../backup/progress.ts";
 import { type RestoredData, restoreBackup } from "../../../backup/restore-backup.ts";
-import { decodeSnapshot, encodeSnapshot, snapshotBytesOf } from "../../../backup/snapshot-stream.ts";
+import { decodeSnapshot, encodeSnapshot } from "../../../backup/snapshot-stream.ts";
 import { compareTrees } from "../../../backup/tree-difference.ts";
 import { requireNoData, writeDataDirectory } from "../../../backup/write-data-directory.ts";
 import type { Database } from "../../../core/tree/database.ts";
@@ -69,7 +69,7 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
   const upload = counted(
     encodeSnapshot(database),
     "Restoring the ensemble",
-    snapshotBytesOf(database),
+    database.snapshotBytes,
     progress,
   );
   const { zxid, warnings } = await leader.restore(upload);

@@ -1,9 +1,11 @@
 import { basename, dirname, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
+import { type DataDisks, sparingDataDisks } from "../../../backup/locations/spare-data-disks.ts";
 import { openArchive } from "../../../backup/open-archive.ts";
 import { InvalidQueryError } from "../../../history/history-errors.ts";
 import { nodeClock, nodeRng } from "../../../server/node-ports.ts";
-import { createNodeDisk } from "../../../storage/node-disk.ts";
+import { createNodeDisk, diskSpace, isSameDisk } from "../../../storage/node-disk.ts";
 import { StartRejectedError } from "../../../storage/start-rejected-error.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import { terminalPrompt } from "../../frame/terminal-prompt.ts";
@@ -12,8 +14,11 @@ import type { Variables } from "../../installation/script-environment.ts";
 import type { Output } from "../../print/output.ts";
 import { stepProgress } from "../../print/step-progress.ts";
 import { backup, list, verify } from "./backup-commands.ts";
-import type { BackupFlags, BackupSystem } from "./backup-context.ts";
+import type { BackupContext, BackupFlags, BackupSystem } from "./backup-context.ts";
 import { restore } from "./restore-command.ts";
+
+/** A running server measures its disks every second, and then lets its history give way. */
+const GIVE_WAY_MS = 3000;
 
 const COMMANDS = { backup, list, verify, restore };
 
@@ -39,8 +44,13 @@ export async function runBackupCommand(
   };
   try {
     checkDirectories(flags);
-    const archive = await openArchive(flags, system, bar.update);
-    return await COMMANDS[verb]({ ...system, flags, archive, print, warn }).finally(() =>
+    let dataDisks: DataDisks | undefined;
+    const spareDisksOf: BackupContext["spareDisksOf"] = (directory) => {
+      dataDisks = system.space && { ...system.space, directory };
+    };
+    const disk = sparingDataDisks(system.disk, () => dataDisks);
+    const archive = await openArchive(flags, { ...system, disk }, bar.update);
+    return await COMMANDS[verb]({ ...system, flags, archive, spareDisksOf, print, warn }).finally(() =>
       archive.store.close?.(),
     );
   } catch (error) {
@@ -85,6 +95,7 @@ export function thisMachine(variables: Variables): BackupSystem {
   return {
     variables,
     disk: createNodeDisk(),
+    space: { measure: diskSpace, isSameDisk, awaitRoom: () => sleep(GIVE_WAY_MS) },
     clock: nodeClock,
     rng: nodeRng,
     prompt: terminalPrompt(),

@@ -4,16 +4,19 @@ import { parseDecimal } from "../../../base/decimal.ts";
 import { DiskError } from "../../../base/ports.ts";
 import { loadSettings } from "../../../config/load.ts";
 import { keepLimits } from "../../../config/schema/history-options.ts";
-import { createNodeDisk } from "../../../storage/node-disk.ts";
+import { measureDataDisks, shortDisks, untilRoom } from "../../../storage/disk-room.ts";
+import { createNodeDisk, diskSpace } from "../../../storage/node-disk.ts";
 import {
   type PurgeOptions,
   purge as purgeDirectory,
+  purgeOldest,
   SNAP_RETAIN_COUNT_MIN,
 } from "../../../storage/retention.ts";
 import { fileProblem, reportFileProblems } from "../../installation/file-problems.ts";
 import { configAndArgs, type Variables } from "../../installation/script-environment.ts";
 import { dataDirectoriesOf } from "../../installation/static-config.ts";
 import type { Output } from "../../print/output.ts";
+import { keptReport } from "./kept-report.ts";
 
 const USAGE = `Usage:
 PurgeTxnLog dataLogDir [snapDir] -n count
@@ -61,7 +64,7 @@ async function purgeAsRequested(
   const keep = keepLimits.parse(keepText ?? "", "property");
   if (!keep.ok) return rejected(`history.keep in ${configFile} ${keep.reason}. Write ${keepLimits.range}\n`);
   const history = keep.value === null ? undefined : { ...keep.value, nowMs: Date.now() };
-  await remove(dataLogDir, snapDir, { snapRetainCount: count, history }, output);
+  await remove(dataLogDir, snapDir, { snapRetainCount: count, history }, output, !!variables.ZOOSCRIPT);
   return 0;
 }
 
@@ -79,6 +82,7 @@ async function remove(
   dataDir: string,
   kept: Pick<PurgeOptions, "snapRetainCount" | "history">,
   output: Output,
+  isScript: boolean,
 ): Promise<void> {
   const directory = {
     dataDir,
@@ -88,9 +92,14 @@ async function remove(
     release: async () => {},
   };
   const before = modificationTimes([directory.logDir, directory.snapDir]);
+  let report: string[] = [];
   try {
     const options = { disk: createNodeDisk(), directory, ...kept, nowMs: Date.now() };
     const { damaged } = await purgeDirectory(options);
+    const short = kept.history === undefined ? [] : shortDisks(await measureDataDisks(options, diskSpace));
+    const forSpace =
+      short.length > 0 ? (await purgeOldest(options, untilRoom(short, diskSpace))).removed : [];
+    report = await keptReport(options, { damaged, forSpace, isScript });
     for (const path of damaged)
       output.err(`${path} is damaged: it is not counted, and the older files needed in its place are kept\n`);
   } catch (error) {
@@ -100,6 +109,8 @@ async function remove(
   for (const [path, modifiedAt] of before) {
     if (!existsSync(path)) output.out(`Removing file: ${mediumDate(modifiedAt)}\t${path}\n`);
   }
+  // Standard output has only Apache's lines, because scripts read them.
+  for (const line of report) output.err(`${line}\n`);
 }
 
 /** Records each file's modification time before the purge, because the report needs it after the file is deleted. */

@@ -76,6 +76,7 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
     const lines = [
       ...tableOf(members),
       ...members.flatMap(({ address, problem }) => (problem ? `${address}: ${problem}` : [])),
+      ...historyLines(members),
       ...findings.map((finding) => findingLine(finding, members.length === 1)),
       // The lines below describe the other members.
       ...gaps.filter((each) => !each.endsWith(NAME_ALL)).map((each) => `Not examined: ${each}`),
@@ -119,6 +120,16 @@ function tableOf(members: readonly MemberStatus[]): string[] {
     ].map((cell) => printable(String(cell ?? "-"))),
   );
   return formatTable([["SERVER", "ID", "ROLE", "ZXID", "ZNODES", "CONNECTIONS", "VERSION"], ...rows]);
+}
+
+/** Each member keeps its own history, which a full disk or a leader's snapshot shortens. */
+function historyLines(members: readonly MemberStatus[]): string[] {
+  return members.flatMap(({ address, numbers: { history_start_time: startS } }) => {
+    const start = new Date(1000 * (startS ?? Number.NaN));
+    if (Number.isNaN(start.getTime())) return [];
+    const time = start.toISOString().replace(".000", "");
+    return `History reaches back to ${time}${members.length > 1 ? ` on ${address}` : ""}.`;
+  });
 }
 
 /** It names no role, because scripts search the output for the role of the server that they have named. */

@@ -1,0 +1,56 @@
+import { logNames, pathIn, snapshotNames } from "../../../storage/directory/file-names.ts";
+import { historyStartMs } from "../../../storage/history-start.ts";
+import { filesFrom } from "../../../storage/log/log-reader.ts";
+import type { PurgeOptions } from "../../../storage/retention.ts";
+import { listSets } from "../../../storage/set-aside/set-aside.ts";
+import { isExpendable } from "../../../storage/set-aside/set-retention.ts";
+
+interface Outcome {
+  readonly damaged: readonly string[];
+  /** The files that `history.keep` would have kept on a disk with room. */
+  readonly forSpace: readonly string[];
+  /** Cron mails all output of `zkCleanup.sh`, which therefore reports only what Apache's script would not have done. */
+  readonly isScript: boolean;
+}
+
+/** Says which files a purge has kept, and why. */
+export async function keptReport(
+  options: PurgeOptions,
+  { damaged, forSpace, isScript }: Outcome,
+): Promise<string[]> {
+  const { disk, directory, snapRetainCount, history } = options;
+  const snapshots = snapshotNames(await disk.list(directory.snapDir));
+  const logs = logNames(await disk.list(directory.logDir));
+  const intact = snapshots.filter(({ name }) => !damaged.includes(pathIn(directory.snapDir, name)));
+  const oldest = history && intact[snapRetainCount - 1]?.zxid;
+  const needed = {
+    snapshots: snapshots.filter(({ zxid }) => oldest === undefined || zxid >= oldest).length,
+    logs: oldest === undefined ? logs.length : filesFrom(logs, oldest).length,
+  };
+  const older = { snapshots: snapshots.length - needed.snapshots, logs: logs.length - needed.logs };
+  const hasHistory = older.snapshots + older.logs > 0;
+  if (isScript && !hasHistory && forSpace.length === 0) return [];
+  const startMs = await historyStartMs(options);
+  const sets = await listSets(options);
+  const expendable = sets.filter(isExpendable).length;
+  const manual = sets.length - expendable;
+  return [
+    forSpace.length > 0 &&
+      `The disk was nearly full, so history gave way: deleted ${counted(forSpace.length, "file")} despite history.keep.`,
+    `Kept ${filesText(needed)} for recovery: -n keeps the newest ${snapRetainCount} intact snapshots and their logs.`,
+    hasHistory &&
+      `Kept ${filesText(older)} for history, because of history.keep. They give way when the disk is nearly full.`,
+    expendable > 0 &&
+      `Kept ${counted(expendable, "set")} of set-aside files, because they expire only after 7 days.`,
+    manual > 0 && `Kept ${counted(manual, "set")} of set-aside files for your review: see menagerie recover.`,
+    startMs !== undefined && `History reaches back to ${new Date(startMs).toISOString()}.`,
+  ].filter((line) => line !== false);
+}
+
+function filesText({ snapshots, logs }: { snapshots: number; logs: number }): string {
+  return `${counted(snapshots, "snapshot")} and ${counted(logs, "log")}`;
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}

@@ -1,0 +1,99 @@
+// How much of a data disk stays free. As a disk fills, history gives way first, then backups fail, and the log gets the
+// rest. docs/internals/storage.md explains the limits.
+import type { Disk } from "../base/ports.ts";
+import type { VersionDirectories } from "./directory/data-directory.ts";
+import { pathIn, snapshotNames } from "./directory/file-names.ts";
+
+const GIB = 2 ** 30;
+
+/** The space on a file system. */
+export interface DiskSize {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+}
+
+/** Queries the space on the file system of a directory. The result is null if that is unknown. */
+export type MeasureDisk = (directory: string) => Promise<DiskSize | null>;
+
+/** A data directory's disk, with the room that snapshots need there. */
+export interface DataDisk extends DiskSize {
+  readonly directory: string;
+  readonly snapshotRoomBytes: number;
+}
+
+/** What a backup leaves free. */
+export function backupLimitBytes({ totalBytes, snapshotRoomBytes }: DataDisk): number {
+  return snapshotRoomBytes + Math.min(totalBytes / 5, GIB);
+}
+
+/**
+ * What history leaves free. That is more than the limits of backups and of the warning about a nearly full disk, so that
+ * history causes neither a failed backup nor an alert.
+ */
+export function historyLimitBytes(disk: DataDisk): number {
+  const { totalBytes } = disk;
+  return Math.max(
+    Math.min(totalBytes / 4, 12.5 * GIB),
+    backupLimitBytes(disk) + Math.min(totalBytes / 20, GIB / 4),
+  );
+}
+
+/** Below this, the server is about to fail. */
+export function criticalBytes({ totalBytes }: DiskSize): number {
+  return Math.min(totalBytes / 10, GIB / 8);
+}
+
+/**
+ * Measures the disks of the snapshots and of the logs, and omits those that report no size.
+ *
+ * @param snapshotRoomBytes the room for snapshots, if that is more than twice the newest one
+ */
+export async function measureDataDisks(
+  { disk, directory }: { readonly disk: Disk; readonly directory: VersionDirectories },
+  measure: MeasureDisk,
+  snapshotRoomBytes = 0,
+): Promise<DataDisk[]> {
+  const { snapDir, logDir } = directory;
+  const [newestBytes = 0] = await newestSnapshotSizes(disk, snapDir, 1);
+  const disks: DataDisk[] = [];
+  for (const folder of new Set([snapDir, logDir])) {
+    const size = await measure(folder);
+    const room = folder === snapDir ? Math.max(2 * newestBytes, snapshotRoomBytes) : 0;
+    if (size !== null && size.totalBytes > 0)
+      disks.push({ ...size, directory: folder, snapshotRoomBytes: room });
+  }
+  return disks;
+}
+
+/** The sizes of up to `count` snapshots, newest first. The user who takes a backup may not be able to read them. */
+export async function newestSnapshotSizes(disk: Disk, snapDir: string, count: number): Promise<number[]> {
+  const sizes: number[] = [];
+  for (const { name } of snapshotNames(await disk.list(snapDir).catch(() => [])).slice(0, count))
+    sizes.push((await disk.size(pathIn(snapDir, name)).catch(() => 0)) ?? 0);
+  return sizes;
+}
+
+/** The disks on which history has to give way. */
+export function shortDisks(disks: readonly DataDisk[]): DataDisk[] {
+  return disks.filter((disk) => disk.freeBytes < historyLimitBytes(disk));
+}
+
+/**
+ * Tells `purgeOldest` when to stop. It frees a little more than these disks lack, because each purge verifies snapshots.
+ * Some file systems report freed space late, so the sizes of the deleted files count too while no disk is about to fail.
+ */
+export function untilRoom(
+  short: readonly DataDisk[],
+  measure: MeasureDisk,
+): (deletedBytesIn: (directory: string) => number) => Promise<boolean> {
+  return async (deletedBytesIn) => {
+    for (const disk of short) {
+      const wanted = historyLimitBytes(disk) + criticalBytes(disk) / 2;
+      const freeBytes = (await measure(disk.directory))?.freeBytes ?? wanted;
+      const isSafe = freeBytes >= disk.snapshotRoomBytes + criticalBytes(disk);
+      const expected = isSafe ? disk.freeBytes + deletedBytesIn(disk.directory) : 0;
+      if (Math.max(freeBytes, expected) < wanted) return false;
+    }
+    return true;
+  };
+}
