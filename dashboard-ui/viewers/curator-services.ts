@@ -1,3 +1,4 @@
+import { isUpForSpring } from "../../src/recipes/discovery/spring-status.ts";
 import { plural } from "../values/format.ts";
 import { first, type ViewerZnode, type ZnodeViewer } from "./viewer.ts";
 
@@ -22,8 +23,7 @@ export const curatorServices: ZnodeViewer = {
           text: [json.address ?? json.id, json.port ?? json.sslPort].filter((part) => part != null).join(":"),
           path,
         },
-        // Spring Cloud takes an instance out of service through its metadata.
-        json.enabled === false || json.payload?.metadata?.instance_status === "OUT_OF_SERVICE"
+        json.enabled === false || !isUpForSpring(json.payload)
           ? { text: "Disabled", tone: "warn" }
           : { text: "Enabled", tone: "good" },
         { session: stat.owner },

@@ -1,8 +1,10 @@
 import type { ServiceInstance } from "./service-instance.ts";
 
+/** How long every reported instance is avoided, however many there are. */
+const PAUSE_MS = 1000;
+
 interface Entry<T> {
   instance: ServiceInstance<T>;
-  downUntilMs: number;
   /** Whether it has failed since the last time that all instances had. */
   hasFailedAgain: boolean;
   /** The number of the pick that last chose it, or 0. */
@@ -11,13 +13,20 @@ interface Entry<T> {
 
 /** The instances of one service by the names of their znodes, and whose turn it is. */
 export class InstancePool<T> {
+  readonly #downMs: number;
   /**
    * The least recently picked instance comes first. Unlike a shared counter, this stays fair when callers alternate
    * between filters.
    */
   #entries = new Map<string, Entry<T>>();
+  /** The time of each instance's last reported error, oldest first. */
+  readonly #reports = new Map<string, number>();
   #isSorted = true;
   #turn = 0;
+
+  constructor(downMs: number) {
+    this.#downMs = downMs;
+  }
 
   get size(): number {
     return this.#entries.size;
@@ -28,29 +37,46 @@ export class InstancePool<T> {
     return [...this.#entries.keys()].sort().map((key) => this.#entries.get(key)!.instance);
   }
 
+  hasEnabled(): boolean {
+    for (const { instance } of this.#entries.values()) if (instance.enabled) return true;
+    return false;
+  }
+
   set(key: string, instance: ServiceInstance<T>): void {
     const before = this.#entries.get(key);
     if (before !== undefined && isSameProcess(before.instance, instance)) before.instance = instance;
     else {
-      this.#entries.set(key, { instance, downUntilMs: 0, hasFailedAgain: false, turn: 0 });
+      this.#entries.set(key, { instance, hasFailedAgain: false, turn: 0 });
+      this.#reports.delete(key);
       this.#isSorted = false;
     }
   }
 
   delete(key: string): void {
     this.#entries.delete(key);
+    this.#reports.delete(key);
   }
 
-  markDown(instance: ServiceInstance<T>, untilMs: number): void {
-    for (const entry of this.#entries.values()) {
+  noteError(instance: ServiceInstance<T>, nowMs: number): void {
+    for (const [key, entry] of this.#entries) {
       if (!isSameProcess(entry.instance, instance)) continue;
-      entry.downUntilMs = untilMs;
       entry.hasFailedAgain = true;
+      this.#reports.delete(key);
+      this.#reports.set(key, nowMs);
     }
   }
 
-  isDown({ id }: ServiceInstance<T>, nowMs: number): boolean {
-    return (this.#entries.get(id)?.downUntilMs ?? 0) > nowMs;
+  /**
+   * Returns the candidates that a pick avoids. Errors that any instance would return must not send all traffic to the
+   * few that have had none yet, so after the first second only the half with the latest errors is avoided.
+   */
+  avoidedAmong(candidates: ReadonlySet<string>, nowMs: number): Set<string> {
+    this.#forgetOldReports(nowMs);
+    const reports = [...this.#reports].filter(([key]) => candidates.has(key));
+    const surplus = reports.length - Math.floor(candidates.size / 2);
+    return new Set(
+      reports.filter(([, atMs], at) => at >= surplus || nowMs < atMs + PAUSE_MS).map(([key]) => key),
+    );
   }
 
   pick(accepts: (instance: ServiceInstance<T>) => boolean, nowMs: number): ServiceInstance<T> | undefined {
@@ -59,21 +85,40 @@ export class InstancePool<T> {
         [...this.#entries].sort(([aKey, a], [bKey, b]) => a.turn - b.turn || (aKey < bKey ? -1 : 1)),
       );
     this.#isSorted = true;
-    const down: [string, Entry<T>][] = [];
-    for (const [key, entry] of this.#entries) {
-      if (!entry.instance.enabled || !accepts(entry.instance)) continue;
-      if (entry.downUntilMs <= nowMs) return this.#take(key, entry);
-      down.push([key, entry]);
+    this.#forgetOldReports(nowMs);
+    const candidates = new Set<string>();
+    for (const [key, { instance }] of this.#entries) {
+      if (!instance.enabled || !accepts(instance)) continue;
+      if (candidates.size === 0 && !this.#reports.has(key)) return this.#take(key);
+      // Once the reported instances are at most half, further candidates would not change the choice.
+      if (candidates.add(key).size >= 2 * this.#reports.size) break;
     }
-    // If every instance has failed, the fault may be the caller's own, and refusing all calls would prolong it. So each
-    // is used until it fails again, which takes a dead one a single request.
-    if (down.every(([, entry]) => entry.hasFailedAgain))
-      for (const [, entry] of down) entry.hasFailedAgain = false;
-    const chosen = down.find(([, entry]) => !entry.hasFailedAgain);
-    return chosen && this.#take(...chosen);
+    const avoided = this.avoidedAmong(candidates, nowMs);
+    const keys = [...candidates];
+    const chosen = keys.find((key) => !avoided.has(key)) ?? this.#nextOfFailed(keys);
+    return chosen === undefined ? undefined : this.#take(chosen);
   }
 
-  #take(key: string, entry: Entry<T>): ServiceInstance<T> {
+  /**
+   * If every instance has just failed, the fault may be the caller's own, and refusing all calls would prolong it. So
+   * each is used until it fails again, which takes a dead one a single request.
+   */
+  #nextOfFailed(keys: readonly string[]): string | undefined {
+    const entries = keys.map((key) => this.#entries.get(key)!);
+    if (entries.every(({ hasFailedAgain }) => hasFailedAgain))
+      for (const entry of entries) entry.hasFailedAgain = false;
+    return keys[entries.findIndex(({ hasFailedAgain }) => !hasFailedAgain)];
+  }
+
+  #forgetOldReports(nowMs: number): void {
+    for (const [key, atMs] of this.#reports) {
+      if (nowMs < atMs + this.#downMs) return;
+      this.#reports.delete(key);
+    }
+  }
+
+  #take(key: string): ServiceInstance<T> {
+    const entry = this.#entries.get(key)!;
     entry.turn = ++this.#turn;
     this.#entries.delete(key);
     this.#entries.set(key, entry);

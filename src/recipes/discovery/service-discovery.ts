@@ -35,6 +35,7 @@ import {
   type ServiceInstance,
   type ServiceType,
 } from "./service-instance.ts";
+import { isUpForSpring } from "./spring-status.ts";
 
 /** How long a start waits for the servers if it has a cache file, as in `liveConfig`. */
 const START_WAIT_MS = 2000;
@@ -47,14 +48,19 @@ export const SERVICE_DISCOVERY = options({
   codec: OPTIONAL_VALUES.fields.codec,
   /** A local file that keeps the instances, for a start while the servers are unreachable. */
   cacheFile: lenient(string),
-  /** How long `pick` avoids an instance after `noteError`. Default: 30000. */
+  /** How long `pick` avoids an instance after `noteError`, for at most half of the instances. Default: 30000. */
   downMs: lenient(duration.defaultText("30000")),
+  /**
+   * What a service lists once its last enabled instance has gone: "none", or the "last-known" instances until one
+   * registers. Default: "none".
+   */
+  whenEmpty: lenient(oneOf("none", "last-known").defaultText('"none"')),
   ...ERRORS.fields,
 });
 /** Options for {@link ServiceDiscovery}. */
 export interface ServiceDiscoveryOptions<T = unknown, Input = Uninferred<T>>
   extends ValueOptions<T, Input>,
-    Pick<OptionsOf<typeof SERVICE_DISCOVERY>, "cacheFile" | "downMs"> {}
+    Pick<OptionsOf<typeof SERVICE_DISCOVERY>, "cacheFile" | "downMs" | "whenEmpty"> {}
 
 export const REGISTER = options({
   /**
@@ -104,7 +110,7 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   readonly #nodes = new Map<PersistentNode, ServiceType>();
   /** By service, for a subclass that overrides {@link instances}. */
   readonly #turns = new Map<string, number>();
-  readonly #registry = new Registry<T>();
+  readonly #registry: Registry<T>;
   readonly #file: RegistryFile<T> | undefined;
   readonly #cache: TreeCache<ServiceInstance<T>>;
   readonly #payloads: ValueFormat<T> | undefined;
@@ -116,6 +122,8 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     this.#client = client;
     const provided = SERVICE_DISCOVERY.validate(options, "ServiceDiscovery");
     this.#options = provided;
+    const { downMs = DOWN_MS_DEFAULT, whenEmpty } = provided;
+    this.#registry = new Registry({ downMs, keepsLastKnown: whenEmpty === "last-known" });
     this.#payloads = ValueFormat.ifGiven(provided);
     this.#cache = new TreeCache(client, path, { depth: 2, onError: provided.onError });
     this.#cache[DECODE_WITH](this.#payloads && { decode: (at, data) => this.#read(at, data) }, 2);
@@ -139,7 +147,7 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     const what = `loading the registry ${this.path}`;
     const lifecycle = this.#lifecycle;
     const stored = this.#file && (await this.#readFile(this.#file));
-    lifecycle.start((deadline) => this.#follow(deadline, stored !== undefined));
+    lifecycle.start((deadline) => this.#follow(deadline, stored));
     try {
       const limitMs = stored === undefined ? deadlineMs : Math.min(deadlineMs, START_WAIT_MS);
       await lifecycle.waitFor(() => this.#source, new Deadline(what, { signal, deadlineMs: limitMs }));
@@ -163,16 +171,16 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     return this.#source;
   }
 
-  async #follow(deadline: Deadline, hasFallback: boolean): Promise<void> {
+  async #follow(deadline: Deadline, stored: readonly Listed<T>[] | undefined): Promise<void> {
     // The cache keeps running if it was loaded just as an earlier start gave up.
     if (this.#source !== "servers")
       await this.#lifecycle.retry(
         () => this.#cache.start(deadline.options),
         deadline,
-        () => !hasFallback,
+        () => stored === undefined,
       );
     this.#source = "servers";
-    this.#registry.removeUnconfirmed();
+    this.#registry.loaded(stored ?? []);
     this.#lifecycle.notify();
     await this.#file?.keepCurrent(deadline);
   }
@@ -303,8 +311,8 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   }
 
   /**
-   * Returns an enabled instance of a service, chosen round robin, or undefined if there is none. An instance that was
-   * passed to {@link noteError} is chosen only if no other is left.
+   * Returns an enabled instance of a service, chosen round robin, or undefined if there is none. It avoids the instances
+   * that were passed to {@link noteError}, but never all of them.
    */
   pick<Options extends PickOptions<T> = PickOptions<T>>(
     name: string,
@@ -327,18 +335,21 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     }
     // A subclass may remove, add, repeat or rewrite instances, so the turns follow its list.
     const enabled = this.instances(name).filter((instance) => instance.enabled && filter(instance));
-    const up = enabled.filter((instance) => !pool?.isDown(instance, nowMs));
+    const avoided = pool?.avoidedAmong(new Set(enabled.map(({ id }) => id)), nowMs);
+    const up = enabled.filter(({ id }) => !avoided?.has(id));
     const choices = up.length > 0 ? up : enabled;
     const turn = this.#turns.get(name) ?? 0;
     this.#turns.set(name, turn + 1);
     return choices[turn % choices.length];
   }
 
-  /** Reports that a request to an instance has failed, so that {@link pick} avoids it for `downMs` in this process. */
+  /**
+   * Reports that a request to an instance has failed, so that {@link pick} avoids it in this process. That lasts for a
+   * second, and for `downMs` while it is in the half of the instances that have failed most recently.
+   */
   noteError(instance: ServiceInstance<T>): void {
     anInstance.check(instance, "ServiceDiscovery.noteError", "instance");
-    const { downMs = DOWN_MS_DEFAULT } = this.#options;
-    this.#registry.pools.get(instance.name)?.markDown(instance, performance.now() + downMs);
+    this.#registry.pools.get(instance.name)?.noteError(instance, performance.now());
   }
 
   /** Calls `listener` for each change in the registry, with its `instance`. Returns a function that removes it. */
@@ -373,11 +384,7 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
 function instanceOf<T>(path: string, data: Uint8Array | null): ServiceInstance<T> {
   try {
     const instance = parseInstance(textOf(data)) as ServiceInstance<T>;
-    // Spring Cloud takes an instance out of service through its metadata.
-    const payload = instance.payload as { metadata?: { instance_status?: unknown } } | null;
-    return payload?.metadata?.instance_status === "OUT_OF_SERVICE"
-      ? { ...instance, enabled: false }
-      : instance;
+    return isUpForSpring(instance.payload) ? instance : { ...instance, enabled: false };
   } catch (cause) {
     throw new InvalidDataError(`${path}: the data is not a service instance`, path, [], cause);
   }

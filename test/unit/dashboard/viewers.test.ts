@@ -108,7 +108,10 @@ test("Solr: a shard that has been split is marked", async () => {
 
 test.each([
   ["UP", "Enabled"],
+  ["up", "Enabled"],
+  ["", "Enabled"],
   ["OUT_OF_SERVICE", "Disabled"],
+  ["DOWN", "Disabled"],
 ])("Spring Cloud: the status %s is shown as %s", async (status, shown) => {
   const payload = { metadata: { instance_status: status } };
   const [row] = await rowsOf(curatorServices, "/services/web", {
