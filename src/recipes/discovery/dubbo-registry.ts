@@ -7,7 +7,7 @@ import { PersistentNode } from "../membership/persistent-node.ts";
 import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { OPEN } from "../shared/lifecycle.ts";
-import { ERRORS, type ErrorOptions } from "../shared/report.ts";
+import { REPORTS, type ReportOptions } from "../shared/report.ts";
 
 const category: Schema<DubboCategory> = oneOf("providers", "consumers", "routers", "configurators");
 /** The kinds of URLs below a service. */
@@ -23,13 +23,13 @@ export type DubboCategory = "providers" | "consumers" | "routers" | "configurato
 export class DubboRegistry {
   readonly #client: Client;
   readonly #root: string;
-  readonly #options: ErrorOptions;
+  readonly #options: ReportOptions;
 
-  constructor(client: Client, root = "/dubbo", options: ErrorOptions = {}) {
+  constructor(client: Client, root = "/dubbo", options: ReportOptions = {}) {
     checkClientAndPath("DubboRegistry", client, root);
     this.#client = client;
     this.#root = root;
-    this.#options = ERRORS.validate(options, "DubboRegistry");
+    this.#options = REPORTS.validate(options, "DubboRegistry");
   }
 
   /**
@@ -49,6 +49,7 @@ export class DubboRegistry {
     const node = new PersistentNode(this.#client, path, {
       onForeign: "replace",
       onError: this.#options.onError,
+      onWarning: this.#options.onWarning,
     });
     await node[OPEN](new Deadline(`creating ${path}`, provided));
     return node;

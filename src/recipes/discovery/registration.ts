@@ -1,7 +1,6 @@
-import type { PersistentNode } from "../membership/persistent-node.ts";
 import { ifObject } from "../shared/argument-schemas.ts";
 import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
-import { Mutex } from "../shared/mutex.ts";
+import type { InstanceNode } from "./instance-node.ts";
 import { CHANGES, type ServiceChanges, type ServiceInstance } from "./service-instance.ts";
 
 /** Returns the JSON of an instance. */
@@ -13,22 +12,20 @@ const FIXED = ["name", "id", "serviceType"] as const;
 export class Registration<T = unknown> implements AsyncDisposable {
   #instance: ServiceInstance<T>;
   readonly #write: InstanceWriter<T>;
-  readonly #node: PersistentNode;
+  readonly #znode: InstanceNode;
   readonly #unregister: () => Promise<void>;
-  /** Updates are written in turn, so that none carries the changes of one that is rejected. */
-  readonly #updating = new Mutex();
   readonly #pending = new Set<ServiceChanges<T>>();
 
   /** @internal */
   constructor(
     instance: ServiceInstance<T>,
-    node: PersistentNode,
+    znode: InstanceNode,
     write: InstanceWriter<T>,
     unregister: () => Promise<void>,
   ) {
     this.#write = write;
     this.#instance = instance;
-    this.#node = node;
+    this.#znode = znode;
     this.#unregister = unregister;
   }
 
@@ -51,22 +48,19 @@ export class Registration<T = unknown> implements AsyncDisposable {
     const defined = Object.entries(CHANGES.validate(own, "Registration.update")).filter(
       ([, value]) => value !== undefined,
     );
-    const deadline = startDeadline(
-      `updating ${this.#node.path}`,
-      ifObject(options) ?? {},
-      "Registration.update",
-    );
+    const { node } = this.#znode;
+    const deadline = startDeadline(`updating ${node.path}`, ifObject(options) ?? {}, "Registration.update");
     const fields = Object.fromEntries(defined);
-    let unlock: (() => void) | undefined;
+    const write = async (): Promise<void> => {
+      const after = { ...this.#instance, ...fields };
+      await node.setData(await deadline.until(Promise.resolve(this.#write(after))), deadline.options);
+      this.#instance = after;
+    };
     this.#pending.add(fields);
     try {
-      unlock = await this.#updating.lock(deadline);
-      const after = { ...this.#instance, ...fields };
-      await this.#node.setData(await deadline.until(Promise.resolve(this.#write(after))), deadline.options);
-      this.#instance = after;
+      await this.#znode.update(write, deadline);
     } finally {
       this.#pending.delete(fields);
-      unlock?.();
     }
   }
 

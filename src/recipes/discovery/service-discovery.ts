@@ -19,10 +19,10 @@ import { PersistentNode } from "../membership/persistent-node.ts";
 import { checkClientAndPath, ifObject } from "../shared/argument-schemas.ts";
 import { Deadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { CLEANED_UP, Lifecycle, OPEN } from "../shared/lifecycle.ts";
-import { ERRORS } from "../shared/report.ts";
-import { awaitCleanup } from "../shared/shutdown.ts";
+import { REPORTS } from "../shared/report.ts";
 import { OPTIONAL_VALUES, type Uninferred, ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import { textOf, utf8 } from "../shared/znode-path.ts";
+import { InstanceNode } from "./instance-node.ts";
 import { type InstanceWriter, Registration } from "./registration.ts";
 import { type Listed, Registry, type ServiceEvent } from "./registry.ts";
 import { RegistryFile } from "./registry-file.ts";
@@ -33,7 +33,6 @@ import {
   SERVICE,
   type ServiceDescription,
   type ServiceInstance,
-  type ServiceType,
 } from "./service-instance.ts";
 import { isUpForSpring } from "./spring-status.ts";
 
@@ -55,17 +54,17 @@ export const SERVICE_DISCOVERY = options({
    * registers. Default: "none".
    */
   whenEmpty: lenient(oneOf("none", "last-known").defaultText('"none"')),
-  ...ERRORS.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link ServiceDiscovery}. */
 export interface ServiceDiscoveryOptions<T = unknown, Input = Uninferred<T>>
   extends ValueOptions<T, Input>,
-    Pick<OptionsOf<typeof SERVICE_DISCOVERY>, "cacheFile" | "downMs" | "whenEmpty"> {}
+    Pick<OptionsOf<typeof SERVICE_DISCOVERY>, "cacheFile" | "downMs" | "whenEmpty" | "onWarning"> {}
 
 export const REGISTER = options({
   /**
    * What to do if another session has registered this `id`, as after a crash: "wait" until that session ends, which is
-   * reported to `onError`, or "replace" its instance. Default: "wait".
+   * reported to `onWarning`, or "replace" its instance. Default: "wait".
    */
   onForeign: lenient(oneOf("wait", "replace").defaultText('"wait"')),
   ...WAIT.fields,
@@ -107,7 +106,9 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
   /** Registering works without a start, and must not fail with one. */
   #registering: Lifecycle;
   /** The znodes of the registrations, including pending ones. */
-  readonly #nodes = new Map<PersistentNode, ServiceType>();
+  readonly #nodes = new Set<InstanceNode>();
+  /** The fallbacks to last known instances that a pick has reported. */
+  readonly #reportedFallbacks = new WeakSet<object>();
   /** By service, for a subclass that overrides {@link instances}. */
   readonly #turns = new Map<string, number>();
   readonly #registry: Registry<T>;
@@ -140,7 +141,7 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
 
   /**
    * Loads the registry and starts watching it. This is needed for {@link names}, {@link instances}, {@link pick} and
-   * {@link on}, but not for registering.
+   * {@link on}, but not for registering. It also resolves if {@link close} comes first.
    */
   async start(options: WaitOptions = {}): Promise<this> {
     const { signal, deadlineMs = Number.POSITIVE_INFINITY } = WAIT.validate(options, "start");
@@ -150,7 +151,8 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     lifecycle.start((deadline) => this.#follow(deadline, stored));
     try {
       const limitMs = stored === undefined ? deadlineMs : Math.min(deadlineMs, START_WAIT_MS);
-      await lifecycle.waitFor(() => this.#source, new Deadline(what, { signal, deadlineMs: limitMs }));
+      const deadline = new Deadline(what, { signal, deadlineMs: limitMs });
+      await lifecycle.unlessClosed(lifecycle.waitFor(() => this.#source, deadline));
     } catch (error) {
       if (this.#source !== undefined && !lifecycle.hasEnded) return this;
       if (stored === undefined || !(error instanceof DeadlineError)) {
@@ -229,28 +231,29 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
       onClose: instance.serviceType === "PERMANENT" ? "leave" : "delete",
       onForeign,
       onError: this.#options.onError,
+      onWarning: this.#options.onWarning,
     });
-    this.#nodes.set(node, instance.serviceType);
+    const znode = new InstanceNode(this.#client, node, instance.serviceType);
+    this.#nodes.add(znode);
     try {
       await registering.call(deadline, (limit) => node[OPEN](limit));
     } catch (error) {
-      this.#forgetOnceRemoved(node);
+      this.#forgetOnceRemoved(znode);
       throw error;
     }
-    return new Registration(instance, node, write, () => this.#unregister(node));
+    return new Registration(instance, znode, write, () => this.#unregister(znode));
   }
 
-  #unregister(node: PersistentNode): Promise<void> {
-    const closed = node.close();
-    this.#forgetOnceRemoved(node);
-    // No expiry removes a STATIC instance, so it would stay for ever if the client were closed too early.
-    return this.#nodes.get(node) === "STATIC" ? closed : awaitCleanup(this.#client, closed);
+  #unregister(znode: InstanceNode): Promise<void> {
+    const closed = znode.close();
+    this.#forgetOnceRemoved(znode);
+    return closed;
   }
 
   /** Until then, `close` waits for the removal, or tries it again. The node itself reports a failure. */
-  #forgetOnceRemoved(node: PersistentNode): void {
-    node[CLEANED_UP]().then(
-      () => this.#nodes.delete(node),
+  #forgetOnceRemoved(znode: InstanceNode): void {
+    znode.node[CLEANED_UP]().then(
+      () => this.#nodes.delete(znode),
       () => {},
     );
   }
@@ -329,6 +332,7 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     ) as PickOptions<T>;
     const pool = this.#registry.pools.get(name);
     const nowMs = performance.now();
+    this.#warnOfFallback(name);
     if (this.instances === ServiceDiscovery.prototype.instances) {
       const chosen = pool?.pick(filter, nowMs);
       return chosen && this.#copyOf(chosen);
@@ -341,6 +345,16 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
     const turn = this.#turns.get(name) ?? 0;
     this.#turns.set(name, turn + 1);
     return choices[turn % choices.length];
+  }
+
+  /** A pick reports this, because most services of a shared registry do not concern this process. */
+  #warnOfFallback(name: string): void {
+    const fallback = this.#registry.fallbackOf(name);
+    if (fallback === undefined || this.#reportedFallbacks.has(fallback)) return;
+    this.#reportedFallbacks.add(fallback);
+    this.#lifecycle.warn(
+      new Error(`no instance of ${name} is registered, so its last known instances are used`),
+    );
   }
 
   /**
@@ -364,7 +378,7 @@ export class ServiceDiscovery<T = unknown, Input = Uninferred<T>> implements Asy
 
   /** Unregisters the instances registered through this object, except PERMANENT ones, and stops watching. */
   async close(): Promise<void> {
-    const removals = [...this.#nodes.keys()].map((node) => this.#unregister(node));
+    const removals = [...this.#nodes].map((znode) => this.#unregister(znode));
     // Only pending registrations are rejected. A later one lasts until it is unregistered, or until the next close.
     const registering = this.#registering;
     this.#registering = new Lifecycle(this.#client, `the service registry ${this.path}`, this.#options);

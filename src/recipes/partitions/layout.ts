@@ -33,10 +33,12 @@ export function partitionPaths(root: string): PartitionPaths {
 }
 
 /** A problem as it is stored. */
-export interface Notice {
-  readonly problem: PartitionProblem;
+export interface Notice<Problem = PartitionProblem> {
+  readonly problem: Problem;
   readonly message: string;
 }
+
+export type HandlerNotice = Notice<"handler-failed" | "handler-stuck" | "handler-returned">;
 
 export interface WorkerStatus {
   readonly identifier: string;
@@ -47,8 +49,10 @@ export interface WorkerStatus {
   readonly isLeaving?: boolean | undefined;
   /** The last probe that the worker has seen. */
   readonly answered: number;
+  /** How often all its handlers have failed since one last worked. Absent for 0, and in workers of 0.6.0. */
+  readonly failedRounds?: number | undefined;
   /** Some of its handlers' current problems, for the dashboard. */
-  readonly notices: readonly Notice[];
+  readonly notices: readonly Notice<string>[];
 }
 
 export interface Assignment {
@@ -59,6 +63,11 @@ export interface Assignment {
   readonly offered?: number | undefined;
   /** The length of the worker's probation while that lasts, so that the next planner knows of its restart loop. */
   readonly probationMs?: number | undefined;
+  /**
+   * The length of the worker's latest quarantine, until one of its handlers works again. It is not among the `notices`,
+   * because those go to `onError`.
+   */
+  readonly quarantineMs?: number | undefined;
   readonly notices: readonly Notice[];
 }
 
@@ -77,6 +86,7 @@ export const WORKER_STATUS: Schema<WorkerStatus> = parts({
   host: string.required(),
   isLeaving: boolean,
   answered: integer().required(),
+  failedRounds: integer({ from: 0 }),
   notices: notices.required(),
 });
 
@@ -85,6 +95,7 @@ export const ASSIGNMENT: Schema<Assignment> = parts({
   probe: integer().required(),
   offered: integer({ from: 0 }),
   probationMs: integer({ from: 0 }),
+  quarantineMs: integer({ from: 0 }),
   notices: notices.required(),
 });
 

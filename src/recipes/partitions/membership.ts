@@ -36,6 +36,8 @@ export class Membership {
   /** The result of the last read of each znode. */
   readonly #known = new Map<string, GetResult>();
   #assignment = NO_ASSIGNMENT;
+  /** The read that the assignment came from. */
+  #applied: GetResult | undefined;
   #mayExist = false;
 
   constructor(context: WorkerContext, host: MembershipHost) {
@@ -115,11 +117,14 @@ export class Membership {
     const { client } = this.#context;
     const read = (path: string) => this.#read(path, deadline);
     const [stored, status] = await Promise.all([read(this.#assignmentPath), read(this.#statusPath)]);
-    const assignment = parseStored(ASSIGNMENT, stored?.data);
+    // Each failure of a handler refreshes the status, and must not cost a visit to all partitions.
+    const isNew = stored === undefined || stored !== this.#applied;
+    const assignment = isNew ? parseStored(ASSIGNMENT, stored?.data) : this.#assignment;
     if (assignment === undefined || status === undefined || !isSession(client, status.stat.ephemeralOwner))
       return false;
     deadline.check();
-    this.#assign(assignment);
+    if (isNew) this.#assign(assignment);
+    this.#applied = stored;
     if (textOf(status.data) !== this.#status())
       await client.set(this.#statusPath, this.#status(), deadline.options).catch(ignoreCode("NONODE"));
     return true;

@@ -4,7 +4,8 @@ import { ZooKeeperError } from "../../client/index.ts";
 /**
  * What a {@link PartitionError} reports:
  *
- * - `handler-failed`: a handler threw, and is started again after a pause.
+ * - `handler-failed`: a handler threw, and is started again after a pause. `onWarning` gets this problem when a
+ *   worker loses its partitions because all its handlers fail.
  * - `handler-stuck`: a handler has not returned `stopTimeoutMs` after its signal aborted.
  * - `restart-loop`: a worker has restarted repeatedly, and gets no partitions for a while.
  * - `unresponsive`: a worker does not respond, so it gets no more partitions, and new workers wait for it.

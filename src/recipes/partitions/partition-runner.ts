@@ -1,3 +1,5 @@
+import { invariant } from "../../base/invariant.ts";
+import { MisuseError } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { Hold, type HoldOptions } from "../holds/hold.ts";
@@ -5,11 +7,13 @@ import { tryCreateOwned } from "../holds/owned-znode.ts";
 import { Deadline } from "../shared/deadline.ts";
 import { deleteOwned, type OwnedZnode } from "../shared/deletion.ts";
 import { failureText } from "../shared/failure-text.ts";
+import type { ReportOptions } from "../shared/report.ts";
 import { settlesWithin } from "../shared/shutdown.ts";
 import { waitUntil } from "../shared/wakeup.ts";
 import { ensurePersistent, readIfExists } from "../shared/znode-calls.ts";
 import { hexGuid } from "../shared/znode-path.ts";
-import type { Notice, WorkerContext } from "./layout.ts";
+import type { HandlerHealth } from "./handler-health.ts";
+import type { HandlerNotice, WorkerContext } from "./layout.ts";
 import { PartitionError } from "./partition-error.ts";
 
 const PAUSE_MS_MIN = 100;
@@ -19,12 +23,15 @@ const PAUSE_MS_MAX = 30_000;
 /** Works on one partition until `hold.signal` aborts. */
 export type PartitionHandler = (partition: string, hold: Hold) => unknown;
 
-export interface RunnerOptions extends HoldOptions {
+export interface RunnerOptions extends HoldOptions, ReportOptions {
   readonly handler: PartitionHandler;
   readonly identifier: string;
   readonly stopTimeoutMs: number;
+  readonly health: HandlerHealth;
+  /** The partitions whose handlers this worker has called, until they return. */
+  readonly running: Set<string>;
   /** Called when a problem of the handler begins, and with undefined when it ends. */
-  onNotice(partition: string, notice: Notice | undefined): void;
+  onNotice(partition: string, notice: HandlerNotice | undefined): void;
 }
 
 /** Locks one partition and runs its handler, again after each loss or failure, until it is stopped. */
@@ -39,7 +46,10 @@ export class PartitionRunner {
   #returnsInTime: Promise<boolean>;
   #failures = 0;
 
-  /** @param previous a stopped runner of the same partition that has not ended yet */
+  /**
+   * @param previous a stopped runner of the same partition that has not ended yet. If its session has expired, no lock
+   * keeps this runner from starting beside its handler.
+   */
   constructor(
     context: WorkerContext,
     partition: string,
@@ -50,6 +60,7 @@ export class PartitionRunner {
     this.#partition = partition;
     this.#options = options;
     this.#returnsInTime = previous?.stop() ?? Promise.resolve(true);
+    options.health.gained(partition);
     this.ended = this.#run(previous?.ended);
   }
 
@@ -63,7 +74,10 @@ export class PartitionRunner {
 
   /** Resolves with true when the handler has returned, or with false after `stopTimeoutMs`. */
   stop(): Promise<boolean> {
-    if (!this.isStopped) this.#stop.abort();
+    if (!this.isStopped) {
+      this.#options.health.lost(this.#partition);
+      this.#stop.abort();
+    }
     // Checking first lets the end of the session give the reason.
     if (this.isOwner) this.#hold!.abort("closed");
     return this.#returnsInTime;
@@ -110,7 +124,8 @@ export class PartitionRunner {
   /** Resolves once the hold has ended and the handler has returned, with whether the handler failed. */
   async #handle(lock: OwnedZnode): Promise<boolean> {
     if (this.isStopped) return false;
-    const { stopTimeoutMs, onNotice } = this.#options;
+    const { stopTimeoutMs, onNotice, running } = this.#options;
+    invariant(!running.has(this.#partition), "a worker runs two handlers of one partition");
     const hold = new Hold(this.#context.client, lock, this.#options);
     if (!hold.isHeld) return false;
     // A handler that releases its hold out of habit must not let the next owner start early.
@@ -121,31 +136,51 @@ export class PartitionRunner {
     const aborted = new Promise((resolve) => hold.signal.addEventListener("abort", resolve));
     // This is set before the handler runs, because the handler may close the worker.
     this.#returnsInTime = aborted.then(() => settlesWithin(result, stopTimeoutMs));
+    running.add(this.#partition);
     const result: Promise<boolean> = this.#call(hold);
     const isStuck = !(await this.#returnsInTime);
     if (isStuck)
       this.#report("handler-stuck", `has not returned ${stopTimeoutMs} ms after its signal aborted`);
     const hasFailed = await result;
+    running.delete(this.#partition);
     if (performance.now() - startedAtMs >= PAUSE_MS_MAX) this.#failures = 0;
     hold.detach();
     return hasFailed;
   }
 
   async #call(hold: Hold): Promise<boolean> {
-    const { handler } = this.#options;
+    const { handler, health } = this.#options;
+    // An error after the abort is usually its consequence, and says nothing about the machine.
+    let hasFailed = false;
+    const endRun = health.started(this.#partition);
+    hold.signal.addEventListener("abort", () => endRun(hasFailed));
     try {
       await handler(this.#partition, hold);
+      if (!hold.signal.aborted) this.#reportReturn();
       return false;
     } catch (error) {
       const { aborted, reason } = hold.signal;
       if (aborted && (error === reason || (error as Error | undefined)?.name === "AbortError")) return false;
+      hasFailed = true;
       hold.abort("closed");
       this.#report("handler-failed", `has failed: ${failureText(error)}`, error);
       return true;
     }
   }
 
-  #report(problem: Notice["problem"], text: string, cause?: unknown): void {
+  /** It is not called again, because it may have left its work running in the background. */
+  #reportReturn(): void {
+    const message =
+      `the handler of partition ${this.#partition} has returned before its signal aborted, and is not called again ` +
+      "while this worker holds the partition. Throw an error to restart it";
+    this.#options.onNotice(this.#partition, { problem: "handler-returned", message });
+    const { lifecycle } = this.#context;
+    // The partition may now be idle for good, which a program that listens only for errors must learn too.
+    if (this.#options.onWarning === undefined) lifecycle.report(new MisuseError(message));
+    else lifecycle.warn(new MisuseError(message));
+  }
+
+  #report(problem: "handler-failed" | "handler-stuck", text: string, cause?: unknown): void {
     const message = `the handler of partition ${this.#partition} ${text}`;
     this.#options.onNotice(this.#partition, { problem, message });
     this.#context.lifecycle.report(new PartitionError(problem, message, this.#partition, cause));

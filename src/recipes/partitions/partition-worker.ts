@@ -14,10 +14,12 @@ import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { deleteOwned } from "../shared/deletion.ts";
 import { Lifecycle } from "../shared/lifecycle.ts";
-import { ERRORS } from "../shared/report.ts";
+import { REPORTS } from "../shared/report.ts";
 import { awaitCleanup } from "../shared/shutdown.ts";
+import { HandlerHealth } from "./handler-health.ts";
 import {
   type Assignment,
+  type HandlerNotice,
   type Notice,
   newNotices,
   PLAN_WAIT_MS,
@@ -47,7 +49,7 @@ export const PARTITION_WORKER = options({
   /** How long a handler may take to return before it is reported, and before `close` stops waiting. Default: 10000. */
   stopTimeoutMs: duration.default(10_000),
   ...HOLD.fields,
-  ...ERRORS.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link PartitionWorker}. */
 export interface PartitionWorkerOptions extends OptionsOf<typeof PARTITION_WORKER> {}
@@ -75,7 +77,8 @@ export class PartitionWorker implements AsyncDisposable {
   readonly #runnerOptions: RunnerOptions;
   /** The latest runner of each partition, until it has ended. */
   readonly #runners = new Map<string, PartitionRunner>();
-  readonly #notices = new Map<string, Notice>();
+  readonly #notices = new Map<string, HandlerNotice>();
+  readonly #health = new HandlerHealth(() => this.#membership?.statusChanged());
   readonly #cleanups = new Set<Promise<unknown>>();
   #membership: Membership | undefined;
   /** Set once the worker is leaving, and aborted when it stops waiting for successors. */
@@ -107,13 +110,16 @@ export class PartitionWorker implements AsyncDisposable {
         isNamed,
         host,
         isLeaving: this.#handover !== undefined,
-        notices: [...this.#notices.values()].slice(0, NOTICES_MAX),
+        failedRounds: this.#health.failedRounds || undefined,
+        notices: this.#firstNotices(),
       }),
       onAssignment: (after, before) => this.#assign(after, before),
     };
     this.#runnerOptions = {
       ...settings,
       identifier,
+      health: this.#health,
+      running: new Set(),
       onNotice: (partition, notice) => this.#setNotice(partition, notice),
     };
   }
@@ -238,6 +244,10 @@ export class PartitionWorker implements AsyncDisposable {
 
   #assign(assignment: Assignment, before: Assignment): void {
     for (const notice of newNotices(before, assignment)) this.#report(notice);
+    if (assignment.quarantineMs !== undefined && before.quarantineMs === undefined) {
+      const message = `all handlers of worker ${this.identifier} keep failing, so other workers take its partitions`;
+      this.#context.lifecycle.warn(new PartitionError("handler-failed", message));
+    }
     if (assignment.probe > 0 && assignment.probationMs === undefined) this.#election.makeEligible();
     const assigned = new Set(assignment.partitions);
     for (const [partition, runner] of this.#runners) if (!assigned.has(partition)) void runner.stop();
@@ -254,7 +264,13 @@ export class PartitionWorker implements AsyncDisposable {
     if (this.#handover !== undefined && !this.#hasPartitions) this.#handover.abort();
   }
 
-  #setNotice(partition: string, notice: Notice | undefined): void {
+  #firstNotices(): HandlerNotice[] {
+    const first: HandlerNotice[] = [];
+    for (const notice of this.#notices.values()) if (first.push(notice) === NOTICES_MAX) break;
+    return first;
+  }
+
+  #setNotice(partition: string, notice: HandlerNotice | undefined): void {
     if (notice !== undefined) this.#notices.set(partition, notice);
     else if (!this.#notices.delete(partition)) return;
     this.#membership?.statusChanged();

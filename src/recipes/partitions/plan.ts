@@ -1,9 +1,13 @@
+import { invariant } from "../../base/invariant.ts";
 import { balance } from "./balance.ts";
 import { ANSWER_TIMEOUT_MS, type Assignment, type Notice, type WorkerStatus } from "./layout.ts";
+import { Quarantine } from "./quarantine.ts";
 import { type Life, Restarts } from "./restarts.ts";
 
 /** How many of the youngest admitted workers must be alive before another is admitted. */
 const WITNESSES = 3;
+/** Newcomers stop waiting for a silent worker once another has this many times its partitions. */
+const OVERLOAD_FACTOR = 1.5;
 
 /** A worker as its znodes describe it. */
 export interface Member {
@@ -24,6 +28,7 @@ interface Timing extends Life {
   /** Whether its answer is overdue. It then keeps the partitions that it has confirmed, and gets no more. */
   isSilent: boolean;
   probationMs: number | undefined;
+  readonly quarantine: Quarantine;
 }
 
 /** A member whose next assignment is being drawn up. */
@@ -47,13 +52,26 @@ const owesAnswer = ({ probe, status }: Draft): boolean => probe > status.answere
 const isOnProbation = ({ timing }: Draft): boolean => timing.probationMs !== undefined;
 const probationEndMs = (timing: Timing): number => timing.joinedAtMs + (timing.probationMs ?? 0);
 const answerDueMs = (timing: Timing): number => timing.probedAtMs + timing.answerTimeoutMs;
+const isAboutToAnswer = (draft: Draft, nowMs: number): boolean =>
+  owesAnswer(draft) && nowMs < answerDueMs(draft.timing);
+const readyNewcomers = (drafts: readonly Draft[], nowMs: number): Draft[] =>
+  drafts.filter(({ probe, timing }) => probe === 0 && nowMs >= probationEndMs(timing));
+const largestLoad = (drafts: readonly Draft[]): number =>
+  Math.max(0, ...drafts.map(({ partitions }) => partitions.length));
+
+/** Returns a test of whether any of the workers lists a partition. */
+function listedBy(drafts: readonly Draft[]): (partition: string) => boolean {
+  const lists = [...new Set(drafts.map(({ accepted }) => accepted))];
+  return (partition) => lists.some((list) => list.has(partition));
+}
 
 /**
  * Decides the assignments, without I/O.
  *
  * A killed worker stays a member until its session expires. One that crashes every second would thus collect a share
  * with each start, and leave the healthy workers almost nothing. So a newcomer is admitted only after the youngest
- * workers, and then the newcomer itself, have answered a probe.
+ * workers, and then the newcomer itself, have answered a probe. The exception is a newcomer that replaces a leaver,
+ * or a deployment beside one dead worker would pile all partitions on the last old one.
  */
 export class Plan {
   readonly #timings = new Map<string, Timing>();
@@ -72,17 +90,24 @@ export class Plan {
     // Workers often die together. Offering a partition to one after another would take a timeout for each.
     if (silent.some(({ timing, offered }) => offered > 0 && !knownSilent.has(timing)))
       for (const draft of staying.filter(isAdmitted)) raiseProbe(draft, nowMs);
-    distribute(staying, silent, nowMs);
+    distribute(staying, silent, reserveForNewcomers(leavers, staying, nowMs), nowMs);
+    // Workers that have left before their replacements joined.
+    if (silent.length > 0 && largestLoad(staying) > OVERLOAD_FACTOR * largestLoad(silent) + 1)
+      for (const draft of readyNewcomers(staying, nowMs)) raiseProbe(draft, nowMs);
     this.#admit(staying, nowMs);
     if (leavers.length > 0) handOver(leavers, staying, nowMs);
     addNotices(staying, silent);
-    const times = staying.map((draft) => (owesAnswer(draft) ? answerDueMs : probationEndMs)(draft.timing));
+    const times = staying.flatMap((draft) => [
+      (owesAnswer(draft) ? answerDueMs : probationEndMs)(draft.timing),
+      draft.timing.quarantine.untilMs,
+    ]);
     return {
-      assignments: drafts.map(({ partitions, probe, offered, timing: { probationMs }, notices }) => ({
+      assignments: drafts.map(({ partitions, probe, offered, timing, notices }) => ({
         partitions,
         probe,
         offered: offered || undefined,
-        probationMs,
+        probationMs: timing.probationMs,
+        quarantineMs: timing.quarantine.lengthMs,
         notices,
       })),
       againAtMs: Math.min(...times.filter((atMs) => atMs > nowMs)),
@@ -104,6 +129,7 @@ export class Plan {
   }
 
   #draftOf({ id, status, accepted, assignment }: Member, nowMs: number): Draft {
+    const { failedRounds = 0 } = status;
     let timing = this.#timings.get(id);
     if (timing === undefined) {
       const name = status.isNamed ? status.identifier : status.host;
@@ -122,10 +148,12 @@ export class Plan {
         promptUntilMs: nowMs,
         isSilent: false,
         probationMs,
+        quarantine: new Quarantine(failedRounds, assignment.quarantineMs, nowMs),
       };
       this.#timings.set(id, timing);
     }
     timing.isLeaving = status.isLeaving === true;
+    timing.quarantine.update(failedRounds, nowMs);
     const { partitions, offered = 0 } = assignment;
     const probe = Math.max(assignment.probe, status.answered);
     const draft: Draft = { id, status, accepted, timing, notices: [], partitions, probe, offered };
@@ -153,7 +181,7 @@ export class Plan {
       if (admitted.length === 0 || needed.includes(draft.accepted)) probe(draft);
     if (admitted.some(owesAnswer)) return;
     for (const draft of newcomers()) if (this.#candidates.has(draft.id)) probe(draft);
-    const ready = newcomers().filter(({ timing }) => nowMs >= probationEndMs(timing));
+    const ready = readyNewcomers(drafts, nowMs);
     this.#candidates = new Set(ready.map(({ id }) => id));
     if (ready.length > 0) for (const witness of admitted.slice(-WITNESSES)) probe(witness);
   }
@@ -174,8 +202,43 @@ function confirmedOf(draft: Draft): readonly string[] {
     : draft.partitions;
 }
 
+/**
+ * Admits the newcomers at once if a worker is leaving. Returns the partitions that stay with the leavers until the
+ * newcomers have answered, so that they move only once.
+ */
+function reserveForNewcomers(leavers: readonly Draft[], staying: readonly Draft[], nowMs: number): string[] {
+  const leaving = leavers.flatMap(({ partitions }) => partitions);
+  if (leaving.length === 0) return [];
+  for (const draft of readyNewcomers(staying, nowMs)) raiseProbe(draft, nowMs);
+  const isAwaited = listedBy(staying.filter((draft) => !isAdmitted(draft) && isAboutToAnswer(draft, nowMs)));
+  const assigned = new Set(staying.flatMap(({ partitions }) => partitions));
+  return leaving.filter((partition) => isAwaited(partition) && !assigned.has(partition));
+}
+
+/** Returns the partitions that each worker may keep. A broken one loses those for which another may do better. */
+function quarantineBroken(drafts: readonly Draft[], nowMs: number): (readonly string[])[] {
+  const hasAlternative = listedBy(
+    drafts.filter(
+      (draft) =>
+        !isOnProbation(draft) &&
+        !draft.timing.quarantine.isBroken(nowMs) &&
+        draft.timing.quarantine.canTakeOver(draft.partitions.length === 0, nowMs),
+    ),
+  );
+  return drafts.map(({ partitions, timing: { quarantine } }) => {
+    if (!quarantine.isBroken(nowMs) || !partitions.some(hasAlternative)) return partitions;
+    quarantine.begin(nowMs);
+    return partitions.filter((partition) => !hasAlternative(partition));
+  });
+}
+
 /** Balances the responsive workers. Each gain comes with a probe, because its receiver may have been killed. */
-function distribute(drafts: readonly Draft[], silent: readonly Draft[], nowMs: number): void {
+function distribute(
+  drafts: readonly Draft[],
+  silent: readonly Draft[],
+  reserved: readonly string[],
+  nowMs: number,
+): void {
   const responsive = drafts.filter((draft) => isAdmitted(draft) && !draft.timing.isSilent);
   // A sole worker that is merely slow would be interrupted for nobody's benefit.
   if (silent.length === drafts.length) return;
@@ -185,18 +248,20 @@ function distribute(drafts: readonly Draft[], silent: readonly Draft[], nowMs: n
   }
   // A worker on probation gains only what no other can handle, or one added partition would earn it a full share.
   // It keeps what it has, or the first worker to recover from a fleet's restart loop would take every partition.
-  const lists = [
-    ...new Set(responsive.filter((draft) => !isOnProbation(draft)).map(({ accepted }) => accepted)),
-  ];
-  const isUnlisted = (partition: string): boolean => !lists.some((list) => list.has(partition));
+  const isListed = listedBy(responsive.filter((draft) => !isOnProbation(draft)));
+  const acceptedOnProbation = ({ accepted, partitions }: Draft): Set<string> =>
+    new Set([...accepted].filter((partition) => !isListed(partition)).concat(partitions));
+  const kept = quarantineBroken(responsive, nowMs);
   const shares = balance(
-    responsive.map((draft) =>
-      isOnProbation(draft)
-        ? { ...draft, accepted: new Set([...draft.accepted].filter(isUnlisted).concat(draft.partitions)) }
-        : draft,
-    ),
-    silent.flatMap(({ partitions }) => partitions),
+    responsive.map((draft, at) => ({
+      partitions: kept[at]!,
+      accepted: isOnProbation(draft) ? acceptedOnProbation(draft) : draft.accepted,
+      limit: draft.timing.quarantine.limit(nowMs),
+    })),
+    silent.flatMap(({ partitions }) => partitions).concat(reserved),
   );
+  const all = shares.flat();
+  invariant(new Set(all).size === all.length, "a partition is assigned to two workers");
   for (const [at, draft] of responsive.entries()) {
     const confirmed = new Set(confirmedOf(draft));
     draft.partitions = shares[at]!;
@@ -209,10 +274,10 @@ function distribute(drafts: readonly Draft[], silent: readonly Draft[], nowMs: n
 /** A leaver keeps each partition until a successor has confirmed it, or no possible successor is about to answer. */
 function handOver(leavers: readonly Draft[], staying: readonly Draft[], nowMs: number): void {
   const confirmed = new Set(staying.flatMap(confirmedOf));
-  const awaited = staying.filter((draft) => owesAnswer(draft) && nowMs < answerDueMs(draft.timing));
+  const isAwaited = listedBy(staying.filter((draft) => isAboutToAnswer(draft, nowMs)));
   for (const leaver of leavers)
     leaver.partitions = leaver.partitions.filter(
-      (partition) => !confirmed.has(partition) && awaited.some(({ accepted }) => accepted.has(partition)),
+      (partition) => !confirmed.has(partition) && isAwaited(partition),
     );
 }
 
@@ -239,7 +304,7 @@ function addNotices(drafts: readonly Draft[], silent: readonly Draft[]): void {
         "restart-loop",
         "keeps restarting, so it must stay up for longer before it takes partitions from others",
       );
-    if (silent.includes(draft))
+    if (draft.timing.isSilent)
       add("unresponsive", "does not respond, and keeps its partitions until its session ends");
     else if (draft.probe === 0 && silent[0] !== undefined)
       add(

@@ -75,7 +75,7 @@ export class PlannerElection {
     const answering = waitUntil(client, term, async (wakeup) => {
       const own = await readIfExists(client, path, term, wakeup);
       if (own !== undefined && !own.data?.length)
-        await retry(() => client.set(path, this.#identifier, term.options)).catch(ignoreCode("NONODE"));
+        await retry(() => client.set(path, this.#identifier, term.options), term).catch(ignoreCode("NONODE"));
       return own === undefined;
     });
     const tasks = [answering, plan(term)];

@@ -23,6 +23,9 @@ import {
 } from "./layout.ts";
 import { type Member, Plan } from "./plan.ts";
 
+const withoutNotices = (status: WorkerStatus | undefined): string =>
+  JSON.stringify({ ...status, notices: [] });
+
 /**
  * One term of the elected worker that writes the assignments. Only it watches the whole group, and each other worker
  * watches its own znodes, so a join wakes no more than the workers that it concerns.
@@ -75,7 +78,7 @@ export class Planner {
         else await this.#wakeup.waitAtMost(againAtMs - performance.now(), deadline);
         // An answer that seems overdue may be on its way.
         if (performance.now() >= againAtMs)
-          await this.#timed(retry(() => client.sync(paths.workers, deadline.options)));
+          await this.#timed(retry(() => client.sync(paths.workers, deadline.options), deadline));
       }
     } finally {
       stopListening();
@@ -100,8 +103,11 @@ export class Planner {
       else this.#lists.set(path, new Set(list));
     } else {
       const status = parseStored(WORKER_STATUS, data);
+      const before = this.#workers.get(nameOf(path))?.status;
       if (status === undefined) this.#workers.delete(nameOf(path));
       else this.#workers.set(nameOf(path), { node, status });
+      // Each failure of a handler changes the notices, and each decision visits all partitions.
+      if (withoutNotices(status) === withoutNotices(before)) return;
     }
     this.#wakeup.notify();
   }
@@ -150,7 +156,7 @@ export class Planner {
       op.set(childOf(paths.assignments, id), JSON.stringify(assignment)),
     ];
     try {
-      await retry(() => client.multi(ops, deadline.options));
+      await retry(() => client.multi(ops, deadline.options), deadline);
     } catch (error) {
       if (!isCode(error, "NONODE")) throw error;
       // Otherwise the worker has left, which the cache is about to report.

@@ -12,7 +12,7 @@ import {
 import { Emitter } from "../../base/emitter.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
-import type { Hold } from "../holds/hold.ts";
+import { HOLD, type Hold } from "../holds/hold.ts";
 import { selfCheckingSignal } from "../holds/self-checking-signal.ts";
 import { Lock } from "../locks/lock.ts";
 import { PersistentNode } from "../membership/persistent-node.ts";
@@ -20,7 +20,7 @@ import { checkClientAndPath, znodeName } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { isDenied } from "../shared/denials.ts";
 import { Lifecycle, OPEN, RESET } from "../shared/lifecycle.ts";
-import { ERRORS, twinError } from "../shared/report.ts";
+import { REPORTS, twinError } from "../shared/report.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import { childrenEnsured } from "../shared/znode-calls.ts";
 import { hexGuid } from "../shared/znode-path.ts";
@@ -47,7 +47,8 @@ export const SET_PARTITIONER = options({
   settleMs: delay.default(30_000),
   /** Returns the items assigned to a member. All members must use the same function. Default: {@link partition}. */
   partition: callable<PartitionRule>().default(partition, "`partition`"),
-  ...ERRORS.fields,
+  ...HOLD.fields,
+  ...REPORTS.fields,
 });
 /** Options for {@link SetPartitioner}. */
 export interface SetPartitionerOptions extends OptionsOf<typeof SET_PARTITIONER> {}
@@ -123,6 +124,7 @@ export class SetPartitioner implements AsyncDisposable {
         isDenied(error) || error instanceof MisuseError
           ? this.#lifecycle.report(error)
           : this.#lifecycle.fail(error),
+      onWarning: (warning) => this.#lifecycle.warn(warning),
     });
   }
 
@@ -188,7 +190,7 @@ export class SetPartitioner implements AsyncDisposable {
     const twins = names.filter((name) => identifierOf(name) === identifier);
     const rank = twins.indexOf(this.#name);
     if (twins.length > 1)
-      this.#lifecycle.report(
+      this.#lifecycle.warn(
         twinError(`the identifier ${JSON.stringify(identifier)}`, "Each item still has one owner"),
       );
     // kazoo deals a share to each znode, so twins take one each. Another rule cannot tell them apart, so one stands by.
@@ -207,20 +209,24 @@ export class SetPartitioner implements AsyncDisposable {
     // This wait uses the round's signal, because a lost lock ends the round even if the membership is unchanged.
     const isStale = this.#whenStale(members, new Deadline(`a round of ${this.path}`, { signal }));
     void isStale.catch(() => {}).finally(() => controller.abort());
+    const { onSuspended } = this.#options;
     const holds: Hold[] = [];
     try {
       for (const item of new Set(share)) {
-        const lock = new Lock(this.#client, childOf(this.path, `locks/${item}`), { layout: "kazoo" });
+        const lock = new Lock(this.#client, childOf(this.path, `locks/${item}`), {
+          layout: "kazoo",
+          onSuspended,
+        });
         const hold = await lock.acquire({ signal });
         holds.push(hold);
         const held = hold.signal;
         held.addEventListener("abort", () => controller.abort(), { once: true });
         if (held.aborted) controller.abort();
       }
-      // Reading the signal checks every lock, so a lost lock ends the round immediately.
+      // Reading the signal checks the session, so its loss ends the round immediately. The oldest lock stands for all.
       this.#current = {
         items: share,
-        signal: selfCheckingSignal(signal, () => void holds.every((hold) => hold.isHeld)),
+        signal: selfCheckingSignal(signal, () => void holds[0]?.isHeld),
       };
       this.#partitions.emit(this.#current);
       this.#lifecycle.notify();
@@ -247,7 +253,9 @@ export class SetPartitioner implements AsyncDisposable {
   async #whenStale(members: readonly string[], deadline: Deadline): Promise<void> {
     for (;;) {
       await this.#changed.wait(deadline);
-      if (this.#client.state !== "connected") return;
+      // Unless the hold stops at once, the locks decide how long a broken connection may last.
+      const { state } = this.#client;
+      if (state !== "connected" && (state !== "suspended" || this.#options.onSuspended === "stop")) return;
       if ((await this.#members(deadline)).join("/") !== members.join("/")) return;
     }
   }

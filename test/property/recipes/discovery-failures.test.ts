@@ -99,7 +99,11 @@ describe("whenEmpty", () => {
   }
 
   scenario("instances that are cut off stay callable, although they expire one by one", async (world) => {
-    const services = await caller(world, { whenEmpty: "last-known" });
+    const warnings: string[] = [];
+    const services = await caller(world, {
+      whenEmpty: "last-known",
+      onWarning: ({ message }) => warnings.push(message),
+    });
     const plain = await caller(world);
     const followed = new Set<string>();
     services.on(
@@ -121,7 +125,7 @@ describe("whenEmpty", () => {
     await world.observer.sleep(10_000);
     expect([idsOf(services), [...followed]]).toEqual(["a", ["a"]]);
     await world.observer.sleep(40_000);
-    expect(idsOf(services)).toBe("abc");
+    expect([idsOf(services), warnings]).toEqual(["abc", [expect.stringContaining("no instance of web")]]);
   });
 
   scenario("a caller that returns from an outage before the instances still has them", async (world) => {

@@ -156,5 +156,23 @@ test("a worker that does not respond gets none of a leaving worker's partitions"
   group.pass(2000);
   group.leave("b");
   expect(group.partitionsOf("c")).toEqual(before);
-  expect(group.partitionsOf("a", "c")).toHaveLength(64);
+  expect(group.partitionsOf("a", "c", "d")).toHaveLength(64);
+});
+
+test("balance does not search a worker's partitions again for each move", () => {
+  let lookups = 0;
+  class Counted extends Set<string> {
+    override has(name: string): boolean {
+      lookups++;
+      return super.has(name);
+    }
+  }
+  const all = listOf(2000);
+  const loads = balance([
+    { partitions: [...all], accepted: all },
+    { partitions: [], accepted: new Counted(["other"]) },
+    { partitions: [], accepted: new Counted(listOf(1000)) },
+  ]);
+  expect(loads.map(({ length }) => length)).toEqual([1000, 1, 1000]);
+  expect(lookups).toBeLessThan(10_000);
 });

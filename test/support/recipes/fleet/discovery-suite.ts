@@ -22,6 +22,7 @@ async function open(fleet: Fleet, options: ServiceDiscoveryOptions<Payload> = {}
   const services = new ServiceDiscovery(machine.zk, fleet.path, {
     schema,
     onError: fleet.onError,
+    onWarning: fleet.onWarning,
     ...options,
   });
   const picks = (length: number): string =>
@@ -127,7 +128,8 @@ export function discoverySuite(address: () => string): void {
     const { services } = await open(fleet);
     const stop = new AbortController();
     const waiting = services.register(web("a"), { signal: stop.signal });
-    await soon("the report", () => fleet.errors.length === 1);
+    await soon("the report", () => fleet.warnings.length === 1);
+    expect(fleet.errors).toEqual([]);
     stop.abort();
     await expect(waiting).rejects.toMatchObject({ name: "AbortError" });
     await services.register(web("a", "west"), { onForeign: "replace" });
@@ -154,7 +156,11 @@ export function discoverySuite(address: () => string): void {
       services.start(),
     ]);
     await services.close();
-    expect(await pending).toMatchObject(Array(3).fill({ reason: { name: "ClosedError" } }));
+    expect(await pending).toMatchObject([
+      { reason: { name: "ClosedError" } },
+      { status: "fulfilled" },
+      { status: "fulfilled" },
+    ]);
     proxy.heal();
     await soon(
       "nothing is registered",

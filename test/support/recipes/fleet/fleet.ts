@@ -24,6 +24,8 @@ export class Fleet {
   readonly path: string = `/fleet/${crypto.randomUUID()}`;
   readonly errors: unknown[] = [];
   readonly onError = (error: unknown): void => void this.errors.push(error);
+  readonly warnings: Error[] = [];
+  readonly onWarning = (warning: Error): void => void this.warnings.push(warning);
   readonly #address: string;
 
   constructor(address: string) {

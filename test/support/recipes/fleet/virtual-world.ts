@@ -1,5 +1,10 @@
 import { expect, it } from "vitest";
-import type { MissedRunError, PartitionError, PartitionWorker } from "../../../../src/recipes/index.ts";
+import type {
+  MissedRunError,
+  PartitionError,
+  PartitionWorker,
+  PartitionWorkerOptions,
+} from "../../../../src/recipes/index.ts";
 import { abortOf, runScript } from "../actor.ts";
 import { TappedServer } from "../contract/tapped-server.ts";
 import { within } from "../scenario.ts";
@@ -27,7 +32,11 @@ export class World {
     return this.server.connect(`m${this.#machines++}`, { sessionTimeoutMs: 30_000 });
   }
 
-  async join(identifier: string, partitions = PARTITIONS): Promise<PartitionWorker> {
+  async join(
+    identifier: string,
+    partitions = PARTITIONS,
+    options: Partial<PartitionWorkerOptions> = {},
+  ): Promise<PartitionWorker> {
     const machine = this.machine();
     const worker = new machine.recipes.PartitionWorker(machine.zk, "/group", {
       identifier,
@@ -38,6 +47,7 @@ export class World {
         if (PARTITIONS.includes(partition)) this.starts++;
         return abortOf(signal);
       },
+      ...options,
     });
     this.#alive.set(worker, machine);
     await worker.start();
