@@ -138,6 +138,8 @@ export const PROGRAMS: Programs = {
   LeaderLatch: {
     create({ recipes, zk, id }) {
       const latch = new recipes.LeaderLatch(zk, PATH, { id });
+      // A released latch rejoins only for a listener or a waiting call.
+      latch.on(() => {});
       return {
         calls: {
           start: () => latch.start(),
