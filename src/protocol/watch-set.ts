@@ -1,3 +1,5 @@
+import { ChurnMap } from "../base/churn-map.ts";
+
 /** The ways in which a path is watched, as the bits that a moving session sends. */
 export const WatchBit = { data: 1, children: 2, persistent: 4, recursive: 8 } as const;
 export const WATCH_BITS = 15;
@@ -14,7 +16,7 @@ const CHILDREN_CHANGED = 4;
 export class WatchSet {
   /** An estimate of the memory in use. */
   bytes = 0;
-  readonly #bits = new Map<string, number>();
+  readonly #bits = new ChurnMap<string, number>();
 
   get size(): number {
     return this.#bits.size;

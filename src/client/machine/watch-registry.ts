@@ -1,3 +1,4 @@
+import { ChurnMap } from "../../base/churn-map.ts";
 import { parentOf } from "../../protocol/path.ts";
 import type { GapEvent, WatchEvent, WatchEventType } from "../types.ts";
 
@@ -10,7 +11,7 @@ export type Watcher = (event: WatchEvent & GapEvent) => void;
  */
 export type WatchTableName = "data" | "exist" | "child" | "persistent" | "recursive";
 
-type Table = Map<string, Set<Watcher>>;
+type Table = ChurnMap<string, Set<Watcher>>;
 
 /**
  * Maps paths to local watchers (client-protocol 10.1). The paths include the chroot. The server keeps one watch per
@@ -18,11 +19,11 @@ type Table = Map<string, Set<Watcher>>;
  */
 export class WatchRegistry {
   readonly #tables: Readonly<Record<WatchTableName, Table>> = {
-    data: new Map(),
-    exist: new Map(),
-    child: new Map(),
-    persistent: new Map(),
-    recursive: new Map(),
+    data: new ChurnMap(),
+    exist: new ChurnMap(),
+    child: new ChurnMap(),
+    persistent: new ChurnMap(),
+    recursive: new ChurnMap(),
   };
 
   add(table: WatchTableName, path: string, watcher: Watcher): void {

@@ -16,7 +16,7 @@ import { listedStat } from "./listed-stat.ts";
 import { INDEX_ENTRY_BYTES, SET_ENTRIES_MAX } from "./memory-costs.ts";
 import type { SiblingRun } from "./node-rows.ts";
 import { OwnerRules } from "./owner.ts";
-import { OwnerIndex } from "./owner-index.ts";
+import { OwnerIndex, type Rows } from "./owner-index.ts";
 import { CONFIG_PATH } from "./path.ts";
 import { QuotaRegistry } from "./quota.ts";
 import { type SnapshotDeps, TreeSnapshotSource } from "./snapshot-source.ts";
@@ -243,11 +243,11 @@ export class DataTree extends ZnodeReader {
   }
 
   /** The rows of all containers. This set and {@link ttlZnodes} can be iterated while the tree changes. */
-  get containers(): ReadonlySet<NodeRef> {
+  get containers(): Rows {
     return this.#owners.containers;
   }
 
-  get ttlZnodes(): ReadonlySet<NodeRef> {
+  get ttlZnodes(): Rows {
     return this.#owners.ttls;
   }
 

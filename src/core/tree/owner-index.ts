@@ -1,12 +1,15 @@
+import { ChurnMap, ChurnSet } from "../../base/churn-map.ts";
 import { Int64 } from "../../protocol/int64.ts";
 import type { SessionId } from "../../protocol/session-id.ts";
 import { OWNER_ENTRY_BYTES, OWNING_SESSION_BYTES } from "./memory-costs.ts";
 import type { OwnerRules } from "./owner.ts";
 import type { NodeRef } from "./tree-types.ts";
 
+export type Rows = Iterable<NodeRef> & { readonly size: number };
+
 interface SessionRows {
   readonly id: SessionId;
-  readonly rows: Set<NodeRef>;
+  readonly rows: ChurnSet<NodeRef>;
   /** The total length of their paths. */
   pathChars: number;
 }
@@ -17,9 +20,9 @@ interface SessionRows {
  */
 export class OwnerIndex {
   readonly #rules: OwnerRules;
-  readonly #sessions = new Map<string, SessionRows>();
-  readonly #containers = new Set<NodeRef>();
-  readonly #ttls = new Set<NodeRef>();
+  readonly #sessions = new ChurnMap<string, SessionRows>();
+  readonly #containers = new ChurnSet<NodeRef>();
+  readonly #ttls = new ChurnSet<NodeRef>();
   #ephemeralCount = 0;
   /** The session that was looked up last. Formatting its key would take longer than the rest of a delete. */
   #recent: SessionRows | undefined;
@@ -38,12 +41,12 @@ export class OwnerIndex {
     return entries * OWNER_ENTRY_BYTES + this.#sessions.size * OWNING_SESSION_BYTES;
   }
 
-  /** The rows of all containers. Like any Set, it can be iterated while rows are added and removed. */
-  get containers(): ReadonlySet<NodeRef> {
+  /** The rows of all containers. They can be iterated while rows are added and removed. */
+  get containers(): Rows {
     return this.#containers;
   }
 
-  get ttls(): ReadonlySet<NodeRef> {
+  get ttls(): Rows {
     return this.#ttls;
   }
 
@@ -58,7 +61,7 @@ export class OwnerIndex {
       case "session": {
         let session = this.#sessionOf(ownerHi, ownerLo);
         if (session === undefined) {
-          session = { id: new Int64(ownerHi, ownerLo), rows: new Set(), pathChars: 0 };
+          session = { id: new Int64(ownerHi, ownerLo), rows: new ChurnSet(), pathChars: 0 };
           this.#sessions.set(session.id.key, session);
         }
         session.rows.add(row);
@@ -99,7 +102,7 @@ export class OwnerIndex {
     return this.#recent;
   }
 
-  /** Rows of the session's ephemerals, in the order of their creation. */
+  /** Rows of the session's ephemerals, in the order of their creation unless it has hundreds. */
   ephemeralsOf(session: SessionId): Iterable<NodeRef> {
     return this.#sessions.get(session.key)?.rows ?? [];
   }
@@ -115,6 +118,6 @@ export class OwnerIndex {
 
   /** Sessions that own at least one znode. */
   *sessions(): Iterable<SessionId> {
-    for (const { id } of this.#sessions.values()) yield id;
+    for (const [, { id }] of this.#sessions) yield id;
   }
 }

@@ -1,3 +1,4 @@
+import { ChurnMap, ChurnSet } from "../../base/churn-map.ts";
 import type { ConnectionId } from "../connection-id.ts";
 import { SubtreeCounter } from "../tree/subtree-counter.ts";
 import { type TextKey, textKeyOf } from "../tree/text-key.ts";
@@ -29,7 +30,7 @@ export const WATCH_BYTES = 128;
 /** The watchers of a path: a packed number in the common case of one, otherwise a map from connection to modes. */
 type Watchers = number | Map<ConnectionId, number>;
 /** What a connection watches: one path, or several. */
-type Paths = TextKey | Set<TextKey>;
+type Paths = TextKey | ChurnSet<TextKey>;
 
 /**
  * Stores which connection watches which path in which modes. It is indexed by path, for firing watches, and by
@@ -38,8 +39,8 @@ type Paths = TextKey | Set<TextKey>;
 export class WatchTable {
   /** Counts pairs of connection and path. */
   readonly bySubtree: SubtreeCounter = new SubtreeCounter(() => this.#watchedPaths());
-  readonly #watchersOf = new Map<TextKey, Watchers>();
-  readonly #pathsOf = new Map<ConnectionId, Paths>();
+  readonly #watchersOf = new ChurnMap<TextKey, Watchers>();
+  readonly #pathsOf = new ChurnMap<ConnectionId, Paths>();
   /** The original paths of the keys that `textKeyOf` has hashed. */
   readonly #longPaths = new Map<TextKey, string>();
   /**
@@ -299,7 +300,8 @@ export class WatchTable {
   #addPath(connection: ConnectionId, key: TextKey): void {
     const paths = this.#pathsOf.get(connection);
     if (paths === undefined) this.#pathsOf.set(connection, key);
-    else if (typeof paths === "string") this.#pathsOf.set(connection, new Set([paths, key]));
+    else if (typeof paths === "string")
+      this.#pathsOf.set(connection, new ChurnSet<TextKey>().add(paths).add(key));
     else paths.add(key);
   }
 
