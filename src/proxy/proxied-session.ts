@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { invariant } from "../base/invariant.ts";
 import type { Clock, Log, Timer } from "../base/ports.ts";
+import { unpooledCopy } from "../base/unpooled-copy.ts";
 import type { ExternalLogin } from "../client/client-ports.ts";
 import type { LinkFailure } from "../client/machine/ready.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
@@ -309,7 +310,7 @@ export class ProxiedSession {
   #isForClient(frame: Buffer): boolean {
     if (this.#phase === "connecting" || this.#phase === "reconnecting") {
       const isFirst = this.#phase === "connecting";
-      if (isFirst && this.#sasl !== undefined && this.#context.lendsSasl) this.#granted = Buffer.from(frame);
+      if (isFirst && this.#sasl !== undefined && this.#context.lendsSasl) this.#granted = unpooledCopy(frame);
       this.#sessionId = frame.readBigInt64BE(GRANTED_SESSION_ID_AT);
       this.#slowClient.timeoutMs = frame.readInt32BE(GRANTED_TIMEOUT_AT);
       this.#phase = "connected";

@@ -1,6 +1,7 @@
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
 import { Fifo } from "../../base/fifo.ts";
 import { invariant } from "../../base/invariant.ts";
+import { unpooledCopy } from "../../base/unpooled-copy.ts";
 import { OFFER_PATH_PREFIX } from "../../protocol/bulk-discovery.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
@@ -207,7 +208,7 @@ export class ConnectionTracker implements WatchChanges {
     const credentials = this.#credentials;
     const record = frame.subarray(REQUEST_HEADER_BYTES);
     if (credentials.some((known) => known.subarray(REQUEST_HEADER_BYTES).equals(record))) return;
-    credentials.push(Buffer.from(frame));
+    credentials.push(unpooledCopy(frame));
     if (credentials.reduce((sum, { length }) => sum + length, 0) > CREDENTIAL_BYTES_MAX) this.pin();
   }
 

@@ -1,4 +1,4 @@
-import { Buffer } from "node:buffer";
+import { unpooledCopy } from "../../base/unpooled-copy.ts";
 import {
   decodeConnectRequest,
   decodeConnectResponse,
@@ -91,7 +91,7 @@ export class Negotiation {
     this.response = writer.bytes();
     this.isOffered = offer !== undefined;
     if (isRejected) return "rejected";
-    this.#session = { ...record, passwd: Buffer.from(record.passwd!) };
+    this.#session = { ...record, passwd: unpooledCopy(record.passwd!) };
     return this.isOffered ? "offered" : "plain";
   }
 }

@@ -1,4 +1,4 @@
-import { Buffer } from "node:buffer";
+import { unpooledCopy } from "../../base/unpooled-copy.ts";
 import type { JuteReader } from "../jute-reader.ts";
 import { boolean, buffer, record, ustring } from "../record.ts";
 import { Stat } from "../records/data.ts";
@@ -21,7 +21,7 @@ export const GetDataResponse = record("GetDataResponse", { data: buffer, stat: S
 
 export function readDataAndStat(reader: JuteReader): { data: Uint8Array | null; stat: Stat } {
   const view = reader.readBuffer();
-  return { data: view === null ? null : Buffer.from(view), stat: readStat(reader) };
+  return { data: view === null ? null : unpooledCopy(view), stat: readStat(reader) };
 }
 
 export const getData = {

@@ -1,4 +1,4 @@
-import { Buffer } from "node:buffer";
+import { unpooledCopy } from "../../base/unpooled-copy.ts";
 import type { JuteReader } from "../jute-reader.ts";
 import type { JuteWriter } from "../jute-writer.ts";
 import {
@@ -41,7 +41,7 @@ function writeOperations(writer: JuteWriter, { extra }: CallArguments): void {
 function readResults(reader: JuteReader): readonly MultiResult[] {
   return readMultiResponse(reader).map((result) =>
     result.type === getData.opcode && result.data !== null
-      ? { type: result.type, data: Buffer.from(result.data), stat: result.stat }
+      ? { type: result.type, data: unpooledCopy(result.data), stat: result.stat }
       : result,
   );
 }

@@ -1,6 +1,6 @@
 // The reads that ClickHouse Keeper adds to the protocol, and the paged children of LinkedIn's ZooKeeper
 // (docs/reference/bulk-operations.md). They are counted together with the ordinary operations that they extend.
-import { Buffer } from "node:buffer";
+import { unpooledCopy } from "../../../base/unpooled-copy.ts";
 import { JuteError, type JuteReader } from "../../jute-reader.ts";
 import {
   boolean,
@@ -150,7 +150,7 @@ function readListWithData(reader: JuteReader) {
   expectOneEach();
   const children = names.map((name, at) => {
     const view = reader.readBuffer();
-    return { name, data: view === null ? null : Buffer.from(view), stat: stats[at]! };
+    return { name, data: view === null ? null : unpooledCopy(view), stat: stats[at]! };
   });
   return { children, stat };
 }
