@@ -44,7 +44,7 @@ const SERVER = "the server, not the shell: our server behaves as 3.9 here";
 
 const NO_TRACE = "a sentence instead of a stack trace";
 const REASON = "the reason is reported";
-const BAD_VERSION = 'version must be an integer of 0 ... 2147483647, or -1 for any, not "abc"';
+const BAD_VERSION = 'version must be a 32-bit integer, or -1 for any, not "abc"';
 const REJECTED = "ADDRESS refuses connections: no server listens there (is it started, is the port right?)";
 const UNRESOLVED = "nosuchhost.invalid:22200 cannot be resolved: check the host name in the connect string";
 

@@ -19,7 +19,8 @@ export function nonEmpty(text: string): string {
 /** Parses a whole number in a range. */
 export function wholeNumber(lowest: number, highest = Number.POSITIVE_INFINITY): (text: string) => number {
   return (text) => {
-    if (/^\d+$/.test(text) && Number(text) >= lowest && Number(text) <= highest) return Number(text);
+    const digits = lowest < 0 ? /^-?\d+$/ : /^\d+$/;
+    if (digits.test(text) && Number(text) >= lowest && Number(text) <= highest) return Number(text);
     const range = Number.isFinite(highest) ? `from ${lowest} to ${highest}` : `of ${lowest} or more`;
     throw new Error(`Write a whole number ${range}.`);
   };

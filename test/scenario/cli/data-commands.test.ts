@@ -223,6 +223,8 @@ test.each([
 ])("%s obeys --if-version", async (line, code) => {
   await zk.createIfAbsent("/versioned");
   expect(JSON.parse((await run(`${line} --if-version 5 --json`)).err).error.code).toBe(code);
+  // A version is negative after 2^31 writes.
+  expect(JSON.parse((await run(`${line} --if-version -2147483648 --json`)).err).error.code).toBe(code);
   expect(await zk.exists("/versioned")).toMatchObject({ aversion: 0 });
 });
 

@@ -32,8 +32,9 @@ const OVERWRITE_FLAG: FlagDefinition = {
 function versionFlag(what: string): FlagDefinition {
   return {
     syntax: "-v, --if-version <version>",
-    description: `fail unless ${what} has this version`,
-    parse: wholeNumber(0, 2 ** 31 - 1),
+    description: `fail unless ${what} has this version; -1 matches any`,
+    // A version wraps to negative numbers after 2^31 writes.
+    parse: wholeNumber(-(2 ** 31), 2 ** 31 - 1),
   };
 }
 

@@ -32,8 +32,8 @@ const INT_MAX = 2 ** 31 - 1;
 function readVersion(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const version = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (!(version >= -1 && version <= INT_MAX)) {
-    throw new CliError(`version must be an integer of 0 ... ${INT_MAX}, or -1 for any, not "${text}"`);
+  if (!(version >= -INT_MAX - 1 && version <= INT_MAX)) {
+    throw new CliError(`version must be a 32-bit integer, or -1 for any, not "${text}"`);
   }
   return version === -1 ? undefined : version;
 }
