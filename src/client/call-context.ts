@@ -7,6 +7,7 @@ import type { ClientPorts } from "./client-ports.ts";
 import type { WriteOp } from "./operations.ts";
 import type { ResolvedOptions } from "./options.ts";
 import type { AclResult, ChildrenResult, CreateResult, GetResult, Session } from "./types.ts";
+import type { UpdateTurns } from "./values/update-turns.ts";
 
 /** The members of a client from which compound calls, such as `deleteAll`, are built. */
 export interface BasicCalls {
@@ -30,5 +31,6 @@ export interface CallContext {
   readonly dispatcher: CallDispatcher;
   readonly offer: ServerOffer;
   readonly ports: ClientPorts;
+  readonly updates: UpdateTurns;
   readonly settings: ResolvedOptions;
 }

@@ -1,4 +1,5 @@
 import { misuse } from "../base/arguments/index.ts";
+import { onAbort } from "../base/on-abort.ts";
 import { znodePath } from "../protocol/argument-schemas.ts";
 import type { MultiOp } from "../protocol/multi.ts";
 import { OpCode } from "../protocol/opcode.ts";
@@ -95,11 +96,20 @@ export class CallDispatcher {
     return this.submit<T>(call, provided);
   }
 
-  /** Returns a function that gives each attempt of a call its options, with what is left of the caller's deadline. */
-  shareDeadline<O extends CallOptions>(options: O): () => O {
-    if (options.deadlineMs === undefined) return () => options;
-    const endMs = this.#host.nowMs + options.deadlineMs;
-    return () => ({ ...options, deadlineMs: Math.max(1, endMs - this.#host.nowMs) });
+  /**
+   * Returns the options for the requests of a call that takes several. Whenever their `deadlineMs` is read, it is what
+   * is left of the caller's deadline, so a copy of them is good for one request only.
+   */
+  shareDeadline<O extends CallOptions>(options: O): O {
+    if (options.deadlineMs === undefined) return options;
+    const host = this.#host;
+    const endMs = host.nowMs + options.deadlineMs;
+    return {
+      ...options,
+      get deadlineMs() {
+        return Math.max(1, endMs - host.nowMs);
+      },
+    };
   }
 
   /** Submits a prepared call. Its path, if any, must include the chroot, and `options` must already be validated. */
@@ -143,8 +153,7 @@ export class CallDispatcher {
 
   #listen(call: Call, signal: AbortSignal): void {
     const abort = (): void => this.#host.step({ kind: "withdrawn", call, reason: signal.reason });
-    signal.addEventListener("abort", abort, { once: true });
-    call.release = () => signal.removeEventListener("abort", abort);
+    call.release = onAbort(signal, abort);
   }
 }
 

@@ -110,7 +110,7 @@ export const PUT = options({
   parents: boolean.default(true),
   ...CALL.fields,
 });
-/** Options for `put` and `putJson`. `deadlineMs` applies to each request. */
+/** Options for `put` and `putJson`. */
 export interface PutOptions extends OptionsOf<typeof PUT> {}
 
 export const ENSURE = options({

@@ -31,6 +31,7 @@ export class Host {
   #isTurnDue = false;
   /** Whether the last step delivered exactly one thing, as it does for a program that awaits each call. */
   #isSequential = false;
+  /** The last time that was read in this turn, or -1. */
   #nowMs = -1;
   #tickAtMs = Number.POSITIVE_INFINITY;
   #cancelTick: (() => void) | undefined;
@@ -45,16 +46,16 @@ export class Host {
     this.#observer = observer;
   }
 
-  /** The monotonic time in milliseconds. The clock is read once per turn. */
+  /** The monotonic time in milliseconds. The application may have blocked since its last call in this turn. */
   get nowMs(): number {
-    if (this.#nowMs < 0) this.#nowMs = this.#ports.clock.now().elapsedMs;
+    this.#nowMs = this.#ports.clock.now().elapsedMs;
     this.#endTurnSoon();
     return this.#nowMs;
   }
 
   /** Takes an input from the application. Its effects are performed at the end of this turn. */
   step(input: ClientInput): void {
-    this.#machine.step(input, this.nowMs);
+    this.#machine.step(input, this.#nowMs < 0 ? this.nowMs : this.#nowMs);
   }
 
   #endTurnSoon(): void {

@@ -1,3 +1,4 @@
+import { onAbort } from "../base/on-abort.ts";
 import type { CallOptions } from "./call-options.ts";
 import type { ClientPorts } from "./client-ports.ts";
 import {
@@ -99,12 +100,12 @@ export class RetryPolicy {
     return new Promise((resolve) => {
       const end = (): void => {
         cancel();
-        signal?.removeEventListener("abort", end);
+        stopListening?.();
         this.#delays.delete(end);
         resolve();
       };
       const cancel = this.#ports.timer.after(delayMs, end);
-      signal?.addEventListener("abort", end);
+      const stopListening = signal && onAbort(signal, end);
       this.#delays.add(end);
     });
   }

@@ -13,6 +13,7 @@ import type { ResolvedOptions } from "./options.ts";
 import { RetryPolicy } from "./retry-policy.ts";
 import { StateTracker } from "./state-tracker.ts";
 import type { ClientState, Session } from "./types.ts";
+import { UpdateTurns } from "./values/update-turns.ts";
 
 /** The session and the connection of a client, which its views share. */
 export class SharedConnection implements DispatchContext {
@@ -24,6 +25,7 @@ export class SharedConnection implements DispatchContext {
   readonly deadlineMs: number;
   readonly tracing: CallTracing;
   readonly retries: RetryPolicy;
+  readonly updates: UpdateTurns;
   readonly states: StateTracker;
   readonly sessions = new Emitter<Session>();
   readonly feeds: ClientFeeds;
@@ -49,6 +51,7 @@ export class SharedConnection implements DispatchContext {
     });
     this.tracing = new CallTracing(() => this.machine.session?.id);
     this.retries = new RetryPolicy(ports, options, this.machine);
+    this.updates = new UpdateTurns(ports.timer);
     this.feeds = new ClientFeeds(this.machine, new CallDispatcher(this, where.chroot), () => {
       const servers = { servers: [...this.machine.servers], chroot: "" };
       // A read-only server may have applied txns that are never committed, so it has no feed.

@@ -1,5 +1,6 @@
 import { listOf, oneOf, type Schema } from "../base/arguments/index.ts";
 import { Emitter } from "../base/emitter.ts";
+import { onAbort } from "../base/on-abort.ts";
 import type { Timer } from "../base/ports.ts";
 import { CALL, type CallOptions } from "./call-options.ts";
 import { AbortedError, DeadlineError, MisuseError, type ZooKeeperError } from "./errors.ts";
@@ -51,7 +52,7 @@ export class StateTracker {
       const stop = (): void => {
         cancel?.();
         stopListening();
-        signal?.removeEventListener("abort", abort);
+        ignoreSignal?.();
       };
       const fail = (error: ZooKeeperError): void => {
         stop();
@@ -78,7 +79,7 @@ export class StateTracker {
       const cancel =
         deadlineMs === Number.POSITIVE_INFINITY ? undefined : this.#timer.after(deadlineMs, expire);
       const stopListening = this.changes.on(probe);
-      signal?.addEventListener("abort", abort);
+      const ignoreSignal = signal && onAbort(signal, abort);
       if (signal?.aborted === true) abort();
       else probe(this.#current);
     });

@@ -1,3 +1,4 @@
+import { queueMicrotask } from "../base/real-time.ts";
 import { shareIdentity } from "../base/share-identity.ts";
 import type { GapEvent, WatchEvent } from "./types.ts";
 
@@ -77,7 +78,16 @@ export class Watch implements AsyncIterable<WatchEvent | GapEvent>, AsyncDisposa
   /** @internal */
   deliver(event: WatchEvent | GapEvent): void {
     if (this.#isClosed) return;
-    for (const callback of this.#callbacks) callback(event);
+    for (const callback of this.#callbacks) {
+      try {
+        callback(event);
+      } catch (error) {
+        // The application gets an uncaught exception, and the other consumers still get the event.
+        queueMicrotask(() => {
+          throw error;
+        });
+      }
+    }
     const reader = this.#readers.shift();
     if (reader !== undefined) reader({ done: false, value: event });
     else if (this.#isIterated || this.#callbacks.size === 0) this.#keep(event);

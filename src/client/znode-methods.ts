@@ -1,3 +1,5 @@
+// biome-ignore-all lint/complexity/noArguments: a parameter for surplus arguments would become a part of the types
+import { warnOfSurplus } from "../base/arguments/ignored-options.ts";
 import { misuse } from "../base/arguments/index.ts";
 import { encodeJson } from "../base/values/codecs.ts";
 import { ANY_VERSION } from "../protocol/any-version.ts";
@@ -62,10 +64,10 @@ export abstract class ZnodeMethods extends SessionMethods {
   constructor(scope: object) {
     super(scope);
     const { shared, dispatcher } = scope as ClientScope;
-    const { machine, options, ports } = shared;
+    const { machine, options, ports, updates } = shared;
     this.#dispatcher = dispatcher;
     const offer = new ServerOffer(dispatcher, () => machine.sendingLink, options.replyBytesMax);
-    this.#context = { client: this, dispatcher, offer, ports, settings: options };
+    this.#context = { client: this, dispatcher, offer, ports, updates, settings: options };
   }
 
   /**
@@ -78,11 +80,13 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   create(path: string, options?: CreateOptions): Promise<CreateResult> {
+    warnOfSurplus("create", arguments[2]);
     return creates.create(this.#context, "create", path, options);
   }
 
   /** Like {@link create}, with `value` as the data, written as JSON. */
   createJson(path: string, value: unknown, options?: Omit<CreateOptions, "data">): Promise<CreateResult> {
+    warnOfSurplus("createJson", arguments[3]);
     return creates.createJson(this.#context, path, value, options);
   }
 
@@ -94,6 +98,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   createAll(path: string, options?: CreateOptions): Promise<CreateResult> {
+    warnOfSurplus("createAll", arguments[2]);
     return creates.createAll(this.#context, path, options);
   }
 
@@ -103,11 +108,13 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws KeeperError NONODE (no parent), NOAUTH, NOCHILDRENFOREPHEMERALS, INVALIDACL, QUOTAEXCEEDED
    */
   createIfAbsent(path: string, options?: CreateIfAbsentOptions): Promise<void> {
+    warnOfSurplus("createIfAbsent", arguments[2]);
     return creates.createIfAbsent(this.#context, path, options);
   }
 
   /** Creates the znode and its ancestors if they do not exist. `ensurePath("/")` creates the chroot itself. */
   ensurePath(path: string, options?: EnsureOptions): Promise<void> {
+    warnOfSurplus("ensurePath", arguments[2]);
     return creates.ensurePath(this.#context, path, options);
   }
 
@@ -121,12 +128,13 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   put(path: string, data: Data, options?: PutOptions): Promise<Stat> {
-    return put(this, "put", path, data, options);
+    warnOfSurplus("put", arguments[3]);
+    return put(this.#context, "put", path, data, options);
   }
 
   /** Like {@link put}, with `value` as the data, written as JSON. */
   async putJson(path: string, value: unknown, options?: PutOptions): Promise<Stat> {
-    return put(this, "putJson", path, encodeJson(value, "putJson"), options);
+    return put(this.#context, "putJson", path, encodeJson(value, "putJson"), options);
   }
 
   /**
@@ -140,6 +148,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   set(path: string, data: Data, options?: VersionOptions): Promise<Stat> {
+    warnOfSurplus("set", arguments[3]);
     const issue = znodeData.issueOf(data);
     if (issue !== undefined) return Promise.reject(misuse("set", "data", issue));
     const version = options?.version ?? ANY_VERSION;
@@ -187,10 +196,12 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   delete(path: string, options?: DeleteOptions): Promise<void> {
+    warnOfSurplus("delete", arguments[2]);
     if (options === undefined) return this.#dispatcher.request(requests.DELETE, path, options, ANY_VERSION);
     try {
       const { recursive, ...provided } = DELETE.validate(options, "delete");
-      const { version = ANY_VERSION, ...limits } = provided;
+      const { version = ANY_VERSION, ...given } = provided;
+      const limits = recursive === true ? this.#dispatcher.shareDeadline(given) : given;
       const deleted = this.#dispatcher.request<void>(requests.DELETE, path, limits, version);
       if (recursive !== true) return deleted;
       // The server checks the version before the children, so a wrong one deletes nothing.
@@ -210,6 +221,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws MisuseError if `path` is "/"
    */
   deleteAll(path: string, options?: DeleteAllOptions): Promise<void> {
+    warnOfSurplus("deleteAll", arguments[2]);
     return bulk.deleteAll(this.#context, path, options);
   }
 
@@ -224,6 +236,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   exists(path: string, options?: WatchableOptions): Promise<Stat | null> {
+    warnOfSurplus("exists", arguments[2]);
     return this.#dispatcher.request(requests.EXISTS, path, options);
   }
 
@@ -237,6 +250,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   get(path: string, options?: WatchableOptions): Promise<GetResult> {
+    warnOfSurplus("get", arguments[2]);
     return this.#dispatcher.request(requests.GET, path, options);
   }
 
@@ -276,6 +290,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   children(path: string, options?: WatchableOptions): Promise<ChildrenResult> {
+    warnOfSurplus("children", arguments[2]);
     return this.#dispatcher.request(requests.CHILDREN, path, options);
   }
 
@@ -337,6 +352,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * @throws KeeperError NONODE, NOAUTH (since 3.6, servers hide the ACL from clients that may not read the znode)
    */
   getAcl(path: string, options?: ReadOptions): Promise<AclResult> {
+    warnOfSurplus("getAcl", arguments[2]);
     return this.#dispatcher.request(requests.GET_ACL, path, options);
   }
 
@@ -349,6 +365,7 @@ export abstract class ZnodeMethods extends SessionMethods {
    * ```
    */
   setAcl(path: string, acl: readonly ACL[], options?: AclVersionOptions): Promise<Stat> {
+    warnOfSurplus("setAcl", arguments[3]);
     const issue = aclEntries.issueOf(acl);
     if (issue !== undefined) return Promise.reject(misuse("setAcl", "acl", issue));
     const version = options?.aversion ?? ANY_VERSION;

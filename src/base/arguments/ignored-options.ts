@@ -24,13 +24,29 @@ const ADVICE: readonly (readonly [name: string, option: string | undefined, advi
 
 /** Emits a process warning about an option that has no effect, once for each call and name. */
 export function warnOfIgnored(call: string, name: string, reason: string, options: readonly string[]): void {
-  const key = `${call} ${name}`;
-  if (warned.has(key) || warned.size >= WARNINGS_MAX) return;
-  warned.add(key);
+  if (!isFirst(`${call} ${name}`)) return;
   const advice = ADVICE.find(([other, option]) => other === name && (!option || options.includes(option)));
   process.emitWarning(`${call} ignores the option ${literal(name)}: ${advice?.[2] ?? reason}`, {
     code: "MENAGERIE_IGNORED_OPTION",
   });
+}
+
+/** Warns of an argument after a call's options, where other libraries take a mode, a version or a callback. */
+export function warnOfSurplus(call: string, argument: unknown): void {
+  if (argument === undefined || argument === null || !isFirst(call)) return;
+  const advice =
+    typeof argument === "function"
+      ? "it takes no callback, and returns a promise"
+      : 'pass one object, such as { mode: "ephemeral" } or { version }';
+  process.emitWarning(`${call} ignores the arguments after its options: ${advice}`, {
+    code: "MENAGERIE_IGNORED_OPTION",
+  });
+}
+
+function isFirst(warning: string): boolean {
+  if (warned.has(warning) || warned.size >= WARNINGS_MAX) return false;
+  warned.add(warning);
+  return true;
 }
 
 /** Whether the value is a Stat or a Hold. The manual invites programs to pass these as options. */

@@ -83,5 +83,6 @@ export async function deleteAll(
 ): Promise<void> {
   znodePath.check(path, "deleteAll", "path");
   const settings = VERSIONED_DELETE_ALL.read(options, "deleteAll");
-  return asCall("deleteAll", path, new SubtreeDeletion(context, callOptionsOf(settings), settings).run(path));
+  const limits = context.dispatcher.shareDeadline(callOptionsOf(settings));
+  return asCall("deleteAll", path, new SubtreeDeletion(context, limits, settings).run(path));
 }

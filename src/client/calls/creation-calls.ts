@@ -26,7 +26,7 @@ export function create(
   const { client, dispatcher, ports } = context;
   try {
     const provided = creationOptions(path, options, method);
-    if (provided.parents === true) return createWithParents(client, method, path, provided);
+    if (provided.parents === true) return createWithParents(context, method, path, provided);
     if (provided.protection !== undefined)
       return createProtected(
         client,
@@ -57,20 +57,20 @@ export function createJson(
 }
 
 export async function createAll(
-  { client }: CallContext,
+  context: CallContext,
   path: string,
   options: CreateOptions | undefined,
 ): Promise<CreateResult> {
-  return createWithParents(client, "createAll", path, creationOptions(path, options, "createAll"));
+  return createWithParents(context, "createAll", path, creationOptions(path, options, "createAll"));
 }
 
 function createWithParents(
-  client: BasicCalls,
+  { client, dispatcher }: CallContext,
   method: string,
   path: string,
   options: CreateOptions,
 ): Promise<CreateResult> {
-  const provided = withOwnData({ ...options, parents: false });
+  const provided = dispatcher.shareDeadline(withOwnData({ ...options, parents: false }));
   const created = withParents(client, path, provided, () => client.create(path, provided));
   return asCall(method, path, created);
 }
@@ -81,7 +81,7 @@ export async function createIfAbsent(
   options: CreateIfAbsentOptions | undefined,
 ): Promise<void> {
   znodePath.check(path, "createIfAbsent", "path");
-  const provided = IF_ABSENT.read(options, "createIfAbsent");
+  const provided = context.dispatcher.shareDeadline(IF_ABSENT.read(options, "createIfAbsent"));
   const { client, offer } = context;
   const attempt = (): Promise<void> => ensureZnode(context, withChroot(client.chroot, path), provided);
   const created = provided.parents === true ? withParents(client, path, provided, attempt) : attempt();
@@ -95,7 +95,7 @@ export async function ensurePath(
   options: EnsureOptions | undefined,
 ): Promise<void> {
   znodePath.check(path, "ensurePath", "path");
-  const provided = ENSURE.read(options, "ensurePath");
+  const provided = context.dispatcher.shareDeadline(ENSURE.read(options, "ensurePath"));
   await asCall(
     "ensurePath",
     path,

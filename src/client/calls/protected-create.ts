@@ -28,7 +28,7 @@ export async function createProtected(
   client: BasicCalls,
   guid: string,
   path: string,
-  remaining: () => CreateOptions,
+  options: CreateOptions,
 ): Promise<CreateResult> {
   const parent = parentOf(path);
   if (parent === undefined)
@@ -36,20 +36,20 @@ export async function createProtected(
   const prefix = `${PREFIX}${guid}-`;
   try {
     for (;;) {
-      const { protection: _, ...plain } = remaining();
+      const { protection: _, ...plain } = options;
       try {
         return await client.create(childOf(parent, prefix + nameOf(path)), plain);
       } catch (error) {
         if (!isConnectionLost(error)) throw error;
       }
-      const found = await findCreated(client, parent, prefix, remaining);
+      const found = await findCreated(client, parent, prefix, options);
       if (found !== undefined) return found;
     }
   } catch (error) {
     // The caller never learns the name, so an ephemeral would block a lock or an election until the session ends.
     const mayExist =
       (error instanceof AbortedError || error instanceof DeadlineError) && error.outcome === "unknown";
-    if (mayExist && remaining().mode?.startsWith("ephemeral"))
+    if (mayExist && options.mode?.startsWith("ephemeral"))
       removeCreated(client, parent, prefix).catch(() => {});
     throw error;
   }
@@ -57,7 +57,7 @@ export async function createProtected(
 
 async function removeCreated(client: BasicCalls, parent: string, prefix: string): Promise<void> {
   const unlimited = { deadlineMs: Number.POSITIVE_INFINITY };
-  const found = await findCreated(client, parent, prefix, () => unlimited);
+  const found = await findCreated(client, parent, prefix, unlimited);
   while (found !== undefined) {
     try {
       return await client.delete(found.path, unlimited);
@@ -71,9 +71,9 @@ async function findCreated(
   client: BasicCalls,
   parent: string,
   prefix: string,
-  remaining: () => CallOptions,
+  options: CallOptions,
 ): Promise<CreateResult | undefined> {
-  const call = (): CallOptions => callOptionsOf(remaining());
+  const call = (): CallOptions => callOptionsOf(options);
   for (;;) {
     try {
       // Sync first, because the new server may not yet have applied a create that the previous server accepted.

@@ -1,15 +1,15 @@
 import { type Data, znodeData, znodePath } from "../../protocol/argument-schemas.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import type { Stat } from "../../protocol/records/data.ts";
-import type { BasicCalls } from "../call-context.ts";
-import { callOptionsOf, PUT, type PutOptions } from "../call-options.ts";
+import type { BasicCalls, CallContext } from "../call-context.ts";
+import { type CallOptions, callOptionsOf, PUT, type PutOptions } from "../call-options.ts";
 import { asCall } from "../call-site.ts";
 import { ownBytes } from "../client-paths.ts";
 import { op } from "../operations.ts";
 
 /** Creates a znode or replaces its data, and starts again if another client creates or deletes it in between. */
 export async function put(
-  client: BasicCalls,
+  { client, dispatcher }: CallContext,
   method: string,
   path: string,
   data: Data,
@@ -17,7 +17,8 @@ export async function put(
 ): Promise<Stat> {
   znodePath.check(path, method, "path");
   znodeData.check(data, method, "data");
-  return asCall(method, path, write(client, path, ownBytes(data), PUT.read(options, method)));
+  const provided = dispatcher.shareDeadline(PUT.read(options, method));
+  return asCall(method, path, write(client, path, ownBytes(data), provided));
 }
 
 async function write(client: BasicCalls, path: string, data: Data, options: PutOptions): Promise<Stat> {
@@ -45,19 +46,19 @@ async function replace(
   options: PutOptions,
 ): Promise<Stat | null> {
   const { mode, acl } = options;
-  const limits = callOptionsOf(options);
-  if (mode === undefined) return client.set(path, data, limits);
-  const stat = await client.exists(path, limits);
+  const limits = (): CallOptions => callOptionsOf(options);
+  if (mode === undefined) return client.set(path, data, limits());
+  const stat = await client.exists(path, limits());
   if (stat === null) return null;
   const { version, ephemeralOwner: owner } = stat;
   const isKept = mode === "persistent" ? owner.isZero() : client.session?.id.equals(owner) === true;
-  if (isKept) return client.set(path, data, { ...limits, version });
+  if (isKept) return client.set(path, data, { ...limits(), version });
   // Without an `acl`, the new znode must not be more open than the one that it replaces.
-  const kept = acl ?? (await client.getAcl(path, limits)).acl;
+  const kept = acl ?? (await client.getAcl(path, limits())).acl;
   // Not every server returns a Stat from a create in a multi, but all do from a set.
   const results = await client.multi(
     [op.delete(path, { version }), op.create(path, { mode, acl: kept }), op.set(path, data)],
-    limits,
+    limits(),
   );
   return (results as { readonly stat: Stat }[])[2]!.stat;
 }

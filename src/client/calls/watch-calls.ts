@@ -1,4 +1,5 @@
 import { aFunction, oneOf, type Schema } from "../../base/arguments/index.ts";
+import { onAbort } from "../../base/on-abort.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { OpCode } from "../../protocol/opcode.ts";
@@ -56,14 +57,14 @@ export class WatchCalls {
     const table = isRecursive ? "recursive" : "persistent";
     const watch = new Watch(path);
     const watcher = this.#dispatcher.watcherFor((event) => watch.deliver(event));
-    const remaining = this.#dispatcher.shareDeadline(provided);
+    const limits = this.#dispatcher.shareDeadline(provided);
     // addWatch affects only this connection's watches, so it is safe to retry after a connection loss.
     for (;;) {
       try {
         const call = new Call(OpCode.addWatch, withChroot(this.#dispatcher.chroot, path));
         call.number = isRecursive ? 1 : 0;
         call.watch(watcher, table);
-        await this.#dispatcher.submit(call, remaining());
+        await this.#dispatcher.submit(call, limits);
         break;
       } catch (error) {
         if (!isConnectionLost(error)) throw error;
@@ -77,10 +78,10 @@ export class WatchCalls {
     const path = withChroot(this.#dispatcher.chroot, watch.path);
     const end = (): void => watch.end();
     this.#watches.set(watch, { table, serverPath: path, owner: this });
-    signal?.addEventListener("abort", end, { once: true });
+    const stopListening = signal && onAbort(signal, end);
     watch.begin(() => {
       this.#watches.delete(watch);
-      signal?.removeEventListener("abort", end);
+      stopListening?.();
       this.#host.step({ kind: "unwatched", table, path, watcher });
     });
     // The signal may have fired or the client may have ended since the reply. Nothing else would close the watch then.

@@ -1,5 +1,7 @@
+import { ChurnMap } from "../../base/churn-map.ts";
 import { Fifo } from "../../base/fifo.ts";
 import type { Reason } from "../../base/setting-problem.ts";
+import { OpCode } from "../../protocol/opcode.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import {
   AbortedError,
@@ -26,6 +28,10 @@ export function outcomeOf(call: Call): Outcome {
 export class PendingCalls {
   readonly waiting: Fifo<Call> = new Fifo();
   readonly sent: Fifo<Call> = new Fifo();
+  /** The unsettled calls that would set a watch, by path. A search of the queues would make `unwatch` quadratic. */
+  readonly #watching = new ChurnMap<string, Set<Call>>();
+  /** Whether closeSession has been sent on this connection. */
+  isClosing = false;
   #deliveries: Delivery[] = [];
   /** The number of calls in `waiting` that were aborted or have timed out. */
   #abandoned = 0;
@@ -56,13 +62,14 @@ export class PendingCalls {
   }
 
   wait(call: Call): void {
-    this.#noteDeadline(call);
+    this.#note(call);
     this.waiting.push(call);
   }
 
   send(call: Call): void {
     if (call.state !== CallState.settled) call.state = CallState.sent;
-    this.#noteDeadline(call);
+    this.#note(call);
+    if (call.op === OpCode.closeSession) this.isClosing = true;
     this.sent.push(call);
   }
 
@@ -96,12 +103,31 @@ export class PendingCalls {
     return undefined;
   }
 
-  #noteDeadline(call: Call): void {
+  /** The unsettled calls on this path that were made with a watcher. */
+  watching(path: string): Iterable<Call> {
+    return this.#watching.get(path) ?? [];
+  }
+
+  /** Makes sure that a call's watcher is never registered. */
+  dropWatcher(call: Call): void {
+    this.#unindex(call);
+    call.watcher = null;
+  }
+
+  #note(call: Call): void {
     if (call.deadlineMs < this.#nextDeadlineMs) this.#nextDeadlineMs = call.deadlineMs;
+    if (call.watcher === null || call.state === CallState.settled) return;
+    this.#watching.set(call.path!, (this.#watching.get(call.path!) ?? new Set<Call>()).add(call));
+  }
+
+  #unindex(call: Call): void {
+    const calls = call.watcher === null ? undefined : this.#watching.get(call.path!);
+    if (calls?.delete(call) === true && calls.size === 0) this.#watching.delete(call.path!);
   }
 
   succeed(call: Call, value: unknown, zxid: Zxid): void {
     if (call.state === CallState.settled) return;
+    this.#unindex(call);
     call.state = CallState.settled;
     call.value = value;
     call.zxid = zxid;
@@ -114,6 +140,7 @@ export class PendingCalls {
       call.frame = null;
       this.#abandoned++;
     }
+    this.#unindex(call);
     call.state = CallState.settled;
     call.error = error;
     this.#deliveries.push(call);
@@ -157,6 +184,7 @@ export class PendingCalls {
 
   failSent(make: (outcome: Outcome) => ZooKeeperError): void {
     this.#own = 0;
+    this.isClosing = false;
     for (const call of this.sent.drain()) this.fail(call, make(outcomeOf(call)));
   }
 

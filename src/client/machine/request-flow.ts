@@ -156,17 +156,16 @@ export class RequestFlow {
 
   unwatch(table: WatchTableName, path: string, watcher: Watcher, canSend: boolean, nowMs: number): void {
     if (!isPersistent(table))
-      for (const calls of [this.calls.sent, this.calls.waiting])
-        for (const call of calls) if (call.path === path && call.watcher === watcher) call.watcher = null;
+      for (const call of this.calls.watching(path))
+        if (call.watcher === watcher) this.calls.dropWatcher(call);
     if (this.watches.registry.remove(table, path, watcher) && canSend) this.#removeUnused(table, path, nowMs);
   }
 
   /** Removes a watch from the server. The removal would follow the calls in flight, so none of them may need the watch. */
   #removeUnused(table: WatchTableName, path: string, nowMs: number): void {
-    for (const call of this.calls.sent) {
-      if (call.op === OpCode.closeSession) return;
-      if (call.path === path && !isAbandoned(call) && sharesServerWatch(table, call.watchTable!)) return;
-    }
+    if (this.calls.isClosing) return;
+    for (const call of this.calls.watching(path))
+      if (call.state === CallState.sent && sharesServerWatch(table, call.watchTable!)) return;
     const removal = this.watches.removalOf(table, path);
     if (removal !== undefined) this.request(removal, nowMs);
   }

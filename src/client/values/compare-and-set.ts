@@ -4,8 +4,10 @@ import type { Stat } from "../../protocol/records/data.ts";
 import type { BasicCalls, CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { asCall, attributeError } from "../call-site.ts";
+import { withChroot } from "../client-paths.ts";
 import { AbortedError, DeadlineError, isConnectionLost } from "../errors.ts";
 import type { GetResult } from "../types.ts";
+import type { Turn } from "./update-turns.ts";
 
 /** The longest random delay after a conflict. Without delays, the client nearest to the leader would always win. */
 const PAUSE_MS_MAX = 100;
@@ -26,7 +28,20 @@ export interface CompareAndSet<T> extends CallOptions {
  * repeated, because the change could then be applied twice.
  */
 export async function compareAndSet<T>(
+  context: CallContext,
+  update: CompareAndSet<T>,
+): Promise<{ value: T; stat: Stat }> {
+  const turn = context.updates.of(withChroot(context.client.chroot, update.path));
+  try {
+    return await repeatUntilWritten(context, turn, update);
+  } finally {
+    turn.end();
+  }
+}
+
+async function repeatUntilWritten<T>(
   { client, ports, settings }: CallContext,
+  turn: Turn,
   { method, path, next, mayCreate, parents, attemptsMax, deadlineMs, signal, retry }: CompareAndSet<T>,
 ): Promise<{ value: T; stat: Stat }> {
   const { clock, timer, rng } = ports;
@@ -39,12 +54,16 @@ export async function compareAndSet<T>(
     return { signal, deadlineMs: leftMs, retry };
   };
   for (let attempt = 1; ; attempt++) {
+    // Without a known conflict the read is sent at once, so that it keeps its place among the application's calls.
+    if (attempt > 1 || turn.isContended) await turn.take(endMs - clock.now().elapsedMs, signal);
     const current = await asCall(method, path, read(client, path, mayCreate, limits));
-    const { value, text } = await next(current?.data).catch((error: unknown) => {
-      // Other errors come from the application's own function.
-      if (error instanceof InvalidDataError && error.path === path) attributeError(error, method, path);
-      throw error;
-    });
+    const { value, text } = await turn
+      .update(() => next(current?.data))
+      .catch((error: unknown) => {
+        // Other errors come from the application's own function.
+        if (error instanceof InvalidDataError && error.path === path) attributeError(error, method, path);
+        throw error;
+      });
     try {
       if (current === undefined)
         return { value, stat: (await client.create(path, { data: text, parents, ...limits() })).stat };

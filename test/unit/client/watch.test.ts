@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { GapEvent, WatchEvent } from "../../../src/client/types.ts";
 import { Watch } from "../../../src/client/watch.ts";
 
@@ -16,6 +16,20 @@ describe("Watch", () => {
     iterated.deliver(event(1));
     const iterator = iterated[Symbol.asyncIterator]();
     expect(await iterator.next()).toEqual({ done: false, value: event(1) });
+  });
+
+  it("delivers an event to the other consumers if a callback throws, and then rethrows", async () => {
+    const watch = new Watch("/");
+    const read = watch[Symbol.asyncIterator]().next();
+    const called: unknown[] = [];
+    const thrown = new Promise((resolve) => process.setUncaughtExceptionCaptureCallback(resolve));
+    onTestFinished(() => process.setUncaughtExceptionCaptureCallback(null));
+    watch.on(() => {
+      throw new Error("planted");
+    });
+    watch.on((e) => called.push(e));
+    watch.deliver(event(1));
+    expect([called, (await read).value, await thrown]).toEqual([[event(1)], event(1), new Error("planted")]);
   });
 
   it("wakes readers in order, and ends them", async () => {
