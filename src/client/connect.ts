@@ -10,18 +10,29 @@ import type { ClientPorts } from "./client-ports.ts";
 import { chrootWarning, parseConnectTarget } from "./connect-string.ts";
 import { followEnsemble } from "./ensemble-follower.ts";
 import { KerberosLogin } from "./kerberos-login.ts";
-import { openClient } from "./open-client.ts";
+import { openClient, unreachableReason } from "./open-client.ts";
 import {
   type ClientLog,
   type ConnectOptions,
   type ResolvedOptions,
   resolveOptions,
+  TLS,
   type TlsOptions,
 } from "./options.ts";
+import { SILENT_MS_MAX, warnOfOutages } from "./outage-warning.ts";
 import { SrvFollower } from "./srv-follower.ts";
 
 const RESOLVED = Promise.resolve();
 const SILENT: ClientLog = { debug() {}, info() {}, warn() {} };
+
+/** The codes of the warnings about a client's connections. */
+const CLIENT_WARNINGS = ["MENAGERIE_NOT_CONNECTED", "MENAGERIE_TLS_NOT_RENEWED"] as const;
+type ClientWarning = (typeof CLIENT_WARNINGS)[number];
+
+/** Whether these fields of a log entry belong to such a warning, and not to one failed attempt. @internal */
+export function isClientWarning(fields: object): boolean {
+  return "code" in fields && CLIENT_WARNINGS.includes(fields.code as ClientWarning);
+}
 
 /** The clock and timer for a client's deadlines. @internal */
 export interface ClientTime {
@@ -60,11 +71,10 @@ const rng: Rng = {
   bytes: (length) => crypto().randomFillSync(new Uint8Array(length)),
 };
 
-function nodePorts(
-  { tls, sasl, serverOrder, log = SILENT }: ResolvedOptions,
-  { clock, timer }: ClientTime,
-): ClientPorts {
-  const tlsOptions = tls === undefined ? undefined : dialOptions(tls);
+function nodePorts(resolved: ResolvedOptions, { clock, timer }: ClientTime): ClientPorts {
+  const { tls, sasl, serverOrder, log = SILENT } = resolved;
+  const tlsOptions =
+    tls === undefined ? undefined : dialOptions(tls, warnerOf(resolved, "MENAGERIE_TLS_NOT_RENEWED"));
   const newLogin = sasl?.mechanism === "GSSAPI" ? () => new KerberosLogin(sasl) : undefined;
   const order = new AddressOrder(serverOrder === "asListed" ? undefined : rng.uint32);
   return {
@@ -83,8 +93,34 @@ function nodePorts(
   };
 }
 
-export function dialOptions(tls: TlsOptions): TlsConnectionOptions {
-  return Object.fromEntries(Object.entries(tls).filter(([, value]) => value !== undefined));
+/** Keep the result for all connections, because the last good contents belong to it. */
+export function dialOptions(tls: TlsOptions, warn?: (message: string) => void): TlsConnectionOptions {
+  const { load } = tls;
+  const loadChecked = async (): Promise<TlsConnectionOptions> => {
+    const loaded = await load!();
+    if (loaded === undefined || loaded === null) throw new Error("load has returned nothing");
+    return usableOptions(TLS.validate(loaded, "load"));
+  };
+  return {
+    ...usableOptions(tls),
+    ...(typeof load === "function" && { load: loadChecked }),
+    ...(warn && { warn }),
+  };
+}
+
+/** Leaves out undefined values, and what earlier releases ignored under the names of the files and of `load`. */
+function usableOptions({ load: _, ...tls }: TlsOptions): TlsConnectionOptions {
+  const isUsable = ([name, value]: [string, unknown]): boolean =>
+    name.endsWith("File")
+      ? typeof value === "string" && value !== ""
+      : value !== undefined && name !== "warn";
+  return Object.fromEntries(Object.entries(tls).filter(isUsable));
+}
+
+/** For warnings that must not go unnoticed in a program without a logger. */
+function warnerOf({ log }: ResolvedOptions, code: ClientWarning): (message: string) => void {
+  return (message) =>
+    log === undefined ? process.emitWarning(message, { code }) : log.warn({ code }, message);
 }
 
 /**
@@ -119,7 +155,7 @@ export async function connectBy(
 
 /**
  * Like {@link connect}, but returns immediately. Calls wait for the first connection, and the client keeps trying until
- * `close`.
+ * `close`. After `connectDeadlineMs` it warns of the reasons.
  * @throws MisuseError for an invalid connect string or option
  */
 export function connectLazily(servers: string, options?: ConnectOptions): Client {
@@ -131,7 +167,7 @@ function open(
   servers: string,
   resolved: ResolvedOptions,
   call: string,
-): { client: Client; srv?: SrvFollower } {
+): { client: Client; srv: SrvFollower | undefined } {
   string.check(servers, call, "servers");
   const where = parseConnectTarget(servers);
   const warning = chrootWarning(where.chroot);
@@ -140,9 +176,21 @@ function open(
   const client = new Client(where, resolved, { ...nodePorts(resolved, time), emitWarning });
   const log = resolved.log ?? SILENT;
   if (resolved.serverList === "followsEnsemble") followEnsemble(client, log, resolved.tls !== undefined);
-  if (where.srvName === undefined) return { client };
-  const { srvRefreshMs: refreshMs, afterExpiry } = resolved;
+  const { srvRefreshMs: refreshMs, afterExpiry, connectDeadlineMs } = resolved;
   const finalStates = ["closed", "authFailed", ...(afterExpiry === "end" ? ["expired"] : [])];
-  const options = { name: where.srvName, refreshMs, timer: time.timer, log, lookup: lookupSrv };
-  return { client, srv: new SrvFollower(client, options, () => finalStates.includes(client.state)) };
+  const hasEnded = (): boolean => finalStates.includes(client.state);
+  const options = { refreshMs, timer: time.timer, log, lookup: lookupSrv };
+  const srv =
+    where.srvName === undefined
+      ? undefined
+      : new SrvFollower(client, { ...options, name: where.srvName }, hasEnded);
+  warnOfOutages(client, {
+    ...time,
+    afterMs: Math.min(connectDeadlineMs, SILENT_MS_MAX),
+    skipsFirst: call === "connect" && connectDeadlineMs <= SILENT_MS_MAX,
+    hasEnded,
+    reason: () => unreachableReason(client, srv?.failure),
+    warn: warnerOf(resolved, "MENAGERIE_NOT_CONNECTED"),
+  });
+  return { client, srv };
 }

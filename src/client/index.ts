@@ -91,7 +91,7 @@ export {
   type VersionOpOptions,
   type WriteOp,
 } from "./operations.ts";
-export type { AuthInfo, ClientLog, ConnectOptions, SaslOptions, TlsOptions } from "./options.ts";
+export type { AuthInfo, ClientLog, ConnectOptions, SaslOptions, TlsLoader, TlsOptions } from "./options.ts";
 export type { RetryOptions } from "./retry-options.ts";
 export type {
   AclResult,

@@ -14,22 +14,24 @@ export async function openClient(
     await client.when(CONNECTED, { signal, deadlineMs: connectDeadlineMs });
     return client;
   } catch (error) {
-    const failures = [...client.connectionFailures, lookupFailure() ?? []].flat();
+    const [first] = failuresOf(client, lookupFailure());
+    const message = `not connected within ${connectDeadlineMs} ms: ${unreachableReason(client, lookupFailure())}`;
     await client.close();
     if (signal?.aborted === true)
       throw new AbortedError("connecting was aborted", "not-applied", signal.reason);
-    throw error instanceof DeadlineError ? unreachable(failures, connectDeadlineMs) : error;
+    if (!(error instanceof DeadlineError)) throw error;
+    throw new ConnectionError(first?.kind ?? "timeout", message, { server: first?.server, cause: first });
   }
 }
 
 const CONNECTED = ["connected", "connectedReadOnly"] as const;
 
-function unreachable(failures: readonly ConnectionError[], deadlineMs: number): ConnectionError {
-  const [first] = failures;
-  const reasons = failures.map((failure) => failure.message).join("; ");
-  const why = first === undefined ? "no server has answered yet" : reasons;
-  return new ConnectionError(first?.kind ?? "timeout", `not connected within ${deadlineMs} ms: ${why}`, {
-    server: first?.server,
-    cause: first,
-  });
+/** Why the client is not connected, for each server. */
+export function unreachableReason(client: Client, lookupFailure: ConnectionError | undefined): string {
+  const reasons = failuresOf(client, lookupFailure).map(({ message }) => message);
+  return reasons.length === 0 ? "no server has answered yet" : reasons.join("; ");
+}
+
+function failuresOf(client: Client, lookupFailure: ConnectionError | undefined): ConnectionError[] {
+  return [...client.connectionFailures, lookupFailure ?? []].flat();
 }

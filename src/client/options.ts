@@ -2,6 +2,7 @@ import {
   abortSignal,
   bytes,
   type Complete,
+  callable,
   duration,
   integer,
   isBytes,
@@ -24,6 +25,11 @@ import { retryOption } from "./retry-options.ts";
 
 const INT_MAX = 0x7fff_ffff;
 const pem = string.or(bytes).secret();
+
+/** Returns the current keys and certificates, for example from a secret store. */
+export type TlsLoader = () => TlsOptions | Promise<TlsOptions>;
+
+const fileName = lenient(nonEmptyString);
 
 export const TLS = options({
   /** Certificates to trust (PEM), one or several. Default: the system's CAs. */
@@ -55,6 +61,22 @@ export const TLS = options({
   server: oneOf("verified", "nameOrAddress", "anyName", "unverified").default("verified"),
   /** Revocation lists (PEM or DER), one for each CA. A server whose certificate is listed is rejected. */
   crl: pem,
+  /** A file with `ca`. Each file is read for every connection, unless its contents are given too. */
+  caFile: fileName,
+  /** A file with `cert`. */
+  certFile: fileName,
+  /** A file with `key`. Default: `certFile`. */
+  keyFile: lenient(nonEmptyString.defaultText("`certFile`")),
+  /** A file with `crl`. */
+  crlFile: fileName,
+  /** A file with `pfx`. */
+  pfxFile: fileName,
+  /** A file with `keyStore`. */
+  keyStoreFile: fileName,
+  /** A file with `trustStore`. */
+  trustStoreFile: fileName,
+  /** Is called for every connection. The TLS options that it returns or resolves with replace those given here. */
+  load: lenient(callable<TlsLoader>()),
   /** The oldest protocol version to accept. Default: "TLSv1.2". */
   minVersion: oneOf("TLSv1.2", "TLSv1.3").default("TLSv1.2"),
   /** The newest protocol version to offer. Default: "TLSv1.3". */
@@ -64,7 +86,10 @@ export const TLS = options({
    */
   cipherSuites: listOf(nonEmptyString, "names of cipher suites").defaultText("Node's"),
 });
-/** Options for TLS. They take the contents of files, not their names. PEM may be text or bytes. */
+/**
+ * Options for TLS. PEM may be text or bytes. With files or `load`, a running client takes renewed certificates, and
+ * keeps the last good ones, with a warning, while the new ones cannot be used.
+ */
 export interface TlsOptions extends OptionsOf<typeof TLS> {}
 
 export const SASL = options({
@@ -143,7 +168,10 @@ export const CONNECT = options({
   tls: TLS.defaultText("a plain connection"),
   /** SASL: `{ mechanism: "DIGEST-MD5", username, password }`, or `{ mechanism: "GSSAPI" }` for Kerberos. */
   sasl: orKerberos(SASL),
-  /** How long `connect` tries. After that first connection the client reconnects indefinitely. Default: 15000. */
+  /**
+   * How long `connect` tries. After that first connection the client reconnects indefinitely, and warns of an outage
+   * that lasts this long, or 15 s. Default: 15000.
+   */
   connectDeadlineMs: duration.default(15_000),
   /** Aborts `connect`. */
   signal: abortSignal,

@@ -4,7 +4,7 @@ import { sleep } from "../base/real-time.ts";
 import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
 import type { ConnectOptions } from "../client/options.ts";
 import { ADMIN_INSTANCE_PATH, ADMIN_WORD, type AdminLocation } from "../protocol/admin-location.ts";
-import { memberAt, pemIdentity } from "./remote-member.ts";
+import { currentIdentity, memberAt } from "./remote-member.ts";
 
 /** The URL of a server's admin commands, or the reason why there is none. */
 export type Discovery =
@@ -50,7 +50,7 @@ async function whyNotInstance(
   instance: string,
   { tls }: ConnectOptions,
 ): Promise<string | undefined> {
-  const identity = pemIdentity(tls);
+  const identity = await currentIdentity(tls);
   const probe = new URL(ADMIN_INSTANCE_PATH, url);
   try {
     const { text } = await fetchCommand(probe, { timeoutMs: CONFIRM_TIMEOUT_MS, identity });

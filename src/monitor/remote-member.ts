@@ -7,6 +7,8 @@ import {
   formatAddress,
   type ServerAddress,
 } from "../client/index.ts";
+import type { TlsOptions } from "../client/options.ts";
+import type { TlsConnectionOptions } from "../transport/dialling/dial-options.ts";
 import { queryOverTls, sendFourLetterWord } from "../transport/dialling/four-letter-client.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
 import { type Member, NoEndpointError } from "./member.ts";
@@ -27,7 +29,6 @@ export function memberAt(
   const credentials =
     login === undefined ? {} : { authorization: `Basic ${Buffer.from(login).toString("base64")}` };
   const address = formatAddress({ host, port });
-  const identity = pemIdentity(tls);
   return {
     name: address,
     address,
@@ -35,6 +36,7 @@ export function memberAt(
     async command(command) {
       if (server.adminUrl === undefined) throw new NoEndpointError("its AdminServer is not known");
       // The body of an error status has the reason, as JSON.
+      const identity = await currentIdentity(tls);
       const options = {
         timeoutMs,
         identity: { ...identity, ...(/^(top_traffic|dump|wchc)\b/.test(command) && credentials) },
@@ -44,12 +46,33 @@ export function memberAt(
     word: (word) =>
       tls === undefined
         ? sendFourLetterWord(host, port, word, timeoutMs)
-        : queryOverTls({ host, port, tls: dialOptions(tls) }, word, timeoutMs),
+        : queryOverTls({ host, port, tls: sharedDialOptions(tls) }, word, timeoutMs),
   };
 }
 
+/** The queries of a long-running command share the last good certificates, and the opened stores. */
+const DIAL_OPTIONS = new WeakMap<TlsOptions, TlsConnectionOptions>();
+
+function sharedDialOptions(tls: TlsOptions): TlsConnectionOptions {
+  if (!DIAL_OPTIONS.has(tls)) DIAL_OPTIONS.set(tls, dialOptions(tls));
+  return DIAL_OPTIONS.get(tls)!;
+}
+
+/** Like {@link pemIdentity}, after any renewal. */
+export async function currentIdentity(
+  tls: ConnectOptions["tls"],
+): Promise<Omit<AdminIdentity, "authorization">> {
+  if (tls?.load === undefined) return pemIdentity(tls);
+  const { clientTlsOf } = await import("../transport/dialling/dialer-tls.ts");
+  // If the options cannot be used, the call itself says why.
+  const current = await clientTlsOf(sharedDialOptions(tls)).catch(() => undefined);
+  return pemIdentity(current?.options ?? tls);
+}
+
 /** Those TLS options of a client that a call of an AdminServer can use. */
-export function pemIdentity(tls: ConnectOptions["tls"]): Omit<AdminIdentity, "authorization"> {
+export function pemIdentity(
+  tls: Partial<Record<"ca" | "cert" | "key", unknown>> | undefined,
+): Omit<AdminIdentity, "authorization"> {
   const pem = (value: unknown) => (typeof value === "string" ? value : undefined);
   return { ca: pem(tls?.ca), cert: pem(tls?.cert), key: pem(tls?.key) };
 }

@@ -30,7 +30,9 @@ export function followMembership(
   log: Log,
   changed: (members: readonly ServerAddress[]) => void,
 ): Client {
-  const client = connectLazily(provided.map(formatAddress).join(), options);
+  // The proxy logs the state of each server itself.
+  const warnings = { debug() {}, info() {}, warn: log.warn.bind(log) };
+  const client = connectLazily(provided.map(formatAddress).join(), { ...options, log: warnings });
   const confirmed = new ConfirmedMembers(provided, options, log, (members) => {
     client.updateServerList([...members, ...provided]);
     changed(members);

@@ -141,7 +141,8 @@ export class SessionProxy {
   useCredentials(credentials: ProxyCredentials): void {
     const context = this.#context;
     context.login = ownLoginOf(credentials, this.#ports.rng);
-    context.dialer.tls = credentials.tls && dialOptions(credentials.tls);
+    context.dialer.tls =
+      credentials.tls && dialOptions(credentials.tls, (message) => context.log.warn({}, message));
     if (!this.#options.followsMembership || this.#isStopping) return;
     void this.#membership?.close();
     this.#membership = followMembership(this.#options.servers, credentials, context.log, (members) =>

@@ -23,7 +23,7 @@ import { LogOutput, standardStream } from "../process/log-output.ts";
 import { SystemdNotifier } from "../process/systemd-notifier.ts";
 import { tuneV8ForSize } from "../process/v8-flags.ts";
 
-/** How often the files with certificates and passwords are read again. */
+/** How often the files with passwords are read again. Those of TLS are read for each connection. */
 const RELOAD_MS = 30_000;
 /** The open files that sessions cannot have. */
 const FILES_RESERVED = 256;
@@ -35,7 +35,7 @@ export interface RunningProxy {
   readonly proxy: SessionProxy;
   /** The address for clients. */
   readonly address: string;
-  /** Reads the files with certificates and passwords again. Files that cannot be used change nothing. */
+  /** Reads the files with passwords again. Files that cannot be used change nothing. */
   reload(): Promise<void>;
   stop(): Promise<void>;
 }
@@ -121,7 +121,7 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
       if (read === credentials) return;
       credentials = read;
       proxy.useCredentials(read);
-      log.info({}, "new connections to the servers use the changed certificates or passwords");
+      log.info({}, "new connections to the servers use the changed passwords");
     } catch (error) {
       log.warn({}, `the earlier certificates and passwords stay in use: ${(error as Error).message}`);
     }
@@ -179,8 +179,8 @@ async function credentialsOf(
   const { tls, sasl, auth } = connectOptionsOf(flags, variables);
   if (flags.saslMovesOnly === true && sasl === undefined)
     throw unusable("--sasl-moves-only needs a SASL login: name a JAAS file in --client-configuration");
-  const read = { tls, sasl, auth };
-  if (isDeepStrictEqual(read, known)) return known!;
+  const read = { tls: known?.tls ?? tls, sasl, auth };
+  if (known !== undefined) return isDeepStrictEqual(read, known) ? known : read;
   if (tls === undefined) return read;
   const { clientTlsOf } = await import("../../transport/dialling/dialer-tls.ts");
   await clientTlsOf(dialOptions(tls)).catch(({ message }: Error) => {

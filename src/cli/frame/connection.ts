@@ -1,8 +1,8 @@
-import { readFileSync } from "node:fs";
 import { decodeText } from "../../base/decode-text.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Variables } from "../installation/script-environment.ts";
 import { clientProperties } from "../session/client-properties.ts";
+import { readCredentialFile } from "../session/credential-file.ts";
 import { CliError, CliExit } from "./cli-error.ts";
 import { type ConnectionFlags, DEFAULT_SERVER } from "./flags.ts";
 
@@ -17,8 +17,14 @@ export function connectOptionsOf(flags: ConnectionFlags, variables: Variables): 
   return { ...transportOptionsOf(flags, variables), auth };
 }
 
-/** The client options without digest credentials. @throws CliError */
+/** The client options without digest credentials. Each connection reads the TLS files again. @throws CliError */
 export function transportOptionsOf(flags: ConnectionFlags, variables: Variables): ConnectOptions {
+  const options = readTransportOptions(flags, variables);
+  const load = (): TlsOptions => readTransportOptions(flags, variables).tls!;
+  return options.tls === undefined ? options : { ...options, tls: { ...options.tls, load } };
+}
+
+function readTransportOptions(flags: ConnectionFlags, variables: Variables): ConnectOptions {
   const name = flags.clientConfiguration ?? (variables.MENAGERIE_CLIENT_CONFIGURATION || undefined);
   const file = name === undefined ? undefined : { name, bytes: readFile(name, "--client-configuration") };
   const pem = pemOf(flags, variables);
@@ -72,7 +78,7 @@ export function credentialsOf({ auth = [], authFile }: ConnectionFlags, variable
 
 function readFile(name: string, flag: string): Buffer {
   try {
-    return readFileSync(name);
+    return readCredentialFile(name);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const reason = code === "ENOENT" ? "there is no such file" : code;

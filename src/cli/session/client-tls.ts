@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import { decodeText } from "../../base/decode-text.ts";
 import type { TlsOptions } from "../../client/options.ts";
 import { negotiationOf } from "../../transport/tls/negotiation.ts";
+import { readCredentialFile } from "./credential-file.ts";
 import type { ProvidedProperties } from "./provided-properties.ts";
 
 const SSL = "zookeeper.ssl.";
@@ -73,7 +73,7 @@ function storeOf(
 function fileOf(provided: ProvidedProperties, key: string): Buffer | undefined {
   const file = provided.get(key);
   try {
-    return file === undefined ? undefined : readFileSync(file);
+    return file === undefined ? undefined : readCredentialFile(file);
   } catch (error) {
     throw provided.wrong(key, `a file that can be read (${(error as NodeJS.ErrnoException).code})`);
   }

@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { Log } from "../../base/ports.ts";
 import type { Client } from "../../client/client.ts";
+import { isClientWarning } from "../../client/connect.ts";
 import type { ClientState } from "../../client/types.ts";
 import { CallFailure, interrupted, type ServerReason } from "./failure.ts";
 
@@ -10,16 +11,26 @@ export type OpenClient = (connectString: string, log: Log) => Client;
 /** The final states of a session. */
 const DEAD: ReadonlySet<ClientState> = new Set<ClientState>(["expired", "authFailed", "closed"]);
 
+/** Bounds the memory of a command that waits through a long outage. */
+const FAILURES_MAX = 100;
+
 /** A command's session with the servers of one connect string. */
 export class CommandConnection {
   readonly connectString: string;
   readonly client: Client;
   readonly #waiting = new Set<() => void>();
+  readonly #warn: (text: string) => void;
+  /** The latest reasons since the last connection. */
   #failures: ServerReason[] = [];
+  #failureCount = 0;
   protected isClosing = false;
 
-  /** @throws MisuseError if the connect string is invalid */
-  constructor(connectString: string, open: OpenClient) {
+  /**
+   * @param warn is told of a long outage, and of renewed certificates that cannot be used
+   * @throws MisuseError if the connect string is invalid
+   */
+  constructor(connectString: string, open: OpenClient, warn: (text: string) => void = () => {}) {
+    this.#warn = warn;
     this.connectString = connectString;
     this.client = open(connectString, this.#log());
     this.client.on("state", () => {
@@ -46,12 +57,12 @@ export class CommandConnection {
    * @throws CallFailure if an attempt has failed for every server, or `timeoutMs` has passed
    */
   async ready(timeoutMs: number, path?: string, signal?: AbortSignal): Promise<void> {
-    const before = this.#failures.length;
+    const before = this.#failureCount;
     const deadline = Date.now() + timeoutMs;
     while (!this.isConnected && this.isAlive) {
       if (signal?.aborted === true) throw interrupted();
       const left = deadline - Date.now();
-      const hasTriedAll = this.#failures.length - before >= Math.max(1, this.client.serverCount);
+      const hasTriedAll = this.#failureCount - before >= Math.max(1, this.client.serverCount);
       if (hasTriedAll || left <= 0) throw this.lossError(path);
       await this.#change(left, signal);
     }
@@ -102,10 +113,13 @@ export class CommandConnection {
   #log(): Log {
     const note = (fields: object, message: string): void => {
       if (this.isConnected) return;
-      this.#failures.push({ ...fields, message });
+      this.#failureCount++;
+      if (this.#failures.push({ ...fields, message }) > FAILURES_MAX) this.#failures.shift();
       this.#changed();
     };
+    const warn = (fields: object, message: string): void =>
+      isClientWarning(fields) ? this.#warn(message) : note(fields, message);
     const ignore = (): void => undefined;
-    return { debug: ignore, info: note, warn: note, error: note, fatal: note };
+    return { debug: ignore, info: note, warn, error: note, fatal: note };
   }
 }

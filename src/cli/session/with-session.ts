@@ -1,5 +1,6 @@
 import { connectLazily } from "../../client/connect.ts";
 import type { ConnectOptions } from "../../client/options.ts";
+import { printableData } from "../../tools/printable.ts";
 import { CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
 import type { Invocation } from "../frame/definition.ts";
@@ -7,7 +8,7 @@ import type { ConnectionFlags, SessionFlags } from "../frame/flags.ts";
 import { plainConsole } from "../print/output.ts";
 import { painter } from "../print/painter.ts";
 import { endBySignal } from "../process/end-on-signal.ts";
-import { type ViewContext, viewOutput } from "../views/view-context.ts";
+import { jsonLine, type ViewContext, viewOutput } from "../views/view-context.ts";
 import { CommandConnection, type OpenClient } from "./connection.ts";
 import { guardedClient } from "./guarded-client.ts";
 
@@ -30,9 +31,15 @@ export interface SessionContext extends ViewContext {
   deferTermination(): void;
 }
 
+/** A command without an output prints no warnings. */
+interface ConnectingCommand
+  extends Pick<Invocation<ConnectionFlags & { readonly json?: boolean | undefined }>, "flags" | "variables"> {
+  readonly output?: Invocation<ConnectionFlags>["output"];
+}
+
 /** Runs `work` on a connection of its own, which is closed afterwards. A call fails once every server has been tried. */
 export async function withConnection<T>(
-  { flags, variables }: Pick<Invocation<ConnectionFlags>, "flags" | "variables">,
+  { flags, variables, output }: ConnectingCommand,
   options: ConnectOptions,
   work: (connection: CommandConnection, options: ConnectOptions) => Promise<T>,
 ): Promise<T> {
@@ -44,7 +51,9 @@ export async function withConnection<T>(
     ...options,
   };
   const open: OpenClient = (servers, log) => connectLazily(servers, { ...all, log });
-  const connection = new CommandConnection(serverOf(flags, variables), open);
+  const warn = (text: string): void =>
+    output?.err(`${flags.json ? jsonLine({ type: "note", text }) : `Warning: ${printableData(text)}`}\n`);
+  const connection = new CommandConnection(serverOf(flags, variables), open, warn);
   try {
     return await work(connection, all);
   } finally {

@@ -68,7 +68,9 @@ export class Shell implements ShellControl {
   }
 
   #open(server: string): void {
-    this.#connection = new ShellConnection(server, this.options.open, (event) => this.#printEvent(event));
+    const { open, console, isJson } = this.options;
+    const warn = isJson ? undefined : (text: string): void => console.err(printableData(text));
+    this.#connection = new ShellConnection(server, open, (event) => this.#printEvent(event), warn);
     this.#server = server;
     this.#isUntried = true;
   }

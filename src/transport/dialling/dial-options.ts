@@ -3,14 +3,23 @@ import type { ConnectionOptions } from "node:tls";
 import type { ConnectionAdmission } from "../admission/connection-admission.ts";
 import type { JavaStores } from "./java-key-store.ts";
 
+/** The options that can also be given as a file, with `File` appended to their name. */
+export const TLS_FILES = ["ca", "cert", "key", "crl", "pfx", "keyStore", "trustStore"] as const;
+
+type TlsFiles = { readonly [Name in (typeof TLS_FILES)[number] as `${Name}File`]?: string | undefined };
+
 /** A client's TLS options. `TlsOptions` in `client/options.ts` documents each of them. */
 export interface TlsConnectionOptions
   extends JavaStores,
+    TlsFiles,
     Pick<
       ConnectionOptions,
       "ca" | "cert" | "key" | "pfx" | "passphrase" | "servername" | "minVersion" | "maxVersion"
     > {
   readonly crl?: string | Uint8Array | undefined;
+  readonly load?: (() => Promise<TlsConnectionOptions>) | undefined;
+  /** Is told if new contents cannot be used. Default: emits a process warning. */
+  readonly warn?: ((message: string) => void) | undefined;
   readonly cipherSuites?: readonly string[] | undefined;
   readonly server?: "verified" | "nameOrAddress" | "anyName" | "unverified" | undefined;
 }

@@ -1,74 +1,17 @@
-import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import {
-  checkServerIdentity,
-  connect,
-  createSecureContext,
-  type SecureContext,
-  type TLSSocket,
-} from "node:tls";
+import { checkServerIdentity, connect, type TLSSocket } from "node:tls";
 import { wallMs } from "../../base/real-time.ts";
 import { RECORD_BYTES, readDecrypted } from "../sockets/decrypted-reader.ts";
-import type { Trust } from "../tls/chain-validation.ts";
 import { closeWith } from "../tls/handshake.ts";
-import { negotiationOf } from "../tls/negotiation.ts";
 import { peerVerdict } from "../tls/peer-verdict.ts";
 import { CLOSED, handshakeRejection, type Rejection, suggestsPlainPort } from "../tls/rejection.ts";
 import { readRejectionNote, rejectionNote } from "../tls/rejection-note.ts";
-import { readRevocationLists } from "../tls/revocation.ts";
-import { RevocationList } from "../tls/revocation-status.ts";
-import { pemBlocks } from "../tls/stores/pem.ts";
 import { expiryWarnings } from "../tls/stores/read-store.ts";
-import type { DialOptions, TlsConnectionOptions } from "./dial-options.ts";
-import { withJavaStores } from "./java-key-store.ts";
+import type { ClientTls } from "./client-tls.ts";
+import type { DialOptions } from "./dial-options.ts";
 import type { SocketLink } from "./socket-link.ts";
 
-/** A client's TLS options with the stores opened. */
-export interface ClientTls {
-  readonly options: TlsConnectionOptions;
-  readonly context: SecureContext;
-  /** Set with a `trustStore`, which follows Java's rules. `ca` alone follows Node's. */
-  readonly trust: Trust | undefined;
-  readonly revocationLists: readonly RevocationList[];
-  /** The client's own certificates as PEM; empty without any. */
-  readonly cert: string;
-}
-
-/** Opening a store is slow on purpose, and a client dials many times with the same options. */
-const opened = new WeakMap<TlsConnectionOptions, Promise<ClientTls>>();
-
-/** Opens the stores of `options`, once. @throws Error that says which option cannot be used */
-export function clientTlsOf(options: TlsConnectionOptions): Promise<ClientTls> {
-  const tls = opened.get(options) ?? open(options);
-  opened.set(options, tls);
-  return tls;
-}
-
-async function open(options: TlsConnectionOptions): Promise<ClientTls> {
-  const { crl, cipherSuites = [], minVersion = "TLSv1.2", maxVersion = "TLSv1.3", ...stores } = options;
-  if (minVersion > maxVersion)
-    throw new Error(`minVersion ${minVersion} is newer than maxVersion ${maxVersion}`);
-  const contents = await withJavaStores(stores);
-  const lists = crl === undefined ? [] : readRevocationLists({ name: "crl", bytes: Buffer.from(crl) });
-  const context = createSecureContext({
-    ...contents,
-    ...negotiationOf(
-      { protocol: null, enabledProtocols: [minVersion, maxVersion], cipherSuites },
-      "",
-      () => {},
-    ),
-    ...(crl === undefined ? {} : { crl: lists }),
-    // Java trusts every certificate of a trust store, including those that are not self-signed.
-    allowPartialTrustChain: options.trustStore !== undefined,
-  });
-  const revocationLists = lists.map((pem) => new RevocationList(pem));
-  const trust = options.trustStore && {
-    anchors: pemBlocks([contents.ca].flat().join("\n"), "CERTIFICATE").map((pem) => new X509Certificate(pem)),
-    revocationLists,
-    allowsWeakCertificates: false,
-  };
-  return { options, context, trust, revocationLists, cert: String(contents.cert ?? "") };
-}
+export { clientTlsOf } from "./tls-source.ts";
 
 /** Opens a TLS connection. `link` is opened only after the server's certificate has passed. */
 export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, link: SocketLink): TLSSocket {

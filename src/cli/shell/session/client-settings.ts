@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { parseWholeUnits } from "../../../base/duration.ts";
 import { parseConnectTarget } from "../../../client/connect-string.ts";
-import type { ConnectOptions } from "../../../client/options.ts";
+import type { ConnectOptions, TlsOptions } from "../../../client/options.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Variables } from "../../installation/script-environment.ts";
 import type { ProgramArguments } from "../parsing/program-arguments.ts";
@@ -31,7 +31,9 @@ export async function clientSettings(
     args.clientConfiguration === undefined
       ? undefined
       : { name: args.clientConfiguration, bytes: readConfiguration(args.clientConfiguration) };
-  const all = { ...options, ...clientProperties(file, flags.join(" "), ignored, onMissingLogin) };
+  const provided = clientProperties(file, flags.join(" "), ignored, onMissingLogin);
+  const load = (): TlsOptions => clientProperties(file, flags.join(" "), undefined, () => {}).tls!;
+  const all = { ...options, ...provided, ...(provided.tls && { tls: { ...provided.tls, load } }) };
   const { sasl, ...withoutSasl } = all;
   if (sasl?.mechanism !== "GSSAPI" || onMissingLogin === undefined) return { options: all, timeoutMs };
   const { missingForKerberos } = await import("./kerberos-check.ts");

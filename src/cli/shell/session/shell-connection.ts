@@ -14,8 +14,13 @@ export class ShellConnection extends CommandConnection {
   #lastEvent: object | undefined;
 
   /** @throws MisuseError if the connect string is invalid */
-  constructor(connectString: string, open: OpenClient, print: (event: ShellEvent) => void) {
-    super(connectString, open);
+  constructor(
+    connectString: string,
+    open: OpenClient,
+    print: (event: ShellEvent) => void,
+    warn?: (text: string) => void,
+  ) {
+    super(connectString, open, warn);
     this.#print = print;
     this.client.on("state", (state) => {
       const event = stateEvent(state);

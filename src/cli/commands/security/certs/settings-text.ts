@@ -22,9 +22,8 @@ export function clientSettings(folder: string, hosts: readonly string[], port: n
   const trusted = `${folder}/truststore.pem`;
   return `Menagerie (JavaScript):
 
-import { readFileSync } from "node:fs";
 import { connect } from "menagerie";
-const tls = { keyStore: readFileSync("${own}"), trustStore: readFileSync("${trusted}") };
+const tls = { keyStoreFile: "${own}", trustStoreFile: "${trusted}" };
 const zk = await connect("${servers}", { tls });
 
 Java, and zkCli.sh -client-configuration FILE, as properties:

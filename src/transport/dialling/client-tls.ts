@@ -1,0 +1,47 @@
+import { X509Certificate } from "node:crypto";
+import { createSecureContext, type SecureContext } from "node:tls";
+import type { Trust } from "../tls/chain-validation.ts";
+import { negotiationOf } from "../tls/negotiation.ts";
+import { readRevocationLists } from "../tls/revocation.ts";
+import { RevocationList } from "../tls/revocation-status.ts";
+import { pemBlocks } from "../tls/stores/pem.ts";
+import type { TlsConnectionOptions } from "./dial-options.ts";
+import { withJavaStores } from "./java-key-store.ts";
+
+/** A client's TLS options with the stores opened. */
+export interface ClientTls {
+  readonly options: TlsConnectionOptions;
+  readonly context: SecureContext;
+  /** Set with a `trustStore`, which follows Java's rules. `ca` alone follows Node's. */
+  readonly trust: Trust | undefined;
+  readonly revocationLists: readonly RevocationList[];
+  /** The client's own certificates as PEM; empty without any. */
+  readonly cert: string;
+}
+
+/** Opens the stores of `options`. @throws Error that says which option cannot be used */
+export async function openClientTls(options: TlsConnectionOptions): Promise<ClientTls> {
+  const { crl, cipherSuites = [], minVersion = "TLSv1.2", maxVersion = "TLSv1.3", ...stores } = options;
+  if (minVersion > maxVersion)
+    throw new Error(`minVersion ${minVersion} is newer than maxVersion ${maxVersion}`);
+  const contents = await withJavaStores(stores);
+  const lists = crl === undefined ? [] : readRevocationLists({ name: "crl", bytes: Buffer.from(crl) });
+  const context = createSecureContext({
+    ...contents,
+    ...negotiationOf(
+      { protocol: null, enabledProtocols: [minVersion, maxVersion], cipherSuites },
+      "",
+      () => {},
+    ),
+    ...(crl === undefined ? {} : { crl: lists }),
+    // Java trusts every certificate of a trust store, including those that are not self-signed.
+    allowPartialTrustChain: options.trustStore !== undefined,
+  });
+  const revocationLists = lists.map((pem) => new RevocationList(pem));
+  const trust = options.trustStore && {
+    anchors: pemBlocks([contents.ca].flat().join("\n"), "CERTIFICATE").map((pem) => new X509Certificate(pem)),
+    revocationLists,
+    allowsWeakCertificates: false,
+  };
+  return { options, context, trust, revocationLists, cert: String(contents.cert ?? "") };
+}

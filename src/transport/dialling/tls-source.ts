@@ -1,0 +1,131 @@
+import { readFile } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
+import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
+import { pemText } from "../tls/stores/pem.ts";
+import { type ClientTls, openClientTls } from "./client-tls.ts";
+import { TLS_FILES, type TlsConnectionOptions } from "./dial-options.ts";
+
+/** How long a connection waits for new contents before it uses the last good ones. */
+const WAIT_MS = 500;
+/** After this time a read counts as failed, and the next connection starts another. */
+const READ_MS_MAX = 30_000;
+
+const SOURCES = new WeakMap<TlsConnectionOptions, TlsSource>();
+
+/** The keys and certificates for a new connection. @throws Error that says which option cannot be used */
+export function clientTlsOf(options: TlsConnectionOptions): Promise<ClientTls> {
+  const source = SOURCES.get(options) ?? new TlsSource(options);
+  SOURCES.set(options, source);
+  return source.current();
+}
+
+/** Reads a client's TLS files, or calls its function, for each connection, and keeps the last good contents. */
+class TlsSource {
+  readonly #options: TlsConnectionOptions;
+  /** Opening a store is slow on purpose, so equal contents are opened once, even if that fails. */
+  #latest: { readonly contents: TlsConnectionOptions; readonly opened: Promise<ClientTls> } | undefined;
+  #good: ClientTls | undefined;
+  /** Connections that begin together share one read. */
+  #read: { readonly result: Promise<ClientTls>; readonly beganMs: number } | undefined;
+  #reported: string | undefined;
+
+  constructor(options: TlsConnectionOptions) {
+    this.#options = options;
+  }
+
+  async current(): Promise<ClientTls> {
+    if (this.#read !== undefined && performance.now() - this.#read.beganMs > READ_MS_MAX) {
+      this.#read = undefined;
+      this.#report(`reading them has taken more than ${READ_MS_MAX / 1000} s`);
+    }
+    const result = this.#read?.result ?? this.#startRead();
+    if (this.#good === undefined) return result;
+    await new Promise<void>((resolve) => {
+      const timeout = setTimeout(resolve, WAIT_MS);
+      const done = (): void => {
+        clearTimeout(timeout);
+        resolve();
+      };
+      result.then(done, done);
+    });
+    return this.#good;
+  }
+
+  #startRead(): Promise<ClientTls> {
+    const result = contentsOf(this.#options).then((contents) => this.#open(contents));
+    const read = { result, beganMs: performance.now() };
+    this.#read = read;
+    const finish = (record: () => void): void => {
+      // A read that was given up may have older contents than its successor.
+      if (this.#read !== read) return;
+      this.#read = undefined;
+      record();
+    };
+    result.then(
+      (tls) =>
+        finish(() => {
+          this.#good = tls;
+          this.#reported = undefined;
+        }),
+      (error) => finish(() => this.#report(error instanceof Error ? error.message : String(error))),
+    );
+    return result;
+  }
+
+  #open(contents: TlsConnectionOptions): Promise<ClientTls> {
+    if (this.#latest !== undefined && isDeepStrictEqual(contents, this.#latest.contents))
+      return this.#latest.opened;
+    if (this.#good !== undefined) checkComplete(contents);
+    this.#latest = { contents, opened: openClientTls(contents) };
+    return this.#latest.opened;
+  }
+
+  /** Without good contents, the connection fails and names the problem. */
+  #report(problem: string): void {
+    if (this.#good === undefined || problem === this.#reported) return;
+    this.#reported = problem;
+    const message = `the earlier TLS certificates stay in use, because the new ones cannot be used: ${problem}`;
+    if (this.#options.warn === undefined) process.emitWarning(message);
+    else this.#options.warn(message);
+  }
+}
+
+async function contentsOf({ load, warn: _, ...given }: TlsConnectionOptions): Promise<TlsConnectionOptions> {
+  const options: TlsConnectionOptions = { ...given, ...(await load?.()) };
+  const hasKey = (options.key ?? options.keyFile ?? options.cert) !== undefined;
+  const files = hasKey ? options : { ...options, keyFile: options.certFile };
+  const contents: Record<string, unknown> = { ...options };
+  for (const name of TLS_FILES) {
+    const file = files[`${name}File`];
+    if (file === undefined || options[name] !== undefined) continue;
+    const bytes = await readFile(file);
+    // Without `ca`, Node.js would trust the system's CAs.
+    if (bytes.length === 0) throw new Error(`${file} is empty`);
+    contents[name] = PEM_ONLY.includes(name) ? pemOf(file, bytes) : bytes;
+  }
+  return contents;
+}
+
+const PEM_ONLY: readonly string[] = ["ca", "cert", "key"];
+
+function pemOf(file: string, bytes: Uint8Array): string {
+  const text = pemText(bytes);
+  if (text === undefined) throw new Error(`${file} is not in the PEM format`);
+  return text;
+}
+
+/** OpenSSL ignores empty text and some incomplete blocks, so it would accept a file that is still being written. */
+function checkComplete(contents: TlsConnectionOptions): void {
+  for (const name of TLS_FILES) {
+    for (const part of [contents[name] ?? []].flat()) {
+      if (typeof part !== "string" && !(part instanceof Uint8Array)) continue;
+      const text = pemText(Buffer.from(part));
+      const count = (marker: RegExp): number => text?.match(marker)?.length ?? 0;
+      const isCut =
+        text === undefined
+          ? part.length === 0 || PEM_ONLY.includes(name)
+          : count(/-----BEGIN/g) !== count(/-----END [^-\n]+-----/g);
+      if (isCut) throw new Error(`${name} is incomplete`);
+    }
+  }
+}
