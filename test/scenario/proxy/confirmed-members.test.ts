@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { ConfirmedMembers } from "../../../src/proxy/confirmed-members.ts";
 import { startFaultProxy } from "../../../src/testing/index.ts";
@@ -85,4 +87,24 @@ test("another address of a member is confirmed over TLS", async () => {
   members.list([listed]);
   expect(isConfirmed).toBe(false);
   await until("the address is confirmed", () => isConfirmed, DEADLINE_MS);
+});
+
+test("a new list does not confirm an address whose check is still pending", async () => {
+  const checks: Socket[] = [];
+  const stranger = createServer((socket) => checks.push(socket.on("error", () => {}).resume()));
+  await once(stranger.listen(0, "127.0.0.1"), "listening");
+  const listed = { host: "127.0.0.1", port: (stranger.address() as AddressInfo).port };
+  const used: unknown[] = [];
+  const members = new ConfirmedMembers([], {}, new RecordedLog(), (confirmed) => used.push(...confirmed));
+  onTestFinished(() => {
+    members.close();
+    stranger.close();
+  });
+
+  members.list([listed]);
+  members.list([listed]);
+
+  // Both checks fail, and only that of the second list is repeated.
+  await until("a check is repeated", () => checks.length >= 3, DEADLINE_MS);
+  expect(used).toEqual([]);
 });
