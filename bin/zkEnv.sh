@@ -2,6 +2,7 @@
 #
 # Takes `--config DIR` from the front of the caller's words. Reads zookeeper-env.sh and java.env of the configuration
 # directory, and exports what they and the caller have set, because the program behind the scripts reads its environment.
+# Other scripts may source it in any POSIX shell.
 
 if [ $# -gt 1 ] && [ "$1" = --config ]; then
   ZOOCFGDIR=$2
@@ -18,31 +19,48 @@ fi
 ZOOBIN=$ZOOBINDIR
 ZOOKEEPER_PREFIX=$ZOOBINDIR/..
 
+zk_path_of() {
+  if [ -n "${BASH_VERSION-}" ]; then
+    type -P "$1"
+  else
+    zk_path=$(command -v "$1") && [ -f "$zk_path" ] && [ -x "$zk_path" ] && echo "$zk_path"
+  fi
+}
+
 # Cluster scripts use NODE for a host's name or number, and ssh runs them without the PATH of a login shell. A global
 # installation may have Node.js in its prefix.
 zk_node() {
   case $NODE in
-    */*) type -P "$NODE" ;;
-    *) type -P "$NODE" || type -P node || type -P "$ZOOBINDIR/../../../../bin/node" ;;
+    */*) zk_path_of "$NODE" ;;
+    *) zk_path_of "$NODE" || zk_path_of node || zk_path_of "$ZOOBINDIR/../../../../bin/node" ;;
   esac
 }
 
 # Without Node.js, which the file itself may name, only byte order marks, UTF-16 and line endings are converted.
 zk_plain_text() {
   LC_ALL=C tr -d '\000\376\377' <"$1" |
-    LC_ALL=C sed -e $'1s/^\xef\xbb\xbf//' -e $'s/\r$//' -e s/BASH_SOURCE/zk_source/g | LC_ALL=C tr '\r' '\n'
+    LC_ALL=C sed -e "$(printf '1s/^\357\273\277//;s/\r$//')" -e s/BASH_SOURCE/zk_source/g | LC_ALL=C tr '\r' '\n'
+}
+
+# Within a function, the file's `return` ends only the file.
+zk_run_plain_text() {
+  eval "$(zk_plain_text "$zk_source")"
 }
 
 # Prints the command that runs $zk_source. For all but plain ASCII, the program decides, as it does for `check`.
 zk_source_command() {
   if [ -z "$(LC_ALL=C tr -d '\t\n -~' <"$zk_source" | LC_ALL=C tr '\000' x)" ]; then
     echo '. "$zk_source"'
+  elif [ -z "${BASH_VERSION-}" ]; then
+    echo zk_run_plain_text
   else
     "$(zk_node)" "$ZOOBINDIR/../dist/bin/plain-text.js" "$zk_source" 2>/dev/null ||
       echo '. /dev/fd/4 4<<<"$(zk_plain_text "$zk_source")"'
   fi
 }
-zk_options=${-//[^eu]/} zk_ifs=${IFS-$' \t\n'}
+zk_options= zk_ifs=${IFS-$(printf ' \n\t')}
+case $- in *e*) zk_options=e ;; esac
+case $- in *u*) zk_options=${zk_options}u ;; esac
 for zk_source in "$ZOOCFGDIR/zookeeper-env.sh" "$ZOOCFGDIR/java.env"; do
   [ -f "$zk_source" ] || continue
   set -a

@@ -5,6 +5,8 @@
 #
 # Everything that has to read the configuration happens in the program, so that it is read in one way only.
 
+# `sh` ignores the first line, and java.env may need bash.
+[ -n "$BASH_VERSION" ] || exec bash "$0" "$@"
 ZOOSCRIPT=$0
 export ZOOSCRIPT
 ZOOBINDIR=$(cd "$(dirname "$(readlink -f "$0" || echo "$0")")" && pwd)
