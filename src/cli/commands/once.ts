@@ -1,4 +1,5 @@
 import { wallMs } from "../../base/real-time.ts";
+import type { JobRun } from "../../recipes/scheduling/job-store.ts";
 import { MissedRunError } from "../../recipes/scheduling/missed-run-error.ts";
 import { BEGIN, ScheduledJob, type StartedRun } from "../../recipes/scheduling/scheduled-job.ts";
 import { Deadline } from "../../recipes/shared/deadline.ts";
@@ -7,8 +8,12 @@ import { CliError, CliExit } from "../frame/cli-error.ts";
 import type { Invocation } from "../frame/definition.ts";
 import { checkPath } from "../frame/path-check.ts";
 import { printResult } from "../print/output.ts";
+import type { CommandConnection } from "../session/connection.ts";
 import { withConnection } from "../session/with-session.ts";
-import { HoldExit, type HoldFlags, idOf, runHolding } from "./coordination/run-holding.ts";
+import { connectionTrouble, HoldExit, type HoldFlags, idOf, runHolding } from "./coordination/run-holding.ts";
+
+/** How long a machine that skips a run may take to read its outcome. */
+const LAST_RUN_MS = 5000;
 
 /** The flags of `once`. Times are in seconds. */
 export interface OnceFlags extends HoldFlags {
@@ -16,6 +21,7 @@ export interface OnceFlags extends HoldFlags {
   readonly offset: number;
   readonly wait: number;
   readonly last?: boolean;
+  readonly skipExitCode: number;
 }
 
 /** `menagerie once`. */
@@ -38,7 +44,8 @@ function runIfFirst(invocation: Invocation<OnceFlags>, path: string): Promise<nu
   return withConnection(
     invocation,
     { sessionTimeoutMs: Math.round(flags.sessionTimeout * 1000) },
-    async ({ client }) => {
+    async (connection) => {
+      const { client } = connection;
       const job = new ScheduledJob(client, path, {
         identifier: idOf(flags),
         onSuspended: flags.onSuspended,
@@ -50,33 +57,61 @@ function runIfFirst(invocation: Invocation<OnceFlags>, path: string): Promise<nu
         },
       });
       let run: StartedRun | undefined;
+      let hasStarted = false;
       try {
         const exitCode = await runHolding(
           { ...invocation, variables },
           client,
           `the job ${path}`,
           async (signal) => {
-            const result = await job[BEGIN](dueMs, new Deadline(`the run of ${path}`, { signal }));
-            if (typeof result !== "string") run = result;
-            else if (result !== "claimed")
-              throw new CliError(
-                sentenceOf(new MissedRunError(path, dueMs, result)),
-                HoldExit.notAcquired,
-                "SKIPPED",
-              );
-            return run?.hold;
+            const result = await job[BEGIN](dueMs, new Deadline(`the run of ${path}`, { signal }), true);
+            if (typeof result !== "string") return (run = result).hold;
+            if (result !== "claimed") throw skipError(new MissedRunError(path, dueMs, result), connection);
+            await reportFailure(job, dueMs, invocation, signal);
+            return flags.skipExitCode;
+          },
+          () => {
+            hasStarted = true;
+            run!.confirm();
           },
         );
-        await run?.end(exitCode === 0 ? "succeeded" : "failed", `exit code ${exitCode}`);
+        if (hasStarted) await run!.end(exitCode === 0 ? "succeeded" : "failed", `exit code ${exitCode}`);
         return exitCode;
       } catch (error) {
-        await run?.end("failed", error);
+        if (hasStarted) await run!.end("failed", error);
         throw error;
       } finally {
+        // The command may be missing only on this machine.
+        if (!hasStarted) run?.undo();
         await job.close();
       }
     },
   );
+}
+
+function skipError(error: MissedRunError, connection: CommandConnection): CliError {
+  const cause = error.reason === "unavailable" ? connectionTrouble(connection) : undefined;
+  return new CliError(
+    [sentenceOf(error), ...(cause ? [cause] : [])].join("\n"),
+    HoldExit.notAcquired,
+    "SKIPPED",
+  );
+}
+
+/** Tells somebody who retries a failed run why nothing happens. */
+async function reportFailure(
+  job: ScheduledJob,
+  dueMs: number,
+  { output }: Invocation<OnceFlags>,
+  signal: AbortSignal,
+): Promise<void> {
+  const run = await job.lastRun({ signal, deadlineMs: LAST_RUN_MS }).catch(() => undefined);
+  if (run?.dueMs !== dueMs || (run.outcome !== "failed" && run.outcome !== "lost")) return;
+  output.err(`${printable(`The run of ${job.path} is not repeated: ${describe(run)}`)}\n`);
+}
+
+function describe({ dueMs, outcome, identifier, error }: JobRun): string {
+  return `${new Date(dueMs).toJSON()} ${outcome} on ${identifier}${error ? `: ${error}` : ""}`;
 }
 
 function printLastRun(invocation: Invocation<OnceFlags>, path: string): Promise<number> {
@@ -84,10 +119,7 @@ function printLastRun(invocation: Invocation<OnceFlags>, path: string): Promise<
     const deadlineMs = invocation.flags.wait * 1000;
     await connection.ready(deadlineMs);
     const run = await new ScheduledJob(connection.client, path).lastRun({ deadlineMs });
-    const text =
-      run &&
-      `${new Date(run.dueMs).toJSON()} ${run.outcome} on ${run.identifier}${run.error ? `: ${run.error}` : ""}`;
-    printResult(invocation, { lastRun: run ?? null }, text === undefined ? [] : [printable(text)]);
+    printResult(invocation, { lastRun: run ?? null }, run === undefined ? [] : [printable(describe(run))]);
     return run === undefined ? CliExit.failed : CliExit.ok;
   });
 }

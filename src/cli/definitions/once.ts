@@ -1,7 +1,7 @@
 import type { OnceFlags } from "../commands/once.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { SESSION_FLAGS } from "../frame/flags.ts";
-import { seconds } from "../frame/values.ts";
+import { seconds, wholeNumber } from "../frame/values.ts";
 import { onSuspendedFlag, WAIT_FOR_FLAG } from "./coordination.ts";
 
 /** `menagerie once`. */
@@ -11,9 +11,11 @@ export const once = defineCommand<OnceFlags>({
   summary: "run a scheduled command on one machine of a fleet",
   details:
     "Put the same line into each machine's crontab. The first machine to claim the due time runs your command and returns its exit code. " +
-    "The others print nothing and exit with 0. " +
+    "The others exit with 0, or with --skip-exit-code, and print nothing unless that run has already failed. " +
+    "So put steps that depend on each other into one command, with sh -c. " +
     "If the previous run has not ended, a later one has started, this machine's clock is far ahead, or the ensemble is unavailable, the run is skipped, and the exit code is 75. " +
     "A run whose machine dies is not repeated. " +
+    "A machine whose last run has failed lets the others claim first, and one that cannot start the command leaves the due time to them. " +
     "Your command receives MENAGERIE_DUE_TIME. Its fencing token, signals and the exit code 76 are as for lock.",
   args: [{ syntax: "<path>", description: "the znode of the job; created if missing", complete: "znode" }],
   trailing: { syntax: "[command...]", description: "a program and its arguments", complete: "file" },
@@ -31,6 +33,13 @@ export const once = defineCommand<OnceFlags>({
       parse: seconds(0, 31_622_400),
       default: 0,
     },
+    {
+      syntax: "--skip-exit-code <code>",
+      description:
+        "the exit code if the due time has already been claimed, so that this machine runs nothing",
+      parse: wholeNumber(0, 255),
+      default: 0,
+    },
     { syntax: "--last", description: "only print the last run; exit with 1 if there is none" },
     {
       syntax: "--wait <duration>",
@@ -40,7 +49,8 @@ export const once = defineCommand<OnceFlags>({
     },
     {
       syntax: "--id <name>",
-      description: "the name that is stored with the run (default: host name and process id)",
+      description:
+        "the name that is stored with the run, which should stay the same for each machine (default: host name and process id)",
     },
     {
       syntax: "--session-timeout <duration>",
@@ -61,6 +71,7 @@ export const once = defineCommand<OnceFlags>({
   examples: [
     "menagerie once /jobs/backup -- ./backup.sh",
     "menagerie once /jobs/report --period 1h --offset 55m -- make report",
+    "menagerie once /jobs/backup -- sh -c './backup.sh && ./prune.sh'",
     "menagerie once /jobs/backup --last",
   ],
   run: async (invocation) => (await import("../commands/once.ts")).once(invocation),

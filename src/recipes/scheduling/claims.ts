@@ -27,6 +27,15 @@ export function isEarly(claims: Claims, dueMs: number, ensembleMs: number, lastD
   return lastDueMs <= ensembleMs + SKEW_MS_MAX && ahead.length >= RANGES_MAX / 2;
 }
 
+/**
+ * Whether a claimed due time has run long before its time, and others have run since or are claimed beyond it. That is
+ * the trace of a clock that was fast, and the job pauses for as long as it was.
+ * @param writtenMs when the record last changed, by the ensemble's clock
+ */
+export function hasRunEarly(dueMs: number, writtenMs: number, lastDueMs: number | undefined): boolean {
+  return lastDueMs !== dueMs && writtenMs + SKEW_MS_MAX < dueMs;
+}
+
 /** Returns the start of the gap ahead of the ensemble's clock that {@link withClaim} closes, if it has to close one. */
 export function blockedAfterMs(claims: Claims, dueMs: number, ensembleMs: number): number | undefined {
   const after = withClaim(claims, dueMs, ensembleMs);

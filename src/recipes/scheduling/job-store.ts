@@ -1,4 +1,4 @@
-import { integer, listOf, parts, type Schema, string, typed } from "../../base/arguments/index.ts";
+import { boolean, integer, listOf, parts, type Schema, string, typed } from "../../base/arguments/index.ts";
 import {
   AbortedError,
   type Client,
@@ -17,7 +17,16 @@ import { waitUntil } from "../shared/wakeup.ts";
 import { sendWrite } from "../shared/writes.ts";
 import { ensurePersistent, readIfExists } from "../shared/znode-calls.ts";
 import { textOf } from "../shared/znode-path.ts";
-import { blockedAfterMs, type Claims, isClaimed, isEarly, isSuperseded, withClaim } from "./claims.ts";
+import {
+  blockedAfterMs,
+  type Claims,
+  hasRunEarly,
+  isClaimed,
+  isEarly,
+  isSuperseded,
+  withClaim,
+} from "./claims.ts";
+import { type FailingMachines, handicapOf, waitOf, withResult } from "./failing-machines.ts";
 
 /**
  * The state of a run. `ended` means that its result is not known: it returned after its signal had aborted, or its
@@ -52,6 +61,12 @@ export interface JobRecord {
   readonly run?: JobRun | undefined;
   /** The latest due times whose claims were undone since `run`, for the next run to report. */
   readonly abandoned?: readonly number[] | undefined;
+  // Version 0.6.0 ignores the following, and drops them when it claims.
+  /** The machine of `run`, by a name that outlasts its process. */
+  readonly machine?: string | undefined;
+  readonly failing?: FailingMachines | undefined;
+  /** Whether a machine that may succeed has been due since a failing one last waited. */
+  readonly hasStandby?: boolean | undefined;
 }
 
 /** One machine's attempt to claim a due time. */
@@ -59,10 +74,21 @@ export interface Claim {
   readonly id: string;
   readonly dueMs: number;
   readonly identifier: string;
+  readonly machine: string;
+  /** Whether this process's last run has failed, if it has had one. */
+  readonly hasFailed: boolean | undefined;
+  readonly startWithinMs: number;
   /** The record that the claim replaces. Set once the claim may have been written. */
   replaced?: JobRecord | undefined;
   /** Set if the claim also blocks the due times between this one and the next that is claimed. */
   blockedAfterMs?: number | undefined;
+  /** Set if a fast clock has claimed the due time long ago. */
+  hasRunEarly?: boolean | undefined;
+}
+
+interface Stored {
+  readonly record: JobRecord;
+  readonly stat: Stat;
 }
 
 const range = typed(
@@ -74,6 +100,9 @@ const JOB_RECORD = parts({
   claims: listOf(range, "ranges").required(),
   id: string,
   abandoned: listOf(integer(), "times"),
+  machine: string,
+  failing: listOf(string, "names"),
+  hasStandby: boolean,
   run: parts({ dueMs: integer().required(), identifier: string.required(), outcome: string.required() }),
 }) as Schema<unknown> as Schema<JobRecord>;
 
@@ -86,6 +115,8 @@ export class JobStore {
   readonly #recordPath: string;
   readonly #lockPath: string;
   readonly #skipPath: string;
+  /** The claim after which this process has last waited. It waits only once, or each due time could supersede the last. */
+  #yieldedAfterId: string | undefined;
 
   constructor(client: Client, path: string) {
     this.#client = client;
@@ -96,7 +127,8 @@ export class JobStore {
 
   async claim(claim: Claim, deadline: Deadline): Promise<OwnedZnode | SkipReason> {
     const client = this.#client;
-    const { id, dueMs, identifier } = claim;
+    const { id, dueMs, identifier, machine } = claim;
+    let hasYielded = false;
     let awaitedId: string | undefined;
     let hasCurrentTime = false;
     for (let isFirst = true; ; isFirst = false) {
@@ -113,23 +145,37 @@ export class JobStore {
       const before = record.id === id ? claim.replaced! : record;
       if (isClaimed(before.claims, dueMs)) {
         const isOpen = before.run?.dueMs === dueMs && before.run.outcome === "running";
-        if (!isOpen || before.id === awaitedId || !(await this.#mayBeUndone(before.id, deadline)))
+        if (!isOpen || before.id === awaitedId || !(await this.#mayBeUndone(before.id, deadline))) {
+          claim.hasRunEarly = hasRunEarly(dueMs, stat.mtime, before.run?.dueMs);
+          await this.#noteStandby(claim, stored, deadline);
           return "claimed";
+        }
         awaitedId = before.id;
         continue;
       }
       if (isSuperseded(before.claims, dueMs, stat.mtime)) return "superseded";
       if (before.run !== undefined && isEarly(before.claims, dueMs, stat.mtime, before.run.dueMs)) {
         if (hasCurrentTime) return "early";
-        // Only a write tells the ensemble's time, and the last one may be long ago.
-        await client
-          .set(this.#recordPath, JSON.stringify(record), { ...deadline.options, version: stat.version })
-          .catch(ignoreCode("BADVERSION", "NONODE"));
+        await this.#rewrite(stored, {}, deadline);
         hasCurrentTime = true;
         continue;
       }
+      if (!hasYielded && this.#mustYield(claim, record)) {
+        const result = await this.#yield(claim, stored, deadline);
+        if (result === "early") return result;
+        hasYielded = result === "waited";
+        continue;
+      }
+      const isLost = before.run?.outcome === "running" && before.machine !== undefined;
+      const failing = isLost ? withResult(before.failing, before.machine!, true) : before.failing;
       const run: JobRun = { dueMs, identifier, startedAtMs: Date.now(), outcome: "running" };
-      const after: JobRecord = { id, run, claims: withClaim(before.claims, dueMs, stat.mtime) };
+      const after: JobRecord = {
+        id,
+        run,
+        machine,
+        failing,
+        claims: withClaim(before.claims, dueMs, stat.mtime),
+      };
       claim.blockedAfterMs = blockedAfterMs(before.claims, dueMs, stat.mtime);
       const ops = [
         op.set(this.#recordPath, JSON.stringify(after), { version: stat.version }),
@@ -148,6 +194,50 @@ export class JobStore {
         if (!isCode(error, "BADVERSION", "NONODE")) throw error;
       }
     }
+  }
+
+  #mustYield({ machine, hasFailed }: Claim, { id, run, failing }: JobRecord): boolean {
+    const hasEnded = run !== undefined && run.outcome !== "running";
+    return hasEnded && id !== this.#yieldedAfterId && handicapOf(failing, machine, hasFailed) > 0;
+  }
+
+  /**
+   * Lets the other machines claim first. One that is too far ahead to wait for them leaves them the due time, but only
+   * if they have shown up, because the ensemble's clock may be the wrong one.
+   */
+  async #yield(claim: Claim, stored: Stored, deadline: Deadline): Promise<"waited" | "early" | "changed"> {
+    const { dueMs, machine, hasFailed, startWithinMs } = claim;
+    const { id, run, failing, hasStandby } = stored.record;
+    const nowMs = Math.max(dueMs, Date.now());
+    const written = await this.#rewrite(stored, { hasStandby: undefined }, deadline);
+    if (written === undefined) return "changed";
+    const limitMs = Math.min(startWithinMs, deadline.check(), Math.abs(dueMs - run!.dueMs));
+    const wait = waitOf(handicapOf(failing, machine, hasFailed), nowMs - written.mtime, limitMs);
+    if (wait.isTooFarAhead && hasStandby) return "early";
+    this.#yieldedAfterId = id;
+    await deadline.pause(wait.ms);
+    return "waited";
+  }
+
+  /** Tells the machine that has failed last that it may leave a due time to this one. The skip stands in any case. */
+  async #noteStandby({ machine, hasFailed }: Claim, stored: Stored, deadline: Deadline): Promise<void> {
+    const { failing, hasStandby } = stored.record;
+    if (failing === undefined || hasStandby || (hasFailed !== false && failing.at(-1) === machine)) return;
+    await this.#rewrite(stored, { hasStandby: true }, deadline).catch(() => {});
+  }
+
+  /** Writes the record unless it has changed. Only a write tells the ensemble's time, and the last may be long ago. */
+  async #rewrite(
+    { record, stat }: Stored,
+    change: Partial<JobRecord>,
+    deadline: Deadline,
+  ): Promise<Stat | undefined> {
+    return this.#client
+      .set(this.#recordPath, JSON.stringify({ ...record, ...change }), {
+        ...deadline.options,
+        version: stat.version,
+      })
+      .catch(ignoreCode("BADVERSION", "NONODE"));
   }
 
   /** Tells the other machines that the claim `id` is final. If this write is lost, they only wait for longer. */
@@ -217,10 +307,7 @@ export class JobStore {
     }
   }
 
-  async #readRecord(
-    deadline: Deadline,
-    linearizable = true,
-  ): Promise<{ record: JobRecord; stat: Stat } | undefined> {
+  async #readRecord(deadline: Deadline, linearizable = true): Promise<Stored | undefined> {
     const path = this.#recordPath;
     const found = await this.#client
       .get(path, { ...deadline.options, linearizable })

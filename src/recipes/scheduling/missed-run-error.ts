@@ -8,8 +8,7 @@ const TEXTS: Readonly<Record<MissedRunError["reason"], string>> = {
   unavailable: "was skipped, because the ensemble did not respond in time",
   lost: "may be incomplete, because its session ended before it did",
   abandoned: "was skipped, because the machine that had claimed it gave up before the start",
-  clock:
-    "is among too many claims ahead of the ensemble's clock, so due times after it may be skipped. Check the clocks",
+  clock: "was claimed far ahead of the ensemble's clock, so the job may pause. Check the clocks",
 };
 
 /** A run that this machine has skipped or found lost, which a `ScheduledJob` passes to `onError`. */

@@ -23,11 +23,19 @@ import { ERRORS } from "../shared/report.ts";
 import { awaitCleanup, settlesWithin } from "../shared/shutdown.ts";
 import { settlesSoon } from "../shared/writes.ts";
 import { hexGuid } from "../shared/znode-path.ts";
-import { type Claim, type JobRecord, type JobRun, JobStore, type SkipReason } from "./job-store.ts";
+import { withResult } from "./failing-machines.ts";
+import {
+  type Claim,
+  type JobRecord,
+  type JobRun,
+  JobStore,
+  type RunOutcome,
+  type SkipReason,
+} from "./job-store.ts";
 import { MissedRunError } from "./missed-run-error.ts";
 
 export const SCHEDULED_JOB = options({
-  /** This machine's name in the record of the last run. Default: host name and process id. */
+  /** This machine's name in the record of the last run, and of the machines that fail. Default: host name and process id. */
   identifier: nonEmptyString.defaultText("host name and process id"),
   /** How long a due time waits for the ensemble before it is skipped. Default: 60000. */
   startWithinMs: duration.default(60_000),
@@ -57,6 +65,10 @@ export interface StartedRun {
   end(outcome: "succeeded" | "failed" | "ended", error?: unknown): Promise<void>;
   /** Ends a run whose work will never start, and reports it as skipped. */
   abandon(): Promise<void>;
+  /** Makes a provisional claim final, so that the other machines stop waiting. */
+  confirm(): void;
+  /** Ends a run whose claim is still provisional, and leaves its due time to another machine. */
+  undo(): void;
 }
 
 /** Names the method for schedulers that claim a run in one step, and end it in another. */
@@ -95,6 +107,8 @@ export class ScheduledJob implements AsyncDisposable {
   #current: { readonly dueMs: number; readonly hold: Hold; readonly returned: Promise<void> } | undefined;
   /** The release of the last claim, which may wait for the end of an outage. */
   #released: Promise<void> = Promise.resolve();
+  /** Whether the last run of this object has failed, if it has had one. */
+  #hasFailed: boolean | undefined;
 
   constructor(client: Client, path: string, options: ScheduledJobOptions = {}) {
     checkClientAndPath("ScheduledJob", client, path);
@@ -126,8 +140,11 @@ export class ScheduledJob implements AsyncDisposable {
       : { hasRun: true, value: await perform(run, work) };
   }
 
-  /** @internal The first half of {@link run}, for callers that start the work themselves. */
-  async [BEGIN](dueMs: number, deadline: Deadline): Promise<StartedRun | SkipReason> {
+  /**
+   * @internal The first half of {@link run}, for callers that start the work themselves.
+   * @param isProvisional whether the caller will confirm or undo the claim, because its work may fail to start
+   */
+  async [BEGIN](dueMs: number, deadline: Deadline, isProvisional = false): Promise<StartedRun | SkipReason> {
     const result = await this.#lifecycle.call(deadline, async (limit) => {
       const { signal, deadlineMs } = limit.options;
       // `close` may abort `signal` first, which would hide the caller's reason.
@@ -160,6 +177,7 @@ export class ScheduledJob implements AsyncDisposable {
     });
     if (typeof result === "string" && result !== "claimed")
       this.#lifecycle.report(new MissedRunError(this.path, dueMs, result));
+    if (typeof result !== "string" && !isProvisional) result.confirm();
     return result;
   }
 
@@ -197,9 +215,16 @@ export class ScheduledJob implements AsyncDisposable {
     callDeadline: Deadline,
     isDropped: () => boolean,
   ): Promise<StartedRun | SkipReason> {
-    const { identifier = `${hostname()}:${process.pid}` } = this.#options;
-    const claim: Claim = { id: hexGuid(), dueMs, identifier };
+    const { identifier, startWithinMs } = this.#options;
     const unlock = await this.#claiming.lock(deadline);
+    const claim: Claim = {
+      id: hexGuid(),
+      dueMs,
+      identifier: identifier ?? `${hostname()}:${process.pid}`,
+      machine: identifier ?? hostname(),
+      hasFailed: this.#hasFailed,
+      startWithinMs,
+    };
     let result: Hold | SkipReason | undefined;
     try {
       result = await this.#acquire(claim, deadline);
@@ -208,18 +233,22 @@ export class ScheduledJob implements AsyncDisposable {
         result.detach();
         result = "unavailable";
       }
+      if (claim.hasRunEarly) this.#lifecycle.report(new MissedRunError(this.path, dueMs, "clock"));
       // The skip stands whether or not the dashboard learns of it.
       if (result === "overlap") await this.#store.noteOverlap(claim, deadline).catch(() => {});
       return typeof result === "string" ? result : this.#started(claim, result, callDeadline);
     } finally {
-      const { replaced } = claim;
-      if (replaced !== undefined && !(result instanceof Hold)) {
-        // Other machines may have left the due time to this one, so it must not vanish without a report.
-        const abandoned = [...new Set(replaced.abandoned).add(dueMs)].slice(-ABANDONED_MAX);
-        this.#release(claim, () => ({ ...replaced, abandoned }));
-      }
+      if (!(result instanceof Hold)) this.#undo(claim);
       unlock();
     }
+  }
+
+  #undo(claim: Claim): void {
+    const { replaced, dueMs } = claim;
+    if (replaced === undefined) return;
+    // Other machines may have left the due time to this one, so it must not vanish without a report.
+    const abandoned = [...new Set(replaced.abandoned).add(dueMs)].slice(-ABANDONED_MAX);
+    this.#release(claim, () => ({ ...replaced, abandoned }));
   }
 
   async #acquire(claim: Claim, deadline: Deadline): Promise<Hold | SkipReason> {
@@ -237,27 +266,21 @@ export class ScheduledJob implements AsyncDisposable {
   }
 
   #started(claim: Claim, hold: Hold, deadline: Deadline): StartedRun {
-    this.#store.noteStart(claim.id);
-    const previous = claim.replaced?.run;
-    if (previous?.outcome === "running")
-      this.#lifecycle.report(new MissedRunError(this.path, previous.dueMs, "lost"));
-    for (const dueMs of claim.replaced?.abandoned ?? [])
-      if (dueMs !== claim.dueMs) this.#lifecycle.report(new MissedRunError(this.path, dueMs, "abandoned"));
-    if (claim.blockedAfterMs !== undefined)
-      this.#lifecycle.report(new MissedRunError(this.path, claim.blockedAfterMs, "clock"));
     let onReturned!: () => void;
     this.#current = { dueMs: claim.dueMs, hold, returned: new Promise((resolve) => (onReturned = resolve)) };
-    const end: StartedRun["end"] = async (outcome, cause) => {
-      if (this.#current?.hold !== hold) return;
+    /** Calls `release` and returns true, unless the run has already ended. */
+    const finish = (release: () => void): boolean => {
+      if (this.#current?.hold !== hold) return false;
       this.#current = undefined;
       hold.detach();
-      const result = {
-        outcome,
-        endedAtMs: Date.now(),
-        error: outcome === "failed" ? failureText(cause) : undefined,
-      };
-      this.#release(claim, (record) => ({ ...record, run: { ...record.run!, ...result } }));
+      release();
       onReturned();
+      return true;
+    };
+    const end: StartedRun["end"] = async (outcome, cause) => {
+      // A run that was stopped says nothing about its machine.
+      const isTelling = outcome !== "ended" && hold.isHeld && !(cause instanceof MissedRunError);
+      if (!finish(() => this.#storeOutcome(claim, outcome, cause, isTelling))) return;
       // The work has had its effect, so a deadline only ends the wait.
       await deadline
         .until(awaitCleanup(this.#client, this.#released))
@@ -268,7 +291,35 @@ export class ScheduledJob implements AsyncDisposable {
       this.#lifecycle.report(error);
       return end("failed", error);
     };
-    return { hold, end, abandon };
+    return {
+      hold,
+      end,
+      abandon,
+      confirm: () => this.#confirm(claim),
+      undo: () => void finish(() => this.#undo(claim)),
+    };
+  }
+
+  #confirm({ id, dueMs, replaced, blockedAfterMs }: Claim): void {
+    const report = (missedMs: number, reason: MissedRunError["reason"]): void =>
+      this.#lifecycle.report(new MissedRunError(this.path, missedMs, reason));
+    this.#store.noteStart(id);
+    if (replaced?.run?.outcome === "running") report(replaced.run.dueMs, "lost");
+    for (const missedMs of replaced?.abandoned ?? []) if (missedMs !== dueMs) report(missedMs, "abandoned");
+    if (blockedAfterMs !== undefined) report(blockedAfterMs, "clock");
+  }
+
+  /** @param isTelling whether the outcome shows if work succeeds on this machine */
+  #storeOutcome(claim: Claim, outcome: RunOutcome, cause: unknown, isTelling: boolean): void {
+    const hasFailed = outcome === "failed";
+    const result = { outcome, endedAtMs: Date.now(), error: hasFailed ? failureText(cause) : undefined };
+    if (isTelling) this.#hasFailed = hasFailed;
+    this.#release(claim, (record) => {
+      const failing =
+        isTelling || !hasFailed ? withResult(record.failing, claim.machine, hasFailed) : record.failing;
+      const hasStandby = failing && (hasFailed ? record.hasStandby : true);
+      return { ...record, failing, hasStandby, run: { ...record.run!, ...result } };
+    });
   }
 
   #release({ id }: Claim, change: (record: JobRecord) => JobRecord): void {

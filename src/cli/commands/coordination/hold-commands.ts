@@ -1,4 +1,3 @@
-import type { Client } from "../../../client/client.ts";
 import { AbortedError, DeadlineError } from "../../../client/errors.ts";
 import type { Hold } from "../../../recipes/holds/hold.ts";
 import { Lock } from "../../../recipes/locks/lock.ts";
@@ -7,8 +6,9 @@ import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import { checkPath } from "../../frame/path-check.ts";
 import { printResult } from "../../print/output.ts";
+import type { CommandConnection } from "../../session/connection.ts";
 import { withConnection } from "../../session/with-session.ts";
-import { HoldExit, type HoldFlags, idOf, runHolding } from "./run-holding.ts";
+import { connectionTrouble, HoldExit, type HoldFlags, idOf, runHolding } from "./run-holding.ts";
 
 type HoldKind = "lock" | "election";
 
@@ -34,7 +34,7 @@ export function elect(invocation: Invocation<HoldFlags>): Promise<number> {
 function withLock(
   invocation: Invocation<HoldFlags>,
   kind: HoldKind,
-  work: (lock: Lock, client: Client) => Promise<number>,
+  work: (lock: Lock, connection: CommandConnection) => Promise<number>,
 ): Promise<number> {
   const { args, flags } = invocation;
   const path = checkPath(args[0]!);
@@ -43,19 +43,23 @@ function withLock(
   return withConnection(invocation, { sessionTimeoutMs }, async (connection) => {
     await connection.ready(sessionTimeoutMs);
     const { client } = connection;
-    if (kind === "lock") return work(new Lock(client, path, { data: idOf(flags) }), client);
+    if (kind === "lock") return work(new Lock(client, path, { data: idOf(flags) }), connection);
     const warn = ({ message }: Error): void => invocation.output.err(`Warning: ${message}.\n`);
-    return work(Lock.forElection(client, path, idOf(flags), warn), client);
+    return work(Lock.forElection(client, path, idOf(flags), warn), connection);
   });
 }
 
 function contend(invocation: Invocation<HoldFlags>, kind: HoldKind): Promise<number> {
-  return withLock(invocation, kind, (lock, client) => {
+  return withLock(invocation, kind, (lock, connection) => {
     const subject = `${kind === "lock" ? "the lock" : "the leadership of"} ${lock.path}`;
-    return runHolding(invocation, client, subject, async (signal) => {
+    return runHolding(invocation, connection.client, subject, async (signal) => {
       const hold = await acquire(lock, invocation.flags, signal);
       if (hold !== undefined) return hold;
-      throw new CliError(`Another process holds ${subject}.`, HoldExit.notAcquired, "NOT_ACQUIRED");
+      const trouble = connectionTrouble(connection);
+      const message = trouble
+        ? `Gave up waiting for ${subject}.\n${trouble}`
+        : `Another process holds ${subject}.`;
+      throw new CliError(message, HoldExit.notAcquired, "NOT_ACQUIRED");
     });
   });
 }

@@ -6,7 +6,9 @@ import { printable } from "../../../tools/printable.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
+import { menagerieError } from "../../frame/wording.ts";
 import { printResult } from "../../print/output.ts";
+import type { CommandConnection } from "../../session/connection.ts";
 import {
   exitCodeOfSignal,
   forwardedSignals,
@@ -32,17 +34,22 @@ export function idOf({ id }: HoldFlags): string {
   return id ?? `${hostname()}:${process.pid}`;
 }
 
+/** Says why no server can be reached, or returns undefined while one is connected. */
+export function connectionTrouble(connection: CommandConnection): string | undefined {
+  return connection.state === "connected" ? undefined : menagerieError(connection.lossError())?.message;
+}
+
 /**
  * Runs the user's command for as long as a hold lasts, forwards signals to it, and resolves with its exit code.
  * @param subject names the hold in messages, such as "the lock /locks/deploy"
- * @param acquire resolves with undefined if there is nothing to do
+ * @param acquire resolves with the exit code if there is nothing to do
  * @param onStarted is called if the command's program could be started
  */
 export async function runHolding(
   invocation: Invocation<HoldFlags>,
   client: Client,
   subject: string,
-  acquire: (signal: AbortSignal) => Promise<Hold | undefined>,
+  acquire: (signal: AbortSignal) => Promise<Hold | number>,
   onStarted?: () => void,
 ): Promise<number> {
   const { flags, trailing, variables } = invocation;
@@ -59,10 +66,11 @@ export async function runHolding(
   process.on("SIGTSTP", ignore);
   try {
     const hold = await acquire(interrupt.signal).catch((error) => {
-      if (!interrupt.signal.aborted) throw error;
+      if (interrupt.signal.aborted) return CliExit.failed;
+      throw error;
     });
     if (interrupt.signal.aborted) return exitCodeOfSignal(interrupt.signal.reason);
-    if (!hold) return CliExit.ok;
+    if (typeof hold === "number") return hold;
     if (flags.onSuspended === "grace") hold.setGrace(true);
     const killAfterMs = trailing.length === 0 ? 0 : limitStop(invocation, client, hold);
     const lost = abortOf(hold.signal);

@@ -25,6 +25,10 @@ export default {
         expect((await lastRun(t))!.dueMs).toBe(dueS * 1000);
       }
     },
+    async "--skip-exit-code"(t) {
+      const line = `once ${t.path} --period 365d --skip-exit-code 9 -- true`;
+      expect([(await t.run(line)).code, (await t.run(line)).code]).toEqual([0, 9]);
+    },
     async "--last"(t) {
       await new ScheduledJob(t.zk, t.path, { identifier: "web1" }).run(0, () => {});
       expect(await t.ok(`once ${t.path} --last`)).toBe("1970-01-01T00:00:00.000Z succeeded on web1\n");
