@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import cron from "node-cron";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { op } from "../../../../src/client/index.ts";
 import { CronCoordinator, ScheduledJob, type ScheduledJobOptions } from "../../../../src/recipes/index.ts";
 import { Fleet, gate, type Machine, soon } from "./fleet.ts";
 
@@ -112,6 +113,19 @@ export function jobSuite(address: () => string): void {
     await expect(result).rejects.toMatchObject({ name: "AbortError" });
     a.proxy.heal();
     expect(await rival).toEqual(RAN);
+  });
+
+  test("a run survives a reset connection, and the server commits the write that renews its grace", async () => {
+    const { fleet, a } = await start();
+    const result = await a.job.run(1, async ({ signal }) => {
+      await a.disconnect();
+      a.proxy.heal();
+      await a.zk.when("connected");
+      const before = a.zk.lastZxid;
+      await a.zk.multi([op.check(fleet.path)]);
+      return [signal.aborted, a.zk.lastZxid > before];
+    });
+    expect(result).toEqual({ hasRun: true, value: [false, true] });
   });
 
   test("a run whose session ends is lost, is not repeated, and does not disturb its successor", async () => {
