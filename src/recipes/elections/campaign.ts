@@ -9,12 +9,14 @@ import { abandonOwned, type OwnedZnode, releaseOwned } from "../shared/deletion.
 import { isDenied } from "../shared/denials.ts";
 import type { Lifecycle } from "../shared/lifecycle.ts";
 import { twinError } from "../shared/report.ts";
-import { type Wakeup, waitFor } from "../shared/wakeup.ts";
+import { Wakeup, waitFor } from "../shared/wakeup.ts";
 
 export interface CampaignOptions extends HoldOptions {
   /** The id that the program chose, or undefined for a random one. */
   readonly id: string | undefined;
   readonly kind: Layout | "latch";
+  /** Whether the program would use a term. Once it has released its hold, the candidate competes only while this holds. */
+  readonly isWanted?: () => boolean;
 }
 
 /** How many candidates a new one compares its id with. Comparing with all would make the cost quadratic. */
@@ -37,6 +39,9 @@ export class Campaign {
   #serving: Hold | undefined;
   #place: OwnedZnode | undefined;
   #hasJoined = false;
+  /** Whether the program has released the hold of the last term. */
+  #hasResigned = false;
+  readonly #demand = new Wakeup();
 
   constructor(client: Client, base: string, lifecycle: Lifecycle, options: CampaignOptions) {
     this.id = options.id ?? crypto.randomUUID();
@@ -58,12 +63,18 @@ export class Campaign {
     const lifecycle = this.#lifecycle;
     try {
       for (;;) {
+        while (this.#isResting) await this.#demand.wait(deadline);
         const place = await lifecycle.retry(
           () => this.#elected(deadline),
           deadline,
           (isFromAcl) => lifecycle.isAwaited && (!this.#hasJoined || isFromAcl()),
         );
         deadline.check();
+        // Nobody would use or release this term, so it would block all other candidates.
+        if (this.#isResting) {
+          await this.#leave();
+          continue;
+        }
         const hold = this.#beginTerm(place);
         if (!hold?.isHeld) continue;
         const stopObserving = this.#observeCandidates();
@@ -79,6 +90,15 @@ export class Campaign {
     } finally {
       await this.#leave();
     }
+  }
+
+  /** Call this when `isWanted` may have become true. */
+  notifyDemand(): void {
+    this.#demand.notify();
+  }
+
+  get #isResting(): boolean {
+    return this.#hasResigned && this.#options.isWanted?.() === false;
   }
 
   /** Leaves the election. The leader's signal aborts first, so that its work stops before the next leader starts. */
@@ -103,16 +123,30 @@ export class Campaign {
       return undefined;
     }
     // The program may release the lost term at any time. That must not delete the znode under the new term.
-    this.#hold?.detach();
-    this.#hold = new Hold(this.#client, place, this.#options);
-    this.#hold.watchNow();
-    return this.#hold;
+    this.#detach();
+    const hold = new Hold(this.#client, place, this.#options);
+    this.#hold = hold;
+    this.#hasResigned = false;
+    hold.onReleased = () => {
+      this.#hasResigned = true;
+      // All callers of `lead` and all listeners share a latch's hold, so the others must stop when one releases it.
+      if (this.#options.kind === "latch") hold.abort("closed");
+    };
+    hold.watchNow();
+    return hold;
+  }
+
+  /** Ends the last term's hold, which is not a release by the program. */
+  #detach(): void {
+    if (this.#hold === undefined) return;
+    this.#hold.onReleased = () => {};
+    this.#hold.detach();
   }
 
   async #leave(): Promise<void> {
     const place = this.#place;
     this.#place = undefined;
-    this.#hold?.detach();
+    this.#detach();
     if (place === undefined) return;
     const reportDenial = (error: unknown): void => {
       if (!isDenied(error)) throw error;

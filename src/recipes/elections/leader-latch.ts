@@ -46,12 +46,19 @@ export class LeaderLatch implements AsyncDisposable {
   readonly #lifecycle: Lifecycle;
   readonly #campaign: Campaign;
   readonly #events = new Emitter<LeaderEvent>();
+  #pendingLeads = 0;
 
   constructor(client: Client, path: string, options: LeaderLatchOptions = {}) {
     checkClientAndPath("LeaderLatch", client, path);
     const { id, onSuspended, onError, onWarning } = LEADER_LATCH.read(options, "LeaderLatch");
     this.#lifecycle = new Lifecycle(client, `the leader latch of ${path}`, { onError, onWarning });
-    this.#campaign = new Campaign(client, path, this.#lifecycle, { id, onSuspended, kind: "latch" });
+    const isWanted = (): boolean => this.#pendingLeads > 0 || this.#events.hasListeners;
+    this.#campaign = new Campaign(client, path, this.#lifecycle, {
+      id,
+      onSuspended,
+      kind: "latch",
+      isWanted,
+    });
     this.path = path;
     this.id = this.#campaign.id;
   }
@@ -77,21 +84,27 @@ export class LeaderLatch implements AsyncDisposable {
 
   /** Calls `listener` when leadership is gained or lost. Returns a function that removes the listener. */
   on(listener: (event: LeaderEvent) => void): () => void {
+    this.#campaign.notifyDemand();
     return this.#events.on(listener);
   }
 
   /**
    * Resolves with the {@link Hold} once this process is the leader. If the election fails or the client ends, rejects
-   * with that error. Releasing the hold resigns: the latch rejoins at the end of the queue.
+   * with that error. Releasing the hold resigns. The latch then competes again, from the end of the queue, only while a
+   * call of `lead` waits or it has a listener.
    * @throws MisuseError if the latch was closed
    */
   async lead(options: WaitOptions = {}): Promise<Hold> {
     const deadline = startDeadline("the leadership", options, "LeaderLatch.lead");
+    this.#pendingLeads++;
+    this.#campaign.notifyDemand();
     try {
       return await this.#lifecycle.waitFor(() => this.#campaign.hold, deadline);
     } catch (error) {
       const isClosed = error instanceof ClosedError && this.#lifecycle.state === "closed";
       throw isClosed ? new MisuseError("the leader latch was closed") : error;
+    } finally {
+      this.#pendingLeads--;
     }
   }
 
@@ -110,8 +123,6 @@ export class LeaderLatch implements AsyncDisposable {
   }
 
   async #serve(hold: Hold): Promise<"continue"> {
-    // All callers of `lead` and all listeners share the hold, so the others must stop when one of them releases it.
-    hold.onReleased = () => hold.abort("closed");
     this.#events.emit({ type: "lead", hold });
     this.#lifecycle.notify();
     if (!hold.signal.aborted) await new Promise((resolve) => hold.signal.addEventListener("abort", resolve));
