@@ -35,6 +35,11 @@ export class CollisionBackoff {
     if (this.#startedMs > this.#resumeMs + 4 * DELAY_MS_MAX) this.#delayMs = 0;
   }
 
+  /** Makes the next delay as short as the first. */
+  reset(): void {
+    this.#delayMs = 0;
+  }
+
   succeeded(): void {
     this.#delayMs *= DECAY;
   }

@@ -46,7 +46,10 @@ export function retryConflicts<T>(
       backoff.started();
       const result = await attempt(rivals.onRead);
       if (result !== undefined) return result;
-      backoff.collided(rivals.afterConflict());
+      const count = rivals.afterConflict();
+      // A rival that updates in a loop never backs off, so a growing delay would starve this call.
+      if (rivals.areFew) backoff.reset();
+      backoff.collided(count);
       await backoff.wait(deadline, () => delaysLimitedCall() || client.state === "closed");
     }
   });

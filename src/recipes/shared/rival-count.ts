@@ -3,6 +3,7 @@ import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
 
 /** A single update of a rival then causes a wait of half a second at most. */
 const RIVALS_PER_UPDATE_MAX = 60;
+const FEW_WRITES = 4;
 
 /**
  * Estimates how many clients are ahead of one optimistic update. A failed write takes a zxid too, so each rival is among
@@ -25,6 +26,11 @@ export class RivalCount {
     this.#updatesBefore ??= updates;
     this.#updatesSince = updates - this.#updatesBefore;
   };
+
+  /** Whether so few clients compete that frequent attempts cost little. */
+  get areFew(): boolean {
+    return this.#writesMax <= FEW_WRITES;
+  }
 
   afterConflict(): number {
     const { lastZxid } = this.#client;

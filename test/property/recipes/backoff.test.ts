@@ -52,3 +52,17 @@ scenario("closing the client ends the backoff of an add", async (a, b) => {
   await a.zk.close();
   expect([await within(a, 1000, added), a.timers.size]).toEqual(["ok", 0]);
 });
+
+scenario("a counter that others update in a loop lets no call wait for long", async (a, b) => {
+  let longestMs = 0;
+  const loop = async ({ recipes, zk }: Process): Promise<void> => {
+    const counter = new recipes.Counter(zk, P);
+    while (a.nowMs < 10_000) {
+      const startMs = a.nowMs;
+      await counter.add(1);
+      longestMs = Math.max(longestMs, a.nowMs - startMs);
+    }
+  };
+  await Promise.all([a, b].map(loop));
+  expect(longestMs).toBeLessThan(500);
+});
