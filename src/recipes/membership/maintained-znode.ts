@@ -1,39 +1,23 @@
-import type { ACL, CallOptions, Client, Data, Stat, Zxid } from "../../client/index.ts";
+import type { CallOptions, Client, Data, Stat, Zxid } from "../../client/index.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import type { Lifecycle } from "../shared/lifecycle.ts";
 import { isEnded, isSession, isSessionExpired } from "../shared/retry.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import { type KnownZnode, writeTo } from "../shared/writes.ts";
-import { PathOwner } from "./path-owner.ts";
+import { type MaintainedZnodeOptions, PathOwner, type ZnodeUser } from "./path-owner.ts";
 import { WantedData } from "./wanted-data.ts";
 
-export interface MaintainedZnodeOptions {
-  readonly mode: "ephemeral" | "persistent";
-  readonly data: Data;
-  /** Whether the program gave the data. The default must not erase what an existing znode holds. */
-  readonly hasData: boolean;
-  readonly acl: readonly ACL[] | undefined;
-  readonly onForeign: "wait" | "replace";
-  readonly onClose: "delete" | "leave";
-}
-
 /** One `PersistentNode`'s handle on the {@link PathOwner} of its path. */
-export class MaintainedZnode {
+export class MaintainedZnode implements ZnodeUser {
   readonly lifecycle: Lifecycle;
   readonly options: MaintainedZnodeOptions;
   readonly data: WantedData;
   readonly wakeup: Wakeup = new Wakeup();
-  /** Whether the data is only the initial value of a znode that outlasts `close`, and so replaces nothing. */
   isDataInitial = false;
-
-  // What the owner has recorded for this handle.
   hasExisted = false;
-  /** Whether the start may have replaced a znode or its data, or created a znode that it cannot delete. */
   isIrreversible = false;
-  /** The first znode of another session that this run found, and the last one that was reported. */
   firstForeignZxid: Zxid | undefined;
   reportedZxid: Zxid | undefined;
-
   readonly #client: Client;
   readonly #path: string;
   /** The latest run. Its signal is aborted when it is told to stop, which is before it has left its owner. */

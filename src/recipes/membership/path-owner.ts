@@ -1,16 +1,55 @@
 import { invariant } from "../../base/invariant.ts";
-import { type Client, type Data, MisuseError, op, type Stat } from "../../client/index.ts";
+import {
+  type ACL,
+  type Client,
+  type Data,
+  MisuseError,
+  op,
+  type Stat,
+  type Zxid,
+} from "../../client/index.ts";
 import { ignoreCode, isCode } from "../../protocol/is-code.ts";
 import { inTurn } from "../shared/conflicts.ts";
 import { Deadline } from "../shared/deadline.ts";
 import { deleteZnode } from "../shared/deletion.ts";
+import type { Lifecycle } from "../shared/lifecycle.ts";
 import { PathMap } from "../shared/path-map.ts";
 import { sharedIdentityError, twinError } from "../shared/report.ts";
 import { outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
+import type { Wakeup } from "../shared/wakeup.ts";
 import type { KnownZnode } from "../shared/writes.ts";
 import { readStat } from "../shared/znode-calls.ts";
-import type { MaintainedZnode } from "./maintained-znode.ts";
-import { includesData } from "./wanted-data.ts";
+import { includesData, type WantedData } from "./wanted-data.ts";
+
+export interface MaintainedZnodeOptions {
+  readonly mode: "ephemeral" | "persistent";
+  readonly data: Data;
+  /** Whether the program gave the data. The default must not erase what an existing znode holds. */
+  readonly hasData: boolean;
+  readonly acl: readonly ACL[] | undefined;
+  readonly onForeign: "wait" | "replace";
+  readonly onClose: "delete" | "leave";
+}
+
+/** One object that maintains the znode. The owner keeps the writable fields up to date. */
+export interface ZnodeUser {
+  readonly lifecycle: Lifecycle;
+  readonly options: MaintainedZnodeOptions;
+  readonly data: WantedData;
+  readonly wakeup: Wakeup;
+  readonly isRunning: boolean;
+  readonly outlastsClose: boolean;
+  readonly replacesData: boolean;
+  /** Whether the data is only the initial value of a znode that outlasts `close`, and so replaces nothing. */
+  readonly isDataInitial: boolean;
+  hasExisted: boolean;
+  /** Whether the start may have replaced a znode or its data, or created a znode that it cannot delete. */
+  isIrreversible: boolean;
+  /** The first znode of another session that this run found, and the last one that was reported. */
+  firstForeignZxid: Zxid | undefined;
+  reportedZxid: Zxid | undefined;
+  isForeign(stat: Stat): boolean;
+}
 
 /**
  * - `absent`: no znode is known.
@@ -29,7 +68,7 @@ const NEXT: Readonly<Record<OwnerState, readonly OwnerState[]>> = {
   unconfirmed: ["absent", "foreign", "present"],
 };
 
-type Mode = "ephemeral" | "persistent";
+type Mode = MaintainedZnodeOptions["mode"];
 
 /** The two modes want different znodes, so they compete for a path as two processes do. */
 const OWNERS = { ephemeral: new PathMap<PathOwner>(), persistent: new PathMap<PathOwner>() };
@@ -43,9 +82,9 @@ export class PathOwner {
   readonly #path: string;
   readonly #mode: Mode;
   /** Oldest first. */
-  readonly #users: MaintainedZnode[] = [];
+  readonly #users: ZnodeUser[] = [];
   /** The users whose data the znode may lack. */
-  readonly #unwritten = new Set<MaintainedZnode>();
+  readonly #unwritten = new Set<ZnodeUser>();
   #state: OwnerState = "absent";
   /** The last znode that was ours. */
   #last: KnownZnode | undefined;
@@ -60,7 +99,7 @@ export class PathOwner {
   }
 
   /** Adds a user to the path's owner, and returns that owner. */
-  static join(client: Client, path: string, user: MaintainedZnode): PathOwner {
+  static join(client: Client, path: string, user: ZnodeUser): PathOwner {
     const { mode } = user.options;
     const owner = OWNERS[mode].getOrCreate(client, path, () => new PathOwner(client, path, mode));
     invariant(!owner.#users.includes(user), "a handle joins once");
@@ -91,7 +130,7 @@ export class PathOwner {
   }
 
   /** Creates the znode if needed and watches it. Ends without a znode if another session owns the path. */
-  ensure(user: MaintainedZnode, deadline: Deadline): Promise<void> {
+  ensure(user: ZnodeUser, deadline: Deadline): Promise<void> {
     // Taking turns also keeps an earlier owner's removal from deleting the znode after this one has adopted it.
     return inTurn(this.#client, this.#path, deadline, async () => {
       invariant(this.#users.includes(user), "only a user ensures the znode");
@@ -108,7 +147,7 @@ export class PathOwner {
   }
 
   /** Removes a user. Returns whether it was the last one, and leaves something to {@link remove}. */
-  leave(user: MaintainedZnode): boolean {
+  leave(user: ZnodeUser): boolean {
     const users = this.#users;
     invariant(users.includes(user), "a handle leaves once");
     const wasNewest = users.at(-1) === user;
@@ -131,7 +170,7 @@ export class PathOwner {
   }
 
   /** Deletes the znode after the last `user` has left. After a failure, another call tries again. */
-  remove(user: MaintainedZnode): Promise<void> {
+  remove(user: ZnodeUser): Promise<void> {
     invariant(this.#users.length === 0, "the znode stays while it has a user");
     const deadline = new Deadline(`removing ${this.#path}`);
     this.#removal ??= inTurn(this.#client, this.#path, deadline, () => this.#remove(user, deadline)).catch(
@@ -151,7 +190,7 @@ export class PathOwner {
     this.#state = state;
   }
 
-  async #adopt(user: MaintainedZnode, stat: Stat, deadline: Deadline): Promise<void> {
+  async #adopt(user: ZnodeUser, stat: Stat, deadline: Deadline): Promise<void> {
     deadline.check();
     this.#created = undefined;
     this.#last = { path: this.#path, stat };
@@ -175,7 +214,7 @@ export class PathOwner {
    * Only the znode found at the start is replaced, or our own from an earlier session. Two processes that always
    * replaced each other would write without end.
    */
-  #mayReplace(user: MaintainedZnode, { czxid }: Stat): boolean {
+  #mayReplace(user: ZnodeUser, { czxid }: Stat): boolean {
     const wasOurs = czxid === this.#last?.stat.czxid;
     if (!user.hasExisted) user.firstForeignZxid ??= czxid;
     if (user.options.onForeign === "replace" && (wasOurs || czxid === user.firstForeignZxid)) return true;
@@ -186,7 +225,7 @@ export class PathOwner {
   }
 
   /** The caller reads the path again afterwards, which also shows what a lost reply or another client has done. */
-  async #create(user: MaintainedZnode, replaces: boolean, deadline: Deadline): Promise<void> {
+  async #create(user: ZnodeUser, replaces: boolean, deadline: Deadline): Promise<void> {
     const path = this.#path;
     const { options } = deadline;
     const znode = { data: this.#users.at(-1)!.data.toSend(), mode: this.#mode, acl: user.options.acl };
@@ -206,7 +245,7 @@ export class PathOwner {
   }
 
   /** Gives the znode the newest user's data, or undoes a rejected update. Resolves with false if it must be read again. */
-  async #writeData(user: MaintainedZnode, { version }: Stat, deadline: Deadline): Promise<boolean> {
+  async #writeData(user: ZnodeUser, { version }: Stat, deadline: Deadline): Promise<boolean> {
     // Other processes may write to a persistent znode, so an undo could overwrite their data.
     const rejected = this.#mode === "ephemeral" ? [...user.data.rejected] : [];
     if (user !== this.#users.at(-1) || (!this.#unwritten.has(user) && rejected.length === 0)) return true;
@@ -230,7 +269,7 @@ export class PathOwner {
     return !this.#unwritten.has(user);
   }
 
-  #noteSent(user: MaintainedZnode, data: Data): void {
+  #noteSent(user: ZnodeUser, data: Data): void {
     if (data === user.data.newest) this.#unwritten.delete(user);
     else this.#unwritten.add(user);
   }
@@ -244,7 +283,7 @@ export class PathOwner {
    * After an unanswered create, a persistent znode counts as ours only if it is exactly what we sent. If a twin has made
    * it, no data is lost, and the twin creates it again. After an answered create, `close` deletes it whatever it holds.
    */
-  async #remove(user: MaintainedZnode, deadline: Deadline): Promise<void> {
+  async #remove(user: ZnodeUser, deadline: Deadline): Promise<void> {
     const [client, path, last, created] = [this.#client, this.#path, this.#last, this.#created];
     const deleteLast = async (): Promise<undefined> =>
       void (await deleteZnode(client, { path, stat: last!.stat }, { isCurrent: false }, deadline));
