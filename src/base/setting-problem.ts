@@ -1,6 +1,7 @@
 /** A client failure that a setting can resolve. The library and each program have their own names for the settings. */
 export type SettingProblem =
   | { readonly code: "HANDSHAKE_REJECTED" | "TLS_EXPECTED" | "LOGIN_REQUIRED" | "NO_SASL_TOKEN" }
+  | { readonly code: "TOO_MANY_CALLS"; readonly limit: number }
   | { readonly code: "REPLY_TOO_LARGE"; readonly bytes: number; readonly limitBytes: number }
   | {
       readonly code: "REQUEST_TOO_LARGE";
@@ -57,6 +58,8 @@ export function problemText(problem: SettingProblem, advice: SettingAdvice): str
       return `the server serves authenticated clients only (SESSIONCLOSEDREQUIRESASLAUTH): ${advice.logIn}`;
     case "NO_SASL_TOKEN":
       return `the server does not do SASL, or it has refused the login: see its log, or ${advice.omitSasl}`;
+    case "TOO_MANY_CALLS":
+      return `too many calls are pending (pendingCallsMax is ${problem.limit}): await some`;
     case "REPLY_TOO_LARGE":
       return `announced a frame of ${problem.bytes} bytes; ${advice.raiseReplyLimit(problem.bytes, problem.limitBytes)}, or check that this is a ZooKeeper server`;
     case "REQUEST_TOO_LARGE":

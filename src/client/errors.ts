@@ -179,6 +179,11 @@ export function isConnectionLost(error: unknown): boolean {
   return error instanceof ConnectionError && error.kind === "lost";
 }
 
+/** The same, unless the reply to this very read was too large, and would break the next connection too. @internal */
+export function isWorthRereading(error: unknown): boolean {
+  return isConnectionLost(error) && (error as ConnectionError).retryable;
+}
+
 /** The session has expired and its ephemeral znodes are gone. Calls waiting for a connection reject with this. */
 export class SessionExpiredError extends ZooKeeperError {
   static {

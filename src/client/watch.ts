@@ -5,6 +5,8 @@ import type { GapEvent, WatchEvent } from "./types.ts";
 /** The maximum number of events buffered for a slow consumer. On overflow they are replaced by one gap event. */
 const EVENTS_MAX = 10_000;
 
+type EndCause = "removed" | "viewClosed";
+
 /**
  * A persistent watch. Consume its events with `for await`, with callbacks, or both. The watch survives reconnects and
  * session expiry, and delivers a {@link GapEvent} whenever events may have been missed. It ends when you call `close`,
@@ -22,6 +24,8 @@ export class Watch implements AsyncIterable<WatchEvent | GapEvent>, AsyncDisposa
 
   /** The path that is watched. */
   readonly path: string;
+  /** @internal Called if a call other than `close` ends the watch while its client continues. */
+  onEnded: ((cause: EndCause) => void) | undefined;
   readonly #callbacks = new Set<(event: WatchEvent | GapEvent) => void>();
   readonly #events: (WatchEvent | GapEvent)[] = [];
   readonly #readers: ((result: IteratorResult<WatchEvent | GapEvent, undefined>) => void)[] = [];
@@ -94,11 +98,12 @@ export class Watch implements AsyncIterable<WatchEvent | GapEvent>, AsyncDisposa
   }
 
   /** @internal */
-  end(): void {
+  end(cause?: EndCause): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#unregister?.();
     for (const reader of this.#readers.splice(0)) reader({ done: true, value: undefined });
+    if (cause !== undefined) this.onEnded?.(cause);
   }
 
   #keep(event: WatchEvent | GapEvent): void {

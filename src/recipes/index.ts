@@ -63,7 +63,11 @@ export {
 export type { DeadLetter } from "./queues/dead-letters.ts";
 export type { PutOptions, TakeOptions } from "./queues/item-store.ts";
 export type { Item } from "./queues/item-values.ts";
-export { LockingQueue, type LockingQueuePutOptions } from "./queues/locking-queue.ts";
+export {
+  LockingQueue,
+  type LockingQueueOptions,
+  type LockingQueuePutOptions,
+} from "./queues/locking-queue.ts";
 export { PriorityQueue, type PriorityQueueOptions, Queue, type QueueOptions } from "./queues/queue.ts";
 export type { QueueLayoutName } from "./queues/queue-layout.ts";
 export {

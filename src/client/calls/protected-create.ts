@@ -3,7 +3,14 @@ import type { Rng } from "../../base/ports.ts";
 import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import type { BasicCalls } from "../call-context.ts";
 import { type CallOptions, type CreateOptions, callOptionsOf } from "../call-options.ts";
-import { AbortedError, DeadlineError, isConnectionLost, MisuseError, ZooKeeperError } from "../errors.ts";
+import {
+  AbortedError,
+  DeadlineError,
+  isConnectionLost,
+  isWorthRereading,
+  MisuseError,
+  ZooKeeperError,
+} from "../errors.ts";
 import type { CreateResult } from "../types.ts";
 
 /** The start of Curator's prefix for protected names, `_c_<guid>-`. */
@@ -86,7 +93,7 @@ async function findCreated(
       return stat === null ? undefined : { path, stat, zxid: stat.czxid };
     } catch (error) {
       // The caller needs the outcome of the create, which is still unknown, rather than that of this lookup.
-      if (!isConnectionLost(error))
+      if (!isWorthRereading(error))
         throw error instanceof ZooKeeperError ? error.withOutcome("unknown") : error;
     }
   }

@@ -106,7 +106,7 @@ export class WatchCalls {
     await this.#dispatcher.submit(new Call(OpCode.removeWatches, at, fields), provided);
     // Otherwise the iterators of the removed persistent watches would wait forever.
     for (const [watch, { table, serverPath }] of this.#watches)
-      if (serverPath === at && tables.includes(table)) watch.end();
+      if (serverPath === at && tables.includes(table)) watch.end("removed");
   }
 
   async check(path: string, kind: WatchKind, options?: CallOptions): Promise<boolean> {
@@ -122,6 +122,6 @@ export class WatchCalls {
 
   /** Closes the persistent watches that were added through this object. */
   endOwn(): void {
-    for (const [watch, { owner }] of this.#watches) if (owner === this) watch.end();
+    for (const [watch, { owner }] of this.#watches) if (owner === this) watch.end("viewClosed");
   }
 }

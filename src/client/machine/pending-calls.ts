@@ -174,11 +174,17 @@ export class PendingCalls {
 
   /** Fails all sent calls after a connection loss. Calls that were not sent keep waiting. */
   loseSent(server: string | undefined, { message: cause, problem }: Reason): void {
+    // Replies arrive in order, so the one that is too large belongs to the oldest call.
+    let isCause = problem?.code === "REPLY_TOO_LARGE";
     this.failSent((outcome) => {
-      const what =
-        outcome === "unknown" ? "it may or may not have been executed" : "it was a read and can be retried";
+      const retryable = !isCause || outcome === "unknown";
+      isCause = false;
+      const ofRead = retryable ? "it was a read and can be retried" : "a retry would fail too";
+      const what = outcome === "unknown" ? "it may or may not have been executed" : ofRead;
       const message = `the connection to ${server} was lost before the answer (${cause}): ${what}`;
-      return new ConnectionError("lost", message, { server, outcome }).withProblem(problem);
+      return Object.assign(new ConnectionError("lost", message, { server, outcome }), {
+        retryable,
+      }).withProblem(problem);
     });
   }
 

@@ -72,8 +72,11 @@ export class RequestFlow {
 
   submit(call: Call, canSend: boolean, nowMs: number): void {
     if (!this.calls.hasRoom(this.#options.pendingCallsMax)) {
-      const limit = `pendingCallsMax is ${this.#options.pendingCallsMax}`;
-      this.calls.fail(call, new MisuseError(`too many calls are pending (${limit}): await some`));
+      const { message, problem } = reasonFor({
+        code: "TOO_MANY_CALLS",
+        limit: this.#options.pendingCallsMax,
+      });
+      this.calls.fail(call, new MisuseError(message).withProblem(problem));
       return;
     }
     this.watches.prepare(call);

@@ -5,7 +5,7 @@ import type { BasicCalls, CallContext } from "../call-context.ts";
 import type { CallOptions } from "../call-options.ts";
 import { asCall, attributeError } from "../call-site.ts";
 import { withChroot } from "../client-paths.ts";
-import { AbortedError, DeadlineError, isConnectionLost } from "../errors.ts";
+import { AbortedError, DeadlineError, isWorthRereading } from "../errors.ts";
 import type { GetResult } from "../types.ts";
 import type { Turn } from "./update-turns.ts";
 
@@ -91,7 +91,7 @@ async function read(
       return await client.get(path, limits());
     } catch (error) {
       if (mayBeMissing && isCode(error, "NONODE")) return undefined;
-      if (!isConnectionLost(error)) throw error;
+      if (!isWorthRereading(error)) throw error;
     }
   }
 }

@@ -6,7 +6,7 @@ import { Wakeup } from "../shared/wakeup.ts";
 import { readStat } from "../shared/znode-calls.ts";
 import { DelayedJobs, type DueJob } from "./delayed-jobs.ts";
 import { lockingPaths } from "./lock-item.ts";
-import { type Claimer, QueueConsumer } from "./queue-consumer.ts";
+import { type Batch, QueueConsumer } from "./queue-consumer.ts";
 import { kazooQueue } from "./queue-layout.ts";
 
 /** Entries of one priority are sorted by age, so one read can show that this many precede a delayed job. */
@@ -40,19 +40,22 @@ export class JobIndex {
     this.#delayed = new DelayedJobs(client, childOf(path, "delayed"), notify);
   }
 
-  /** Claims the first due job, if there is one. `claimerOf` is given the path of the locking queue that stores it. */
-  async claim<R>(claimerOf: (queue: string) => Claimer<R>, deadline: Deadline): Promise<R | undefined> {
+  /**
+   * Claims the first due jobs, if there are any. `batchOf` is given the path of the locking queue that stores them.
+   * Delayed jobs are claimed one at a time.
+   */
+  async claim<R>(batchOf: (queue: string) => Batch<R>, deadline: Deadline): Promise<R[] | undefined> {
     for (;;) {
       await this.#delayed.backOff(deadline);
       const isEntryNext = this.#head !== undefined && !(await this.#dueBefore(this.#head, deadline));
       if (isEntryNext || !this.#isHeadCurrent) {
-        const job = await this.#claimEntry(claimerOf(this.#path), deadline);
-        if (job !== undefined) return job;
+        const jobs = await this.#claimEntries(batchOf(this.#path), deadline);
+        if (jobs !== undefined) return jobs;
       }
       const due = await this.#dueBefore(this.#head, deadline);
       if (due !== undefined) {
-        const job = await this.#delayed.claim(due.name, claimerOf(childOf(this.#path, "delayed")));
-        if (job !== undefined) return job;
+        const job = await this.#delayed.claim(due.name, batchOf(childOf(this.#path, "delayed")).claim);
+        if (job !== undefined) return [job];
       } else if (this.#head === undefined) return undefined;
     }
   }
@@ -98,12 +101,12 @@ export class JobIndex {
     return (await readStat(this.#client, path, deadline).catch(ignoreCode("NOAUTH")))?.ctime;
   }
 
-  /** Claims the first entry, or records it as the head if a delayed job precedes it. */
-  async #claimEntry<R>(claimer: Claimer<R>, deadline: Deadline): Promise<R | undefined> {
-    const inOrder: Claimer<R> = async (name, wasSkipped) => {
-      if ((await this.#dueBefore(name, deadline)) === undefined) return claimer(name, wasSkipped);
+  /** Claims the first entries, or records the first as the head if a delayed job precedes it. */
+  async #claimEntries<R>(batch: Batch<R>, deadline: Deadline): Promise<R[] | undefined> {
+    const isDue = async (name: string): Promise<boolean> => {
+      if ((await this.#dueBefore(name, deadline)) === undefined) return true;
       this.#head = name;
-      return "deferred";
+      return false;
     };
     if (this.#watch === undefined) {
       const wakeup = new Wakeup(() => {
@@ -115,9 +118,9 @@ export class JobIndex {
     this.#head = undefined;
     this.#isHeadCurrent = true;
     try {
-      const job = await this.#entries.claim(inOrder, deadline, this.#watch.wakeup);
-      if (job !== undefined) this.#forgetHead();
-      return job;
+      const jobs = await this.#entries.claimBatch({ ...batch, isDue }, deadline, this.#watch.wakeup);
+      if (jobs !== undefined) this.#forgetHead();
+      return jobs;
     } catch (error) {
       this.#forgetHead();
       throw error;

@@ -8,6 +8,7 @@ import {
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
 import { ZXID_ZERO } from "../../protocol/zxid.ts";
+import type { HoldOptions } from "../holds/hold.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import type { ErrorSink } from "../shared/report.ts";
 import { ValueFormat, type ValueOptions } from "../shared/value-format.ts";
@@ -16,7 +17,7 @@ import { readStat, readZnode } from "../shared/znode-calls.ts";
 import { InvalidItems } from "./item-values.ts";
 import { JobIndex } from "./job-index.ts";
 import { lockItem, lockingPaths } from "./lock-item.ts";
-import type { Claimer } from "./queue-consumer.ts";
+import type { Batch, Claimer } from "./queue-consumer.ts";
 import type { TakenItem } from "./taken-item.ts";
 
 /** A locked job, with its value or with the error that makes it a dead letter. */
@@ -33,6 +34,7 @@ export class JobSource<T> {
   readonly #path: string;
   readonly #format: ValueFormat<T>;
   readonly #onInvalid: InvalidJobPolicy;
+  readonly #hold: HoldOptions;
   readonly #invalid: InvalidItems;
   readonly #index: JobIndex;
   readonly #changed = new Wakeup();
@@ -46,7 +48,9 @@ export class JobSource<T> {
     path: string,
     options: ValueOptions<T> & ErrorSink,
     onInvalid: InvalidJobPolicy,
+    hold: HoldOptions,
   ) {
+    this.#hold = hold;
     this.#client = client;
     this.#path = path;
     this.#format = new ValueFormat(options);
@@ -55,10 +59,16 @@ export class JobSource<T> {
     this.#index = new JobIndex(client, path, this.#changed.notify);
   }
 
-  async take(deadline: Deadline): Promise<TakenJob<T>> {
+  /** Waits for a job, and locks up to `slots.size()` of the first ones together. */
+  async take(slots: Pick<Batch<never>, "size" | "isParallel">, deadline: Deadline): Promise<TakenJob<T>[]> {
+    const batchOf = (queue: string): Batch<TakenJob<T>> => ({
+      ...slots,
+      claim: this.#claimer(queue, () => slots.size() > 1, deadline),
+      release: (job) => job.release(),
+    });
     for (;;) {
-      const job = await this.#index.claim((queue) => this.#claimer(queue, deadline), deadline);
-      if (job !== undefined) return job;
+      const jobs = await this.#index.claim(batchOf, deadline);
+      if (jobs !== undefined) return jobs;
       if (this.#onInvalid !== "wait" || this.#rejectedZxid <= this.#abandonedZxid)
         await this.#changed.wait(deadline);
       else if (await this.#staysIdle(deadline)) {
@@ -92,13 +102,15 @@ export class JobSource<T> {
     return isIdle;
   }
 
-  #claimer(queue: string, deadline: Deadline): Claimer<TakenJob<T>> {
+  #claimer(queue: string, readsAhead: () => boolean, deadline: Deadline): Claimer<TakenJob<T>> {
     const paths = lockingPaths(queue);
     return async (name, wasSkipped) => {
       const locking = {
         ...paths,
         decodesFirst: this.#onInvalid !== "dead" || wasSkipped,
         decode: this.#decode,
+        readsAhead: readsAhead(),
+        hold: this.#hold,
       };
       try {
         return await lockItem(this.#client, locking, name, deadline);

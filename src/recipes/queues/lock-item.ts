@@ -1,10 +1,11 @@
 import type { Client, GetResult } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
+import type { HoldOptions } from "../holds/hold.ts";
 import { tryCreateOwned } from "../holds/owned-znode.ts";
 import type { Deadline } from "../shared/deadline.ts";
 import { type OwnedZnode, releaseOwned } from "../shared/deletion.ts";
-import { isSessionRenewed, retry } from "../shared/retry.ts";
+import { isSessionRenewed, retry, retryOverload } from "../shared/retry.ts";
 import { hexGuid } from "../shared/znode-path.ts";
 import type { Claim } from "./queue-consumer.ts";
 import { TakenItem } from "./taken-item.ts";
@@ -20,6 +21,9 @@ export interface ItemLocking<T> {
   readonly locks: string;
   /** Set if an item may be skipped. Locking and unlocking such an item would wake every consumer, again and again. */
   readonly decodesFirst: boolean;
+  /** Sends the read together with the lock. That saves a round trip, but wastes the read if the item is taken. */
+  readonly readsAhead?: boolean;
+  readonly hold: HoldOptions;
   /** Resolves with the value as the only element, or with undefined to skip the item. */
   readonly decode: (path: string, stored: GetResult) => Promise<readonly T[] | undefined>;
 }
@@ -27,7 +31,7 @@ export interface ItemLocking<T> {
 /** Locks and reads an item in the layout of kazoo's LockingQueue. */
 export async function lockItem<T>(
   client: Client,
-  { items, locks, decodesFirst, decode }: ItemLocking<T>,
+  { items, locks, decodesFirst, readsAhead, hold, decode }: ItemLocking<T>,
   name: string,
   deadline: Deadline,
 ): Promise<Claim<TakenItem<T>>> {
@@ -40,13 +44,20 @@ export async function lockItem<T>(
     const early = decodesFirst ? await read() : undefined;
     let values = early && (await deadline.until(decode(path, early)));
     if (early !== undefined && values === undefined) return "skipped";
-    lock = await tryCreateOwned(client, childOf(locks, name), hexGuid(), deadline);
+    let ahead: Promise<GetResult | undefined> | undefined;
+    lock = await retryOverload(() => {
+      const call = { ...deadline.options, retry: false };
+      const locked = tryCreateOwned(client, childOf(locks, name), hexGuid(), deadline);
+      // A connection loss that makes the create repeat also fails this read, so its result always follows the lock.
+      if (readsAhead) ahead = client.get(path, call).catch(() => undefined);
+      return locked;
+    }, deadline);
     if (lock === undefined) return "missed";
-    const stored = await read();
+    const stored = (await ahead) ?? (await read());
     if (stored.stat.mzxid !== early?.stat.mzxid) values = await deadline.until(decode(path, stored));
     if (values !== undefined) {
       const entry = { path, data: stored.data ?? new Uint8Array(0), value: values[0]!, stat: stored.stat };
-      return { item: new TakenItem(client, entry, lock) };
+      return { item: new TakenItem(client, entry, lock, hold) };
     }
     await unlock(lock);
     return "skipped";

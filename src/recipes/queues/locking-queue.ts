@@ -1,5 +1,6 @@
-import { type OptionsOf, options } from "../../base/arguments/index.ts";
+import { lenient, type OptionsOf, options } from "../../base/arguments/index.ts";
 import type { Client } from "../../client/index.ts";
+import { type HoldOptions, onSuspended } from "../holds/hold.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
@@ -16,6 +17,17 @@ import { type ItemLocking, lockItem, lockingPaths } from "./lock-item.ts";
 import { QueueConsumer } from "./queue-consumer.ts";
 import { KAZOO_PRIORITY, kazooPriorities, kazooQueue } from "./queue-layout.ts";
 import type { TakenItem } from "./taken-item.ts";
+
+export const ITEM_LOCK = options({
+  /** What a broken connection does to the lock of an item, as for a `Lock`. Default: "stop". */
+  onSuspended: lenient(onSuspended.defaultText('"stop"')),
+});
+
+export const LOCKING_QUEUE = options({ ...OPTIONAL_VALUES.fields, ...ITEM_LOCK.fields });
+/** Options for {@link LockingQueue}. */
+export interface LockingQueueOptions<T = Uint8Array, Input = Uninferred<T>>
+  extends ValueOptions<T, Input>,
+    HoldOptions {}
 
 export const LOCKING_QUEUE_PUT = options({
   /** The item's priority. Lower numbers are taken first. Default: 100. */
@@ -40,9 +52,10 @@ export class LockingQueue<T = Uint8Array, Input = Uninferred<T>> {
   readonly #consumer: QueueConsumer;
   readonly #items: ItemStore<T>;
 
-  constructor(client: Client, path: string, options: ValueOptions<T, Input> = {}) {
+  constructor(client: Client, path: string, options: LockingQueueOptions<T, Input> = {}) {
     checkClientAndPath("LockingQueue", client, path);
-    const values = new ItemValues<T>(path, { ...OPTIONAL_VALUES.read(options, "LockingQueue"), client });
+    const { onSuspended, ...provided } = LOCKING_QUEUE.read(options, "LockingQueue");
+    const values = new ItemValues<T>(path, { ...provided, client });
     this.path = path;
     this.#client = client;
     const paths = lockingPaths(path);
@@ -51,6 +64,7 @@ export class LockingQueue<T = Uint8Array, Input = Uninferred<T>> {
     this.#locking = {
       ...paths,
       decodesFirst: values.isTyped,
+      hold: { onSuspended },
       decode: (at, { data, stat }) => values.read(at, stat.mzxid, () => [data ?? new Uint8Array(0)]),
     };
   }

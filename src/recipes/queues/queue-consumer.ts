@@ -11,13 +11,25 @@ import { type QueuePaths, QueueReads } from "./queue-reads.ts";
 /** `missed` means that another consumer was faster, and `skipped` that this one cannot use the item. */
 export type Claim<R> = { readonly item: R } | "missed" | "skipped";
 
-/** `deferred` leaves the item first in the queue, and ends the search as if none were available. */
-export type Claimer<R> = (name: string, wasSkipped: boolean) => Promise<Claim<R> | "deferred">;
+export type Claimer<R> = (name: string, wasSkipped: boolean) => Promise<Claim<R>>;
+
+/** How a consumer claims several items in one round trip. */
+export interface Batch<R> {
+  readonly claim: Claimer<R>;
+  /** The most items that the caller can use now. */
+  size(): number;
+  /** Whether `size` can exceed 1. */
+  readonly isParallel?: boolean;
+  /** False leaves this item first in the queue, and ends the search as if no others were available. */
+  isDue?(name: string): Promise<boolean>;
+  /** Gives an item back, because the claim of another one has failed. */
+  release?(item: R): Promise<void>;
+}
 
 /** Up to these lengths, a listing is the cheapest way to find an item, and to wait for one. */
 const LISTED_TO_TAKE_MAX = 16;
 const LISTED_TO_WAIT_MAX = 200;
-/** After this many misses the consumer updates its index again. */
+/** After this many rounds of misses the consumer updates its index again. */
 const MISSES_MAX = 2;
 /** Adding and removing the watches of a long queue takes as many requests as this many updates of its index. */
 const DEFERRALS_TO_WATCH = 4;
@@ -54,24 +66,29 @@ export class QueueConsumer {
   }
 
   /** Resolves with undefined if no item is available. `wakeup` is then notified when that may have changed. */
-  async claim<R>(claimer: Claimer<R>, deadline: Deadline, wakeup?: Wakeup): Promise<R | undefined> {
+  async claim<R>(claim: Claimer<R>, deadline: Deadline, wakeup?: Wakeup): Promise<R | undefined> {
+    return (await this.claimBatch({ claim, size: () => 1 }, deadline, wakeup))?.[0];
+  }
+
+  /** Like {@link claim}, but resolves with at least one of the first available items, in their order. */
+  async claimBatch<R>(batch: Batch<R>, deadline: Deadline, wakeup?: Wakeup): Promise<R[] | undefined> {
     for (;;) {
       await this.#backoff.wait(deadline);
       const unlock = await this.#mutex.lock(deadline);
       try {
-        const result = await this.#attempt(claimer, deadline, wakeup);
+        const result = await this.#attempt(batch, deadline, wakeup);
         if (result === "deferred") return undefined;
-        if (result !== "missed") return result?.item;
+        if (result !== "missed") return result;
       } finally {
         unlock();
       }
     }
   }
 
-  async #attempt<R>(claimer: Claimer<R>, deadline: Deadline, wakeup?: Wakeup): Promise<Found<R>> {
+  async #attempt<R>(batch: Batch<R>, deadline: Deadline, wakeup?: Wakeup): Promise<Found<R>> {
     const createdBefore = this.#createdCount;
     this.#backoff.started();
-    const result = await this.#search(claimer, deadline, wakeup);
+    const result = await this.#search(batch, deadline, wakeup);
     this.#deferrals = result === "deferred" ? this.#deferrals + 1 : 0;
     if (result === undefined && wakeup !== undefined) {
       // Another consumer took the new item that woke this one, or is working through items that this one skips.
@@ -86,14 +103,14 @@ export class QueueConsumer {
     return this.#index === undefined ? 0 : creationCount(this.#index.stat);
   }
 
-  async #search<R>(claimer: Claimer<R>, deadline: Deadline, wakeup?: Wakeup): Promise<Found<R>> {
+  async #search<R>(batch: Batch<R>, deadline: Deadline, wakeup?: Wakeup): Promise<Found<R>> {
     const index = this.#index;
     const isRecent = performance.now() < this.#listedMs + INDEX_AGE_MS_MAX;
     const isIndexed = index !== undefined && isRecent && index.stat.numChildren > LISTED_TO_TAKE_MAX;
     while (isIndexed) {
-      const update = await index.update(this.#skipped, deadline);
+      const update = await index.update(this.#skipped, deadline, batch.size(), batch.isParallel);
       if (update === "stale") break;
-      const result = await this.#claimFrom(index, claimer, this.#skipped, update === "contended");
+      const result = await this.#claimFrom(index, batch, this.#skipped, update === "contended");
       if (result === "deferred" && wakeup !== undefined) {
         const wasWatched =
           this.#deferrals >= DEFERRALS_TO_WATCH && !(await this.#reads.watch(deadline, wakeup));
@@ -116,34 +133,71 @@ export class QueueConsumer {
     this.#skipped = new Set(keepsSkipped ? names.filter((name) => wasSkipped.has(name)) : []);
     if (!keepsSkipped) this.#listedMs = performance.now();
     this.#index = new QueueIndex(this.#reads, listed.stat, names, locked);
-    return this.#claimFrom(this.#index, claimer, wasSkipped);
+    return this.#claimFrom(this.#index, batch, wasSkipped);
   }
 
   async #claimFrom<R>(
     index: QueueIndex,
-    claimer: Claimer<R>,
+    batch: Batch<R>,
     wasSkipped: ReadonlySet<string>,
     isContended = false,
   ): Promise<Found<R>> {
-    let result: Found<R>;
+    const size = batch.size();
+    const candidates = index.candidates();
+    const items: R[] = [];
     let misses = 0;
-    for (const name of index.candidates()) {
-      const isCached = this.#cachesSkipped && this.#skipped.has(name);
-      const claim = isCached ? "skipped" : await claimer(name, wasSkipped.has(name));
-      if (claim === "deferred") return claim;
-      if (claim === "skipped") {
-        this.#skipped.add(name);
-        continue;
+    while (items.length === 0 && misses < MISSES_MAX) {
+      const { names, isDeferred } = await this.#nextRound(candidates, batch, size);
+      const claims = await claimAll(names, batch, wasSkipped);
+      for (const [at, claim] of claims.entries()) {
+        const name = names[at]!;
+        if (claim === "skipped") {
+          this.#skipped.add(name);
+          continue;
+        }
+        this.#skipped.delete(name);
+        index.markClaimed(name);
+        if (claim !== "missed") items.push(claim.item);
       }
-      this.#skipped.delete(name);
-      index.markClaimed(name);
-      result = claim;
-      if (claim !== "missed" || ++misses === MISSES_MAX) break;
+      if (claims.includes("missed")) misses++;
+      if (isDeferred && items.length === 0) return "deferred";
+      if (names.length < size) break;
     }
-    if (misses > 0 || isContended) this.#backoff.collided();
-    else if (result !== undefined) this.#backoff.succeeded();
-    return result;
+    // The largest batch gets items in every race, so only the consumers that got none need to make way.
+    if ((misses > 0 || isContended) && (size === 1 || items.length === 0)) this.#backoff.collided();
+    else if (items.length > 0) this.#backoff.succeeded();
+    return items.length > 0 ? items : misses > 0 ? "missed" : undefined;
+  }
+
+  async #nextRound<R>(
+    candidates: Iterator<string>,
+    batch: Batch<R>,
+    size: number,
+  ): Promise<{ readonly names: string[]; readonly isDeferred: boolean }> {
+    const names: string[] = [];
+    while (names.length < size) {
+      const { done, value: name } = candidates.next();
+      if (done) break;
+      if (this.#cachesSkipped && this.#skipped.has(name)) continue;
+      if (batch.isDue !== undefined && !(await batch.isDue(name))) return { names, isDeferred: true };
+      names.push(name);
+    }
+    return { names, isDeferred: false };
   }
 }
 
-type Found<R> = Exclude<Claim<R>, "skipped"> | "deferred" | undefined;
+type Found<R> = R[] | "missed" | "deferred" | undefined;
+
+/** Sends the claims together. If one fails, the items of the others are given back, because they would overtake it. */
+async function claimAll<R>(
+  names: readonly string[],
+  batch: Batch<R>,
+  wasSkipped: ReadonlySet<string>,
+): Promise<Claim<R>[]> {
+  const results = await Promise.allSettled(names.map((name) => batch.claim(name, wasSkipped.has(name))));
+  const claims = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  const failure = results.find((result) => result.status === "rejected");
+  if (failure === undefined) return claims;
+  await Promise.allSettled(claims.map((claim) => typeof claim === "object" && batch.release?.(claim.item)));
+  throw failure.reason;
+}

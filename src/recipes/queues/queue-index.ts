@@ -69,18 +69,28 @@ export class QueueIndex {
     this.#claimed = [...this.#claimed, name].slice(-LOOKAHEAD);
   }
 
-  /** Adds the new items, and removes deleted ones until the first candidate that is not `skipped` exists. */
-  async update(skipped: ReadonlySet<string>, deadline: Deadline): Promise<IndexUpdate> {
+  /** Adds the new items, and removes deleted ones until the first `size` candidates that are not `skipped` exist. */
+  async update(
+    skipped: ReadonlySet<string>,
+    deadline: Deadline,
+    size = 1,
+    isParallel = false,
+  ): Promise<IndexUpdate> {
     const deletedBefore = this.#deletedCount;
-    let existing = await this.#read([...this.#claimed, ...this.first(1, skipped)], deadline);
+    // Where batches are taken, many of the locked items are finished between two updates.
+    const tested = [...(isParallel ? this.#locked : this.#claimed), ...this.first(size, skipped)];
+    if (isParallel && tested.length * TEST_COST > this.#stat.numChildren) return "stale";
+    let existing = await this.#read(tested, deadline);
     const takenCount = this.#takenCount;
     let newCount = creationCount(this.#stat) - this.#nextSequence;
     for (let lookahead = LOOKAHEAD; existing !== undefined && newCount >= 0; lookahead *= 2) {
-      const [head] = this.first(1, skipped);
-      const isHeadKnown = head === undefined || existing.has(head) || this.#deletedCount === 0;
+      const isHeadKnown =
+        this.#deletedCount === 0 || this.first(size, skipped).every((name) => existing!.has(name));
       if (isHeadKnown && newCount === 0) return this.#takenCount > takenCount ? "contended" : "current";
 
-      const count = isHeadKnown ? 1 : Math.max(0, this.#deletedCount - deletedBefore) + lookahead;
+      const count = isHeadKnown
+        ? size
+        : size - 1 + Math.max(0, this.#deletedCount - deletedBefore) + lookahead;
       if ((count + newCount * this.#prefixes.length) * TEST_COST > this.#stat.numChildren) break;
       const guessed = this.#nextNames(newCount);
       existing = await this.#read([...this.first(count, skipped), ...guessed], deadline);

@@ -15,13 +15,14 @@ import { LostError } from "../holds/lost-error.ts";
 import { selfCheckingSignal } from "../holds/self-checking-signal.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { type ErrorSink, report } from "../shared/report.ts";
-import { isEnded, isSessionExpired, isSessionRenewed, outcomeOf } from "../shared/retry.ts";
+import { isEnded, isOversized, isSessionExpired, isSessionRenewed, outcomeOf } from "../shared/retry.ts";
 import type { ValueOptions } from "../shared/value-format.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import { isSuspect, recordFailure, recordStart } from "./interruptions.ts";
 import { type AttemptKind, Isolation } from "./isolation.ts";
 import { JobSource, type TakenJob } from "./job-source.ts";
+import { ITEM_LOCK } from "./locking-queue.ts";
 
 const duration: Schema<number> = integer({ from: 1, to: TIMEOUT_MS_MAX - 1, unit: "ms" });
 
@@ -59,6 +60,7 @@ export const WORK = options({
    * workers, or "wait" for them until the queue has been idle for five minutes. Default: "wait".
    */
   onInvalid: lenient(oneOf("wait", "leave", "dead").defaultText('"wait"')),
+  ...ITEM_LOCK.fields,
 });
 /** Options for {@link WorkerQueue.work}. Give all workers of a queue the same `attemptsMax` and `backoff`. */
 export interface WorkOptions<T = unknown> extends OptionsOf<typeof WORK> {
@@ -113,10 +115,15 @@ interface Failure {
 
 /** How long a worker waits after an unexpected error, such as NOAUTH, before it tries the same step again. */
 const ERROR_PAUSE_MS = 1000;
+/** The same after a listing that was too large. Each attempt breaks the connection, and with it the holds of the client. */
+const OVERSIZED_PAUSE_MS = 60_000;
 /** How long `stop` waits for a connection, to record the results of the last attempts. */
 const RECONNECT_MS = 2000;
 /** How long a job that this process cannot admit stays locked, before other processes get a chance to take it. */
 const POSTPONE_MS = 5000;
+
+/** The most jobs that a worker locks together, which limits the requests that a lost race wastes. */
+const BATCH_MAX = 64;
 
 /** A crash interrupts the jobs of all queues in the process, so its workers share this. */
 const ISOLATION = new Isolation();
@@ -138,6 +145,8 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
   readonly #slotFreed = new Wakeup();
   /** Has a controller for each attempt that is running. */
   readonly #running = new Set<AbortController>();
+  /** Those of them whose result has been sent. Their slots are free, because the next claim is answered after it. */
+  readonly #consuming = new Set<AbortController>();
   /** Has a controller for each job in its backoff. */
   readonly #delayed = new Set<AbortController>();
   /** Has a promise for each handler that is running. */
@@ -147,7 +156,7 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
 
   /** @internal */
   constructor(queue: WorkerContext<T>, handler: JobHandler<T>, options: WorkOptions<T>) {
-    const { concurrency, attemptsMax, backoff, timeoutMs, onInvalid } = WORK.read(
+    const { concurrency, attemptsMax, backoff, timeoutMs, onInvalid, onSuspended } = WORK.read(
       options,
       "WorkerQueue.work",
     );
@@ -158,7 +167,10 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
     const { initialMs, maxMs = Math.max(60_000, initialMs) } = BACKOFF.read(backoff, "WorkerQueue.work");
     this.#backoff = { initialMs, maxMs };
     this.#timeoutMs = timeoutMs as TimeLimit<T> | undefined;
-    this.#done = this.#takeJobs(new JobSource(queue.client, queue.path, queue.options, onInvalid ?? "wait"));
+    const source = new JobSource(queue.client, queue.path, queue.options, onInvalid ?? "wait", {
+      onSuspended,
+    });
+    this.#done = this.#takeJobs(source);
   }
 
   /** Calls `listener` with a {@link WorkerEvent} after each attempt. Returns a function that removes the listener. */
@@ -210,28 +222,36 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
         .then(() => void tasks.delete(task));
       tasks.add(task);
     };
+    const freeSlots = (): number =>
+      Math.min(BATCH_MAX, this.#concurrency - this.#running.size + this.#consuming.size);
     while (!signal.aborted) {
       try {
-        while (this.#running.size >= this.#concurrency) await this.#slotFreed.wait(deadline);
-        const job = await source.take(deadline);
-        // The last attempt's worker may have stopped during the backoff. Both times are the servers', so clocks may differ.
-        const delayMs = this.#backoffAfter(job.stat.version);
-        const leftMs = Math.min(delayMs, job.stat.mtime + delayMs - job.takenAtMs);
-        const kind = this.#nextAttemptOf(job);
-        const leave = leftMs > 0 ? undefined : ISOLATION.admit(this, kind);
-        if (leave === undefined) {
-          releaseAfter(job, leftMs > 0 ? this.#delay(job, leftMs) : this.#postpone(job, kind));
-          continue;
+        while (freeSlots() <= 0) await this.#slotFreed.wait(deadline);
+        const jobs = await source.take({ size: freeSlots, isParallel: this.#concurrency > 1 }, deadline);
+        for (let job = jobs.shift(); job !== undefined; job = jobs.shift()) {
+          // The last attempt's worker may have stopped during the backoff. Both times are the servers', so clocks may differ.
+          const delayMs = this.#backoffAfter(job.stat.version);
+          const leftMs = Math.min(delayMs, job.stat.mtime + delayMs - job.takenAtMs);
+          const kind = this.#nextAttemptOf(job);
+          const leave = leftMs > 0 ? undefined : ISOLATION.admit(this, kind);
+          if (leave === undefined) {
+            releaseAfter(job, leftMs > 0 ? this.#delay(job, leftMs) : this.#postpone(job, kind));
+            continue;
+          }
+          const runsAlone = kind === "suspect" || kind === "extra";
+          if (runsAlone) {
+            // Other workers can take the rest of the batch meanwhile.
+            for (const later of jobs.splice(0)) releaseAfter(later, Promise.resolve());
+            await this.#idle(deadline);
+          }
+          releaseAfter(job, this.#process(job, leave));
+          if (runsAlone) await this.#idle(deadline);
         }
-        const runsAlone = kind === "suspect" || kind === "extra";
-        if (runsAlone) await this.#idle(deadline);
-        releaseAfter(job, this.#process(job, leave));
-        if (runsAlone) await this.#idle(deadline);
       } catch (error) {
         if (signal.aborted || isEnded(error) || (isSessionExpired(error) && !isSessionRenewed(client, error)))
           break;
         this.#report(error);
-        await deadline.pause(ERROR_PAUSE_MS).catch(() => {});
+        await deadline.pause(isOversized(error) ? OVERSIZED_PAUSE_MS : ERROR_PAUSE_MS).catch(() => {});
       }
     }
     source.close();
@@ -274,6 +294,7 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
       return ERROR_PAUSE_MS;
     });
     this.#running.delete(attempt);
+    this.#consuming.delete(attempt);
     ended();
     if (backoffMs > 0) await this.#delay(job, backoffMs);
   }
@@ -303,7 +324,10 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
       if (!held.aborted) await recordFailure(client, job);
       return this.#backoffAfter(ended.attempt);
     }
-    const isCompleted = await job.consume().catch((error) => {
+    const consumed = job.consume();
+    this.#consuming.add(controller);
+    this.#slotFreed.notify();
+    const isCompleted = await consumed.catch((error) => {
       // An unknown outcome also means that the lock has ended with the session, so another worker may have run the job.
       if (!isSessionExpired(error) && outcomeOf(error) !== "unknown") throw error;
     });

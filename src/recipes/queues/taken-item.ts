@@ -8,7 +8,7 @@ import {
   type Zxid,
 } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
-import { Hold } from "../holds/hold.ts";
+import { Hold, type HoldOptions } from "../holds/hold.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import type { OwnedZnode } from "../shared/deletion.ts";
 import { isInterrupted, outcomeOf } from "../shared/retry.ts";
@@ -42,14 +42,14 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
   #unanswered: unknown;
 
   /** @internal */
-  constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode) {
+  constructor(client: Client, { path, data, value, stat }: Entry<T>, lock: OwnedZnode, options: HoldOptions) {
     this.value = value;
     this.stat = stat;
     this.takenAtMs = lock.stat.ctime;
     this.data = data;
     this.path = path;
     this.#client = client;
-    this.#hold = new Hold(client, lock);
+    this.#hold = new Hold(client, lock, options);
   }
 
   /** Aborted with a `LostError` when the lock may have been lost, so that another consumer could take the item. */
@@ -115,7 +115,7 @@ export class TakenItem<T = Uint8Array> implements AsyncDisposable {
       op.check(this.#hold.path),
       op.set(this.path, this.data, { version: this.stat.version }),
     ];
-    // Any loss of the connection ends the hold, so a write whose reply was lost is not repeated.
+    // A write whose reply was lost is not repeated. The worker gives the job back instead.
     if (!this.#hold.isHeld) return false;
     try {
       await this.#client.multi(operations, { deadlineMs: Number.POSITIVE_INFINITY });

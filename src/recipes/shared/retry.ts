@@ -30,7 +30,7 @@ export function isEnded(error: unknown): boolean {
 
 /** Whether a call was not sent because the client has too many pending calls. */
 export function isClientFull(error: unknown): boolean {
-  return error instanceof MisuseError && error.message.includes("pendingCallsMax");
+  return error instanceof MisuseError && error.settingProblem?.code === "TOO_MANY_CALLS";
 }
 
 /** Whether a call was not executed because the client is full, or the server throttles it. */
@@ -58,9 +58,13 @@ export function isInterrupted(client: Client, error: unknown): boolean {
   return isCutOff(error) || isSessionRenewed(client, error);
 }
 
-/** A read whose reply is too large breaks every connection on which it is sent, so it is not retryable. */
+/** Whether the reply to this read has exceeded `replyBytesMax`. Each repetition would break another connection. */
+export function isOversized(error: unknown): boolean {
+  return isConnectionLost(error) && !(error as ConnectionError).retryable;
+}
+
 function isCutOff(error: unknown): boolean {
-  return isConnectionLost(error) && (error as ConnectionError).retryable;
+  return isConnectionLost(error) && !isOversized(error);
 }
 
 /** Whether `owner` is the client's session now. */

@@ -1,12 +1,12 @@
-import { integer, type OptionsOf, options } from "../../base/arguments/index.ts";
+import { integer, lenient, type OptionsOf, options } from "../../base/arguments/index.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
 import { childOf } from "../../protocol/path.ts";
-import { HOLD, Hold, type HoldOptions } from "../holds/hold.ts";
+import { HOLD, Hold, type HoldOptions, onSuspended } from "../holds/hold.ts";
 import { createOwned, tryCreateOwned } from "../holds/owned-znode.ts";
 import { checkClientAndPath, count, znodeName } from "../shared/argument-schemas.ts";
 import { retryConflicts } from "../shared/conflicts.ts";
-import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { pendingCleanups } from "../shared/pending-cleanups.ts";
 import { isInterrupted, retryAcrossSessions } from "../shared/retry.ts";
 import { childrenEnsured } from "../shared/znode-calls.ts";
@@ -143,6 +143,8 @@ export class WorkerIds {
   }
 }
 
+const UNIQUE_NAME = options({ onSuspended: lenient(onSuspended), ...WAIT.fields });
+
 /**
  * Creates an ephemeral znode with the unique name `<prefix><32 hex>-<seq>` below `path`. Resolves with a {@link Hold}
  * whose `path` contains the name. Releasing the hold deletes the znode.
@@ -151,11 +153,12 @@ export async function uniqueName(
   client: Client,
   path: string,
   prefix: string,
-  options: WaitOptions = {},
+  options: WaitOptions & HoldOptions = {},
 ): Promise<Hold> {
   checkClientAndPath("uniqueName", client, path);
   if (prefix !== "") znodeName.check(prefix, "uniqueName", "prefix");
-  const deadline = startDeadline(`a unique name in ${path}`, options, "uniqueName");
+  const { onSuspended, ...wait } = UNIQUE_NAME.validate(options, "uniqueName");
+  const deadline = new Deadline(`a unique name in ${path}`, wait);
   const create = () =>
     createOwned(
       client,
@@ -163,5 +166,5 @@ export async function uniqueName(
       { prefix: `${prefix}${hexGuid()}-`, mode: "ephemeral-sequential", data: "" },
       deadline,
     );
-  return new Hold(client, await retryAcrossSessions(client, create, deadline));
+  return new Hold(client, await retryAcrossSessions(client, create, deadline), { onSuspended });
 }

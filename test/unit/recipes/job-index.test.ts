@@ -33,7 +33,7 @@ async function claims(dueMs: number, prefix = "entry-100") {
     order += name.at(-1);
     return { item: name };
   };
-  while (await index.claim(claimerOf, new Deadline("take")));
+  while (await index.claim((path) => ({ claim: claimerOf(path), size: () => 1 }), new Deadline("take")));
   index.close();
   return { order, reads };
 }

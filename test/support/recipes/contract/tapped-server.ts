@@ -11,7 +11,6 @@ import { serverOptions } from "../../core/server-options.ts";
 import { Actor } from "../actor.ts";
 
 export const SESSION_TIMEOUT_MS = 30_000;
-const LATENCY_MS = 1;
 const OPTIONS = serverOptions({ tickTimeMs: 2000, hasExtendedTypes: true });
 
 /** The network between one actor and the server. */
@@ -32,11 +31,14 @@ export class TappedServer {
   readonly machine: ServerMachine;
   onTxn: ((txn: LoggedTxn) => void) | undefined;
   readonly #receivers = new Map<number, (bytes: Uint8Array, isClosing: boolean) => void>();
+  readonly #latencyMs: number;
   #connections = 0;
   #actors = 0;
   #cancelTick = (): void => {};
 
-  constructor() {
+  /** @param latencyMs the delay in each direction */
+  constructor(latencyMs = 1) {
+    this.#latencyMs = latencyMs;
     const settings = { hasDigest: OPTIONS.hasDigest, hasExtendedTypes: true, emulate353TTLNodes: false };
     const database = new Database({ ...settings, onDigestMismatch() {} });
     this.machine = new ServerMachine({
@@ -87,7 +89,7 @@ export class TappedServer {
     let isHandshake = true;
     const later = (action: () => void) =>
       this.clock.after(
-        Math.max(0, route.stalledUntilMs - nowMs()) + LATENCY_MS,
+        Math.max(0, route.stalledUntilMs - nowMs()) + this.#latencyMs,
         () => state !== "closed" && action(),
       );
     const close = (): void => {
