@@ -6,9 +6,10 @@ import { childOf, nameOf, parentOf } from "../../protocol/path.ts";
 import { checkClientAndPath } from "../shared/argument-schemas.ts";
 import { type Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { isDenied } from "../shared/denials.ts";
+import { followPath } from "../shared/followed-path.ts";
 import { Lifecycle, type Work } from "../shared/lifecycle.ts";
 import type { ErrorSink } from "../shared/report.ts";
-import { retryAcrossSessions } from "../shared/retry.ts";
+import { isOversized } from "../shared/retry.ts";
 import { isSameWrite } from "../shared/same-write.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import { mapCalls, readIfExists, readStat } from "../shared/znode-calls.ts";
@@ -59,7 +60,11 @@ export class TreeCache<T = never> implements AsyncDisposable {
   /** How znodes are decoded, and from which level on. Undefined if the cache holds only bytes. */
   #decoding: { readonly format: Pick<ValueFormat<T>, "decode">; readonly fromDepth: number } | undefined;
   readonly #lifecycle: Lifecycle;
-  readonly #refreshes = new RefreshQueue((error) => this.#events.emit({ type: "failed", error }));
+  readonly #refreshes = new RefreshQueue((error) => {
+    this.#events.emit({ type: "failed", error });
+    // The repair after the lost connection would repeat the read at once.
+    if (isOversized(error)) this.#lifecycle.fail(error);
+  });
 
   constructor(client: Client, path: string, options: TreeCacheOptions<T> = {}) {
     checkClientAndPath("TreeCache", client, path);
@@ -93,10 +98,14 @@ export class TreeCache<T = never> implements AsyncDisposable {
       this.#lifecycle.notify();
     };
     const work: Work = async (limit) => {
-      // Add the watch before reading, so that no change during the initial load is missed. The signal closes it.
-      const mode = this.#depth === 0 ? "persistent" : "persistent-recursive";
-      const add = () => this.#client.watch(this.path, { mode, ...limit.options });
-      (await retryAcrossSessions(this.#client, add, limit)).on((event) => this.#onEvent(event));
+      // Add the watch before reading, so that no change during the initial load is missed.
+      const listener = (event: WatchEvent | GapEvent): void => this.#onEvent(event);
+      await followPath(
+        this.#client,
+        this.#lifecycle,
+        { path: this.path, isRecursive: this.#depth > 0, listener },
+        limit,
+      );
       await this.#refreshes.run(load, limit);
     };
     await this.#lifecycle.openUnlessClosed(work, () => isLoaded, deadline);
@@ -146,7 +155,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
 
   #onEvent(event: WatchEvent | GapEvent): void {
     if (event.type === "gap") this.#refreshes.add(REPAIR, (deadline) => this.#repair(deadline));
-    else if (event.type !== "childrenChanged" && this.#depthOf(event.path) <= this.#depth)
+    else if (this.#depthOf(event.path) <= this.#depth)
       this.#refreshes.add(event.path, (deadline) => this.#refresh(event.path, deadline));
   }
 

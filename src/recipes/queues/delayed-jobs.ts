@@ -128,6 +128,10 @@ export class DelayedJobs {
       const watch = () => client.watch(path, { ...deadline.options, mode: "persistent-recursive" });
       this.#watch = await retryAcrossSessions(client, watch, deadline);
       this.#watch.on((event) => this.#record(event));
+      this.#watch.onEnded = () => {
+        this.#watch = undefined;
+        this.invalidate();
+      };
     }
     const { items, locks } = lockingPaths(path);
     const names = await childrenEnsured(client, items, deadline);

@@ -1,4 +1,5 @@
 import { abortSignal, isNumber, type OptionsOf, options, typed } from "../../base/arguments/index.ts";
+import { onAbort } from "../../base/on-abort.ts";
 import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
 import { AbortedError, type CallOptions, DeadlineError } from "../../client/index.ts";
 
@@ -71,10 +72,9 @@ export class Deadline {
     promise.catch(() => {});
     this.check();
     let timer: ReturnType<typeof setTimeout> | undefined;
-    let abort = (): void => {};
+    let stopListening: (() => void) | undefined;
     const provided = new Promise<never>((_, reject) => {
-      abort = () => reject(this.#aborted());
-      this.#signal?.addEventListener("abort", abort, { once: true });
+      stopListening = this.#signal && onAbort(this.#signal, () => reject(this.#aborted()));
       const leftMs = this.#leftMs;
       if (leftMs < TIMEOUT_MS_MAX) timer = setTimeout(() => reject(this.#late()), leftMs);
     });
@@ -82,7 +82,7 @@ export class Deadline {
       return await Promise.race([promise, provided]);
     } finally {
       clearTimeout(timer);
-      this.#signal?.removeEventListener("abort", abort);
+      stopListening?.();
     }
   }
 

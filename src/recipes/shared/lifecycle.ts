@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { onAbort } from "../../base/on-abort.ts";
 import {
   AbortedError,
   type Client,
@@ -210,15 +211,14 @@ export class Lifecycle {
     if (this.hasEnded) throw this.#endError("not-applied");
     const { signal, deadlineMs } = deadline.options;
     const controller = new AbortController();
-    const abort = (): void => controller.abort(signal?.reason);
-    signal?.addEventListener("abort", abort);
+    const stopListening = signal && onAbort(signal, () => controller.abort(signal.reason));
     this.#calls.add(controller);
     try {
       return await work(new Deadline(deadline.what, { signal: controller.signal, deadlineMs }));
     } catch (error) {
       throw error instanceof AbortedError && !signal?.aborted ? this.#endError(error.outcome) : error;
     } finally {
-      signal?.removeEventListener("abort", abort);
+      stopListening?.();
       this.#calls.delete(controller);
     }
   }
@@ -239,6 +239,13 @@ export class Lifecycle {
     this.#failure = error;
     if (!this.isAwaited) report(`${this.#name} has stopped`, error, this.#errors);
     this.#end("failed");
+  }
+
+  /** Stops the work because the program has taken away what it needs. That may be a shutdown, so it is only a warning. */
+  abandon(reason: string): void {
+    if (this.hasEnded) return;
+    this.warn(new ClosedError(`it is no longer updated, because ${reason}`));
+    this.#end("closed");
   }
 
   /** Stops the work and rejects the pending calls. Resolves when the work has cleaned up. */

@@ -27,13 +27,19 @@ export class Wakeup {
   /** Adds persistent watches that notify, unless it has done so before. Resolves with whether it has added them. */
   async follow(client: Client, paths: readonly string[], deadline: Deadline): Promise<boolean> {
     if (this.#watches.length === paths.length) return false;
-    for (const path of paths.slice(this.#watches.length)) {
+    while (this.#watches.length < paths.length) {
+      const path = paths.find((each) => !this.#watches.some((watch) => watch.path === each))!;
       const watch = await retryAcrossSessions(
         client,
         () => client.watch(path, { mode: "persistent", ...deadline.options }),
         deadline,
       );
       watch.on(this.notify);
+      // The next call adds all of them again.
+      watch.onEnded = () => {
+        for (const each of this.#watches.splice(0)) void each.close();
+        this.notify();
+      };
       this.#watches.push(watch);
     }
     return true;

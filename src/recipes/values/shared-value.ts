@@ -7,9 +7,16 @@ import { checkClientAndPath, ownData } from "../shared/argument-schemas.ts";
 import type { ValueCodec } from "../shared/codecs.ts";
 import { retryConflicts } from "../shared/conflicts.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
+import { followPath } from "../shared/followed-path.ts";
 import { Lifecycle, type Work } from "../shared/lifecycle.ts";
 import { ERRORS, type ErrorOptions } from "../shared/report.ts";
-import { isInterrupted, isSessionRenewed, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
+import {
+  isInterrupted,
+  isOversized,
+  isSessionRenewed,
+  outcomeOf,
+  retryAcrossSessions,
+} from "../shared/retry.ts";
 import { isSameWrite } from "../shared/same-write.ts";
 import {
   aCodec,
@@ -187,11 +194,10 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     deadline: Deadline,
   ): Promise<void> {
     const changed = new Wakeup();
-    // The signal of the deadline closes the watch.
-    const add = () => this.#client.watch(this.path, { mode: "persistent", ...deadline.options });
-    (await retryAcrossSessions(this.#client, add, deadline)).on(({ type }) => {
-      if (type !== "childrenChanged" && type !== "deleted") changed.notify();
-    });
+    const listener = ({ type }: { readonly type: string }): void => {
+      if (type !== "deleted") changed.notify();
+    };
+    await followPath(this.#client, lifecycle, { path: this.path, isRecursive: false, listener }, deadline);
     let seen: Stat | undefined;
     const refresh = async (): Promise<void> => {
       const { data, stat } = await this.#load(deadline);
@@ -204,6 +210,8 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
       await changed.wait(deadline);
       await lifecycle.retry(refresh, deadline).catch((error) => {
         deadline.check();
+        // The gap after the lost connection would repeat the read at once.
+        if (isOversized(error)) throw error;
         lifecycle.report(error);
       });
     }
