@@ -53,9 +53,10 @@ export function commentsOf(path: string, name: string, read: (path: string) => s
   const source = read(path);
   const start = source.search(new RegExp(`^(export )?const ${name}\\b`, "m"));
   if (start < 0) throw new Error(`${path} has no constant ${name}`);
-  const body = source.slice(start, source.indexOf("\n}", start));
+  const line = source.slice(start, source.indexOf("\n", start));
+  const body = line.endsWith(";") ? line : source.slice(start, source.indexOf("\n}", start));
   const found = new Map<string, string>();
-  for (const [, other] of body.matchAll(/^ {2}\.\.\.(\w+)\.fields\b/gm)) {
+  for (const [, other] of body.matchAll(/(?:^ {2}|[{,] )\.\.\.(\w+)\.fields\b/gm)) {
     const imported = new RegExp(`^import \\{[^}]*\\b${other}\\b[^}]*\\} from "(.+)"`, "m").exec(source);
     const home = imported === null ? path : posix.join(posix.dirname(path), imported[1]!);
     for (const [field, text] of commentsOf(home, other!, read)) found.set(field, text);

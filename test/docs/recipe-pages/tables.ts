@@ -18,13 +18,13 @@ import { PERSISTENT_TTL_NODE } from "../../../src/recipes/membership/persistent-
 import { PARTITION_WORKER } from "../../../src/recipes/partitions/partition-worker.ts";
 import { SET_PARTITIONER } from "../../../src/recipes/partitions/set-partitioner.ts";
 import { PUT, TAKE } from "../../../src/recipes/queues/item-store.ts";
-import { LOCKING_QUEUE_PUT } from "../../../src/recipes/queues/locking-queue.ts";
+import { LOCKING_QUEUE, LOCKING_QUEUE_PUT } from "../../../src/recipes/queues/locking-queue.ts";
 import { PRIORITY_QUEUE, QUEUE } from "../../../src/recipes/queues/queue.ts";
 import { WORK } from "../../../src/recipes/queues/queue-worker.ts";
 import { WORKER_QUEUE_PUT } from "../../../src/recipes/queues/worker-queue.ts";
 import { SCHEDULED_JOB } from "../../../src/recipes/scheduling/scheduled-job.ts";
 import { ERRORS } from "../../../src/recipes/shared/report.ts";
-import { OPTIONAL_VALUES, VALUES } from "../../../src/recipes/shared/value-format.ts";
+import { VALUES } from "../../../src/recipes/shared/value-format.ts";
 import { ATOMIC_LONG } from "../../../src/recipes/values/atomic-long.ts";
 import { COUNTER } from "../../../src/recipes/values/counter.ts";
 import { UNIQUE_IDS, WORKER_IDS } from "../../../src/recipes/values/unique-ids.ts";
@@ -38,63 +38,85 @@ export type Table = readonly [calls: string, file: string, name: string, descrip
  */
 export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Table[]>>>> = {
   barriers: {
-    Barrier: [["close(options)", "barrier", "BARRIER_CLOSE", BARRIER_CLOSE]],
+    Barrier: [["close(options)", "barriers/barrier", "BARRIER_CLOSE", BARRIER_CLOSE]],
     DoubleBarrier: [
-      ["new DoubleBarrier(client, path, options)", "double-barrier", "DOUBLE_BARRIER", DOUBLE_BARRIER],
+      [
+        "new DoubleBarrier(client, path, options)",
+        "barriers/double-barrier",
+        "DOUBLE_BARRIER",
+        DOUBLE_BARRIER,
+      ],
     ],
     MemberQueue: [
-      ["new MemberQueue(client, path, options)", "member-queue", "MEMBER_QUEUE", MEMBER_QUEUE],
-      ["join(options)", "member-queue", "MEMBER_QUEUE_JOIN", MEMBER_QUEUE_JOIN],
+      ["new MemberQueue(client, path, options)", "barriers/member-queue", "MEMBER_QUEUE", MEMBER_QUEUE],
+      ["join(options)", "barriers/member-queue", "MEMBER_QUEUE_JOIN", MEMBER_QUEUE_JOIN],
     ],
     TwoPhaseCommit: [],
   },
   elections: {
-    LeaderLatch: [["new LeaderLatch(client, path, options)", "leader-latch", "LEADER_LATCH", LEADER_LATCH]],
+    LeaderLatch: [
+      ["new LeaderLatch(client, path, options)", "elections/leader-latch", "LEADER_LATCH", LEADER_LATCH],
+    ],
     LeaderSelector: [
-      ["new LeaderSelector(client, path, options)", "leader-selector", "LEADER_SELECTOR", LEADER_SELECTOR],
-      ["run(lead, options)", "leader-selector", "LEADER_SELECTOR_RUN", LEADER_SELECTOR_RUN],
+      [
+        "new LeaderSelector(client, path, options)",
+        "elections/leader-selector",
+        "LEADER_SELECTOR",
+        LEADER_SELECTOR,
+      ],
+      ["run(lead, options)", "elections/leader-selector", "LEADER_SELECTOR_RUN", LEADER_SELECTOR_RUN],
     ],
   },
   locks: {
     Lock: [
-      ["new Lock(client, path, options)", "lock", "LOCK", LOCK],
-      ["acquire(options), run(work, options)", "lock", "ACQUIRE", ACQUIRE],
+      ["new Lock(client, path, options)", "locks/lock", "LOCK", LOCK],
+      ["acquire(options), run(work, options)", "locks/lock", "ACQUIRE", ACQUIRE],
     ],
     ReadWriteLock: [],
     MultiLock: [],
-    Semaphore: [["new Semaphore(client, path, options)", "semaphore", "SEMAPHORE", SEMAPHORE]],
+    Semaphore: [["new Semaphore(client, path, options)", "locks/semaphore", "SEMAPHORE", SEMAPHORE]],
     "Lease and MultiLease": [
-      ["new Lease(client, path, options)", "lease", "LEASE", LEASE],
-      ["new MultiLease(client, path, options)", "lease", "MULTI_LEASE", MULTI_LEASE],
+      ["new Lease(client, path, options)", "locks/lease", "LEASE", LEASE],
+      ["new MultiLease(client, path, options)", "locks/lease", "MULTI_LEASE", MULTI_LEASE],
     ],
   },
   membership: {
     "GroupMember and Party": [
-      ["new GroupMember(client, path, id, options)", "group-member", "GROUP_MEMBER", GROUP_MEMBER],
-      ["new Party(client, path, options)", "party", "PARTY", PARTY],
+      ["new GroupMember(client, path, id, options)", "membership/group-member", "GROUP_MEMBER", GROUP_MEMBER],
+      ["new Party(client, path, options)", "membership/party", "PARTY", PARTY],
     ],
     ServiceDiscovery: [
       [
         "new ServiceDiscovery(client, path, options)",
-        "service-discovery",
+        "discovery/service-discovery",
         "SERVICE_DISCOVERY",
         SERVICE_DISCOVERY,
       ],
-      ["register(service)", "service-instance", "SERVICE", SERVICE],
-      ["register(service, options)", "service-discovery", "REGISTER", REGISTER],
-      ["pick(name, options)", "service-discovery", "PICK", PICK],
+      ["register(service)", "discovery/service-instance", "SERVICE", SERVICE],
+      ["register(service, options)", "discovery/service-discovery", "REGISTER", REGISTER],
+      ["pick(name, options)", "discovery/service-discovery", "PICK", PICK],
     ],
     "PersistentNode and PersistentTtlNode": [
-      ["new PersistentNode(client, path, options)", "persistent-node", "PERSISTENT_NODE", PERSISTENT_NODE],
+      [
+        "new PersistentNode(client, path, options)",
+        "membership/persistent-node",
+        "PERSISTENT_NODE",
+        PERSISTENT_NODE,
+      ],
       [
         "new PersistentTtlNode(client, path, options)",
-        "persistent-ttl-node",
+        "membership/persistent-ttl-node",
         "PERSISTENT_TTL_NODE",
         PERSISTENT_TTL_NODE,
       ],
     ],
     SetPartitioner: [
-      ["new SetPartitioner(client, path, options)", "set-partitioner", "SET_PARTITIONER", SET_PARTITIONER],
+      [
+        "new SetPartitioner(client, path, options)",
+        "partitions/set-partitioner",
+        "SET_PARTITIONER",
+        SET_PARTITIONER,
+      ],
     ],
   },
   partitions: {
@@ -119,73 +141,74 @@ export const TABLES: Readonly<Record<string, Readonly<Record<string, readonly Ta
   },
   queues: {
     WorkerQueue: [
-      ["new WorkerQueue(client, path, options)", "internal/value-format", "VALUES", VALUES],
-      ["put(job, options)", "worker-queue", "WORKER_QUEUE_PUT", WORKER_QUEUE_PUT],
-      ["work(handler, options)", "queue-worker", "WORK", WORK],
+      ["new WorkerQueue(client, path, options)", "shared/value-format", "VALUES", VALUES],
+      ["put(job, options)", "queues/worker-queue", "WORKER_QUEUE_PUT", WORKER_QUEUE_PUT],
+      ["work(handler, options)", "queues/queue-worker", "WORK", WORK],
     ],
     "Queue and PriorityQueue": [
-      ["new Queue(client, path, options)", "queue", "QUEUE", QUEUE],
-      ["new PriorityQueue(client, path, options)", "queue", "PRIORITY_QUEUE", PRIORITY_QUEUE],
-      ["put(data, options)", "internal/item-store", "PUT", PUT],
-      ["take(options), poll(options)", "internal/item-store", "TAKE", TAKE],
+      ["new Queue(client, path, options)", "queues/queue", "QUEUE", QUEUE],
+      ["new PriorityQueue(client, path, options)", "queues/queue", "PRIORITY_QUEUE", PRIORITY_QUEUE],
+      ["put(data, options)", "queues/item-store", "PUT", PUT],
+      ["take(options), poll(options)", "queues/item-store", "TAKE", TAKE],
     ],
     LockingQueue: [
-      [
-        "new LockingQueue(client, path, options)",
-        "internal/value-format",
-        "OPTIONAL_VALUES",
-        OPTIONAL_VALUES,
-      ],
-      ["put(data, options)", "locking-queue", "LOCKING_QUEUE_PUT", LOCKING_QUEUE_PUT],
+      ["new LockingQueue(client, path, options)", "queues/locking-queue", "LOCKING_QUEUE", LOCKING_QUEUE],
+      ["put(data, options)", "queues/locking-queue", "LOCKING_QUEUE_PUT", LOCKING_QUEUE_PUT],
     ],
   },
   "shared-data": {
-    "Live configuration": [["liveConfig(client, path, options)", "live-config", "LIVE_CONFIG", LIVE_CONFIG]],
-    Caches: [["new TreeCache(client, path, options)", "tree-cache", "TREE_CACHE", TREE_CACHE]],
-    SharedValue: [["watch(listener, options)", "internal/report", "ERRORS", ERRORS]],
+    "Live configuration": [
+      ["liveConfig(client, path, options)", "caches/live-config", "LIVE_CONFIG", LIVE_CONFIG],
+    ],
+    Caches: [["new TreeCache(client, path, options)", "caches/tree-cache", "TREE_CACHE", TREE_CACHE]],
+    SharedValue: [["watch(listener, options)", "shared/report", "ERRORS", ERRORS]],
     "Counter and AtomicLong": [
-      ["new Counter(client, path, options)", "counter", "COUNTER", COUNTER],
-      ["new AtomicLong(client, path, options)", "atomic-long", "ATOMIC_LONG", ATOMIC_LONG],
+      ["new Counter(client, path, options)", "values/counter", "COUNTER", COUNTER],
+      ["new AtomicLong(client, path, options)", "values/atomic-long", "ATOMIC_LONG", ATOMIC_LONG],
     ],
     "Unique IDs": [
-      ["new UniqueIds(client, path, options)", "unique-ids", "UNIQUE_IDS", UNIQUE_IDS],
-      ["new WorkerIds(client, path, options)", "unique-ids", "WORKER_IDS", WORKER_IDS],
+      ["new UniqueIds(client, path, options)", "values/unique-ids", "UNIQUE_IDS", UNIQUE_IDS],
+      ["new WorkerIds(client, path, options)", "values/unique-ids", "WORKER_IDS", WORKER_IDS],
     ],
   },
 };
 
 /** The classes whose members a section lists, by the section's heading, as `<file in src/recipes>#<class>`. */
 export const CLASSES: Readonly<Record<string, readonly string[]>> = {
-  Barrier: ["barrier#Barrier"],
-  DoubleBarrier: ["double-barrier#DoubleBarrier"],
-  MemberQueue: ["member-queue#MemberQueue"],
-  TwoPhaseCommit: ["two-phase-commit#TwoPhaseCommit"],
-  LeaderLatch: ["leader-latch#LeaderLatch"],
-  LeaderSelector: ["leader-selector#LeaderSelector"],
-  Lock: ["lock#Lock"],
-  ReadWriteLock: ["read-write-lock#ReadWriteLock"],
-  MultiLock: ["multi-lock#MultiLock", "multi-lock#MultiHold"],
-  Semaphore: ["semaphore#Semaphore"],
-  "Lease and MultiLease": ["lease#Lease", "lease#MultiLease"],
-  "GroupMember and Party": ["group-member#GroupMember", "party#Party"],
+  Barrier: ["barriers/barrier#Barrier"],
+  DoubleBarrier: ["barriers/double-barrier#DoubleBarrier"],
+  MemberQueue: ["barriers/member-queue#MemberQueue"],
+  TwoPhaseCommit: ["transactions/two-phase-commit#TwoPhaseCommit"],
+  LeaderLatch: ["elections/leader-latch#LeaderLatch"],
+  LeaderSelector: ["elections/leader-selector#LeaderSelector"],
+  Lock: ["locks/lock#Lock"],
+  ReadWriteLock: ["locks/read-write-lock#ReadWriteLock"],
+  MultiLock: ["locks/multi-lock#MultiLock", "locks/multi-lock#MultiHold"],
+  Semaphore: ["locks/semaphore#Semaphore"],
+  "Lease and MultiLease": ["locks/lease#Lease", "locks/lease#MultiLease"],
+  "GroupMember and Party": ["membership/group-member#GroupMember", "membership/party#Party"],
   ServiceDiscovery: [
-    "service-discovery#ServiceDiscovery",
+    "discovery/service-discovery#ServiceDiscovery",
     "discovery/registration#Registration",
-    "dubbo-registry#DubboRegistry",
+    "discovery/dubbo-registry#DubboRegistry",
   ],
   "PersistentNode and PersistentTtlNode": [
-    "persistent-node#PersistentNode",
-    "persistent-ttl-node#PersistentTtlNode",
+    "membership/persistent-node#PersistentNode",
+    "membership/persistent-ttl-node#PersistentTtlNode",
   ],
   PartitionWorker: ["partitions/partition-worker#PartitionWorker"],
   ScheduledJob: ["scheduling/scheduled-job#ScheduledJob", "scheduling/cron-coordinator#CronCoordinator"],
-  SetPartitioner: ["set-partitioner#SetPartitioner"],
-  "Queue and PriorityQueue": ["queue#Queue", "queue#PriorityQueue"],
-  LockingQueue: ["locking-queue#LockingQueue", "taken-item#TakenItem"],
-  WorkerQueue: ["worker-queue#WorkerQueue", "queue-worker#QueueWorker"],
-  "Live configuration": ["live-config#LiveConfig"],
-  Caches: ["node-cache#NodeCache", "children-cache#ChildrenCache", "tree-cache#TreeCache"],
-  SharedValue: ["shared-value#SharedValue"],
-  "Counter and AtomicLong": ["counter#Counter", "atomic-long#AtomicLong"],
-  "Unique IDs": ["unique-ids#UniqueIds", "unique-ids#WorkerIds"],
+  SetPartitioner: ["partitions/set-partitioner#SetPartitioner"],
+  "Queue and PriorityQueue": ["queues/queue#Queue", "queues/queue#PriorityQueue"],
+  LockingQueue: ["queues/locking-queue#LockingQueue", "queues/taken-item#TakenItem"],
+  WorkerQueue: ["queues/worker-queue#WorkerQueue", "queues/queue-worker#QueueWorker"],
+  "Live configuration": ["caches/live-config#LiveConfig"],
+  Caches: [
+    "caches/node-cache#NodeCache",
+    "caches/children-cache#ChildrenCache",
+    "caches/tree-cache#TreeCache",
+  ],
+  SharedValue: ["values/shared-value#SharedValue"],
+  "Counter and AtomicLong": ["values/counter#Counter", "values/atomic-long#AtomicLong"],
+  "Unique IDs": ["values/unique-ids#UniqueIds", "values/unique-ids#WorkerIds"],
 };
