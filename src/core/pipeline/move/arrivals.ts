@@ -57,7 +57,9 @@ export class Arrivals {
 
   /** Charges an arrival's memory until it is complete or its connection has closed. */
   add(connection: Connection, arrival: Arrival): void {
-    if (this.#collecting.has(connection)) return;
+    if (this.#collecting.get(connection) === arrival) return;
+    // A handshake that was waiting during a change of leader is run again, and begins another arrival.
+    this.#forget(connection);
     this.#collecting.set(connection, arrival);
     this.#bytes += arrival.bytes;
     this.#cleanAtMs = Math.min(this.#cleanAtMs, this.#context.turn.elapsedMs + INDEX_KEPT_MS);
