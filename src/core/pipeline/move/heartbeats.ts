@@ -10,7 +10,7 @@ const IDLE_INTERVAL_MS = 1000;
 /** Above 2,000 clients, the idle interval grows, which limits the rate of heartbeats. */
 const IDLE_MS_PER_CLIENT = 0.5;
 
-/** Sends heartbeats to the connections that have negotiated moves. They wait for neither the disk nor the leader. */
+/** Sends heartbeats to the connections that have negotiated moves. They wait for no disk and no commit. */
 export class Heartbeats {
   nextDeadline = 0;
   readonly #context: Context;
@@ -19,6 +19,16 @@ export class Heartbeats {
 
   constructor(context: Context) {
     this.#context = context;
+  }
+
+  /**
+   * Whether this member has heard no leader, or no quorum, for a tick. It then falls silent, so that its sessions move
+   * to a member that can serve them. If no member can, they stay.
+   */
+  get isCutOff(): boolean {
+    const { options, provided, turn } = this.#context;
+    if (provided.leader !== undefined) return provided.leader.isCutOffFor?.(options.tickTimeMs) === true;
+    return provided.quorum?.hasContactSince(turn.elapsedMs - options.tickTimeMs) === false;
   }
 
   send(connection: Connection): void {
@@ -42,6 +52,7 @@ export class Heartbeats {
       this.#idleDueMs = turn.elapsedMs + this.#idleIntervalMs;
     }
     this.nextDeadline = Math.min(turn.elapsedMs + WAITING_INTERVAL_MS, this.#idleDueMs);
+    if (this.isCutOff) return;
     for (const connection of clients) if (includesIdle || isWaiting(connection)) this.send(connection);
   }
 }

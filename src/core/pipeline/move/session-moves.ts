@@ -94,7 +94,8 @@ export class SessionMoves {
   /** Tells a client whose own server is silent whether its session could move here. Its handshake may follow. */
   replyToProbe(connection: Connection): void {
     const { connections, outbox } = this.#context;
-    if (!this.#isOffering || this.#isStopping || this.#probed.has(connection)) connections.close(connection);
+    const canTake = this.#isOffering && !this.#isStopping && !this.#heartbeats.isCutOff;
+    if (!canTake || this.#probed.has(connection)) connections.close(connection);
     else writeMoveNotice(outbox.writer(connection), MoveNotice.ready, this.#journal!.after, PROBE_STAYS_OPEN);
     this.#probed.add(connection);
   }

@@ -3,7 +3,7 @@ import type { Context } from "../../../../src/core/pipeline/context.ts";
 import { Heartbeats } from "../../../../src/core/pipeline/move/heartbeats.ts";
 
 /** The times of a connection's heartbeats in the first nine ticks, each of which comes exactly at its deadline. */
-function timesOf(state: object, count = 1): number[] {
+function timesOf(state: object, count = 1, provided = {}): number[] {
   const all = Array.from({ length: count }, (_, id) => ({
     id,
     move: {},
@@ -15,6 +15,8 @@ function timesOf(state: object, count = 1): number[] {
   const times = [] as number[];
   const heartbeats = new Heartbeats({
     turn,
+    provided,
+    options: { tickTimeMs: 2000 },
     connections: { byId: new Map(all.entries()) },
   } as unknown as Context);
   heartbeats.send = ({ id }) => void (id === 0 && times.push(turn.elapsedMs));
@@ -33,6 +35,13 @@ test("idle connections get a heartbeat each second, and fewer if there are thous
 
 test.each([{ requestBytes: 1 }, { inbox: {} }])("%j gets four a second", (state) => {
   expect(timesOf(state).slice(0, 5)).toEqual([0, 250, 500, 750, 1000]);
+});
+
+test("a member that has heard no leader or quorum for a tick falls silent", () => {
+  const quorum = { hasContactSince: (sinceMs: number) => sinceMs <= -500 };
+  expect(timesOf({}, 1, { quorum })).toEqual([0, 1000]);
+  expect(timesOf({}, 1, { leader: { isCutOffFor: (ms: number) => ms === 2000 } })).toEqual([]);
+  expect(timesOf({}, 1, { leader: { isCutOffFor: () => false } })).toEqual([0, 1000, 2000]);
 });
 
 test.each([{ move: null }, { phase: "closing" }])("%j gets none", (state) => {
