@@ -10,6 +10,7 @@ import type { Input, LogEntry } from "../ready.ts";
 import { changesZnodes } from "../tree/changes-znodes.ts";
 import type { Database } from "../tree/database.ts";
 import type { WatchManager } from "../watch/watch-manager.ts";
+import type { RoundTrips } from "./failure-detection/round-trips.ts";
 import type { PeerOptions } from "./peer-options.ts";
 import type { PeerStats } from "./peer-stats.ts";
 
@@ -20,6 +21,7 @@ export interface HoldingMember {
   readonly outbox: Outbox;
   readonly peerStats: PeerStats;
   readonly now: Instant;
+  readonly roundTrips: Pick<RoundTrips, "typicalMs">;
   machineOptions(): MachineOptions;
   notice(level: "info" | "warn", message: string): void;
 }
@@ -34,6 +36,8 @@ export interface Term {
   readonly isElected: boolean;
 }
 
+/** Connecting with TLS, agreeing on the epoch and synchronising take up to this many. */
+const JOIN_ROUND_TRIPS = 9;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /**
@@ -83,7 +87,13 @@ export class ClientHold {
   }
 
   get #endMs(): number {
-    return this.#renewedMs + this.#member.options.ensemble.holdTimeMs;
+    return this.#renewedMs + this.#lengthMs;
+  }
+
+  /** `holdTime` is for the election. A distant member also needs time to join its result. */
+  get #lengthMs(): number {
+    const { options, roundTrips } = this.#member;
+    return options.ensemble.holdTimeMs + Math.ceil(JOIN_ROUND_TRIPS * roundTrips.typicalMs);
   }
 
   /** Begins to hold the clients of a server whose role has ended. */
@@ -96,7 +106,7 @@ export class ClientHold {
   /** Restarts the time limits, but not the leases, because no other member could serve the clients now. */
   renew(): void {
     this.#renewedMs = this.#member.now.elapsedMs;
-    this.#clients?.renew(this.#startedMs + this.#member.options.ensemble.holdTimeMs);
+    this.#clients?.renew(this.#startedMs + this.#lengthMs);
   }
 
   /** Takes over from a retired server, and releases a replaced database. Call it after each input. */

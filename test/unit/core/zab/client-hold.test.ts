@@ -1,6 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { OUTPUT_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
 import { isLaterTerm } from "../../../../src/core/zab/client-hold.ts";
+import { RoundTrips } from "../../../../src/core/zab/failure-detection/round-trips.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { decodeConnectResponse } from "../../../../src/protocol/handshake.ts";
@@ -231,6 +232,16 @@ describe("during the hold", () => {
     expect(client.isClosed).toBe(false);
     cluster.advance(100);
     expect(client).toMatchObject({ isClosed: true, frames: [] });
+  });
+
+  test("a distant member holds its clients for the round trips that it needs to join a leader", () => {
+    const roundTrip = vi.spyOn(RoundTrips.prototype, "typicalMs", "get").mockReturnValue(300);
+    onTestFinished(() => roundTrip.mockRestore());
+    const { cluster, client } = lonely(30_000);
+    cluster.advance(2000 + 9 * 300 - 100);
+    expect(client.isClosed).toBe(false);
+    cluster.advance(100);
+    expect(client.isClosed).toBe(true);
   });
 
   test("a connection closes when its lease expires", () => {
