@@ -25,6 +25,7 @@ import { hookPeers, type PeerMutation } from "../observe/peer-hooks.ts";
 import { Trace, type TraceWriter } from "../observe/trace.ts";
 import { MemberOperator } from "../shapes/member-operator.ts";
 import { changeQuorums, changeRole } from "../shapes/operators.ts";
+import { randomPreference } from "../shapes/preferences.ts";
 import { membershipTextOf, type Shape, type ShapeName } from "../shapes/shape.ts";
 import { randomTiming } from "../shapes/timings.ts";
 import { zooCfgOf } from "../shapes/zoo-cfg.ts";
@@ -61,6 +62,8 @@ export interface EnsembleRunOptions {
   readonly movesSessions?: boolean;
   /** Adds short sessions, and draws `tickTime` and `syncLimit` at each start. Default: even seeds of the mode `plain`. */
   readonly testsLeases?: boolean;
+  /** Draws a list of `preferredLeaders` at each start, in place of a timing. */
+  readonly prefersLeaders?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
@@ -193,7 +196,7 @@ class Run {
         counterMax: mode.counterMax,
         hasIoThread: mode.hasIoThread,
         bufferBytesMax: options.hasMemoryLimit ? undefined : mode.bufferBytesMax,
-        adjust: testsLeases ? randomTiming : undefined,
+        adjust: options.prefersLeaders ? randomPreference : testsLeases ? randomTiming : undefined,
       };
       const machine = { clock, network, world, walks: this.walks, ended, ...process, ...wrapped };
       return new VirtualMember({ sid, config, mayBeNonMember, seed, ...machine });

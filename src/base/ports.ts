@@ -167,7 +167,12 @@ export interface PeerDialOptions {
 export interface Network {
   /** Rejects when the endpoint cannot be bound, with a message that says which and why. `host` null = every address. */
   listen(
-    at: { readonly host: string | null; readonly port: number; readonly backlog?: number },
+    at: {
+      readonly host: string | null;
+      readonly port: number;
+      readonly backlog?: number;
+      readonly hasTcpKeepAlive?: boolean;
+    },
     accepted: (link: NetLink) => NetLinkHandler,
   ): Promise<NetListener>;
   /** Calls either `opened` or `failed`, once and asynchronously. The returned function cancels the attempt. */

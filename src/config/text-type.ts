@@ -97,6 +97,19 @@ export function list(): ValueType<readonly string[]> {
   };
 }
 
+/** A list of the ids in `server.N` lines, separated by commas or spaces. */
+export function serverIds(): ValueType<readonly number[]> {
+  return {
+    ...list(),
+    parse(value) {
+      const items = value.match(/[^\s,]+/g) ?? [];
+      const wrong = items.find((item) => !/^\d{1,15}$/.test(item));
+      if (wrong === undefined) return accept([...new Set(items.map(Number))]);
+      return { ok: false, reason: `"${wrong}" is not a server's id`, advice: "Write ids such as 1,2,3" };
+    },
+  };
+}
+
 /** The values that replace an out-of-range ratio, for options that Apache corrects instead of rejecting. */
 export interface RatioCorrection {
   readonly below: number;

@@ -51,6 +51,8 @@ export function resolveEnsemble(sources: EnsembleSources, reader: OptionReader):
   const isDistributed = !options.allowsStandalone || voters > 1;
   if (isDistributed)
     checkDistributed(sources, membership, options.initLimitTicks, options.syncLimitTicks, reader);
+  if (isDistributed && membership !== null)
+    warnOfPreferredLeaders(options.preferredLeaders, membership, reader);
   const initLimitMs = options.initLimitTicks * sources.tickTimeMs;
   const syncLimitMs = options.syncLimitTicks * sources.tickTimeMs;
   return {
@@ -200,6 +202,20 @@ function checkDistributed(
     else reader.problems.push({ reason: `myid file is missing: ${why}`, advice, code: "myid-missing" });
   }
   warnOfSharedAddresses(membership?.servers ?? [], reader);
+}
+
+/** This is no error, because a reconfig may have removed a member, or may yet add it. */
+function warnOfPreferredLeaders(ids: readonly number[], { servers }: Membership, reader: OptionReader): void {
+  for (const sid of ids) {
+    const peerType = servers.find(({ id }) => id === sid)?.peerType;
+    if (peerType === "participant") continue;
+    const why = peerType === undefined ? "is not a member" : "is an observer";
+    reader.warn(
+      "preferredLeaders",
+      `preferredLeaders names server ${sid}, which ${why}, so that id is ignored`,
+      "option-inactive",
+    );
+  }
 }
 
 /** Two servers cannot share an address, so one of them would never be reached. Apache accepts this silently. */

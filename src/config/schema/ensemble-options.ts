@@ -1,7 +1,7 @@
 import type { PeerType } from "../../core/quorum/membership.ts";
 import { millisecondsOrDuration } from "../duration-type.ts";
 import { ENSEMBLE_LATER, named, type OptionSection, passThrough } from "../option.ts";
-import { choice, orNull, text } from "../text-type.ts";
+import { choice, orNull, serverIds, text } from "../text-type.ts";
 import { bool, integer, onUnlessNo, port } from "../value-type.ts";
 
 /** The options of an ensemble. */
@@ -121,6 +121,15 @@ export const ensembleOptions = {
     default: 1200,
     importance: "should",
     since: "Menagerie 0.3",
+  }),
+  /** The ids of the members that should lead. Any other leader hands over to one of them. Use one list on all members. */
+  preferredLeaders: passThrough({
+    key: "preferredLeaders",
+    type: serverIds(),
+    default: [],
+    defaultText: "any member",
+    importance: "should",
+    since: "Menagerie 0.7",
   }),
   /** Uses Apache's timing for elections, expiry and shutdown. Two clients can then hold one lock during a partition. */
   hasApacheTiming: passThrough({
@@ -242,11 +251,11 @@ export const ensembleOptions = {
     since: "3.6",
     effect: ENSEMBLE_LATER,
   }),
-  /** Enable TCP keep-alive on election sockets. */
+  /** Sends TCP keep-alives on idle links between servers every 30 s, so that a firewall does not forget them. */
   hasTcpKeepAlive: passThrough({
     key: "tcpKeepAlive",
     type: bool(),
-    default: false,
+    default: true,
     importance: "should",
     since: "3.5.4",
   }),

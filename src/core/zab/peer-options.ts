@@ -52,6 +52,8 @@ export interface EnsembleOptions {
   readonly holdTimeMs: number;
   /** `leaderChange.detectionTime`: how long a quorum must not hear the leader before it is replaced; 0 = `syncLimit`. */
   readonly detectionTimeMs: number;
+  /** `preferredLeaders`: a leader that is not listed hands over to one that is. Empty = any. */
+  readonly preferredLeaders?: readonly number[];
   /** `apacheTiming`: no leases, transfer at a stop or pacing. The two times above are 0 then. */
   readonly hasApacheTiming?: boolean;
   /** The last counter of an epoch, by default 0xfffffffe. Only tests lower it. */

@@ -144,7 +144,7 @@ export class Roles {
     if (nowMs >= this.#readOnlyAtMs) this.#startReadOnly();
     if (nowMs >= this.#reportAtMs) this.#reportSearch();
     this.#joinMonitor.tick(this.#current);
-    this.#transfer.tick();
+    this.#transfer.tick(this.#current);
     this.#monitor.tick(this.#current);
   }
 

@@ -17,6 +17,8 @@ export interface PortListenerOptions {
   /** `quorumListenOnAllIPs`: the hosts of the addresses are ignored. */
   readonly listensOnAllAddresses?: boolean;
   accepted(link: NetLink): NetLinkHandler;
+  /** `tcpKeepAlive`, for accepted links. The peer that dials may be an Apache server, which sends none. */
+  readonly hasTcpKeepAlive?: boolean;
   /** If absent, binding is retried forever. */
   readonly giveUp?: GiveUp | undefined;
 }
@@ -84,9 +86,9 @@ export class PortListener {
 
   async #tryToBind(bind: Bind): Promise<void> {
     if (bind.isReleased) return;
-    const { network, timer, accepted } = this.#options;
+    const { network, timer, accepted, hasTcpKeepAlive = false } = this.#options;
     try {
-      const listener = await network.listen(bind.address, accepted);
+      const listener = await network.listen({ ...bind.address, hasTcpKeepAlive }, accepted);
       if (bind.isReleased) return await listener.close();
       bind.listener = listener;
       this.#reportBound(bind);

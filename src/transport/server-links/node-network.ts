@@ -21,6 +21,9 @@ import { NodeLink } from "./node-link.ts";
 /** The size of the read buffer. All dialed plain links share one, since reads never overlap. */
 const READ_BYTES = 64 * 1024;
 
+/** The idle time before a keep-alive. The kernel's default is two hours, and firewalls forget a link within minutes. */
+const KEEP_ALIVE_MS = 30_000;
+
 type Serve = (link: NetLink) => NetLinkHandler;
 
 /** TCP between servers, optionally with TLS. Nagle's algorithm is off, and names go through {@link SERVER_ADDRESSES}. */
@@ -44,10 +47,15 @@ class NodeNetwork implements Network {
   }
 
   async listen(
-    { host, port, backlog }: Parameters<Network["listen"]>[0],
+    { host, port, backlog, hasTcpKeepAlive = false }: Parameters<Network["listen"]>[0],
     accepted: Serve,
   ): Promise<NetListener> {
-    const options = { pauseOnConnect: true, allowHalfOpen: true, noDelay: true };
+    const options = {
+      pauseOnConnect: true,
+      allowHalfOpen: true,
+      noDelay: true,
+      ...keepAliveOf(hasTcpKeepAlive),
+    };
     const handshakes = new Set<() => void>();
     const listener = await listenAt({
       host,
@@ -124,6 +132,10 @@ class NodeNetwork implements Network {
   }
 }
 
+function keepAliveOf(keepAlive: boolean): { keepAlive: boolean; keepAliveInitialDelay: number } {
+  return { keepAlive, keepAliveInitialDelay: KEEP_ALIVE_MS };
+}
+
 const lookup: LookupFunction = (name, { all }, done) => {
   SERVER_ADDRESSES.resolve(name).then(
     (addresses) => {
@@ -143,7 +155,14 @@ function connectWithin(
   failed: (reason: string) => void,
 ): () => void {
   const where = hostAndPort(host, port);
-  const socket = connectTcp({ host, port, lookup, noDelay: true, keepAlive: hasTcpKeepAlive, ...reading });
+  const socket = connectTcp({
+    host,
+    port,
+    lookup,
+    noDelay: true,
+    ...keepAliveOf(hasTcpKeepAlive),
+    ...reading,
+  });
   let hasEnded = false;
   const abandon = (reason?: string): void => {
     if (hasEnded) return;

@@ -11,6 +11,7 @@ const BASE = { dataDir: "/nonexistent" };
 function otherValue(option: Option<unknown>): string {
   const { name, range } = option.type;
   if (option.key === "admin.memberUrls") return "1=http://zk1:8080";
+  if (option.key === "preferredLeaders") return "1, 2";
   if (option.key === "clientLimits") return "address * requests=7";
   switch (name) {
     case "bool":

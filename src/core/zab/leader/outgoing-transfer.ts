@@ -4,7 +4,7 @@ import { containsAllQuorums, votersOf } from "../../quorum/quorum-view.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
-import { encodeSuccessor, SUCCESSION_OFFER } from "../transfer/transfer-packets.ts";
+import { encodeSuccessor, SUCCESSION_OFFER, type SuccessionReply } from "../transfer/transfer-packets.ts";
 
 // Both limits are extended by twice the measured time of a commit.
 /** How long followers may take to reply to the offer. Writes continue meanwhile. */
@@ -16,6 +16,8 @@ const NO_QUORUM_LEFT = "the other voters are no quorum without this server";
 
 /** Receives the end of an attempt. Exactly one method is called, unless the leader's role ends first. */
 export interface TransferListener {
+  /** Whether the transfer serves `preferredLeaders`. It is then declined if the successor would hand over again. */
+  readonly isByPreference?: boolean;
   /** The attempt was not begun, or was aborted. The leader continues. */
   declined(outcome: "rejected" | "failed", reason: string): void;
   /** The learners have been sent the successor's id. The leader's role must end now. */
@@ -85,7 +87,7 @@ export class OutgoingTransfer {
     const rejection = this.#rejection(requested, blocker);
     if (rejection !== undefined) {
       listener.declined("rejected", rejection);
-    } else if (blocker !== undefined && isStopping) {
+    } else if (blocker !== undefined && (isStopping || listener.isByPreference)) {
       listener.declined("rejected", blocker);
     } else {
       this.#attempt = {
@@ -104,13 +106,19 @@ export class OutgoingTransfer {
     }
   }
 
-  replyReceived(learner: ServedLearner, isAvailable: boolean): void {
-    this.#attempt?.replies.set(learner, isAvailable);
+  replyReceived(learner: ServedLearner, { isAvailable, wouldStay }: SuccessionReply): void {
+    const attempt = this.#attempt;
+    if (attempt?.listener.isByPreference && learner.sid === attempt.requested && !wouldStay)
+      this.#abort(
+        attempt,
+        `server ${learner.sid} is not in its own preferredLeaders. Give all members the same list`,
+      );
+    else attempt?.replies.set(learner, isAvailable);
   }
 
   /** Apache's followers understand no offer. Before an election, a reply to a PING shows that a follower is running. */
   pingReplyReceived(learner: ServedLearner): void {
-    if (this.#attempt?.blocker !== undefined) this.replyReceived(learner, true);
+    if (this.#attempt?.blocker !== undefined) this.#attempt.replies.set(learner, true);
   }
 
   /** Takes the next step if it is possible. Call it after a packet, a disk write, the loss of a link, and a tick. */

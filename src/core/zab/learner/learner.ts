@@ -22,6 +22,7 @@ import type { LoggedEntry, PeerContext } from "../peer-context.ts";
 import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "../peer-io.ts";
 import type { Role, RoleEnd, SyncMode, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import { mayKeepLeading } from "../transfer/leader-preference.ts";
 import {
   decodeSuccessor,
   decodeTransferReply,
@@ -326,7 +327,12 @@ export class Learner implements Role {
         this.#epochChanges(zxid);
         break;
       case PacketType.SUCCESSION:
-        if (this.isServing) this.#link.sendDurable(encodeSuccessionReply(!this.#context.isStopping));
+        if (this.isServing) {
+          const wouldStay = mayKeepLeading(this.#context, this.#context.sid);
+          this.#link.sendDurable(
+            encodeSuccessionReply({ isAvailable: !this.#context.isStopping, wouldStay }),
+          );
+        }
         break;
       case PacketType.HANDOVER:
         if (!this.isServing) throw new JuteError("HANDOVER before UPTODATE");

@@ -5,6 +5,7 @@ import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../leader/outgoing-transfer.ts";
 import { Learner } from "../learner/learner.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Role } from "../role.ts";
+import { LeaderPreference, mayKeepLeading } from "./leader-preference.ts";
 import type { TransferReply } from "./transfer-packets.ts";
 import type { TransferResult } from "./transfer-result.ts";
 
@@ -40,6 +41,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 export class LeaderTransfer {
   readonly #context: PeerContext;
   readonly #roles: RoleChanges;
+  readonly #preference: LeaderPreference;
   #current: Transfer | undefined;
   #abstainsUntilMs = NEVER;
   #preferredSid: number | undefined;
@@ -48,6 +50,7 @@ export class LeaderTransfer {
   constructor(context: PeerContext, roles: RoleChanges) {
     this.#context = context;
     this.#roles = roles;
+    this.#preference = new LeaderPreference(context);
   }
 
   /** Whether this member is no candidate in the election, so that another one wins. */
@@ -140,15 +143,24 @@ export class LeaderTransfer {
     this.#current = { from, successor: undefined, electionReason: "the leader was lost", deadlineMs };
   }
 
-  #lead(leader: Leader, requested: number | undefined, relay: (reply: TransferReply) => void): void {
+  #lead(
+    leader: Leader,
+    requested: number | undefined,
+    relay: (reply: TransferReply) => void,
+    isByPreference = false,
+  ): void {
     const respond = (each: TransferReply): void => {
       relay(each);
       this.replyReceived(each);
     };
     this.#begin(leader.leaderSid);
     leader.startTransfer(requested, {
+      isByPreference,
       declined: (outcome, reason) => respond({ outcome, reason }),
-      directed: (successor) => this.directed(successor),
+      directed: (successor) => {
+        if (isByPreference) this.#preference.transferred(successor);
+        this.directed(successor);
+      },
       needsElection: (reason) => {
         respond({ outcome: "elected", reason });
         this.abstain(requested);
@@ -180,8 +192,10 @@ export class LeaderTransfer {
     else this.#finish("elected", leader, `server ${leader} leads after ${election}`);
   }
 
-  tick(): void {
+  tick(role: Role | null): void {
     const { nowMs } = this.#context;
+    if (role?.isServing) this.#preference.checkList();
+    if (role instanceof Leader && role.isServing && this.#current === undefined) this.#followPreference(role);
     if (nowMs >= (this.#current?.deadlineMs ?? NEVER))
       this.#finish("failed", undefined, "this server has not joined a new leader in time");
     if (nowMs < this.#abstainsUntilMs) return;
@@ -189,8 +203,26 @@ export class LeaderTransfer {
     this.#roles.revote();
   }
 
+  #followPreference(leader: Leader): void {
+    const successor = this.#preference.nextSuccessor(leader);
+    if (successor === undefined) return;
+    this.#context.notice(
+      "info",
+      `this server is not in preferredLeaders, so it hands over to server ${successor}`,
+    );
+    this.#lead(leader, successor, () => {}, true);
+  }
+
   #finish(outcome: TransferResult["outcome"], leader: number | undefined, message: string): void {
     this.#current = undefined;
-    this.#context.event({ kind: "transferEnded", result: { outcome, leader, message } });
+    const isTemporary =
+      leader !== undefined &&
+      outcome !== "rejected" &&
+      outcome !== "failed" &&
+      !mayKeepLeading(this.#context, leader);
+    const note = isTemporary
+      ? `. This will not last, because server ${leader} is not in preferredLeaders`
+      : "";
+    this.#context.event({ kind: "transferEnded", result: { outcome, leader, message: message + note } });
   }
 }

@@ -1,0 +1,116 @@
+import type { Membership } from "../../quorum/membership.ts";
+import { quorumSystemOf } from "../../quorum/quorum-system.ts";
+import type { Leader } from "../leader/leader.ts";
+import type { PeerContext } from "../peer-context.ts";
+import type { ServedLearner } from "../serving-learners/served-learner.ts";
+
+/**
+ * How long a preferred member must be in sync, by the number of earlier attempts. Each transfer restarts the session
+ * timeouts, and a member that keeps failing would cause an election each time.
+ */
+export const IN_SYNC_MS: readonly number[] = [10_000, 25_000, 300_000, 3_600_000];
+/** Transfers to a member are forgotten this long after the last one. */
+const FORGET_MS = 2 * 3_600_000;
+
+/** What a leader knows of one follower's connection. */
+interface Standing {
+  /** Since when it has been in sync, or since the last attempt. */
+  sinceMs: number;
+  attempts: number;
+}
+
+/** The ids of `preferredLeaders` that may lead in the current configuration. */
+export function preferredVoters({ ensemble, view }: Pick<PeerContext, "ensemble" | "view">): number[] {
+  const { voters, weightOf } = quorumSystemOf(view.committed);
+  return (ensemble.preferredLeaders ?? []).filter((sid) => voters.has(sid) && weightOf(sid) > 0);
+}
+
+/** Whether this member's own list lets server `sid` remain the leader. */
+export function mayKeepLeading(context: Pick<PeerContext, "ensemble" | "view">, sid: number): boolean {
+  const preferred = preferredVoters(context);
+  return preferred.length === 0 || preferred.includes(sid);
+}
+
+/** Decides when a leader that `preferredLeaders` does not list hands over, and to whom. It outlasts the roles. */
+export class LeaderPreference {
+  readonly #context: PeerContext;
+  readonly #standings = new WeakMap<ServedLearner, Standing>();
+  readonly #transfers = new Map<number, { readonly count: number; readonly lastMs: number }>();
+  #checkedMembership: Membership | undefined;
+  #reportedObstacle: string | undefined;
+
+  constructor(context: PeerContext) {
+    this.#context = context;
+  }
+
+  /** Warns of ids that cannot lead, once for each configuration. A reconfig can change that at any time. */
+  checkList(): void {
+    const context = this.#context;
+    if (this.#checkedMembership === context.view.committed) return;
+    this.#checkedMembership = context.view.committed;
+    const usable = preferredVoters(context);
+    for (const sid of context.ensemble.preferredLeaders ?? []) {
+      if (usable.includes(sid)) continue;
+      const server = context.view.committed.servers.find(({ id }) => id === sid);
+      const why =
+        server === undefined
+          ? "is not a member"
+          : server.peerType === "observer"
+            ? "is an observer"
+            : "has the weight 0";
+      context.notice("warn", `preferredLeaders names server ${sid}, which ${why}, so that id is ignored`);
+    }
+  }
+
+  /** Returns the member that should take over now, and counts the attempt. Call it at each of the leader's ticks. */
+  nextSuccessor(leader: Leader): number | undefined {
+    const context = this.#context;
+    if (context.isStopping || mayKeepLeading(context, context.sid)) return undefined;
+    const learners = [...leader.learners.values()].filter(({ phase }) => phase === "serving");
+    const due = learners.filter((learner) => this.#isDue(learner));
+    const successor = preferredVoters(context)
+      .map((sid) => due.find((learner) => learner.sid === sid))
+      .find(Boolean);
+    if (successor === undefined || this.#hasObstacle(learners)) return undefined;
+    const standing = this.#standings.get(successor)!;
+    standing.sinceMs = context.nowMs;
+    standing.attempts++;
+    return successor.sid;
+  }
+
+  transferred(sid: number): void {
+    this.#transfers.set(sid, { count: this.#transfersTo(sid) + 1, lastMs: this.#context.nowMs });
+  }
+
+  #transfersTo(sid: number): number {
+    const transfers = this.#transfers.get(sid);
+    return transfers !== undefined && this.#context.nowMs - transfers.lastMs < FORGET_MS
+      ? transfers.count
+      : 0;
+  }
+
+  #isDue(learner: ServedLearner): boolean {
+    const { nowMs, tickMs } = this.#context;
+    const standing = this.#standings.get(learner) ?? { sinceMs: nowMs, attempts: 0 };
+    this.#standings.set(learner, standing);
+    if (nowMs - learner.lastContactMs > tickMs) standing.sinceMs = nowMs;
+    const level = Math.min(standing.attempts + this.#transfersTo(learner.sid), IN_SYNC_MS.length - 1);
+    return !learner.isObserver && nowMs - standing.sinceMs >= IN_SYNC_MS[level]!;
+  }
+
+  /** A transfer that nobody has asked for must not disconnect clients. */
+  #hasObstacle(learners: readonly ServedLearner[]): boolean {
+    const apache = learners.find(({ isOurs }) => !isOurs);
+    const obstacle =
+      this.#context.ensemble.holdTimeMs === 0
+        ? "leaderChange.holdTime is 0, or apacheTiming is set"
+        : apache && `server ${apache.sid} runs Apache ZooKeeper`;
+    if (obstacle !== undefined && obstacle !== this.#reportedObstacle)
+      this.#context.notice(
+        "warn",
+        `this server is not in preferredLeaders, but keeps leading, because a transfer would disconnect clients: ${obstacle}`,
+      );
+    this.#reportedObstacle = obstacle;
+    return obstacle !== undefined;
+  }
+}
