@@ -6,12 +6,14 @@ import { CronCoordinator, liveConfig, PartitionWorker, ServiceDiscovery } from "
 import cron from "node-cron";
 import { z } from "zod";
 import { zookeeper } from "./client.ts";
+import { processBatch, sendReport } from "./work.ts";
 
 const { HOST = "127.0.0.1", PORT = "3000", SCHEDULE = "* * * * *" } = process.env;
 const identifier = process.env.INSTANCE ?? `${hostname()}:${PORT}`;
 const app = Fastify({ logger: true });
-const onError = (error: unknown): void => app.log.warn(error);
-const zk = zookeeper();
+const onError = (error: unknown): void => app.log.error(error);
+const onWarning = (warning: Error): void => app.log.warn(warning);
+const zk = zookeeper(app.log);
 
 // 1. Live configuration
 const Settings = z.object({
@@ -26,7 +28,12 @@ const config = await liveConfig(zk, "/shop/config", {
 app.get("/hello", async () => `${config.value.greeting} from ${identifier}`);
 
 // 2. Discovery
-const services = new ServiceDiscovery(zk, "/shop/services", { cacheFile: "cache/services.json", onError });
+const services = new ServiceDiscovery(zk, "/shop/services", {
+  cacheFile: "cache/services.json",
+  whenEmpty: "last-known",
+  onError,
+  onWarning,
+});
 await services.start();
 app.get("/relay", async (_request, reply) => {
   const peer = services.pick("shop");
@@ -35,9 +42,9 @@ app.get("/relay", async (_request, reply) => {
     const response = await fetch(`http://${peer.address}:${peer.port}/hello`, {
       signal: AbortSignal.timeout(10_000),
     });
-    if (response.status >= 500) throw new Error(`${peer.id} responded with ${response.status}`);
-    return await response.text();
+    return reply.code(response.status).send(await response.text());
   } catch (error) {
+    // No complete response has arrived. An error status is not reported, because any instance might have sent it.
     services.noteError(peer);
     throw error;
   }
@@ -47,12 +54,15 @@ app.get("/relay", async (_request, reply) => {
 const worker = new PartitionWorker(zk, "/shop/outbox", {
   partitions: Array.from({ length: 64 }, (_, n) => `shard-${n}`),
   identifier,
+  onSuspended: "grace",
   onError,
-  async handler(partition, { signal, fencingToken }) {
+  onWarning,
+  async handler(partition, hold) {
+    const { signal, fencingToken } = hold;
     app.log.info({ partition, fencingToken }, "partition started");
     try {
       while (!signal.aborted) {
-        // Process one batch of the partition here, and send fencingToken with each write.
+        await processBatch(partition, hold);
         await sleep(config.value.pollMs, undefined, { signal });
       }
     } finally {
@@ -65,7 +75,10 @@ const worker = new PartitionWorker(zk, "/shop/outbox", {
 const jobs = new CronCoordinator(zk, "/shop/jobs", { identifier, graceMs: 5000, onError });
 const report = cron.schedule(
   SCHEDULE,
-  jobs.task(({ date }) => app.log.info({ due: date }, "report sent")),
+  jobs.task(async ({ date }, hold) => {
+    await sendReport(date, hold);
+    app.log.info({ due: date }, "report sent");
+  }),
   { name: "report", distributed: true, runCoordinator: jobs },
 );
 jobs.observe(report);

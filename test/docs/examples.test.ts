@@ -27,7 +27,7 @@ describe("each example's page shows its current source and output", () => {
   });
 });
 
-const SERVICE_FILES = ["fastify-service/client.ts", "fastify-service/server.ts"];
+const SERVICE_FILES = ["client", "work", "server"].map((name) => `fastify-service/${name}.ts`);
 
 it("the guide to building a service shows the files that service-deployment.test.ts runs", async () => {
   const page = "guides/service.md";

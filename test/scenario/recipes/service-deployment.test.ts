@@ -1,182 +1,145 @@
-// The service of docs/guides/service.md, as real processes on three real servers.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { build } from "esbuild";
-import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../../src/client/index.ts";
+// The service of docs/guides/service.md, as real processes on the TLS ensemble that `menagerie init` writes.
+import { expect, test } from "vitest";
+import type { Client } from "../../../src/client/index.ts";
+import { ServiceDiscovery } from "../../../src/recipes/index.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
-import { RunningProgram } from "../../support/processes/running-program.ts";
-import { until } from "../../support/until.ts";
+import { eventually, ServiceTrial, statusOf } from "../../support/recipes/fleet/service-trial.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 
-const ROOT = join(import.meta.dirname, "../../..");
-/** Inside the repository, where the package resolves to its own build. */
-const PROGRAM = join(ROOT, `.cache/examples/fastify-service-${process.pid}.mjs`);
-const DEADLINE_MS = 90_000;
-const POLL_MS = 100;
-
-interface LogLine {
-  readonly msg: string;
-  readonly time: number;
-  readonly partition: string;
-  readonly fencingToken: number;
-  readonly due: string;
-}
-
-class Instance extends RunningProgram {
-  lines(message: string): LogLine[] {
-    const complete = this.stdout.split("\n").slice(0, -1);
-    return complete.filter((line) => line.includes(`"msg":"${message}"`)).map((line) => JSON.parse(line));
-  }
-
-  get stops(): number {
-    return this.lines("partition stopped").length;
-  }
-
-  get load(): number {
-    return this.lines("partition started").length - this.stops;
-  }
-
-  async url(): Promise<string> {
-    return (await this.prints(/listening at (http:[^"]+)/))[1]!;
-  }
-}
-
-test("the guide's service survives a deployment, a killed instance, a killed leader and an outage", async () => {
-  const entryPoints = [join(ROOT, "examples/fastify-service/server.ts")];
-  await build({
-    entryPoints,
-    outfile: PROGRAM,
-    bundle: true,
-    packages: "external",
-    tsconfigRaw: {},
-    format: "esm",
-    platform: "node",
-  });
-  const cwd = mkdtempSync(join(tmpdir(), "menagerie-service-"));
-  onTestFinished(() => {
-    for (const path of [cwd, PROGRAM]) rmSync(path, { recursive: true, force: true });
-  });
-  const config = { tickTime: 2000, maxSessionTimeout: 40_000 };
-  await using ensemble = await EnsembleProcesses.start({
-    members: ["menagerie", "menagerie", "menagerie"],
-    config,
-  });
-  await using zk = await connect(ensemble.connectString);
-  await zk.putJson("/shop/config", {});
-
-  const all: Instance[] = [];
-  const live = new Map<string, Instance>();
-  const launch = (name: string): Instance => {
-    const env = {
-      ...process.env,
-      ZOOKEEPER: ensemble.connectString,
-      PORT: "0",
-      INSTANCE: name,
-      SCHEDULE: "* * * * * *",
-    };
-    const instance = new Instance([process.execPath, PROGRAM], { cwd, env });
-    all.push(instance);
-    live.set(name, instance);
-    return instance;
-  };
-  const stops = (): number => [...live.values()].reduce((sum, instance) => sum + instance.stops, 0);
-  const balanced = () =>
-    expect
-      .poll(() => [...live.values()].map(({ load }) => load).sort(), {
-        timeout: DEADLINE_MS,
-        interval: POLL_MS,
-      })
-      .toEqual(live.size === 4 ? [16, 16, 16, 16] : [21, 21, 22]);
-  const reports = (): string[] =>
-    all.flatMap((instance) => instance.lines("report sent").map(({ due }) => due));
-
-  for (const name of ["a", "b", "c"]) launch(name);
-  await balanced();
-  const gateway = await launch("gateway").url();
-  await balanced();
-
-  /** Sends requests until `incident` is over and the job has run again. Resolves with the number that failed. */
-  async function failuresDuring(incident: () => Promise<unknown>): Promise<number> {
-    const statuses: number[] = [];
-    let isOver = false;
-    const request = async (): Promise<boolean> => {
-      statuses.push(
-        await fetch(`${gateway}/relay`)
-          .then((response) => response.text().then(() => response.status))
-          .catch(() => 0),
-      );
-      return isOver && statuses.length >= 20;
-    };
-    const requests = until("the end of the incident", request, 3 * DEADLINE_MS);
-    try {
-      await incident();
-      const before = reports().length;
-      await until("the next report", () => reports().length > before, DEADLINE_MS, POLL_MS);
-    } finally {
-      isOver = true;
-      await requests;
-    }
-    return statuses.filter((status) => status !== 200).length;
-  }
-
-  async function remove(name: string, signal: NodeJS.Signals): Promise<void> {
-    const instance = live.get(name)!;
-    live.delete(name);
-    const before = stops();
-    expect(await instance.end(signal), instance.stderr).toBe(signal === "SIGTERM" ? 0 : signal);
-    await balanced();
-    expect(stops() - before, "a departure interrupts no other partition").toBe(0);
-  }
-
-  const deployment = async (): Promise<void> => {
+async function deployment(trial: ServiceTrial): Promise<void> {
+  const failures = await trial.failuresDuring(async () => {
     for (const name of ["a", "b", "c"]) {
-      await remove(name, "SIGTERM");
-      const before = stops();
-      launch(name);
-      await balanced();
-      expect(stops() - before, "a join moves only the newcomer's share").toBe(16);
+      await trial.remove(name, "SIGTERM");
+      const before = trial.stops;
+      await trial.launch(name);
+      await trial.balanced();
+      expect(trial.stops - before, "a join moves only the newcomer's share").toBe(16);
     }
-  };
-  expect(await failuresDuring(deployment)).toBe(0);
+  });
+  expect(failures).toBe(0);
+}
 
-  const failures = await failuresDuring(() => remove("b", "SIGKILL"));
+async function resets(trial: ServiceTrial): Promise<void> {
+  const before = trial.stops;
+  const failures = await trial.failuresDuring(async () => {
+    const endReport = trial.inject("long-reports");
+    await eventually("a long report", () => trial.dueTimes("long report started").length > 0);
+    for (const { network } of trial.live.values()) {
+      const { connections } = network;
+      network.reset();
+      await eventually("a new connection", () => network.connections > connections);
+    }
+    endReport();
+    const [due] = trial.dueTimes("long report started");
+    await eventually("the end of that report", () => trial.dueTimes().includes(due!));
+  });
+  expect([failures, trial.stops - before]).toEqual([0, 0]);
+}
+
+/** Each instance breaks off one request in a hundred, beginning with its tenth. */
+async function backgroundErrors(trial: ServiceTrial): Promise<void> {
+  const url = `${await trial.live.get("gateway")!.url()}/relay`;
+  const endErrors = trial.inject("background-errors");
+  for (let failures = 0; failures < 3; ) if ((await statusOf(url)) !== 200) failures++;
+  endErrors();
+  // Three of four have been reported. Once their first second is over, the last must not get all traffic.
+  const overAtMs = performance.now() + 1000;
+  await eventually("the end of that second", () => performance.now() > overAtMs);
+  const greetings: string[] = [];
+  while (greetings.length < 20) greetings.push(await (await fetch(url)).text());
+  for (const greeting of new Set(greetings))
+    expect(greetings.filter((each) => each === greeting).length, greeting).toBeLessThanOrEqual(11);
+}
+
+async function brokenMachine(trial: ServiceTrial): Promise<void> {
+  const broken = trial.live.get("a")!;
+  const healthyStops = (): number => trial.stops - broken.stops;
+  const before = healthyStops();
+  const repair = trial.inject("broken-a");
+  expect(await trial.failuresDuring(() => trial.balanced("a"))).toBe(0);
+  await broken.prints(/all handlers of worker a keep failing/);
+  expect(healthyStops()).toBe(before);
+  repair();
+  // Without a restart, it returns only after its quarantine.
+  if (!IS_FULL_TIER) {
+    await trial.remove("a", "SIGTERM");
+    await trial.launch("a");
+  }
+  await trial.balanced();
+}
+
+/** First one instance and then all are cut off for longer than their sessions last. */
+async function cutOffInstances(trial: ServiceTrial, zk: Client): Promise<void> {
+  await using caller = await new ServiceDiscovery(zk, "/shop/services", {
+    whenEmpty: "last-known",
+    onWarning() {},
+  }).start();
+  const failures = await trial.failuresDuring(async () => {
+    const { network } = trial.live.get("c")!;
+    network.cutOff();
+    await trial.balanced("c");
+    network.heal();
+    await trial.balanced();
+
+    for (const each of trial.live.values()) each.network.cutOff();
+    await eventually("the expiries", async () => (await zk.countDescendants("/shop/services/shop")) === 0);
+    await caller.settled();
+    const ports = new Set([1, 2, 3, 4].map(() => caller.pick("shop")?.port));
+    const statuses = await Promise.all([...ports].map((port) => statusOf(`http://127.0.0.1:${port}/relay`)));
+    expect(statuses).toEqual([200, 200, 200, 200]);
+    for (const each of trial.live.values()) each.network.heal();
+    await trial.balanced();
+  });
+  expect(failures).toBe(0);
+}
+
+async function killedInstance(trial: ServiceTrial): Promise<void> {
+  const failures = await trial.failuresDuring(() => trial.remove("b", "SIGKILL"));
   expect(failures).toBeGreaterThan(0);
   expect(failures).toBeLessThanOrEqual(3);
+}
 
-  const stopsBefore = stops();
+async function killedLeader(trial: ServiceTrial, ensemble: EnsembleProcesses): Promise<void> {
+  const before = trial.stops;
   const { sid } = await ensemble.leader();
-  expect(await failuresDuring(() => ensemble.kill(sid).then(() => ensemble.leaderOtherThan(sid)))).toBe(0);
-  expect(stops()).toBe(stopsBefore);
+  const failures = await trial.failuresDuring(() =>
+    ensemble.kill(sid).then(() => ensemble.leaderOtherThan(sid)),
+  );
+  expect([failures, trial.stops - before]).toEqual([0, 0]);
+}
+
+test("the guide's service survives a deployment, partial failures, kills and an outage", async () => {
+  await using ensemble = await EnsembleProcesses.start("init");
+  const zk = ensemble.production.client;
+  await zk.putJson("/shop/config", {});
+  const trial = await ServiceTrial.prepare(ensemble);
+
+  // It has no cache files yet, so it keeps waiting, and must say why.
+  const withoutTls = await trial.launch("plain", { ZOOKEEPER_CERTS: "" });
+  trial.live.delete("plain");
+  for (const name of ["a", "b", "c", "gateway"]) await trial.launch(name);
+  await trial.balanced();
+
+  await deployment(trial);
+  await withoutTls.prints(/"level":40.*TLS/);
+  await withoutTls.end("SIGKILL");
+  await resets(trial);
+  await brokenMachine(trial);
+  if (IS_FULL_TIER) await cutOffInstances(trial, zk);
+  await killedInstance(trial);
+  await killedLeader(trial, ensemble);
 
   await zk.putJson("/shop/config", { greeting: "Welcome" });
   const greets = (url: string) =>
-    until(
-      "the new greeting",
-      async () => (await (await fetch(url)).text()).startsWith("Welcome"),
-      DEADLINE_MS,
-    );
-  for (const instance of live.values()) await greets(`${await instance.url()}/hello`);
+    eventually("the new greeting", async () => (await (await fetch(url)).text()).startsWith("Welcome"));
+  for (const instance of trial.live.values()) await greets(`${await instance.url()}/hello`);
+  await trial.launch("b");
+  await trial.balanced();
+  await backgroundErrors(trial);
 
-  await ensemble.kill(...[1, 2, 3].filter((each) => each !== sid));
-  await greets(`${await launch("b").url()}/relay`);
-  expect(await Promise.all([...live.values()].map((instance) => instance.end("SIGTERM")))).toEqual([
-    0, 0, 0, 0,
-  ]);
-
-  expect(reports()).toEqual([...new Set(reports())]);
-  const stopTimes = new Map(
-    all.flatMap((each) => each.lines("partition stopped")).map((line) => [line.fencingToken, line.time]),
-  );
-  const starts = all
-    .flatMap((each) => each.lines("partition started"))
-    .sort((x, y) => x.fencingToken - y.fencingToken);
-  const freeAt = new Map<string, number>();
-  for (const { partition, time, fencingToken } of starts) {
-    expect(
-      time,
-      `the owners of ${partition} follow each other in the order of their tokens`,
-    ).toBeGreaterThanOrEqual(freeAt.get(partition) ?? 0);
-    freeAt.set(partition, stopTimes.get(fencingToken) ?? time);
-  }
-}, 400_000);
+  await ensemble.kill(1, 2, 3);
+  await greets(`${await (await trial.launch("late")).url()}/relay`);
+  const exits = await Promise.all([...trial.live.values()].map((instance) => instance.end("SIGTERM")));
+  expect(exits).toEqual([0, 0, 0, 0, 0]);
+  trial.expectNoOverlap();
+}, 900_000);

@@ -1,0 +1,26 @@
+// Replaces examples/fastify-service/work.ts in the service's trial. A fault lasts while its file exists.
+import { subscribe } from "node:diagnostics_channel";
+import { existsSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+
+function checkMachine(): void {
+  if (existsSync(`broken-${process.env.INSTANCE}`)) throw new Error("the disk is full");
+}
+
+export async function processBatch(): Promise<void> {
+  checkMachine();
+}
+
+export async function sendReport(due: Date, { signal }: { signal: AbortSignal }): Promise<void> {
+  checkMachine();
+  if (!existsSync("long-reports")) return;
+  console.log(JSON.stringify({ msg: "long report started", due }));
+  while (existsSync("long-reports")) await sleep(100, undefined, { signal });
+}
+
+let requests = 0;
+subscribe("http.server.request.start", (message) => {
+  const { url, socket } = (message as { request: IncomingMessage }).request;
+  if (url === "/hello" && existsSync("background-errors") && ++requests % 100 === 10) socket.destroy();
+});
