@@ -36,6 +36,8 @@ import { PlannerElection } from "./planner-election.ts";
 const LIST_BYTES_MAX = 900_000;
 /** How many problems of its handlers a worker stores for the dashboard. */
 const NOTICES_MAX = 3;
+/** The key of the notice about the whole worker. No partition can have this name. */
+const QUARANTINE = "/quarantine";
 /** Enough to replace a dead planner and to find all dead workers, which takes three unanswered probes. */
 const HANDOVER_MS_MAX = 8000;
 
@@ -244,10 +246,8 @@ export class PartitionWorker implements AsyncDisposable {
 
   #assign(assignment: Assignment, before: Assignment): void {
     for (const notice of newNotices(before, assignment)) this.#report(notice);
-    if (assignment.quarantineMs !== undefined && before.quarantineMs === undefined) {
-      const message = `all handlers of worker ${this.identifier} keep failing, so other workers take its partitions`;
-      this.#context.lifecycle.warn(new PartitionError("handler-failed", message));
-    }
+    if (assignment.quarantineMs === undefined) this.#setNotice(QUARANTINE, undefined);
+    else if (before.quarantineMs === undefined) this.#reportQuarantine();
     if (assignment.probe > 0 && assignment.probationMs === undefined) this.#election.makeEligible();
     const assigned = new Set(assignment.partitions);
     for (const [partition, runner] of this.#runners) if (!assigned.has(partition)) void runner.stop();
@@ -274,6 +274,12 @@ export class PartitionWorker implements AsyncDisposable {
     if (notice !== undefined) this.#notices.set(partition, notice);
     else if (!this.#notices.delete(partition)) return;
     this.#membership?.statusChanged();
+  }
+
+  #reportQuarantine(): void {
+    const message = `all handlers of worker ${this.identifier} keep failing, so other workers take its partitions`;
+    this.#setNotice(QUARANTINE, { problem: "handler-failed", message });
+    this.#context.lifecycle.warn(new PartitionError("handler-failed", message));
   }
 
   #report({ problem, message }: Notice): void {

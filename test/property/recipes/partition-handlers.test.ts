@@ -1,6 +1,6 @@
 import { describe, expect } from "vitest";
 import type { PartitionWorker } from "../../../src/recipes/index.ts";
-import { abortOf } from "../../support/recipes/actor.ts";
+import { abortOf, treeOf } from "../../support/recipes/actor.ts";
 import { gate } from "../../support/recipes/fleet/fleet.ts";
 import { PARTITIONS, scenario, type World } from "../../support/recipes/fleet/virtual-world.ts";
 
@@ -74,9 +74,12 @@ describe("a worker whose handlers all fail", () => {
     await machines.join("ab", EIGHT);
     await world.observer.sleep(240_000);
     expect([machines.loads, machines.interrupted.length]).toEqual([[8, 0], 2]);
+    const isShown = async () =>
+      JSON.stringify(await treeOf(world.observer.zk, "/group/workers")).includes("keep failing");
+    expect(await isShown()).toBe(true);
     machines.fails = () => false;
     await world.observer.sleep(210_000);
-    expect(machines.loads).toEqual([4, 4]);
+    expect([machines.loads, await isShown()]).toEqual([[4, 4], false]);
   });
 
   scenario("stays without partitions when the planner changes", async (world) => {
