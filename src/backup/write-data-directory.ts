@@ -28,7 +28,7 @@ export async function requireNoData(disk: Disk, directories: ServerDirectories):
 
 /**
  * Writes restored data as the only snapshot of a new data directory, and returns the zxid at which a server starts.
- * That zxid is in an epoch above all backups: servers reject clients that have seen a higher zxid, and locks use zxids
+ * By default it is in an epoch above all backups: servers reject clients that have seen a higher zxid, and locks use zxids
  * for fencing. It keeps the restored zxid's counter, so members that were restored to different points in time do not
  * seem to agree.
  *
@@ -39,13 +39,13 @@ export async function writeDataDirectory(
   directories: ServerDirectories,
   { database, position, zxidMax }: RestoredData,
   progress?: Progress,
+  zxid: Zxid = makeZxid(epochOf(zxidMax) + 1, counterOf(position.zxid)),
 ): Promise<Zxid> {
   await makeDurableDirectory(disk, versionDirectories(directories).snapDir);
   const directory = await openDataDirectory({ disk, ...directories });
   try {
     await requireNoData(disk, directories);
     const { tree } = database;
-    const zxid = makeZxid(epochOf(zxidMax) + 1, counterOf(position.zxid));
     tree.lastProcessedZxid = zxid;
     // Clients that follow the list of members would move to the ensemble that the backup is from.
     if (tree.dataLength(tree.lookup(CONFIG_PATH)) > 0) tree.setConfiguration(new Uint8Array(0), ZXID_ZERO, 0);

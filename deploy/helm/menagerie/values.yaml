@@ -122,6 +122,8 @@ restore:
   from: ""
   # A zxid or a time. The default is the newest backup.
   at: ""
+  # Ends the backup's sessions, so that clients which still run see an expiry. It needs an image after 0.6.0.
+  endSessions: false
   endpoint: ""
   credentialsSecret: ""
   passwordSecret: ""

@@ -2,7 +2,7 @@ import type { ApplyFlags } from "../commands/apply/apply.ts";
 import { defineCommand } from "../frame/definition.ts";
 import { DRY_RUN_FLAG, YES_FLAG } from "../frame/flags.ts";
 import { nonEmpty } from "../frame/values.ts";
-import { BRANCH_FLAG } from "./backup.ts";
+import { BRANCH_FLAG, KEEP_SESSIONS_FLAG } from "./backup.ts";
 import { PACE_FLAGS, SKIP_FLAG } from "./rollout.ts";
 
 /** `menagerie apply` */
@@ -53,6 +53,7 @@ export const apply = defineCommand<ApplyFlags>({
       parse: nonEmpty,
     },
     BRANCH_FLAG,
+    KEEP_SESSIONS_FLAG,
     {
       syntax: "--print-origin",
       description:

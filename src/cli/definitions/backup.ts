@@ -24,6 +24,11 @@ export const BRANCH_FLAG = {
   parse: nonEmpty,
 };
 
+export const KEEP_SESSIONS_FLAG = {
+  syntax: "--keep-sessions",
+  description: "restore the backup's sessions and ephemeral znodes too; stop their clients first",
+};
+
 function backupCommand(name: BackupVerb, own: Omit<CommandDefinition, "name">): CommandDefinition {
   return defineCommand<BackupFlags>({
     ...own,
@@ -123,6 +128,13 @@ const restore = backupCommand("restore", {
     {
       syntax: "--allow-partial",
       description: "restore a backup even if its source was damaged, and exit with 3",
+    },
+    KEEP_SESSIONS_FLAG,
+    {
+      syntax: "--end-sessions",
+      description:
+        "end the backup's sessions, so that their clients see an expiry (default without --data-dir)",
+      conflicts: ["keepSessions"],
     },
     DRY_RUN_FLAG,
     YES_FLAG,

@@ -152,6 +152,12 @@ export class Database {
     }));
   }
 
+  /** Ends all sessions and deletes their ephemerals, without a txn. Only for restored data that no server uses yet. */
+  endSessions(): void {
+    for (const { id } of this.#sessions.values()) this.tree.removeEphemerals(id, NO_CHANGE_SINK);
+    this.#sessions.clear();
+  }
+
   /** Whether another session may have deleted an ephemeral of this one at `path`. */
   mayHaveLost(session: SessionId, path: string): boolean {
     return this.#sessions.has(session.key) && this.#lostEphemerals.mayInclude(session, path);

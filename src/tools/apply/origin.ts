@@ -9,6 +9,7 @@ export interface OriginRequest {
   readonly recreate?: "backup" | "empty";
   readonly from?: string;
   readonly branch?: string;
+  readonly keepSessions?: boolean;
 }
 
 /** A server that serves has a zxid. One that has lost its quorum has synced its log, or has halted. */
@@ -31,7 +32,7 @@ export function requireValidSkips({ plan, hosts, options: { skippedIds } }: Depl
 /** Only the first installation creates an ensemble by itself. */
 export function chooseOrigin(
   deployment: Deployment,
-  { recreate, from, branch }: OriginRequest,
+  { recreate, from, branch, keepSessions }: OriginRequest,
   print: (line: string) => void,
 ): void {
   const { hosts, membership } = deployment;
@@ -56,6 +57,16 @@ export function chooseOrigin(
       ...deployment.plan,
       restore: { ...plan.restore, ...(from && { from }), ...(branch && { branch }) },
     };
+  // An interrupted run continues as it began, because all hosts must restore the same data.
+  if (recreate === "backup" && survivors.length === 0)
+    deployment.plan = {
+      ...deployment.plan,
+      restore: { ...deployment.plan.restore, endsSessions: !keepSessions },
+    };
+  else if (keepSessions && plan.restore?.endsSessions)
+    throw new RolloutStoppedError(
+      `The backup was restored without its sessions on ${survivors.join(", ")}. Finish that run without --keep-sessions.`,
+    );
   const backupTo = deployment.files.settingsOf(hosts[0]!).get("backup.to");
   const { origin, restore, isAdopted } = deployment.plan;
   if (!isAdopted && origin !== null && plan.backupTo !== null && backupTo !== plan.backupTo)

@@ -191,7 +191,7 @@ export async function reviewHosts(deployment: Deployment, print: Print): Promise
   // The first majority to start decides on the data, even if a later host has a newer backup.
   if (backups.size > 1)
     throw new RolloutStoppedError(
-      "The hosts have different backups. Give each the same backup directory, with the newest backup.",
+      "The hosts have different backups. Give each the same backup directory, with the newest backup, and the same package.",
     );
   return hasWork;
 }

@@ -21,6 +21,7 @@ if [ "$seeds" = new ]; then
   sync /data
   options=()
   [ -z "$RESTORE_AT" ] || options+=(--at "$RESTORE_AT")
+  [ -z "${RESTORE_END_SESSIONS:-}" ] || options+=(--end-sessions)
   [ -z "$RESTORE_ENDPOINT" ] || options+=(--s3-endpoint "$RESTORE_ENDPOINT")
   [ ! -d /secrets/restore ] || options+=(--password-file /secrets/restore/password)
   menagerie restore "$RESTORE_FROM" --data-dir /data "${options[@]}"

@@ -48,6 +48,9 @@ env:
 {{- if .from }}
 - { name: RESTORE_FROM, value: {{ quote .from }} }
 - { name: RESTORE_AT, value: {{ .at | default "" | quote }} }
+{{- if .endSessions }}
+- { name: RESTORE_END_SESSIONS, value: "true" }
+{{- end }}
 - { name: RESTORE_ENDPOINT, value: {{ .endpoint | default "" | quote }} }
 {{- end }}
 {{- end }}

@@ -39,6 +39,8 @@ export async function apply(invocation: Invocation<ApplyFlags>): Promise<number>
   if (flags.printOrigin) return printOrigin(invocation);
   if ((flags.from ?? flags.branch) !== undefined && flags.recreate !== "backup")
     throw new CliError("--from and --branch need --recreate backup.");
+  if (flags.keepSessions && flags.recreate !== "backup")
+    throw new CliError("--keep-sessions needs --recreate backup.");
   if (flags.from !== undefined && !/^(s3:\/)?\//i.test(flags.from))
     throw new CliError("--from must be an absolute path on the hosts, or s3://bucket/prefix.");
   const shell = new HostShell(variables, (flags.timeout + STEP_SECONDS) * 1000, (host) =>

@@ -19,6 +19,8 @@ export interface BackupFlags extends ArchiveSettings, AdminFlags {
   readonly allowPartial?: boolean;
   readonly branch?: string;
   readonly at?: string;
+  readonly keepSessions?: boolean;
+  readonly endSessions?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
 }

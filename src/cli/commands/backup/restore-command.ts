@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { listed } from "../../../actions/action-error.ts";
 import { BackupRejectedError } from "../../../backup/backup-rejected-error.ts";
-import { positionText } from "../../../backup/checkpoint.ts";
+import { checkpointOf, positionText } from "../../../backup/checkpoint.ts";
+import { mayBeSuccessor, zxidAboveClients } from "../../../backup/end-sessions.ts";
 import { counted } from "../../../backup/progress.ts";
 import { type RestoredData, restoreBackup } from "../../../backup/restore-backup.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../backup/snapshot-stream.ts";
@@ -22,6 +23,8 @@ const ZNODES_PER_TURN = 4096;
 const BEFORE_THE_START =
   "Before you start it, give the files to the server's user, and move version-2 of an old dataLogDir aside.\n" +
   "In an ensemble, stop all members and give this data to each. Never start it beside members that have other data.";
+const SESSIONS_KEPT =
+  "The backup's sessions are restored too. Restart their clients, or restore with --end-sessions instead.";
 
 /** `menagerie restore`. */
 export async function restore(context: BackupContext): Promise<number> {
@@ -41,12 +44,15 @@ async function intoDirectory(
   await requireNoData(disk, target);
   const data = await load(context, at);
   if (flags.dryRun) return unchanged(context, exitCodeOf(data));
-  const zxid = zxidText(await writeDataDirectory(disk, target, data, archive.progress));
+  if (flags.endSessions) data.database.endSessions();
+  const start = flags.endSessions ? zxidAboveClients(data) : undefined;
+  const zxid = zxidText(await writeDataDirectory(disk, target, data, archive.progress, start));
   print(`Restored into ${target.dataDir}. A server with this dataDir starts at zxid ${zxid}.`, {
     restored: true,
     zxid,
   });
   print(BEFORE_THE_START);
+  if (!flags.keepSessions && data.database.sessions.size > 0) print(SESSIONS_KEPT);
   return exitCodeOf(data);
 }
 
@@ -61,11 +67,15 @@ async function intoEnsemble(context: BackupContext, at: PointInTime | undefined)
   const { checkpoint, chunks } = await leader.snapshot();
   const download = counted(chunks, "Reading the current data", checkpoint.snapshotBytes, progress);
   const current = await decodeSnapshot(download, checkpoint.zxid);
+  const isNewEnsemble = mayBeSuccessor(checkpoint, checkpointOf(database, 0), data);
+  if (!flags.keepSessions) database.endSessions();
   print(`Compared with ${leader.name} at ${zxidText(checkpoint.zxid)}:`);
   previewRules(current, database, context);
   await printChanges(current, database, context);
   if (flags.dryRun) return unchanged(context, exitCodeOf(data));
   if (!flags.yes && !(await isConfirmed(context))) return unchanged(context, 1);
+  if (!flags.keepSessions && isNewEnsemble && zxidAboveClients(data) > checkpoint.zxid)
+    database.tree.lastProcessedZxid = zxidAboveClients(data);
   const upload = counted(
     encodeSnapshot(database),
     "Restoring the ensemble",

@@ -56,8 +56,14 @@ export interface EnsemblePlan extends SharedSettings {
   readonly origin: "empty" | "backup" | null;
   /** Whether `apply` has taken over what was edited on the hosts before its first run. */
   readonly isAdopted: boolean;
-  /** What the origin `backup` means, if not the newest backup in `backup.to`. */
-  readonly restore?: { readonly from?: string | undefined; readonly branch?: string | undefined } | undefined;
+  /** What the origin `backup` means, if not the newest backup in `backup.to` with its sessions. */
+  readonly restore?:
+    | {
+        readonly from?: string | undefined;
+        readonly branch?: string | undefined;
+        readonly endsSessions?: boolean;
+      }
+    | undefined;
   /** The time of the latest change that this directory has seen on the hosts. */
   readonly changeMs?: number | undefined;
 }

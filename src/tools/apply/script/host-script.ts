@@ -54,6 +54,7 @@ export function hostScript(
     list_settings: lists.join("\n"),
     restore_from: (origin === "backup" && plan.restore?.from) || "",
     restore_branch: (origin === "backup" && plan.restore?.branch) || "",
+    restore_sessions: origin === "backup" && plan.restore?.endsSessions ? "end" : "keep",
     seen_change: plan.changeMs ?? 0,
   }).map(([name, value]) => `${name}=${shellWords(String(value))}\n`);
   // A host's folder has a single script.

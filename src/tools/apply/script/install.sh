@@ -47,13 +47,23 @@ restore() {
   [ -z "$password" ] || set -- "$@" --password-file "$password"
   [ -z "$(setting backup.s3.endpoint)" ] || set -- "$@" --s3-endpoint "$(setting backup.s3.endpoint)"
   [ -z "$restore_branch" ] || set -- "$@" --branch "$restore_branch"
+  # The outcome is part of the report, because all hosts must agree on it.
+  sessions=
+  if [ "$restore_sessions" = end ]; then
+    if in_service menagerie restore --help 2>/dev/null | grep -q -e --end-sessions; then
+      set -- "$@" --end-sessions
+      sessions=" Its sessions end."
+    else
+      echo "warn: The package on this host is too old to end the backup's sessions. Upgrade it, or restart all clients."
+    fi
+  fi
   report=$(in_service menagerie restore "${restore_from:-$backups}" "$@" 2>"$stage/.notes") || fail "$(cat "$stage/.notes")"
   # A plain restore can choose among several branches by time, which could give this ensemble the data of another.
   if [ -z "$restore_branch" ] && grep -q -e 'With --branch' "$stage/.notes"; then
     fail "The location has the backups of several ensembles. Choose one with --branch. $(cat "$stage/.notes")"
   fi
   sed -n '/you can also restore/s/^/warn: /p' "$stage/.notes"
-  printf '%s\n' "$report" | sed -n '1s/^/restored: /p' || true
+  printf '%s\n' "$report" | sed -n "1s/.*/restored: &$sessions/p" || true
 }
 
 # myid comes last, because a server does not start without it.

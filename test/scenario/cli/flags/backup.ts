@@ -112,6 +112,17 @@ export default {
       expect((await t.run(`restore ${backups} ${restored(t)} --allow-partial`)).code).toBe(3);
       expect(await restoredNames(t)).toContain("n6, zookeeper");
     },
+    async "--keep-sessions"(t) {
+      await t.useOwnServer();
+      await t.zk.create("/held", { mode: "ephemeral" });
+      await t.ok(`backup ${t.dir}/backups`);
+      expect(await t.ok(`restore ${t.dir}/backups --dry-run --keep-sessions`)).not.toContain("delete /held");
+    },
+    async "--end-sessions"(t) {
+      expect(await t.ok(`restore ${await backedUp(t)} ${restored(t)} --end-sessions`)).toContain(
+        "zxid 0x3e9",
+      );
+    },
     async "--dry-run"(t) {
       await t.ok(`restore ${await backedUp(t)} ${restored(t)} --dry-run`);
       expect(existsSync(`${t.dir}/restored/version-2`)).toBe(false);

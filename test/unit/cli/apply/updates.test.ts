@@ -32,6 +32,16 @@ test("the first run starts all hosts before it waits, and only that run creates 
   await expectStop("different backups", "--recreate", "backup");
 });
 
+test("an interrupted --recreate backup treats the sessions alike on the remaining hosts", async () => {
+  const { apply, expectStop, hosts, plan } = await installedHosts();
+  for (const host of hosts) host.hasData = host.isUp = false;
+  hosts[1].failingStep = "install";
+  await apply("--recreate", "backup");
+  expect(plan()).toMatchObject({ origin: "backup", restore: { endsSessions: true } });
+  for (const host of hosts) host.isUp = false;
+  await expectStop("without --keep-sessions", "--recreate", "backup", "--keep-sessions");
+});
+
 test.each([
   [2, "empty"],
   [3, null],

@@ -1,0 +1,68 @@
+import { expect, test } from "vitest";
+import type { Client } from "../../../src/client/index.ts";
+import { epochOf } from "../../../src/protocol/zxid.ts";
+import { commandsOf } from "../../support/clients/backup-commands.ts";
+import { newDisk } from "../../support/data/storage.ts";
+import { startWithAdmin } from "../../support/servers/admin-server.ts";
+
+const ENTRIES = { extendedTypesEnabled: "true" };
+const namesOf = async (zk: Client) => [...(await zk.children("/a")).children].sort();
+
+/** A server whose backup has a lock that was released since. */
+async function backedUp() {
+  const disk = newDisk();
+  const fixture = await startWithAdmin(ENTRIES, { disk });
+  const zk = await fixture.client();
+  await zk.create("/a");
+  await zk.create("/a/lock", { mode: "ephemeral" });
+  await zk.create("/a/container", { mode: "container" });
+  await zk.create("/a/ttl", { mode: "persistent-ttl", ttlMs: 3_600_000 });
+  const run = commandsOf(disk, `127.0.0.1:${fixture.server.adminPort}`);
+  expect(await run("backup")).toMatch(/^exit 0/);
+  const snapshot = await fixture.snapshot();
+  await zk.delete("/a/lock");
+  return { ...fixture, disk, run, snapshot };
+}
+
+test.each([
+  [{}, ["container", "ttl"]],
+  [{ keepSessions: true }, ["container", "lock", "ttl"]],
+])("a restore into a running server with %j leaves %j, also after a restart", async (flags, names) => {
+  const { run, client, server, disk } = await backedUp();
+  expect(await run("restore", { yes: true, ...flags })).toMatch(/^exit 0/);
+  const zk = await client();
+  expect(await namesOf(zk)).toEqual(names);
+  expect(epochOf((await zk.create("/b")).stat.czxid)).toBe(0);
+  await server.close();
+  const restarted = await startWithAdmin(ENTRIES, { disk });
+  expect(await namesOf(await restarted.client())).toEqual(names);
+  expect((await restarted.command("monitor")).digest_mismatches_count).toBe(0);
+});
+
+test.each([
+  [{}, ["container", "lock", "ttl"], 1],
+  [{ endSessions: true }, ["container", "ttl"], 1001],
+])("a restore into a directory with %j leaves %j", async (flags, names, epoch) => {
+  const { run, disk } = await backedUp();
+  expect(await run("restore", { dataDir: "/new", ...flags })).toMatch(/^exit 0/);
+  const restored = await startWithAdmin({ ...ENTRIES, dataDir: "/new" }, { disk });
+  const zk = await restored.client();
+  expect(await namesOf(zk)).toEqual(names);
+  expect(epochOf((await zk.create("/b")).stat.czxid)).toBe(epoch);
+  expect((await restored.command("monitor")).digest_mismatches_count).toBe(0);
+});
+
+test("a restore into a new server skips the epochs that the lost one may have had", async () => {
+  const { disk } = await backedUp();
+  const { server, client } = await startWithAdmin({ ...ENTRIES, dataDir: "/new" }, { disk });
+  expect(await commandsOf(disk, `127.0.0.1:${server.adminPort}`)("restore", { yes: true })).toMatch(
+    /^exit 0/,
+  );
+  expect(epochOf((await (await client()).create("/b")).stat.czxid)).toBe(1001);
+});
+
+test("Apache's command keeps the sessions", async () => {
+  const { restore, snapshot, client } = await backedUp();
+  await restore(snapshot);
+  expect(await namesOf(await client())).toContain("lock");
+});
