@@ -14,7 +14,7 @@ import { type Checkpoint, type Creation, mismatchOf } from "./checkpoint.ts";
 import { nextFullName, nextIncrementName } from "./format/part-name.ts";
 import { encodeTxns, type Txns } from "./format/txn-stream.ts";
 import { counted } from "./progress.ts";
-import { lastGapIn, protectedSeries } from "./protected-series.ts";
+import { gapRecordOf, protectedSeries } from "./protected-series.ts";
 import { prune } from "./retention.ts";
 import type { Source } from "./source.ts";
 import { contradicts } from "./verify/last-changes.ts";
@@ -23,6 +23,11 @@ import { type VerifiedSeries, verifySeries } from "./verify/verify-series.ts";
 
 const START_OVER =
   'If this is the right data, run "menagerie backup --full" once without --keep, or use another location';
+
+/** Verifying this much takes little time, however small the tree is. */
+const INCREMENTS_BYTES_MIN = 1024 * 1024;
+/** Opening a part costs about as much as reading this. */
+const PART_BYTES_MIN = 8 * 1024;
 
 /** When a full backup is taken, and how many are kept. */
 export interface BackupPolicy {
@@ -110,7 +115,7 @@ export class BackupRun {
   ): Promise<Checkpoint> {
     if (now.damage !== undefined) {
       if (!allowsPartial) throw damagedSource(this.#source.name, now.damage);
-      return this.#addFull(now, false, allowsPartial);
+      return this.#addFull(now, false, { allowsPartial });
     }
     // After a partial backup, only a new series can become the newest one.
     const isContinued = !isFull && this.#complete.at(-1) === this.#catalog.at(-1);
@@ -118,16 +123,22 @@ export class BackupRun {
     this.#requireRelated(series, now, acceptsLag && series !== undefined);
     const hasGap = () => this.#hasGap(series, now, others);
     if (series === undefined) return this.#addFull(now, await hasGap());
+    let regularMs: number | undefined;
     if (isContinued) {
       if (!(await this.#catchUp(series, now))) return this.#addFull(now, await hasGap());
-      if (fullIntervalMs === 0 || now.timeMs - series.chain[0]!.to.timeMs < fullIntervalMs) return now;
+      const first = series.chain[0]!;
+      const sinceMs = first.regularMs ?? first.to.timeMs;
+      if (fullIntervalMs === 0 || now.timeMs - sinceMs < fullIntervalMs) {
+        if (!isOutgrown(series.chain)) return now;
+        regularMs = sinceMs;
+      }
     }
     // The log is checked first. Once stored, a diverged backup would end the branch, and the next run would prune the rest.
     const isBehind = now.zxid < series.chain.at(-1)!.to.zxid;
     if (isBehind && (await contradicts(this.#source, this.#archive, series.chain)))
       throw this.#diverged("it has other writes than they do");
     const isConnected = isContinued || (!isBehind && this.#checkContinuation(series, now));
-    const full = await this.#addFull(now, !isConnected && (await hasGap()));
+    const full = await this.#addFull(now, !isConnected && (await hasGap()), { regularMs });
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#closeGap(series.chain, full).catch((error) => {
       if (!isRejection(error, "log-gone", "diverged", "foreign", "missing")) throw error;
@@ -215,7 +226,11 @@ export class BackupRun {
     return hasClone || contradicts(this.#source, this.#archive, series.chain);
   }
 
-  async #addFull(now: Checkpoint, hasGap: boolean, allowsPartial = false): Promise<Checkpoint> {
+  async #addFull(
+    now: Checkpoint,
+    hasGap: boolean,
+    { allowsPartial, regularMs }: Pick<BackupPolicy, "allowsPartial"> & Pick<Part, "regularMs"> = {},
+  ): Promise<Checkpoint> {
     const archive = this.#archive;
     archive.progress("Copying the tree");
     const { checkpoint: to, chunks, close } = await this.#source.snapshot();
@@ -228,7 +243,8 @@ export class BackupRun {
         parent: null,
         ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
         // The source can be restored between its checkpoint and its snapshot.
-        lastGap: hasGap || !isSameTree(now, to) ? name : lastGapIn(this.#catalog),
+        ...(hasGap || !isSameTree(now, to) ? { lastGap: name } : gapRecordOf(this.#catalog)),
+        ...(regularMs !== undefined && { regularMs }),
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,
       };
@@ -252,7 +268,7 @@ export class BackupRun {
       name: nextIncrementName(parent, this.#rng),
       parent,
       ...(this.#branch && { branch: this.#branch }),
-      lastGap: lastGapIn(chain),
+      ...gapRecordOf(chain),
       from: { zxid, timeMs },
       to,
     };
@@ -324,6 +340,12 @@ export class BackupRun {
     const problem = `The data of ${this.#source.name} has diverged from the backups in ${this.#archive.store.location}`;
     return new BackupRejectedError("diverged", `${problem}: ${detail}. ${START_OVER}`);
   }
+}
+
+/** Each backup replays the newest series, so that ends once its incremental backups are larger than its full one. */
+function isOutgrown([full, ...increments]: readonly Part[]): boolean {
+  const bytes = increments.reduce((sum, part) => sum + Math.max(part.bytes, PART_BYTES_MIN), 0);
+  return bytes > Math.max(full!.bytes, INCREMENTS_BYTES_MIN);
 }
 
 /** Whether two checkpoints record no restart, restore or election between them. */

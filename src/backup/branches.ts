@@ -39,6 +39,11 @@ export function mayBeSame({ servers: a }: Branch | Checkpoint, { servers: b }: B
   return !a || !b || a.some((server) => b.includes(server));
 }
 
+/** Whether a source has named a data directory instead of quorum addresses. */
+export function isStandalone({ servers = [] }: Branch | Checkpoint): boolean {
+  return servers.some((server) => !/:\d+$/.test(server));
+}
+
 /** The name of the first part that a branch has ever had. */
 export function startOf(catalog: Catalog): string | undefined {
   const first = catalog.find(isReadable);

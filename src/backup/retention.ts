@@ -25,7 +25,8 @@ export interface Retention {
  *
  * A restore or a purge forces early full backups, which must not shorten the period that `keepCount` series of the usual
  * length cover. So a series is removed only if it is that old, `keepCount` later ones stay, and one of them began at
- * least `keepCount - 1` intervals ago. A full backup that is partial or cannot be read does not count.
+ * least `keepCount - 1` intervals ago. A full backup does not count if it is partial or cannot be read, or has only
+ * replaced a long series.
  */
 export async function prune(
   archive: BackupArchive,
@@ -41,8 +42,9 @@ export async function prune(
   );
   const expired = catalog.map(({ name }) => name).filter((name) => !young.has(seriesOf(name)));
   const replacedBy = (full: Part) => expired.filter((name) => isOfEarlierSeries(name, full.name));
+  const isCounted = (full: Part): boolean => !isPartial(full) && full.regularMs === undefined;
   const checked = new Set<Part>();
-  for (let fulls = allFulls.filter((full) => !isPartial(full)).reverse(); ; ) {
+  for (let fulls = allFulls.filter(isCounted).reverse(); ; ) {
     const oldestKept = fulls.slice(keepCount - 1).find((full) => hasAge(full, keepCount - 1));
     if (oldestKept === undefined) return [];
     const replaced = replacedBy(oldestKept);

@@ -9,6 +9,7 @@ import {
   branchesOf,
   describeBranch,
   endsBefore,
+  isStandalone,
   isSuperseded,
   MAIN_BRANCH,
   mayBeSame,
@@ -133,8 +134,4 @@ async function ownBranch(
 function mayLag(now: Checkpoint, end: Checkpoint): boolean {
   if (now.zxid >= end.zxid || isStandalone(now)) return false;
   return !now.servers || (epochOf(now.zxid) === epochOf(end.zxid) && now.timeMs - end.timeMs < LAG_MS_MAX);
-}
-
-function isStandalone({ servers = [] }: Branch | Checkpoint): boolean {
-  return servers.some((server) => !/:\d+$/.test(server));
 }

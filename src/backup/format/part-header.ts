@@ -12,6 +12,13 @@ export interface PartHeader {
   readonly branchStart?: string | undefined;
   /** The branch's latest full backup that nothing connects to the earlier ones. It is stored as `lastTakeover`. */
   readonly lastGap?: string | null | undefined;
+  /** The time of that backup, if this is a later one. */
+  readonly lastGapMs?: number | undefined;
+  /**
+   * In a full backup that only replaces a long series: the time of the last one that had another reason. It does not
+   * count towards retention.
+   */
+  readonly regularMs?: number | undefined;
   /** The end of the parent. A full backup begins where it ends. */
   readonly from: Position;
   /** What the data must look like after this part. */
@@ -23,9 +30,19 @@ export interface PartHeader {
  * rejects this one part instead of restoring it as complete.
  */
 export function formatHeader(header: PartHeader): string {
-  const { name, parent, branch, branchStart, lastGap, from, to } = header;
+  const { name, parent, branch, branchStart, lastGap, lastGapMs, regularMs, from, to } = header;
   const end = to.damage === undefined ? "to" : "partial";
-  return JSON.stringify({ name, parent, branch, branchStart, lastTakeover: lastGap, from, [end]: to });
+  return JSON.stringify({
+    name,
+    parent,
+    branch,
+    branchStart,
+    lastTakeover: lastGap,
+    lastGapMs,
+    regularMs,
+    from,
+    [end]: to,
+  });
 }
 
 /**
@@ -36,8 +53,19 @@ export function formatHeader(header: PartHeader): string {
  */
 export function parseHeader(text: string, where: string): PartHeader {
   try {
-    const { name, parent, branch, branchStart, lastTakeover, from, to, partial } = JSON.parse(text);
-    const header = { name, parent, branch, branchStart, lastGap: lastTakeover, from, to: partial ?? to };
+    const { name, parent, branch, branchStart, lastTakeover, lastGapMs, regularMs, from, to, partial } =
+      JSON.parse(text);
+    const header = {
+      name,
+      parent,
+      branch,
+      branchStart,
+      lastGap: lastTakeover,
+      lastGapMs,
+      regularMs,
+      from,
+      to: partial ?? to,
+    };
     const isMarkValid =
       partial === undefined ? to.damage === undefined : typeof partial.damage === "string" && parent === null;
     if (isMarkValid && isValid(header)) return header;
@@ -53,11 +81,13 @@ function isValid({
   branch = "",
   branchStart = "",
   lastGap = null,
+  lastGapMs = 0,
+  regularMs = 0,
   from,
   to,
 }: PartHeader): boolean {
   const { servers = [], treeId = "", restoreId = "" } = to;
-  const numbers = [from.zxid, to.zxid, to.znodes, to.sessions, to.snapshotBytes];
+  const numbers = [lastGapMs, regularMs, from.zxid, to.zxid, to.znodes, to.sessions, to.snapshotBytes];
   if (to.oldest !== null) numbers.push(to.oldest.czxid, to.oldest.ctime);
   return (
     Array.isArray(servers) &&

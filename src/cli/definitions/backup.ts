@@ -84,7 +84,7 @@ const backup = backupCommand("backup", {
     { syntax: "--full", description: "take a full backup, even if an incremental one is possible" },
     {
       syntax: "--keep <count>",
-      description: "keep this many full backups, each with its incremental backups",
+      description: "keep this many full backups, each with the backups that continue it",
       parse: wholeNumber(1),
     },
     {

@@ -140,7 +140,7 @@ test.each([
     const { archive, clock, copy, disk, take } = await originalAndCopy(name, "zk1:2888", isRestored);
     const [old] = disk.paths();
     await take(copy, KEEP_ONE);
-    clock.nowMs += 1000 * DAY_MS;
+    clock.nowMs += (isRestored ? 30 : 1000) * DAY_MS;
     expect((await take(copy.write(60), KEEP_ONE)).warnings).toEqual([
       expect.stringContaining("menagerie backup /b --keep 1 --force-prune"),
     ]);
@@ -251,7 +251,8 @@ test.each<[BackupPolicy, boolean]>([
       return (await archive.catalog()).some(({ name }) => name === intact!.name);
     };
     for (const ms of [YEAR_MS, HOUR_MS - 1]) expect(await remainsAfter(ms)).toBe(true);
-    for (const ms of [1, YEAR_MS]) expect(await remainsAfter(ms)).toBe(isKept);
+    for (const ms of [1, 31 * DAY_MS - HOUR_MS - 1]) expect(await remainsAfter(ms)).toBe(isKept);
+    expect(await remainsAfter(1)).toBe(false);
   }
 });
 

@@ -1,0 +1,80 @@
+import { expect, test, vi } from "vitest";
+import { isReadable } from "../../../src/backup/backup-archive.ts";
+import { seriesOf } from "../../../src/backup/format/part-name.ts";
+import { restoreBackup } from "../../../src/backup/restore-backup.ts";
+import { clones, HOUR_MS, lastOf, purged } from "./clone-pair.ts";
+
+const DAY_MS = 24 * HOUR_MS;
+const KEEP_TWO = { isFull: true, keepCount: 2 };
+
+/** A server that restarts and purges its log before each backup. With `isRenamed`, it moves to a new container. */
+function restarting(seed: number, isRenamed = false) {
+  const world = clones(seed);
+  const { original } = world;
+  const checkpoint = original.checkpoint.bind(original);
+  let starts = 0;
+  original.checkpoint = async () => ({
+    ...(await checkpoint()),
+    treeId: String(starts),
+    ...(isRenamed && { servers: [`container-${starts}:/data`] }),
+  });
+  const run = async (days: number): Promise<number> => {
+    for (let day = 0; day < days; day += 4) {
+      world.clock.nowMs += 4 * DAY_MS;
+      original.create(`/${++starts}`);
+      await world.take(isRenamed ? original : purged(original), KEEP_TWO);
+    }
+    return new Set((await world.archive.catalog()).map(({ name }) => seriesOf(name))).size;
+  };
+  return { ...world, run };
+}
+
+test.each([
+  [0, false, 9],
+  [4, false, 9],
+  // The first backup after a move also extends the previous series, under the new name.
+  [3, true, 10],
+])("restarts keep a month of series, and no more (seed %i, renamed: %s)", async (seed, isRenamed, count) => {
+  const { run, ids } = restarting(seed, isRenamed);
+  expect(await run(32)).toBe(8);
+  expect([await run(20), await run(40)]).toEqual([count, count]);
+  expect(await ids()).toHaveLength(1);
+});
+
+test("with another branch, the series before a restart stay", async () => {
+  const { run, take, clone, original, ids } = restarting(0);
+  await take(original.create("/original"));
+  await take(clone.create("/a").create("/b"));
+  expect(await ids()).toHaveLength(2);
+  expect(await run(60)).toBe(17);
+});
+
+test("a long series ends, which shortens neither the retention nor the points in time", async () => {
+  const { archive, clock, take, original } = clones(1);
+  // Incremental backups of this real size would be slow to verify.
+  const catalog = archive.catalog.bind(archive);
+  vi.spyOn(archive, "catalog").mockImplementation(async () =>
+    (await catalog()).map((part) => (isReadable(part) && part.parent ? { ...part, bytes: 300_000 } : part)),
+  );
+  const reads = vi.spyOn(archive, "read");
+  const [first] = (await take(original, KEEP_TWO)).added;
+  const zxids: number[] = [];
+  const policy = { keepCount: 2, fullIntervalMs: DAY_MS };
+  for (let hour = 1; hour < 24; hour++) {
+    clock.nowMs += HOUR_MS;
+    reads.mockClear();
+    const { removed } = await take(original.write(3), hour % 2 ? policy : { keepCount: 1 });
+    expect([removed, reads.mock.calls.length < 30]).toEqual([[], true]);
+    zxids.push(lastOf(original).zxid);
+  }
+  const fulls = async () => (await catalog()).filter(isReadable).filter(({ parent }) => parent === null);
+  expect((await fulls()).map(({ regularMs }) => regularMs)).toEqual([undefined, 0, 0, 0, 0]);
+  for (const zxid of zxids)
+    expect((await restoreBackup(archive, { zxid } as never)).position.zxid).toBe(zxid);
+
+  clock.nowMs += HOUR_MS;
+  expect((await take(original.write(3), policy)).removed).toEqual([]);
+  expect((await fulls()).at(-1)).toMatchObject({ regularMs: undefined, to: { timeMs: DAY_MS } });
+  expect((await take(original.write(3), KEEP_TWO)).removed).toContain(first!.name);
+  expect(await fulls()).toHaveLength(2);
+});
