@@ -37,6 +37,15 @@ export interface HistoricalChange {
   readonly ancestorAcls: readonly AncestorAcl[];
 }
 
+/** Parts of a scope. Whatever lies outside them need not be read. */
+export interface Selection {
+  /** The ancestors of the {@link tops}, which matter only for their existence and their ACLs. */
+  readonly ancestors: readonly string[];
+  readonly tops: readonly string[];
+  /** How many levels below each top belong to it. */
+  readonly depth: number;
+}
+
 /** Whether `path` lies in the scope. */
 export function isInScope({ path: top, depth }: Scope, path: string): boolean {
   if (path === top) return true;

@@ -28,9 +28,10 @@ export class IndexStore {
 
   /** The unverified head of an index. */
   async head(name: string): Promise<Buffer | undefined> {
-    const head = this.#heads.get(name) ?? (await this.#reading(name, (read) => read(0, HEAD_BYTES)));
-    if (head !== undefined) this.#heads.set(name, head);
-    return head;
+    const known = this.#heads.get(name);
+    if (known !== undefined) return known;
+    const head = await this.#reading(name, (read) => read(0, HEAD_BYTES));
+    return head && this.#keepHead(name, head);
   }
 
   /** Looks keys up. Returns undefined if the index is missing, damaged, or no longer the one with this head. */
@@ -40,8 +41,7 @@ export class IndexStore {
 
   /** Keeps a new index in memory, and returns its head. */
   put(name: string, index: Buffer): Buffer {
-    const head = Buffer.from(index.subarray(0, HEAD_BYTES));
-    this.#heads.set(name, head);
+    const head = this.#keepHead(name, index.subarray(0, HEAD_BYTES));
     this.#release(name);
     if (this.#unsavedBytes < UNSAVED_BYTES_MAX) {
       this.#unsaved.set(name, index);
@@ -82,6 +82,14 @@ export class IndexStore {
   /** Whether this index has been read or built. */
   has(name: string): boolean {
     return this.#heads.has(name);
+  }
+
+  /** A head lives as long as its log. In Node's buffer pool, each would keep a whole slab alive. */
+  #keepHead(name: string, bytes: Buffer): Buffer {
+    const head = Buffer.alloc(bytes.length);
+    head.set(bytes);
+    this.#heads.set(name, head);
+    return head;
   }
 
   #release(name: string): void {

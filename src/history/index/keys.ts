@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { OpCode } from "../../protocol/opcode.ts";
 import { PAYLOAD_BYTES_MIN } from "../../storage/log/log-format.ts";
-import type { Scope } from "../history-types.ts";
+import type { Scope, Selection } from "../history-types.ts";
 import { txnIn } from "./read-records.ts";
 
 /**
@@ -25,15 +25,27 @@ export function isRareKey(key: number): boolean {
  */
 const ANCESTORS_MAX = 16;
 
-const HASH_START = 0x811c9dc5 | 0;
-const HASH_PRIME = 0x01000193;
+/** Looking up more paths than this costs more than reading all txns of their scope. */
+const SELECTED_PATHS_MAX = 64;
+
+export const HASH_START: number = 0x811c9dc5 | 0;
+export const HASH_PRIME = 0x01000193;
 const SLASH = 0x2f;
 
 type AddKey = (key: number) => void;
 
 /** The keys under which all txns that change something in the scope are indexed. */
-export function keysOfScope(scope: Scope): number[] {
-  return [UNLISTED_KEY, ...keysOfPaths(scope)];
+export function keysOfScope(scope: Scope & { readonly selection?: Selection }): number[] {
+  const { selection } = scope;
+  if (selection === undefined || selection.ancestors.length + selection.tops.length > SELECTED_PATHS_MAX)
+    return [UNLISTED_KEY, ...keysOfPaths(scope)];
+  const { ancestors, tops, depth } = selection;
+  return [
+    UNLISTED_KEY,
+    // The key of the root stands for every txn. It always exists, so only its ACL is of interest.
+    ...ancestors.map((path) => (path === "/" ? ACL_KEY : keyOf(path))),
+    ...tops.flatMap((path) => keysOfPaths({ path, depth })),
+  ];
 }
 
 /** The keys of the txns that name a path in the scope. */
@@ -47,7 +59,8 @@ export function isBeyondIndex({ path, depth }: Scope): boolean {
   return depth > 0 && path.split("/", ANCESTORS_MAX + 1).length > ANCESTORS_MAX;
 }
 
-function keyOf(text: string): number {
+/** The hash of a path. */
+export function keyOf(text: string): number {
   return Buffer.from(text).reduce((hash, byte) => Math.imul(hash ^ byte, HASH_PRIME), HASH_START);
 }
 

@@ -36,6 +36,8 @@ export interface Changed {
   readonly paths: ReadonlySet<string>;
   /** Whether each path stands for its whole subtree. */
   readonly areSubtrees: boolean;
+  /** True if it has only set their data. */
+  readonly isDataOnly?: boolean;
 }
 
 /** Whether a path is one of them. */
@@ -67,7 +69,7 @@ export async function operationOf(archive: Archive, zxid: Zxid, isSingle: boolea
     first: zxid,
     last: zxid,
     txns: 1,
-    changed: paths && { paths: new Set(paths), areSubtrees: false },
+    changed: paths && { paths: new Set(paths), areSubtrees: false, isDataOnly: setsOnlyData(body) },
   };
   if (isSingle || pathsOf(body).length === 0) return single;
   const operation = (await markedOperation(archive, record)) ?? (await recursiveDelete(archive, record));
@@ -254,6 +256,11 @@ function pathsOf(body: TxnBody): string[] {
   if (body.type === OpCode.multi)
     return body.txns.some(({ type }) => type === OpCode.error) ? [] : body.txns.flatMap(pathsOf);
   return "path" in body && body.type !== OpCode.check && body.path !== null ? [body.path] : [];
+}
+
+function setsOnlyData(body: TxnBody): boolean {
+  const parts = body.type === OpCode.multi ? body.txns : [body];
+  return parts.every(({ type }) => type === OpCode.setData || type === OpCode.check);
 }
 
 /** Undefined unless the txn only deletes. */

@@ -18,14 +18,23 @@ export interface TxnFocus {
 /** The focus for the part of a scope that an operation has changed. */
 export function focusOn(scope: Scope, changed: Changed, shared: ReadonlySet<string>): TxnFocus {
   const isChanged = (path: string): boolean => isInScope(scope, path) && isChangedBy(changed, path);
-  const ancestors = new Set<string | undefined>();
-  for (const path of [scope.path, ...changed.paths].filter(isChanged)) {
+  const ancestors = new Set<string>();
+  const tops = [scope.path, ...changed.paths].filter(isChanged);
+  for (const path of tops) {
     for (let at: string | undefined = path; at !== undefined && !ancestors.has(at); at = parentOf(at))
       ancestors.add(at);
   }
   const visits = (path: string): boolean => ancestors.has(path) || isChanged(path);
   // A znode with children cannot be deleted, so they must be counted.
-  const keeps = (path: string): boolean => visits(path) || isChanged(parentOf(path) ?? path);
-  const held = ancestors.has(QUOTA_PATH) ? heldFor(scope, true) : { ...scope, keeps, keepsData: isChanged };
+  const keeps = (path: string): boolean =>
+    visits(path) || (!changed.isDataOnly && isChanged(parentOf(path) ?? path));
+  const selection = {
+    ancestors: [...ancestors].filter((path) => !isChanged(path)),
+    tops,
+    depth: changed.areSubtrees ? Infinity : changed.isDataOnly ? 0 : 1,
+  };
+  const held = ancestors.has(QUOTA_PATH)
+    ? heldFor(scope, true)
+    : { ...scope, keeps, keepsData: isChanged, selection };
   return { isEmpty: ancestors.size === 0, isChanged, visits, shared, held };
 }

@@ -27,6 +27,16 @@ export interface LoadedSubtree {
   readonly digest: string | undefined;
 }
 
+type Step = (tree: PartialTree) => void;
+
+/** An undo needs its few znodes at three points in time. They are recorded, so that its query reads each file once. */
+const RECORDINGS = new WeakMap<
+  Held,
+  Map<string, { steps: readonly Step[]; facts: Omit<LoadedSubtree, "tree"> }>
+>();
+const RECORDED_BYTES_MAX = 4 * 1024 * 1024;
+const STEP_BYTES = 300;
+
 /** Loads the znodes of a scope. Returns undefined if the snapshot is damaged, unfinished or gone. */
 export async function loadSnapshot(
   { disk, directory, copyBytesMax, claim }: HistoryFiles,
@@ -39,16 +49,36 @@ export async function loadSnapshot(
     tree.loaded();
     return { tree, zxidMax: ZXID_ZERO, statesItsEnd: true, digest: undefined };
   }
+  const earlier = RECORDINGS.get(held)?.get(file.name);
+  if (earlier !== undefined) {
+    for (const step of earlier.steps) step(tree);
+    tree.loaded();
+    return { ...earlier.facts, tree };
+  }
+  const steps: Step[] = [];
+  let recordableBytes = held.selection === undefined ? -1 : RECORDED_BYTES_MAX;
+  const record = (bytes: number, step: () => Step): void => {
+    recordableBytes -= STEP_BYTES + bytes;
+    if (recordableBytes >= 0) steps.push(step());
+  };
   let seen: number = file.zxid;
   let end: ZxidDigest | undefined;
   const skipper = new NodeSkipper(held);
   const sink: SnapshotSink = {
     session() {},
-    acl: (id, acl) => tree.acl(id, acl),
+    acl(id, acl) {
+      tree.acl(id, acl);
+      record(acl.length * STEP_BYTES, () => (to) => to.acl(id, acl));
+    },
     node(path, data, aclId, stat) {
       // The mzxid of the configuration is its version, and need not belong to a txn.
       if (path !== CONFIG_PATH) seen = Math.max(seen, stat.mzxid, stat.pzxid);
       tree.node(path, data, aclId, stat);
+      if (recordableBytes < 0 || held.keeps?.(path || "/") === false) return;
+      record(path.length + (data?.length ?? 0), () => {
+        const [ownData, ownStat] = [data && new Uint8Array(data), { ...stat }];
+        return (to) => to.node(path, ownData, aclId, ownStat);
+      });
     },
     encodedNodes: (bytes, start) => skipper.skip(bytes, start),
     digest(digest) {
@@ -65,7 +95,10 @@ export async function loadSnapshot(
     const zxidMax = Math.max(seen, skipper.zxidMax, lastZxid ?? 0, end?.zxid ?? 0) as Zxid;
     const hasDigest = end?.version === DIGEST_VERSION && end.zxid > 0 && zxidMax === file.zxid;
     const digest = hasDigest ? end?.treeDigest.key : undefined;
-    return { tree, zxidMax, statesItsEnd: (lastZxid ?? end) !== undefined, digest };
+    const facts = { zxidMax, statesItsEnd: (lastZxid ?? end) !== undefined, digest };
+    if (recordableBytes >= 0)
+      RECORDINGS.set(held, (RECORDINGS.get(held) ?? new Map()).set(file.name, { steps, facts }));
+    return { ...facts, tree };
   } catch (error) {
     if (isMissing(error) || error instanceof JuteError || error instanceof NewerSnapshotError)
       return undefined;

@@ -1,7 +1,8 @@
 import { Buffer } from "node:buffer";
 import { CONFIG_PATH } from "../../protocol/path.ts";
 import { longAt, NODE_END_BYTES } from "../../storage/snapshot/snapshot-decoder.ts";
-import type { Scope } from "../history-types.ts";
+import { HASH_PRIME, HASH_START, keyOf } from "../index/keys.ts";
+import type { Held } from "./partial-tree.ts";
 
 const SLASH = 0x2f;
 const CONFIG = Buffer.from(CONFIG_PATH);
@@ -15,8 +16,20 @@ export class NodeSkipper {
   zxidMax = 0;
   readonly #prefix: Buffer;
   readonly #slashesMax: number;
+  /** The hashes of a selection's paths, and of its tops. A collision only makes a znode be decoded. */
+  readonly #selected:
+    | { readonly paths: Set<number>; readonly tops: Set<number>; readonly depth: number }
+    | undefined;
 
-  constructor({ path, depth }: Scope) {
+  constructor({ path, depth, selection }: Held) {
+    // The root has an empty path in a snapshot.
+    const hashes = (paths: readonly string[]) =>
+      new Set(paths.map((each) => keyOf(each === "/" ? "" : each)));
+    this.#selected = selection && {
+      paths: hashes([...selection.ancestors, ...selection.tops]),
+      tops: hashes(selection.tops),
+      depth: selection.depth,
+    };
     this.#prefix = Buffer.from(path === "/" ? "" : path);
     this.#slashesMax = depth;
   }
@@ -44,11 +57,23 @@ export class NodeSkipper {
   #isWanted(bytes: Buffer, start: number, end: number): boolean {
     if (startsWith(bytes, start, CONFIG)) return true;
     if (!startsWith(bytes, start, this.#prefix)) return false;
+    if (this.#selected !== undefined) return this.#isSelected(bytes, start, end);
     const rest = start + this.#prefix.length;
     if (rest < end && bytes[rest] !== SLASH) return false;
     let slashes = 0;
     for (let at = rest; at < end; at++) if (bytes[at] === SLASH) slashes++;
     return slashes <= this.#slashesMax;
+  }
+
+  #isSelected(bytes: Buffer, start: number, end: number): boolean {
+    const { paths, tops, depth } = this.#selected!;
+    let hash = HASH_START;
+    let levelsBelowTop = Number.NaN;
+    for (let at = start; at < end; at++) {
+      if (depth > 0 && bytes[at] === SLASH) levelsBelowTop = tops.has(hash) ? 1 : levelsBelowTop + 1;
+      hash = Math.imul(hash ^ bytes[at]!, HASH_PRIME);
+    }
+    return levelsBelowTop <= depth || paths.has(hash);
   }
 }
 

@@ -12,7 +12,13 @@ import type { ACL, StatPersisted } from "../../protocol/records/data.ts";
 import type { TxnHeader } from "../../protocol/records/txn.ts";
 import type { LoggedTxn, TxnBody } from "../../protocol/txn.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
-import { type HistoricalChange, type HistoricalZnode, isInScope, type Scope } from "../history-types.ts";
+import {
+  type HistoricalChange,
+  type HistoricalZnode,
+  isInScope,
+  type Scope,
+  type Selection,
+} from "../history-types.ts";
 
 const EFFECTS: Readonly<Record<number, Pick<HistoricalChange, "kind" | "cause">>> = {
   [OpCode.create]: { kind: "create" },
@@ -37,6 +43,8 @@ const LISTED_CHILDREN_MIN = 10_000;
 export interface Held extends Scope {
   /** Selects among the znodes of the scope. It must accept the ancestors of each znode that it accepts. */
   readonly keeps?: (path: string) => boolean;
+  /** Covers all znodes that {@link keeps} accepts. */
+  readonly selection?: Selection;
   /** Selects the znodes whose data is kept. The others have null. */
   readonly keepsData?: (path: string) => boolean;
   /** Whether the digest of the held znodes is maintained. */
@@ -103,6 +111,9 @@ export class PartialTree {
       const effect = EFFECTS[body.type] ?? EFFECTS[part.type];
       const path = "path" in part ? part.path : null;
       if (effect === undefined || path === null || !this.#holds(path)) continue;
+      // The index cannot find all such txns for a selection, and the versions of only some would not fit.
+      if (path === "/" && part.type === OpCode.setData && this.held.selection?.ancestors.includes("/"))
+        continue;
       this.#plantAncestors();
       const isShown = shown !== undefined && isInScope(shown, path);
       const before = isShown ? this.znode(path) : undefined;

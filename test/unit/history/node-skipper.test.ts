@@ -26,6 +26,18 @@ it.each([0, 1, 2, Infinity])("skips exactly the znodes outside of a scope of dep
   }
 });
 
+it.each([0, 1, Infinity])("skips exactly the znodes outside of a selection of depth %d", (depth) => {
+  for (const top of ["/", ...PATHS]) {
+    const selection = { ancestors: ["/ü"], tops: [top], depth };
+    for (const path of PATHS) {
+      const bytes = encoded(path);
+      const isSelected = path === "/ü" || isInScope({ path: top, depth }, path);
+      const skipper = new NodeSkipper({ path: "/", depth: Infinity, selection });
+      expect(skipper.skip(bytes, 0)).toBe(isSelected ? 0 : bytes.length);
+    }
+  }
+});
+
 it("records the zxids of skipped znodes, and does not skip the end, the configuration or a truncated znode", () => {
   const skipper = new NodeSkipper({ path: "/other", depth: 0 });
   skipper.skip(encoded("/a", { mzxid: zx(5), ctime: 99, mtime: 99 }), 0);
