@@ -25,6 +25,15 @@ export function diskAdvice(code: string): string | undefined {
   return ADVICE[code];
 }
 
+/** Advice if an error is about another user's lock file, which remains when a server of that user has crashed. */
+export function lockFileAdvice(error: unknown): string | undefined {
+  const isDenied =
+    error instanceof DiskError && error.operation === "read" && /^(EACCES|EPERM)$/.test(error.code);
+  return isDenied && /[\\/]menagerie\.lock\.[^\\/]+$/.test(error.path)
+    ? "A server of another user has written this lock file. If that server has stopped, delete the file"
+    : undefined;
+}
+
 /** Whether an error, or one of its causes, says that a disk is full or a quota is used up. */
 export function isOutOfSpace(error: unknown): boolean {
   if (!(error instanceof Error)) return false;

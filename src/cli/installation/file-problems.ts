@@ -1,5 +1,6 @@
 import { DiskError } from "../../base/ports.ts";
 import { ConfigError } from "../../config/config-error.ts";
+import { lockFileAdvice } from "../../storage/disk-errors.ts";
 import type { Output } from "../print/output.ts";
 
 /**
@@ -22,7 +23,8 @@ export function fileProblem(error: unknown): string | undefined {
   if (error instanceof ConfigError) return error.message;
   const { code, syscall, message } = error as NodeJS.ErrnoException;
   const isAboutFile = error instanceof DiskError || (error instanceof Error && syscall !== undefined);
-  return isAboutFile ? `${message}. ${ADVICE[code ?? ""] ?? "Check the path, and its disk"}` : undefined;
+  const advice = [ADVICE[code ?? ""] ?? "Check the path, and its disk", lockFileAdvice(error) ?? []].flat();
+  return isAboutFile ? [message, ...advice].join(". ") : undefined;
 }
 
 const NO_RIGHT = "Run this as the user of the server, or give the current user write access";

@@ -1,5 +1,5 @@
 import { type Disk, DiskError, type DiskLock } from "../../base/ports.ts";
-import { diskAdvice, isOutOfSpace } from "../disk-errors.ts";
+import { diskAdvice, isOutOfSpace, lockFileAdvice } from "../disk-errors.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 import { allFinished } from "./atomic-file.ts";
 import { isLogFileName, isSnapshotFileName, pathIn } from "./file-names.ts";
@@ -146,7 +146,7 @@ function inaccessible(directory: string, key: string, error: unknown): Error {
     ENOENT: `Name a directory on a disk, by ${key}`,
     ENOLINK: `Mount the disk that belongs there, or correct ${key}`,
   };
-  const hint = places[error.code] ?? diskAdvice(error.code);
+  const hint = lockFileAdvice(error) ?? places[error.code] ?? diskAdvice(error.code);
   return new StartRejectedError(
     "directory-inaccessible",
     `${key} ${directory} cannot be used: ${error.message}.${hint === undefined ? "" : ` ${hint}.`}`,

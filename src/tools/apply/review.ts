@@ -48,8 +48,15 @@ export function reviewCommit(deployment: Deployment, isForced: boolean, print: P
   const applied = Object.assign({}, ...hosts.map(({ change }) => change?.files), latest!.files);
   const differences = describeChanges(applied, files.all, checkout?.trackedFiles() ?? [CONFIG_FILE]);
   // A run that changes none of these files undoes nothing, and the hosts still have their commit afterwards.
-  if (differences.length === 0) return undefined;
   const origin = `commit ${commit.slice(0, 12)}, from ${describeChange(latest!)}`;
+  if (differences.length === 0) {
+    if (checkout !== undefined)
+      print(
+        `Warning: this checkout lacks the hosts' ${origin}, so its next change will stop. Run git pull. ` +
+          "If that commit was squashed or rebased, run this command with --ignore-commit now, while the files agree.",
+      );
+    return undefined;
+  }
   const listing = `The checkout differs from the hosts in:\n  ${differences.join("\n  ")}`;
   // Without its history, the job of a new commit looks like a repeated old one, which would undo later commits.
   const failure = checkout?.isShallow
@@ -63,7 +70,7 @@ export function reviewCommit(deployment: Deployment, isForced: boolean, print: P
   if (checkout !== undefined)
     throw new RolloutStoppedError(
       `This checkout lacks the hosts' ${origin}. ${listing}\n` +
-        "Run git pull first. If that commit was rebased, or is to be undone, use --ignore-commit.",
+        "Run git pull first. If that commit was squashed or rebased, or is to be undone, use --ignore-commit.",
     );
   print(`Warning: Git has no history here to show that these files include the hosts' ${origin}.`);
   return undefined;

@@ -2,9 +2,11 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
+import { DiskError } from "../../../src/base/ports.ts";
 import { initialize } from "../../../src/cli/commands/files/initialize.ts";
 import { purge } from "../../../src/cli/commands/files/purge.ts";
 import { callZkServer } from "../../../src/cli/commands/servers/zk-server-call.ts";
+import { fileProblem } from "../../../src/cli/installation/file-problems.ts";
 
 /** A command that cannot use a file or directory names it and suggests a fix, without a stack trace. */
 const root = mkdtempSync(join(tmpdir(), "menagerie-file-problems-"));
@@ -24,6 +26,12 @@ async function outcome(command: typeof callZkServer, args: readonly string[], va
   const code = await command(args, { ZOOCFGDIR: root, ...variables }, output);
   return { code, out, err: err.replace(/^(ZooKeeper JMX|Using config).*\n/gm, "") };
 }
+
+test("only an unreadable lock file is one to delete", () => {
+  const problem = (name: string) => fileProblem(new DiskError("EACCES", "read", join(dataDir, name)));
+  expect(problem("menagerie.lock.17.a")).toContain("delete the file");
+  expect(problem("myid")).not.toContain("delete");
+});
 
 describe("zkServer", () => {
   const PID_FILE = `Error processing ${dataDir}: EISDIR: illegal operation on a directory, read. Name the file in it\n`;

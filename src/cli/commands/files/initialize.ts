@@ -21,6 +21,10 @@ import { configAndArgs, type Variables } from "../../installation/script-environ
 import { dataDirectoriesOf } from "../../installation/static-config.ts";
 import type { Output } from "../../print/output.ts";
 
+/** A copy names the live process of its original, and guessing wrongly would delete a running server's data. */
+const IN_A_COPY =
+  "If this is a copy of that server's directory, delete menagerie.lock.* and zookeeper_server.pid in it.\n";
+
 interface InitializeOptions {
   readonly configFile: string;
   readonly myid: string | undefined;
@@ -48,6 +52,7 @@ export async function initialize(
     const rejection = await reject(options);
     if (rejection !== undefined) {
       output.out(`${rejection}\n`);
+      if (rejection.startsWith("Process ")) output.err(IN_A_COPY);
       return 1;
     }
     return whileLocked(options.configFile, output, () => {
@@ -81,6 +86,7 @@ async function whileLocked(configFile: string, output: Output, work: () => void)
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== "EBUSY") throw error;
     output.out(`${error.message}; stop it first\n`);
+    output.err(IN_A_COPY);
     return 1;
   } finally {
     for (const lock of locks) await lock.release();

@@ -177,6 +177,21 @@ describe.skipIf(lacksGit())("a directory in Git", () => {
     expect(recorded()).toBe(next);
   });
 
+  test("warns at once if a squash merge has replaced the applied commit, which this repository lacks", async () => {
+    const { commit, directory, expectApplied, recorded } = await checkout();
+    commit(100);
+    await expectApplied(100);
+    git(directory, "commit", "--amend", "--message", "Squashed");
+    git(directory, "update-ref", "-d", "ORIG_HEAD");
+    git(directory, "reflog", "expire", "--expire=now", "--all");
+    git(directory, "gc", "--prune=now");
+    expect(await expectApplied(100)).toContain("with --ignore-commit now");
+    await expectApplied(100, "--ignore-commit");
+    const next = commit(200);
+    expect(await expectApplied(200)).not.toContain("lacks");
+    expect(recorded()).toBe(next);
+  });
+
   test("keeps a colleague's file when it ignores an abandoned commit", async () => {
     const { commit, directory, expectApplied, expectStop, first, hosts, pullOnly, write } = await checkout();
     commit(100);
