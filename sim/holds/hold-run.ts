@@ -52,7 +52,7 @@ export function runHolds({ seed, fault, onSuspended = "grace" }: HoldRunOptions)
     const member = members.find(({ peer }) => (peer!.state === "leading") === plan.isAtLeader)!;
     const others = members.filter((each) => each !== member).map(({ sid }) => sid);
     const sids = [member.sid, ...others];
-    const common = { timeoutMs, onSuspended, rng };
+    const common = { timeoutMs, onSuspended, rng, hasLeases: !plan.apacheTiming };
     const site = route === "proxy" ? ["holder", hostOf(PROXY)] : ["holder"];
     // The proxy chooses its own server, so it reaches only one at first.
     if (route === "proxy") for (const sid of others) network.cut(hostOf(PROXY), hostOf(sid));

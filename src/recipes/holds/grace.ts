@@ -78,7 +78,9 @@ export class Grace {
     if (!isConnected) return this.#confirmedMs + this.#timeoutMs * DISCONNECTED;
     // A rule that blocks writes must not end the hold. The server's lease protects it then, as it does with "stop".
     if (this.#deniedMs !== undefined) return Number.POSITIVE_INFINITY;
-    return Math.max(this.#confirmedMs, this.#sinceMs) + this.#timeoutMs * CONNECTED;
+    // So it does while a hold that has begun without a recent write waits for its first.
+    const firstWriteByMs = this.#sinceMs + this.#timeoutMs * DISCONNECTED;
+    return Math.max(this.#confirmedMs + this.#timeoutMs * CONNECTED, firstWriteByMs);
   }
 
   #tick(): void {

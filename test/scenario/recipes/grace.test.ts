@@ -102,6 +102,19 @@ scenario("a lock that has waited for its turn gets grace too", async (world) => 
   expect(hold.isHeld).toBe(true);
 });
 
+scenario(
+  "a lock that has waited for its turn ends soon if its first write is not committed",
+  async (world) => {
+    const [a, b] = [world.machine(), world.machine()];
+    const first = await new a.recipes.Lock(a.zk, "/l").acquire();
+    const second = new b.recipes.Lock(b.zk, "/l", grace).acquire();
+    await a.sleep(60_000);
+    vi.spyOn(b.zk, "multi").mockReturnValue(new Promise(() => {}));
+    await first.release();
+    expect(Math.round((await abortsAfterMs(b, (await second).signal)) / 100)).toBe(75);
+  },
+);
+
 scenario("replies do not extend grace while no write is committed", async (world) => {
   const machine = world.machine();
   const { signal } = await new machine.recipes.Lock(machine.zk, "/l", grace).acquire();
