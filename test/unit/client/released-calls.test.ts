@@ -121,7 +121,10 @@ describe("other objects as options", () => {
 
 async function exportedDescriptions(): Promise<Options<Fields>[]> {
   const found: Options<Fields>[] = [];
-  for (const directory of ["client", "client/feed", "recipes", "testing"]) {
+  const tasks = readdirSync(join(import.meta.dirname, "../../../src/recipes")).filter(
+    (name) => !name.endsWith(".ts"),
+  );
+  for (const directory of ["client", "client/feed", ...tasks.map((task) => `recipes/${task}`), "testing"]) {
     const root = join(import.meta.dirname, "../../../src", directory);
     for (const file of readdirSync(root).filter((name) => name.endsWith(".ts")))
       found.push(
