@@ -12,8 +12,8 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
     plugins: NATIVE_SOURCES,
     test: {
       // Timeouts only end tests that hang. No test judges speed.
-      testTimeout: 60_000,
-      hookTimeout: 60_000,
+      testTimeout: 300_000,
+      hookTimeout: 300_000,
       env: NO_EXTRA_CAS,
       ...SHARED_PROCESS,
       experimental: MODULE_CACHE,
@@ -29,8 +29,6 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
 export default defineConfig(({ mode }) => {
   const tier = mode === "quick" ? mode : undefined;
   const without = mode === "beyond-quick" ? "quick" : undefined;
-  // The workers of a project do not see the mode.
-  if (tier !== undefined) process.env.TEST_MODE = tier;
   return {
     test: {
       projects: [
@@ -41,7 +39,7 @@ export default defineConfig(({ mode }) => {
           globalSetup: [FRESH_BUILD],
         }),
         // These only compute, so inlining pays.
-        project({ name: "simulation", ...filesOf("simulation", tier), testTimeout: 300_000, execArgv: [] }),
+        project({ name: "simulation", ...filesOf("simulation", tier), execArgv: [] }),
       ],
       maxWorkers: WORKERS,
       sequence: { sequencer: LongestFirst },

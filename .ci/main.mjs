@@ -5,6 +5,7 @@ import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { outgrownFiles } from "../scripts/quick-files.mjs";
 import { cpuSecondsIn, testFilesIn, timed } from "./cpu-time.mjs";
 import { confined } from "./privileges.mjs";
 import { schedule } from "./schedule.mjs";
@@ -95,6 +96,10 @@ function summarize() {
   const testFiles = results.flatMap((result) => result.testFiles ?? []).sort((a, b) => b.cpu - a.cpu);
   if (testFiles.length > 0) console.log(`\n== the slowest files; ${OUTPUT}/*.cpu list all`);
   for (const { cpu, path } of testFiles.slice(0, SLOWEST_FILES)) console.log(`${column(cpu)} CPU s  ${path}`);
+  const outgrown = outgrownFiles(results.find(({ name }) => name === "quick")?.testFiles ?? []);
+  if (outgrown.length > 0)
+    console.log("\n== files that have outgrown npm test; run npm run test:choose-quick");
+  for (const { cpu, path } of outgrown) console.log(`${column(cpu)} CPU s  ${path}`);
   const sum = (field) => results.reduce((total, result) => total + (result[field] ?? 0), 0);
   console.log(`\n== summary of the tier ${tier}: ${secondsSince(startMs)} s, ${sum("cpu")} CPU s`);
   for (const { name, seconds, cpu = 0, failed } of results)

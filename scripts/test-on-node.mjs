@@ -1,12 +1,13 @@
-// Runs the server smoke test and the unit tests on another version of Node.js, by default the newest. It needs dist/.
+// Repeats tests on another version of Node.js, by default the newest, or with another way to drive sockets.
 // Further arguments go to vitest, such as `--reporter=json --outputFile.json=FILE`.
 //
 //   node scripts/test-on-node.mjs [--node MAJOR] [--variant io-threads|plain-streams] [vitest arguments]
 
 import { Command, Option } from "commander";
 import { NODE_VERSIONS, runOnNode } from "./install-cached.mjs";
+import { repeatedTests } from "./quick-files.mjs";
 
-/** The unit tests of the code that depends on Node's sockets, files and V8. The `ci` tier repeats only these. */
+/** The unit tests of the code that depends on Node's sockets, files and V8. */
 const CLOSE_TO_NODE = [
   "unit/transport/",
   "unit/storage/node-",
@@ -22,7 +23,7 @@ const TLS_TESTS = [
   "unit/transport/tls/unusual-input",
 ];
 
-/** Other ways to drive sockets, each with the tests that it repeats instead of the unit tests. */
+/** Other ways to drive sockets, each with the tests that it affects most. */
 const VARIANTS = {
   "io-threads": { env: { TEST_IO_THREADS: "4" }, tests: [...TLS_TESTS, "scenario/security/access-policy"] },
   "plain-streams": {
@@ -52,15 +53,5 @@ if (version === undefined) {
 const variant = VARIANTS[command.opts().variant];
 Object.assign(process.env, variant?.env);
 
-const succeeds = (...args) => runOnNode(version, args) === 0;
-
-const results = [
-  succeeds("scripts/smoke-test.mjs"),
-  succeeds(
-    "node_modules/vitest/vitest.mjs",
-    "run",
-    ...(variant?.tests ?? ["--project", "unit", ...(process.env.TEST_TIER === "ci" ? CLOSE_TO_NODE : [])]),
-    ...command.args,
-  ),
-];
-if (results.includes(false)) process.exitCode = 1;
+const tests = repeatedTests(variant?.tests ?? CLOSE_TO_NODE);
+process.exitCode = runOnNode(version, ["node_modules/vitest/vitest.mjs", "run", ...tests, ...command.args]);

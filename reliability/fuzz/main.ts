@@ -14,7 +14,7 @@ const command = new Command("npm run prove -- fuzz")
   .option("--seed <number>", "the seed of the inputs", wholeNumber(1), 1)
   .option("--percent <number>", "the size of the run, in percent of a full one", wholeNumber(1), 100)
   .option("--quick", "1 % of the inputs, without the guidance by coverage")
-  .option("--keep", "add findings, and inputs that reach new code, to the corpus that npm test replays")
+  .option("--keep", "add findings, and inputs that reach new code, to the corpus that the unit tests replay")
   .option("--replay <file>", "read the input in this file instead of new ones")
   .parse();
 const { seed, percent, quick, keep, replay } = command.opts<{

@@ -7,8 +7,6 @@ import { inFullTier } from "../support/suites/tiers.ts";
 const world = actionWorld();
 const SEEDS = process.env.EXPORT_SEEDS?.split(",").map(Number) ?? [1, ...inFullTier(2, 3, 4, 5, 6)];
 
-test.each(SEEDS)(
-  "edits, kills and expiries end with equal directories (seed %i)",
-  (seed) => exportUnderFaults(world.server.connectString, seed),
-  300_000,
+test.each(SEEDS)("edits, kills and expiries end with equal directories (seed %i)", (seed) =>
+  exportUnderFaults(world.server.connectString, seed),
 );

@@ -18,4 +18,4 @@ test("an ensemble keeps every acknowledged write under any faults in any order",
     { numRuns: 30, interruptAfterTimeLimit: 10_000, endOnFailure: true },
   );
   expect(acked).toBeGreaterThan(0);
-}, 60_000);
+});

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { LONGEST } from "../support/suites/longest-first.ts";
 import { filesOf, SUITES } from "../support/suites/suites.ts";
-import { FIRST_TIER, isInTier, TIERS } from "../support/suites/tiers.ts";
+import { FULL_TIER_ONLY, isInTier, TIERS } from "../support/suites/tiers.ts";
 
 type SuiteName = keyof typeof SUITES;
 
@@ -19,6 +19,9 @@ const { scripts } = JSON.parse(read("package.json")) as { scripts: Record<string
 const { STEPS } = await import(join(ROOT, ".ci/steps.mjs"));
 const { cpuSecondsIn, timed } = await import(join(ROOT, ".ci/cpu-time.mjs"));
 const { jobsOf } = await import(join(ROOT, ".ci/jobs.mjs"));
+const { chooseQuickFiles, outgrownFiles, readQuickFiles } = await import(
+  join(ROOT, "scripts/quick-files.mjs")
+);
 const { schedule } = await import(join(ROOT, ".ci/schedule.mjs"));
 const { totalsOfStep } = await import(join(ROOT, ".ci/totals.mjs"));
 
@@ -66,20 +69,37 @@ describe("the suites", () => {
 
 describe("the tiers", () => {
   test("name existing folders and files, each once", () => {
-    const entries = Object.values(FIRST_TIER).flat();
+    const entries = [
+      ...FULL_TIER_ONLY,
+      ...readQuickFiles().map((file: string) => file.slice("test/".length)),
+    ];
     const exists = (path: string): boolean => existsSync(join(ROOT, "test", path));
     expect(entries.filter((entry) => !exists(entry) && !exists(`${entry}.test.ts`))).toEqual([]);
     expect(new Set(entries).size).toBe(entries.length);
   });
 
   test.each([
-    ["unit/new", "quick,ci,full"],
+    ["scenario/first-run", "quick,ci,full"],
+    ["unit/new", "ci,full"],
     ["scenario/new", "ci,full"],
     ["docs/commands/commands", "ci,full"],
     ["docs/commands/quick-pages", "full"],
     ["interop/client-library/apache-3.9", "ci,full"],
   ])("%s runs in %s", (file, tiers) => {
     expect(TIERS.filter((tier) => isInTier(`test/${file}.test.ts`, tier)).join()).toBe(tiers);
+  });
+
+  test("choose the quick files by their cost, and report those that have outgrown the list", () => {
+    const costs = [
+      { path: "test/unit/cheap.test.ts", cpu: 0.1 },
+      { path: "test/unit/grown.test.ts", cpu: 9 },
+      { path: "test/scenario/first-run.test.ts", cpu: 9 },
+      { path: "test/scenario/needs-linux.test.ts", cpu: 0.1 },
+    ];
+    const paths = costs.map(({ path }) => path);
+
+    expect(paths.filter((path) => chooseQuickFiles(costs).includes(path))).toEqual([paths[0], paths[2]]);
+    expect(outgrownFiles(costs, paths.slice(0, 3))).toEqual([costs[1]]);
   });
 
   test("the full tier excludes no file", () => {

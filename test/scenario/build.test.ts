@@ -6,8 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { REPOSITORY } from "../support/repository/root.ts";
 import { temporaryDirectory } from "../support/servers/test-server.ts";
 
-const node = (cwd: string, ...args: string[]) =>
-  promisify(execFile)(process.execPath, args, { cwd, timeout: 50_000 });
+const node = (cwd: string, ...args: string[]) => promisify(execFile)(process.execPath, args, { cwd });
 
 /** The line of code at each frame of a stack trace that is in dist/. */
 function sourceLines(stack: string): string[] {

@@ -3,10 +3,10 @@ import { expect, it } from "vitest";
 import { tablesIn } from "../../support/recipes/load-recipes.ts";
 import { OrderRun } from "../../support/recipes/orders/order-run.ts";
 import type { Program } from "../../support/recipes/orders/program.ts";
-import { IS_FULL_TIER, IS_QUICK_TIER } from "../../support/suites/tiers.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 
 const PROGRAMS = await tablesIn<Program>("orders/programs", "PROGRAMS");
-const { SEED, SEEDS = IS_FULL_TIER ? 100 : IS_QUICK_TIER ? 2 : 15 } = process.env;
+const { SEED, SEEDS = IS_FULL_TIER ? 100 : 15 } = process.env;
 const seeds = SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, at) => at + 1);
 
 it.each(Object.entries(PROGRAMS))(

@@ -9,13 +9,13 @@ import { FAULTS, type FaultName } from "../../support/recipes/contract/faults.ts
 import { CaseRun, COMPANIES, type Injection } from "../../support/recipes/contract/run-case.ts";
 import { tablesIn } from "../../support/recipes/load-recipes.ts";
 import { REPOSITORY } from "../../support/repository/root.ts";
-import { IS_FULL_TIER, IS_QUICK_TIER } from "../../support/suites/tiers.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 
 const CASES = await tablesIn<CallCase>("contract/cases", "CASES");
 /** The functions and methods that never wait for a server. */
 const LOCAL_CALLS = await tablesIn<string[]>("contract/cases", "LOCAL_CALLS");
 /** A prime, so that a share still mixes all faults, companies and requests. */
-const SHARE = Number(process.env.CONTRACT_SHARE ?? (IS_FULL_TIER ? 1 : IS_QUICK_TIER ? 47 : 5));
+const SHARE = Number(process.env.CONTRACT_SHARE ?? (IS_FULL_TIER ? 1 : 5));
 
 /** The methods of a class and its base class, according to the report of the public types. */
 function methodsOf(name: string, report: string): string[] {

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
 import { type Actor, runScript } from "../../support/recipes/actor.ts";
 import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
-import { fromCiTier, inFullTier } from "../../support/suites/tiers.ts";
+import { inFullTier } from "../../support/suites/tiers.ts";
 
 const PATH = "/recipe";
 
@@ -80,7 +80,7 @@ const COSTS: Readonly<Record<string, Cost>> = {
 };
 
 describe.each(Object.entries(COSTS))("%s", (_, { budget, backsOff, listsAll, run }) => {
-  const sizes = [10, 100, ...(listsAll ? inFullTier : fromCiTier)(1000)].flatMap(
+  const sizes = [10, 100, ...(listsAll ? inFullTier(1000) : [1000])].flatMap(
     (count) =>
       [
         [count, 1],

@@ -2,7 +2,6 @@
 import { expect, it } from "vitest";
 import { abortOf, runScript } from "../../support/recipes/actor.ts";
 import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
-import { fromCiTier } from "../../support/suites/tiers.ts";
 
 function fleetOf(size: number) {
   const server = new TappedServer();
@@ -25,7 +24,8 @@ const sum = (counts: readonly number[]): number => counts.reduce((total, count) 
 it.each<[number, number]>([
   [10, 100],
   [100, 200],
-  ...fromCiTier<[number, number]>([100, 10_000], [1000, 2000]),
+  [100, 10_000],
+  [1000, 2000],
 ])(
   "among %i workers with %i partitions, a join and a stop cost in proportion to one share",
   async (size, partitionCount) => {
@@ -75,15 +75,12 @@ it.each<[number, number]>([
   120_000,
 );
 
-it.each([10, 100, ...fromCiTier(1000)])(
-  "a due time costs each of %i machines at most six requests",
-  async (size) => {
-    const { actors, first, requestsOf } = fleetOf(size);
-    const jobs = actors.map(({ zk }) => new first.recipes.ScheduledJob(zk, "/recipe"));
-    let runs = 0;
-    const fire = (due: number) => () => Promise.all(jobs.map((job) => job.run(due, () => runs++)));
-    await requestsOf(fire(1));
-    expect(sum(await requestsOf(fire(2)))).toBeLessThanOrEqual(6 * size);
-    expect(runs).toBe(2);
-  },
-);
+it.each([10, 100, 1000])("a due time costs each of %i machines at most six requests", async (size) => {
+  const { actors, first, requestsOf } = fleetOf(size);
+  const jobs = actors.map(({ zk }) => new first.recipes.ScheduledJob(zk, "/recipe"));
+  let runs = 0;
+  const fire = (due: number) => () => Promise.all(jobs.map((job) => job.run(due, () => runs++)));
+  await requestsOf(fire(1));
+  expect(sum(await requestsOf(fire(2)))).toBeLessThanOrEqual(6 * size);
+  expect(runs).toBe(2);
+});

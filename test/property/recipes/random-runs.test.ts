@@ -2,15 +2,12 @@
 import { describe, it } from "vitest";
 import { tablesIn } from "../../support/recipes/load-recipes.ts";
 import { RandomRun, type Workload } from "../../support/recipes/random/random-run.ts";
-import { IS_FULL_TIER, IS_QUICK_TIER } from "../../support/suites/tiers.ts";
+import { IS_FULL_TIER } from "../../support/suites/tiers.ts";
 
 const WORKLOADS = await tablesIn<Workload>("random/workloads", "WORKLOADS");
 const { SEED, SEEDS = IS_FULL_TIER ? 10 : 1 } = process.env;
 const seeds = SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, at) => at + 1);
 
-const QUICK = ["ReadWriteLock", "Queue with one consumer", "GroupMember"];
-const workloads = Object.entries(WORKLOADS).filter(([name]) => !IS_QUICK_TIER || QUICK.includes(name));
-
-describe.each(workloads)("%s", (_, workload) => {
+describe.each(Object.entries(WORKLOADS))("%s", (_, workload) => {
   it.each(seeds)("keeps its promises (SEED=%i)", (seed) => RandomRun.run(seed, workload));
 });

@@ -9,7 +9,6 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { combinations } from "../../support/combinations.ts";
 import { newDisk } from "../../support/data/storage.ts";
-import { fromCiTier } from "../../support/suites/tiers.ts";
 import { clones, DIVERGED, FORCED, HOUR_MS, KEEP_ONE, purged, YEAR_MS } from "./clone-pair.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -119,7 +118,7 @@ test.each([
 test.each<BackupPolicy>([{ keepCount: 1 }, { keepCount: 1, fullIntervalMs: 1, mayBranch: true }, KEEP_ONE])(
   "the first backup of a clone that has diverged removes nothing, with %j",
   async (policy) => {
-    for (const [name, writes] of combinations(["zk1:2888", ...fromCiTier("stg1:2888")], [1, 2, 3])) {
+    for (const [name, writes] of combinations(["zk1:2888", "stg1:2888"], [1, 2, 3])) {
       const { disk, original, sourceOf, take } = await originalAndCopy("zk1:2888", name);
       await take(original.write(2));
       const paths = disk.paths();

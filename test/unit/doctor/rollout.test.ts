@@ -7,7 +7,6 @@ import { isAlive, readPid } from "../../../src/cli/installation/pid-file.ts";
 import type { ServerReport } from "../../../src/monitor/server-state.ts";
 import { killCommand, runCommand } from "../../../src/tools/rollout/run-command.ts";
 import { lacks } from "../../support/machine.ts";
-import { fromCiTier } from "../../support/suites/tiers.ts";
 import { until } from "../../support/until.ts";
 import { ModelEnsemble } from "./model-ensemble.ts";
 
@@ -48,27 +47,24 @@ it.each(["", "4"])("changes no member without the lock, after changing %j", asyn
   }
 });
 
-it.each([3, ...fromCiTier(1, 2)])(
-  "stops no further member once voter %i has failed, during whichever check",
-  async (id) => {
-    for (let failsAt = 0; ; failsAt++) {
-      const model = new ModelEnsemble();
-      let checks = 0;
-      let before: string | undefined;
-      model.probe = model.lock = async () => {
-        if (checks++ !== failsAt) return undefined;
-        model.programs.delete(id);
-        before = stopped(model);
-      };
-      const outcome = await model
-        .rollout()
-        .run()
-        .catch((error: Error) => error.message);
-      if (before === undefined) return expect(stopped(model)).toBe("4132");
-      expect([stopped(model), outcome]).toEqual([before, expect.stringContaining("is not serving")]);
-    }
-  },
-);
+it.each([3, 1, 2])("stops no further member once voter %i has failed, during whichever check", async (id) => {
+  for (let failsAt = 0; ; failsAt++) {
+    const model = new ModelEnsemble();
+    let checks = 0;
+    let before: string | undefined;
+    model.probe = model.lock = async () => {
+      if (checks++ !== failsAt) return undefined;
+      model.programs.delete(id);
+      before = stopped(model);
+    };
+    const outcome = await model
+      .rollout()
+      .run()
+      .catch((error: Error) => error.message);
+    if (before === undefined) return expect(stopped(model)).toBe("4132");
+    expect([stopped(model), outcome]).toEqual([before, expect.stringContaining("is not serving")]);
+  }
+});
 
 it("skips members, which may be down if the quorum can spare them", async () => {
   const model = new ModelEnsemble();

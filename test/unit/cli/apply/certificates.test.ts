@@ -16,7 +16,6 @@ import { partsOf, readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts"
 import { sequence } from "../../../../src/transport/tls/stores/asn1-write.ts";
 import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 
 const NO_FILES = { versionsOf: () => [] } as unknown as EnsembleFiles;
 const certificateOf = ({ live }: HostState) => certificatesIn(live["tls/keystore.pem"])[0]!;
@@ -70,7 +69,7 @@ function twoHosts() {
   return { apply, certificates, folders, hosts, step, path, old: hosts[1]! };
 }
 
-test.each([...fromCiTier(true), false])(
+test.each([true, false])(
   "members accept each other while their CA is replaced (with its key: %s)",
   (hasKey) => {
     const { certificates, folders, hosts, step, path, old } = twoHosts();
@@ -138,7 +137,7 @@ test("a revocation covers what any copy has issued under the name, also when it 
 test("a host from an old image offers no retired CA as an edit, however many runs and CAs have followed", () => {
   const { apply, certificates, hosts } = twoHosts();
   const images: HostState[] = [];
-  for (const replacesCa of [true, false, false, ...fromCiTier(true, false)]) {
+  for (const replacesCa of [true, false, false, true, false]) {
     images.push(hosts[1]!);
     if (replacesCa) certificates.beginReplacement(hosts);
     apply();

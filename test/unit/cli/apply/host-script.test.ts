@@ -10,7 +10,7 @@ import { scriptHost } from "../../../support/cli/script-host.ts";
 const MARKER = "data/version-2/awaiting-leader";
 const stateIn = (lines: string[]) => parseHostState({ id: 1, name: "zk1" }, lines);
 
-describe.skipIf(process.platform === "win32")("the host script", { timeout: 120_000 }, () => {
+describe.skipIf(process.platform === "win32")("the host script", () => {
   test("installs over one connection, as the owner of the backups even if a group has that id", async () => {
     const { connect, read } = scriptHost();
     const { step } = connect();

@@ -3,11 +3,10 @@ import { expect, test } from "vitest";
 import { certificatesIn } from "../../../../src/tools/certs/certified.ts";
 import { revokedSerialNumbers } from "../../../../src/tools/certs/revocation-list.ts";
 import { FakeSite } from "../../../support/cli/fake-site.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 
 const STEPS = ["certs client app", "certs revoke app", "apply --yes"];
 
-test.each([STEPS[1], ...fromCiTier(STEPS[0], STEPS[2])])(
+test.each([STEPS[1], STEPS[0], STEPS[2]])(
   "a copy from after `%s` revokes a later certificate of that name only when it is told to",
   async (lastSeen) => {
     const site = await FakeSite.start();

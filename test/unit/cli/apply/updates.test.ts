@@ -1,7 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { RollingChange, RolloutStoppedError } from "../../../../src/tools/rollout/rolling-change.ts";
 import { fakeHosts, installedHosts } from "../../../support/cli/fake-hosts.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 
 test("the first run starts all hosts before it waits, and only that run creates an ensemble", async () => {
   const { apply, expectStop, hosts, menagerie, plan, steps } = await fakeHosts();
@@ -77,7 +76,7 @@ test("a member gets its old files back, whichever step fails and however many me
   write("files/zoo.cfg", "maxClientCnxns=7\n");
   for (const wait of ["until", "awaitHealthy"] as const)
     vi.mocked(RollingChange.prototype[wait]).mockRejectedValue(new RolloutStoppedError("It does not serve."));
-  for (const down of [...fromCiTier(0, 1), 3])
+  for (const down of [0, 1, 3])
     for (const step of ["install", "wait"]) {
       for (const host of hosts) {
         host.isUp = host.id > down;

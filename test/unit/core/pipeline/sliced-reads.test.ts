@@ -11,7 +11,6 @@ import { GetDataRequest, SetDataRequest, SetWatches2 } from "../../../../src/pro
 import { bulkMulti, createOp } from "../../../support/core/bulk-requests.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
-import { IS_QUICK_TIER } from "../../../support/suites/tiers.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 
 const SLICES = 4;
@@ -120,7 +119,7 @@ test("a sliced read yields the replies and events of an uninterrupted read at th
         expect(Buffer.concat(sliced.reader.frames).equals(Buffer.concat(whole.reader.frames))).toBe(true);
       },
     ),
-    { numRuns: IS_QUICK_TIER ? 50 : 150 },
+    { numRuns: 150 },
   );
   expect(overtaken).toBeGreaterThan(0);
 });

@@ -7,7 +7,6 @@ import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 
 function start(children: number) {
   const tree = new DataTree({ hasDigest: false, hasExtendedTypes: false, emulate353TTLNodes: false });
@@ -42,21 +41,18 @@ function encoded(names: readonly string[]): Buffer {
 }
 
 describe("a large list of children", () => {
-  it.each([1030, ...fromCiTier(3000)])(
-    "is exact after any changes, starting from %i children",
-    (children) => {
-      const { names, create, remove, listed } = start(children);
-      const rng = createPrng(children);
-      for (let round = 0; round < 1200; round++) {
-        for (let left = rng.below(round % 100 === 0 ? 200 : 6); left > 0; left--) {
-          const at = [0, names.length - 1, rng.below(names.length), -1, -1, -1][rng.below(6)]!;
-          if (at >= 0) remove(`/top/list/${names.splice(at, 1)[0]}`);
-          else create(`/top/list/${names[names.push(`${round}-${left}`) - 1]}`);
-        }
-        expect(listed().equals(encoded(names)), `round ${round}`).toBe(true);
+  it.each([1030, 3000])("is exact after any changes, starting from %i children", (children) => {
+    const { names, create, remove, listed } = start(children);
+    const rng = createPrng(children);
+    for (let round = 0; round < 1200; round++) {
+      for (let left = rng.below(round % 100 === 0 ? 200 : 6); left > 0; left--) {
+        const at = [0, names.length - 1, rng.below(names.length), -1, -1, -1][rng.below(6)]!;
+        if (at >= 0) remove(`/top/list/${names.splice(at, 1)[0]}`);
+        else create(`/top/list/${names[names.push(`${round}-${left}`) - 1]}`);
       }
-    },
-  );
+      expect(listed().equals(encoded(names)), `round ${round}`).toBe(true);
+    }
+  });
 
   it("is re-encoded only near a change", () => {
     const { create, remove, listed, visitsOf } = start(20_000);

@@ -4,7 +4,6 @@ import { PENDING_CHANGES_LONG } from "../../../../src/core/watch/deferred-change
 import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
 import { CROWD_MIN } from "../../../../src/core/watch/watch-table.ts";
 import { WatcherType } from "../../../../src/core/watch/watch-types.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 
 const CONNECTIONS = CROWD_MIN + 40;
 const PATHS = ["/", "/a", "/a/b", "/c"];
@@ -31,45 +30,42 @@ function recorded(defers: boolean) {
   return { watches, events, changes };
 }
 
-it.each([1, 2, 3, ...fromCiTier(4, 5, 6, 7, 8)])(
-  "each connection sees the same as without deferral (seed %i)",
-  (seed) => {
-    const rng = createPrng(seed);
-    const pick = <T>(values: readonly T[]) => values[rng.below(values.length)]!;
-    const eager = recorded(false);
-    const lazy = recorded(true);
-    const both = (act: (watches: WatchManager) => unknown) =>
-      expect(act(lazy.watches)).toBe(act(eager.watches));
-    // Some runs have only one-shot watches, so that crowds come and go.
-    const adds = seed % 2 === 0 ? ADDS : ADDS.slice(0, 2);
-    for (let step = 0; step < 600; step++) {
-      const path = pick(PATHS);
-      const add = pick(adds);
-      const change = pick(CHANGES);
-      const type = pick(Object.values(WatcherType));
-      const one = rng.below(2) === 0 ? CONNECTIONS - 1 - rng.below(4) : rng.below(CONNECTIONS);
-      const dice = rng.below(100);
-      if (dice < 4)
-        for (let id = rng.below(50); id < CONNECTIONS; id++)
-          for (const each of [eager, lazy]) each.watches[add](id, path);
-      else if (dice < 30) both((watches) => watches[ADDS[step % 4]!](one, path));
-      else if (dice < 65) both((watches) => watches[change](path, step));
-      else if (dice < 73) both((watches) => watches.remove(one, path, type));
-      else if (dice < 80) both((watches) => watches.contains(one, path, type));
-      else if (dice < 85) both((watches) => watches.removeConnection(one));
-      else if (dice < 90) lazy.watches.deferred.fireSlice();
-      else {
-        lazy.watches.deferred.catchUp(one);
-        expect(lazy.events[one]).toBe(eager.events[one]);
-      }
+it.each([1, 2, 3, 4, 5, 6, 7, 8])("each connection sees the same as without deferral (seed %i)", (seed) => {
+  const rng = createPrng(seed);
+  const pick = <T>(values: readonly T[]) => values[rng.below(values.length)]!;
+  const eager = recorded(false);
+  const lazy = recorded(true);
+  const both = (act: (watches: WatchManager) => unknown) =>
+    expect(act(lazy.watches)).toBe(act(eager.watches));
+  // Some runs have only one-shot watches, so that crowds come and go.
+  const adds = seed % 2 === 0 ? ADDS : ADDS.slice(0, 2);
+  for (let step = 0; step < 600; step++) {
+    const path = pick(PATHS);
+    const add = pick(adds);
+    const change = pick(CHANGES);
+    const type = pick(Object.values(WatcherType));
+    const one = rng.below(2) === 0 ? CONNECTIONS - 1 - rng.below(4) : rng.below(CONNECTIONS);
+    const dice = rng.below(100);
+    if (dice < 4)
+      for (let id = rng.below(50); id < CONNECTIONS; id++)
+        for (const each of [eager, lazy]) each.watches[add](id, path);
+    else if (dice < 30) both((watches) => watches[ADDS[step % 4]!](one, path));
+    else if (dice < 65) both((watches) => watches[change](path, step));
+    else if (dice < 73) both((watches) => watches.remove(one, path, type));
+    else if (dice < 80) both((watches) => watches.contains(one, path, type));
+    else if (dice < 85) both((watches) => watches.removeConnection(one));
+    else if (dice < 90) lazy.watches.deferred.fireSlice();
+    else {
+      lazy.watches.deferred.catchUp(one);
+      expect(lazy.events[one]).toBe(eager.events[one]);
     }
-    lazy.watches.deferred.fireAll();
-    expect(lazy.changes.deferred).toBeGreaterThan(0);
-    expect(lazy.events).toEqual(eager.events);
-    both((watches) => watches.watchCount);
-    both((watches) => watches.bytes);
-  },
-);
+  }
+  lazy.watches.deferred.fireAll();
+  expect(lazy.changes.deferred).toBeGreaterThan(0);
+  expect(lazy.events).toEqual(eager.events);
+  both((watches) => watches.watchCount);
+  both((watches) => watches.bytes);
+});
 
 it("keeps few changes pending when they come faster than slices", () => {
   const { watches, changes } = recorded(true);

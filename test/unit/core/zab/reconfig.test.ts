@@ -9,7 +9,6 @@ import { ReconfigRequest } from "../../../../src/protocol/records/proto.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { range } from "../../../support/data/storage.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 import { servingCluster, startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 import { endSync, followFakeLeader, lead } from "../../../support/zab/fake-leader.ts";
@@ -128,7 +127,7 @@ describe("reconfig", () => {
   });
 });
 
-test.each([4, ...fromCiTier(5)])(
+test.each([4, 5])(
   "one of %i voters has left only once the old and the new majority have that on disk",
   (count) => {
     const voters = range(1, count);

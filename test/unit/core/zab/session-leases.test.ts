@@ -7,14 +7,13 @@ import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { combinations } from "../../../support/combinations.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { connectPayload, type HarnessClient } from "../../../support/core/core-harness.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
 import { hasNode, notices } from "../../../support/zab/findings.ts";
 import { joinAs } from "../../../support/zab/foreign-messages.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 /** With a tick of 2 s: the default minimum, far below the leader's ping interval, syncLimit, and the default maximum. */
-const TIMEOUTS_MS = [4000, ...fromCiTier(300, 10_000, 40_000)];
+const TIMEOUTS_MS = [4000, 300, 10_000, 40_000];
 const STEPS_PER_TIMEOUT = 30;
 
 interface Layout {
@@ -103,7 +102,11 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
     "the connection closes before the session can expire when %s",
     (_name, layout, sid, cut, lastStep = 26) => {
       // A busy client, and an idle one that is partitioned just after and just before a ping.
-      for (const [pingEvery, stepsAfterPing] of [...fromCiTier([1, 0], [10, 0]), [10, 9]] as const) {
+      for (const [pingEvery, stepsAfterPing] of [
+        [1, 0],
+        [10, 0],
+        [10, 9],
+      ] as const) {
         const cluster = clusterOf(layout);
         const client = holderAt(cluster, sid, timeoutMs);
         run(cluster, [client], 40 + stepsAfterPing, pingEvery);
@@ -123,7 +126,7 @@ describe.each(TIMEOUTS_MS)("with a session timeout of %i ms", (timeoutMs) => {
     },
   );
 
-  test.each([{ voters: 1, observers: 1 }, ...fromCiTier<Layout>({ voters: 5, observers: 1 }, RELAYED)])(
+  test.each([{ voters: 1, observers: 1 }, { voters: 5, observers: 1 }, RELAYED])(
     "no connection closes in a healthy ensemble: %o",
     (layout) => {
       for (const pingEvery of [1, 10, 29]) {

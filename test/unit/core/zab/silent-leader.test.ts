@@ -5,7 +5,6 @@ import { encodeStatus, statusIn } from "../../../../src/core/zab/failure-detecti
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import type { HarnessClient } from "../../../support/core/core-harness.ts";
-import { IS_QUICK_TIER } from "../../../support/suites/tiers.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
 import { hasNode } from "../../../support/zab/findings.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
@@ -90,7 +89,7 @@ describe("a silent leader is replaced within 1.5 s, and no client of another mem
 });
 
 test("a leader that returns after any short freeze costs no client its connection, not even its own", () => {
-  for (let freezeMs = 900; freezeMs <= 1600; freezeMs += (IS_QUICK_TIER ? 3 : 1) * STEP_MS) {
+  for (let freezeMs = 900; freezeMs <= 1600; freezeMs += STEP_MS) {
     const cluster = servingCluster(3, 1);
     const idlers = new Idlers(cluster, 1, 2, 3, 4);
     cluster.stall(3, freezeMs, idlers.ping, STEP_MS);

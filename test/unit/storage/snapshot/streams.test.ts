@@ -6,7 +6,6 @@ import { JuteError } from "../../../../src/protocol/jute-reader.ts";
 import { GzipEncoder, gunzip } from "../../../../src/storage/snapshot/gzip-stream.ts";
 import { SnappyDecoder, SnappyEncoder } from "../../../../src/storage/snapshot/snappy-stream.ts";
 import { vectorBytes } from "../../../support/data/vectors.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 
 const rng = createPrng(5);
 /** Compressible text whose length is not a multiple of any block size. */
@@ -57,13 +56,10 @@ describe("snappy", () => {
     expect(lengths.reduce((a, b) => a + b)).toBe(SAMPLE.length);
   });
 
-  it.each([...fromCiTier(1), 100, 32768, 1_000_000])(
-    "survives a round trip in chunks of %d bytes",
-    (size) => {
-      expect(expandSnappy(encode(SAMPLE, 50_000), size).equals(SAMPLE)).toBe(true);
-      expect(encode(SAMPLE, 70_001).equals(encode(SAMPLE, 50_000))).toBe(true);
-    },
-  );
+  it.each([1, 100, 32768, 1_000_000])("survives a round trip in chunks of %d bytes", (size) => {
+    expect(expandSnappy(encode(SAMPLE, 50_000), size).equals(SAMPLE)).toBe(true);
+    expect(encode(SAMPLE, 70_001).equals(encode(SAMPLE, 50_000))).toBe(true);
+  });
 
   it("encodes empty input as just the header", () => {
     expect(encode(Buffer.alloc(0), 10).length).toBe(16);
@@ -135,13 +131,10 @@ describe("gzip", () => {
     expect(gunzipSync(await encode(Buffer.alloc(0), 1)).length).toBe(0);
   });
 
-  it.each([...fromCiTier(7), 500, 5000, 1_000_000])(
-    "survives a round trip in chunks of %d bytes",
-    async (size) => {
-      expect((await expandGzip(gzipSync(SAMPLE), size)).equals(SAMPLE)).toBe(true);
-      expect((await expandGzip(await encode(SAMPLE, 60_000), size)).equals(SAMPLE)).toBe(true);
-    },
-  );
+  it.each([7, 500, 5000, 1_000_000])("survives a round trip in chunks of %d bytes", async (size) => {
+    expect((await expandGzip(gzipSync(SAMPLE), size)).equals(SAMPLE)).toBe(true);
+    expect((await expandGzip(await encode(SAMPLE, 60_000), size)).equals(SAMPLE)).toBe(true);
+  });
 
   it("lets the caller reuse its buffer immediately", async () => {
     const shared = Buffer.alloc(100);

@@ -9,7 +9,6 @@ import {
   StoreError,
 } from "../../../../src/transport/tls/stores/read-store.ts";
 import { SAVED } from "../../../support/repository/saved-text.ts";
-import { fromCiTier } from "../../../support/suites/tiers.ts";
 
 /** Stores that keytool and openssl generated, all but one with this password. */
 const STORES = new URL("../../../golden/vectors/stores/", import.meta.url);
@@ -54,7 +53,7 @@ describe("a key store", () => {
     ["openssl-unsealed.p12", "ec"],
     ["openssl-plain.p12", "ec"],
     ["java-ec.p12", "ec middle Root"],
-    ...fromCiTier<string[]>(["java-8.p12", "ec middle Root"]),
+    ["java-8.p12", "ec middle Root"],
     ["java-ec.jks", "ec middle Root"],
     ["java-rsa4096.jks", "rsa4096"],
   ])("is read: %s", async (name, subjects) => {
