@@ -142,7 +142,7 @@ export class Contention {
   async contenders(deadline: Deadline, wakeup?: Wakeup): Promise<string[]> {
     const list = () =>
       this.#client.children(this.#base, { watch: wakeup?.at(this.#base), ...deadline.options });
-    const listed = await retry(list).catch(ignoreCode("NONODE"));
+    const listed = await retry(list, deadline).catch(ignoreCode("NONODE"));
     const names = bySequence(listed?.children.filter(this.#rules.isContender) ?? []);
     this.#rules.onListed?.(names);
     return names;
@@ -150,11 +150,15 @@ export class Contention {
 
   /** Resolves with the data of the last `count` contenders as text, in queue order. */
   contenderTexts(deadline: Deadline, count = Number.POSITIVE_INFINITY): Promise<string[]> {
-    return retryAcrossSessions(this.#client, async () => {
-      const names = (await this.contenders(deadline)).slice(-count);
-      const found = await mapCalls(names, (name) => this.#read(name, deadline));
-      return found.filter((each) => each !== undefined).map(({ data }) => textOf(data));
-    });
+    return retryAcrossSessions(
+      this.#client,
+      async () => {
+        const names = (await this.contenders(deadline)).slice(-count);
+        const found = await mapCalls(names, (name) => this.#read(name, deadline));
+        return found.filter((each) => each !== undefined).map(({ data }) => textOf(data));
+      },
+      deadline,
+    );
   }
 
   async #blocker(
@@ -177,7 +181,7 @@ export class Contention {
   #read(name: string, deadline: Deadline, wakeup?: Wakeup): Promise<GetResult | undefined> {
     const path = childOf(this.#base, name);
     const read = () => this.#client.get(path, { watch: wakeup?.at(path), ...deadline.options });
-    return retry(read).catch(ignoreCode("NONODE"));
+    return retry(read, deadline).catch(ignoreCode("NONODE"));
   }
 }
 

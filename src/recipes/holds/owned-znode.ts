@@ -63,12 +63,14 @@ async function findOwned(
   deadline: Deadline,
 ): Promise<OwnedZnode | undefined> {
   // Sync first, because the new server may not yet have applied a create that the previous server accepted.
-  await retry(() => client.sync(parent, deadline.options));
-  const listed = await retry(() => client.children(parent, deadline.options)).catch(ignoreCode("NONODE"));
+  await retry(() => client.sync(parent, deadline.options), deadline);
+  const listed = await retry(() => client.children(parent, deadline.options), deadline).catch(
+    ignoreCode("NONODE"),
+  );
   const name = listed?.children.find((child) => child.startsWith(prefix));
   if (name === undefined) return undefined;
   const path = childOf(parent, name);
-  const stat = await retry(() => client.exists(path, deadline.options));
+  const stat = await retry(() => client.exists(path, deadline.options), deadline);
   return stat === null ? undefined : { path, name, stat };
 }
 
@@ -113,14 +115,14 @@ async function readOwned(
   id: string,
   deadline: Deadline,
 ): Promise<OwnedZnode | undefined> {
-  const found = await retry(() => client.get(path, deadline.options)).catch(ignoreCode("NONODE"));
+  const found = await retry(() => client.get(path, deadline.options), deadline).catch(ignoreCode("NONODE"));
   if (found === undefined || textOf(found.data) !== id) return undefined;
   return { path, name: nameOf(path), stat: found.stat, isNameReused: true };
 }
 
 /** Cleans up after a claim with an unknown outcome, whose znode would otherwise remain until the session ends. */
 async function abandonClaim(client: Client, path: string, id: string, deadline: Deadline): Promise<void> {
-  await retry(() => client.sync(path, deadline.options));
+  await retry(() => client.sync(path, deadline.options), deadline);
   const znode = await readOwned(client, path, id, deadline);
   if (znode !== undefined) await deleteZnode(client, znode, { isCurrent: true }, deadline);
 }
