@@ -7,8 +7,8 @@ export const QUICK_LIST = join(import.meta.dirname, "../test/support/suites/quic
 
 /** Real processes from end to end. They run whatever they cost. */
 const END_TO_END = ["test/scenario/build.test.ts", "test/scenario/first-run.test.ts"];
-/** The folders whose tests run on every platform. */
-const PORTABLE = /^test\/(unit|repo|golden|property|docs(?!\/commands))\//;
+/** The folders whose tests run on every platform, except those that test the long checks. */
+const PORTABLE = /^test\/(unit(?!\/reliability)|repo|golden|property|docs(?!\/commands))\//;
 /** The most CPU time of a chosen file. */
 const CHOSEN_SECONDS_MAX = 0.5;
 /** Well above the former, because a file also pays for the modules that it is the first in its worker to load. */
