@@ -1,5 +1,7 @@
+import { DiskError } from "../../base/ports.ts";
 import type { Config } from "../../config/config.ts";
 import { type DataDirectory, openDataDirectory } from "../../storage/directory/data-directory.ts";
+import { pathIn } from "../../storage/directory/file-names.ts";
 import { isOutOfSpace } from "../../storage/disk-errors.ts";
 import { measureDataDisks, shortDisks, untilRoom } from "../../storage/disk-room.ts";
 import { purgeOldest } from "../../storage/retention.ts";
@@ -19,7 +21,7 @@ export async function withRoom<T>(config: Config, ports: HostPorts, step: () => 
       return await step();
     } catch (error) {
       if (!isOutOfSpace(error)) throw error;
-      if (await purgeFullDisk(config, ports, hasPurged)) continue;
+      if (await purgeFullDisk(config, ports, error, hasPurged)) continue;
       const { exitCode, message } = startFailure(error, config);
       throw new ServerFailure(exitCode, `${message.replace(/\.$/, "")}. ${adviceFor(config)}`, error);
     }
@@ -27,7 +29,12 @@ export async function withRoom<T>(config: Config, ports: HostPorts, step: () => 
 }
 
 /** Returns whether it has deleted anything. */
-async function purgeFullDisk(config: Config, ports: HostPorts, hasPurged: boolean): Promise<boolean> {
+async function purgeFullDisk(
+  config: Config,
+  ports: HostPorts,
+  error: unknown,
+  hasPurged: boolean,
+): Promise<boolean> {
   if (!purges(config.storage)) return false;
   if (!hasPurged) ports.log.warn({}, "the disk is full: purging old snapshots and logs before the start");
   const directory = await openDataDirectory({
@@ -36,18 +43,24 @@ async function purgeFullDisk(config: Config, ports: HostPorts, hasPurged: boolea
   });
   try {
     if (!hasPurged && (await purgeNow(config.storage, ports, directory))) return true;
-    return await giveWay(config, ports, directory);
+    return await giveWay(config, ports, directory, error);
   } finally {
     await directory.release();
   }
 }
 
 /** If no disk looks full, as under a quota, only the oldest snapshot goes with its logs. */
-async function giveWay({ storage }: Config, ports: HostPorts, directory: DataDirectory): Promise<boolean> {
+async function giveWay(
+  { storage }: Config,
+  ports: HostPorts,
+  directory: DataDirectory,
+  cause: unknown,
+): Promise<boolean> {
   const { disk, log, measureDisk = async () => null } = ports;
   const files = { disk, directory, snapRetainCount: storage.purgeRetainCount };
   try {
     const short = shortDisks(await measureDataDisks(files, measureDisk));
+    if (short.length === 0 && !isAbout(cause, directory)) return false;
     const { removed } = await purgeOldest(files, untilRoom(short, measureDisk));
     if (removed.length === 0) return false;
     log.warn(
@@ -59,6 +72,14 @@ async function giveWay({ storage }: Config, ports: HostPorts, directory: DataDir
     log.warn({}, `a purge for space failed: ${(error as Error).message}`);
     return false;
   }
+}
+
+/** The start also writes elsewhere, such as a member's configuration, where deleting history would not help. */
+function isAbout(error: unknown, directory: DataDirectory): boolean {
+  if (!(error instanceof DiskError)) return error instanceof Error && isAbout(error.cause, directory);
+  return [directory.dataDir, directory.dataLogDir].some((each) =>
+    `${error.path}/`.startsWith(pathIn(each, "")),
+  );
 }
 
 function adviceFor({ storage }: Config): string {

@@ -59,10 +59,11 @@ describe("a start on a full disk", () => {
   class FullDisk extends MemoryDisk {
     isFull = false;
     isHeld = false;
+    fullPath: string | undefined;
 
     override async lock(directory: string) {
       if (this.isHeld) throw new DiskError("EBUSY", "lock", directory);
-      if (this.isFull) throw new DiskError("ENOSPC", "create", directory);
+      if (this.isFull) throw new DiskError("ENOSPC", "create", this.fullPath ?? directory);
       return super.lock(directory);
     }
 
@@ -89,6 +90,14 @@ describe("a start on a full disk", () => {
     const before = await filesOf(disk, "snapshot.");
     expect(await run(disk, 0, { "history.keep": "7d" })).toBe(100);
     expect((await filesOf(disk, "snapshot.")).slice(0, before.length - 1)).toEqual(before.slice(1));
+  });
+
+  test("keeps its history if another disk is full", async () => {
+    const disk = await filled();
+    disk.fullPath = "/data2/zoo.cfg";
+    const before = await disk.list(FILES);
+    await expect(run(disk, 0, { "history.keep": "7d" })).rejects.toThrow("ENOSPC");
+    expect(await disk.list(FILES)).toEqual(before);
   });
 
   test.each([
