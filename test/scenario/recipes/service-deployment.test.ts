@@ -11,7 +11,7 @@ async function deployment(trial: ServiceTrial): Promise<void> {
     for (const name of ["a", "b", "c"]) {
       await trial.remove(name, "SIGTERM");
       const before = trial.stops;
-      await trial.launch(name);
+      await trial.launch(name, name === "b" ? { NEVER_MOVES: "1" } : {});
       await trial.balanced();
       expect(trial.stops - before, "a join moves only the newcomer's share").toBe(16);
     }

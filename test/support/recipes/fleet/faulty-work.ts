@@ -3,6 +3,14 @@ import { subscribe } from "node:diagnostics_channel";
 import { existsSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
+import { connectLazily } from "menagerie";
+
+// A session that can move hides a reset connection from the recipes, which it cannot do on Apache's servers.
+const { NEVER_MOVES, ZOOKEEPER, ZOOKEEPER_CERTS: certs } = process.env;
+if (NEVER_MOVES) {
+  const tls = { caFile: `${certs}/truststore.pem`, certFile: `${certs}/keystore.pem` };
+  Object.assign(globalThis, { zookeeper: connectLazily(ZOOKEEPER!, { tls, failover: "reconnect" }) });
+}
 
 function checkMachine(): void {
   if (existsSync(`broken-${process.env.INSTANCE}`)) throw new Error("the disk is full");
