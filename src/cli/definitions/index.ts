@@ -2,6 +2,7 @@ import { COMMIT, MENAGERIE_VERSION, ZOOKEEPER_VERSION } from "../../base/version
 import { type CommandDefinition, defineCommand } from "../frame/definition.ts";
 import { JSON_FLAG } from "../frame/flags.ts";
 import { apply } from "./apply.ts";
+import { apps } from "./apps.ts";
 import { BACKUP_COMMANDS } from "./backup.ts";
 import { completionCommand } from "./completion.ts";
 import { COORDINATION_COMMANDS } from "./coordination.ts";
@@ -57,6 +58,7 @@ export const PROGRAM: CommandDefinition = {
     apply,
     proxy,
     ...MONITOR_COMMANDS,
+    apps,
     ...BACKUP_COMMANDS,
     leader,
     rollout,

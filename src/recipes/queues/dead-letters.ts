@@ -1,4 +1,4 @@
-import { type Client, type KeeperError, op, zxidToHex } from "../../client/index.ts";
+import { type ACL, type Client, type KeeperError, op, zxidToHex } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { childOf, nameOf } from "../../protocol/path.ts";
 import type { Deadline } from "../shared/deadline.ts";
@@ -6,8 +6,8 @@ import { failureText } from "../shared/failure-text.ts";
 import type { ValueFormat } from "../shared/value-format.ts";
 import { retryWrite, sendWrite } from "../shared/writes.ts";
 import { childrenIfExists, ensurePersistent, mapCalls, readIfExists } from "../shared/znode-calls.ts";
-import { textOf } from "../shared/znode-path.ts";
 import type { TakenItem } from "./taken-item.ts";
+import { DEAD_LETTER_ID, FAILURE, parseFailure, QUEUE_ZNODES } from "./worker-layout.ts";
 
 /** A job that has failed too often, or whose data is invalid. */
 export interface DeadLetter<T> {
@@ -25,9 +25,6 @@ export interface DeadLetter<T> {
   readonly failedAtMs: number;
 }
 
-const FAILURE = "failure";
-/** Captures the part of an entry's name before the sequence number, which holds the priority. */
-const ID = /^(entry-\d{3}-)(?:\d{13}-)?\d{10}-[0-9a-f]+$/;
 const JOB_ID = /^entry-\d{3}-(?:\d{13}-)?\d{10}$/;
 
 /** Keeps a worker queue's dead letters. Each move from or to the queue is one txn, so no job is lost or doubled. */
@@ -39,8 +36,8 @@ export class DeadLetters<T> {
 
   constructor(client: Client, queue: string, format: ValueFormat<T>) {
     this.#client = client;
-    this.#path = childOf(queue, "dead");
-    this.#entries = childOf(queue, "entries");
+    this.#path = childOf(queue, QUEUE_ZNODES.dead);
+    this.#entries = childOf(queue, QUEUE_ZNODES.items);
     this.#format = format;
   }
 
@@ -61,17 +58,25 @@ export class DeadLetters<T> {
 
   async list(deadline: Deadline): Promise<DeadLetter<T>[]> {
     const listed = await childrenIfExists(this.#client, this.#path, deadline);
-    const ids = listed?.filter((id) => ID.test(id)) ?? [];
+    const ids = listed?.filter((id) => DEAD_LETTER_ID.test(id)) ?? [];
     const letters = await mapCalls(ids, (id) => this.#read(id, deadline));
     return letters
       .filter((letter) => letter !== undefined)
       .sort((a, b) => a.failedAtMs - b.failedAtMs || (a.id < b.id ? -1 : 1));
   }
 
-  /** Removes a dead letter, and with `isRetried` appends it to the queue. Resolves with false if there is none. */
-  async remove(given: string, isRetried: boolean, deadline: Deadline): Promise<boolean> {
+  /**
+   * Removes a dead letter, and with `isRetried` appends it to the queue. Resolves with false if there is none.
+   * @param acl that of the new job, instead of the client's default
+   */
+  async remove(
+    given: string,
+    isRetried: boolean,
+    deadline: Deadline,
+    acl?: readonly ACL[],
+  ): Promise<boolean> {
     const id = JOB_ID.test(given) ? await this.#latestOf(given, deadline) : given;
-    const prefix = ID.exec(id)?.[1];
+    const prefix = DEAD_LETTER_ID.exec(id)?.[1];
     if (prefix === undefined) return false;
     const path = childOf(this.#path, id);
     const stored = await readIfExists(this.#client, path, deadline);
@@ -79,6 +84,7 @@ export class DeadLetters<T> {
     const entry = op.create(childOf(this.#entries, prefix), {
       data: stored.data,
       mode: "persistent-sequential",
+      acl,
     });
     const failure = stored.stat.numChildren > 0 ? [op.delete(childOf(path, FAILURE))] : [];
     const deletions = [...failure, op.delete(path)];
@@ -111,7 +117,7 @@ export class DeadLetters<T> {
     );
     if (stored === undefined) return undefined;
     const data = stored.data ?? new Uint8Array(0);
-    const { attempts = 0, error = "" } = (await unlessInvalid(() => JSON.parse(textOf(failure!.data)))) ?? {};
+    const { attempts, error } = parseFailure(failure?.data);
     const value = await deadline.until(unlessInvalid(() => this.#format.decode(path, data)));
     return { id, value, data, attempts, error, failedAtMs: stored.stat.ctime };
   }

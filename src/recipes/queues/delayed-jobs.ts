@@ -9,8 +9,8 @@ import { lockingPaths } from "./lock-item.ts";
 import type { Claimer } from "./queue-consumer.ts";
 import { kazooQueue, type QueueLayout } from "./queue-layout.ts";
 import { SortedNames } from "./sorted-names.ts";
+import { DELAYED_NAME } from "./worker-layout.ts";
 
-const NAME = /^(entry-\d{3})-(\d{13})-\d{10}$/;
 /** The most events that are kept while the worker is busy. */
 const EVENTS_MAX = 10_000;
 
@@ -19,7 +19,7 @@ export function delayedLayout(dueMs = 0): QueueLayout {
   return {
     ...kazooQueue,
     prefixOf: (priority) => `${kazooQueue.prefixOf(priority)}${String(dueMs).padStart(13, "0")}-`,
-    isItem: (name) => NAME.test(name),
+    isItem: (name) => DELAYED_NAME.test(name),
   };
 }
 
@@ -88,7 +88,7 @@ export class DelayedJobs {
     let waitMs = Number.POSITIVE_INFINITY;
     for (let name = this.#names.after(""); name !== undefined; name = this.#names.after(name)) {
       if (this.#locked.has(name) || this.#skipped.has(name)) continue;
-      const [, priority, dueMs] = NAME.exec(name)!;
+      const [, priority, dueMs] = DELAYED_NAME.exec(name)!;
       const leftMs = Number(dueMs) - Date.now();
       if (leftMs <= 0) return { name, prefix: priority!, dueMs: Number(dueMs) };
       waitMs = Math.min(waitMs, leftMs, TIMEOUT_MS_MAX);
@@ -135,14 +135,14 @@ export class DelayedJobs {
     }
     const { items, locks } = lockingPaths(path);
     const names = await childrenEnsured(client, items, deadline);
-    this.#names = new SortedNames(names.filter((name) => NAME.test(name)));
+    this.#names = new SortedNames(names.filter((name) => DELAYED_NAME.test(name)));
     this.#locked = new Set(await childrenEnsured(client, locks, deadline));
     this.#skipped.clear();
   }
 
   #record(event: WatchEvent | GapEvent): void {
     if (event.type === "gap" || (this.#events?.length ?? 0) >= EVENTS_MAX) this.#events = undefined;
-    else if (NAME.test(nameOf(event.path))) this.#events?.push(event);
+    else if (DELAYED_NAME.test(nameOf(event.path))) this.#events?.push(event);
     this.#notify();
   }
 

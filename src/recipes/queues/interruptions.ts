@@ -10,6 +10,11 @@ interface StoredJob {
   readonly stat: Stat;
 }
 
+/** Whether the handler of the latest attempt has failed. */
+export function hasFailed({ version, aversion }: Pick<Stat, "version" | "aversion">): boolean {
+  return version > 0 && aversion >= version;
+}
+
 /** Whether the last two attempts were interrupted. A single interruption is usually a deployment or an outage. */
 export function isSuspect({ version, aversion, pzxid, mzxid }: Stat): boolean {
   return version - aversion >= 2 && pzxid > mzxid;

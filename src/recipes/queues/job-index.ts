@@ -8,6 +8,7 @@ import { DelayedJobs, type DueJob } from "./delayed-jobs.ts";
 import { lockingPaths } from "./lock-item.ts";
 import { type Batch, QueueConsumer } from "./queue-consumer.ts";
 import { kazooQueue } from "./queue-layout.ts";
+import { QUEUE_ZNODES } from "./worker-layout.ts";
 
 /** Entries of one priority are sorted by age, so one read can show that this many precede a delayed job. */
 const RANGE_LENGTH = 64;
@@ -37,7 +38,7 @@ export class JobIndex {
     this.#path = path;
     this.#notify = notify;
     this.#entries = this.#newConsumer();
-    this.#delayed = new DelayedJobs(client, childOf(path, "delayed"), notify);
+    this.#delayed = new DelayedJobs(client, childOf(path, QUEUE_ZNODES.delayed), notify);
   }
 
   /**
@@ -54,7 +55,10 @@ export class JobIndex {
       }
       const due = await this.#dueBefore(this.#head, deadline);
       if (due !== undefined) {
-        const job = await this.#delayed.claim(due.name, batchOf(childOf(this.#path, "delayed")).claim);
+        const job = await this.#delayed.claim(
+          due.name,
+          batchOf(childOf(this.#path, QUEUE_ZNODES.delayed)).claim,
+        );
         if (job !== undefined) return [job];
       } else if (this.#head === undefined) return undefined;
     }

@@ -19,6 +19,7 @@ import { JobIndex } from "./job-index.ts";
 import { lockItem, lockingPaths } from "./lock-item.ts";
 import type { Batch, Claimer } from "./queue-consumer.ts";
 import type { TakenItem } from "./taken-item.ts";
+import { QUEUE_ZNODES } from "./worker-layout.ts";
 
 /** A locked job, with its value or with the error that makes it a dead letter. */
 export type TakenJob<T> = TakenItem<{ readonly value: T } | { readonly error: unknown }>;
@@ -97,7 +98,7 @@ export class JobSource<T> {
       clearTimeout(timer);
       off();
     }
-    for (const queue of [this.#path, childOf(this.#path, "delayed")])
+    for (const queue of [this.#path, childOf(this.#path, QUEUE_ZNODES.delayed)])
       isIdle &&= !(await readStat(this.#client, lockingPaths(queue).locks, deadline))?.numChildren;
     return isIdle;
   }

@@ -9,10 +9,11 @@ import { isSessionRenewed, retry, retryOverload } from "../shared/retry.ts";
 import { hexGuid } from "../shared/znode-path.ts";
 import type { Claim } from "./queue-consumer.ts";
 import { TakenItem } from "./taken-item.ts";
+import { QUEUE_ZNODES } from "./worker-layout.ts";
 
 /** The parents of the items and locks of a locking queue. */
 export function lockingPaths(path: string): { readonly items: string; readonly locks: string } {
-  return { items: childOf(path, "entries"), locks: childOf(path, "taken") };
+  return { items: childOf(path, QUEUE_ZNODES.items), locks: childOf(path, QUEUE_ZNODES.locks) };
 }
 
 /** How a consumer locks and decodes the items of a queue. */

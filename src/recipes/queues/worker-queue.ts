@@ -27,6 +27,7 @@ import { lockingPaths } from "./lock-item.ts";
 import { LOCKING_QUEUE_PUT } from "./locking-queue.ts";
 import { kazooQueue } from "./queue-layout.ts";
 import { type JobHandler, QueueWorker, type WorkOptions } from "./queue-worker.ts";
+import { QUEUE_ZNODES } from "./worker-layout.ts";
 
 /** Leaves room in a request of the default size for the paths and the error of a dead letter. */
 const JOB_BYTES_MAX = 1_000_000;
@@ -158,7 +159,7 @@ export class WorkerQueue<T = unknown, Input = Uninferred<T>> {
   }
 
   #delayed(dueMs?: number): ItemStore<Uint8Array> {
-    const { items } = lockingPaths(childOf(this.path, "delayed"));
+    const { items } = lockingPaths(childOf(this.path, QUEUE_ZNODES.delayed));
     return new ItemStore(
       this.#client,
       items,

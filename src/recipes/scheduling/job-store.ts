@@ -96,7 +96,10 @@ const range = typed(
   (value) => Array.isArray(value) && value.length === 2 && value.every(Number.isFinite),
 );
 
-const JOB_RECORD = parts({
+/** The children of a job's path: its {@link JobRecord}, the lock of its run, and its last overlap. */
+export const JOB_ZNODES = { record: "last-run", lock: "running", skip: "last-skip" } as const;
+
+export const JOB_RECORD: Schema<JobRecord> = parts({
   claims: listOf(range, "ranges").required(),
   id: string,
   abandoned: listOf(integer(), "times"),
@@ -120,9 +123,9 @@ export class JobStore {
 
   constructor(client: Client, path: string) {
     this.#client = client;
-    this.#recordPath = childOf(path, "last-run");
-    this.#lockPath = childOf(path, "running");
-    this.#skipPath = childOf(path, "last-skip");
+    this.#recordPath = childOf(path, JOB_ZNODES.record);
+    this.#lockPath = childOf(path, JOB_ZNODES.lock);
+    this.#skipPath = childOf(path, JOB_ZNODES.skip);
   }
 
   async claim(claim: Claim, deadline: Deadline): Promise<OwnedZnode | SkipReason> {

@@ -1,0 +1,92 @@
+import type { Application } from "./types.ts";
+
+/** The result of a search, as far as the gauges need it. */
+export interface Measured {
+  readonly root: string;
+  readonly timeMs: number;
+  readonly isComplete: boolean;
+  readonly applications: readonly Application[];
+}
+
+type Gauge = readonly [
+  name: string,
+  help: string,
+  measure: (each: Application, nowMs: number) => number | undefined,
+];
+
+function gaugeOf<Kind extends Application["kind"]>(
+  kind: Kind,
+  name: string,
+  help: string,
+  measure: (application: Extract<Application, { kind: Kind }>, nowMs: number) => number | undefined,
+): Gauge {
+  return [name, help, (each, nowMs) => (each.kind === kind ? measure(each as never, nowMs) : undefined)];
+}
+
+const ageOf = (sinceMs: number, nowMs: number): number => Math.max(0, nowMs - sinceMs) / 1000;
+
+const GAUGES: readonly Gauge[] = [
+  ["problems", "The problems of the application.", ({ problems }) => problems.length],
+  gaugeOf("queue", "queue_taken_jobs", "The jobs that are being worked on.", ({ taken }) => taken),
+  gaugeOf("queue", "queue_waiting_jobs", "The jobs that are due and not taken.", ({ waiting }) => waiting),
+  gaugeOf("queue", "queue_retrying_jobs", "The jobs that wait for a retry.", ({ retrying }) => retrying),
+  gaugeOf("queue", "queue_delayed_jobs", "The jobs that are not due yet.", ({ delayed }) => delayed),
+  gaugeOf("queue", "queue_dead_letters", "The dead letters.", ({ deadLetters }) => deadLetters),
+  gaugeOf(
+    "queue",
+    "queue_oldest_waiting_age_seconds",
+    "The age of the oldest waiting job, or 0.",
+    (queue, nowMs) => ageOf(queue.oldestWaitingSinceMs ?? nowMs, nowMs),
+  ),
+  gaugeOf("partitions", "group_workers", "The workers.", ({ workers }) => workers),
+  gaugeOf(
+    "partitions",
+    "group_failing_workers",
+    "The workers with a failing handler.",
+    (g) => g.failingWorkers,
+  ),
+  gaugeOf("partitions", "group_partitions", "The partitions.", ({ partitions }) => partitions),
+  gaugeOf("partitions", "group_unowned_partitions", "The partitions without an owner.", (g) => g.unowned),
+  gaugeOf(
+    "job",
+    "job_last_run_failed",
+    "1 if the last run failed or was lost.",
+    (job) => job.problems.length,
+  ),
+  gaugeOf("job", "job_last_run_age_seconds", "The time since the last run started.", ({ lastRun }, nowMs) =>
+    lastRun === null ? undefined : ageOf(lastRun.startedAtMs, nowMs),
+  ),
+  gaugeOf("service", "service_instances", "The registered instances.", ({ instances }) => instances),
+  gaugeOf("service", "service_disabled_instances", "The disabled instances.", ({ disabled }) => disabled),
+];
+
+/** The gauges in Prometheus's text format, without timestamps, which node_exporter's text files must not have. */
+export function formatGauges({ root, timeMs, isComplete, applications }: Measured): string {
+  const family = (name: string, help: string, samples: readonly string[]): string[] =>
+    samples.length === 0
+      ? []
+      : [`# HELP ${name} ${help}`, `# TYPE ${name} gauge`, ...samples.map((sample) => name + sample)];
+  const search = (value: number): string[] => [`{root=${quoted(root)}} ${value}`];
+  const lines = [
+    family(
+      "menagerie_apps_search_complete",
+      "0 if the search was cut short, denied or failed.",
+      search(+isComplete),
+    ),
+    family("menagerie_apps_search_timestamp_seconds", "When the search ended.", search(timeMs / 1000)),
+    ...GAUGES.map(([name, help, measure]) => {
+      const samples = applications.flatMap((application) => {
+        const value = measure(application, timeMs);
+        // A zero of an application that is partly unreadable would state something that is not known.
+        if (value === undefined || (value === 0 && !application.isComplete)) return [];
+        return `{root=${quoted(root)},kind="${application.kind}",path=${quoted(application.path)}} ${value}`;
+      });
+      return family(`menagerie_app_${name}`, help, samples);
+    }),
+  ];
+  return `${lines.flat().join("\n")}\n`;
+}
+
+function quoted(value: string): string {
+  return `"${value.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
+}

@@ -1,0 +1,183 @@
+import { isUtf8 } from "node:buffer";
+import { bufferOf } from "../base/decode-text.ts";
+import { wallMs } from "../base/real-time.ts";
+import { hasFailed } from "../recipes/queues/interruptions.ts";
+import {
+  curatorPriorityQueue,
+  curatorQueue,
+  kazooQueue,
+  zookeeperQueue,
+} from "../recipes/queues/queue-layout.ts";
+import { DEAD_LETTER_ID, DELAYED_NAME, QUEUE_ZNODES } from "../recipes/queues/worker-layout.ts";
+import { APPLICATION_LIMITS } from "./limits.ts";
+import { hasAny, type Recognised, type Recogniser } from "./recogniser.ts";
+import { type Place, previewable, type Source, type Znode } from "./source.ts";
+import type { QueuedJob } from "./types.ts";
+import { amount } from "./wording.ts";
+
+const PARTS: readonly string[] = Object.values(QUEUE_ZNODES);
+const LAYOUTS = [kazooQueue, zookeeperQueue, curatorQueue, curatorPriorityQueue];
+const PREVIEW_BYTES = 200;
+
+/** The parents of items and of their locks. A queue has a second such pair for its delayed jobs. */
+interface Lane {
+  readonly items: Znode | undefined;
+  readonly locks: Znode | undefined;
+  readonly isDelayed: boolean;
+}
+
+interface LaneContent {
+  /** The locked jobs, and the first of the others. */
+  readonly jobs: readonly (Omit<QueuedJob, "preview"> & { readonly znode: Znode })[];
+  readonly total: number;
+  readonly notDue: number;
+}
+
+const isItem = (name: string): boolean => LAYOUTS.some((layout) => layout.isItem(name));
+const dueTimeOf = (name: string): number => Number(DELAYED_NAME.exec(name)?.[2] ?? 0);
+const sequenceOf = (name: string): number => Number(name.slice(-10));
+
+/** `Queue` and `PriorityQueue`, whose items are the children of their path. An empty one cannot be recognised. */
+export const plainQueue: Recogniser = async (source, { znode, children, isFirst }) => {
+  // A path below a locking queue has the same names.
+  const isPart = znode.name === QUEUE_ZNODES.items || znode.name === QUEUE_ZNODES.locks;
+  if (!isFirst || isPart || !children.some(({ name }) => isItem(name))) return undefined;
+  const lanes = [{ items: znode, locks: undefined, isDelayed: false }];
+  const queue = describe(source, znode.path, lanes, await readLanes(source, lanes, "sample"), 0);
+  return children.every(({ name }) => isItem(name)) ? { ...queue, own: "all" } : queue;
+};
+
+/** `WorkerQueue` and `LockingQueue`. */
+export const lockingQueue: Recogniser = async (source, place) => {
+  if (!hasAny(place, PARTS)) return undefined;
+  const parts = await source.parts(place, PARTS);
+  const lanes = [laneOf(parts, false)];
+  const delayed = parts.get(QUEUE_ZNODES.delayed);
+  if (delayed?.children)
+    lanes.push(laneOf(await source.parts(await source.firstPlace(delayed), PARTS), true));
+  const contents = await readLanes(source, lanes, "sample");
+  const deadLetters = await countDeadLetters(source, parts.get(QUEUE_ZNODES.dead));
+  const isIdleQueue = lanes.some(({ items }) => items?.children === 0) && hasOnlyParts(place, lanes);
+  if (deadLetters === 0 && contents.every(({ total }) => total === 0) && !isIdleQueue) return undefined;
+  return { ...describe(source, place.znode.path, lanes, contents, deadLetters), own: PARTS };
+};
+
+function laneOf(parts: ReadonlyMap<string, Znode | undefined>, isDelayed: boolean): Lane {
+  return { items: parts.get(QUEUE_ZNODES.items), locks: parts.get(QUEUE_ZNODES.locks), isDelayed };
+}
+
+/** An empty `entries` among other children is a queue's only if a consumer has created `taken` beside it. */
+function hasOnlyParts({ children }: Place, lanes: readonly Lane[]): boolean {
+  return lanes.some(({ locks }) => locks !== undefined) || children.every(({ name }) => PARTS.includes(name));
+}
+
+async function countDeadLetters(source: Source, dead: Znode | undefined): Promise<number> {
+  const names = await source.names(dead, APPLICATION_LIMITS.sampledJobsMax);
+  return names === undefined ? dead!.children : countOf(dead, names, (name) => DEAD_LETTER_ID.test(name));
+}
+
+/** Counts the matching children. If the listing has stopped early, the rest are taken to match. */
+function countOf(
+  parent: Znode | undefined,
+  names: readonly string[],
+  matches: (name: string) => boolean,
+): number {
+  const matching = names.filter(matches).length;
+  const isPartial = names.length >= APPLICATION_LIMITS.sampledJobsMax;
+  return isPartial && matching > 0 ? matching + Math.max(0, parent!.children - names.length) : matching;
+}
+
+function readLanes(
+  source: Source,
+  lanes: readonly Lane[],
+  extent: "sample" | "table",
+): Promise<LaneContent[]> {
+  const { sampledJobsMax, rowsMax } = APPLICATION_LIMITS;
+  return Promise.all(
+    lanes.map((lane) => readLane(source, lane, extent === "sample" ? sampledJobsMax : rowsMax)),
+  );
+}
+
+async function readLane(source: Source, lane: Lane, unlockedMax: number): Promise<LaneContent> {
+  const nowMs = wallMs();
+  const lockNames = new Set(await source.names(lane.locks));
+  // The age of a delayed job says nothing about its due time, so all their names are needed.
+  const listed = await source.names(lane.items, lane.isDelayed ? undefined : lockNames.size + unlockedMax);
+  if (listed === undefined) return { jobs: [], total: lane.items!.children, notDue: 0 };
+  const matches = (name: string): boolean => (lane.isDelayed ? DELAYED_NAME.test(name) : isItem(name));
+  const orderOf = lane.isDelayed ? dueTimeOf : sequenceOf;
+  const unlocked = listed
+    .filter((name) => matches(name) && !lockNames.has(name))
+    .map((name) => ({ name, order: orderOf(name) }))
+    .sort((a, b) => a.order - b.order);
+  const locked = [...lockNames].filter(matches);
+  const names = [...locked, ...unlocked.slice(0, unlockedMax).map(({ name }) => name)];
+  const locks = await source.stats(lane.locks, locked);
+  const items = await source.stats(lane.items, names);
+  const jobs = names.flatMap((name) => {
+    const znode = items.get(name);
+    if (znode === undefined) return [];
+    const lock = locks.get(name);
+    const dueMs = lane.isDelayed ? dueTimeOf(name) : null;
+    const state = stateOf(znode, lock) ?? ((dueMs ?? 0) > nowMs ? "delayed" : "waiting");
+    const { path, version: attempts, ctime: addedAtMs } = znode;
+    return { znode, path, state, attempts, addedAtMs, dueMs, session: lock?.owner ?? null } as const;
+  });
+  return {
+    jobs,
+    total: countOf(lane.items, listed, matches) - (names.length - jobs.length),
+    notDue: lane.isDelayed ? unlocked.filter(({ order }) => order > nowMs).length : 0,
+  };
+}
+
+/** A job stays locked during its backoff. A worker counts an attempt in the job's version once it has the lock. */
+function stateOf(item: Znode, lock: Znode | undefined): QueuedJob["state"] | undefined {
+  if (item.version === 0) return lock && "taken";
+  if (hasFailed(item)) return "failed";
+  return lock !== undefined && item.mzxid > lock.czxid ? "taken" : "interrupted";
+}
+
+function describe(
+  source: Source,
+  path: string,
+  lanes: readonly Lane[],
+  contents: readonly LaneContent[],
+  deadLetters: number,
+): Recognised {
+  const jobs = contents.flatMap((content) => content.jobs);
+  const sum = (field: "total" | "notDue"): number => contents.reduce((all, each) => all + each[field], 0);
+  const taken = jobs.filter(({ state }) => state === "taken").length;
+  const waiting = jobs.filter(({ state }) => state !== "taken" && state !== "delayed");
+  const retrying = waiting.filter(({ state }) => state !== "waiting").length;
+  const oldestMs = waiting.reduce((min, job) => Math.min(min, job.dueMs ?? job.addedAtMs), Infinity);
+  return {
+    own: [],
+    application: {
+      kind: "queue",
+      path,
+      problems:
+        deadLetters > 0 ? [{ code: "dead-letters", message: amount(deadLetters, "dead letter") }] : [],
+      warnings: retrying > 0 ? [`${amount(retrying, "job")} waiting for a retry`] : [],
+      isComplete: !source.hasGaps,
+      taken,
+      waiting: Math.max(waiting.length, sum("total") - sum("notDue") - taken),
+      retrying,
+      delayed: sum("notDue"),
+      deadLetters,
+      oldestWaitingSinceMs: waiting.length > 0 ? oldestMs : null,
+    },
+    rows: async () => ({ jobs: await readJobs(source, lanes) }),
+  };
+}
+
+async function readJobs(source: Source, lanes: readonly Lane[]): Promise<QueuedJob[]> {
+  const jobs = (await readLanes(source, lanes, "table"))
+    .flatMap((content) => content.jobs)
+    .slice(0, APPLICATION_LIMITS.rowsMax);
+  const data = await source.data(previewable(jobs.map(({ znode }) => znode)));
+  return jobs.map(({ znode: _, ...job }) => {
+    const bytes = data.get(job.path);
+    const isText = bytes !== undefined && isUtf8(bytes);
+    return { ...job, preview: isText ? bufferOf(bytes).toString("utf8", 0, PREVIEW_BYTES) : null };
+  });
+}

@@ -1,0 +1,179 @@
+// What the reader returns. The dashboard's pages use this file too, so it must not depend on Node.js.
+// Times are milliseconds since 1970. Sessions are hexadecimal, with `0x`.
+
+/** A recorded fact that needs an operator. */
+export interface Problem {
+  readonly code:
+    | "dead-letters"
+    | "failed-run"
+    | "no-workers"
+    | "unowned-partitions"
+    | "failing-handler"
+    | "no-instances";
+  readonly message: string;
+}
+
+interface Found {
+  readonly path: string;
+  readonly problems: readonly Problem[];
+  /** Recorded facts that are worth a look, but are no problems. */
+  readonly warnings: readonly string[];
+  /** False if some of its znodes could not be read, so that its numbers may be too low. */
+  readonly isComplete: boolean;
+}
+
+export interface QueueApplication extends Found {
+  readonly kind: "queue";
+  /** The jobs that a consumer is working on. */
+  readonly taken: number;
+  /** The jobs that are due and not taken, including those that wait for a retry. */
+  readonly waiting: number;
+  readonly retrying: number;
+  readonly delayed: number;
+  readonly deadLetters: number;
+  /** When the oldest waiting job was added, or became due. */
+  readonly oldestWaitingSinceMs: number | null;
+}
+
+export interface GroupApplication extends Found {
+  readonly kind: "partitions";
+  readonly workers: number;
+  /** The workers with a handler that fails or hangs. */
+  readonly failingWorkers: number;
+  readonly partitions: number;
+  readonly unowned: number;
+}
+
+export interface LastRun {
+  /** A `RunOutcome`, unless a later release has written it. */
+  readonly outcome: string;
+  readonly dueMs: number;
+  readonly startedAtMs: number;
+  readonly endedAtMs: number | null;
+  readonly identifier: string;
+  readonly error: string | null;
+  /** Set while it runs. */
+  readonly session: string | null;
+}
+
+export interface JobApplication extends Found {
+  readonly kind: "job";
+  readonly lastRun: LastRun | null;
+  /** The last due time that was skipped because a run had not ended. */
+  readonly lastOverlapMs: number | null;
+}
+
+export interface ServiceApplication extends Found {
+  readonly kind: "service";
+  readonly instances: number;
+  readonly disabled: number;
+}
+
+export type Application = QueueApplication | GroupApplication | JobApplication | ServiceApplication;
+
+/** A number of znodes, and the first of their paths. */
+export interface Omitted {
+  readonly count: number;
+  readonly paths: readonly string[];
+}
+
+/** What a reading has left out. */
+export interface Coverage {
+  readonly isComplete: boolean;
+  /** The znodes that the user may not read. */
+  readonly denied: Omitted;
+  /** The znodes whose children were left out because of a limit. */
+  readonly cutShort: Omitted;
+  /** The znodes that were read. Ten listed names count as one. */
+  readonly cost: number;
+}
+
+/** The applications that a search has found since its previous step. Only the last step has the coverage. */
+export interface SearchStep {
+  readonly applications: readonly Application[];
+  readonly coverage?: Coverage;
+}
+
+export interface QueuedJob {
+  readonly path: string;
+  /** `failed` and `interrupted` jobs wait for a retry. */
+  readonly state: "taken" | "failed" | "interrupted" | "waiting" | "delayed";
+  /** How many attempts have started. */
+  readonly attempts: number;
+  readonly addedAtMs: number;
+  readonly dueMs: number | null;
+  /** The session that has locked it. */
+  readonly session: string | null;
+  /** The start of its data, unless that is binary or large. */
+  readonly preview: string | null;
+}
+
+export interface GroupWorker {
+  readonly path: string;
+  readonly identifier: string;
+  readonly state: "working" | "waiting" | "leaving" | "quarantined";
+  readonly partitions: number | null;
+  readonly session: string | null;
+  readonly failures: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export interface GroupPartition {
+  readonly name: string;
+  readonly isFailing: boolean;
+  readonly owner: {
+    readonly path: string;
+    readonly session: string | null;
+    readonly fencingToken: number;
+    readonly sinceMs: number;
+  } | null;
+}
+
+export interface Instance {
+  readonly path: string;
+  readonly address: string;
+  readonly isEnabled: boolean;
+  readonly session: string | null;
+  readonly sinceMs: number;
+}
+
+/** The rows of an application's tables. Those that its kind does not have are absent. */
+export interface Rows {
+  readonly jobs?: readonly QueuedJob[];
+  readonly workers?: readonly GroupWorker[];
+  readonly partitions?: readonly GroupPartition[];
+  readonly instances?: readonly Instance[];
+}
+
+export interface ApplicationDetail extends Rows {
+  readonly application: Application;
+}
+
+export interface DeadLetterRow {
+  readonly id: string;
+  readonly path: string;
+  readonly failedAtMs: number;
+  readonly attempts: number;
+  readonly error: string;
+  readonly bytes: number;
+  /** Data that is UTF-8. Neither this nor `dataBase64` is set for data that is too large or may not be read. */
+  readonly data?: string;
+  readonly dataBase64?: string;
+}
+
+export const DEAD_LETTER_ORDERS = ["failed", "id", "error", "attempts"] as const;
+
+export interface DeadLetterPage {
+  readonly total: number;
+  /** The number of this page, from 1. */
+  readonly page: number;
+  readonly pages: number;
+  readonly letters: readonly DeadLetterRow[];
+  readonly coverage: Coverage;
+}
+
+/** How many dead letters a repair has handled, and how many were gone already. */
+export interface RepairCounts {
+  done: number;
+  missing: number;
+}

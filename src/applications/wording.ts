@@ -1,0 +1,93 @@
+// The words that the command and the dashboard share. The pages use this file too, so it must not depend on Node.js.
+import { ageText } from "../base/age-text.ts";
+import type { Application, Coverage, Omitted, RepairCounts } from "./types.ts";
+
+export const KIND_NAMES: Readonly<Record<Application["kind"], string>> = {
+  queue: "Queue",
+  partitions: "Partition group",
+  job: "Scheduled job",
+  service: "Service",
+};
+
+/** Worst first. */
+const STATES = ["Problem", "Unknown", "Warning", "OK"] as const;
+export type ApplicationState = (typeof STATES)[number];
+
+const PATHS_MAX = 3;
+const numbers = new Intl.NumberFormat("en");
+
+/** `1 job` or `10,000 jobs`. */
+export function amount(count: number, noun: string): string {
+  return `${numbers.format(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+export function stateOf({ problems, isComplete, warnings }: Application): ApplicationState {
+  if (problems.length > 0) return "Problem";
+  if (!isComplete) return "Unknown";
+  return warnings.length > 0 ? "Warning" : "OK";
+}
+
+/** Sorts by state, and then by path. */
+export function problemsFirst(applications: readonly Application[]): Application[] {
+  const rankOf = (application: Application): number => STATES.indexOf(stateOf(application));
+  return applications.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.path < b.path ? -1 : 1));
+}
+
+/** Its problems and warnings. */
+export function findingsOf({ problems, warnings, isComplete }: Application): string[] {
+  const gaps = isComplete ? [] : ["Some of its znodes could not be read"];
+  return [...problems.map(({ message }) => message), ...gaps, ...warnings];
+}
+
+/** Its numbers and ages. */
+export function activityOf(application: Application, nowMs: number): string {
+  const { format } = numbers;
+  switch (application.kind) {
+    case "queue": {
+      const { taken, waiting, delayed, oldestWaitingSinceMs: sinceMs } = application;
+      const oldest = sinceMs === null ? "" : `; the oldest has waited ${ageText(nowMs - sinceMs)}`;
+      return `${format(taken)} taken, ${format(waiting)} waiting, ${format(delayed)} delayed${oldest}`;
+    }
+    case "partitions": {
+      const { workers, partitions } = application;
+      return (
+        amount(workers, "worker") + (workers + partitions > 0 ? `, ${amount(partitions, "partition")}` : "")
+      );
+    }
+    case "job": {
+      const run = application.lastRun;
+      if (run === null) return application.isComplete ? "No run yet" : "";
+      return `Last run ${ageText(nowMs - run.startedAtMs)} ago on ${run.identifier}: ${run.outcome}`;
+    }
+    case "service": {
+      const { instances, disabled } = application;
+      return amount(instances, "instance") + (disabled > 0 ? `, ${format(disabled)} disabled` : "");
+    }
+  }
+}
+
+/** One sentence about a finished search. It reports that all is well only if the search was complete. */
+export function verdictOf(applications: readonly Application[], { isComplete }: Coverage): string {
+  const broken = applications.filter(({ problems }) => problems.length > 0).length;
+  const all = amount(applications.length, "application");
+  if (broken > 0) return `${numbers.format(broken)} of ${all} ${broken === 1 ? "has" : "have"} problems`;
+  if (!isComplete) return `The search is incomplete, and has found ${all}`;
+  return applications.length === 0 ? "No applications were found" : `No problems in ${all}`;
+}
+
+/** A sentence for each reason why a search is incomplete. */
+export function gapsOf({ denied, cutShort }: Coverage): string[] {
+  const listed = ({ count, paths }: Omitted): string =>
+    paths.slice(0, PATHS_MAX).join(", ") +
+    (count > PATHS_MAX ? ` and ${numbers.format(count - PATHS_MAX)} more` : "");
+  return [
+    ...(cutShort.count > 0 ? [`The search was cut short below ${listed(cutShort)}.`] : []),
+    ...(denied.count > 0 ? [`Permission to read was denied for ${listed(denied)}.`] : []),
+  ];
+}
+
+/** What a retry or a discard has done. */
+export function repairText(action: "retry" | "discard", { done, missing }: RepairCounts): string {
+  const gone = missing > 0 ? ` ${numbers.format(missing)} no longer existed.` : "";
+  return `${action === "retry" ? "Retried" : "Discarded"} ${amount(done, "dead letter")}.${gone}`;
+}

@@ -1,0 +1,123 @@
+import { formatGauges } from "../../../applications/gauges.ts";
+import { searchApplications } from "../../../applications/search.ts";
+import type { Application, Coverage } from "../../../applications/types.ts";
+import {
+  activityOf,
+  findingsOf,
+  gapsOf,
+  KIND_NAMES,
+  problemsFirst,
+  stateOf,
+  verdictOf,
+} from "../../../applications/wording.ts";
+import { wallMs } from "../../../base/real-time.ts";
+import { replaceFile } from "../../../base/replace-file.ts";
+import { formatTable } from "../../../base/table.ts";
+import { shellWord } from "../../../base/text.ts";
+import type { ConnectOptions } from "../../../client/options.ts";
+import { printable } from "../../../tools/printable.ts";
+import { NOT_EXAMINED } from "../../definitions/monitor.ts";
+import { CliError, CliExit } from "../../frame/cli-error.ts";
+import type { Invocation } from "../../frame/definition.ts";
+import type { SessionFlags } from "../../frame/flags.ts";
+import { checkPath } from "../../frame/path-check.ts";
+import { menagerieError } from "../../frame/wording.ts";
+import { withSession } from "../../session/with-session.ts";
+import { jsonLine } from "../../views/view-context.ts";
+
+export interface AppsFlags extends SessionFlags {
+  readonly searchLimit?: number;
+  readonly registry?: readonly string[];
+  readonly prometheus?: boolean;
+  readonly prometheusFile?: string;
+}
+
+/** Apache's servers list all children in one reply. */
+export const READER_OPTIONS: ConnectOptions = { replyBytesMax: 64 * 1024 * 1024 };
+
+interface Result {
+  readonly applications: readonly Application[];
+  readonly coverage: Coverage;
+}
+
+/** `menagerie apps`. */
+export async function listApplications(invocation: Invocation<AppsFlags>): Promise<number> {
+  const { args, flags, output } = invocation;
+  const root = args[0]!;
+  const publish = async (applications: readonly Application[], isComplete: boolean): Promise<void> => {
+    const text = formatGauges({ root, timeMs: wallMs(), isComplete, applications });
+    if (flags.prometheus) output.out(text);
+    if (flags.prometheusFile !== undefined) await writeGauges(flags.prometheusFile, text);
+  };
+  const { applications, coverage } = await search(root, invocation).catch(async (error) => {
+    // The gauges of an earlier search must not go on reporting that all is well.
+    await publish([], false);
+    const known = error instanceof CliError ? error : menagerieError(error);
+    // The exit code 1 means that an application has a problem.
+    throw known?.exitCode === CliExit.failed
+      ? new CliError(known.message, NOT_EXAMINED, known.code)
+      : (known ?? error);
+  });
+  await publish(applications, coverage.isComplete);
+  const hasProblems = applications.some(({ problems }) => problems.length > 0);
+  if (flags.json) {
+    const { isComplete, denied, cutShort } = coverage;
+    const healthy = isComplete && !hasProblems;
+    const states = applications.map((each) => ({ state: stateOf(each).toLowerCase(), ...each }));
+    output.out(
+      `${jsonLine({ root, timeMs: wallMs(), healthy, isComplete, denied, cutShort, applications: states })}\n`,
+    );
+  } else if (flags.prometheus) for (const gap of gapsOf(coverage)) output.err(`${printable(gap)}\n`);
+  else output.out(`${linesOf({ applications, coverage }).join("\n")}\n`);
+  if (hasProblems) return CliExit.failed;
+  return coverage.isComplete ? CliExit.ok : NOT_EXAMINED;
+}
+
+async function search(root: string, invocation: Invocation<AppsFlags>): Promise<Result> {
+  const { searchLimit: searchedMax, registry: registries = [] } = invocation.flags;
+  for (const path of [root, ...registries]) checkPath(path);
+  const found: Application[] = [];
+  let coverage: Coverage | undefined;
+  await withSession(
+    invocation,
+    async ({ client, signal }) => {
+      for await (const step of searchApplications(client, root, { searchedMax, registries, signal })) {
+        for (const application of step.applications) found.push(application);
+        coverage = step.coverage;
+      }
+    },
+    READER_OPTIONS,
+  );
+  return { applications: problemsFirst(found), coverage: coverage! };
+}
+
+async function writeGauges(file: string, text: string): Promise<void> {
+  try {
+    // node_exporter usually runs as another user.
+    await replaceFile(file, text, { mode: 0o644 });
+  } catch (error) {
+    throw new CliError(`Cannot write ${file}: ${(error as Error).message}`, NOT_EXAMINED);
+  }
+}
+
+function linesOf({ applications, coverage }: Result): string[] {
+  const nowMs = wallMs();
+  const rows = applications.map((each) =>
+    [
+      stateOf(each),
+      KIND_NAMES[each.kind],
+      each.path,
+      [...findingsOf(each), activityOf(each, nowMs)].filter(Boolean).join(". "),
+    ].map(printable),
+  );
+  const table =
+    rows.length === 0 ? [] : [...formatTable([["STATE", "KIND", "PATH", "DETAILS"], ...rows]), ""];
+  const queue = applications.find((each) => each.kind === "queue" && each.deadLetters > 0);
+  const notes = [`${verdictOf(applications, coverage)}.`, ...gapsOf(coverage)];
+  if (coverage.cutShort.count > 0) notes.push("Give the path of your applications, or raise --search-limit.");
+  if (coverage.denied.count > 0)
+    notes.push("Pass credentials with --auth-file, or give a path that you may read.");
+  if (queue !== undefined)
+    notes.push(`To see dead letters, run: menagerie apps dead ${shellWord(queue.path)}`);
+  return [...table, ...notes.map(printable)];
+}

@@ -1,0 +1,96 @@
+import type { DeadFlags, RepairFlags } from "../commands/apps/dead-letters.ts";
+import type { AppsFlags } from "../commands/apps/list.ts";
+import { type ArgumentDefinition, type CommandDefinition, defineCommand } from "../frame/definition.ts";
+import { SESSION_FLAGS, YES_FLAG } from "../frame/flags.ts";
+import { nonEmpty, repeated, wholeNumber } from "../frame/values.ts";
+import { NOT_EXAMINED } from "./monitor.ts";
+
+const load = () => import("../commands/apps/dead-letters.ts");
+
+const QUEUE: ArgumentDefinition = { syntax: "<queue>", description: "the queue's path", complete: "znode" };
+const IDS: ArgumentDefinition = { syntax: "[ids...]", description: "ids from `menagerie apps dead`" };
+
+const dead = defineCommand<DeadFlags>({
+  name: "dead",
+  summary: "list a queue's dead letters with their data and errors, newest first",
+  args: [QUEUE],
+  flags: [
+    { syntax: "--page <number>", description: "the page to show", parse: wholeNumber(1), default: 1 },
+    {
+      syntax: "--page-size <count>",
+      description: "the dead letters on a page",
+      parse: wholeNumber(1, 1000),
+      default: 20,
+    },
+    ...SESSION_FLAGS,
+  ],
+  examples: ["menagerie apps dead /shop/orders", "menagerie apps dead /shop/orders --page 2 --json"],
+  run: async (invocation) => (await load()).listDeadLetters(invocation),
+});
+
+const retry = defineCommand<RepairFlags>({
+  name: "retry",
+  summary: "put dead letters back into their queue as new jobs",
+  args: [QUEUE, IDS],
+  flags: [{ syntax: "--all", description: "retry all that exist when the command starts" }, ...SESSION_FLAGS],
+  examples: [
+    "menagerie apps retry /shop/orders entry-100-0000000007-1a",
+    "menagerie apps retry /shop/orders --all",
+  ],
+  run: async (invocation) => (await load()).repair("retry", invocation),
+});
+
+const discard = defineCommand<RepairFlags>({
+  name: "discard",
+  summary: "delete dead letters, after asking",
+  args: [QUEUE, IDS],
+  flags: [
+    { syntax: "--all", description: "discard all that exist when the command asks" },
+    YES_FLAG,
+    ...SESSION_FLAGS,
+  ],
+  examples: [
+    "menagerie apps discard /shop/orders entry-100-0000000007-1a",
+    "menagerie apps discard /shop/orders --all",
+  ],
+  run: async (invocation) => (await load()).repair("discard", invocation),
+});
+
+/** `menagerie apps`. */
+export const apps: CommandDefinition = defineCommand<AppsFlags>({
+  name: "apps",
+  group: "monitor",
+  summary: "list queues, partition groups, scheduled jobs and services, problems first",
+  details:
+    "Exit codes: 0 no problems, 1 a problem, 3 no problem was found, but the search was cut short, denied or failed.",
+  usageExitCode: NOT_EXAMINED,
+  args: [{ syntax: "[path]", description: "where to search", default: "/", complete: "znode" }],
+  flags: [
+    {
+      syntax: "--search-limit <count>",
+      description: "how many znodes to examine, besides those of the applications (default: 50000)",
+      parse: wholeNumber(1),
+    },
+    {
+      syntax: "--registry <path>",
+      description: "take every empty child of this path for a service without instances; may be repeated",
+      parse: repeated,
+      complete: "znode",
+    },
+    { syntax: "--prometheus", description: "print gauges in Prometheus's text format", conflicts: ["json"] },
+    {
+      syntax: "--prometheus-file <file>",
+      description: "also write the gauges to this file atomically, for node_exporter",
+      parse: nonEmpty,
+      complete: "file",
+    },
+    ...SESSION_FLAGS,
+  ],
+  examples: [
+    "menagerie apps",
+    "menagerie apps /shop --json",
+    "menagerie apps /shop --prometheus-file /var/lib/node_exporter/shop.prom",
+  ],
+  subcommands: [dead, retry, discard],
+  run: async (invocation) => (await import("../commands/apps/list.ts")).listApplications(invocation),
+});
