@@ -87,5 +87,13 @@ export const STEPS = {
     isPrivileged: true,
     isFull: true,
   },
-  deployment: { ...suite("deployment", ["power"]), isPrivileged: true, isFull: true },
+  soak: {
+    command: [...PROVE, "soak"],
+    needs: ["build"],
+    after: ["power"],
+    job: "soak",
+    isPrivileged: true,
+    isFull: true,
+  },
+  deployment: { ...suite("deployment", ["soak"]), isPrivileged: true, isFull: true },
 };

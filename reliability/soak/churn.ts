@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
-import { type Client, connect, op, parseAcl } from "../../src/client/index.ts";
+import { type Client, op, parseAcl } from "../../src/client/index.ts";
 
+/** The options of a visiting client. */
+export const VISITOR = { sessionTimeoutMs: 10_000, afterExpiry: "end" } as const;
 const ZNODES_PER_VISIT = 20;
 const ignore = (): void => undefined;
 
@@ -8,8 +10,7 @@ const ignore = (): void => undefined;
  * One short-lived client that leaves nothing behind. Every path, ACL and identity is new, so a table that never evicts
  * them grows. Every fourth client vanishes and lets its session expire. Returns the number of requests.
  */
-export async function visit(server: string, resident: Client, number: number): Promise<number> {
-  const client = await connect(server, { sessionTimeoutMs: 10_000, afterExpiry: "end" });
+export async function visit(client: Client, resident: Client, number: number): Promise<number> {
   const home = `/soak/visit-${number}`;
   const acl = parseAcl(`world:anyone:cdrwa,digest:user${number}:hash=:r`);
   try {

@@ -1,74 +1,119 @@
-import { loadJson, saveText } from "../reports/files.ts";
-import { type CheckVerdict, count, MIB, writeReport } from "../reports/report.ts";
-import { timeChart } from "../reports/time-chart.ts";
+import { loadJson } from "../reports/files.ts";
+import { type CheckVerdict, count, MIB, table, writeReport } from "../reports/report.ts";
 import { TREE_BYTES_MAX } from "./bulk-churn.ts";
 import { earlyAndLate, isFlat } from "./growth.ts";
+import { DISK_BYTES } from "./installation.ts";
 import type { Soak } from "./soak-run.ts";
+import type { Month } from "./year.ts";
 
-const SERVERS = ["server 1", "server 2", "server 3"];
-/** In a shorter run the heap and the compiled code have not reached their steady size. */
-const EVALUATED_FROM_MINUTES = 30;
+/** With fewer, the early period is still a part of the warm-up. */
+const EVALUATED_FROM_MONTHS = 8;
 
-/** Writes the report and the chart of a stored soak. Returns the exit code. */
+/** A figure of each process. It may grow by `share` of its early level, or by `noise`. */
+interface Figure {
+  readonly name: string;
+  readonly share: number;
+  readonly noise: number;
+  of(month: Month, process: string): number;
+}
+
+const FIGURES: readonly Figure[] = [
+  { name: "heap in MiB", share: 0.1, noise: 2, of: (month, name) => month.usages[name]!.heapBytes / MIB },
+  {
+    name: "buffers in MiB",
+    share: 0.25,
+    noise: 2,
+    of: (month, name) => month.usages[name]!.bufferBytes / MIB,
+  },
+  { name: "descriptors", share: 0.1, noise: 4, of: (month, name) => month.usages[name]!.descriptors },
+  { name: "µs for a request", share: 0.5, noise: 20, of: (month, name) => month.requestCosts[name]! },
+  { name: "µs for a busy watch", share: 0.5, noise: 20, of: (month, name) => month.watchCosts[name]! },
+];
+
+/** Writes the report of a stored soak. Returns the exit code. */
 export function reportSoak(folder: string): number {
-  const { samples, findings, visits } = loadJson<Soak>(folder, "run");
-  const { atMs = 1, requests = 0 } = samples.at(-1) ?? {};
-  const minutes = Math.round(atMs / 60_000);
-  const subtitle = `${count(requests)} requests of ${count(visits)} sessions in ${count(atMs / 1000)} s`;
-  const memory = (i: number) =>
-    samples.map(({ atMs, servers }) => [atMs, servers[i]!.rssBytes / MIB] as const);
-  const curves = Object.fromEntries(SERVERS.map((name, i) => [name, memory(i)]));
-  saveText(
-    folder,
-    "soak.svg",
-    timeChart({ title: "Resident memory in MiB", subtitle, durationMs: atMs, curves }),
-  );
-  const paragraphs = [`${subtitle}.`, "![Resident memory over time](soak.svg)"];
+  const { months, findings } = loadJson<Soak>(folder, "run");
+  const requests = months.reduce((sum, month) => sum + month.requests, 0);
+  const paragraphs = [
+    `${months.length} months with ${count(requests)} daily requests, in ${count((months.at(-1)?.atMs ?? 0) / 1000)} s.`,
+  ];
   const verdicts: CheckVerdict[] = [
-    { check: "requests", scope: "every request gets the expected answer", findings: findings.requests },
-    { check: "leftovers", scope: "no znode, watch or session remains", findings: findings.leftovers },
     {
-      check: "equalTrees",
-      scope: "all servers have the same tree and digests",
-      findings: findings.equalTrees,
+      check: "requests",
+      scope: "no server exits, and every request gets the expected reply",
+      findings: findings.requests,
+    },
+    {
+      check: "programs",
+      scope: "the export, the cache and the service follow every month",
+      findings: findings.programs,
+    },
+    { check: "leftovers", scope: "no visitor's znode remains", findings: findings.leftovers },
+    { check: "digests", scope: "no server has seen another digest", findings: findings.digests },
+    limited(
+      "disk",
+      months.map(({ peakDiskBytes }) => peakDiskBytes),
+      DISK_BYTES * 0.98,
+    ),
+    limited(
+      "compaction",
+      months.map(({ treeBytes }) => treeBytes),
+      TREE_BYTES_MAX / 2,
+    ),
+    {
+      check: "rollovers",
+      scope: "the zxid rolls over in every month",
+      findings: months.flatMap(({ rollovers }, at) => (rollovers > 0 ? [] : `not in month ${at + 1}`)),
     },
   ];
-  // Runs of earlier releases have no figure for the tree.
-  const treeBytes = samples.flatMap(({ servers }) => servers.flatMap(({ treeBytes }) => treeBytes ?? []));
-  if (treeBytes.length > 0) verdicts.push(compacted(Math.max(...treeBytes)));
-  if (minutes < EVALUATED_FROM_MINUTES)
-    paragraphs.push(`Growth is not judged in less than ${EVALUATED_FROM_MINUTES} minutes.`);
-  else
-    verdicts.push(
-      ...SERVERS.map((name, i) =>
-        flat(
-          `${name}: MiB of memory`,
-          memory(i).map(([, mib]) => mib),
-          0.05,
-        ),
-      ),
-      ...SERVERS.map((name, i) =>
-        flat(
-          `${name}: open files`,
-          samples.map(({ servers }) => servers[i]!.files),
-          0.1,
-        ),
-      ),
-    );
+  if (months.length < EVALUATED_FROM_MONTHS) paragraphs.push("The run is too short to judge growth.");
+  else {
+    paragraphs.push("Each cell has the medians of the second and of the last quarter.", growthTable(months));
+    verdicts.push(...FIGURES.map((figure) => level(figure, months)), boundedBackups(months));
+  }
   return writeReport(folder, "Soak", paragraphs, verdicts);
 }
 
-function compacted(peakBytes: number): CheckVerdict {
-  const findings = peakBytes <= TREE_BYTES_MAX / 2 ? [] : ["the memory of deleted znodes was not given back"];
-  return {
-    check: "compaction",
-    scope: `the tree took at most ${(peakBytes / MIB).toFixed(1)} MiB`,
-    findings,
-  };
+const processesOf = (months: readonly Month[]): string[] => Object.keys(months[0]!.usages);
+
+function change(values: readonly number[]): string {
+  return earlyAndLate(values)
+    .map((value) => Number(value.toFixed(1)))
+    .join(" to ");
 }
 
-function flat(check: string, values: readonly number[], share: number): CheckVerdict {
-  const [early, late] = earlyAndLate(values).map((value) => Number(value.toFixed(1)));
-  const findings = isFlat(values, share) ? [] : [`grew by more than ${share * 100} %`];
-  return { check, scope: `${early} in the second quarter, ${late} in the last`, findings };
+function growthTable(months: readonly Month[]): string {
+  const rows = processesOf(months).map((name) => [
+    name,
+    ...FIGURES.map((figure) => change(months.map((month) => figure.of(month, name)))),
+  ]);
+  return table(["process", ...FIGURES.map(({ name }) => name)], rows);
+}
+
+function level({ name, share, noise, of }: Figure, months: readonly Month[]): CheckVerdict {
+  const findings = processesOf(months).flatMap((process) => {
+    const values = months.map((month) => of(month, process));
+    const [early, late] = earlyAndLate(values);
+    return isFlat(values, share) || late - early <= noise ? [] : `${process} grew from ${change(values)}`;
+  });
+  return { check: name, scope: `grows by at most ${share * 100} %, or by ${noise}`, findings };
+}
+
+/** A location holds between one and three series, depending on the moment. */
+function boundedBackups(months: readonly Month[]): CheckVerdict {
+  const sizes = months.map(({ backupBytes }) => backupBytes / MIB);
+  const findings =
+    sizes.at(-1) === 0 ? ["none was taken"] : isFlat(sizes, 1) ? [] : ["they have more than doubled"];
+  return { check: "backups", scope: `${change(sizes)} MiB`, findings };
+}
+
+function limited(check: string, bytes: readonly number[], bytesMax: number): CheckVerdict {
+  const peak = Math.max(0, ...bytes);
+  const trend =
+    bytes.length < EVALUATED_FROM_MONTHS ? "" : `${change(bytes.map((each) => each / MIB))} MiB, `;
+  return {
+    check,
+    scope: `${trend}at most ${count(peak / MIB)} of ${count(bytesMax / MIB)} MiB`,
+    findings: peak <= bytesMax ? [] : ["the limit was exceeded"],
+  };
 }

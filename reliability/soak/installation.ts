@@ -1,0 +1,189 @@
+import { type ChildProcess, execFileSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Client, connect, OPEN_ACL, op } from "../../src/client/index.ts";
+import { ProductionSetup } from "../../test/support/ensemble/production-setup.ts";
+import { freePort } from "../../test/support/free-port.ts";
+import { spawnChild } from "../../test/support/processes/spawn-child.ts";
+import { REPOSITORY } from "../../test/support/repository/root.ts";
+import { ProxyProcess } from "../../test/support/servers/proxy-process.ts";
+import type { ServerProcess } from "../../test/support/servers/server-process.ts";
+import { until } from "../../test/support/until.ts";
+import { TREE_BYTES_MAX } from "./bulk-churn.ts";
+
+/** What docs/guides/install.md asks for, with the 16 MB of data that the soak keeps at most. */
+export const DISK_BYTES = 1e9 + 5 * 16e6;
+export const CACHED_VALUES = 1800;
+export const DEADLINE_MS = 90_000;
+const YEAR_MS = 365 * 86_400_000;
+const HERE = join(REPOSITORY, "reliability/soak");
+
+/** The intervals and counts that make a month pass in seconds. All other settings are those of `init`. */
+const ACCELERATED = {
+  "autopurge.purgeInterval": "5s",
+  "backup.interval": "10s",
+  "backup.fullInterval": "20s",
+  "backup.keep": 2,
+  snapCount: 4000,
+  treeMemoryLimit: TREE_BYTES_MAX,
+};
+const PROPERTIES = { "zookeeper.extendedTypesEnabled": "true", "znode.container.checkIntervalMs": "2000" };
+
+/** The ensemble from `init` on the documented disks, with the programs that run beside it. It needs a mount namespace. */
+export class Installation {
+  readonly directory = mkdtempSync(join(tmpdir(), "soak-"));
+  readonly probes = join(this.directory, "probes");
+  readonly programs = new Map<string, ChildProcess>();
+  setup!: ProductionSetup;
+  proxy!: ProxyProcess;
+  servicePort = 0;
+  /** When the first certificates of all servers and clients expire. */
+  expiryMs = 0;
+
+  get members(): readonly ServerProcess[] {
+    return this.setup.members;
+  }
+
+  /** The only member that is ever restarted, so that the others show what accumulates. */
+  get restarted(): ServerProcess {
+    return this.members[2]!;
+  }
+
+  /** @param validMs what is left of the certificates' year */
+  async start(validMs: number): Promise<void> {
+    mkdirSync(this.probes);
+    await this.#initialise(validMs);
+    Object.assign(process.env, {
+      NODE_OPTIONS: `--require=${JSON.stringify(join(HERE, "probe.cjs"))}`,
+      SOAK_PROBES: this.probes,
+    });
+    for (const member of this.members) {
+      member.configure(ACCELERATED);
+      mountDisk(member.dataDir);
+      this.launch(member);
+    }
+    await this.untilServing();
+    await this.setup.asAdmin("rule", "add", "identity", "x509:CN=batch", "requests=100");
+    await this.#createZnodes();
+    await this.#startPrograms();
+  }
+
+  launch(member: ServerProcess): void {
+    const program = member === this.restarted ? join(HERE, "short-epochs.mjs") : undefined;
+    member.launch({ systemProperties: PROPERTIES, ...(program && { program }) });
+  }
+
+  async untilServing(): Promise<void> {
+    const serves = async (member: ServerProcess) => (await member.serverMode(1000)) !== "none";
+    const allServe = async () => (await Promise.all(this.members.map(serves))).every(Boolean);
+    await until("all members serve", allServe, DEADLINE_MS);
+  }
+
+  connect(member: ServerProcess, name = "app", options = {}): Promise<Client> {
+    const tls = this.setup.pemOf(name);
+    return connect(member.address, { tls, connectDeadlineMs: DEADLINE_MS, ...options });
+  }
+
+  async renewCertificates(): Promise<void> {
+    await this.setup.asAdmin("certs", "renew", "--dir", this.setup.directory);
+    for (const { tls } of this.members) Object.assign(tls!, this.setup.pemOf("admin"));
+  }
+
+  /** What a program has printed. */
+  outputOf(name: string): string {
+    return readFileSync(join(this.directory, `${name}.log`), "utf8");
+  }
+
+  async dispose(): Promise<void> {
+    for (const program of this.programs.values()) program.kill("SIGKILL");
+    await this.proxy?.end("SIGKILL");
+    for (const member of this.setup?.members ?? []) {
+      await member.kill();
+      execFileSync("sh", ["-c", 'umount -l "$0" || true', member.dataDir]);
+    }
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  async #initialise(validMs: number): Promise<void> {
+    const clock = `const now=Date.now;Date.now=()=>now()-${YEAR_MS - validMs}`;
+    process.env.NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(clock)}`;
+    this.setup = await ProductionSetup.write(join(this.directory, "ensemble"));
+    await this.setup.asAdmin("certs", "client", "app", "--dir", join(this.setup.directory, "certs"));
+    this.expiryMs = Date.now() + validMs;
+  }
+
+  async #createZnodes(): Promise<void> {
+    await using admin = await this.connect(this.members[0]!, "admin");
+    const folders = [
+      "/soak",
+      "/bulk",
+      "/shop",
+      "/app",
+      "/app/values",
+      "/app/files",
+      "/app/large",
+      "/app/hot",
+    ];
+    const values = Array.from({ length: CACHED_VALUES }, (_, at) => `/app/values/${at}`);
+    await admin.multi([
+      ...folders.map((path) => op.create(path, { acl: OPEN_ACL })),
+      ...values.map((path) => op.create(path, { data: "a".repeat(100) })),
+      op.create("/shop/config", { data: "{}" }),
+    ]);
+  }
+
+  async #startPrograms(): Promise<void> {
+    const certs = join(this.setup.directory, "certs/app");
+    const tls = ["--ca", join(certs, "truststore.pem"), "--cert", join(certs, "keystore.pem")];
+    this.proxy = await ProxyProcess.start(this.setup.variables.MENAGERIE_SERVER!, ...tls);
+    // These two know only the member that restarts, so that they must reconnect with a renewed certificate.
+    const { address } = this.restarted;
+    const command = join(REPOSITORY, "dist/bin/menagerie.js");
+    this.#run("export", [
+      command,
+      "export",
+      "/app/files",
+      "--dir",
+      "files",
+      "--watch",
+      "--server",
+      address,
+      ...tls,
+    ]);
+    this.#run("cache", [join(HERE, "cache-program.mjs"), address, certs]);
+    this.servicePort = await freePort();
+    const env = { ZOOKEEPER: this.proxy.address, PORT: String(this.servicePort), SCHEDULE: "*/2 * * * * *" };
+    this.#run("service", [await buildService()], env);
+    await until("the cache has started", () => this.outputOf("cache").includes("started"), DEADLINE_MS);
+  }
+
+  #run(name: string, args: readonly string[], env: Record<string, string> = {}): void {
+    const output = openSync(join(this.directory, `${name}.log`), "a");
+    const stdio = ["ignore" as const, output, output];
+    this.programs.set(name, spawnChild([process.execPath, ...args], { cwd: this.directory, env, stdio }));
+  }
+}
+
+function mountDisk(directory: string): void {
+  cpSync(directory, `${directory}.copy`, { recursive: true });
+  execFileSync("mount", ["-t", "tmpfs", "-o", `size=${DISK_BYTES},mode=700`, "disk", directory]);
+  cpSync(`${directory}.copy`, directory, { recursive: true });
+  rmSync(`${directory}.copy`, { recursive: true });
+}
+
+/** The result is inside the repository, where the name `menagerie` means the last build. */
+async function buildService(): Promise<string> {
+  const outfile = join(REPOSITORY, ".cache/reliability/soak-service.mjs");
+  await createRequire(join(REPOSITORY, "package.json"))("esbuild").build({
+    entryPoints: [join(REPOSITORY, "examples/fastify-service/server.ts")],
+    outfile,
+    bundle: true,
+    packages: "external",
+    platform: "node",
+    format: "esm",
+    tsconfigRaw: {},
+  });
+  return outfile;
+}

@@ -1,0 +1,61 @@
+import { readdirSync, statfsSync, statSync } from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { json } from "node:stream/consumers";
+import { processCpuSeconds } from "../../test/support/processes/proc.ts";
+import type { Installation } from "./installation.ts";
+
+/** What one process holds. Memory is measured after a garbage collection. */
+export interface Usage {
+  readonly heapBytes: number;
+  readonly bufferBytes: number;
+  readonly descriptors: number;
+}
+
+/** The processes that run for the whole year, by name. */
+function pidsOf({ members, restarted, proxy, programs }: Installation): [string, number][] {
+  return [
+    ...members
+      .filter((each) => each !== restarted)
+      .map(({ sid, pid }): [string, number] => [`server ${sid}`, pid]),
+    ["proxy", proxy.pid],
+    ...[...programs].map(([name, { pid }]): [string, number] => [name, pid!]),
+  ];
+}
+
+export async function usagesOf(installation: Installation): Promise<Record<string, Usage>> {
+  const usages: Record<string, Usage> = {};
+  for (const [name, pid] of pidsOf(installation)) {
+    const descriptors = readdirSync(`/proc/${pid}/fd`).length;
+    const memory = (await json(connect(join(installation.probes, String(pid))))) as NodeJS.MemoryUsage;
+    usages[name] = { heapBytes: memory.heapUsed, bufferBytes: memory.arrayBuffers, descriptors };
+  }
+  return usages;
+}
+
+/** Each process's CPU time in µs for one of the requests that `work` makes and counts. */
+export async function costsOf(
+  installation: Installation,
+  work: () => Promise<number>,
+): Promise<Record<string, number>> {
+  const before = pidsOf(installation).map(([name, pid]) => ({ name, pid, seconds: processCpuSeconds(pid) }));
+  const requests = await work();
+  return Object.fromEntries(
+    before.map(({ name, pid, seconds }) => [name, ((processCpuSeconds(pid) - seconds) * 1e6) / requests]),
+  );
+}
+
+/** The use of the fullest member's disk. */
+export function diskBytesOf({ members }: Installation): number {
+  const disks = members.map(({ dataDir }) => statfsSync(dataDir));
+  return Math.max(...disks.map(({ blocks, bavail, bsize }) => (blocks - bavail) * bsize));
+}
+
+export function backupBytesOf({ setup }: Installation): number {
+  const location = join(setup.directory, "backups");
+  // A backup that is in progress renames and deletes files.
+  return readdirSync(location, { recursive: true, encoding: "utf8" }).reduce(
+    (sum, name) => sum + (statSync(join(location, name), { throwIfNoEntry: false })?.size ?? 0),
+    0,
+  );
+}
