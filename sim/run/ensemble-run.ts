@@ -62,8 +62,8 @@ export interface EnsembleRunOptions {
   readonly movesSessions?: boolean;
   /** Adds short sessions, and draws `tickTime` and `syncLimit` at each start. Default: even seeds of the mode `plain`. */
   readonly testsLeases?: boolean;
-  /** Draws a list of `preferredLeaders` at each start, in place of a timing. */
-  readonly prefersLeaders?: boolean;
+  /** Draws a list of `preferredLeaders` at each start, in place of a timing, and lets each client prefer a server. */
+  readonly hasPreferences?: boolean;
   /** Selects the checkers to run; all by default. */
   readonly checks?: (name: string) => boolean;
   /** Returns further actions for the client of this name. */
@@ -196,7 +196,7 @@ class Run {
         counterMax: mode.counterMax,
         hasIoThread: mode.hasIoThread,
         bufferBytesMax: options.hasMemoryLimit ? undefined : mode.bufferBytesMax,
-        adjust: options.prefersLeaders ? randomPreference : testsLeases ? randomTiming : undefined,
+        adjust: options.hasPreferences ? randomPreference : testsLeases ? randomTiming : undefined,
       };
       const machine = { clock, network, world, walks: this.walks, ended, ...process, ...wrapped };
       return new VirtualMember({ sid, config, mayBeNonMember, seed, ...machine });
@@ -398,6 +398,9 @@ class Run {
       thinkMs: THINK_MS,
       takesReadOnly: takesReadOnly(this.#mode, name),
       movesSession: this.#movesSessions,
+      preferred: this.#options.hasPreferences
+        ? [servers[Number(name.slice(1)) % servers.length]!]
+        : undefined,
       actions: [
         ...(this.#checksMoves ? moveActions(this.#world) : []),
         ...modeActions(this.#mode),

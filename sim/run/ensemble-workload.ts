@@ -31,6 +31,8 @@ export interface WorkloadClientOptions {
   /** Whether the session moves between servers unnoticed. By default the client reconnects, as other clients do. */
   readonly movesSession?: boolean;
   readonly serverOrder?: "shuffled" | "asListed";
+  /** The ids of its `preferredServers`. */
+  readonly preferred?: readonly number[] | undefined;
   /** How the client logs in, if it does. */
   readonly sasl?: SaslOptions | undefined;
   /** Actions to perform in addition to the standard ones. */
@@ -109,6 +111,7 @@ export class WorkloadClient {
         readOnly: takesReadOnly === true ? "allowed" : "refused",
         failover: options.movesSession === true ? "transparent" : "reconnect",
         serverOrder: options.serverOrder ?? "shuffled",
+        preferredServers: options.preferred?.map((server) => `${hostOf(server)}:${CLIENT_PORT}`),
         backoff: { initialMs: 50, maxMs: 400 },
         ...(options.sasl === undefined ? {} : { sasl: options.sasl }),
       }),

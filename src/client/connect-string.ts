@@ -134,3 +134,21 @@ function parsePort(text: string | undefined, part: string): number {
   if (port < 1 || port > 65535) throw new MisuseError(`the port of "${part}" must be 1 … 65535`);
   return port;
 }
+
+/** Returns a test for these servers, or undefined if there is none. Names are compared as text, in any case. */
+export function matcherOf(
+  servers: readonly ServerAddress[],
+): ((server: ServerAddress) => boolean) | undefined {
+  const keyOf = (server: ServerAddress): string => formatAddress(server).toLowerCase();
+  const keys = new Set(servers.map(keyOf));
+  return keys.size === 0 ? undefined : (server) => keys.has(keyOf(server));
+}
+
+/** Returns `servers`, followed by those of `others` that it lacks. */
+export function withServers(
+  servers: readonly ServerAddress[],
+  others: readonly ServerAddress[],
+): ServerAddress[] {
+  const isListed = matcherOf(servers);
+  return [...servers, ...others.filter((other) => isListed?.(other) !== true)];
+}

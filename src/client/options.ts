@@ -187,6 +187,11 @@ export const CONNECT = options({
   replyBytesMax: integer({ from: 1024, to: INT_MAX, unit: "bytes" }).default(16 * 1024 * 1024),
   /** "shuffled" spreads clients over the servers. "asListed" tries them in order. Default: "shuffled". */
   serverOrder: oneOf("shuffled", "asListed").default("shuffled"),
+  /**
+   * The near servers, written as in the connect string. The session uses the others only while none of these serves,
+   * and returns within a minute if it can move unnoticed, or else at its next reconnect.
+   */
+  preferredServers: lenient(string.or(listOf(string, "servers"))),
   /** "followsEnsemble" takes client addresses from /zookeeper/config whenever it changes. Default: "fixed". */
   serverList: oneOf("fixed", "followsEnsemble").default("fixed"),
   /** For `dns-srv://`: how often a connected client looks up the record again. Default: 60000. */

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { invariant } from "../base/invariant.ts";
-import type { Clock, Log, Timer } from "../base/ports.ts";
+import type { Clock, Log, Rng, Timer } from "../base/ports.ts";
 import { unpooledCopy } from "../base/unpooled-copy.ts";
 import type { ExternalLogin } from "../client/client-ports.ts";
 import type { LinkFailure } from "../client/machine/ready.ts";
@@ -49,6 +49,7 @@ export interface SessionContext {
   readonly clock: Clock;
   readonly timer: Timer;
   readonly log: Log;
+  readonly rng: Rng;
   readonly pool: ServerPool<ProxiedSession>;
   readonly dialer: ServerDialer;
   readonly counters: ProxyCounters;
@@ -139,11 +140,12 @@ export class ProxiedSession {
   #openLink(server: DialTarget, lendsSasl: boolean, isNewSession = false): MovingLink<ServerLink> {
     const start = (): ExternalLogin => this.#sasl!;
     const matches = (user: string, token: Uint8Array): boolean => this.#canRepeatLogin(user, token);
-    const { clock, timer, pool, dialer, frameBytesMax } = this.#context;
+    const { clock, timer, rng, pool, dialer, frameBytesMax } = this.#context;
     return new MovingLink<ServerLink>(
       {
         server,
         servers: () => pool.rotation(clock.now().elapsedMs, this.#home === undefined ? this.#sessionId : 0n),
+        preference: pool.isPreferred && { includes: pool.isPreferred, rng },
         isProxied: true,
         isNewSession,
         requestBytesMax: frameBytesMax,

@@ -27,6 +27,8 @@ export type ProxyCredentials = Pick<ConnectOptions, "tls" | "sasl" | "auth">;
 
 export interface ProxyOptions {
   readonly servers: readonly ServerAddress[];
+  /** Those of `servers` that sessions use whenever one of them serves. */
+  readonly preferred?: readonly ServerAddress[];
   /** Port 0 lets the system choose. */
   readonly listen: ServerAddress;
   readonly credentials: ProxyCredentials;
@@ -72,8 +74,12 @@ export class SessionProxy {
   constructor(options: ProxyOptions, ports: ProxyPorts) {
     this.#options = options;
     this.#ports = ports;
-    const pool = new ServerPool<ProxiedSession>(options.servers, ports.rng, ({ name, problem }) =>
-      ports.log[problem === "" ? "info" : "warn"]({}, `server ${name} ${problem || "is serving"}`),
+    const pool = new ServerPool<ProxiedSession>(
+      options.servers,
+      ports.rng,
+      ({ name, problem }) =>
+        ports.log[problem === "" ? "info" : "warn"]({}, `server ${name} ${problem || "is serving"}`),
+      options.preferred,
     );
     const { backlogBytesMax = Number.POSITIVE_INFINITY } = options;
     this.#backlogs = new BacklogBudget(backlogBytesMax, undefined, "of the proxy");

@@ -1,6 +1,6 @@
 import { invariant } from "../base/invariant.ts";
 import type { Rng } from "../base/ports.ts";
-import { formatAddress, type ServerAddress } from "../client/connect-string.ts";
+import { formatAddress, matcherOf, type ServerAddress } from "../client/connect-string.ts";
 import type { DialTarget } from "../client/machine/server-list.ts";
 
 /** The interval between health checks of a server that is not serving, or is in doubt. */
@@ -18,13 +18,14 @@ export type ServerHealth = "serving" | "readOnly" | "unknown" | "down" | "silent
 /** A lower rank is tried first. Health only orders the servers, because a check cannot show that a session will work. */
 const RANKS = {
   serving: 0,
-  fallback: 1,
-  unknown: 2,
-  avoided: 3,
-  readOnly: 4,
-  down: 5,
-  silent: 6,
-  proxy: 7,
+  distant: 1,
+  fallback: 2,
+  unknown: 3,
+  avoided: 4,
+  readOnly: 5,
+  down: 6,
+  silent: 7,
+  proxy: 8,
 } as const;
 
 /** A server, with the sessions that use it or are connecting to it. */
@@ -43,6 +44,8 @@ export class PooledServer<Session = unknown> {
   avoidedUntilMs = 0;
   /** False for a server that the ensemble's configuration does not list under this address. */
   isMember = true;
+  /** Whether `--prefer` names it. Undefined without that flag. */
+  isPreferred: boolean | undefined;
   checkedAtMs = Number.NEGATIVE_INFINITY;
   checkAtMs = 0;
   isBeingChecked = false;
@@ -55,7 +58,9 @@ export class PooledServer<Session = unknown> {
 
   rankAt(nowMs: number, isAvoided = false): number {
     const avoided = isAvoided || nowMs < this.avoidedUntilMs ? RANKS.avoided : 0;
-    return Math.max(RANKS[this.health], this.isMember ? 0 : RANKS.fallback, avoided);
+    const listed = !this.isMember ? RANKS.fallback : this.isPreferred === false ? RANKS.distant : 0;
+    // The configuration may list a preferred server under another name.
+    return Math.max(RANKS[this.health], this.isPreferred ? 0 : listed, avoided);
   }
 }
 
@@ -65,6 +70,8 @@ function nameOf({ host, port, addressIndex = 0 }: DialTarget): string {
 
 /** Lists the servers in rotation. It performs no I/O, and all times are monotonic milliseconds. */
 export class ServerPool<Session = unknown> {
+  /** Selects the servers of `--prefer`. Undefined without that flag. */
+  readonly isPreferred: ((server: ServerAddress) => boolean) | undefined;
   readonly #provided: readonly ServerAddress[];
   readonly #rng: Rng;
   readonly #changed: (server: PooledServer<Session>) => void;
@@ -83,7 +90,9 @@ export class ServerPool<Session = unknown> {
     provided: readonly ServerAddress[],
     rng: Rng,
     changed: (server: PooledServer<Session>) => void,
+    preferred: readonly ServerAddress[] = [],
   ) {
+    this.isPreferred = matcherOf(preferred);
     this.#provided = provided;
     this.#rng = rng;
     this.#changed = changed;
@@ -124,7 +133,10 @@ export class ServerPool<Session = unknown> {
       ),
       ...this.#unlisted,
     ];
-    for (const server of this.#servers) server.isMember = members.has(server.name);
+    for (const server of this.#servers) {
+      server.isMember = members.has(server.name);
+      server.isPreferred = this.isPreferred?.(server.target);
+    }
   }
 
   #targetsOf(addresses: readonly ServerAddress[]): Map<string, DialTarget> {

@@ -3,7 +3,12 @@ import { isLoopback } from "../../base/hosts.ts";
 import type { Log } from "../../base/ports.ts";
 import { nextTick } from "../../base/real-time.ts";
 import { dialOptions } from "../../client/connect.ts";
-import { formatAddress, parseConnectString, type ServerAddress } from "../../client/connect-string.ts";
+import {
+  formatAddress,
+  parseConnectString,
+  type ServerAddress,
+  withServers,
+} from "../../client/connect-string.ts";
 import { type ProxyCredentials, SessionProxy } from "../../proxy/proxy.ts";
 import { ProcessLog } from "../../server/logging/process-log.ts";
 import { machineMemoryBytes } from "../../server/memory/machine-memory.ts";
@@ -77,7 +82,8 @@ function memoryLimitsOf(
 
 /** @throws CliError if a flag is invalid, or a file or a port cannot be used */
 export async function startProxy(flags: ProxyFlags, variables: Variables, log: Log): Promise<RunningProxy> {
-  const servers = serversOf(serverOf(flags, variables));
+  const preferred = flags.prefer === undefined ? [] : serversOf(flags.prefer, "--prefer");
+  const servers = withServers(serversOf(serverOf(flags, variables), "--server"), preferred);
   const listen = addressOf(flags.listen, "--listen");
   const http = flags.http === undefined ? undefined : addressOf(flags.http, "--http");
   if (servers.some(({ host, port }) => port === listen.port && isLoopback(host) && isLoopback(listen.host)))
@@ -86,6 +92,7 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
   const proxy = new SessionProxy(
     {
       servers,
+      preferred,
       listen,
       credentials,
       followsMembership: flags.fixedServers !== true,
@@ -145,13 +152,13 @@ function portFailure({ host, port }: ServerAddress, flag: string, error: NodeJS.
   throw new CliError(`${cannotListen(host, port, error)}. Choose another ${flag}`, exitCode);
 }
 
-function serversOf(text: string): readonly ServerAddress[] {
+function serversOf(text: string, flag: string): readonly ServerAddress[] {
   try {
     const { servers, chroot } = parseConnectString(text);
     if (chroot === "") return servers;
     throw new Error(`the chroot ${chroot} belongs in the application's connect string`);
   } catch (error) {
-    throw unusable(`--server cannot be used: ${(error as Error).message}`);
+    throw unusable(`${flag} cannot be used: ${(error as Error).message}`);
   }
 }
 

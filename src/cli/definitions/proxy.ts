@@ -23,6 +23,11 @@ export const proxy = defineCommand<ProxyFlags>({
       description: "serve /metrics, /health/live and /health/ready, on a port of localhost or at host:port",
     },
     {
+      syntax: "--prefer <servers>",
+      description:
+        "the near servers; sessions use the others only while none of these serves, and return within a minute",
+    },
+    {
       syntax: "--fixed-servers",
       description: "use only --server, and do not follow the ensemble's membership",
     },

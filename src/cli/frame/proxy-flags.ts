@@ -4,6 +4,7 @@ import type { ConnectionFlags } from "./flags.ts";
 export interface ProxyFlags extends ConnectionFlags {
   readonly listen: string;
   readonly http?: string | undefined;
+  readonly prefer?: string | undefined;
   readonly fixedServers?: boolean | undefined;
   readonly saslMovesOnly?: boolean | undefined;
   readonly showClientAddresses?: boolean | undefined;

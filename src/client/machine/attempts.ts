@@ -37,7 +37,7 @@ export class Attempts {
   lastFailure: ConnectionError | undefined;
 
   constructor(options: ClientMachineOptions) {
-    this.list = new ServerList(options.servers, options.rng, options.isShuffled);
+    this.list = new ServerList(options.servers, options.rng, options.isShuffled, options.isPreferred);
     this.#options = options;
   }
 

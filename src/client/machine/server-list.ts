@@ -11,16 +11,24 @@ export interface DialTarget extends ServerAddress {
 export class ServerList {
   readonly #rng: Rng;
   readonly #isShuffled: boolean;
+  readonly #isPreferred: ((server: ServerAddress) => boolean) | undefined;
   #servers: ServerAddress[];
   /** The number of addresses of each name that has been looked up. */
   readonly #addressCounts = new Map<string, number>();
   /** The server that was chosen last. */
   #last: DialTarget | undefined;
   #triesOfRound = 0;
-  /** Servers to try first after the list changed, see {@link update}. */
-  #preferred: DialTarget[] = [];
+  /** The servers to try next, ahead of the round robin. */
+  #queued: DialTarget[] = [];
 
-  constructor(servers: readonly ServerAddress[], rng: Rng, isShuffled: boolean) {
+  /** @param isPreferred selects the servers with which each round begins */
+  constructor(
+    servers: readonly ServerAddress[],
+    rng: Rng,
+    isShuffled: boolean,
+    isPreferred?: (server: ServerAddress) => boolean,
+  ) {
+    this.#isPreferred = isPreferred;
     this.#rng = rng;
     this.#isShuffled = isShuffled;
     this.#servers = this.#ordered(servers);
@@ -41,8 +49,10 @@ export class ServerList {
 
   next(): DialTarget {
     if (this.isRoundDone) this.#triesOfRound = 0;
+    if (this.#isPreferred !== undefined && this.#triesOfRound === 0 && this.#queued.length === 0)
+      this.#queued = this.targets();
     this.#triesOfRound++;
-    this.#last = this.#preferred.shift() ?? this.#successorOf(this.#last);
+    this.#last = this.#queued.shift() ?? this.#successorOf(this.#last);
     return this.#last;
   }
 
@@ -51,7 +61,10 @@ export class ServerList {
     const targets: DialTarget[] = [];
     for (let left = this.size; left > 0; left--)
       targets.push(this.#successorOf(targets.at(-1) ?? this.#last));
-    return targets;
+    const isPreferred = this.#isPreferred;
+    return isPreferred === undefined
+      ? targets
+      : [...targets.filter(isPreferred), ...targets.filter((each) => !isPreferred(each))];
   }
 
   /** Treats `server` as the one that was chosen last. */
@@ -67,12 +80,12 @@ export class ServerList {
   /** Records a successful connection, so that the next connection loss starts a new round. */
   succeeded(): void {
     this.#triesOfRound = 0;
-    this.#preferred = [];
+    this.#queued = [];
   }
 
   /** Makes `server` the next one. */
   prefer(server: DialTarget): void {
-    this.#preferred = [server];
+    this.#queued = [server];
   }
 
   /**
@@ -102,13 +115,15 @@ export class ServerList {
     this.#triesOfRound = 0;
     const kept = this.#servers.filter((server) => old.has(formatAddress(server)));
     const added = this.#servers.filter((server) => !old.has(formatAddress(server)));
-    this.#preferred = [];
+    this.#queued = [];
     if (current === undefined) return false;
     const stays = this.#indexOf(current) >= 0;
+    // Balancing by a reconnect could take the client away from its preferred servers.
+    if (this.#isPreferred !== undefined) return !stays;
     const after = this.#servers.length;
     if (stays) {
       const isMoving = after > before && this.#chance(1 - before / after);
-      if (isMoving) this.#preferred = this.#shuffled(added);
+      if (isMoving) this.#queued = this.#shuffled(added);
       else this.#last = current;
       return isMoving;
     }
@@ -116,7 +131,7 @@ export class ServerList {
       after > before || before === kept.length
         ? 0
         : (kept.length * (before - after)) / (after * (before - kept.length));
-    this.#preferred = this.#shuffled(this.#chance(keptShare) ? kept : added);
+    this.#queued = this.#shuffled(this.#chance(keptShare) ? kept : added);
     return true;
   }
 

@@ -1,6 +1,7 @@
 import type { LinkFailure, LoginStep } from "../machine/ready.ts";
 import type { DialTarget } from "../machine/server-list.ts";
 import { FrameRelay } from "./frame-relay.ts";
+import type { ServerPreference } from "./return-schedule.ts";
 
 /** When the host logs in by SASL. */
 export type MoverLogin =
@@ -27,6 +28,8 @@ export interface MoverOptions {
   /** A session whose watches take more than this does not move. */
   readonly watchBytesMax: number;
   readonly login?: MoverLogin | undefined;
+  /** The session returns to one of these servers by itself. */
+  readonly preference?: ServerPreference | undefined;
   /** Lets the host prevent a move, for example in the middle of the application's login. */
   readonly mayMove?: (() => boolean) | undefined;
 }

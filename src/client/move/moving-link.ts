@@ -212,10 +212,9 @@ export class MovingLink<Link extends ClientLink = ClientLink> implements ClientL
   }
 
   #probe(probes: NonNullable<MoverReady["probes"]>): void {
-    this.#probes ??= new ServerProbes(this.#ports.dial.bind(this.#ports), (server, journalStart) => {
-      const isUseful = this.#mover.probeAccepted(server, journalStart, this.#nowMs);
-      this.#perform();
-      return isUseful;
+    this.#probes ??= new ServerProbes(this.#ports.dial.bind(this.#ports), {
+      isUseful: (server, journalStart) => this.#mover.probeAccepted(server, journalStart, this.#nowMs),
+      settled: () => this.#perform(),
     });
     this.#probes.send(probes, this.#nowMs);
   }

@@ -9,8 +9,12 @@ import { targetKeyOf } from "./server-rotation.ts";
 /** The pending probes of a sole address, and of each of two. A load balancer may pass several to a dead machine. */
 const BALANCED_PROBES = [8, 3];
 
-/** Is told the lowest position from which a server takes sessions. Returns whether the session may move there. */
-export type ProbeListener = (server: DialTarget, journalStart: Zxid) => boolean;
+export interface ProbeListener {
+  /** Is told the lowest position from which a server takes sessions. Returns whether the session may move there. */
+  isUseful(server: DialTarget, journalStart: Zxid): boolean;
+  /** Follows each reply, once its connection can be taken. */
+  settled(): void;
+}
 
 interface Probe {
   readonly key: string;
@@ -70,10 +74,11 @@ export class ServerProbes<Link extends ClientLink> {
         if (frame.length < MOVE_NOTICE_BYTES) return;
         const reply = probeReplyOf(frame);
         probe.isAccepted =
-          reply !== undefined && this.#listener(server, reply.journalStart) && reply.staysOpen;
+          reply !== undefined && this.#listener.isUseful(server, reply.journalStart) && reply.staysOpen;
         if (!probe.isAccepted) this.#end(link);
         // The handshakes that still wait for other servers are no longer needed.
         else for (const [other, { isOpen }] of this.#probes) if (!isOpen) this.#end(other);
+        this.#listener.settled();
       },
       closed: (failure) => {
         this.#probes.delete(link);

@@ -30,6 +30,10 @@ export class SessionLinks {
       replyBytesMax,
       watchBytesMax: WATCH_BYTES_MAX,
       login: this.#login(),
+      preference: machine.options.isPreferred && {
+        includes: machine.options.isPreferred,
+        rng: this.#ports.rng,
+      },
       mayMove: () => machine.server !== undefined,
     };
     const using = (other: DialTarget): void => {

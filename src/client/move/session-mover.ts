@@ -14,11 +14,12 @@ import { type MoverOptions, MoverOutput, type MoverReady } from "./mover-io.ts";
 import { Negotiation } from "./negotiation.ts";
 import { RequestGate } from "./request-gate.ts";
 import { requestKindOf } from "./request-kind.ts";
+import { ReturnSchedule } from "./return-schedule.ts";
 import { type AttemptProgress, ServerAttempt } from "./server-attempt.ts";
 import { ServerRotation, targetKeyOf } from "./server-rotation.ts";
 import { FirstSearch, Move, type SearchStep, type ServerSearch, SINGLE_ATTEMPT } from "./server-search.ts";
 import { SessionLogin } from "./session-login.ts";
-import { SilenceDetector } from "./silence-detector.ts";
+import { LEAVING_WATCH_BYTES_MAX, SilenceDetector } from "./silence-detector.ts";
 import { REPLY_HEADER_BYTES, readerAt } from "./watch-effects.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -37,6 +38,7 @@ export class SessionMover {
   readonly #tracker: ConnectionTracker;
   readonly #deadlines = new MoveDeadlines();
   readonly #silence: SilenceDetector;
+  readonly #return: ReturnSchedule | undefined;
   readonly #sasl: SessionLogin;
   readonly #output: MoverOutput;
   readonly #gate: RequestGate;
@@ -45,7 +47,7 @@ export class SessionMover {
   #search: ServerSearch | undefined;
   /** Undefined outside a search, and between its rounds. */
   #attempt: ServerAttempt | undefined;
-  /** When the server announced its stop. The move begins when every request has its reply. */
+  /** When the server announced its stop, or a preferred one accepted a probe. The move waits for all replies. */
   #plannedMs: number | undefined;
   /** The deadline of the current handshake, login or pause. */
   #stepEndsMs = NEVER;
@@ -59,6 +61,7 @@ export class SessionMover {
       requestKindOf(frame, this.#negotiation.frameBytesMax),
     );
     this.#silence = new SilenceDetector(this.#tracker, this.#deadlines);
+    this.#return = options.preference && new ReturnSchedule(options.preference);
     this.#output = new MoverOutput(options);
     this.#search = options.isProxied
       ? new FirstSearch(new ServerRotation(options.servers, options.server), this.#negotiation)
@@ -99,7 +102,7 @@ export class SessionMover {
 
   /** Whether the replies to probes are still of use. */
   get isProbing(): boolean {
-    return this.#phase === "relaying" && this.#silence.isProbing;
+    return this.#phase === "relaying" && (this.#silence.isProbing || this.#return?.isProbing === true);
   }
 
   /** The size of the requests that are pending, not sent yet, or incomplete. */
@@ -110,7 +113,7 @@ export class SessionMover {
   /** The monotonic time in milliseconds at which the next tick is due, or Infinity. */
   get nextDeadline(): number {
     if (this.#phase !== "relaying") return Math.min(this.#stepEndsMs, this.#move?.endsMs ?? NEVER);
-    return this.isMovable ? this.#silence.nextDeadline : NEVER;
+    return this.isMovable ? Math.min(this.#silence.nextDeadline, this.#return?.nextDeadline ?? NEVER) : NEVER;
   }
 
   get #canMove(): boolean {
@@ -164,11 +167,39 @@ export class SessionMover {
   /** Begins a planned move if it is due, or else sends the held requests that may go now. */
   #proceed(): void {
     if (this.#phase !== "relaying") return;
-    if (this.#plannedMs !== undefined && !(this.isMovable && this.#deadlines.allowsPlannedMove(this.#nowMs)))
+    if (
+      this.#plannedMs !== undefined &&
+      !(this.isMovable && this.#deadlines.allowsPlannedMove(this.#nowMs))
+    ) {
       this.#plannedMs = undefined;
+      if (this.#return?.target !== undefined) this.#return.postpone(this.#nowMs);
+    }
     if (this.#plannedMs === undefined) this.#gate.release(this.#output.requests, this.#nowMs);
-    else if (this.#tracker.isQuiet)
-      this.#begin({ kind: "lost", message: "was left for another server" }, true);
+    else if (this.#tracker.isQuiet) {
+      const target = this.#return?.target;
+      this.#begin({ kind: "lost", message: "was left for another server" }, true, target && [target]);
+    }
+  }
+
+  // The return to a preferred server
+
+  /** Nothing forces a return, so the session does not try one that a server might decline. */
+  #probePreferred(schedule: ReturnSchedule): void {
+    const nowMs = this.#nowMs;
+    if (this.#silence.isProbing || this.#tracker.watchBytes > LEAVING_WATCH_BYTES_MAX) schedule.pause(nowMs);
+    else if (!this.#deadlines.allowsPlannedMove(nowMs)) schedule.postpone(nowMs);
+    else {
+      const server = schedule.tick(this.#options.servers(), nowMs);
+      if (server !== undefined)
+        this.#output.probes = { servers: [server], endsMs: nowMs + this.#deadlines.timeoutMs / 3 };
+    }
+  }
+
+  #returnAccepted(server: DialTarget, journalStart: Zxid): boolean {
+    if (journalStart > this.#tracker.position || !this.#return!.probeAccepted(server)) return false;
+    this.#plannedMs ??= this.#nowMs;
+    this.#proceed();
+    return true;
   }
 
   // A silent server
@@ -180,7 +211,9 @@ export class SessionMover {
 
   /** A server can replay from `journalStart`. Returns whether the session may move there. */
   probeAccepted(server: DialTarget, journalStart: Zxid, nowMs: number): boolean {
-    return this.#advance(nowMs) && this.isProbing && this.#silence.probeAccepted(server, journalStart, nowMs);
+    if (!this.#advance(nowMs) || !this.isProbing) return false;
+    if (this.#silence.isProbing) return this.#silence.probeAccepted(server, journalStart, nowMs);
+    return this.#returnAccepted(server, journalStart);
   }
 
   #leaveOrProbe(): void {
@@ -326,7 +359,8 @@ export class SessionMover {
     const step = this.#attempt?.phase;
     if (move !== undefined && (step === "dialing" || step === "handshaking"))
       move.silentServer = this.#server;
-    if (this.#phase === "relaying") this.#leaveOrProbe();
+    if (this.#phase === "relaying" && nowMs < this.#silence.nextDeadline) this.#probePreferred(this.#return!);
+    else if (this.#phase === "relaying") this.#leaveOrProbe();
     else if (move !== undefined && nowMs >= move.endsMs) this.#end(move.failure());
     else if (step === undefined) this.#take(move!.nextStep(nowMs));
     else this.#attemptFailed({ kind: "timeout", message: "did not answer in time" }, false);
@@ -383,6 +417,7 @@ export class SessionMover {
 
   #endSearch(phase: Phase): void {
     this.#phase = phase;
+    if (phase === "relaying") this.#return?.arrived(this.#server, this.#nowMs);
     this.#search = this.#attempt = undefined;
     this.#stepEndsMs = NEVER;
   }

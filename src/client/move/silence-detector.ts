@@ -14,7 +14,7 @@ const MISSED_HEARTBEATS = 2;
 /** A probe has as much of the session's timeout as a direct client gives to one of three servers. */
 const PROBE = 1 / 3;
 /** Servers with little memory may all decline more watches, and a silent server may yet recover. */
-const LEAVING_WATCH_BYTES_MAX = 1024 * 1024;
+export const LEAVING_WATCH_BYTES_MAX = 1024 * 1024;
 
 /**
  * Decides when a session leaves a server that sends nothing. A server with a slow disk still sends heartbeats. During

@@ -83,6 +83,8 @@ export interface LeaderAccess {
   revalidateSession(session: SessionId, timeoutMs: number): void;
   /** Whether the leader has been silent for `ms`, although it may be serving the other members. */
   isCutOffFor?(ms: number): boolean;
+  /** For how long the leader has failed to confirm that it hears this member and a quorum. */
+  readonly unconfirmedMs?: number;
   /** Reports the active sessions to the leader, and calls `confirmed` when the leader has received the report. */
   confirmSessions(confirmed: () => void): void;
 }

@@ -9,6 +9,8 @@ const WAITING_INTERVAL_MS = 250;
 const IDLE_INTERVAL_MS = 1000;
 /** Above 2,000 clients, the idle interval grows, which limits the rate of heartbeats. */
 const IDLE_MS_PER_CLIENT = 0.5;
+/** Members exchange pings twice in a tick. Erring costs little, because a session moves only to a member that serves. */
+const CUT_OFF_TICKS = 3 / 4;
 
 /** Sends heartbeats to the connections that have negotiated moves. They wait for no disk and no commit. */
 export class Heartbeats {
@@ -22,13 +24,14 @@ export class Heartbeats {
   }
 
   /**
-   * Whether this member has heard no leader, or no quorum, for a tick. It then falls silent, so that its sessions move
+   * Whether this member has lost contact with the quorum. It then falls silent, so that its sessions move
    * to a member that can serve them. If no member can, they stay.
    */
   get isCutOff(): boolean {
     const { options, provided, turn } = this.#context;
-    if (provided.leader !== undefined) return provided.leader.isCutOffFor?.(options.tickTimeMs) === true;
-    return provided.quorum?.hasContactSince(turn.elapsedMs - options.tickTimeMs) === false;
+    const limitMs = options.tickTimeMs * CUT_OFF_TICKS;
+    if (provided.leader !== undefined) return (provided.leader.unconfirmedMs ?? 0) >= limitMs;
+    return provided.quorum?.hasContactSince(turn.elapsedMs - limitMs) === false;
   }
 
   send(connection: Connection): void {

@@ -141,7 +141,7 @@ export class SessionMoves {
       return true;
     }
     const nowMs = this.#context.turn.elapsedMs;
-    if (nowMs >= move.leaseDueMs && this.#isReady(connection, move)) {
+    if (nowMs >= move.leaseDueMs && this.#isReady(connection, move) && !this.#heartbeats.isCutOff) {
       const { confirmedMs, timeoutMs } = connection.session!;
       move.leaseDueMs = nowMs + timeoutMs * LEASE_INTERVAL;
       const leaseMs = Math.max(0, Math.floor(confirmedMs + timeoutMs * MOVE_LEASE - nowMs));
@@ -228,6 +228,11 @@ export class SessionMoves {
     const { connections, database, turn } = this.#context;
     const zxid: Zxid = database.lastProcessedZxid;
     if (zxid === this.#told.zxid) return;
+    // Any notice would end the silence that makes a session leave.
+    if (this.#heartbeats.isCutOff) {
+      this.#told.nextMs = turn.elapsedMs + POSITION_INTERVAL_MS;
+      return;
+    }
     let clients = 0;
     for (const connection of connections.byId.values()) {
       const { move, repliedZxid, flow } = connection;

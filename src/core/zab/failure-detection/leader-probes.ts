@@ -23,6 +23,8 @@ export class LeaderProbes {
   #token: number;
   /** When the probe that is being timed was sent. Only one without predecessors is, so a pause is measured once. */
   #timedAtMs: number | undefined;
+  /** When the last probe was confirmed, or the wait for the next confirmation began. */
+  #progressMs = 0;
   #queryMs = QUERY_MS;
   #queryAtMs = NEVER;
 
@@ -36,6 +38,11 @@ export class LeaderProbes {
     return this.#unconfirmed.length > 0;
   }
 
+  /** For how long probes have been waiting without any confirmation. */
+  get unconfirmedMs(): number {
+    return this.isWaiting ? this.#context.nowMs - this.#progressMs : 0;
+  }
+
   get nextDeadline(): number {
     return this.#queryAtMs;
   }
@@ -47,7 +54,7 @@ export class LeaderProbes {
     this.#repliesDue++;
     this.#unconfirmed.push(confirmed);
     if (this.#unconfirmed.length > 1) return;
-    this.#timedAtMs = this.#context.nowMs;
+    this.#timedAtMs = this.#progressMs = this.#context.nowMs;
     this.#scheduleQuery(QUERY_MS);
   }
 
@@ -71,7 +78,7 @@ export class LeaderProbes {
 
   #confirm(count: number): void {
     const { nowMs, roundTrips } = this.#context;
-    this.#link.heardAtMs = nowMs;
+    this.#link.heardAtMs = this.#progressMs = nowMs;
     if (this.#timedAtMs !== undefined) roundTrips.add(nowMs - this.#timedAtMs);
     this.#timedAtMs = undefined;
     for (let left = count; left > 0; left--) {

@@ -102,6 +102,10 @@ export class ClientRelay implements LeaderAccess {
     return this.probes.isWaiting && nowMs - this.#link.heardAtMs >= ms && promises.extension.untilMs < nowMs;
   }
 
+  get unconfirmedMs(): number {
+    return this.probes.unconfirmedMs;
+  }
+
   confirmSessions(confirmed: () => void): void {
     this.ping(this.#pingedZxid);
     this.probes.send(confirmed);

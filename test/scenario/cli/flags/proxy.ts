@@ -5,6 +5,7 @@ import type { FlagCases } from "../../../support/cli/flag-cases.ts";
 import type { FlagWorld } from "../../../support/cli/flag-world.ts";
 import { frame, WireClient } from "../../../support/clients/wire-client.ts";
 import { freeBasePort, freePort } from "../../../support/free-port.ts";
+import { fourLetterWord } from "../../../support/servers/four-letter-word.ts";
 import { ScriptedServer } from "../../../support/servers/scripted-server.ts";
 import { until } from "../../../support/until.ts";
 
@@ -45,6 +46,12 @@ export default {
       expect(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()).toContain(
         "menagerie_proxy_ready",
       );
+    },
+    async "--prefer"(t) {
+      const near = await ScriptedServer.start();
+      t.after(() => near.close());
+      const proxy = await start(t, `--fixed-servers --prefer ${near.address}`);
+      expect(await fourLetterWord(proxy.port, "srvr")).toContain(near.address);
     },
     async "--fixed-servers"(t) {
       const { server, client } = await startOnScripted(t, "--fixed-servers");

@@ -37,11 +37,11 @@ test.each([{ requestBytes: 1 }, { inbox: {} }])("%j gets four a second", (state)
   expect(timesOf(state).slice(0, 5)).toEqual([0, 250, 500, 750, 1000]);
 });
 
-test("a member that has heard no leader or quorum for a tick falls silent", () => {
-  const quorum = { hasContactSince: (sinceMs: number) => sinceMs <= -500 };
+test("a member that has heard no leader or quorum for 1.5 s falls silent", () => {
+  const quorum = { hasContactSince: (sinceMs: number) => sinceMs <= 0 };
   expect(timesOf({}, 1, { quorum })).toEqual([0, 1000]);
-  expect(timesOf({}, 1, { leader: { isCutOffFor: (ms: number) => ms === 2000 } })).toEqual([]);
-  expect(timesOf({}, 1, { leader: { isCutOffFor: () => false } })).toEqual([0, 1000, 2000]);
+  expect(timesOf({}, 1, { leader: { unconfirmedMs: 1500 } })).toEqual([]);
+  expect(timesOf({}, 1, { leader: { unconfirmedMs: 1499 } })).toEqual([0, 1000, 2000]);
 });
 
 test.each([{ move: null }, { phase: "closing" }])("%j gets none", (state) => {

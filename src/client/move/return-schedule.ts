@@ -1,0 +1,75 @@
+import type { Rng } from "../../base/ports.ts";
+import type { DialTarget } from "../machine/server-list.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+/** The pause before each round of probes. It is random, so that a restarted server does not get all sessions at once. */
+const PAUSE_MS_MIN = 10_000;
+const PAUSE_MS_MAX = 40_000;
+/** The time that a preferred server has to accept a probe before the next one is asked. */
+const PROBE_MS = 2_000;
+/** Each return that fails costs the application a pause, so it doubles the next pause, up to this many times. */
+const DOUBLINGS_MAX = 5;
+
+/** The servers that a session should use whenever one of them serves. */
+export interface ServerPreference {
+  includes(server: DialTarget): boolean;
+  readonly rng: Rng;
+}
+
+/** Decides when a session that is not on a preferred server asks those to take it back. Times are monotonic ms. */
+export class ReturnSchedule {
+  nextDeadline = NEVER;
+  /** The server that has accepted a probe, until the move to it has ended. */
+  target: DialTarget | undefined;
+  readonly #preference: ServerPreference;
+  /** The servers that this round has yet to probe. Undefined between rounds. */
+  #round: DialTarget[] | undefined;
+  #failures = 0;
+
+  constructor(preference: ServerPreference) {
+    this.#preference = preference;
+  }
+
+  get isProbing(): boolean {
+    return this.#round !== undefined;
+  }
+
+  /** The session has begun or continued on this server. */
+  arrived(server: DialTarget, nowMs: number): void {
+    const isPreferred = this.#preference.includes(server);
+    if (isPreferred) this.#failures = 0;
+    else if (this.target !== undefined) this.#failures++;
+    this.pause(nowMs);
+    if (isPreferred) this.nextDeadline = NEVER;
+  }
+
+  /** Ends the round. */
+  pause(nowMs: number): void {
+    const pauseMs = PAUSE_MS_MIN + this.#preference.rng.below(PAUSE_MS_MAX - PAUSE_MS_MIN);
+    this.nextDeadline = nowMs + pauseMs * 2 ** Math.min(this.#failures, DOUBLINGS_MAX);
+    this.#round = this.target = undefined;
+  }
+
+  /** The session cannot move at this moment, for example until its next ping has renewed its lease. */
+  postpone(nowMs: number): void {
+    this.nextDeadline = nowMs + PROBE_MS / 4;
+    this.#round = this.target = undefined;
+  }
+
+  /** Call it at the deadline. Returns the server to probe, if the round has one left. */
+  tick(servers: readonly DialTarget[], nowMs: number): DialTarget | undefined {
+    this.#round ??= servers.filter((server) => this.#preference.includes(server));
+    const next = this.#round.shift();
+    if (next === undefined) this.pause(nowMs);
+    else this.nextDeadline = nowMs + PROBE_MS;
+    return next;
+  }
+
+  /** Returns whether the session should move to this server. */
+  probeAccepted(server: DialTarget): boolean {
+    if (this.target !== undefined || !this.#preference.includes(server)) return false;
+    this.target = server;
+    this.nextDeadline = NEVER;
+    return true;
+  }
+}
