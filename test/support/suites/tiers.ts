@@ -35,6 +35,7 @@ export const FULL_TIER_ONLY: readonly string[] = [
   "interop/feed/under-faults", // simulation/feed, interop/feed/real-callers
   "interop/reliability/linearizability", // the checkers of the simulator and of interop/ensemble
   "interop/reliability/memory-cap", // scenario/ensemble/memory-limit
+  "interop/reliability/small-disk", // unit/server/disk-room, unit/backup/spare-data-disks
   "package/git-url", // package/packed, package/checkout
   "simulation/congested-seeds", // simulation/ensemble-modes
   // These test the checkers, the fuzzer and the mutation tool, and not the product.

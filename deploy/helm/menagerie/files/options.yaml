@@ -227,6 +227,7 @@ pathStats.topPathMax: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min
 peerType: {"pattern":"(?i)^(participant|observer)$","allowed":"participant, observer"}
 portUnification: {"pattern":"(?i)^(true|false)$","allowed":"true or false"}
 preAllocSize: {"pattern":"^([+-]?([0-9]+|(0[xX]|#)[0-9a-fA-F]+))?$","min":0,"max":4194304,"allowed":"a whole number (0..4194304 KB)"}
+preferredLeaders: {}
 quorum.auth.enableSasl: {"pattern":"(?i)^(true|false)$","allowed":"true or false"}
 quorum.auth.kerberos.servicePrincipal: {}
 quorum.auth.learner.saslLoginContext: {}
