@@ -6,12 +6,11 @@ import { connect } from "menagerie";
 import { TreeCache } from "menagerie/recipes";
 
 const [servers, folder] = process.argv.slice(2);
-const load = () => ({
+const tls = {
   trustStore: readFileSync(`${folder}/truststore.pem`),
   keyStore: readFileSync(`${folder}/keystore.pem`),
-});
-// The contents let a release without `load` start, so that the soak can be tried on one.
-const zk = await connect(servers, { tls: { ...load(), load }, backoff: { maxMs: 1000 } });
+};
+const zk = await connect(servers, { tls });
 const cache = await new TreeCache(zk, "/app/values").start();
 cache.on(() => {
   // Any service allocates small Buffers between two changes, and they share slabs with the values.

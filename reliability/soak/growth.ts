@@ -1,12 +1,16 @@
 import { median } from "../../test/support/figures/statistics.ts";
 
+/** The part of a series in which heaps and compiled code reach their steady size. */
+const WARM_UP = 1 / 12;
+
 /**
- * Returns the medians of the second and of the last quarter of a series. The first quarter is the warm-up, and medians
- * ignore the peaks of garbage collection and snapshots.
+ * Returns the medians of the quarter after the warm-up, and of the last quarter. Medians ignore the peaks of garbage
+ * collection and snapshots.
  */
 export function earlyAndLate(values: readonly number[]): [early: number, late: number] {
   const quarter = Math.ceil(values.length / 4);
-  return [median(values.slice(quarter, 2 * quarter)), median(values.slice(-quarter))];
+  const start = Math.ceil(values.length * WARM_UP);
+  return [median(values.slice(start, start + quarter)), median(values.slice(-quarter))];
 }
 
 /** Whether a series has grown by at most `share` of its early level. A series that is too short to tell is not flat. */

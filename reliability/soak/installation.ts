@@ -138,7 +138,7 @@ export class Installation {
     const certs = join(this.setup.directory, "certs/app");
     const tls = ["--ca", join(certs, "truststore.pem"), "--cert", join(certs, "keystore.pem")];
     this.proxy = await ProxyProcess.start(this.setup.variables.MENAGERIE_SERVER!, ...tls);
-    // These two know only the member that restarts, so that they must reconnect with a renewed certificate.
+    // The export knows only the member that restarts, so that it must reconnect with a renewed certificate.
     const { address } = this.restarted;
     const command = join(REPOSITORY, "dist/bin/menagerie.js");
     this.#run("export", [
@@ -152,7 +152,7 @@ export class Installation {
       address,
       ...tls,
     ]);
-    this.#run("cache", [join(HERE, "cache-program.mjs"), address, certs]);
+    this.#run("cache", [join(HERE, "cache-program.mjs"), this.members[1]!.address, certs]);
     this.servicePort = await freePort();
     const env = { ZOOKEEPER: this.proxy.address, PORT: String(this.servicePort), SCHEDULE: "*/2 * * * * *" };
     this.#run("service", [await buildService()], env);

@@ -68,7 +68,10 @@ export function reportSoak(folder: string): number {
   ];
   if (months.length < EVALUATED_FROM_MONTHS) paragraphs.push("The run is too short to judge growth.");
   else {
-    paragraphs.push("Each cell has the medians of the second and of the last quarter.", growthTable(months));
+    paragraphs.push(
+      "Each cell has the medians of months 2 to 4, and of the last three.",
+      growthTable(months),
+    );
     verdicts.push(...FIGURES.map((figure) => level(figure, months)), boundedBackups(months));
   }
   return writeReport(folder, "Soak", paragraphs, verdicts);

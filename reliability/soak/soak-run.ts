@@ -2,7 +2,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/index.ts";
 import { until } from "../../test/support/until.ts";
 import { saveJson, saveText } from "../reports/files.ts";
-import { DEADLINE_MS, Installation } from "./installation.ts";
+import { MIB } from "../reports/report.ts";
+import { DEADLINE_MS, DISK_BYTES, Installation } from "./installation.ts";
+import { diskBytesOf } from "./measure.ts";
 import { type Month, Year, type YearSize } from "./year.ts";
 
 /** What a soak measured. It is stored as run.json. */
@@ -50,7 +52,9 @@ export async function runSoak(size: YearSize, folder: string): Promise<void> {
   } finally {
     for (const member of installation.setup?.members ?? []) {
       if (!member.isRunning)
-        soak.findings.requests.push(`server ${member.sid} has exited: ${lastProblemIn(member.log())}`);
+        soak.findings.requests.push(
+          `server ${member.sid} has exited, and a disk has ${Math.max(0, Math.round((DISK_BYTES - diskBytesOf(installation)) / MIB))} MiB free`,
+        );
       saveText(folder, `server-${member.sid}.log`, member.log());
     }
     for (const name of installation.programs.keys())
@@ -60,10 +64,6 @@ export async function runSoak(size: YearSize, folder: string): Promise<void> {
     await installation.dispose();
     await Promise.all(clients.map((client) => client.close({ session: "keep" })));
   }
-}
-
-function lastProblemIn(log: string): string {
-  return log.split("\n").findLast((line) => /fatal|ENOSPC/i.test(line)) ?? "see its log";
 }
 
 /** The visitors' znodes end with their sessions, their TTLs and their last children. */

@@ -32,9 +32,9 @@ export interface YearSize {
   readonly dayMs: number;
 }
 
-/** A full year writes one and a half times the size of the disk. */
+/** A full year writes more than the disk holds. */
 const LARGE_VALUE = Buffer.alloc(100_000, "x");
-const LARGE_WRITES = 42;
+const LARGE_WRITES = 26;
 const PIPELINED = 400;
 const ignore = (): void => undefined;
 
@@ -69,7 +69,7 @@ export class Year {
       for (let day = 0; day < this.#size.days; day++) requests += await this.#runDay();
       return requests;
     });
-    const watchCosts = await costsOf(installation, () => this.#fireBusyWatch());
+    const watchCosts = await costsOf(installation, () => this.#toggleBusyWatch());
     const rollovers = await this.#changeLeaders();
     return {
       atMs: performance.now() - this.#beganMs,
@@ -131,11 +131,12 @@ export class Year {
     return requests + 1 + LARGE_WRITES + changes + 1;
   }
 
-  async #fireBusyWatch(): Promise<number> {
+  /** The watch is removed rather than fired, because the cost of a write would hide that of the watch. */
+  async #toggleBusyWatch(): Promise<number> {
     const resident = this.#resident;
     const { busyRounds } = this.#size;
     await pipelined(busyRounds, () =>
-      Promise.all([resident.get("/app/hot", { watch: ignore }), resident.set("/app/hot", "x")]),
+      Promise.all([resident.get("/app/hot", { watch: ignore }), resident.removeWatches("/app/hot", "data")]),
     );
     return busyRounds;
   }
