@@ -5,6 +5,7 @@ import { Icon } from "./components/icon.tsx";
 import { Page } from "./components/layout.tsx";
 import { Text } from "./components/links.tsx";
 import { Empty } from "./components/states.tsx";
+import { ApplicationsPage } from "./pages/applications/applications-page.tsx";
 import { ConfigurationPage } from "./pages/configuration.tsx";
 import { SignInDialog } from "./pages/dialogs/sign-in.tsx";
 import { LivePage } from "./pages/live.tsx";
@@ -23,6 +24,7 @@ import { about, isSigningIn, refreshVisitor, signOut } from "./state/visitor.ts"
 
 const PAGES = [
   { name: "overview", title: "Overview", View: OverviewPage },
+  { name: "applications", title: "Applications", View: ApplicationsPage },
   { name: "tree", title: "Tree", View: TreePage },
   { name: "sessions", title: "Sessions", View: SessionsPage },
   { name: "traffic", title: "Traffic", View: TrafficPage },

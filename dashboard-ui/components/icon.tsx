@@ -1,6 +1,7 @@
 const CIRCLE = "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18z";
 const SHAPES = {
   overview: "M4 4h6v8H4zM14 4h6v4h-6zM14 12h6v8h-6zM4 16h6v4H4z",
+  applications: "M12 3l9 4.5-9 4.5-9-4.5zM3 12l9 4.5 9-4.5M3 16.5L12 21l9-4.5",
   tree: "M4 3h7v5H4zM14 9.5h6v4h-6zM14 17h6v4h-6zM7.5 8v11H14M7.5 11.5H14",
   sessions:
     "M9 4a3.5 3.5 0 1 0 0 7 3.5 3.5 0 0 0 0-7zM3 20c0-7 12-7 12 0M16 4.3c3.3 1 3.3 5.4 0 6.4M18 15c2 1 3 2.5 3 5",

@@ -13,6 +13,8 @@ export function SortedTable(props: {
   label: string;
   columns: readonly string[];
   numbersFrom?: number;
+  /** The columns that cannot be sorted. */
+  fixed?: readonly string[];
   sort: Signal<TableSort | undefined> | Signal<TableSort>;
   children: ComponentChildren;
 }) {
@@ -27,9 +29,13 @@ export function SortedTable(props: {
         class={index >= numbersFrom ? "number" : ""}
         aria-sort={current && (current.isDescending ? "descending" : "ascending")}
       >
-        <button type="button" onClick={() => (sort.value = { column, isDescending })}>
-          {column}
-        </button>
+        {props.fixed?.includes(column) ? (
+          column
+        ) : (
+          <button type="button" onClick={() => (sort.value = { column, isDescending })}>
+            {column}
+          </button>
+        )}
       </th>
     );
   };
@@ -53,10 +59,10 @@ export function sortedBy<Row>(
 ): readonly Row[] {
   if (sort === undefined) return rows;
   const { compare } = new Intl.Collator("en", { numeric: true });
-  return rows.toSorted((a, b) => {
-    const x = keyOf(a, sort.column);
-    const y = keyOf(b, sort.column);
+  const keyed = rows.map((row) => ({ row, key: keyOf(row, sort.column) }));
+  keyed.sort(({ key: x }, { key: y }) => {
     const difference = typeof x === "number" && typeof y === "number" ? x - y : compare(String(x), String(y));
     return sort.isDescending ? -difference : difference;
   });
+  return keyed.map(({ row }) => row);
 }

@@ -5,12 +5,19 @@ import { about, isSigningIn } from "../state/visitor.ts";
 import { visibleStart } from "../values/visible.ts";
 import { Icon, type IconName } from "./icon.tsx";
 
+/** Messages that the command line shares put commands between backticks. */
+export function withCommands(message: string): ComponentChildren {
+  return visibleStart(message, 1000)
+    .split(/`(menagerie [^`]+)`/)
+    .map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>));
+}
+
 /** A coloured message. */
 export function Notice({ tone, children }: { tone: "good" | "info" | "warn" | "bad"; children: string }) {
   return (
     <p class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
       <Icon name={tone} />
-      <span>{visibleStart(children, 1000)}</span>
+      <span>{withCommands(children)}</span>
     </p>
   );
 }
@@ -21,7 +28,7 @@ export function Empty(props: { icon: IconName; title: string; text?: string; chi
     <div class="empty">
       <Icon name={props.icon} />
       <strong>{props.title}</strong>
-      {props.text && <p class="muted">{visibleStart(props.text, 1000)}</p>}
+      {props.text && <p class="muted">{withCommands(props.text)}</p>}
       {props.children}
     </div>
   );
@@ -65,7 +72,7 @@ export function Loaded<T>({
   polled: Polled<T>;
   children: (value: T) => ComponentChildren;
 }) {
-  const isOutage = failure?.code === "OFFLINE" || failure?.code === "UNAVAILABLE";
+  const isOutage = ["OFFLINE", "UNAVAILABLE", "BUSY"].includes(failure?.code ?? "");
   if (failure && (value === undefined || !isOutage))
     return (
       <div class="card">
@@ -80,7 +87,7 @@ export function Loaded<T>({
     );
   return (
     <>
-      {failure?.code === "UNAVAILABLE" && (
+      {failure && failure.code !== "OFFLINE" && (
         <Notice tone="warn">{`This may be out of date. ${failure.message}`}</Notice>
       )}
       {children(value)}

@@ -17,8 +17,9 @@ import {
   product,
   timeOfDay,
 } from "../values/format.ts";
-import { Applications } from "./applications.tsx";
+import { ApplicationProblems } from "./applications/problems-card.tsx";
 import { TransferDialog } from "./dialogs/transfer.tsx";
+import { KnownApplications } from "./known-applications.tsx";
 import { Timeline } from "./timeline.tsx";
 
 const ROLES: Record<MemberRole, readonly [label: string, tone: Tone]> = {
@@ -42,6 +43,7 @@ export function OverviewPage() {
         {(overview) => (
           <>
             <Verdict overview={overview} isOld={polled.failure !== undefined} />
+            <ApplicationProblems />
             {polled.failure === undefined && <Totals members={overview.members} />}
             {polled.failure === undefined && <BackupAndExpiry overview={overview} />}
             <div class="members">
@@ -55,7 +57,7 @@ export function OverviewPage() {
                 />
               ))}
             </div>
-            <Applications />
+            <KnownApplications />
             <Timeline overview={overview} />
           </>
         )}

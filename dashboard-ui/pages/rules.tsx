@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import type { RuleStatus } from "../../src/protocol/rules.ts";
 import { Badge, Card, Page, Table } from "../components/layout.tsx";
 import { Text } from "../components/links.tsx";
-import { Empty, Loaded, Notice } from "../components/states.tsx";
+import { Empty, Loaded, Notice, withCommands } from "../components/states.tsx";
 import { call } from "../state/api.ts";
 import { usePoll } from "../state/use-poll.ts";
 import { mayWrite } from "../state/visitor.ts";
@@ -40,7 +40,7 @@ export function RulesPage() {
               </Notice>
             ))}
             {countedOn !== null && (
-              <Notice tone="info">{`Counts and suggestions are only from server ${countedOn.join(" and ")}. menagerie rule list and menagerie rule suggest ask every member.`}</Notice>
+              <Notice tone="info">{`Counts and suggestions are only from server ${countedOn.join(" and ")}. \`menagerie rule list\` and \`menagerie rule suggest\` ask every member.`}</Notice>
             )}
             <Card title="In effect">
               {rules.length === 0 ? (
@@ -74,7 +74,7 @@ export function RulesPage() {
                           <Text>{rule ?? subtree}</Text>
                         </code>
                       </td>
-                      <td class="muted">{note}</td>
+                      <td class="muted">{withCommands(note ?? "")}</td>
                       <td class="number">{rule !== null && addButton("Try", rule)}</td>
                     </tr>
                   ))}

@@ -2,8 +2,9 @@ import { useSignal } from "@preact/signals";
 import type { EnsembleEvent, MemberRole, Overview, RoleSpan } from "../../src/monitor/types.ts";
 import { Badge, Card, type Tone } from "../components/layout.tsx";
 import { Empty } from "../components/states.tsx";
-import { dateAndTime, duration, timeOfDay } from "../values/format.ts";
+import { DASH, dateAndTime, duration, timeOfDay } from "../values/format.ts";
 import { visible } from "../values/visible.ts";
+import { splitVotes } from "../values/votes.ts";
 
 const FIRST_EVENTS = 8;
 const DAY_MS = 86_400_000;
@@ -21,8 +22,7 @@ const ROLE_LABELS: Partial<Record<MemberRole, string>> = {
 
 /** Servers chain the causes of an event with colons. From the second one on they go into parentheses. */
 function textOf({ kind, text }: EnsembleEvent): string {
-  // The colons of a role's event introduce the votes.
-  if (kind === "role") return visible(text);
+  if (kind === "role") return visible(splitVotes(text).text);
   return visible(text)
     .replace(/\.$/, "")
     .replace(/^(.+?: .+?): (.+)$/, "$1 ($2)");
@@ -74,11 +74,43 @@ export function Timeline({ overview }: { overview: Overview }) {
             </span>
             <strong>{event.member}</strong>
             <Badge tone={toneOf(event)}>{event.kind.replaceAll("_", " ")}</Badge>
-            <p>{textOf(event)}</p>
+            <div>
+              <p>{textOf(event)}</p>
+              {event.kind === "role" && <Votes event={event} />}
+            </div>
           </li>
         ))}
       </ol>
     </Card>
+  );
+}
+
+/** The votes that a server saw in an election. */
+function Votes({ event }: { event: EnsembleEvent }) {
+  const { voters } = splitVotes(event.text);
+  if (voters.length === 0) return null;
+  return (
+    <table class="votes" aria-label={`Votes seen by ${event.member}`}>
+      <thead>
+        <tr>
+          {["Server", "Vote", "Epoch", "Last zxid"].map((column) => (
+            <th key={column} scope="col">
+              {column}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {voters.map(({ server, votes, epoch, zxid }) => (
+          <tr key={server}>
+            <th scope="row">{server}</th>
+            <td>{visible(votes)}</td>
+            <td>{epoch ?? DASH}</td>
+            <td class="id">{zxid ?? DASH}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
   );
 }
 

@@ -9,10 +9,14 @@ export function problemRate(perSecond: number): string {
   return perSecond < 10 ? String(Math.round(perSecond * 100) / 100) : count(Math.round(perSecond));
 }
 
+/** Clients that compete for a lock or a scheduled run get these errors when all is well. */
+const isConflict = ({ code }: { code: string }): boolean => code === "BADVERSION" || code === "NODEEXISTS";
+const CONFLICTS = "BADVERSION and NODEEXISTS are normal where clients compete, as for a job or a lock.";
+
 /** The limited clients and the failing requests. A list that is empty is left out. */
 export function Problems({ problems }: { problems: TrafficProblems }) {
   const client = ({ address, identity }: ClientLabel) => <Text>{`${address} ${identity}`}</Text>;
-  const code = (row: { code: string }) => <Badge tone="bad">{row.code}</Badge>;
+  const code = (row: { code: string }) => <Badge tone={isConflict(row) ? "plain" : "bad"}>{row.code}</Badge>;
   const codes = problems.errors.map((row) => `${row.code} ${problemRate(row.requests)}/s`).join(", ");
   return (
     <>
@@ -26,6 +30,7 @@ export function Problems({ problems }: { problems: TrafficProblems }) {
       <Rates
         title="Failing paths"
         note={codes}
+        foot={problems.error_paths.some(isConflict) && CONFLICTS}
         columns={["Path", "Error"]}
         rows={problems.error_paths}
         cells={(row) => [<Path key="path" path={row.path} />, code(row)]}
@@ -43,6 +48,7 @@ export function Problems({ problems }: { problems: TrafficProblems }) {
 function Rates<Row extends TrafficUsage>(props: {
   title: string;
   note?: string;
+  foot?: string | false;
   columns: readonly string[];
   rows: readonly Row[];
   cells(row: Row): ComponentChildren[];
@@ -65,6 +71,7 @@ function Rates<Row extends TrafficUsage>(props: {
           ))}
         </Table>
       </div>
+      {props.foot && <p class="card-foot">{props.foot}</p>}
     </Card>
   );
 }

@@ -13,6 +13,11 @@ export interface Polled<T> {
 export const ONCE = Number.POSITIVE_INFINITY;
 const RETRY_MS = 3000;
 
+/** The pause after a reading of `cost` znodes, so that one table asks for at most 1,000 znodes a second. */
+export function pauseAfter(cost: number | undefined, leastMs: number): number {
+  return Math.max(leastMs, cost ?? 0);
+}
+
 const revision = signal(0);
 const isHidden = signal(document.hidden);
 document.addEventListener("visibilitychange", () => (isHidden.value = document.hidden));
@@ -23,12 +28,12 @@ export function reloadAll(): void {
 }
 
 /**
- * Loads a value now, whenever one of `inputs` changes, and `intervalMs` after each response. A hidden tab loads
+ * Loads a value now, whenever one of `inputs` changes, and `interval` ms after each response. A hidden tab loads
  * nothing, so that a forgotten tab puts no load on the servers.
  */
 export function usePoll<T>(
   load: (previous: T | undefined) => Promise<T>,
-  intervalMs: number,
+  interval: number | ((value: T | undefined) => number),
   inputs: readonly unknown[] = [],
 ): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>({});
@@ -47,6 +52,7 @@ export function usePoll<T>(
       if (isStopped) return;
       latest.current.value = result.value;
       setPolled(result);
+      const intervalMs = typeof interval === "number" ? interval : interval(result.value);
       const delayMs = result.failure ? Math.min(intervalMs * 2, RETRY_MS) : intervalMs;
       if (delayMs !== ONCE) timer = setTimeout(run, delayMs);
     };

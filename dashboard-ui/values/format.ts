@@ -1,3 +1,5 @@
+import { ageText } from "../../src/base/age-text.ts";
+
 /** Numbers and times for people. Each function writes a dash for a value that is not known. */
 type Known = number | null | undefined;
 
@@ -32,13 +34,7 @@ export function millis(ms: Known): string {
 
 /** `42 s`, `5 min`, `3 h` or `12 days`. */
 export function duration(ms: Known): string {
-  if (ms == null) return DASH;
-  const seconds = Math.max(0, Math.floor(ms / 1000));
-  if (seconds < 120) return `${seconds} s`;
-  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
-  return seconds < 172_800
-    ? `${Math.floor(seconds / 3600)} h`
-    : `${count(Math.floor(seconds / 86_400))} days`;
+  return ms == null ? DASH : ageText(ms);
 }
 
 /** `14:03:59`, in the browser's time zone. */

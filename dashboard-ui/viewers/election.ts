@@ -5,6 +5,7 @@ import { first, type ZnodeViewer } from "./viewer.ts";
 /** Curator's LeaderLatch, Apache's election recipe and Solr's elections. The lowest sequence number leads. */
 export const election: ZnodeViewer = {
   title: "Election",
+  empty: "No candidates",
   matches: ({ children }) => first(children).some((name) => contenderOf(name)?.kind === "candidate"),
   async load({ path, children }, reader) {
     const queue = children.flatMap((name) => contenderOf(name) ?? []).sort((a, b) => a.sequence - b.sequence);

@@ -26,6 +26,7 @@ export const hbase: ZnodeViewer = {
       columns: ["Role", "Server", "Client", "Joined"],
       total: masters + backups.length + regionServers.length,
       rows: znodes.map(rowOf),
+      empty: "No servers",
     };
   },
 };

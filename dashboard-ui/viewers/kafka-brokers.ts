@@ -22,6 +22,7 @@ export const kafkaBrokers: ZnodeViewer = {
       summary: `${plural(ids.length, "broker")}${controller ? "" : ", no controller"}`,
       columns: ["Id", "Role", "Endpoints", "Rack", "Client"],
       total: ids.length,
+      empty: (await reader.read(root || "/", ["controller_epoch"])).length > 0 ? "No brokers" : undefined,
       rows: (await reader.read(`${root}/brokers/ids`, first(ids))).map(({ name, path, json, stat }) => [
         { text: name, path },
         String(controller?.json.brokerid) === name

@@ -5,6 +5,7 @@ import { first, type ZnodeViewer } from "./viewer.ts";
 /** Locks and read-write locks of Curator, kazoo, Apache's recipes and ours. */
 export const lock: ZnodeViewer = {
   title: "Lock",
+  empty: "No holder",
   matches: ({ children }) =>
     first(children).some((name) => (contenderOf(name)?.kind ?? "candidate") !== "candidate"),
   async load({ path, children }, reader) {

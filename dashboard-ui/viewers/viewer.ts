@@ -26,13 +26,17 @@ export interface Reader {
   children(path: string): Promise<readonly string[]>;
 }
 
-/** Text, a link to a znode, an age, a link to a session, or a coloured label. Cells are always shown as text. */
+/**
+ * Text, a link to a znode, a formatted number, an age, a link to a session, or a coloured label. Cells are always shown
+ * as text, and sorted by their `order` if they have one.
+ */
 export type Cell =
   | string
-  | { readonly text: string; readonly path: string }
+  | { readonly text: string; readonly path: string; readonly page?: "applications" }
+  | { readonly text: string; readonly order: number }
   | { readonly since: number }
   | { readonly session: string | null }
-  | { readonly text: string; readonly tone: "good" | "warn" | "bad" | "plain" };
+  | { readonly text: string; readonly tone: "good" | "warn" | "bad" | "plain"; readonly order?: number };
 
 /** What a viewer shows. */
 export interface ViewerTable {
@@ -41,32 +45,29 @@ export interface ViewerTable {
   readonly rows: readonly (readonly Cell[])[];
   /** How many rows there would be without {@link ROWS_MAX}. */
   readonly total: number;
+  /** What the table says if it has no rows, although the znodes have been recognised. */
+  readonly empty?: string | undefined;
 }
 
 /** A read-only view of znodes whose layout is known. To add one, write a file like lock.ts and list it in index.ts. */
 export interface ZnodeViewer {
   readonly title: string;
+  /** What its table says after the last row has gone. */
+  readonly empty?: string;
   /** Decides from names alone whether the viewer may apply. */
   matches(place: ViewedZnode): boolean;
   /** The time between two loads, if that is not 4 s. */
   readonly intervalMs?: number;
-  /** Runs again every few seconds. A table without rows is not shown. */
+  /** Runs again every few seconds. A table is shown once it has had rows. */
   load(place: ViewedZnode, reader: Reader): Promise<ViewerTable>;
 }
 
 /** The most rows for which a viewer should read znodes. */
-export const ROWS_MAX = 50;
+export const ROWS_MAX = 1_000;
 
 /** The items that fit into a table. */
 export function first<T>(items: readonly T[]): T[] {
   return items.slice(0, ROWS_MAX);
-}
-
-const PREVIEW_LENGTH_MAX = 40;
-
-/** The start of a znode's text, for a cell. */
-export function previewOf(text: string): string {
-  return text.length > PREVIEW_LENGTH_MAX ? `${text.slice(0, PREVIEW_LENGTH_MAX)}…` : text;
 }
 
 /** The session that a cell links to, if any. */

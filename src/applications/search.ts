@@ -8,7 +8,7 @@ import type { Recognised, Recogniser } from "./recogniser.ts";
 import { scheduledJob } from "./scheduled-jobs.ts";
 import { curatorService, dubboService, hasServiceBeside, isVacant, vacantService } from "./services.ts";
 import { type Place, Source, type Znode } from "./source.ts";
-import type { Application, ApplicationDetail, Coverage, SearchStep } from "./types.ts";
+import type { Application, ApplicationDetail, ApplicationsAt, SearchStep } from "./types.ts";
 
 export interface SearchOptions {
   /** How many znodes to examine, besides those of the applications. */
@@ -70,13 +70,6 @@ export async function* searchApplications(
   yield { applications: search.take(), coverage: search.source.coverage };
 }
 
-/** The applications at one znode with the rows of their tables, and those at its children without. */
-export interface ApplicationsAt {
-  readonly details: readonly ApplicationDetail[];
-  readonly below: readonly Application[];
-  readonly coverage: Coverage;
-}
-
 /** @throws ActionError NONODE if `path` does not exist */
 export async function readApplicationsAt(
   client: Client,
@@ -122,7 +115,9 @@ class Search {
     if (znode === undefined && this.source.hasGaps) return;
     if (znode === undefined) throw new ActionError(`${root} does not exist.`, "NONODE");
     await this.#visit(visitOf(znode, undefined));
-    if (!isVacant(znode) || this.source.hasGaps) return;
+    if (!isVacant(znode) || this.source.hasGaps || this.#addIfService(znode, false)) return;
+    // The siblings are read only if they would decide.
+    if (vacantService(this.source, znode, { isDeclared: false, hasService: true }) === undefined) return;
     // What is denied outside the root does not make this search incomplete.
     const hasService = await hasServiceBeside(Source.of(this.#client, this.#options.signal), znode);
     this.#addIfService(znode, hasService);

@@ -10,7 +10,7 @@ import { APPLICATION_LIMITS } from "./limits.ts";
 import type { Coverage, Omitted } from "./types.ts";
 
 /** A znode without its data. */
-export interface Znode extends ScannedStat {
+export interface Znode extends Omit<ScannedStat, "pzxid" | "mtime"> {
   readonly path: string;
   readonly name: string;
   readonly bytes: number;
@@ -101,13 +101,7 @@ export class Source {
     const stat = await client.exists(path, { signal }).catch(absence);
     if (stat === "NOAUTH") return this.#noteDenied(path);
     if (stat === null || stat === "NONODE") return undefined;
-    return {
-      ...scannedStat(stat),
-      path,
-      name: nameOf(path),
-      bytes: stat.dataLength,
-      children: stat.numChildren,
-    };
+    return znodeOf(path, nameOf(path), stat.dataLength, stat.numChildren, scannedStat(stat));
   }
 
   /** Yields at least one page. */
@@ -118,14 +112,8 @@ export class Source {
       reading.cost += 1 + page.entries.length;
       reading.unnamed += page.denied.count - page.denied.paths.length;
       for (const path of page.denied.paths) this.#noteDenied(path);
-      const children = page.entries.map(
-        ({ name, bytes, children, stat }): Znode => ({
-          ...stat!,
-          path: childOf(znode.path, name),
-          name,
-          bytes,
-          children,
-        }),
+      const children = page.entries.map(({ name, bytes, children, stat }) =>
+        znodeOf(childOf(znode.path, name), name, bytes, children, stat!),
       );
       // A server that is still sorting a wide znode sends empty pages.
       if (!isLast && children.length + page.denied.count === 0) continue;
@@ -217,6 +205,12 @@ export class Source {
     this.hasGaps = true;
     this.#reading.denied.add(path);
   }
+}
+
+/** It names each field, because spreading the Stat is many times slower, and a search makes one for every znode. */
+function znodeOf(path: string, name: string, bytes: number, children: number, stat: ScannedStat): Znode {
+  const { kind, owner, czxid, mzxid, ctime, version, cversion, aversion } = stat;
+  return { path, name, bytes, children, kind, owner, czxid, mzxid, ctime, version, cversion, aversion };
 }
 
 /** The first of these znodes whose data fits into a table, without the large ones. */

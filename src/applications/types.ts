@@ -149,6 +149,13 @@ export interface ApplicationDetail extends Rows {
   readonly application: Application;
 }
 
+/** The applications at one znode with the rows of their tables, and those at its children without. */
+export interface ApplicationsAt {
+  readonly details: readonly ApplicationDetail[];
+  readonly below: readonly Application[];
+  readonly coverage: Coverage;
+}
+
 export interface DeadLetterRow {
   readonly id: string;
   readonly path: string;

@@ -36,7 +36,9 @@ export function problemsFirst(applications: readonly Application[]): Application
 /** Its problems and warnings. */
 export function findingsOf({ problems, warnings, isComplete }: Application): string[] {
   const gaps = isComplete ? [] : ["Some of its znodes could not be read"];
-  return [...problems.map(({ message }) => message), ...gaps, ...warnings];
+  return [...problems.map(({ message }) => message), ...gaps, ...warnings].map(
+    (text) => text.charAt(0).toUpperCase() + text.slice(1),
+  );
 }
 
 /** Its numbers and ages. */
@@ -72,7 +74,9 @@ export function verdictOf(applications: readonly Application[], { isComplete }: 
   const all = amount(applications.length, "application");
   if (broken > 0) return `${numbers.format(broken)} of ${all} ${broken === 1 ? "has" : "have"} problems`;
   if (!isComplete) return `The search is incomplete, and has found ${all}`;
-  return applications.length === 0 ? "No applications were found" : `No problems in ${all}`;
+  if (applications.length === 0) return "No applications were found";
+  const warned = applications.filter(({ warnings }) => warnings.length > 0).length;
+  return `No problems in ${all}${warned > 0 ? `, but warnings in ${numbers.format(warned)}` : ""}`;
 }
 
 /** A sentence for each reason why a search is incomplete. */

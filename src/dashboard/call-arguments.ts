@@ -1,3 +1,4 @@
+import { DEAD_LETTER_ORDERS } from "../applications/types.ts";
 import {
   integer,
   listOf,
@@ -67,6 +68,17 @@ export const ARGUMENTS = {
     comment: string.default(""),
   }),
   addresses: strictOptions({ ids: shortListOf(string, "session ids").required() }),
+  deadLetters: strictOptions({
+    path,
+    page: integer({ from: 1 }).default(1),
+    order: oneOf(...DEAD_LETTER_ORDERS).default("failed"),
+    direction: oneOf("ascending", "descending").default("descending"),
+  }),
+  repair: strictOptions({
+    path,
+    action: oneOf("retry", "discard").required(),
+    ids: shortListOf(string, "ids").required(),
+  }),
   changes: strictOptions({
     after: integer({ from: 0 }),
     path: znodePath,

@@ -5,6 +5,13 @@ import { measureUsage } from "../actions/usage.ts";
 import { wallMs } from "../base/real-time.ts";
 import { MENAGERIE_VERSION } from "../base/version.ts";
 import type { Client } from "../client/index.ts";
+import {
+  readApplicationsAt,
+  readDeadLetterIds,
+  readDeadLetters,
+  repairDeadLetters,
+  searchOfPage,
+} from "./application-calls.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
 import { CallRejectedError } from "./failure.ts";
 import { LIMITS } from "./limits.ts";
@@ -38,6 +45,9 @@ export const OPEN_CALLS: ReadonlySet<string> = new Set<keyof Responses | keyof P
   "watchers",
   "traffic",
   "rules",
+  "applications",
+  "applicationsAt",
+  "deadLetters",
   "changes",
   "stats",
   "read",
@@ -101,6 +111,10 @@ export const CALLS: { readonly [Name in keyof Responses]: (call: PageCall) => Pr
     await removeRules(await client(), [validate(ARGUMENTS.rule).id]);
     return null;
   },
+  applicationsAt: readApplicationsAt,
+  deadLetters: readDeadLetters,
+  deadLetterIds: readDeadLetterIds,
+  repair: repairDeadLetters,
   async changes({ site, validate, client }) {
     const { after, path, values } = validate(ARGUMENTS.changes);
     const { changes, cursor, hasGap } = await site.changes(await client(), after, values === "include");
@@ -195,6 +209,7 @@ export const STREAMS: {
   readonly [Name in keyof Pieces]: (call: PageCall, client: Client) => AsyncIterable<Pieces[Name]>;
 } = {
   children: ({ validate }, client) => readChildren(client, validate(ARGUMENTS.path).path),
+  applications: searchOfPage,
   search({ validate, limitWalks }, client) {
     const { text, scope } = validate(ARGUMENTS.search);
     return limitWalks(search(client, text, scope));

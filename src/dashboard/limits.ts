@@ -11,6 +11,8 @@ export const LIMITS = {
   signInFailuresMax: 10,
   /** Searches, exports and deletions at the same time. */
   walksMax: 4,
+  /** Readings of applications at the same time. Open pages start them, so they must not use up the walks. */
+  readingsMax: 16,
   /** A search text or session filter. It is compared with every znode or session, so its length multiplies the work. */
   searchCharsMax: 250,
   childrenMax: 500_000,

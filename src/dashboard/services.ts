@@ -22,6 +22,8 @@ export interface Services {
   settings(): Promise<readonly MemberSettings[]>;
   /** Runs a walk through the tree, unless too many are running. */
   limitWalks<T>(walk: AsyncIterable<T>): AsyncIterable<T>;
+  /** The same for a reading of applications. */
+  limitReadings<T>(reading: AsyncIterable<T>): AsyncIterable<T>;
 }
 
 /** One call of a page. */
@@ -43,7 +45,6 @@ export function createServices(site: DashboardSite): Services {
     members: () => site.members(),
     samplingLog: site.isEmbedded ? undefined : site.log,
   });
-  let walks = 0;
   return {
     site,
     visitors,
@@ -53,18 +54,24 @@ export function createServices(site: DashboardSite): Services {
     settings: shared(2000, async () =>
       withRemarks(await Promise.all((await ensemble.monitors()).map(readSettings))),
     ),
-    async *limitWalks(walk) {
-      if (walks >= LIMITS.walksMax)
-        throw new CallRejectedError(
-          "BUSY",
-          `${walks} searches, exports or deletions are running, which is the limit. Try again later.`,
-        );
-      walks++;
-      try {
-        yield* walk;
-      } finally {
-        walks--;
-      }
-    },
+    limitWalks: limiter(LIMITS.walksMax, "searches, exports or deletions"),
+    limitReadings: limiter(LIMITS.readingsMax, "readings of applications"),
+  };
+}
+
+function limiter(max: number, what: string): Services["limitWalks"] {
+  let running = 0;
+  return async function* (walk) {
+    if (running >= max)
+      throw new CallRejectedError(
+        "BUSY",
+        `${running} ${what} are running, which is the limit. Try again later.`,
+      );
+    running++;
+    try {
+      yield* walk;
+    } finally {
+      running--;
+    }
   };
 }

@@ -1,4 +1,4 @@
-import { useSignal, useSignalEffect } from "@preact/signals";
+import { signal, useSignal, useSignalEffect } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { Filter } from "../../components/controls.tsx";
 import { Page } from "../../components/layout.tsx";
@@ -8,6 +8,9 @@ import { SearchResults } from "./search-results.tsx";
 import { TreeModel } from "./tree-model.ts";
 import { TreeView } from "./tree-view.tsx";
 import { HistoricalView, ZnodeView } from "./znode-view.tsx";
+
+/** Gives the selected znode the whole width. */
+const isTreeHidden = signal(false);
 
 /** The tree or the results of a search, beside the selected znode. */
 export function TreePage() {
@@ -32,8 +35,16 @@ export function TreePage() {
     }
   };
   return (
-    <Page title="Tree" note="Browse and edit znodes, and restore earlier versions">
-      <div class="browser">
+    <Page
+      title="Tree"
+      note="Browse and edit znodes, and restore earlier versions"
+      actions={
+        <button type="button" class="tree-toggle" onClick={() => (isTreeHidden.value = !isTreeHidden.value)}>
+          {isTreeHidden.value ? "Show tree" : "Hide tree"}
+        </button>
+      }
+    >
+      <div class={isTreeHidden.value ? "browser without-tree" : "browser"}>
         <div class="card navigator">
           <form onSubmit={submit}>
             <Filter label="Search, or enter a path" text={typed} />

@@ -1,4 +1,4 @@
-import type { Znode } from "../../../src/dashboard/shared/api.ts";
+import { PATHS_MAX, type Znode } from "../../../src/dashboard/shared/api.ts";
 import { call, childrenOf, failureOf } from "../../state/api.ts";
 import { fromBase64 } from "../../values/bytes.ts";
 import { decompress } from "../../values/decompress.ts";
@@ -10,7 +10,7 @@ import type { Reader, ViewerZnode } from "../../viewers/viewer.ts";
 export const viewerReader: Reader = {
   async read(parent, names) {
     const paths = names.map((name) => childOf(parent, name));
-    const znodes = await call("read", { paths });
+    const znodes = await readAll(paths);
     return Promise.all(
       znodes.flatMap((znode, index) => (znode ? decoded(paths[index]!, names[index]!, znode) : [])),
     );
@@ -21,6 +21,20 @@ export const viewerReader: Reader = {
       throw error;
     }),
 };
+
+/** A call has limits for the number of paths and for their data. */
+async function readAll(paths: readonly string[], size = PATHS_MAX): Promise<(Znode | null)[]> {
+  const znodes: (Znode | null)[] = [];
+  for (let at = 0; at < paths.length; at += size) {
+    const batch = paths.slice(at, at + size);
+    const inParts = (error: unknown) =>
+      size === PATHS_MAX && failureOf(error).code === "TOOLARGE"
+        ? readAll(batch, size / 4)
+        : Promise.reject(error);
+    znodes.push(...(await call("read", { paths: batch }).catch(inParts)));
+  }
+  return znodes;
+}
 
 async function decoded(path: string, name: string, { stat, data }: Znode): Promise<ViewerZnode> {
   const stored = fromBase64(data);

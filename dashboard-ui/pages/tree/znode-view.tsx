@@ -10,6 +10,7 @@ import { hrefAt, hrefOf, openZnode } from "../../state/route.ts";
 import { usePoll } from "../../state/use-poll.ts";
 import { mayWrite } from "../../state/visitor.ts";
 import { ancestorsOf, nameOf } from "../../values/paths.ts";
+import { ApplicationCards } from "../applications/application-cards.tsx";
 import {
   closeDialog,
   type DialogRequest,
@@ -101,6 +102,7 @@ export function ZnodeView({ path, listing }: { path: string; listing: Listing | 
         {(znode) => (
           <>
             {listing?.failure && !polled.failure && <Notice tone="warn">{listing.failure.message}</Notice>}
+            <ApplicationCards path={path} names={listing?.names} showsChildren />
             <ViewerCards path={path} names={listing?.names} />
             <DataCard path={path} data={znode.data} action={opener("Edit", "edit", isWritable.value)} />
             {znode.stat.numChildren > 0 && <ChildrenCard path={path} stat={znode.stat} />}

@@ -8,6 +8,7 @@ import type { Existing, RejectedWrite } from "../../actions/import/import-target
 import type { UsageReport } from "../../actions/usage-report.ts";
 import type { WalkStep } from "../../actions/walk/walk-step.ts";
 import type { ValuePreview } from "../../admin/value-preview.ts";
+import type { ApplicationsAt, DeadLetterPage, RepairCounts, SearchStep } from "../../applications/types.ts";
 import type {
   EnsembleTraffic,
   MemberSamples,
@@ -25,6 +26,9 @@ export const TOKEN_HEADER = "x-menagerie-dashboard";
 
 /** The most paths or znodes in one call. */
 export const PATHS_MAX = 200;
+
+/** The rows on one page of an application's table. */
+export const TABLE_PAGE_SIZE = 50;
 
 /** A position of the history slider: a txn, and how many changes it made in the subtree. */
 export interface Stop {
@@ -155,6 +159,12 @@ export interface Responses {
   /** The id of the rule that has replaced it. */
   enforceRule: string;
   removeRule: null;
+  applicationsAt: ApplicationsAt;
+  deadLetters: DeadLetterPage;
+  /** Oldest first. */
+  deadLetterIds: readonly string[];
+  /** The counts come with a failure too, because some dead letters may have been handled before it. */
+  repair: RepairCounts & { readonly failure?: Failure };
   changes: Changes;
   stats: readonly StatResult[];
   read: readonly (Znode | null)[];
@@ -180,6 +190,7 @@ export interface Pieces {
   /** The znodes counted so far, and at last the report. */
   usage: number | UsageReport;
   search: WalkStep<string>;
+  applications: SearchStep;
   export: WalkStep<ExportedZnode>;
   delete: number;
   /** `scanned` counts all names of this call so far. The last piece's cursor leads to the next range. */

@@ -1,5 +1,7 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { addDeadLetters, BROKEN_SHOP, startBrokenShop } from "../../support/applications.ts";
+import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { launchChromium, Tab } from "../../support/dashboard/browser.ts";
 import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
 import { ALICE, createSampleTree, type SampleClients } from "../../support/dashboard/sample-tree.ts";
@@ -51,6 +53,29 @@ test.each(["AdminServers", "four-letter words"])("each page works through %s", a
   await tab.go("metrics");
   await tab.see(/\d MiB/, "Heap");
   expect([...(await tab.violations()), ...tab.problems]).toEqual([]);
+});
+
+test("finds broken applications, and lists and retries dead letters", async () => {
+  const zk = await fixture.client();
+  await startBrokenShop(zk, "/store");
+  await addDeadLetters(zk, "/store/orders", 1, "the newest failure");
+  const { address } = await fixture.ensemble.leader();
+  const lines = async (): Promise<string[]> =>
+    JSON.parse((await runMenagerie(["apps", "/store", "--json", "--server", address])).out).applications.map(
+      ({ state, kind, path }: Record<string, string>) => `${state} ${kind} ${path!.slice("/store".length)}`,
+    );
+  await expect.poll(lines, { timeout: 30_000 }).toEqual(BROKEN_SHOP);
+  await using tab = await Tab.open(browser, await fixture.standalone());
+  await tab.go("applications/store/orders", "410 Gone");
+  expect(await tab.card("Dead letters").locator("tbody tr").first().innerText()).toContain(
+    "the newest failure",
+  );
+  await tab.signIn(ALICE);
+  await tab.press("Retry all");
+  await tab.answer("Retry");
+  await tab.see("0 taken, 4 waiting", "Queue");
+  expect(tab.problems).toEqual([]);
+  await zk.close();
 });
 
 test("an operator edits, sets a quota, and sees the loss of the leader and then of the quorum", async () => {

@@ -153,5 +153,6 @@ test("the timeline says why the new leader won", async () => {
   const leader = await fixture.ensemble.leaderOtherThan(sid);
   await tab.go("overview", "One more failure");
   await tab.see(`Server ${leader.sid} won because`, "Timeline");
+  await tab.card("Timeline").locator(".votes").getByText(`for ${leader.sid}`).first().waitFor();
   await checkPage("overview");
 });

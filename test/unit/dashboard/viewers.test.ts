@@ -1,8 +1,6 @@
 import { expect, test } from "vitest";
 import { clickHouseReplicas } from "../../../dashboard-ui/viewers/clickhouse-replicas.ts";
-import { curatorServices } from "../../../dashboard-ui/viewers/curator-services.ts";
 import { kafkaTopics } from "../../../dashboard-ui/viewers/kafka-topics.ts";
-import { deadLetters, queue } from "../../../dashboard-ui/viewers/queue.ts";
 import { solrCollections } from "../../../dashboard-ui/viewers/solr-collections.ts";
 import type { Reader, ViewerZnode, ZnodeViewer } from "../../../dashboard-ui/viewers/viewer.ts";
 import type { ZnodeStat } from "../../../src/dashboard/shared/api.ts";
@@ -104,36 +102,4 @@ test("Solr: the per-replica state with the highest version counts", async () => 
 test("Solr: a shard that has been split is marked", async () => {
   const rows = await rowsOf(solrCollections, "/collections", solrTree("inactive"));
   expect(rows).toEqual(["c shard1 (inactive) 1 of 1 active"]);
-});
-
-test.each([
-  ["UP", "Enabled"],
-  ["up", "Enabled"],
-  ["", "Enabled"],
-  ["OUT_OF_SERVICE", "Disabled"],
-  ["DOWN", "Disabled"],
-])("Spring Cloud: the status %s is shown as %s", async (status, shown) => {
-  const payload = { metadata: { instance_status: status } };
-  const [row] = await rowsOf(curatorServices, "/services/web", {
-    "/services/web/1": { address: "web", port: 80, serviceType: "DYNAMIC", registrationTimeUTC: 1, payload },
-  });
-  expect(row).toContain(`web:80 ${shown}`);
-});
-
-test("a worker queue shows taken, waiting and delayed jobs, and its dead letters", async () => {
-  const tree = {
-    "/q/entries/entry-100-0000000001": "first",
-    "/q/entries/entry-100-0000000002": "second",
-    "/q/taken/entry-100-0000000002": "",
-    "/q/delayed/entries/entry-001-9999999999999-0000000000": "later",
-    "/q/dead/entry-100-0000000000-1f": "bad",
-    "/q/dead/entry-100-0000000000-1f/failure": { attempts: 3, error: "out of stock" },
-  };
-  expect(await rowsOf(queue, "/q", tree)).toEqual([
-    "Taken second",
-    "Waiting first",
-    expect.stringMatching(/^Due .* later$/),
-  ]);
-  for (const path of ["/q", "/q/dead"])
-    expect(await rowsOf(deadLetters, path, tree)).toEqual(["entry-100-0000000000-1f bad out of stock 3"]);
 });

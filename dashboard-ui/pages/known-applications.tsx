@@ -16,12 +16,12 @@ async function load() {
   return findApplications(isListable ? await childrenOf("/") : ["kafka", "solr", "hbase"], stats);
 }
 
-/** The applications that the tree shows, with links to their views. */
-export function Applications() {
+/** Kafka, Solr and the other well-known programs that the tree shows, with links to their views. */
+export function KnownApplications() {
   const { value: applications = [] } = usePoll(load, POLL_MS);
   if (applications.length === 0) return null;
   return (
-    <section class="applications" aria-label="Applications">
+    <section class="applications" aria-label="Other programs">
       {applications.map(({ name, root, summary, views }) => (
         <div key={`${name} ${root}`} class="card">
           <h2>

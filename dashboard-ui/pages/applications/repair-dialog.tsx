@@ -1,0 +1,85 @@
+import { signal, useSignal } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
+import type { DeadLetterRow } from "../../../src/applications/types.ts";
+import { repairText } from "../../../src/applications/wording.ts";
+import { PATHS_MAX } from "../../../src/dashboard/shared/api.ts";
+import { Dialog } from "../../components/dialog.tsx";
+import { Text } from "../../components/links.tsx";
+import { Loading, Notice } from "../../components/states.tsx";
+import { CallError, call, failureOf } from "../../state/api.ts";
+import { isSigningIn, mayWrite } from "../../state/visitor.ts";
+import { count, plural } from "../../values/format.ts";
+
+export interface RepairRequest {
+  readonly queue: string;
+  readonly action: "retry" | "discard";
+  /** Undefined for all. */
+  readonly letter: DeadLetterRow | undefined;
+}
+
+/** The repair to confirm. It is kept outside the page, which is remounted after a sign-in. */
+export const repairing = signal<RepairRequest | undefined>(undefined);
+const close = (): void => void (repairing.value = undefined);
+addEventListener("hashchange", close);
+
+/** Opens the dialog. A visitor who may not write yet is asked to sign in first. */
+export function requestRepair(request: RepairRequest): void {
+  repairing.value = request;
+  if (!mayWrite.value) isSigningIn.value = true;
+}
+
+/** Confirms a retry or a discard. "All" means the dead letters that it has counted, so their ids are read only once. */
+export function RepairDialog({ request, onDone }: { request: RepairRequest; onDone(text: string): void }) {
+  const { queue: path, action, letter } = request;
+  const ids = useSignal<readonly string[] | undefined>(letter && [letter.id]);
+  const problem = useSignal("");
+  const handled = useSignal(0);
+  const counts = useRef({ done: 0, missing: 0 }).current;
+  useEffect(() => {
+    if (letter !== undefined) return;
+    call("deadLetterIds", { path }).then(
+      (listed) => (ids.value = listed),
+      (error) => (problem.value = failureOf(error).message),
+    );
+  }, []);
+  const repair = async (closed: AbortSignal) => {
+    while (handled.value < ids.value!.length && !closed.aborted) {
+      const batch = ids.value!.slice(handled.value, handled.value + PATHS_MAX);
+      const { done, missing, failure } = await call("repair", { path, action, ids: batch });
+      counts.done += done;
+      if (failure)
+        throw new CallError({ ...failure, message: `${failure.message} ${repairText(action, counts)}` });
+      counts.missing += missing;
+      handled.value += batch.length;
+    }
+    onDone(repairText(action, counts));
+    return "close" as const;
+  };
+  const verb = action === "retry" ? "Retry" : "Discard";
+  const what = ids.value === undefined ? "dead letters" : plural(ids.value.length, "dead letter");
+  return (
+    <Dialog
+      title={`${verb} ${what}?`}
+      path={path}
+      action={verb}
+      isDangerous={action === "discard"}
+      isDisabled={!ids.value?.length}
+      onSubmit={repair}
+      onClose={close}
+    >
+      {problem.value ? <Notice tone="bad">{problem.value}</Notice> : ids.value === undefined && <Loading />}
+      {letter && (
+        <p class="path">
+          <Text>{letter.data ?? letter.id}</Text>
+        </p>
+      )}
+      <p>
+        {action === "retry"
+          ? "Each goes back into the queue as a new job. It will fail again unless the cause has been fixed."
+          : "Each is deleted with its data, and its job will never run."}
+        {letter === undefined && " Dead letters that arrive from now on are not affected."}
+      </p>
+      {handled.value > 0 && <p class="hint">{count(handled.value)} done so far</p>}
+    </Dialog>
+  );
+}

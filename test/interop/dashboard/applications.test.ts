@@ -1,0 +1,131 @@
+// SCREENSHOTS names a folder that receives a picture of each page, and SCREENSHOTS_INVERTED swaps their themes.
+import { once } from "node:events";
+import type { Browser } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type Client, parseAcl } from "../../../src/client/index.ts";
+import { PartitionWorker } from "../../../src/recipes/index.ts";
+import { addDeadLetters, failJobs, QUIET, startBrokenShop } from "../../support/applications.ts";
+import { launchChromium, NARROW, Tab, TIMEOUT_MS, WIDE } from "../../support/dashboard/browser.ts";
+import { DashboardFixture } from "../../support/dashboard/dashboard-fixture.ts";
+
+const URL_ERROR = `<img src=x> POST https://hooks.example.com/${"a1b2c3".repeat(30)} failed`;
+let fixture: DashboardFixture;
+let zk: Client;
+let browser: Browser;
+let tab: Tab;
+
+beforeAll(async () => {
+  fixture = await DashboardFixture.start("menagerie");
+  zk = await fixture.client({ name: "shop-1" });
+  await startBrokenShop(zk, "/shop");
+  await addDeadLetters(zk, "/shop/orders", 50);
+  await addDeadLetters(zk, "/shop/orders", 1, URL_ERROR);
+  await failJobs(zk, "/shop/hooks", ["<b>paid</b>"], "503", { backoff: { initialMs: 600_000 } });
+  browser = await launchChromium();
+  tab = await Tab.open(browser, fixture.urlOf(1));
+}, 240_000);
+
+afterAll(async () => {
+  await browser?.close();
+  await fixture?.[Symbol.asyncDispose]();
+});
+
+async function checkPage(name: string): Promise<void> {
+  for (const [size, colorScheme] of [
+    [NARROW, process.env.SCREENSHOTS_INVERTED ? "light" : "dark"],
+    [WIDE, process.env.SCREENSHOTS_INVERTED ? "dark" : "light"],
+  ] as const) {
+    await tab.page.setViewportSize(size);
+    await tab.page.emulateMedia({ colorScheme });
+    const { SCREENSHOTS } = process.env;
+    if (SCREENSHOTS) await tab.page.screenshot({ path: `${SCREENSHOTS}/${name}-${size.width}.png` });
+    expect([...(await tab.violations()), ...tab.problems]).toEqual([]);
+    const isCut =
+      "[...document.querySelectorAll('.scroller:has(.viewer)')].some((s) => s.scrollWidth > s.clientWidth)";
+    expect(await tab.page.evaluate(isCut), "a column is out of view").toBe(false);
+  }
+}
+
+const firstRowOf = (card: string) => tab.card(card).locator("tbody tr").first().innerText();
+
+test("the first page leads to each problem, apart from the servers' health", async () => {
+  await tab.go("overview", "4 of 9 applications have problems");
+  await tab.see("Healthy", "Health");
+  for (const text of [
+    "54 dead letters",
+    "access denied",
+    "No instances",
+    "waiting for a retry",
+    /without an owner|no such table/,
+  ])
+    await tab.see(text, "Applications");
+  await checkPage("overview");
+  await tab.page.getByRole("link", { name: "See all applications" }).click();
+  await tab.see("4 of 9 applications have problems", "Search");
+  const states = await tab.card("Found").locator(".badge").allInnerTexts();
+  expect(states.join(" ")).toBe("Problem Problem Problem Problem Warning OK OK OK OK");
+  await checkPage("list");
+});
+
+test("a job that waits for a retry shows its attempt, and is not green", async () => {
+  await tab.go("applications/shop/hooks", "Attempt 1 failed, waits for a retry");
+  await tab.see("<b>paid</b>", "Queue");
+  expect(await tab.card("Queue").locator(".good").count()).toBe(0);
+});
+
+test("dead letters come newest first, and discarding all spares a later one", async () => {
+  await tab.go("tree/shop/orders", URL_ERROR);
+  expect(await firstRowOf("Dead letters")).toContain(URL_ERROR);
+  await checkPage("tree-queue");
+  await tab.go("applications/shop/orders", "Open in the tree");
+  await tab.press("Next");
+  await tab.see("51–54 of 54");
+  await tab.press("Previous");
+  await tab.see(URL_ERROR);
+  await checkPage("queue");
+  await tab
+    .card("Dead letters")
+    .getByRole("button", { name: /^Retry entry/ })
+    .first()
+    .click();
+  await tab.page
+    .getByRole("dialog")
+    .getByRole("button", { name: /without a password/i })
+    .click();
+  await tab.see("Retry 1 dead letter?");
+  await tab.answer("Retry");
+  await tab.see("Retried 1 dead letter.");
+  await tab.see("0 taken, 1 waiting", "Queue");
+  await zk.deleteAll("/shop/orders/entries");
+  await tab.press("Discard all");
+  await tab.see("Discard 53 dead letters?");
+  await checkPage("discard");
+  await addDeadLetters(zk, "/shop/orders", 1, "a later failure");
+  await tab.answer("Discard");
+  await tab.see("Discarded 53 dead letters.");
+  await tab.see("a later failure");
+  expect((await zk.children("/shop/orders/dead")).children).toHaveLength(1);
+});
+
+test("a table is sorted over all its rows, and says when the workers have gone", async () => {
+  const client = await fixture.client({ name: "shop-2" });
+  const partitions = Array.from({ length: 64 }, (_, n) => `tenant-${n}`);
+  const handler = (_: string, { signal }: { signal: AbortSignal }) => once(signal, "abort");
+  await new PartitionWorker(client, "/shop/shards", { partitions, handler, ...QUIET }).start();
+  await tab.go("applications/shop/shards", "64 partitions, 0 without an owner");
+  for (const _ of [1, 2]) await tab.press("Partition");
+  await expect.poll(() => firstRowOf("Partitions"), { timeout: TIMEOUT_MS }).toContain("tenant-63");
+  await client.close();
+  await tab.see("No workers", "Workers");
+  await checkPage("no-workers");
+});
+
+test("a registry lists its services, and a denied search is not green", async () => {
+  await tab.go("tree/shop/directory");
+  await tab.see("No instances", "Services");
+  await zk.ensurePath("/other/secret");
+  await zk.setAcl("/other/secret", parseAcl("world:anyone:a"));
+  await tab.go("applications/other", "The search is incomplete");
+  await tab.see("denied for /other/secret");
+  expect(await tab.page.locator("main .good").count()).toBe(0);
+});
