@@ -16,7 +16,7 @@ import { gatedDisk } from "../../storage/gated-disk.ts";
 import { purgeOldest } from "../../storage/retention.ts";
 import type { ServerFiles } from "../../storage/set-aside/set-aside.ts";
 import type { HostPorts } from "../host-ports.ts";
-import { repeat } from "../timers.ts";
+import { repeat, within } from "../timers.ts";
 import type { DirectoryOwner } from "./directory-owner.ts";
 import { purges } from "./purge-schedule.ts";
 
@@ -30,6 +30,8 @@ const WARNING_INTERVAL_MS = 3_600_000;
 const SNAPSHOT_TO_LOG_MAX = 10;
 /** A purge that could delete nothing is repeated after this time, or after the next snapshot. */
 const FUTILE_RETRY_MS = 60_000;
+/** Writes and installs wait no longer for a check, because the disk that it reads may hang. */
+const WAIT_MS_MAX = 30_000;
 
 /** What the keeper needs from a running server. */
 export interface SpaceUser {
@@ -59,9 +61,12 @@ export class SpaceKeeper {
   #checking: Promise<void> | undefined;
   #waiting: (() => void)[] = [];
   #isReplacing = false;
-  /** How much may be written before the next measurement, and before a disk is about to fail. */
+  #isCheckOverdue = false;
+  /** How much may be written before the next measurement. */
   #uncheckedBytes = 0;
-  #spareBytes = Number.POSITIVE_INFINITY;
+  /** How much may be written without waiting for a running check. It is one object if the disk is shared. */
+  #logSpare = { bytes: Number.POSITIVE_INFINITY };
+  #snapshotSpare = this.#logSpare;
   /** What the log has written since a snapshot last did. */
   #logBytes = 0;
   #futile: { readonly newest: string | undefined; readonly atMs: number } | undefined;
@@ -108,7 +113,7 @@ export class SpaceKeeper {
   replacing<T>(snapshotBytes: number, job: () => Promise<T>): Promise<T> {
     if (this.#measure === undefined) return job();
     const roomBytes = (this.#config.purgeRetainCount + 1) * snapshotBytes;
-    return (roomBytes > 0 ? this.makeRoom(roomBytes) : Promise.resolve())
+    return Promise.resolve(roomBytes > 0 && within(this.#ports.timer, WAIT_MS_MAX, this.makeRoom(roomBytes)))
       .then(() => {
         this.#isReplacing = true;
         this.#resumeWrites();
@@ -122,9 +127,11 @@ export class SpaceKeeper {
   #admit(bytes: number, isLog: boolean): Promise<void> | undefined {
     this.#logBytes = isLog ? this.#logBytes + bytes : 0;
     this.#uncheckedBytes -= bytes;
-    this.#spareBytes -= bytes;
+    const spare = isLog ? this.#logSpare : this.#snapshotSpare;
+    spare.bytes -= bytes;
     if (this.#uncheckedBytes < 0) void this.#check();
-    if (this.#spareBytes >= 0 || this.#checking === undefined || this.#isReplacing) return undefined;
+    const canWait = this.#checking !== undefined && !this.#isReplacing && !this.#isCheckOverdue;
+    if (spare.bytes >= 0 || !canWait) return undefined;
     return new Promise((resume) => this.#waiting.push(resume));
   }
 
@@ -134,10 +141,20 @@ export class SpaceKeeper {
 
   #check(snapshotRoomBytes = 0): Promise<void> | undefined {
     const measure = this.#measure;
-    if (measure === undefined) return undefined;
-    this.#checking ??= this.#keepRoom(measure, snapshotRoomBytes)
+    if (measure === undefined || this.#checking !== undefined) return this.#checking;
+    const cancel = this.#ports.timer.after(WAIT_MS_MAX, () => {
+      this.#isCheckOverdue = true;
+      this.#warn(
+        "delay",
+        `a check for space has taken ${WAIT_MS_MAX / 1000} s: writes no longer wait for it`,
+      );
+      this.#resumeWrites();
+    });
+    this.#checking = this.#keepRoom(measure, snapshotRoomBytes)
       .catch(({ message }: Error) => this.#warn("failure", `a purge for space failed: ${message}`))
       .finally(() => {
+        cancel();
+        this.#isCheckOverdue = false;
         this.#checking = undefined;
         this.#resumeWrites();
       });
@@ -155,7 +172,13 @@ export class SpaceKeeper {
   async #measureDisks(measure: MeasureDisk, snapshotRoomBytes: number): Promise<DataDisk[]> {
     const disks = await measureDataDisks(this.#files, measure, snapshotRoomBytes);
     this.#uncheckedBytes = Math.min(...disks.map(criticalBytes)) / CHECKS_PER_CRITICAL_REST;
-    this.#spareBytes = Math.min(...disks.map((disk) => disk.freeBytes - criticalBytes(disk)));
+    const { logDir, snapDir } = this.#files.directory;
+    const [logs, snapshots] = [logDir, snapDir].map((folder) =>
+      disks.find((each) => each.directory === folder),
+    );
+    const isShared = logs?.totalBytes === snapshots?.totalBytes;
+    this.#logSpare = { bytes: Math.min(spareBytes(logs), isShared ? spareBytes(snapshots) : Infinity) };
+    this.#snapshotSpare = isShared ? this.#logSpare : { bytes: spareBytes(snapshots) };
     return disks;
   }
 
@@ -212,7 +235,7 @@ export class SpaceKeeper {
     if (fits && this.#logBytes >= restBytes / (retained + 1)) this.#user?.startSnapshot();
   }
 
-  #warn(topic: "history" | "damage" | "failure", text: string): void {
+  #warn(topic: "history" | "damage" | "failure" | "delay", text: string): void {
     const { clock, log } = this.#ports;
     const nowMs = clock.now().elapsedMs;
     if (nowMs - (this.#warnedAtMs.get(topic) ?? Number.NEGATIVE_INFINITY) < WARNING_INTERVAL_MS) return;
@@ -220,4 +243,9 @@ export class SpaceKeeper {
     log.warn({}, text);
     this.#user?.warned(text);
   }
+}
+
+/** Other programs can keep a disk below its critical rest for long. Writes that fit well must not stall then. */
+function spareBytes(disk: DataDisk | undefined): number {
+  return disk === undefined ? Infinity : Math.max(disk.freeBytes - criticalBytes(disk), disk.freeBytes / 2);
 }
