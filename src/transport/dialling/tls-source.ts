@@ -75,7 +75,8 @@ class TlsSource {
   #open(contents: TlsConnectionOptions): Promise<ClientTls> {
     if (this.#latest !== undefined && isDeepStrictEqual(contents, this.#latest.contents))
       return this.#latest.opened;
-    if (this.#good !== undefined) checkComplete(contents);
+    checkComplete(contents, this.#options);
+    if (this.#good !== undefined) checkRestrictions(contents, this.#good.options);
     this.#latest = { contents, opened: openClientTls(contents) };
     return this.#latest.opened;
   }
@@ -114,9 +115,18 @@ function pemOf(file: string, bytes: Uint8Array): string {
   return text;
 }
 
-/** OpenSSL ignores empty text and some incomplete blocks, so it would accept a file that is still being written. */
-function checkComplete(contents: TlsConnectionOptions): void {
-  for (const name of TLS_FILES) {
+/** A source that has lost a field would make the client trust the system's CAs, or revoked certificates. */
+function checkRestrictions(contents: TlsConnectionOptions, good: TlsConnectionOptions): void {
+  if ((good.ca || good.trustStore) && !(contents.ca || contents.trustStore)) throw new Error("ca is missing");
+  if (good.crl && !contents.crl) throw new Error("crl is missing");
+}
+
+/**
+ * OpenSSL ignores empty text and some incomplete blocks, so it would accept a file that is still being written. Contents
+ * that the program has given itself are left to OpenSSL.
+ */
+function checkComplete(contents: TlsConnectionOptions, given: TlsConnectionOptions): void {
+  for (const name of TLS_FILES.filter((each) => !isDeepStrictEqual(contents[each], given[each]))) {
     for (const part of [contents[name] ?? []].flat()) {
       if (typeof part !== "string" && !(part instanceof Uint8Array)) continue;
       const text = pemText(Buffer.from(part));

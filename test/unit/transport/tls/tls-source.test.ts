@@ -1,0 +1,34 @@
+// Loaded contents must not make a client trust more than its user has asked for.
+import { expect, test, vi } from "vitest";
+import type { TlsConnectionOptions } from "../../../../src/transport/dialling/dial-options.ts";
+import { clientTlsOf } from "../../../../src/transport/dialling/tls-source.ts";
+import { TestCa } from "../../../support/security/test-ca.ts";
+
+// A connection would otherwise stop waiting for the read on a busy machine.
+vi.mock("../../../../src/base/real-time.ts", async (original) => ({
+  ...(await original<object>()),
+  setTimeout: () => undefined,
+}));
+
+const authority = new TestCa("renewals");
+const ca = authority.pem;
+
+test.each([{}, { ca }])("an empty CA is rejected at the first connection too (given: %#)", async (given) => {
+  await expect(clientTlsOf({ ...given, load: async () => ({ ca: "" }) })).rejects.toThrow("ca is incomplete");
+});
+
+test("contents that the program has given are accepted as before", async () => {
+  const { options } = await clientTlsOf({ ca: "", load: async () => ({ ca: "" }) });
+  expect(options.ca).toBe("");
+});
+
+test.each(["ca", "crl"] as const)("a renewal without %s keeps the last good contents", async (name) => {
+  const complete = { ca, crl: authority.revocationList([]) };
+  const { [name]: _, ...rest } = complete;
+  const results: TlsConnectionOptions[] = [complete, rest];
+  const warnings: string[] = [];
+  const options = { load: async () => results.shift()!, warn: (text: string) => void warnings.push(text) };
+  await clientTlsOf(options);
+  expect((await clientTlsOf(options)).options).toEqual(complete);
+  expect(warnings).toEqual([expect.stringContaining(`${name} is missing`)]);
+});
