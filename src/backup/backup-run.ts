@@ -1,5 +1,6 @@
 import type { Rng } from "../base/ports.ts";
 import { epochOf, type Zxid, zxidText } from "../protocol/zxid.ts";
+import { isOutOfSpace } from "../storage/disk-errors.ts";
 import {
   type BackupArchive,
   type Catalog,
@@ -138,7 +139,14 @@ export class BackupRun {
     if (isBehind && (await contradicts(this.#source, this.#archive, series.chain)))
       throw this.#diverged("it has other writes than they do");
     const isConnected = isContinued || (!isBehind && this.#checkContinuation(series, now));
-    const full = await this.#addFull(now, !isConnected && (await hasGap()), { regularMs });
+    const full = await this.#addFull(now, !isConnected && (await hasGap()), { regularMs }).catch((error) => {
+      // The incremental backup is stored, and a long series only costs time.
+      if (regularMs === undefined || !(isRejection(error, "disk") || isOutOfSpace(error))) throw error;
+      this.warnings.push(
+        "This backup is complete, but its disk has no room to begin a new series: add space",
+      );
+    });
+    if (full === undefined) return now;
     // This closes the gap between the old series and the new one, so that every point in time can be restored.
     await this.#closeGap(series.chain, full).catch((error) => {
       if (!isRejection(error, "log-gone", "diverged", "foreign", "missing")) throw error;
@@ -238,12 +246,14 @@ export class BackupRun {
       // A running server can find damage at any time.
       if (to.damage !== undefined && !allowsPartial) throw damagedSource(this.#source.name, to.damage);
       const name = nextFullName(this.#newestName, this.#rng);
+      // A copy of a machine can start with an old clock, whose correction must not end the protection of the series.
+      const lastGapMs = Math.max(to.timeMs, this.#complete.findLast(isReadable)?.to.timeMs ?? 0);
       const header = {
         name,
         parent: null,
         ...(this.#branch && { branch: this.#branch, branchStart: startOf(this.#catalog) ?? name }),
         // The source can be restored between its checkpoint and its snapshot.
-        ...(hasGap || !isSameTree(now, to) ? { lastGap: name } : gapRecordOf(this.#catalog)),
+        ...(hasGap || !isSameTree(now, to) ? { lastGap: name, lastGapMs } : gapRecordOf(this.#catalog)),
         ...(regularMs !== undefined && { regularMs }),
         from: { zxid: to.zxid, timeMs: to.timeMs },
         to,

@@ -64,6 +64,7 @@ export function protectedSeries(
   const wasRenamed = ({ name, to }: Part): boolean =>
     isStandalone(to) &&
     isStandalone(now) &&
+    isSettled(to.timeMs) &&
     settled.some((later) => isOfEarlierSeries(name, later.name) && !mayBeSame(to, later.to));
   const unproven = [
     ...catalog.filter(({ name }) => isBefore(name, gap) && !isBefore(name, settledGap)),

@@ -12,7 +12,7 @@ export interface PartHeader {
   readonly branchStart?: string | undefined;
   /** The branch's latest full backup that nothing connects to the earlier ones. It is stored as `lastTakeover`. */
   readonly lastGap?: string | null | undefined;
-  /** The time of that backup, if this is a later one. */
+  /** The time of that backup, or of the part before it if that is later. */
   readonly lastGapMs?: number | undefined;
   /**
    * In a full backup that only replaces a long series: the time of the last one that had another reason. It does not

@@ -1,7 +1,9 @@
 import { expect, test, vi } from "vitest";
 import { isReadable } from "../../../src/backup/backup-archive.ts";
+import { BackupRejectedError } from "../../../src/backup/backup-rejected-error.ts";
 import { seriesOf } from "../../../src/backup/format/part-name.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
+import { DiskError } from "../../../src/base/ports.ts";
 import { clones, HOUR_MS, lastOf, purged } from "./clone-pair.ts";
 
 const DAY_MS = 24 * HOUR_MS;
@@ -77,4 +79,46 @@ test("a long series ends, which shortens neither the retention nor the points in
   expect((await fulls()).at(-1)).toMatchObject({ regularMs: undefined, to: { timeMs: DAY_MS } });
   expect((await take(original.write(3), KEEP_TWO)).removed).toContain(first!.name);
   expect(await fulls()).toHaveLength(2);
+});
+
+test.each([
+  ["has purged its log", 0, false],
+  ["has another name", 3, true],
+])("a copy that %s and starts with an old clock cannot delete recent series", async (_, seed, isRenamed) => {
+  const { archive, clock, take, original, clone } = clones(seed);
+  const checkpoint = clone.checkpoint.bind(clone);
+  if (isRenamed) clone.checkpoint = async () => ({ ...(await checkpoint()), servers: ["copy:/data"] });
+  clock.nowMs = 100 * DAY_MS;
+  const [own] = (await take(original)).added;
+  const takeCopy = async (day: number): Promise<string[]> => {
+    clock.nowMs = day * DAY_MS;
+    clone.create(`/${day}`);
+    await take(isRenamed ? clone : purged(clone));
+    return (await archive.catalog()).map(({ name }) => name);
+  };
+  await takeCopy(10);
+  expect(await takeCopy(101)).toContain(own!.name);
+  await takeCopy(133);
+  expect(await takeCopy(165)).not.toContain(own!.name);
+});
+
+test.each([
+  new BackupRejectedError("disk", "There is no room for this backup"),
+  new DiskError("ENOSPC", "write", "/b"),
+])("a long series continues if its replacement does not fit (%#)", async (error) => {
+  const { archive, take, original } = clones(1);
+  const catalog = archive.catalog.bind(archive);
+  vi.spyOn(archive, "catalog").mockImplementation(async () =>
+    (await catalog()).map((part) => (isReadable(part) && part.parent ? { ...part, bytes: 2 ** 21 } : part)),
+  );
+  await take(original, {});
+  await take(original.write(3), {});
+  const add = archive.add.bind(archive);
+  vi.spyOn(archive, "add").mockImplementation((header, ...rest) =>
+    header.parent === null ? Promise.reject(error) : add(header, ...rest),
+  );
+  const { added, warnings } = await take(original.write(3), {});
+  expect([added.length, warnings]).toEqual([1, [expect.stringContaining("no room to begin a new series")]]);
+  expect((await restoreBackup(archive)).position.zxid).toBe(lastOf(original).zxid);
+  await expect(take(original.write(3), { isFull: true })).rejects.toBe(error);
 });
