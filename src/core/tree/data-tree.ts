@@ -147,7 +147,7 @@ export class DataTree extends ZnodeReader {
     return this.digests.log();
   }
 
-  /** Paths of the session's ephemerals, in the order of their creation. */
+  /** Paths of the session's ephemerals, in the order of their creation unless it has hundreds. */
   ephemeralsOf(session: SessionId): readonly string[] {
     return [...this.ephemeralPathsOf(session)];
   }

@@ -30,7 +30,8 @@ export async function keptReport(
   const older = { snapshots: snapshots.length - needed.snapshots, logs: logs.length - needed.logs };
   const hasHistory = older.snapshots + older.logs > 0;
   if (isScript && !hasHistory && forSpace.length === 0) return [];
-  const startMs = await historyStartMs(options);
+  // A log that cannot be read must not fail a purge that has done its work.
+  const startMs = await historyStartMs(options).catch(() => undefined);
   const sets = await listSets(options);
   const expendable = sets.filter(isExpendable).length;
   const manual = sets.length - expendable;
