@@ -73,7 +73,7 @@ function withCluster<T>(
 }
 
 /** The log is opened with O_DSYNC, so each of its writes is a flush. */
-function isFlush(operation: DiskOperation, path: string): boolean {
+export function isFlush(operation: DiskOperation, path: string): boolean {
   return operation === "write" ? path.includes("/log.") : operation.startsWith("sync");
 }
 

@@ -22,8 +22,6 @@ export interface ContenderOptions extends HoldOptions {
   readonly failover: "transparent" | "reconnect";
   /** Whether it reads all the time, so that a member that is cut off has something to reply to. */
   readonly isBusy: boolean;
-  /** Without leases, a member that is cut off resumes sessions, so only a write shows that a znode has survived. */
-  readonly hasLeases: boolean;
   readonly rng: Rng;
 }
 
@@ -88,7 +86,6 @@ export class Contender {
     // Like an election, it resumes if the znode has survived.
     if (found !== null && client.session?.id.equals(found.ephemeralOwner) !== true) return;
     if (found === null) await client.create(LOCK, { mode: "ephemeral" });
-    else if (!this.#options.hasLeases) await client.set("/", "");
     const stat = await client.exists(LOCK);
     if (stat === null) return;
     const hold = new Hold(client, { path: LOCK, name: "lock", stat }, this.#options);

@@ -1,4 +1,5 @@
 import type { Rng } from "../../src/base/ports.ts";
+import { isFlush } from "../availability/schedule-run.ts";
 import type { ScriptedCluster } from "../damage/scripted-cluster.ts";
 import type { VirtualMember } from "../virtual/virtual-member.ts";
 import type { Contender } from "./contender.ts";
@@ -32,6 +33,14 @@ function cutSite(context: HoldFaultContext): void {
   separate(context, [context.member.host, ...context.site], context.servers);
 }
 
+/** Only the other members see a reset, so they go on at once, while the holder's member still believes in its links. */
+function cutSiteUnawares(context: HoldFaultContext): void {
+  const { cluster, member, servers, site } = context;
+  cutSite(context);
+  for (const other of servers)
+    if (other !== member.host && !site.includes(other)) cluster.network.resetAt(other, member.host);
+}
+
 function cutHolder(context: HoldFaultContext): void {
   separate(context, [context.holder.name], context.servers);
 }
@@ -39,6 +48,11 @@ function cutHolder(context: HoldFaultContext): void {
 /** Runs `fault` at a random time within one session timeout. */
 function later({ cluster, rng, timeoutMs }: HoldFaultContext, fault: () => void): void {
   cluster.clock.after(rng.below(timeoutMs), fault);
+}
+
+export function slowDisks({ members }: ScriptedCluster, flushMs: number): void {
+  for (const member of members)
+    member.diskLatencyMs = (operation, path) => (isFlush(operation, path) ? flushMs : 0);
 }
 
 /** What can happen to the holder of a lock. Each fault lasts until the network is healed. */
@@ -74,6 +88,35 @@ export const HOLD_FAULTS = {
     separate(context, context.site, context.servers);
   },
   "its process stalls": ({ holder, rng, timeoutMs }) => holder.stall(rng.below(2 * timeoutMs)),
+  "its member can send but not receive"({ cluster, member, servers, site }) {
+    for (const other of servers) if (!site.includes(other)) cluster.network.cut(other, member.host);
+  },
+  "its site is cut off, and its connection is reset again and again"(context) {
+    cutSite(context);
+    const everyMs = context.timeoutMs / (2 + context.rng.below(10));
+    for (let n = 0; n < 20; n++)
+      context.cluster.clock.after(n * everyMs, () => reset(context, context.holder.name));
+  },
+  "its site is cut off unawares": cutSiteUnawares,
+  "its site is cut off unawares, and later its member falls silent"(context) {
+    cutSiteUnawares(context);
+    later(context, () => cutHolder(context));
+  },
+  "its replies are delayed, and arrive after its site is cut off"(context) {
+    const { cluster, holder, member, rng, site, timeoutMs } = context;
+    const peer = site.find((host) => host !== holder.name) ?? member.host;
+    cluster.network.cut(peer, holder.name);
+    cluster.clock.after(rng.below(timeoutMs / 4), () => cutSite(context));
+    later(context, () => cluster.network.heal(peer, holder.name));
+  },
+  "the disks are slow, and later its site is cut off and its member falls silent"(context) {
+    slowDisks(context.cluster, context.timeoutMs / 4);
+    later(context, () => {
+      cutSite(context);
+      slowDisks(context.cluster, 0);
+      later(context, () => cutHolder(context));
+    });
+  },
 } satisfies Record<string, (context: HoldFaultContext) => void>;
 
 export type HoldFault = keyof typeof HOLD_FAULTS;

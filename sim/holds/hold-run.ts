@@ -6,7 +6,7 @@ import { pick } from "../features/feature.ts";
 import { PROXY, startVirtualProxy } from "../moves/virtual-relays.ts";
 import { hostOf } from "../world.ts";
 import { Contender } from "./contender.ts";
-import { HOLD_FAULTS, type HoldFault } from "./hold-faults.ts";
+import { HOLD_FAULTS, type HoldFault, slowDisks } from "./hold-faults.ts";
 import { OneHolder } from "./one-holder.ts";
 
 const SAMPLE_TIMING = ["tickTime=2000", "leaderChange.detectionTime=1200"];
@@ -40,19 +40,21 @@ export function runHolds({ seed, fault, onSuspended = "grace" }: HoldRunOptions)
     isAtLeader: rng.below(2) === 0,
     // Without leases, a member that is cut off replies until `syncLimit` passes.
     apacheTiming: rng.below(3) === 0,
+    isAtObserver: rng.below(5) === 0,
   };
   const { voters, timeoutMs, route, isBusy } = plan;
   const settings = [...SAMPLE_TIMING, `apacheTiming=${plan.apacheTiming}`];
-  return ScriptedCluster.run({ seed, voters, settings, checkers: [] }, async (cluster) => {
+  const observers = plan.isAtObserver && !plan.isAtLeader ? 1 : 0;
+  return ScriptedCluster.run({ seed, voters, observers, settings, checkers: [] }, async (cluster) => {
     const { members, clock, network } = cluster;
     const checker = new OneHolder();
     for (const member of members) member.start();
     if (!(await cluster.advanceUntil(30_000, () => members.every(({ peer }) => peer?.isServing))))
       throw new Error("the ensemble does not serve");
-    const member = members.find(({ peer }) => (peer!.state === "leading") === plan.isAtLeader)!;
+    const member = members.findLast(({ peer }) => (peer!.state === "leading") === plan.isAtLeader)!;
     const others = members.filter((each) => each !== member).map(({ sid }) => sid);
     const sids = [member.sid, ...others];
-    const common = { timeoutMs, onSuspended, rng, hasLeases: !plan.apacheTiming };
+    const common = { timeoutMs, onSuspended, rng };
     const site = route === "proxy" ? ["holder", hostOf(PROXY)] : ["holder"];
     // The proxy chooses its own server, so it reaches only one at first.
     if (route === "proxy") for (const sid of others) network.cut(hostOf(PROXY), hostOf(sid));
@@ -85,6 +87,42 @@ export function runHolds({ seed, fault, onSuspended = "grace" }: HoldRunOptions)
       hasSurvived: first.isHeld,
       hasPassedOn: hasPassedOn(),
     };
+  });
+}
+
+export interface SlowRunOptions extends HoldOptions {
+  readonly seed: number;
+  readonly flushMs: number;
+}
+
+/** Resolves with whether a hold with a session of 4 s lasts for 20 s, while another client keeps slow disks busy. */
+export function lastsOnSlowDisks(options: SlowRunOptions): Promise<boolean> {
+  const { seed, flushMs, onSuspended = "grace" } = options;
+  return ScriptedCluster.run({ seed, settings: SAMPLE_TIMING, checkers: [] }, async (cluster) => {
+    const { members, clock } = cluster;
+    const rng = createPrng(seed);
+    for (const member of members) member.start();
+    if (!(await cluster.advanceUntil(30_000, () => members.every(({ peer }) => peer?.isServing))))
+      throw new Error("the ensemble does not serve");
+    const sids = members.filter(({ peer }) => peer!.state !== "leading").map(({ sid }) => sid);
+    const checker = new OneHolder();
+    const common = {
+      sids,
+      timeoutMs: 4000,
+      onSuspended,
+      rng,
+      failover: "transparent",
+      isBusy: false,
+    } as const;
+    slowDisks(cluster, flushMs);
+    const holder = new Contender(cluster, checker, { ...common, name: "holder" });
+    await cluster.advanceUntil(10_000, () => holder.client.state === "connected");
+    const { client } = new Contender(cluster, checker, { ...common, name: "writer", timeoutMs: 30_000 });
+    for (let ms = 0; ms < 25_000; ms += 200) clock.after(ms, () => void client.set("/", "").catch(() => {}));
+    if (!(await cluster.advanceUntil(10_000, () => holder.hold !== undefined))) throw new Error("no holder");
+    const first = holder.hold!;
+    await clock.advance(20_000);
+    return first.isHeld;
   });
 }
 

@@ -1,8 +1,15 @@
 // GRACE_SEEDS=1000 runs more seeds.
 import { expect, it, onTestFinished } from "vitest";
-import { type HoldOutcome, type HoldRunOptions, runHolds, trustReplies } from "../../sim/holds/hold-run.ts";
+import { HOLD_FAULTS } from "../../sim/holds/hold-faults.ts";
+import {
+  type HoldOutcome,
+  type HoldRunOptions,
+  lastsOnSlowDisks,
+  runHolds,
+  trustReplies,
+} from "../../sim/holds/hold-run.ts";
 
-const SEEDS = Number(process.env.GRACE_SEEDS ?? 11);
+const SEEDS = Number(process.env.GRACE_SEEDS ?? Object.keys(HOLD_FAULTS).length);
 
 async function outcomesOf(seeds: number, options: Omit<HoldRunOptions, "seed">): Promise<HoldOutcome[]> {
   const outcomes = [];
@@ -26,6 +33,10 @@ it("a hold survives a reset connection only with grace", async () => {
   expect((await outcomesOf(2, { fault, onSuspended: "stop" })).some(({ hasSurvived }) => !hasSurvived)).toBe(
     true,
   );
+});
+
+it("a hold with a session of 4 s lasts on busy disks whose flushes take 1 s", async () => {
+  expect(await lastsOnSlowDisks({ seed: 1, flushMs: 1000 })).toBe(true);
 });
 
 it("the checker finds two holders if a hold trusts the replies of a member that is cut off", async () => {

@@ -1,15 +1,17 @@
-import { type Client, op } from "../../client/index.ts";
+import { type CallOptions, type Client, op } from "../../client/index.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { isConnectionLost } from "../shared/retry.ts";
 
 // These are fractions of the session's timeout, counted from the sending of the last write that a quorum has committed.
 // docs/internals/session-leases.md has the argument.
-/** When the next write is sent. */
+/** When the next write is sent. It does not wait for the previous one, which may take two flushes of a slow disk. */
 const RENEWAL = 1 / 10;
 /** When a hold ends if its client is disconnected. */
 const DISCONNECTED = 1 / 4;
 /** When a hold ends although its client is connected, because a member that is cut off goes on replying. */
 const CONNECTED = 4 / 5;
+/** How long after its start a hold may wait for its first write. The client waits equally long for any reply. */
+const FIRST_WRITE = 2 / 3;
 /** The part of the timeout that is left for the holder to stop in, once either limit has ended its hold. */
 export const STOP_TIME: number = 1 / 6;
 
@@ -30,17 +32,19 @@ const byConnection = new WeakMap<object, Grace>();
 export class Grace {
   readonly #client: Client;
   readonly #members = new Set<GraceMember>();
-  readonly #sinceMs: number;
+  /** Until then the holds may rely on the server's lease, as with "stop", because they may have no recent write. */
+  #firstWriteByMs: number;
+  /** When the last renewal was sent, unless it was lost with its connection. */
+  #sentMs = Number.NEGATIVE_INFINITY;
   /** When the last successful renewal was sent. The client samples writes, so it may have missed that one. */
   #renewedMs = Number.NEGATIVE_INFINITY;
-  /** When the last renewal was rejected, unless one has succeeded since. */
-  #deniedMs: number | undefined;
-  #isRenewing = false;
+  /** When the last rejected renewal of this connection was sent. */
+  #deniedMs = Number.NEGATIVE_INFINITY;
   #cancelTick: (() => void) | undefined;
 
   private constructor(client: Client) {
     this.#client = client;
-    this.#sinceMs = this.#nowMs;
+    this.#firstWriteByMs = this.#nowMs + this.#timeoutMs * FIRST_WRITE;
   }
 
   static join(member: GraceMember): Grace {
@@ -55,6 +59,11 @@ export class Grace {
     if (!this.#members.delete(member) || this.#members.size > 0) return;
     this.#cancelTick?.();
     byConnection.delete(this.#client.connectionKey);
+  }
+
+  /** "stop" would have ended the holds now, so from here on only a write justifies them. */
+  disconnected(): void {
+    this.#firstWriteByMs = this.#deniedMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Whether a hold may continue now. It reads the clock, so it is right even if a stall has delayed the timer. */
@@ -74,13 +83,15 @@ export class Grace {
     return Math.max(this.#client.confirmedMs, this.#renewedMs);
   }
 
+  get #renewAtMs(): number {
+    return Math.max(this.#confirmedMs, this.#sentMs) + this.#timeoutMs * RENEWAL;
+  }
+
   #endsMs(isConnected: boolean): number {
     if (!isConnected) return this.#confirmedMs + this.#timeoutMs * DISCONNECTED;
     // A rule that blocks writes must not end the hold. The server's lease protects it then, as it does with "stop".
-    if (this.#deniedMs !== undefined) return Number.POSITIVE_INFINITY;
-    // So it does while a hold that has begun without a recent write waits for its first.
-    const firstWriteByMs = this.#sinceMs + this.#timeoutMs * DISCONNECTED;
-    return Math.max(this.#confirmedMs + this.#timeoutMs * CONNECTED, firstWriteByMs);
+    if (this.#deniedMs > this.#confirmedMs) return Number.POSITIVE_INFINITY;
+    return Math.max(this.#confirmedMs + this.#timeoutMs * CONNECTED, this.#firstWriteByMs);
   }
 
   #tick(): void {
@@ -94,32 +105,34 @@ export class Grace {
     const [member] = this.#members;
     if (member === undefined || this.#client.session === undefined) return;
     const nowMs = this.#nowMs;
-    const renewAtMs = Math.max(this.#confirmedMs, this.#deniedMs ?? -Infinity) + this.#timeoutMs * RENEWAL;
-    if (renewAtMs <= nowMs && !this.#isRenewing) void this.#renew(member, nowMs);
-    const times = [renewAtMs, this.#endsMs(false), this.#endsMs(true)].filter((atMs) => atMs > nowMs);
-    // A limit may have passed since the members were probed, and the program's own writes move the limits.
+    if (this.#renewAtMs <= nowMs) void this.#renew(member, nowMs);
+    const times = [this.#renewAtMs, this.#endsMs(false), this.#endsMs(true)].filter((atMs) => atMs > nowMs);
+    // A limit may have passed since the members were probed.
     const isOverdue = !this.covers(this.#client.state === "connected");
-    const delayMs = isOverdue ? 1 : Math.min(Math.min(...times) - nowMs, this.#timeoutMs * RENEWAL);
+    const delayMs = isOverdue ? 1 : Math.min(...times) - nowMs;
     this.#cancelTick = this.#client.ports.timer.after(Math.ceil(delayMs), () => this.#tick());
   }
 
   async #renew(member: GraceMember, sentMs: number): Promise<void> {
-    this.#isRenewing = true;
+    this.#sentMs = sentMs;
     try {
-      // The hold's own znode could be deleted just before the check arrives.
-      await member.client.multi([op.check(parentOf(member.path)!)], { retry: false, deadlineMs: Infinity });
+      await commitNothing(member.client, member.path, { deadlineMs: Infinity });
       this.#renewedMs = sentMs;
-      this.#deniedMs = undefined;
     } catch (error) {
-      if (!isConnectionLost(error)) this.#denied(member);
+      if (!isConnectionLost(error)) this.#denied(member, sentMs);
+      else if (this.#sentMs === sentMs) this.#sentMs = Number.NEGATIVE_INFINITY;
     }
-    this.#isRenewing = false;
     this.#proceed();
   }
 
   /** The denial may concern only this member's path, so another one is used next. */
-  #denied(member: GraceMember): void {
-    this.#deniedMs = this.#nowMs;
+  #denied(member: GraceMember, sentMs: number): void {
+    this.#deniedMs = sentMs;
     if (this.#members.delete(member)) this.#members.add(member);
   }
+}
+
+function commitNothing(client: Client, heldPath: string, options: CallOptions): Promise<unknown> {
+  // The hold's own znode could be deleted just before the check arrives.
+  return client.multi([op.check(parentOf(heldPath)!)], { ...options, retry: false });
 }

@@ -244,6 +244,7 @@ export class Hold implements AsyncDisposable {
   #stateChanged(state: ClientState): void {
     const reason = LOSSES[state];
     if (reason !== undefined) this.#deletion.isConfirmed = false;
+    if (reason === "suspended") this.#grace?.shared.disconnected();
     if (reason !== undefined && reason !== "suspended") this.lose(reason);
     else if (!this.#outlasts(state)) this.lose("suspended");
   }

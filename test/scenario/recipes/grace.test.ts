@@ -5,6 +5,7 @@ import { abortOf } from "../../support/recipes/actor.ts";
 import { disconnect, type Machine, MULTI, scenario } from "../../support/recipes/fleet/virtual-world.ts";
 
 const grace = { onSuspended: "grace" } as const;
+const NEVER = new Promise<never>(() => {});
 
 /** Resolves with the hold that `start` passes to its callback, whose work lasts until the signal aborts. */
 function holdOf(start: (work: (hold: Hold) => Promise<void>) => unknown): Promise<Hold> {
@@ -102,23 +103,20 @@ scenario("a lock that has waited for its turn gets grace too", async (world) => 
   expect(hold.isHeld).toBe(true);
 });
 
-scenario(
-  "a lock that has waited for its turn ends soon if its first write is not committed",
-  async (world) => {
-    const [a, b] = [world.machine(), world.machine()];
-    const first = await new a.recipes.Lock(a.zk, "/l").acquire();
-    const second = new b.recipes.Lock(b.zk, "/l", grace).acquire();
-    await a.sleep(60_000);
-    vi.spyOn(b.zk, "multi").mockReturnValue(new Promise(() => {}));
-    await first.release();
-    expect(Math.round((await abortsAfterMs(b, (await second).signal)) / 100)).toBe(75);
-  },
-);
+scenario("a lock that has waited for its turn ends if its first write is not committed", async (world) => {
+  const [a, b] = [world.machine(), world.machine()];
+  const first = await new a.recipes.Lock(a.zk, "/l").acquire();
+  const second = new b.recipes.Lock(b.zk, "/l", grace).acquire();
+  await a.sleep(60_000);
+  vi.spyOn(b.zk, "multi").mockReturnValue(NEVER);
+  await first.release();
+  expect(Math.round((await abortsAfterMs(b, (await second).signal)) / 100)).toBe(200);
+});
 
 scenario("replies do not extend grace while no write is committed", async (world) => {
   const machine = world.machine();
   const { signal } = await new machine.recipes.Lock(machine.zk, "/l", grace).acquire();
-  vi.spyOn(machine.zk, "multi").mockReturnValue(new Promise(() => {}));
+  vi.spyOn(machine.zk, "multi").mockReturnValue(NEVER);
   expect(Math.round((await abortsAfterMs(machine, signal)) / 1000)).toBe(24);
   expect(machine.zk.state).toBe("connected");
 });
@@ -133,4 +131,45 @@ scenario("a hold whose writes are denied lasts as long as its connection", async
   expect([hold.isHeld, writes]).toEqual([true, 20]);
   disconnect(machine, 2000);
   expect(await abortsAfterMs(machine, hold.signal)).toBeLessThan(10);
+});
+
+scenario("a hold lasts while each write takes half of the session timeout", async (world) => {
+  const machine = world.machine();
+  const { zk } = machine;
+  const multi = zk.multi.bind(zk);
+  vi.spyOn(zk, "multi").mockImplementation((...args) => machine.sleep(15_000).then(() => multi(...args)));
+  // The client's own sample would begin after the delay.
+  vi.spyOn(zk, "confirmedMs", "get").mockReturnValue(Number.NEGATIVE_INFINITY);
+  const hold = await new machine.recipes.Lock(zk, "/l", grace).acquire();
+  await machine.sleep(120_000);
+  expect(hold.isHeld).toBe(true);
+});
+
+describe("one rejected write does not lift the limit", () => {
+  const SEQUELS: Record<string, (machine: Machine) => Promise<unknown>> = {
+    "after a write of the program": ({ zk }) => zk.set("/l", ""),
+    "after a reconnect": async (machine) => disconnect(machine, 100),
+  };
+  for (const [name, sequel] of Object.entries(SEQUELS))
+    scenario(name, async (world) => {
+      const machine = world.machine();
+      const { signal } = await new machine.recipes.Lock(machine.zk, "/l", grace).acquire();
+      vi.spyOn(machine.zk, "multi").mockRejectedValueOnce(new Error("throttled")).mockReturnValue(NEVER);
+      await machine.sleep(3100);
+      await sequel(machine);
+      await machine.sleep(24_100);
+      expect([machine.zk.state, signal.aborted]).toEqual(["connected", true]);
+    });
+});
+
+scenario("a hold that has outlasted a disconnection no longer waits for a first write", async (world) => {
+  const [a, b] = [world.machine(), world.machine()];
+  const first = await new a.recipes.Lock(a.zk, "/l").acquire();
+  const second = new b.recipes.Lock(b.zk, "/l", grace).acquire();
+  vi.spyOn(b.zk, "multi").mockReturnValue(NEVER);
+  await a.sleep(6000);
+  await first.release();
+  const { signal } = await second;
+  disconnect(b, 100);
+  expect(Math.round((await abortsAfterMs(b, signal)) / 1000)).toBe(18);
 });
