@@ -57,6 +57,11 @@ export abstract class SessionMethods {
     return this.#shared.machine.confirmedMs;
   }
 
+  /** The shortest timeout that any server has granted to the current or last session. @internal */
+  get shortestTimeoutMs(): number {
+    return this.#shared.machine.shortestTimeoutMs;
+  }
+
   /** The clock and the timer by which the client measures its session. @internal */
   get ports(): { readonly clock: Clock; readonly timer: Timer } {
     return this.#shared.ports;

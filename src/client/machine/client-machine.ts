@@ -49,6 +49,10 @@ export class ClientMachine {
     return this.#flow.proof.endsMs;
   }
 
+  get shortestTimeoutMs(): number {
+    return this.#life.shortestTimeoutMs;
+  }
+
   /** A monotonic time in milliseconds after which a quorum has committed a write of this client. */
   get confirmedMs(): number {
     return this.#writes.confirmedMs;

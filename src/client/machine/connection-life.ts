@@ -33,6 +33,8 @@ type Phase = "waiting" | "connecting" | "serving" | "ended";
 export class ConnectionLife {
   state: ClientState = "connecting";
   session: Session | undefined;
+  /** The shortest timeout that any server has granted to the session. A new leader may use an earlier one. */
+  shortestTimeoutMs: number = Number.POSITIVE_INFINITY;
   /** Set once the machine has ended: the error of every call from then on. */
   endError: ((outcome: Outcome) => ZooKeeperError) | undefined;
   isClosing = false;
@@ -214,6 +216,7 @@ export class ConnectionLife {
   #adopt(session: Session, isReadOnly: boolean, nowMs: number): void {
     const isNew = this.session === undefined || !this.session.id.equals(session.id);
     this.session = session;
+    this.shortestTimeoutMs = isNew ? session.timeoutMs : Math.min(this.shortestTimeoutMs, session.timeoutMs);
     this.#isReadOnlyServer = isReadOnly;
     this.#hasSeenReadWrite ||= !isReadOnly;
     this.#liveness.start(session.timeoutMs, nowMs);

@@ -76,7 +76,7 @@ export class Grace {
   }
 
   get #timeoutMs(): number {
-    return this.#client.session?.timeoutMs ?? 0;
+    return this.#client.shortestTimeoutMs;
   }
 
   get #confirmedMs(): number {

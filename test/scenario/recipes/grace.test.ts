@@ -5,6 +5,7 @@ import { abortOf } from "../../support/recipes/actor.ts";
 import { disconnect, type Machine, MULTI, scenario } from "../../support/recipes/fleet/virtual-world.ts";
 
 const grace = { onSuspended: "grace" } as const;
+const HANDSHAKE_TIMEOUT_AT = 12;
 const NEVER = new Promise<never>(() => {});
 
 /** Resolves with the hold that `start` passes to its callback, whose work lasts until the signal aborts. */
@@ -172,4 +173,25 @@ scenario("a hold that has outlasted a disconnection no longer waits for a first 
   const { signal } = await second;
   disconnect(b, 100);
   expect(Math.round((await abortsAfterMs(b, signal)) / 1000)).toBe(18);
+});
+
+scenario("grace counts with the shortest timeout that the session has been granted", async (world) => {
+  const { server } = world;
+  await world.observer.zk.when("connected");
+  const step = server.step.bind(server);
+  // The first server grants 8 s. A new leader would use that timeout, whatever has been granted since.
+  const spy = vi.spyOn(server, "step").mockImplementation((input) => {
+    if (input.kind === "frame") {
+      (input.bytes as Buffer).writeInt32BE(8000, HANDSHAKE_TIMEOUT_AT);
+      spy.mockRestore();
+    }
+    step(input);
+  });
+  const machine = world.machine();
+  const { signal } = await new machine.recipes.Lock(machine.zk, "/l", grace).acquire();
+  disconnect(machine, 10);
+  await machine.sleep(10_000);
+  expect([machine.zk.session?.timeoutMs, signal.aborted]).toEqual([30_000, false]);
+  disconnect(machine, 20_000);
+  expect(await abortsAfterMs(machine, signal)).toBeLessThanOrEqual(2000);
 });

@@ -108,7 +108,7 @@ export async function runHolding(
  * longer delay it applies only on request. The servers may have granted another timeout than the flag names.
  */
 function limitStop({ flags, output }: Invocation<HoldFlags>, client: Client, hold: Hold): number {
-  const stopMs = (client.session?.timeoutMs ?? flags.sessionTimeout * 1000) * STOP_TIME;
+  const stopMs = client.shortestTimeoutMs * STOP_TIME;
   if (flags.killAfter === undefined) return stopMs;
   const killAfterMs = flags.killAfter * 1000;
   if (killAfterMs <= Math.ceil(stopMs)) return killAfterMs;
