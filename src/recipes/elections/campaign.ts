@@ -2,6 +2,7 @@ import type { Client } from "../../client/index.ts";
 import { ignoreCode } from "../../protocol/is-code.ts";
 import { Contention } from "../holds/contention.ts";
 import { electionRules } from "../holds/election-rules.ts";
+import { awaitQuorum } from "../holds/grace.ts";
 import { Hold, type HoldOptions } from "../holds/hold.ts";
 import type { Layout } from "../shared/argument-schemas.ts";
 import { Deadline } from "../shared/deadline.ts";
@@ -166,6 +167,8 @@ export class Campaign {
         this.#hasJoined = true;
         if (this.#options.id !== undefined) await this.#reportTwin(deadline);
       }
+      if (this.#options.onSuspended === "grace" && this.#hold?.path === this.#place.path)
+        await awaitQuorum(this.#client, this.#place.path, deadline);
       try {
         if (await this.#contention.waitTurn(this.#place, deadline)) return this.#place;
         this.#place = undefined;

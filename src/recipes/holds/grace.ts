@@ -1,6 +1,7 @@
-import { type CallOptions, type Client, op } from "../../client/index.ts";
+import { type CallOptions, type Client, KeeperError, op } from "../../client/index.ts";
 import { parentOf } from "../../protocol/path.ts";
-import { isConnectionLost } from "../shared/retry.ts";
+import type { Deadline } from "../shared/deadline.ts";
+import { isConnectionLost, retry } from "../shared/retry.ts";
 
 // These are fractions of the session's timeout, counted from the sending of the last write that a quorum has committed.
 // docs/internals/session-leases.md has the argument.
@@ -129,6 +130,18 @@ export class Grace {
   #denied(member: GraceMember, sentMs: number): void {
     this.#deniedMs = sentMs;
     if (this.#members.delete(member)) this.#members.add(member);
+  }
+}
+
+/**
+ * Waits for a quorum before a lost hold is resumed. An Apache leader that is cut off accepts the session and still shows
+ * the znode, even after the other servers have passed the lock on. A rejection leaves the hold to the lease.
+ */
+export async function awaitQuorum(client: Client, heldPath: string, deadline: Deadline): Promise<void> {
+  try {
+    await retry(() => commitNothing(client, heldPath, deadline.options), deadline);
+  } catch (error) {
+    if (!(error instanceof KeeperError)) throw error;
   }
 }
 

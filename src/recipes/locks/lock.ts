@@ -3,11 +3,12 @@ import type { Client } from "../../client/index.ts";
 import { znodeData } from "../../protocol/argument-schemas.ts";
 import { Contention } from "../holds/contention.ts";
 import { electionRules, exclusiveRules } from "../holds/election-rules.ts";
+import { awaitQuorum } from "../holds/grace.ts";
 import { HOLD, Hold, type HoldOptions } from "../holds/hold.ts";
 import { checkClientAndPath, layout } from "../shared/argument-schemas.ts";
 import { Deadline, startDeadline, WAIT, type WaitOptions } from "../shared/deadline.ts";
 import { resumeAfterDenial } from "../shared/denials.ts";
-import { retryOverload } from "../shared/retry.ts";
+import { retryAcrossSessions, retryOverload } from "../shared/retry.ts";
 import { readStat } from "../shared/znode-calls.ts";
 
 /** @internal A symbol keeps the method out of the public names of a lock. */
@@ -126,6 +127,8 @@ export class Lock {
   }
 
   async #hasSurvived(hold: Hold, deadline: Deadline): Promise<boolean> {
+    if (this.#hold.onSuspended === "grace" && hold.isOurSession)
+      await retryAcrossSessions(this.#client, () => awaitQuorum(this.#client, hold.path, deadline), deadline);
     return (await readStat(this.#client, hold.path, deadline)) !== null && hold.isOurSession;
   }
 

@@ -195,3 +195,31 @@ scenario("grace counts with the shortest timeout that the session has been grant
   disconnect(machine, 20_000);
   expect(await abortsAfterMs(machine, signal)).toBeLessThanOrEqual(2000);
 });
+
+describe("a lost hold resumes only after a write, because a server that is cut off may still show its znode", () => {
+  const RESUMED: Record<string, (machine: Machine) => () => Promise<Hold>> = {
+    LeaderLatch({ recipes, zk }) {
+      const latch = new recipes.LeaderLatch(zk, "/l", grace).start();
+      return () => latch.lead();
+    },
+    "a lock with an owner"({ recipes, zk }) {
+      const lock = new recipes.Lock(zk, "/l", grace);
+      return () => lock.acquire({ owner: "me" });
+    },
+  };
+  for (const [name, start] of Object.entries(RESUMED))
+    scenario(name, async (world) => {
+      const machine = world.machine();
+      const acquire = start(machine);
+      const first = await acquire();
+      disconnect(machine, 8000);
+      const multi = machine.zk.multi.bind(machine.zk);
+      const hasQuorum = machine.sleep(25_000);
+      const quorumAtMs = machine.nowMs + 25_000;
+      vi.spyOn(machine.zk, "multi").mockImplementation((...args) => hasQuorum.then(() => multi(...args)));
+      await abortOf(first.signal);
+      const second = await acquire();
+      expect(machine.nowMs).toBeGreaterThanOrEqual(quorumAtMs);
+      expect([second.path, second.isHeld]).toEqual([first.path, true]);
+    });
+});
