@@ -41,6 +41,8 @@ export class Grace {
   #renewedMs = Number.NEGATIVE_INFINITY;
   /** When the last rejected renewal of this connection was sent. */
   #deniedMs = Number.NEGATIVE_INFINITY;
+  /** When each renewal without a result was sent. */
+  readonly #pendingMs = new Set<number>();
   #cancelTick: (() => void) | undefined;
 
   private constructor(client: Client) {
@@ -116,6 +118,7 @@ export class Grace {
 
   async #renew(member: GraceMember, sentMs: number): Promise<void> {
     this.#sentMs = sentMs;
+    this.#pendingMs.add(sentMs);
     try {
       await commitNothing(member.client, member.path, { deadlineMs: Infinity });
       this.#renewedMs = sentMs;
@@ -123,12 +126,14 @@ export class Grace {
       if (!isConnectionLost(error)) this.#denied(member, sentMs);
       else if (this.#sentMs === sentMs) this.#sentMs = Number.NEGATIVE_INFINITY;
     }
+    this.#pendingMs.delete(sentMs);
     this.#proceed();
   }
 
   /** The denial may concern only this member's path, so another one is used next. */
   #denied(member: GraceMember, sentMs: number): void {
-    this.#deniedMs = sentMs;
+    // A client whose server is cut off fills up, and then rejects the renewals behind the one that is stuck.
+    if (Math.min(...this.#pendingMs) >= sentMs) this.#deniedMs = sentMs;
     if (this.#members.delete(member)) this.#members.add(member);
   }
 }

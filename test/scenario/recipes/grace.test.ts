@@ -163,6 +163,14 @@ describe("one rejected write does not lift the limit", () => {
     });
 });
 
+scenario("writes that are rejected behind a pending one do not lift the limit", async (world) => {
+  const machine = world.machine();
+  const { signal } = await new machine.recipes.Lock(machine.zk, "/l", grace).acquire();
+  vi.spyOn(machine.zk, "multi").mockReturnValueOnce(NEVER).mockRejectedValue(new Error("too many calls"));
+  await machine.sleep(24_100);
+  expect([machine.zk.state, signal.aborted]).toEqual(["connected", true]);
+});
+
 scenario("a hold that has outlasted a disconnection no longer waits for a first write", async (world) => {
   const [a, b] = [world.machine(), world.machine()];
   const first = await new a.recipes.Lock(a.zk, "/l").acquire();
