@@ -17,7 +17,7 @@ import { Empty, Loading } from "./states.tsx";
 
 type Addresses = Readonly<Record<string, string>>;
 
-/** Longer text may break anywhere, and shorter text nowhere. */
+/** Longer text may break anywhere, and shorter text at most between its words. */
 const SHORT_LENGTH_MAX = 24;
 const TEXT_LENGTH_MAX = 1000;
 
@@ -94,7 +94,7 @@ export function Cells(props: { columns: readonly string[]; row: readonly Cell[];
   return (
     <>
       {row.map((cell, column) => (
-        <td key={column} class={widthOf(cell, addresses)} data-label={columns[column]}>
+        <td key={column} class={widthOf(cell)} data-label={columns[column]}>
           <CellView cell={cell} addresses={addresses} />
         </td>
       ))}
@@ -102,9 +102,10 @@ export function Cells(props: { columns: readonly string[]; row: readonly Cell[];
   );
 }
 
-function widthOf(cell: Cell, addresses: Addresses): string {
-  const text = typeof cell === "object" && "text" in cell ? cell.text : String(sortKeyOf(cell, addresses));
-  return text.length > SHORT_LENGTH_MAX ? "long" : "short";
+function widthOf(cell: Cell): string {
+  const text = typeof cell === "string" ? cell : "text" in cell ? cell.text : "";
+  if (text.length > SHORT_LENGTH_MAX || sessionOf(cell) !== null) return "long";
+  return text.length > SHORT_LENGTH_MAX / 2 && text.includes(" ") ? "words" : "short";
 }
 
 function sortKeyOf(cell: Cell, addresses: Addresses): string | number {

@@ -24,6 +24,8 @@ export async function dashboard(
     await services.visitors.close();
   });
   app.setErrorHandler(async (error: Error & { statusCode?: number }, request, reply) => {
+    // A visitor who leaves a page before the first line of a stream is no failure of the dashboard.
+    if (isHangUp(error)) return reply.code(400).send();
     // Fastify's own errors about a request have a status.
     if (error.statusCode !== undefined && error.statusCode < 500) {
       const limit = error.statusCode === 413 ? ` (the limit is ${request.routeOptions.bodyLimit} bytes)` : "";

@@ -48,8 +48,12 @@ function Applications({ path }: { path: string }) {
         </div>
       </Page>
     );
-  const advice =
-    value?.coverage?.isComplete === false && "Enter the path of your applications above, or sign in.";
+  const advice = [
+    value?.coverage?.cutShort.count && "Search below the path of your applications.",
+    value?.coverage?.denied.count && "Sign in as a user who may read these znodes.",
+  ]
+    .filter(Boolean)
+    .join(" ");
   return (
     <Page title="Applications" note={note} actions={!isOneApplication && <SearchBelow />}>
       {(!isOneApplication || failure) && (

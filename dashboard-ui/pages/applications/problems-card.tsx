@@ -45,7 +45,11 @@ export function ApplicationProblems() {
               <a href={hrefOf("applications", each.path)}>
                 <Path path={each.path} />
               </a>
-              <Text>{findingsOf(each).join(". ")}</Text>
+              <Text>
+                {findingsOf(each)
+                  .slice(0, each.problems.length || 1)
+                  .join(". ")}
+              </Text>
             </li>
           ))}
         </ul>

@@ -25,6 +25,7 @@ test("an administrator blocks a client with one click, and tries and enforces a 
 
   await using tab = await Tab.open(browser, fixture.urlOf(1));
   await tab.go("rules", "Only an administrator");
+  expect(await tab.page.locator("main code").innerText()).toBe("menagerie init-admin USER");
   await tab.signIn({ user: "root", password: "s3cr3t" });
   await tab.see("subtree /kafka write=digest:kafka:", "Suggestions");
   await tab.press("Try");
