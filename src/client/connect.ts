@@ -93,19 +93,21 @@ function nodePorts(resolved: ResolvedOptions, { clock, timer }: ClientTime): Cli
   };
 }
 
+/** A program may open many clients with the same `load`, and a new one must find the last good contents too. */
+const LOADING_OPTIONS = new WeakMap<TlsOptions, TlsConnectionOptions>();
+
 /** Keep the result for all connections, because the last good contents belong to it. */
 export function dialOptions(tls: TlsOptions, warn?: (message: string) => void): TlsConnectionOptions {
+  const options = { ...usableOptions(tls), ...(warn && { warn }) };
   const { load } = tls;
+  if (typeof load !== "function") return options;
   const loadChecked = async (): Promise<TlsConnectionOptions> => {
-    const loaded = await load!();
+    const loaded = await load();
     if (loaded === undefined || loaded === null) throw new Error("load has returned nothing");
     return usableOptions(TLS.validate(loaded, "load"));
   };
-  return {
-    ...usableOptions(tls),
-    ...(typeof load === "function" && { load: loadChecked }),
-    ...(warn && { warn }),
-  };
+  if (!LOADING_OPTIONS.has(tls)) LOADING_OPTIONS.set(tls, { ...options, load: loadChecked });
+  return LOADING_OPTIONS.get(tls)!;
 }
 
 /** Leaves out undefined values, and what earlier releases ignored under the names of the files and of `load`. */

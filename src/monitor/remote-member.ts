@@ -7,8 +7,6 @@ import {
   formatAddress,
   type ServerAddress,
 } from "../client/index.ts";
-import type { TlsOptions } from "../client/options.ts";
-import type { TlsConnectionOptions } from "../transport/dialling/dial-options.ts";
 import { queryOverTls, sendFourLetterWord } from "../transport/dialling/four-letter-client.ts";
 import { MONITOR_LIMITS } from "./limits.ts";
 import { type Member, NoEndpointError } from "./member.ts";
@@ -46,16 +44,8 @@ export function memberAt(
     word: (word) =>
       tls === undefined
         ? sendFourLetterWord(host, port, word, timeoutMs)
-        : queryOverTls({ host, port, tls: sharedDialOptions(tls) }, word, timeoutMs),
+        : queryOverTls({ host, port, tls: dialOptions(tls) }, word, timeoutMs),
   };
-}
-
-/** The queries of a long-running command share the last good certificates, and the opened stores. */
-const DIAL_OPTIONS = new WeakMap<TlsOptions, TlsConnectionOptions>();
-
-function sharedDialOptions(tls: TlsOptions): TlsConnectionOptions {
-  if (!DIAL_OPTIONS.has(tls)) DIAL_OPTIONS.set(tls, dialOptions(tls));
-  return DIAL_OPTIONS.get(tls)!;
 }
 
 /** Like {@link pemIdentity}, after any renewal. */
@@ -65,7 +55,7 @@ export async function currentIdentity(
   if (tls?.load === undefined) return pemIdentity(tls);
   const { clientTlsOf } = await import("../transport/dialling/dialer-tls.ts");
   // If the options cannot be used, the call itself says why.
-  const current = await clientTlsOf(sharedDialOptions(tls)).catch(() => undefined);
+  const current = await clientTlsOf(dialOptions(tls)).catch(() => undefined);
   return pemIdentity(current?.options ?? tls);
 }
 

@@ -88,7 +88,7 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
   const http = flags.http === undefined ? undefined : addressOf(flags.http, "--http");
   if (servers.some(({ host, port }) => port === listen.port && isLoopback(host) && isLoopback(listen.host)))
     throw unusable(`--server names the proxy's own address ${flags.listen}: give the ensemble's addresses`);
-  let credentials = await credentialsOf(flags, variables);
+  let credentials = await credentialsOf(flags, variables, log);
   const proxy = new SessionProxy(
     {
       servers,
@@ -124,7 +124,7 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
   log.info(fields, `the proxy listens on ${address}`);
   const reload = async (): Promise<void> => {
     try {
-      const read = await credentialsOf(flags, variables, credentials);
+      const read = await credentialsOf(flags, variables, log, credentials);
       if (read === credentials) return;
       credentials = read;
       proxy.useCredentials(read);
@@ -181,6 +181,7 @@ function connectionsMaxOf({ maxConnections }: ProxyFlags): number {
 async function credentialsOf(
   flags: ProxyFlags,
   variables: Variables,
+  log: Log,
   known?: ProxyCredentials,
 ): Promise<ProxyCredentials> {
   const { tls, sasl, auth } = connectOptionsOf(flags, variables);
@@ -190,7 +191,7 @@ async function credentialsOf(
   if (known !== undefined) return isDeepStrictEqual(read, known) ? known : read;
   if (tls === undefined) return read;
   const { clientTlsOf } = await import("../../transport/dialling/dialer-tls.ts");
-  await clientTlsOf(dialOptions(tls)).catch(({ message }: Error) => {
+  await clientTlsOf(dialOptions(tls, (message) => log.warn({}, message))).catch(({ message }: Error) => {
     throw unusable(`the TLS options cannot be used: ${message}`);
   });
   return read;

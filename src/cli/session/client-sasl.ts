@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { decodeText } from "../../base/decode-text.ts";
 import { KERBEROS, type KerberosOptions } from "../../client/kerberos-options.ts";
 import type { SaslOptions } from "../../client/options.ts";
@@ -7,6 +6,7 @@ import { type JaasModule, parseJaas } from "../../config/jaas.ts";
 import { jaasFilePath, type Properties } from "../../config/java-properties.ts";
 import { type KerberosLoginOptions, readLoginSection, userIdentityOf } from "../../config/login-section.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
+import { readCredentialFile } from "./credential-file.ts";
 
 /** The JAAS file, or the section that the operator has named, is not there. */
 export class MissingLoginError extends CliError {
@@ -68,7 +68,7 @@ function kerberosOptions(login: KerberosLoginOptions, provided: Properties): Ker
 
 function read(file: string, provided: Properties): ReadonlyMap<string, readonly JaasModule[]> {
   try {
-    return parseJaas(decodeText(readFileSync(file)), provided);
+    return parseJaas(decodeText(readCredentialFile(file)), provided);
   } catch (error) {
     if (error instanceof FileSyntaxError) throw rejected(`${file} line ${error.line}: ${error.message}`);
     const { code } = error as NodeJS.ErrnoException;

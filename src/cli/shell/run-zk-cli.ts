@@ -81,9 +81,10 @@ async function runShell(
   const ignore = (key: string): void => output.err(`Ignored: ${key}\n`);
   const { options, timeoutMs } = await clientSettings(parsed, variables, ignore, continueWithoutSasl);
   const load = async () => ({ ...(await options.tls?.load?.()), ...(await tls?.load?.()) });
+  const merged = tls && { tls: { ...options.tls, ...tls, load } };
   const optionsFor = (connectString: string) => ({
     ...options,
-    ...(tls && { tls: { ...options.tls, ...tls, load } }),
+    ...merged,
     // The credentials are meant for these servers, and not for those of a later `connect`.
     ...(connectString === parsed.server && { auth }),
   });

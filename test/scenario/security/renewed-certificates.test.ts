@@ -124,6 +124,14 @@ test("a function is called for each connection, and one that fails or hangs leav
   expect(await client.reconnect()).toBe("CN=new");
 });
 
+test("a further client with the same options gets the last good contents", async () => {
+  const { secure } = await secureServer();
+  const answers = [{ keyStore: Buffer.from(testCa.issue("old")) }];
+  const tls = { ca: testCa.pem, load: () => answers.pop() ?? Promise.reject(new Error("half written")) };
+  await clientOf(secure, tls);
+  expect(await (await clientOf(secure, tls)).reconnect()).toBe("CN=old");
+});
+
 test("without good contents, the attempt names the file, and never trusts the system's CAs", async () => {
   const { secure, write } = await secureServer();
   expect(await firstFailure(secure, { caFile: write("ca", "") })).toMatch(/ca\.pem is empty/);
