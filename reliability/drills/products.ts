@@ -15,6 +15,7 @@ export const RELEASED_COMMITS = [
   "eede5173",
   "4142a6e0",
   "ae4e6f32",
+  "91945877",
 ] as const;
 
 const BUILDS = join(REPOSITORY, ".cache/reliability/releases");

@@ -67,6 +67,17 @@ export const RELEASES: readonly Release[] = [
     hasRevocationLists: true,
     hasExportedCounters: true,
   },
+  {
+    commit: "91945877",
+    recording: recording("91945877"),
+    hasOperatorFiles: true,
+    hasRecoveryFiles: true,
+    hasFeatureFiles: true,
+    hasStagedFiles: true,
+    hasRecipeFiles: true,
+    hasRevocationLists: true,
+    hasExportedCounters: true,
+  },
 ];
 
 /** The lines of a text file in a release's recording. */
