@@ -28,6 +28,9 @@ const INCLUDED = [
   "test/unit/testing/{closing,fake-timers,fault-proxy,test-ensemble,test-server}.test.ts",
 ];
 
+/** This trial runs the servers of its own checkout for minutes. Today's trial covers its steps. */
+const EXCLUDED = ["test/scenario/recipes/service-deployment.test.ts"];
+
 /** The source modules through which those tests reach the public API, and the built entry points that replace them. */
 const REPLACED: Readonly<Record<string, readonly string[]>> = {
   client: ["client/index", "client/acl", "client/connect-string", "client/ensemble-config", "client/errors"],
@@ -67,7 +70,7 @@ function changedTests(...commits: string[]): string[] {
   const args = ["diff", "--name-only", "--no-renames", "--diff-filter=MD", ...commits, "--", ...patterns];
   return git(...args)
     .split("\n")
-    .filter(Boolean);
+    .filter((file) => file !== "" && !EXCLUDED.includes(file));
 }
 
 /**
