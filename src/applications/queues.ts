@@ -53,13 +53,16 @@ export const lockingQueue: Recogniser = async (source, place) => {
   const parts = await source.parts(place, PARTS);
   const lanes = [laneOf(parts, false)];
   const delayed = parts.get(QUEUE_ZNODES.delayed);
-  if (delayed?.children)
-    lanes.push(laneOf(await source.parts(await source.firstPlace(delayed), PARTS), true));
+  const inner = delayed?.children ? await source.parts(await source.firstPlace(delayed), PARTS) : undefined;
+  // The lane of delayed jobs has no dead letters of its own, so this is another queue with that name.
+  const isOtherQueue = inner?.has(QUEUE_ZNODES.dead);
+  if (inner !== undefined && !isOtherQueue) lanes.push(laneOf(inner, true));
   const contents = await readLanes(source, lanes, "sample");
   const deadLetters = await countDeadLetters(source, parts.get(QUEUE_ZNODES.dead));
   const isIdleQueue = lanes.some(({ items }) => items?.children === 0) && hasOnlyParts(place, lanes);
   if (deadLetters === 0 && contents.every(({ total }) => total === 0) && !isIdleQueue) return undefined;
-  return { ...describe(source, place.znode.path, lanes, contents, deadLetters), own: PARTS };
+  const own = PARTS.filter((name) => !isOtherQueue || name !== QUEUE_ZNODES.delayed);
+  return { ...describe(source, place.znode.path, lanes, contents, deadLetters), own };
 };
 
 function laneOf(parts: ReadonlyMap<string, Znode | undefined>, isDelayed: boolean): Lane {

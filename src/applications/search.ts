@@ -156,7 +156,9 @@ class Search {
     visit.places ??= this.source.places(znode);
     const place = (await visit.places.next()).value!;
     if (await this.#recognise(visit, place)) return;
-    const children = place.children.filter(({ name, path }) => !visit.own.has(name) && path !== SYSTEM_PATH);
+    const children = place.children.filter(
+      ({ name, path }) => !visit.own.has(name) && this.#client.chroot + path !== SYSTEM_PATH,
+    );
     this.#searched += children.length + place.denied.length;
     visit.seen += place.children.length + place.denied.length;
     if (depth === this.#options.levels) return;

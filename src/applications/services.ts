@@ -34,7 +34,10 @@ export const curatorService: Recogniser = async (source, place) => {
   const instances = [...sampled, ...(await readInstances(source, read))];
   const unread = rest.length - read.length + (isLast ? 0 : Math.max(0, znode.children - all.length));
   source.hasGaps ||= place.denied.length > 0;
-  return { ...serviceOf(source, znode.path, instances, instances.length + unread), own: "all" };
+  // A child that has children is no instance, and may contain other applications.
+  const leaves = all.filter((child) => child.children === 0).map(({ name }) => name);
+  const own = leaves.length === all.length ? "all" : leaves;
+  return { ...serviceOf(source, znode.path, instances, instances.length + unread), own };
 };
 
 /** A service of `DubboRegistry` or Dubbo, which name a znode after each provider's URL. */

@@ -97,6 +97,24 @@ test("a queue has taken, waiting and delayed jobs, and its oldest job may have a
   expect((await detailOf("/busy")).jobs!.filter(({ state }) => state === "interrupted")).toHaveLength(1);
 });
 
+test("a queue named delayed is not taken for a part of its parent", async () => {
+  await addDeadLetters(zk, "/named/delayed", 1);
+  expect(await found("/named")).toMatchObject([{ path: "/named/delayed", deadLetters: 1 }]);
+  await addDeadLetters(zk, "/named", 2);
+  expect(await found("/named")).toMatchObject([{ deadLetters: 2 }, { deadLetters: 1 }]);
+});
+
+test("below a chroot, /zookeeper is searched like any other path", async () => {
+  await addDeadLetters(zk, "/jail/zookeeper", 1);
+  expect(await runMenagerie(["apps", "--server", `${server.address}/jail`])).toMatchObject({ code: 1 });
+});
+
+test("an application beside the instances of a service is found", async () => {
+  await (await new ServiceDiscovery(zk, "/nested").start()).register({ name: "shop", address: "a" });
+  await addDeadLetters(zk, "/nested/shop/orders", 1);
+  expect(await found("/nested")).toMatchObject([{ deadLetters: 1 }, { instances: 1 }]);
+});
+
 test("a group whose workers have gone, and a lost run, are problems", async () => {
   const client = await server.client();
   const handler = (_: string, { signal }: { signal: AbortSignal }) => once(signal, "abort");
