@@ -117,6 +117,13 @@ async function readLane(source: Source, lane: Lane, unlockedMax: number): Promis
   const names = [...locked, ...unlocked.slice(0, unlockedMax).map(({ name }) => name)];
   const locks = await source.stats(lane.locks, locked);
   const items = await source.stats(lane.items, names);
+  // A job that was taken after the locks were read looks interrupted. By now it has a lock, or its attempt has ended.
+  const doubtful = [...items.values()]
+    .filter((item) => stateOf(item, locks.get(item.name)) === "interrupted")
+    .map(({ name }) => name);
+  for (const [name, lock] of await source.stats(lane.locks, doubtful)) locks.set(name, lock);
+  for (const name of doubtful) items.delete(name);
+  for (const [name, item] of await source.stats(lane.items, doubtful)) items.set(name, item);
   const jobs = names.flatMap((name) => {
     const znode = items.get(name);
     if (znode === undefined) return [];

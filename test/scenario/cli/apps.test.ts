@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { readApplicationsAt } from "../../../src/applications/search.ts";
 import type { Application } from "../../../src/applications/types.ts";
 import type { ProgramContext } from "../../../src/cli/frame/definition.ts";
@@ -95,6 +95,26 @@ test("a queue has taken, waiting and delayed jobs, and its oldest job may have a
   ]);
   await client.close();
   expect((await detailOf("/busy")).jobs!.filter(({ state }) => state === "interrupted")).toHaveLength(1);
+});
+
+test("a job that is taken during the search is not shown as interrupted", async () => {
+  const queue = new WorkerQueue(zk, "/moving", QUIET);
+  for (const n of [0, 1]) await queue.put(n);
+  await zk.ensurePath("/moving/taken");
+  const [first, second] = (await names("/moving/entries")).sort();
+  const reader = await server.client();
+  const childrenPages = reader.childrenPages.bind(reader);
+  // The locks have been read by the time that the jobs are listed.
+  vi.spyOn(reader, "childrenPages").mockImplementationOnce(async function* (...args) {
+    for (const name of [first, second]) {
+      await zk.create(`/moving/taken/${name}`, { mode: "ephemeral" });
+      await zk.put(`/moving/entries/${name}`, "0");
+    }
+    yield* childrenPages(...args);
+  });
+  expect((await readApplicationsAt(reader, "/moving", 100)).details).toMatchObject([
+    { application: { taken: 2, waiting: 0, retrying: 0, warnings: [] } },
+  ]);
 });
 
 test("a queue named delayed is not taken for a part of its parent", async () => {
