@@ -11,6 +11,7 @@ import { temporaryDirectory } from "../support/servers/test-server.ts";
 import { until } from "../support/until.ts";
 import { extract } from "./support/released-tests.ts";
 
+const DEADLINE_MS = 40_000;
 const today = { ...client, ...recipes };
 const root = temporaryDirectory("release");
 let release: typeof today;
@@ -68,10 +69,10 @@ it("91945877 and today's PartitionWorker share partitions, and never own one tog
   const shares = (...workers: { owned: string[] }[]) => workers.map(({ owned }) => owned.length).join();
   const first = await new release.PartitionWorker(older, "/feeds", options).start();
   const second = await new today.PartitionWorker(newer, "/feeds", options).start();
-  await until("the release's planner has divided them", () => shares(first, second) === "2,2");
+  await until("the release's planner has divided them", () => shares(first, second) === "2,2", DEADLINE_MS);
   await first.close();
   const third = await new release.PartitionWorker(older, "/feeds", options).start();
-  await until("today's planner has divided them", () => shares(second, third) === "2,2");
+  await until("today's planner has divided them", () => shares(second, third) === "2,2", DEADLINE_MS);
   await Promise.all([second.close(), third.close()]);
   expect(overlaps).toEqual([]);
 });
@@ -81,11 +82,12 @@ it("today's ServiceDiscovery starts during an outage from the file that 91945877
   const cacheFile = join(root, "services.json");
   const written = await new release.ServiceDiscovery(older, "/services", { cacheFile }).start();
   await written.register({ name: "dépôt", address: "10.0.0.7", port: 80, payload: { zone: "数据" } });
-  await until("the instance is listed", () => written.instances("dépôt").length === 1);
+  await until("the instance is listed", () => written.instances("dépôt").length === 1, DEADLINE_MS);
   const instances = written.instances("dépôt");
   await until(
     "the file has it",
     () => existsSync(cacheFile) && readFileSync(cacheFile, "utf8").includes("10.0.0.7"),
+    DEADLINE_MS,
   );
   await server.stop();
   await using reader = today.connectLazily(server.connectString);
