@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { installCached } from "../../scripts/install-cached.mjs";
 import { secureServer, testCa } from "../support/security/secure-server.ts";
-import { TestCa } from "../support/security/test-ca.ts";
+import { badKeyStores, TestCa } from "../support/security/test-ca.ts";
 import { Project } from "./support/project.ts";
 import { run } from "./support/run.ts";
 
@@ -41,7 +41,15 @@ test.each(Object.entries(RUNTIMES))(
     const [executable, ...args] = command;
     const directory = join(installCached(runtime.toLowerCase(), { [name]: version }), "node_modules", name);
     const { plain, secure } = await secureServer();
-    const output = await run(join(directory, executable!), [...args, "runtimes.mjs", plain, secure], {
+    const bad = badKeyStores(testCa);
+    await project.write("crl.pem", testCa.revocationList([bad.revoked.pem]));
+    const invalid = await Promise.all(
+      Object.values(bad).map(
+        async ({ pem }) => (await secureServer({}, { "ssl.keyStore.location": pem })).secure,
+      ),
+    );
+    const program = [...args, "runtimes.mjs", plain, secure, ...invalid];
+    const output = await run(join(directory, executable!), program, {
       cwd: project.directory,
       env: { DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1" },
     });

@@ -50,6 +50,8 @@ export function revocationListPem(bytes: Uint8Array): string {
 function checked({ name }: Store, lists: string[]): string[] {
   const problem = `${name} cannot be used: it holds no readable revocation list (PEM or DER)`;
   if (lists.length === 0) throw new Error(problem);
+  if (process.versions.deno !== undefined)
+    throw new Error(`${name} cannot be used: Deno ignores revocation lists, so run this program on Node.js`);
   try {
     createSecureContext({ crl: lists });
   } catch (cause) {

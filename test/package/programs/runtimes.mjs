@@ -1,4 +1,5 @@
-// Runs on Bun and Deno. Arguments: the plain address and the secure address of a server.
+// Runs on Bun and Deno. Arguments: the plain address and the secure address of a server, and then the secure addresses
+// of servers with invalid certificates. The last of those is revoked.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import process from "node:process";
@@ -6,7 +7,7 @@ import { connect, connectLazily } from "menagerie";
 import { Lock } from "menagerie/recipes";
 import { startTestEnsemble, startTestServer } from "menagerie/testing";
 
-const [plain, secure] = process.argv.slice(2);
+const [plain, secure, ...invalid] = process.argv.slice(2);
 
 async function use(zk, root) {
   const large = "é".repeat(400_000);
@@ -28,17 +29,25 @@ await use(await connect(plain), "/plain");
 const ca = readFileSync("ca.pem");
 const identity = readFileSync("client.pem");
 await use(await connect(secure, { tls: { ca, cert: identity, key: identity } }), "/tls");
-const untrusted = { ca: readFileSync("other-ca.pem"), cert: identity, key: identity };
-const zk = await new Promise((resolve) => {
-  const client = connectLazily(secure, { tls: untrusted });
-  const poll = setInterval(() => {
-    if (client.connectionFailures.length === 0 && client.state !== "connected") return;
-    clearInterval(poll);
-    resolve(client);
-  }, 10);
-});
-assert.equal(zk.connectionFailures[0]?.kind, "tls");
-await zk.close();
+
+async function expectRejection(address, tls) {
+  const zk = connectLazily(address, { tls: { ca, cert: identity, key: identity, ...tls } });
+  await new Promise((resolve) => {
+    const poll = setInterval(() => {
+      if (zk.connectionFailures.length === 0 && zk.state !== "connected") return;
+      clearInterval(poll);
+      resolve();
+    }, 10);
+  });
+  const [failure] = zk.connectionFailures;
+  await zk.close();
+  assert.equal(failure?.kind, "tls", address);
+  return failure.message;
+}
+
+await expectRejection(secure, { ca: readFileSync("other-ca.pem") });
+assert.match(await expectRejection(invalid.pop(), { crl: readFileSync("crl.pem") }), /revoked|Deno ignores/);
+for (const address of invalid) await expectRejection(address, {});
 
 const server = await startTestServer();
 await use(await server.connect(), "/server");
