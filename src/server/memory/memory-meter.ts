@@ -32,8 +32,10 @@ export interface MemoryMeter {
 export function processMeter(limitBytes: number): MemoryMeter {
   return {
     measure() {
-      const { total_heap_size: heapTotal, external_memory: external } = getHeapStatistics();
       const resident = (residentBytes() ?? 0) - EXECUTABLE_BYTES - limitBytes * REUSABLE_SHARE;
+      // Bun walks its heap for the statistics, which would keep an idle server busy.
+      if (process.versions.bun !== undefined) return { bytes: Math.max(0, resident), heapBytes: 0 };
+      const { total_heap_size: heapTotal, external_memory: external } = getHeapStatistics();
       const oldSpaces = getHeapSpaceStatistics().filter(({ space_name }) => !space_name.startsWith("new_"));
       return {
         bytes: Math.max(heapTotal + external - untouchedBytes() + NATIVE_BYTES, resident),
