@@ -16,6 +16,7 @@ const server = defineCommand<ServerFlags>({
   name: "server",
   group: "run",
   summary: "run a server in the foreground, or start and stop one in the background",
+  suggestedFor: ["start", "stop", "serve"],
   args: [
     {
       syntax: "[args...]",

@@ -3,10 +3,10 @@ import type { Output } from "../print/output.ts";
 
 /** The headings of `menagerie --help`, in order. */
 export const GROUPS = {
+  run: "Run servers",
   data: "Read and write znodes",
   coordination: "Coordinate shell scripts",
   history: "Inspect and undo changes",
-  run: "Run servers",
   monitor: "Monitor servers",
   operate: "Operate an ensemble",
   security: "Secure an ensemble",

@@ -46,7 +46,7 @@ describe("--quickstart", () => {
     const child = menagerie("server", "--quickstart", "--port", `${port}`, "--admin-port", `${adminPort}`);
     expect(await firstLines(child, 4)).toBe(
       `Ready: connect ZooKeeper clients to 127.0.0.1:${port}, look at http://127.0.0.1:${adminPort}/; data in ${checkout.path("data")}, Ctrl-C stops.
-Only this machine can connect. To let others in: npm start -- --address 0.0.0.0
+Only this machine can connect. To let others in, pass --address 0.0.0.0 (to npm start, after --).
 open ports: client localhost:${port} (this machine, plain, no authentication); admin 127.0.0.1:${adminPort} (this machine, plain, no authentication)
 For the menagerie commands, set MENAGERIE_SERVER=127.0.0.1:${port}
 `,
@@ -124,6 +124,8 @@ test.each([
     2,
     "Invalid arguments, exiting abnormally\nUsage: ZooKeeperServerMain configfile | port datadir",
   ],
+  [["server"], 2, "pass --quickstart"],
+  [["start"], 1, "Did you mean server?"],
   [["server", "1", "2", "3", "4", "5"], 2, "Invalid arguments, exiting abnormally"],
   [["server", "x", "data"], 2, 'clientPort=x: For input string: "x" (allowed: 0..65535)'],
   [["server", "none.cfg"], 2, "none.cfg file is missing"],

@@ -133,7 +133,7 @@ describe("help", () => {
 
   test("of the program lists the names of its commands by group", async () => {
     expect(await helpOf("--help")).toMatch(
-      /-V, --version print the version\n -h, --help show this help\n\nRead and write znodes:\n wrap do wrap\n read do read\n\nRun servers:\n serve do serve\n\nOther:\n.* help show the help of a command\n/s,
+      /-V, --version print the version\n -h, --help show this help\n\nRun servers:\n serve do serve\n\nRead and write znodes:\n wrap do wrap\n read do read\n\nOther:\n.* help show the help of a command\n/s,
     );
     expect((await run("-V")).out).toBe("1.2\n");
   });

@@ -52,6 +52,7 @@ export async function server({
   if (isServerVerb(args[0])) return callZkServer(args, variables, output, "menagerie", properties);
   const flagsOf = (source: Variables): string[] => [...scriptFlagsOf(source), ...properties];
   if (isQuickstart) return quickstart(options, jvmFlagsOf(variables, flagsOf(variables)));
+  if (args.length === 0) output.err("Name a configuration file, or pass --quickstart to run without one.\n");
   if (args.length !== 1) return runServer(flagsOf(variables), args, output);
   return reportFileProblems(output, () => {
     const host = hostEnvironment({ configName: resolve(args[0]!) }, variables, "start");
@@ -120,6 +121,8 @@ function greeting({ clients, admin, files }: Config, { clientPort, adminPort }: 
     `; data in ${files.dataDir}, Ctrl-C stops.`,
   ];
   if (isLocal)
-    parts.push("\nOnly this machine can connect. To let others in: npm start -- --address 0.0.0.0");
+    parts.push(
+      "\nOnly this machine can connect. To let others in, pass --address 0.0.0.0 (to npm start, after --).",
+    );
   return parts.join("");
 }
