@@ -75,7 +75,7 @@ export async function readDeadLetters(
 
 /**
  * Retries or discards dead letters with the queue's own operation, which is one txn for each. It stops at the first
- * failure, and rejects once the calls in flight have ended.
+ * failure other than a denial, which may concern only one letter, and rejects once the calls in flight have ended.
  * @param counts is updated as it goes, so that it is also right after a failure
  */
 export async function repairDeadLetters(
@@ -95,17 +95,20 @@ export async function repairDeadLetters(
     return acl !== undefined && letters.remove(id, true, deadline, acl);
   };
   const errors: unknown[] = [];
+  let denial: unknown;
   const repairUnlessStopped = async (id: string): Promise<void> => {
     if (errors.length > 0) return;
     try {
       signal?.throwIfAborted();
       counts[(await repair(id)) ? "done" : "missing"]++;
     } catch (error) {
-      errors.push(error);
+      if ((error as { code?: string } | undefined)?.code === "NOAUTH") denial ??= error;
+      else errors.push(error);
     }
   };
   await forEachInParallel(new Set(ids), repairUnlessStopped, REPAIRS_MAX);
   if (errors.length > 0) throw errors[0];
+  if (denial !== undefined) throw denial;
 }
 
 /** The new job gets the ACL that a worker gave its dead letter. An operator's default ACL would open it to everyone. */

@@ -75,12 +75,16 @@ export function formatGauges({ root, timeMs, isComplete, applications }: Measure
     ),
     family("menagerie_apps_search_timestamp_seconds", "When the search ended.", search(timeMs / 1000)),
     ...GAUGES.map(([name, help, measure]) => {
-      const samples = applications.flatMap((application) => {
+      // Two kinds of queues can share a path, but a file must have each series once.
+      const series = new Map<string, number>();
+      for (const application of applications) {
         const value = measure(application, timeMs);
         // A zero of an application that is partly unreadable would state something that is not known.
-        if (value === undefined || (value === 0 && !application.isComplete)) return [];
-        return `{root=${quoted(root)},kind="${application.kind}",path=${quoted(application.path)}} ${value}`;
-      });
+        if (value === undefined || (value === 0 && !application.isComplete)) continue;
+        const labels = `{root=${quoted(root)},kind="${application.kind}",path=${quoted(application.path)}}`;
+        series.set(labels, Math.max(value, series.get(labels) ?? value));
+      }
+      const samples = [...series].map(([labels, value]) => `${labels} ${value}`);
       return family(`menagerie_app_${name}`, help, samples);
     }),
   ];

@@ -339,3 +339,22 @@ test("a retry needs the rights of any write, and keeps the dead letter's ACL", a
   expect(await run(`retry /rights ${id}`)).toMatchObject({ code: 0 });
   expect((await zk.getAcl(`/rights/entries/${(await names("/rights/entries"))[0]}`)).acl).toEqual(acl);
 });
+
+test("a dead letter that may not be read does not keep the others from being retried", async () => {
+  await addDeadLetters(zk, "/one-denied", 40);
+  const [oldest] = (await names("/one-denied/dead")).sort();
+  await zk.setAcl(`/one-denied/dead/${oldest}`, parseAcl("world:anyone:w"));
+  const ids = (await names("/one-denied/dead")).sort().join(" ");
+  expect(await run(`retry /one-denied ${ids}`)).toMatchObject({ code: 1 });
+  expect(await names("/one-denied/dead")).toEqual([oldest]);
+});
+
+test("two queues on one path give each series once, because node_exporter rejects a file with duplicates", async () => {
+  await addDeadLetters(zk, "/twice", 2);
+  await new Queue(zk, "/twice").put("plain");
+  expect(await found("/twice")).toHaveLength(2);
+  const lines = (await run("/twice --prometheus")).out.split("\n");
+  expect(lines.filter((line) => line.startsWith("menagerie_app_queue_dead_letters"))).toEqual([
+    'menagerie_app_queue_dead_letters{root="/twice",kind="queue",path="/twice"} 2',
+  ]);
+});
