@@ -24,6 +24,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     why: "is what runs this test",
   },
   {
+    page: "docs/guides/applications.md",
+    command: "menagerie apps /shop",
+    why: "exits with 1, because it finds problems",
+    instead: "menagerie apps /shop | grep '3 dead letters'",
+  },
+  {
     page: "docs/guides/history.md",
     command: "menagerie get /config --at 0x100000006",
     why: "has a zxid from earlier output",

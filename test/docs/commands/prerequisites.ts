@@ -55,6 +55,11 @@ ln -s . menagerie
   "docs/guides/backup.md": initialised(1, {
     before: "export SERVER_JVMFLAGS=-Dzookeeper.admin.rateLimiterIntervalInMS=0",
   }),
+  "docs/guides/applications.md": initialised(1, {
+    before: "mkdir -p /var/lib/node_exporter",
+    after:
+      "for path in entries taken dead/entry-100-000000000{7,8,9}-1a/failure; do menagerie create -p /shop/orders/$path; done",
+  }),
   "docs/guides/ensemble.md": initialised(1),
   "docs/guides/install.md": { hosts: INIT_HOSTS, text: "" },
   "docs/guides/maintenance.md": initialised(3, { after: "menagerie certs client billing --dir ensemble" }),
