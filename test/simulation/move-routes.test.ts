@@ -47,16 +47,21 @@ it.each([4000, 12_000, 40_000])(
 
 it.each<Partial<RouteTrial> & Pick<RouteTrial, "fault"> & { moves: number }>([
   { fault: "all disks are slow", faultMs: 12_000, timeoutMs: 30_000, moves: 0 },
-  { fault: "a follower lags", faultMs: 3000, timeoutMs: 30_000, moves: 0 },
+  { fault: "a follower lags", faultMs: 2000, timeoutMs: 30_000, moves: 0 },
+  // When this delay begins, the follower hears nothing for 3 s, as if it were cut off. A session then leaves it.
+  { fault: "a follower lags", faultMs: 3000, timeoutMs: 30_000, moves: 1 },
   { fault: "all disks are slow and the leader is killed", faultMs: 800, timeoutMs: 30_000, moves: 2 },
   { fault: "a follower loses power", isBalanced: true, moves: 2 },
-])("only the sessions of a dead server move, unnoticed, if $fault", async ({ moves, ...trial }) => {
-  expect(await compareRoutes({ ...USUAL, ...trial })).toMatchObject({
-    proxyMoves: moves,
-    moving: { disconnects: 0 },
-    proxied: { disconnects: 0 },
-  });
-});
+])(
+  "only the sessions of a dead or isolated server move, unnoticed, if $fault",
+  async ({ moves, ...trial }) => {
+    expect(await compareRoutes({ ...USUAL, ...trial })).toMatchObject({
+      proxyMoves: moves,
+      moving: { disconnects: 0 },
+      proxied: { disconnects: 0 },
+    });
+  },
+);
 
 it("a proxied client that keeps timing out reaches the only server that is fast enough", async () => {
   const trial = { ...USUAL, seed: 124, faultMs: 6361, timeoutMs: 4000 };

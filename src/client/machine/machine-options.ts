@@ -7,9 +7,9 @@ import type { Session } from "../types.ts";
 export interface ClientMachineOptions {
   readonly servers: readonly ServerAddress[];
   readonly isShuffled: boolean;
-  /** The prefix that is removed from the paths that the server sends, or "" for none. */
   /** Selects the servers of `preferredServers`. Undefined without that option. */
   readonly isPreferred?: ((server: ServerAddress) => boolean) | undefined;
+  /** The prefix that is removed from the paths that the server sends, or "" for none. */
   readonly chroot: string;
   readonly clientName?: string | undefined;
   readonly sessionTimeoutMs: number;
