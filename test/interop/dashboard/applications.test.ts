@@ -50,7 +50,6 @@ const firstRowOf = (card: string) => tab.card(card).locator("tbody tr").first().
 
 test("the first page leads to each problem, apart from the servers' health", async () => {
   await tab.go("overview", "4 of 9 applications have problems");
-  await tab.see("Healthy", "Health");
   for (const text of [
     "54 dead letters",
     "access denied",
@@ -59,6 +58,8 @@ test("the first page leads to each problem, apart from the servers' health", asy
     /without an owner|no such table/,
   ])
     await tab.see(text, "Applications");
+  // The servers' own verdict depends on the machine's load, because a pause is a warning.
+  expect(await tab.card("Health").innerText()).not.toMatch(/\/shop|dead letter|have problems/);
   await checkPage("overview");
   await tab.page.getByRole("link", { name: "See all applications" }).click();
   await tab.see("4 of 9 applications have problems", "Search");
