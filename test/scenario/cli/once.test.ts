@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { ScheduledJob } from "../../../src/recipes/index.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { RunningProgram } from "../../support/processes/running-program.ts";
+import { until } from "../../support/until.ts";
 
 /** With a period this long, all commands of a test have the same due time. */
 function once(server: TestServer, script: string): RunningProgram {
@@ -21,7 +22,11 @@ function once(server: TestServer, script: string): RunningProgram {
 
 test("one of three machines runs the command, and the others are silent", async () => {
   await using server = await startTestServer();
-  const programs = [1, 2, 3].map(() => once(server, 'echo "$MENAGERIE_DUE_TIME"; exit 3'));
+  const programs = [1, 2, 3].map(() => once(server, 'echo "$MENAGERIE_DUE_TIME"; read line; exit 3'));
+  // A machine that comes after the failure reports it, so the command fails only when the other two have ended.
+  const running = () => programs.filter(({ child }) => child.exitCode === null);
+  await until("two have skipped the run", () => running().length === 1, 60_000);
+  running()[0]!.child.stdin.end("\n");
   expect((await Promise.all(programs.map(({ exited }) => exited))).sort()).toEqual([0, 0, 3]);
   const run = await new ScheduledJob(await server.connect(), "/job").lastRun();
   expect(run).toMatchObject({ outcome: "failed", error: "exit code 3" });

@@ -164,8 +164,11 @@ test.each(["flags", "properties"])(
     await exports("blue");
 
     writeFileSync(cert, "");
+    const { acceptedCount } = link;
     link.cut();
     await command.prints(/Warning: the earlier TLS certificates stay in use/);
+    // The warning precedes the connection, which the next cut must not miss.
+    await until("it reconnects", () => link.acceptedCount > acceptedCount, 60_000);
     const renewed = testCa.issue("new");
     await zk.setAcl("/app/colour", [
       { perms: 31, id: { scheme: "x509", id: "CN=new" } },
