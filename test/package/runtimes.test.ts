@@ -1,6 +1,10 @@
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { createServer, type TlsOptions } from "node:tls";
+import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { installCached } from "../../scripts/install-cached.mjs";
+import { build, buildCa, EXTENSIONS } from "../support/security/certificate-builder.ts";
 import { secureServer, testCa } from "../support/security/secure-server.ts";
 import { badKeyStores, TestCa } from "../support/security/test-ca.ts";
 import { Project } from "./support/project.ts";
@@ -28,31 +32,72 @@ let project: Project;
 beforeAll(async () => {
   project = await Project.create();
   await project.install(inject("place").tarball);
-  await project.copy(join(import.meta.dirname, "programs/runtimes.mjs"), "runtimes.mjs");
+  for (const name of ["runtimes.mjs", "handshakes.mjs"])
+    await project.copy(join(import.meta.dirname, "programs", name), name);
   await project.write("ca.pem", testCa.pem);
   await project.write("client.pem", testCa.issue("client"));
   await project.write("other-ca.pem", new TestCa("Other CA").pem);
 });
 afterAll(() => project.remove());
 
-test.each(Object.entries(RUNTIMES))(
-  "the client, TLS, recipes and test servers work on %s",
-  async (runtime, { name, version, command }) => {
-    const [executable, ...args] = command;
-    const directory = join(installCached(runtime.toLowerCase(), { [name]: version }), "node_modules", name);
-    const { plain, secure } = await secureServer();
-    const bad = badKeyStores(testCa);
-    await project.write("crl.pem", testCa.revocationList([bad.revoked.pem]));
-    const invalid = await Promise.all(
-      Object.values(bad).map(
-        async ({ pem }) => (await secureServer({}, { "ssl.keyStore.location": pem })).secure,
-      ),
-    );
-    const program = [...args, "runtimes.mjs", plain, secure, ...invalid];
-    const output = await run(join(directory, executable!), program, {
-      cwd: project.directory,
-      env: { DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1" },
-    });
-    expect(output).toBe("/plain\n/tls\n/server\n/ensemble\n");
-  },
-);
+function runOn(runtime: string, ...program: string[]): Promise<string> {
+  const { name, version, command } = RUNTIMES[runtime as keyof typeof RUNTIMES];
+  const [executable, ...args] = command;
+  const directory = join(installCached(runtime.toLowerCase(), { [name]: version }), "node_modules", name);
+  return run(join(directory, executable!), [...args, ...program], {
+    cwd: project.directory,
+    env: { DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1" },
+  });
+}
+
+/** Unlike our servers, this one presents any certificate. It closes each connection at its first data. */
+async function tlsServer(store: string, options: TlsOptions = {}): Promise<number> {
+  const server = createServer(
+    { key: store, cert: store, ciphers: "DEFAULT:@SECLEVEL=0", ...options },
+    (socket) => socket.on("error", () => {}).once("data", () => socket.end(Buffer.from([0, 0, 0, 1, 0]))),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+test.each(Object.keys(RUNTIMES))("%s accepts only the handshakes that Node.js accepts", async (runtime) => {
+  const root = buildCa("Root");
+  const below = (spec: Parameters<typeof buildCa>[1]) =>
+    build("server", { issuer: buildCa("Intermediate", { issuer: root, ...spec }) }).store;
+  const [one, other] = [buildCa("One"), buildCa("Other")];
+  const crossSigned = [
+    buildCa("One", { keyOf: one, issuer: other }),
+    buildCa("Other", { keyOf: other, issuer: one }),
+  ];
+  const aes128 = await tlsServer(below({}), { ciphers: "TLS_AES_128_GCM_SHA256" });
+  const accepted = {
+    valid: { port: await tlsServer(below({})) },
+    "listed suite": { port: aes128, cipherSuites: ["TLS_AES_128_GCM_SHA256"] },
+    "cross-signed CAs": {
+      port: await tlsServer(build("server", { issuer: one }).store),
+      ca: [one, other, ...crossSigned].map(({ pem }) => pem).join(""),
+    },
+  };
+  const rejected = {
+    "unlisted suite": { port: aes128, cipherSuites: ["TLS_AES_256_GCM_SHA384"] },
+    "SHA-1": { port: await tlsServer(build("server", { issuer: root, hash: "sha1" }).store) },
+    "short key": { port: await tlsServer(below({ rsaBits: 768 })) },
+    "CA for lists only": { port: await tlsServer(below({ extensions: [EXTENSIONS.onlyCrlSign] })) },
+  };
+  await project.write("cases.json", JSON.stringify({ ca: root.pem, cases: { ...accepted, ...rejected } }));
+  expect(JSON.parse(await runOn(runtime, "handshakes.mjs"))).toEqual(Object.keys(accepted));
+});
+
+test.each(Object.keys(RUNTIMES))("the client, TLS, recipes and test servers work on %s", async (runtime) => {
+  const { plain, secure } = await secureServer();
+  const bad = badKeyStores(testCa);
+  await project.write("crl.pem", testCa.revocationList([bad.revoked.pem]));
+  const invalid = await Promise.all(
+    Object.values(bad).map(
+      async ({ pem }) => (await secureServer({}, { "ssl.keyStore.location": pem })).secure,
+    ),
+  );
+  const output = await runOn(runtime, "runtimes.mjs", plain, secure, ...invalid);
+  expect(output).toBe("/plain\n/tls\n/server\n/ensemble\n");
+});

@@ -15,6 +15,8 @@ export interface ClientTls {
   /** Set with a `trustStore`, which follows Java's rules. `ca` alone follows Node's. */
   readonly trust: Trust | undefined;
   readonly revocationLists: readonly RevocationList[];
+  /** `cipherSuites` as an option of node:tls. */
+  readonly ciphers: string | undefined;
   /** The client's own certificates as PEM; empty without any. */
   readonly cert: string;
 }
@@ -26,13 +28,11 @@ export async function openClientTls(options: TlsConnectionOptions): Promise<Clie
     throw new Error(`minVersion ${minVersion} is newer than maxVersion ${maxVersion}`);
   const contents = await withJavaStores(stores);
   const lists = crl === undefined ? [] : readRevocationLists({ name: "crl", bytes: Buffer.from(crl) });
+  const preferences = { protocol: null, enabledProtocols: [minVersion, maxVersion], cipherSuites };
+  const negotiation = negotiationOf(preferences, "", () => {});
   const context = createSecureContext({
     ...contents,
-    ...negotiationOf(
-      { protocol: null, enabledProtocols: [minVersion, maxVersion], cipherSuites },
-      "",
-      () => {},
-    ),
+    ...negotiation,
     ...(crl === undefined ? {} : { crl: lists }),
     // Java trusts every certificate of a trust store, including those that are not self-signed.
     allowPartialTrustChain: options.trustStore !== undefined,
@@ -43,5 +43,12 @@ export async function openClientTls(options: TlsConnectionOptions): Promise<Clie
     revocationLists,
     allowsWeakCertificates: false,
   };
-  return { options, context, trust, revocationLists, cert: String(contents.cert ?? "") };
+  return {
+    options,
+    context,
+    trust,
+    revocationLists,
+    ciphers: negotiation.ciphers,
+    cert: String(contents.cert ?? ""),
+  };
 }

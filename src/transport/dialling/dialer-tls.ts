@@ -6,6 +6,7 @@ import { closeWith } from "../tls/handshake.ts";
 import { peerVerdict } from "../tls/peer-verdict.ts";
 import { CLOSED, handshakeRejection, type Rejection, suggestsPlainPort } from "../tls/rejection.ts";
 import { readRejectionNote, rejectionNote } from "../tls/rejection-note.ts";
+import { cipherRejection } from "../tls/runtime-checks.ts";
 import { expiryWarnings } from "../tls/stores/read-store.ts";
 import type { ClientTls } from "./client-tls.ts";
 import type { DialOptions } from "./dial-options.ts";
@@ -53,9 +54,9 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
 async function serverRejection(
   socket: TLSSocket,
   host: string,
-  { options: { server = "verified" }, trust, revocationLists }: ClientTls,
+  { options: { server = "verified" }, trust, revocationLists, ciphers }: ClientTls,
 ): Promise<Rejection | undefined> {
-  if (server === "unverified") return undefined;
+  if (server === "unverified") return cipherRejection(socket, ciphers);
   // A certificate that fits by Node's rules or by Apache's is accepted. They differ in when the CN counts.
   const fits = server === "anyName" || checkServerIdentity(host, socket.getPeerCertificate()) === undefined;
   const address = server === "nameOrAddress" ? socket.remoteAddress : undefined;
@@ -66,6 +67,7 @@ async function serverRejection(
     role: "server",
     trust,
     revocationLists,
+    ciphers,
     nowMs: wallMs(),
   });
   return "code" in verdict ? verdict : undefined;

@@ -43,7 +43,7 @@ const ROLES = {
   server: { usage: "1.3.6.1.5.5.7.3.1", netscapeBit: 0x40 },
   client: { usage: "1.3.6.1.5.5.7.3.2", netscapeBit: 0x80 },
 } as const;
-const KEY_BITS = { digitalSignature: 0x80, keyEncipherment: 0x20, cRLSign: 0x02 } as const;
+const KEY_BITS = { digitalSignature: 0x80, keyEncipherment: 0x20, keyCertSign: 0x04, cRLSign: 0x02 } as const;
 
 /**
  * Returns why a chain is rejected, or undefined if it is valid.
@@ -80,6 +80,11 @@ export function unsupportedExtension(certificate: X509Certificate): string | und
 export function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
   const isNamed = certificate.issuer === issuer.subject || certificate.checkIssued(issuer);
   return isNamed && certificate.verify(issuer.publicKey);
+}
+
+/** Whether the key usage of a CA's certificate allows it to issue others. */
+export function maySignCertificates(issuer: X509Certificate): boolean {
+  return allowsBit(issuer, KEY_USAGE, KEY_BITS.keyCertSign);
 }
 
 /** Whether the signatures of a chain lead to one of these anchors. Nothing else is checked. */

@@ -66,7 +66,8 @@ export function negotiationOf(preferences: TlsPreferences, prefix: string, warn:
   return { minVersion: usable[0]!, maxVersion: usable.at(-1)!, ciphers: suites.join(":") };
 }
 
-function openSslName(name: string): string | undefined {
+/** OpenSSL's name for a suite that is known and safe. */
+export function openSslName(name: string): string | undefined {
   if (TLS13_SUITE.test(name) || [...TLS12_SUITES.values()].includes(name)) return name;
   // IBM's Java writes SSL_ where the standard has TLS_.
   return TLS12_SUITES.get(name.replace(/^SSL_/, "TLS_"));

@@ -7,6 +7,7 @@ import { certificateNames, issuerName } from "./client-certificate.ts";
 import { type ExpectedHost, hostRejection } from "./host-verification.ts";
 import { certificateRejection, type Rejection } from "./rejection.ts";
 import type { RevocationList } from "./revocation-status.ts";
+import { acceptedChainRejection, cipherRejection, HAS_OPENSSL } from "./runtime-checks.ts";
 
 /** What the other side of a handshake must present. */
 export interface PeerRules {
@@ -18,6 +19,8 @@ export interface PeerRules {
   readonly trust: Trust | undefined;
   /** The lists that may name revoked keys. The default is those of `trust`. */
   readonly revocationLists?: readonly RevocationList[];
+  /** The cipher suites that the handshake was limited to, as an option of node:tls. */
+  readonly ciphers?: string | undefined;
   readonly nowMs: number;
   /** Called with a certificate that has passed all checks. */
   readonly verified?: (certificate: PeerCertificate, subject: string) => void;
@@ -38,6 +41,8 @@ const DISPUTED = ["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID", "CERT_SIGNATURE_FAIL
 export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<Encryption | Rejection> {
   try {
     const agreed = { protocol: socket.getProtocol() ?? "TLS", cipher: socket.getCipher().standardName };
+    const unlisted = cipherRejection(socket, rules.ciphers);
+    if (unlisted !== undefined) return unlisted;
     const error = verifyErrorOf(socket);
     // getPeerX509Certificate() must not be used: in Node 20 it leaks every further certificate that the peer has sent.
     const shown = socket.getPeerCertificate();
@@ -73,7 +78,8 @@ function trustRejection(
 ): Rejection | undefined {
   // OpenSSL's approval is not always enough: it knows no revoked keys, and checks no strength if weak ones are allowed.
   const listing = revocationLists.filter((list) => list.listsKeyOf({ raw: leaf }));
-  if (error === null && listing.length === 0 && !trust?.allowsWeakCertificates) return undefined;
+  if (error === null && listing.length === 0 && !trust?.allowsWeakCertificates)
+    return HAS_OPENSSL ? undefined : acceptedChainRejection(peerChain(socket, leaf, trust), nowMs);
   if (trust === undefined && listing.some((list) => list.covers(new X509Certificate(leaf))))
     return certificateRejection({ code: "CERT_REVOKED", message: "" }, new X509Certificate(leaf), nowMs);
   const original = error === null ? undefined : certificateRejection(error, new X509Certificate(leaf), nowMs);
@@ -110,8 +116,8 @@ function hasIssuerCycle(anchors: readonly X509Certificate[]): boolean {
 }
 
 /** The peer's certificate and its supposed issuers. @param trust what the handshake began with */
-export function peerChain(socket: TLSSocket, leaf: Buffer, trust: Trust): X509Certificate[] {
-  if (hasIssuerCycle(trust.anchors)) return [new X509Certificate(leaf)];
+export function peerChain(socket: TLSSocket, leaf: Buffer, trust: Trust | undefined): X509Certificate[] {
+  if (hasIssuerCycle(trust?.anchors ?? [])) return [new X509Certificate(leaf)];
   const chain: X509Certificate[] = [];
   let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
   while (next?.raw !== undefined && chain.length < CHAIN_LENGTH_MAX) {

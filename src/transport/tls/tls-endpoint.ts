@@ -179,7 +179,7 @@ export class TlsEndpoint implements TlsAcceptor {
     const address = allowsReverseDns ? socket.remoteAddress : undefined;
     const handshake = this.#begin(socket, observer);
     const servername = canonicalHost(host);
-    const { context, trust } = this.#dialContext.current;
+    const { context, trust, stores } = this.#dialContext.current;
     const secure = connect({
       socket,
       secureContext: context,
@@ -189,7 +189,13 @@ export class TlsEndpoint implements TlsAcceptor {
       checkServerIdentity: () => undefined,
     });
     const expected = verifiesServerName ? { host, address } : undefined;
-    this.#complete(secure, handshake, observer, { needsCertificate: true, expected, role: "server", trust });
+    this.#complete(secure, handshake, observer, {
+      needsCertificate: true,
+      expected,
+      role: "server",
+      trust,
+      ciphers: stores.options.ciphers,
+    });
     return () => handshake.cancel();
   }
 
@@ -238,7 +244,7 @@ export class TlsEndpoint implements TlsAcceptor {
       verifiesServerName && verifiesClientName
         ? { address: socket.remoteAddress, knownHosts: observer.knownHosts }
         : undefined;
-    const { context, trust } = this.#context.current;
+    const { context, trust, stores } = this.#context.current;
     const secure = new TLSSocket(socket, {
       isServer: true,
       secureContext: context,
@@ -253,6 +259,7 @@ export class TlsEndpoint implements TlsAcceptor {
       expected,
       role: "client",
       trust,
+      ciphers: stores.options.ciphers,
       verified: (certificate, subject) => this.#track(secure, certificate, subject, observer),
     });
   }

@@ -107,6 +107,8 @@ export async function tlsMaterialOf(
   prefix: string,
   nowMs: number,
 ): Promise<TlsMaterial> {
+  if (process.versions.bun !== undefined)
+    throw new Error("a server cannot use TLS on Bun: run it on Node.js");
   const contents = withIssuers(await readStores(files, nowMs), nowMs);
   const warnings = [
     ...expiryWarnings(contents, nowMs),
