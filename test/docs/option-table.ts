@@ -4,13 +4,13 @@ import type { Fields, OptionDocRow, Options } from "../../src/base/arguments/ind
 import { tableOf } from "../support/repository/generated-section.ts";
 
 /**
- * The manual's table of the options that `src/<file>` defines as `const <name> = options({ … })`. Names, values and
+ * The manual's rows for the options that `src/<file>` defines as `const <name> = options({ … })`. Names, values and
  * defaults come from the schema, and the meaning from each option's comment. The text after "Default:" gets its own
  * column. @throws if an option has no comment
  */
-export function optionTable(file: string, name: string, description: Options<Fields>): string {
+export function optionRows(file: string, name: string, description: Options<Fields>): string[][] {
   const texts = commentsOf(file, name, readSource);
-  const rows = description.rows().map((row) => {
+  return description.rows().map((row) => {
     const text = texts.get(row.name);
     if (text === undefined) throw new Error(`${file}: the option ${row.name} of ${name} has no comment`);
     return [
@@ -20,7 +20,14 @@ export function optionTable(file: string, name: string, description: Options<Fie
       cell(withoutDefault(text, row)),
     ];
   });
+}
+
+export function tableOfOptions(rows: string[][]): string {
   return tableOf(["Option", "Value", "Default", "Description"], rows);
+}
+
+export function optionTable(file: string, name: string, description: Options<Fields>): string {
+  return tableOfOptions(optionRows(file, name, description));
 }
 
 /**

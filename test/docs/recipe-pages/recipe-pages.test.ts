@@ -2,12 +2,11 @@ import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
 import * as recipes from "../../../src/recipes/index.ts";
-import { WAIT } from "../../../src/recipes/shared/deadline.ts";
 import { startTestServer, type TestServer } from "../../../src/testing/index.ts";
 import { docsPath, readDocs, tableRows, withSection } from "../../support/repository/generated-section.ts";
 import { callTable } from "../call-table.ts";
-import { optionTable } from "../option-table.ts";
 import { blockOf, Examples, readPage } from "./example.ts";
+import { optionsOfCall, SHARED_OPTIONS } from "./shared-options.ts";
 import { CLASSES, TABLES } from "./tables.ts";
 
 const PAGES = Object.keys(TABLES);
@@ -52,9 +51,8 @@ it("every page and section has its tables, and every page is listed", () => {
 
 // `npx vitest run test/docs/recipe-pages -u` regenerates the tables.
 it("README: the tables of common options and of Hold match the source", async () => {
-  const table = optionTable("recipes/shared/deadline.ts", "WAIT", WAIT);
   const hold = callTable("recipes/holds/hold.ts", "Hold", "sentence");
-  const whole = withSection(withSection(readPage("README"), "options", table), "Hold", hold);
+  const whole = withSection(withSection(readPage("README"), "options", SHARED_OPTIONS), "Hold", hold);
   await expect(whole).toMatchFileSnapshot(docsPath("reference/recipes/README.md"));
 });
 
@@ -67,11 +65,7 @@ it.each(Object.entries(TABLES))(
         const [file, name] = entry.split("#");
         return callTable(`recipes/${file}.ts`, name!, "sentence");
       });
-      const options = tables.map(
-        ([calls, file, name, schema]) =>
-          `Options of \`${calls}\`:\n\n${optionTable(`recipes/${file}.ts`, name, schema)}`,
-      );
-      whole = withSection(whole, heading, [...members, ...options].join("\n"));
+      whole = withSection(whole, heading, [...members, ...tables.map(optionsOfCall)].join("\n"));
     }
     await expect(whole).toMatchFileSnapshot(docsPath(`reference/recipes/${page}.md`));
   },
