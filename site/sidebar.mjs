@@ -1,4 +1,4 @@
-// Derives the sidebar from the manual's index, docs/README.md.
+// Derives the sidebars from the indexes of the manual and of the internals.
 
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
@@ -38,14 +38,14 @@ function item(text, page, listed) {
 }
 
 /** Headings become groups, and table rows that start with a link become entries. */
-export function sidebar() {
-  const lines = [...read("docs/index.md").matchAll(/^(#{2,3}) (.+)$|^\| \[(.+?)\]\(([^)#]+\.md)\)/gm)];
-  const listed = new Set(lines.filter(([, hashes]) => !hashes).map((line) => posix.join("docs", line[4])));
+function sidebarOf(folder) {
+  const lines = [...read(`${folder}/index.md`).matchAll(/^(#{2,3}) (.+)$|^\| \[(.+?)\]\(([^)#]+\.md)\)/gm)];
+  const listed = new Set(lines.filter(([, hashes]) => !hashes).map((line) => posix.join(folder, line[4])));
   const parts = [];
   let group;
   for (const [, hashes, heading, text, path] of lines) {
     if (hashes === undefined) {
-      const page = posix.join("docs", path);
+      const page = posix.join(folder, path);
       group.items.push(item(text.replaceAll("`", ""), page, listed));
     } else {
       // The theme expands the subgroup of the current page.
@@ -54,4 +54,16 @@ export function sidebar() {
     }
   }
   return parts.filter(({ items }) => items.length > 0);
+}
+
+/** The sidebars, by the prefix of their pages' paths. */
+export function sidebars() {
+  const internals = sidebarOf("docs/internals");
+  return {
+    "/docs/internals/": internals,
+    "/ARCHITECTURE": internals,
+    "/CONTRIBUTING": internals,
+    "/test/": internals,
+    "/": sidebarOf("docs"),
+  };
 }

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { slug } from "github-slugger";
 import { API, OUTPUT, PAGES } from "../paths.mjs";
-import { sidebar } from "../sidebar.mjs";
+import { sidebars } from "../sidebar.mjs";
 
 /** Before a capital in camel case, and after a dot or an underscore. */
 const WORD_BOUNDARY = /(?<=[a-z])(?=[A-Z][a-z])|(?<=\w[._])(?=\w)/g;
@@ -46,8 +46,9 @@ export default {
       { text: "API", link: `/${API}` },
       { text: "Commands", link: "/docs/reference/commands" },
       { text: "Configuration", link: "/docs/reference/configuration" },
+      { text: "Internals", link: "/docs/internals/" },
     ],
-    sidebar: sidebar(),
+    sidebar: sidebars(),
     outline: [2, 3],
     search: {
       provider: "local",

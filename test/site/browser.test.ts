@@ -46,6 +46,19 @@ it("navigates from the sidebar to a page, and from the search to the API referen
   expect(tab.problems).toEqual([]);
 });
 
+it("gives the internals a sidebar of their own", async () => {
+  await using tab = await Tab.open(browser, url);
+  const links = async (path: string) => {
+    await tab.page.goto(url + path);
+    await tab.page.locator(".VPSidebar a").first().waitFor();
+    const count = (page: string) => tab.page.locator(`.VPSidebar a[href$='${page}.html']`).count();
+    return [await count("/quickstart"), await count("/zab")];
+  };
+  expect(await links("docs/")).toEqual([1, 0]);
+  expect(await links("docs/internals/")).toEqual([0, 1]);
+  expect(await links("CONTRIBUTING.html")).toEqual([0, 1]);
+});
+
 it("keeps pages with wide tables within the width of a phone", async () => {
   await using tab = await Tab.open(browser, url, { viewport: NARROW });
   for (const path of ["", "docs/reference/configuration.html", "docs/reference/api/client/"]) {
