@@ -48,7 +48,9 @@ export function metricSections(sources) {
       ...sources.BACKUP_GAUGES,
       ...sources.THREAD_GAUGES,
     }),
-    "quorum gauges": metricTable(sources.QUORUM_GAUGES, ({ help }) => prose(help)),
+    "quorum gauges": metricTable({ ...sources.QUORUM_GAUGES, ...sources.DISTANCE_GAUGES }, ({ help }) =>
+      prose(help),
+    ),
     counters: metricTable(sources.COUNTERS),
     summaries: metricTable(sources.SUMMARIES),
     "percentile summaries": metricTable(sources.PERCENTILE_SUMMARIES),

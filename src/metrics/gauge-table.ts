@@ -109,6 +109,14 @@ export const GAUGE_SETS = {
     help: "share of the last 5 s in which the I/O thread with this number was busy, from 0 to 1",
     isDecimal: true,
   },
+  round_trip_ms: {
+    fedBy: "ensemble",
+    help: "shortest of the last five pings to the follower or observer with this id, in ms (leader only)",
+  },
+  lowest_round_trip_ms: {
+    fedBy: "ensemble",
+    help: "shortest round trip since the start to the member with this id, while either of the two led, in ms",
+  },
 } as const satisfies Record<string, GaugeRow>;
 
 /** Gauges of what runs out or expires. An expiry time is absent while there is no such certificate or list. */
@@ -212,6 +220,14 @@ export const SET_ASIDE_GAUGES = {
   },
 } as const satisfies Record<string, GaugeRow>;
 
+/** Gauges of the distance between members. */
+export const DISTANCE_GAUGES = {
+  quorum_round_trip_ms: {
+    fedBy: "ensemble",
+    help: "round trip to the furthest member of the nearest quorum, in ms; absent until it is measured (leader only)",
+  },
+} as const satisfies Record<string, GaugeRow>;
+
 export const GAUGES = {
   ...SERVER_GAUGES,
   ...QUORUM_GAUGES,
@@ -219,6 +235,7 @@ export const GAUGES = {
   ...BACKUP_GAUGES,
   ...THREAD_GAUGES,
   ...SET_ASIDE_GAUGES,
+  ...DISTANCE_GAUGES,
 } as const;
 
 export type ServerGaugeName = keyof typeof SERVER_GAUGES;

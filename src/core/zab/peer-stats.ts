@@ -55,6 +55,7 @@ export class PeerStats {
   /** How often session expiry has begun to wait. Apache has no such metric. */
   readonly expiryWaits: Record<ExpiryWait, number> = { election: 0, interruption: 0, quorum: 0, member: 0 };
   readonly #ackLatencies = new Map<number, Summary>();
+  readonly #lowestRoundTripsMs = new Map<number, number>();
   /** Bytes of proposals; -1 before the first. */
   lastProposalBytes = -1;
   minProposalBytes = -1;
@@ -83,6 +84,18 @@ export class PeerStats {
   /** By the id of the server that acknowledged. */
   ackLatencies(): Iterable<readonly [sid: number, latency: Summary]> {
     return this.#ackLatencies;
+  }
+
+  /** Records a leader's PING or a learner's probe. Both can take longer than the network does, but never less. */
+  timedRoundTrip(sid: number, ms: number): void {
+    const lowestMs = this.#lowestRoundTripsMs.get(sid);
+    if (lowestMs === undefined ? this.#lowestRoundTripsMs.size < LEARNERS_MAX : ms < lowestMs)
+      this.#lowestRoundTripsMs.set(sid, ms);
+  }
+
+  /** By the id of each server that this one has led or followed. */
+  lowestRoundTripsMs(): Iterable<readonly [sid: number, ms: number]> {
+    return this.#lowestRoundTripsMs;
   }
 
   /** `srst`; counters and summaries are reset by the metrics registry. */

@@ -1,3 +1,4 @@
+import { quorumRoundTripMs } from "../../core/quorum/quorum-distance.ts";
 import { quorumSystemOf } from "../../core/quorum/quorum-system.ts";
 import { Leader } from "../../core/zab/leader/leader.ts";
 import { Learner } from "../../core/zab/learner/learner.ts";
@@ -5,7 +6,7 @@ import type { Peer } from "../../core/zab/peer.ts";
 import type { LinkId } from "../../core/zab/peer-io.ts";
 import type { ServedLearner } from "../../core/zab/serving-learners/served-learner.ts";
 import type { QuorumGaugeName } from "../../metrics/gauge-table.ts";
-import type { GaugeSource } from "../../metrics/metrics-registry.ts";
+import type { GaugeSource, MetricsRegistry } from "../../metrics/metrics-registry.ts";
 
 type GaugedPeer = Pick<Peer, "role" | "view" | "peerStats" | "isServing">;
 
@@ -36,6 +37,34 @@ export function memberGauges(
     max_proposal_size: onLeader(() => peerStats.maxProposalBytes),
     min_proposal_size: onLeader(() => peerStats.minProposalBytes),
   };
+}
+
+/** Registers the round trips to other members. One that has not been measured is left out. */
+export function registerRoundTrips(registry: MetricsRegistry, peer: GaugedPeer): void {
+  const recentMs = (): Map<number, number> => {
+    const { role } = peer;
+    if (!(role instanceof Leader)) return new Map();
+    return new Map(
+      syncedLearners(peer).flatMap((learner) => {
+        const ms = role.pingTimes.roundTripMsOf(learner);
+        return ms === undefined ? [] : [[learner.sid, ms] as const];
+      }),
+    );
+  };
+  const byKey = (series: Iterable<readonly [number, number]>): [string, number][] =>
+    [...series].map(([sid, ms]) => [String(sid), ms]);
+  registry.registerGaugeSets({
+    round_trip_ms: () => byKey(recentMs()),
+    lowest_round_trip_ms: () => byKey(peer.peerStats.lowestRoundTripsMs()),
+  });
+  registry.registerGauges({
+    quorum_round_trip_ms: () => {
+      if (!(peer.role instanceof Leader)) return null;
+      const times = recentMs();
+      const system = quorumSystemOf(peer.view.committed);
+      return quorumRoundTripMs(system, peer.role.leaderSid, (sid) => times.get(sid)) ?? null;
+    },
+  });
 }
 
 /** The learners that are in sync with this server, a leader or a follower that feeds observers. */

@@ -17,7 +17,7 @@ import { clientPortsIn } from "./client-port-exchange.ts";
 import { LeaderTransfers } from "./leader-transfers.ts";
 import { connectMemberClients, moveClientPort } from "./member-clients.ts";
 import type { MemberContext, MemberStart } from "./member-context.ts";
-import { memberGauges } from "./member-gauges.ts";
+import { memberGauges, registerRoundTrips } from "./member-gauges.ts";
 import { MemberNetwork } from "./member-network.ts";
 import { ensembleOptionsOf, memberServerOptionsOf } from "./member-options.ts";
 import { connectMemberStorage, type MemberStorage } from "./member-storage.ts";
@@ -61,6 +61,7 @@ export function connectMember(server: ServerContext, start: MemberStart): Assemb
   );
   const gauges = memberGauges(machine, () => ports.clock.now().elapsedMs);
   bindPeerStats(metrics.registry, machine.peerStats, gauges);
+  registerRoundTrips(metrics.registry, machine);
   metrics.expiryWaits = machine.peerStats.expiryWaits;
 
   const replica: Replica<PeerInput, PeerReady> = createReplica(clients, storage.storageManager, {

@@ -77,9 +77,12 @@ export class LeaderProbes {
   }
 
   #confirm(count: number): void {
-    const { nowMs, roundTrips } = this.#context;
+    const { nowMs, peerStats, roundTrips } = this.#context;
     this.#link.heardAtMs = this.#progressMs = nowMs;
-    if (this.#timedAtMs !== undefined) roundTrips.add(nowMs - this.#timedAtMs);
+    if (this.#timedAtMs !== undefined) {
+      roundTrips.add(nowMs - this.#timedAtMs);
+      peerStats.timedRoundTrip(this.#link.leaderSid, nowMs - this.#timedAtMs);
+    }
     this.#timedAtMs = undefined;
     for (let left = count; left > 0; left--) {
       this.#token = (this.#token + 1) | 0;

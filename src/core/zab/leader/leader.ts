@@ -19,6 +19,7 @@ import { LearnerActivation } from "./learner-activation.ts";
 import { LearnerPackets } from "./learner-packets.ts";
 import { LearnerRequests } from "./learner-requests.ts";
 import { OutgoingTransfer, type TransferListener } from "./outgoing-transfer.ts";
+import { PingTimes } from "./ping-times.ts";
 import { type Activation, Proposals } from "./proposals.ts";
 import { QuorumContact } from "./quorum-contact.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
@@ -31,6 +32,7 @@ import { SyncRounds } from "./sync-rounds.ts";
 export class Leader implements Role {
   readonly state = "leading";
   quorumLostMs: number | undefined;
+  readonly pingTimes: PingTimes;
   readonly #context: PeerContext;
   readonly #end: RoleEnd;
   readonly #leadership: Leadership;
@@ -64,6 +66,7 @@ export class Leader implements Role {
     const learners = new ServedLearners(context, (learner) => this.#gone(learner));
     this.#leadership = leadership;
     this.#learners = learners;
+    this.pingTimes = new PingTimes(context, leadership);
     this.#roll = new EpochRoll(context, learners, {
       get epoch() {
         return leadership.epoch;
@@ -110,6 +113,7 @@ export class Leader implements Role {
       requests: this.#requests,
       syncs: this.#syncs,
       leases: this.#leases,
+      pingTimes: this.pingTimes,
       transfer: this.#transfer,
       end,
       nextPingMs: () => this.#nextPingMs,
@@ -389,7 +393,7 @@ export class Leader implements Role {
       return;
     }
     if (!this.#isTickDue) this.#learnerLeftMs = undefined;
-    this.#learners.ping(this.lastProposed);
+    this.#learners.pingEach((learner) => this.pingTimes.start(learner));
     if (this.isServing) this.#leases?.tick(true);
   }
 

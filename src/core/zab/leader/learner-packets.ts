@@ -20,6 +20,7 @@ import type { Leadership } from "./leadership.ts";
 import type { LearnerActivation } from "./learner-activation.ts";
 import type { LearnerRequests } from "./learner-requests.ts";
 import type { OutgoingTransfer } from "./outgoing-transfer.ts";
+import type { PingTimes } from "./ping-times.ts";
 import type { SyncRounds } from "./sync-rounds.ts";
 
 /** The parts of the leader that receive packets. */
@@ -32,6 +33,7 @@ interface LeaderParts {
   readonly requests: LearnerRequests;
   readonly syncs: SyncRounds;
   readonly leases: LeaseRounds | undefined;
+  readonly pingTimes: PingTimes;
   readonly transfer: OutgoingTransfer;
   readonly end: Pick<RoleEnd, "transferRequested">;
   readonly nextPingMs: () => number;
@@ -78,7 +80,7 @@ export class LearnerPackets {
   }
 
   #following(learner: ServedLearner, { type, zxid, data, authinfo }: QuorumPacket): void {
-    const { end, learners, leases, nextPingMs, requests, roll, syncs, transfer } = this.#leader;
+    const { end, learners, leases, nextPingMs, pingTimes, requests, roll, syncs, transfer } = this.#leader;
     const isServing = learner.phase === "serving";
     switch (type) {
       case PacketType.ACK:
@@ -87,6 +89,7 @@ export class LearnerPackets {
       case PacketType.PING:
         requests.touched(learner, data, nextPingMs());
         readMemoryReport(data, learner.sid, this.#context);
+        pingTimes.replied(learner, zxid);
         syncs.pingReplyReceived(learner, zxid);
         transfer.pingReplyReceived(learner);
         break;

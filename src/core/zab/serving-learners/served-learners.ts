@@ -119,9 +119,13 @@ export class ServedLearners {
   }
 
   ping(zxid: Zxid): void {
-    const ping = encodeBare(PacketType.PING, zxid);
-    for (const { link, isForwarding } of this.#byLink.values()) {
-      if (isForwarding) this.#context.peerOutbox.send(link, ping);
+    this.pingEach(() => zxid);
+  }
+
+  pingEach(zxidFor: (learner: ServedLearner) => Zxid): void {
+    for (const learner of this.#byLink.values()) {
+      if (learner.isForwarding)
+        this.#context.peerOutbox.send(learner.link, encodeBare(PacketType.PING, zxidFor(learner)));
     }
   }
 

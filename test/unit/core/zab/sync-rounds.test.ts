@@ -2,7 +2,6 @@ import { describe, expect, test } from "vitest";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { ExistsRequest } from "../../../../src/protocol/records/proto.ts";
-import { epochOf } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import type { HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing, write } from "../../../support/zab/cluster-fixtures.ts";
@@ -70,20 +69,25 @@ describe("a sync", () => {
     const cluster = servingCluster(3, 0, PATIENT);
     const first = cluster.connect(3);
     const second = cluster.connect(3);
+    const regularPings = new Set<number>();
+    cluster.arrived = ({ type, zxid }, from) => {
+      if (type === PacketType.PING && from === 3) regularPings.add(zxid);
+    };
     for (const follower of [1, 2]) cluster.hold(follower, 3);
     cluster.advance(TICK_MS);
+    cluster.arrived = () => {};
     sync(first);
     sync(second);
-    const answeredAtReply: number[][] = [];
+    const answeredAtReply: [isRegular: boolean, first: number, second: number][] = [];
     cluster.arrived = ({ type, zxid }, from) => {
       // A report of sessions that precedes every ping has the zxid 0.
       if (type === PacketType.PING && from !== 3 && zxid !== 0)
-        answeredAtReply.push([epochOf(zxid), first.frames.length, second.frames.length]);
+        answeredAtReply.push([regularPings.has(zxid), first.frames.length, second.frames.length]);
     };
     cluster.release();
-    // Replies to regular pings have epoch 1 and confirm nothing. The first round confirms only the first sync.
-    expect(answeredAtReply[0]).toEqual([1, 0, 0]);
-    expect(answeredAtReply.find(([epoch]) => epoch === 0)).toEqual([0, 1, 0]);
+    // Replies to regular pings confirm nothing. The first round confirms only the first sync.
+    expect(answeredAtReply[0]).toEqual([true, 0, 0]);
+    expect(answeredAtReply.find(([isRegular]) => !isRegular)).toEqual([false, 1, 0]);
     expect(second.reply().err).toBe(0);
   });
 

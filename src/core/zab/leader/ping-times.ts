@@ -1,0 +1,51 @@
+import type { Zxid } from "../../../protocol/zxid.ts";
+import type { PeerContext } from "../peer-context.ts";
+import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import type { Leadership } from "./leadership.ts";
+
+/** The shortest of this many round trips is reported, so that a pause or a burst of txns does not count. */
+const RECENT_COUNT = 5;
+
+interface Timing {
+  awaited: { readonly token: Zxid; readonly sentMs: number } | undefined;
+  recentMs: readonly number[];
+}
+
+/**
+ * Times a leader's regular PINGs for the metrics. No decision depends on the result. Every learner, Apache's too,
+ * replies without waiting for its disk, and repeats the zxid, which tells the reply from its other PINGs.
+ */
+export class PingTimes {
+  readonly #context: PeerContext;
+  readonly #leadership: Leadership;
+  readonly #timings = new WeakMap<ServedLearner, Timing>();
+
+  constructor(context: PeerContext, leadership: Leadership) {
+    this.#context = context;
+    this.#leadership = leadership;
+  }
+
+  /** Returns the zxid of the PING that is sent to this learner now. One PING at a time is timed. */
+  start(learner: ServedLearner): Zxid {
+    const timing = this.#timings.get(learner) ?? { awaited: undefined, recentMs: [] };
+    if (learner.phase !== "serving" || timing.awaited !== undefined) return this.#leadership.lastProposed;
+    timing.awaited = { token: this.#leadership.nextPingToken(), sentMs: this.#context.nowMs };
+    this.#timings.set(learner, timing);
+    return timing.awaited.token;
+  }
+
+  replied(learner: ServedLearner, zxid: Zxid): void {
+    const timing = this.#timings.get(learner);
+    if (timing?.awaited?.token !== zxid) return;
+    const ms = this.#context.nowMs - timing.awaited.sentMs;
+    timing.awaited = undefined;
+    timing.recentMs = [...timing.recentMs, ms].slice(-RECENT_COUNT);
+    this.#context.peerStats.timedRoundTrip(learner.sid, ms);
+  }
+
+  /** Undefined until the learner has replied to a timed PING. */
+  roundTripMsOf(learner: ServedLearner): number | undefined {
+    const recentMs = this.#timings.get(learner)?.recentMs ?? [];
+    return recentMs.length === 0 ? undefined : Math.min(...recentMs);
+  }
+}
