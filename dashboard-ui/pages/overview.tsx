@@ -1,4 +1,5 @@
 import { useSignal } from "@preact/signals";
+import { roundTripText } from "../../src/monitor/round-trip-text.ts";
 import type { HealthFinding, MemberRole, MemberStatus, Overview, Sample } from "../../src/monitor/types.ts";
 import { Icon } from "../components/icon.tsx";
 import { Badge, Card, Facts, Page, type Tone } from "../components/layout.tsx";
@@ -237,6 +238,10 @@ function describeView(
   return `${role === "observer" ? "Observes" : "Follows"} ${leader}`;
 }
 
+function roundTrip(ms: number | undefined): string {
+  return ms === undefined ? DASH : roundTripText(ms);
+}
+
 const SAFETY_STATES = { halted: ["Halted", "bad"], "staying-out": ["Stays out", "bad"] } as const;
 
 interface MemberCardProps {
@@ -296,6 +301,9 @@ function MemberCard({ member, members, isOld, onTransfer }: MemberCardProps) {
           Epoch: count(member.epoch),
           "Last zxid": <span class="id">{member.zxid ?? DASH}</span>,
           Lag: member.lagTxns === 0 ? "None" : plural(member.lagTxns, "transaction"),
+          "Round trip to a quorum": role === "leader" && roundTrip(numbers.quorum_round_trip_ms),
+          "Round trip to the leader":
+            (role === "follower" || role === "observer") && roundTrip(member.roundTripMs),
           Disk: space.filter(Boolean).join(", ") || DASH,
           "Longest pause in 5 min": millis(member.pauseMs),
           Uptime: role === "looking" ? DASH : duration(numbers.uptime),

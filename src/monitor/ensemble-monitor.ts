@@ -61,7 +61,7 @@ export class EnsembleMonitor {
     const refresh = Promise.all(windows.map((window) => window.refresh()));
     await (waitsForAll ? refresh : briefly(refresh));
     const time = wallMs();
-    const members = this.#withLag(
+    const members = this.#comparedWithLeader(
       monitors.map(({ status }) => status),
       time,
     ).map((member, at, all) => ({
@@ -120,7 +120,7 @@ export class EnsembleMonitor {
       );
   }
 
-  #withLag(members: readonly MemberStatus[], time: number): readonly MemberStatus[] {
+  #comparedWithLeader(members: readonly MemberStatus[], time: number): readonly MemberStatus[] {
     const [leader, secondLeader] = members.filter(({ role }) => role === "leader");
     if (leader?.zxid === undefined || secondLeader !== undefined) return members;
     const head = BigInt(leader.zxid);
@@ -136,6 +136,7 @@ export class EnsembleMonitor {
         ...member,
         epoch: Math.max(member.epoch ?? 0, leader.epoch ?? 0),
         lagTxns: Math.max(0, Number(head - own)),
+        roundTripMs: leader.numbers[`${member.serverId}_round_trip_ms`],
         isBehind: isBehind(member, leader, due),
       };
     });

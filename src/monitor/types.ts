@@ -45,6 +45,8 @@ export interface MemberStatus {
   readonly zxid?: string | undefined;
   readonly epoch?: number | undefined;
   readonly lagTxns?: number | undefined;
+  /** The round trip from its leader in whole milliseconds, if that leader was read and has measured it. */
+  readonly roundTripMs?: number | undefined;
   /** True if it has not reached the zxid that the leader had some seconds ago. */
   readonly isBehind?: boolean | undefined;
   /** True if an Apache server has applied a txn since it last counted a digest mismatch. */

@@ -1,4 +1,5 @@
 import type { CheckText } from "./check.ts";
+import { DISTANCE_CHECKS } from "./distance-checks.ts";
 import { ENSEMBLE_CHECKS } from "./ensemble-checks.ts";
 import { MEMBERSHIP_CHECKS } from "./membership-checks.ts";
 import { RESOURCE_CHECKS } from "./resource-checks.ts";
@@ -9,6 +10,7 @@ import { SETTING_CHECKS } from "./setting-checks.ts";
 /** Every condition of running servers. All tools and the alert rules derive from these rows. */
 export const CONDITIONS: readonly CheckText[] = [
   ...ENSEMBLE_CHECKS,
+  ...DISTANCE_CHECKS,
   ...SERVER_CHECKS,
   ...RESOURCE_CHECKS,
   ...SETTING_CHECKS,

@@ -2,6 +2,7 @@ import { isServing, withDigestCharsets, withDigestRecovery } from "../health-rul
 import type { Member } from "../member.ts";
 import { readState } from "../server-state.ts";
 import { type Examination, forEachNamed, runChecks } from "./check.ts";
+import { DISTANCE_CHECKS } from "./distance-checks.ts";
 import { ENSEMBLE_CHECKS } from "./ensemble-checks.ts";
 import { gapsOf } from "./gaps.ts";
 import { MEMBERSHIP_CHECKS } from "./membership-checks.ts";
@@ -46,7 +47,7 @@ export function examineServers(servers: readonly ServerFacts[]): Examination {
       : { name, membership, ownId: serverId, hasOracle: options.ensemble.oraclePath !== null },
   );
   const findings = [
-    ...runChecks(ENSEMBLE_CHECKS, servers),
+    ...runChecks([...ENSEMBLE_CHECKS, ...DISTANCE_CHECKS], servers),
     ...runChecks(forEachNamed(SERVER_CHECKS), serving),
     ...runChecks(forEachNamed(RESOURCES), servers),
     ...runChecks(forEachNamed([...SETTING_CHECKS, ...SECURITY_CHECKS]), settings),

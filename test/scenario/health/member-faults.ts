@@ -348,6 +348,24 @@ const EDITED: Faults = {
         };
       }),
     ),
+  "leader-distant": () => {
+    // The followers remember each other from the time of an earlier leader.
+    const lines = (from: number): string[] =>
+      healthy.sids.flatMap((to) => {
+        const ms = [from, to].includes(sidsOf(healthy, "leader")[0]!) ? 70 : 2;
+        return to === from
+          ? []
+          : [`zk_${to}_round_trip_ms\t${ms}\n`, `zk_${to}_lowest_round_trip_ms\t${ms}\n`];
+      });
+    const steady = "zk_leader_uptime\t60000\nzk_lowered_request_limit\t0\n";
+    return examine(
+      running(healthy).map((member, index) => ({
+        ...member,
+        word: async (word) =>
+          (await member.word(word)) + (word === "mntr" ? lines(index + 1).join("") + steady : ""),
+      })),
+    );
+  },
   "server-behind": edited("follower", { Zxid: "0x1" }),
   "trees-differ": edited("follower", { zk_znode_count: 77 }),
   "connections-unbalanced": edited("follower", { zk_num_alive_connections: 400 }),

@@ -6,6 +6,7 @@ import { isServing } from "../../../monitor/health-rules.ts";
 import type { Member } from "../../../monitor/member.ts";
 import { readByFourLetterWords, znodeCountOf } from "../../../monitor/read-status.ts";
 import { memberAt } from "../../../monitor/remote-member.ts";
+import { roundTripText } from "../../../monitor/round-trip-text.ts";
 import type { HealthFinding, MemberStatus, Overview } from "../../../monitor/types.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliExit } from "../../frame/cli-error.ts";
@@ -76,6 +77,7 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
     const lines = [
       ...tableOf(members),
       ...members.flatMap(({ address, problem }) => (problem ? `${address}: ${problem}` : [])),
+      ...quorumLines(members),
       ...historyLines(members),
       ...findings.map((finding) => findingLine(finding, members.length === 1)),
       // The lines below describe the other members.
@@ -108,7 +110,8 @@ function findingLine({ id, level, title }: HealthFinding, isProbe: boolean): str
 }
 
 function tableOf(members: readonly MemberStatus[]): string[] {
-  const rows = members.map(({ address, serverId, role, safety, zxid, numbers, version }) =>
+  const hasRoundTrips = members.some(({ roundTripMs }) => roundTripMs !== undefined);
+  const rows = members.map(({ address, serverId, role, safety, zxid, numbers, version, roundTripMs }) =>
     [
       address,
       serverId,
@@ -117,9 +120,18 @@ function tableOf(members: readonly MemberStatus[]): string[] {
       znodeCountOf(numbers),
       numbers.num_alive_connections,
       version?.replace(/,.*/, ""),
+      ...(hasRoundTrips ? [roundTripMs === undefined ? undefined : roundTripText(roundTripMs)] : []),
     ].map((cell) => printable(String(cell ?? "-"))),
   );
-  return formatTable([["SERVER", "ID", "ROLE", "ZXID", "ZNODES", "CONNECTIONS", "VERSION"], ...rows]);
+  const columns = ["SERVER", "ID", "ROLE", "ZXID", "ZNODES", "CONNECTIONS", "VERSION"];
+  return formatTable([hasRoundTrips ? [...columns, "ROUND TRIP"] : columns, ...rows]);
+}
+
+/** It names no role, because scripts count the lines that do. */
+function quorumLines(members: readonly MemberStatus[]): string[] {
+  return members.flatMap(({ address, numbers: { quorum_round_trip_ms: ms } }) =>
+    ms === undefined ? [] : `The round trip from ${address} to a quorum takes ${roundTripText(ms)}.`,
+  );
 }
 
 /** Each member keeps its own history, which a full disk or a leader's snapshot shortens. */
