@@ -67,6 +67,12 @@ export function formatGauges({ root, timeMs, isComplete, applications }: Measure
       ? []
       : [`# HELP ${name} ${help}`, `# TYPE ${name} gauge`, ...samples.map((sample) => name + sample)];
   const search = (value: number): string[] => [`{root=${quoted(root)}} ${value}`];
+  // Two kinds of queues can share a path, but a file must have each series once.
+  const byLabels = new Map<string, Application[]>();
+  for (const application of applications) {
+    const labels = `{root=${quoted(root)},kind="${application.kind}",path=${quoted(application.path)}}`;
+    byLabels.set(labels, [...(byLabels.get(labels) ?? []), application]);
+  }
   const lines = [
     family(
       "menagerie_apps_search_complete",
@@ -75,16 +81,13 @@ export function formatGauges({ root, timeMs, isComplete, applications }: Measure
     ),
     family("menagerie_apps_search_timestamp_seconds", "When the search ended.", search(timeMs / 1000)),
     ...GAUGES.map(([name, help, measure]) => {
-      // Two kinds of queues can share a path, but a file must have each series once.
-      const series = new Map<string, number>();
-      for (const application of applications) {
-        const value = measure(application, timeMs);
+      const samples = [...byLabels].flatMap(([labels, sharing]) => {
+        const values = sharing.flatMap((each) => measure(each, timeMs) ?? []);
+        if (values.length === 0) return [];
+        const value = name.endsWith("_age_seconds") ? Math.max(...values) : values.reduce((a, b) => a + b);
         // A zero of an application that is partly unreadable would state something that is not known.
-        if (value === undefined || (value === 0 && !application.isComplete)) continue;
-        const labels = `{root=${quoted(root)},kind="${application.kind}",path=${quoted(application.path)}}`;
-        series.set(labels, Math.max(value, series.get(labels) ?? value));
-      }
-      const samples = [...series].map(([labels, value]) => `${labels} ${value}`);
+        return value === 0 && sharing.some((each) => !each.isComplete) ? [] : `${labels} ${value}`;
+      });
       return family(`menagerie_app_${name}`, help, samples);
     }),
   ];

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { readApplicationsAt } from "../../../src/applications/search.ts";
@@ -357,4 +357,26 @@ test("two queues on one path give each series once, because node_exporter reject
   expect(lines.filter((line) => line.startsWith("menagerie_app_queue_dead_letters"))).toEqual([
     'menagerie_app_queue_dead_letters{root="/twice",kind="queue",path="/twice"} 2',
   ]);
+});
+
+test("the series of two queues on one path count the jobs of both", async () => {
+  await new WorkerQueue(zk, "/both").put("work");
+  await new Queue(zk, "/both").put("plain");
+  expect((await run("/both --prometheus")).out).toContain(
+    'menagerie_app_queue_waiting_jobs{root="/both",kind="queue",path="/both"} 2\n',
+  );
+});
+
+test("a suggested command reaches the same server with the same identity, and has no password", async () => {
+  await addDeadLetters(zk, "/hints", 1);
+  const file = join(temporaryDirectory("apps"), "login");
+  writeFileSync(file, "alice:s3cr3t\n");
+  const hintIn = (out: string): string[] => /run: menagerie (.*)/.exec(out)![1]!.split(" ");
+  const listing = hintIn((await run(`/hints --auth-file ${file}`)).out);
+  expect(listing).toEqual(["apps", "dead", "/hints", "--server", server.address, "--auth-file", file]);
+  const { out } = await run("dead /hints --auth alice:s3cr3t");
+  expect(out).toContain(`with your --auth: menagerie apps retry /hints --all --server ${server.address}\n`);
+  const retry = hintIn((await runMenagerie(listing)).out);
+  expect(retry.slice(4)).toEqual(listing.slice(3));
+  expect((await runMenagerie(retry)).out).toContain("Retried 1 dead letter");
 });

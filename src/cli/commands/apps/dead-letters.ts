@@ -3,9 +3,9 @@ import type { DeadLetterRow } from "../../../applications/types.ts";
 import { amount, gapsOf, repairText } from "../../../applications/wording.ts";
 import { ageText } from "../../../base/age-text.ts";
 import { wallMs } from "../../../base/real-time.ts";
-import { shellWord } from "../../../base/text.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliError, CliExit, UsageError } from "../../frame/cli-error.ts";
+import { commandHint } from "../../frame/command-hint.ts";
 import { confirm } from "../../frame/confirmation.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
@@ -38,7 +38,8 @@ export function listDeadLetters(invocation: Invocation<DeadFlags>): Promise<numb
     out(
       total === 0 ? "No dead letters." : `Page ${page} of ${pages}, ${amount(total, "dead letter")}.${next}`,
     );
-    if (total > 0) out(printable(`To retry them, run: menagerie apps retry ${shellWord(queue)} --all`));
+    if (total > 0)
+      out(printable(commandHint("To retry them", ["apps", "retry", queue, "--all"], invocation.flags)));
     for (const gap of gapsOf(coverage)) err(printable(gap));
     return { queue, ...result, isComplete: coverage.isComplete };
   };

@@ -13,11 +13,11 @@ import {
 import { wallMs } from "../../../base/real-time.ts";
 import { replaceFile } from "../../../base/replace-file.ts";
 import { formatTable } from "../../../base/table.ts";
-import { shellWord } from "../../../base/text.ts";
 import type { ConnectOptions } from "../../../client/options.ts";
 import { printable } from "../../../tools/printable.ts";
 import { NOT_EXAMINED } from "../../definitions/monitor.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
+import { commandHint } from "../../frame/command-hint.ts";
 import type { Invocation } from "../../frame/definition.ts";
 import type { SessionFlags } from "../../frame/flags.ts";
 import { checkPath } from "../../frame/path-check.ts";
@@ -68,7 +68,7 @@ export async function listApplications(invocation: Invocation<AppsFlags>): Promi
       `${jsonLine({ root, timeMs: wallMs(), healthy, isComplete, denied, cutShort, applications: states })}\n`,
     );
   } else if (flags.prometheus) for (const gap of gapsOf(coverage)) output.err(`${printable(gap)}\n`);
-  else output.out(`${linesOf({ applications, coverage }).join("\n")}\n`);
+  else output.out(`${linesOf({ applications, coverage }, flags).join("\n")}\n`);
   if (hasProblems) return CliExit.failed;
   return coverage.isComplete ? CliExit.ok : NOT_EXAMINED;
 }
@@ -100,7 +100,7 @@ async function writeGauges(file: string, text: string): Promise<void> {
   }
 }
 
-function linesOf({ applications, coverage }: Result): string[] {
+function linesOf({ applications, coverage }: Result, flags: AppsFlags): string[] {
   const nowMs = wallMs();
   const rows = applications.map((each) =>
     [
@@ -118,6 +118,6 @@ function linesOf({ applications, coverage }: Result): string[] {
   if (coverage.denied.count > 0)
     notes.push("Pass credentials with --auth-file, or give a path that you may read.");
   if (queue !== undefined)
-    notes.push(`To see dead letters, run: menagerie apps dead ${shellWord(queue.path)}`);
+    notes.push(commandHint("To see dead letters", ["apps", "dead", queue.path], flags));
   return [...table, ...notes.map(printable)];
 }
