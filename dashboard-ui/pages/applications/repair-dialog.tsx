@@ -2,7 +2,7 @@ import { signal, useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import type { DeadLetterRow } from "../../../src/applications/types.ts";
 import { repairText } from "../../../src/applications/wording.ts";
-import { PATHS_MAX } from "../../../src/dashboard/shared/api.ts";
+import { type Failure, PATHS_MAX } from "../../../src/dashboard/shared/api.ts";
 import { Dialog } from "../../components/dialog.tsx";
 import { Text } from "../../components/links.tsx";
 import { Loading, Notice } from "../../components/states.tsx";
@@ -19,8 +19,13 @@ export interface RepairRequest {
 
 /** The repair to confirm. It is kept outside the page, which is remounted after a sign-in. */
 export const repairing = signal<RepairRequest | undefined>(undefined);
-const close = (): void => void (repairing.value = undefined);
-addEventListener("hashchange", close);
+
+/** Closes the dialog, or forgets a repair that is waiting for a sign-in. */
+export function closeRepair(): void {
+  repairing.value = undefined;
+}
+
+addEventListener("hashchange", closeRepair);
 
 /** Opens the dialog. A visitor who may not write yet is asked to sign in first. */
 export function requestRepair(request: RepairRequest): void {
@@ -35,6 +40,9 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
   const problem = useSignal("");
   const handled = useSignal(0);
   const counts = useRef({ done: 0, missing: 0 }).current;
+  const denial = useRef<Failure | undefined>(undefined);
+  const errorOf = (failure: Failure): CallError =>
+    new CallError({ ...failure, message: `${failure.message} ${repairText(action, counts)}` });
   useEffect(() => {
     if (letter !== undefined) return;
     call("deadLetterIds", { path }).then(
@@ -47,11 +55,13 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
       const batch = ids.value!.slice(handled.value, handled.value + PATHS_MAX);
       const { done, missing, failure } = await call("repair", { path, action, ids: batch });
       counts.done += done;
-      if (failure)
-        throw new CallError({ ...failure, message: `${failure.message} ${repairText(action, counts)}` });
+      // A denial may concern only one letter, so it must not keep the later batches from being repaired.
+      if (failure?.code === "NOAUTH") denial.current ??= failure;
+      else if (failure) throw errorOf(failure);
       counts.missing += missing;
       handled.value += batch.length;
     }
+    if (denial.current) throw errorOf(denial.current);
     onDone(repairText(action, counts));
     return "close" as const;
   };
@@ -65,7 +75,7 @@ export function RepairDialog({ request, onDone }: { request: RepairRequest; onDo
       isDangerous={action === "discard"}
       isDisabled={!ids.value?.length}
       onSubmit={repair}
-      onClose={close}
+      onClose={closeRepair}
     >
       {problem.value ? <Notice tone="bad">{problem.value}</Notice> : ids.value === undefined && <Loading />}
       {letter && (

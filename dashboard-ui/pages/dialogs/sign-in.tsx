@@ -7,6 +7,7 @@ import { call, failureOf, token } from "../../state/api.ts";
 import { route } from "../../state/route.ts";
 import { about, isSigningIn } from "../../state/visitor.ts";
 import { validatePath } from "../../values/paths.ts";
+import { closeRepair } from "../applications/repair-dialog.tsx";
 import { closeDialog } from "./requested.tsx";
 
 const HINTS = {
@@ -39,7 +40,9 @@ export function SignInDialog() {
   };
   const close = (): void => {
     isSigningIn.value = false;
-    if (!hasSucceeded.current) closeDialog();
+    if (hasSucceeded.current) return;
+    closeDialog();
+    closeRepair();
   };
   const skipPassword = async (): Promise<void> => {
     try {

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Client, parseAcl } from "../../../src/client/index.ts";
+import { PATHS_MAX } from "../../../src/dashboard/shared/api.ts";
 import { PartitionWorker } from "../../../src/recipes/index.ts";
 import { addDeadLetters, failJobs, QUIET, startBrokenShop } from "../../support/applications.ts";
 import { launchChromium, NARROW, Tab, TIMEOUT_MS, WIDE } from "../../support/dashboard/browser.ts";
@@ -74,6 +75,19 @@ test("a job that waits for a retry shows its attempt, and is not green", async (
   expect(await tab.card("Queue").locator(".good").count()).toBe(0);
 });
 
+test("a cancelled sign-in also cancels the repair that has asked for it", async () => {
+  await using visitor = await Tab.open(browser, fixture.urlOf(1));
+  const dialog = visitor.page.getByRole("dialog");
+  await visitor.go("applications/shop/orders", "410 Gone");
+  await visitor.press("Discard all");
+  await visitor.answer("Cancel");
+  await visitor.page.getByRole("banner").getByRole("button", { name: "Sign in" }).click();
+  await dialog.getByRole("button", { name: /without a password/i }).click();
+  await visitor.see("No password");
+  await visitor.see("410 Gone");
+  expect(await dialog.count()).toBe(0);
+});
+
 test("dead letters come newest first, and discarding all spares a later one", async () => {
   await tab.go("tree/shop/orders", URL_ERROR);
   expect(await firstRowOf("Dead letters")).toContain(URL_ERROR);
@@ -129,4 +143,22 @@ test("a registry lists its services, and a denied search is not green", async ()
   await tab.go("applications/other", "The search is incomplete");
   await tab.see("denied for /other/secret");
   expect(await tab.page.locator("main .good").count()).toBe(0);
+});
+
+test("a denied dead letter does not keep the later batches from being retried", async () => {
+  await addDeadLetters(zk, "/many", 1);
+  const [denied] = (await zk.children("/many/dead")).children;
+  await zk.setAcl(`/many/dead/${denied}`, parseAcl("world:anyone:w"));
+  await addDeadLetters(zk, "/many", PATHS_MAX + 1);
+  await using operator = await Tab.open(browser, fixture.urlOf(1));
+  const dialog = operator.page.getByRole("dialog");
+  await operator.go("applications/many", "410 Gone");
+  await operator.press("Retry all");
+  await dialog.getByRole("button", { name: /without a password/i }).click();
+  await operator.see(`Retry ${PATHS_MAX + 2} dead letters?`);
+  await dialog.getByRole("button", { name: "Retry" }).click();
+  await operator.see(new RegExp(`The ACLs do not allow.*Retried ${PATHS_MAX + 1} dead letters`));
+  await zk.sync("/many");
+  expect((await zk.children("/many/dead")).children).toEqual([denied]);
+  expect((await zk.children("/many/entries")).children).toHaveLength(PATHS_MAX + 1);
 });
