@@ -4,6 +4,7 @@ import { containsAllQuorums, votersOf } from "../../quorum/quorum-view.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { ServedLearners } from "../serving-learners/served-learners.ts";
+import { mayKeepLeading } from "../transfer/preferred-voters.ts";
 import { encodeSuccessor, SUCCESSION_OFFER, type SuccessionReply } from "../transfer/transfer-packets.ts";
 
 // Both limits are extended by twice the measured time of a commit.
@@ -215,7 +216,10 @@ export class OutgoingTransfer {
     const who = requested === undefined ? "every possible successor" : `server ${requested}`;
     if (candidates.length === 0) return `${who} is stopping or has disconnected`;
     const replied = [...replies.keys()].filter((each) => this.#isConnected(each));
-    attempt.successor = replied.find((each) => candidates.includes(each));
+    // A member that `preferredLeaders` does not list would hand over again, so it is the last resort.
+    const listed = candidates.filter((each) => mayKeepLeading(this.#context, each.sid));
+    const wanted = listed.length > 0 && nowMs < this.nextDeadline ? listed : candidates;
+    attempt.successor = replied.find((each) => wanted.includes(each));
     if (this.#leavesNoQuorum()) return NO_QUORUM_LEFT;
     const heard = this.#followers.filter(({ lastContactMs }) => nowMs - lastContactMs <= tickMs);
     if (attempt.successor !== undefined && this.#isQuorum(replied, sid) && !this.#leavesNoQuorum(heard)) {

@@ -22,7 +22,7 @@ import type { LoggedEntry, PeerContext } from "../peer-context.ts";
 import type { JobDone, LinkAccepted, LinkId, LogInspected, SnapshotReceived } from "../peer-io.ts";
 import type { Role, RoleEnd, SyncMode, ZabPhase } from "../role.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
-import { mayKeepLeading } from "../transfer/leader-preference.ts";
+import { mayKeepLeading } from "../transfer/preferred-voters.ts";
 import {
   decodeSuccessor,
   decodeTransferReply,

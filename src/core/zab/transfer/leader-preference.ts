@@ -1,8 +1,8 @@
 import type { Membership } from "../../quorum/membership.ts";
-import { quorumSystemOf } from "../../quorum/quorum-system.ts";
 import type { Leader } from "../leader/leader.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { ServedLearner } from "../serving-learners/served-learner.ts";
+import { mayKeepLeading, preferredVoters } from "./preferred-voters.ts";
 
 /**
  * How long a preferred member must be in sync, by the number of earlier attempts. Each transfer restarts the session
@@ -17,18 +17,6 @@ interface Standing {
   /** Since when it has been in sync, or since the last attempt. */
   sinceMs: number;
   attempts: number;
-}
-
-/** The ids of `preferredLeaders` that may lead in the current configuration. */
-export function preferredVoters({ ensemble, view }: Pick<PeerContext, "ensemble" | "view">): number[] {
-  const { voters, weightOf } = quorumSystemOf(view.committed);
-  return (ensemble.preferredLeaders ?? []).filter((sid) => voters.has(sid) && weightOf(sid) > 0);
-}
-
-/** Whether this member's own list lets server `sid` remain the leader. */
-export function mayKeepLeading(context: Pick<PeerContext, "ensemble" | "view">, sid: number): boolean {
-  const preferred = preferredVoters(context);
-  return preferred.length === 0 || preferred.includes(sid);
 }
 
 /** Decides when a leader that `preferredLeaders` does not list hands over, and to whom. It outlasts the roles. */

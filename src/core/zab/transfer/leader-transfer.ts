@@ -5,7 +5,8 @@ import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../leader/outgoing-transfer.ts";
 import { Learner } from "../learner/learner.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Role } from "../role.ts";
-import { LeaderPreference, mayKeepLeading } from "./leader-preference.ts";
+import { LeaderPreference } from "./leader-preference.ts";
+import { mayKeepLeading } from "./preferred-voters.ts";
 import type { TransferReply } from "./transfer-packets.ts";
 import type { TransferResult } from "./transfer-result.ts";
 

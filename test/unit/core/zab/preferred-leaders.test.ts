@@ -112,3 +112,19 @@ test("a requested transfer to a member that is not listed says that it will not 
   cluster.advance(13_000);
   expect(cluster.leader()).toBe(2);
 });
+
+test.each([1, 2])("a transfer without a named successor goes to the listed member %i", (listed) => {
+  const cluster = clusterWith(() => [listed, 3]);
+  cluster.step(3, { kind: "stopping" });
+  cluster.step(3, { kind: "transferRequested", successor: undefined });
+  cluster.advance(100);
+  expect(cluster.leader()).toBe(listed);
+});
+
+test("it goes to another member if the listed one does not reply", () => {
+  const cluster = clusterWith(() => [1, 3]);
+  cluster.block(3, 1);
+  cluster.step(3, { kind: "transferRequested", successor: undefined });
+  cluster.advance(2500);
+  expect(resultsOf(cluster)).toMatchObject([{ outcome: "handedOver", leader: 2 }]);
+});
