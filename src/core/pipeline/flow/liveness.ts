@@ -41,7 +41,7 @@ export class Liveness {
     activity.lastFrame = isOld ? "request" : frame;
     if (activity.lastFrame === "ping") activity.pingHabit.pinged(nowMs, silenceLimitMs);
     else activity.pingHabit.requested();
-    if (isOld) return;
+    if (isOld && isStillDeadlocked(connection)) return;
     activity.heardMs = nowMs;
     this.#keepAlive(connection);
     this.#tickBy(nowMs + silenceLimitMs * earliestCheck(connection));
@@ -181,8 +181,16 @@ function silentClientOf(connection: Connection): SilentClient {
   };
 }
 
+/** Whether there has been no sign of life since the connection was found deadlocked. */
+function isStillDeadlocked({ activity }: Connection): boolean {
+  return activity.deadlockedMs > activity.aliveMs;
+}
+
 /** Whether flow control delays a request. Watch events alone can block the output, and then no request waits. */
-function isDelayed({ inbox, flow, isReadingPaused, load, queue, requestBytes }: Connection): boolean {
+function isDelayed(connection: Connection): boolean {
+  // The requests after a deadlock were no sign of life, but a client relies on their replies, so taking those is one.
+  if (isStillDeadlocked(connection)) return true;
+  const { inbox, flow, isReadingPaused, load, queue, requestBytes } = connection;
   const isThrottled = requestBytes > load.bytes;
   return inbox !== undefined || isReadingPaused || isThrottled || (flow.awaitsHost && queue.length > 0);
 }

@@ -238,6 +238,20 @@ it("a ping that has waited through a deadlock does not keep the replies after it
   expect(client.heardMs - connection.activity.aliveMs).toBeLessThan(TIMEOUT_MS / 3);
 });
 
+it("a write just after a deadlock is a sign of life if its client takes all replies between two checks", async () => {
+  const { client, clock, connection } = await new FlowScene("plain").lock();
+  client.socket.pause();
+  client.send(LARGE_READ, 200);
+  client.send(LARGE_WRITE, 5);
+  while (connection.activity.deadlockedMs < 0) await clock.advance(5);
+  client.send(WRITE);
+  const sentMs = clock.now().elapsedMs;
+  client.socket.resume();
+  await clock.advance(TIMEOUT_MS / 8);
+  expect(client.replies).toEqual(client.requests);
+  expect(connection.activity.aliveMs).toBeGreaterThanOrEqual(sentMs);
+});
+
 it.each([
   ["half of maxClientBacklogBytes", 20_000_000, 10_000_000],
   ["two hard limits", 0, 16_000_000],
