@@ -1,4 +1,4 @@
-import { integer, listOf, nonEmptyString, parts, type Schema, string } from "../base/arguments/index.ts";
+import { integer, listOf, nonEmptyString, parts, Schema, string } from "../base/arguments/index.ts";
 import { hostAndPort } from "../base/hosts.ts";
 import { validatePath } from "../protocol/path.ts";
 import { MisuseError } from "./errors.ts";
@@ -64,6 +64,24 @@ export function parseConnectString(text: string): ConnectString {
   }
   return { servers, chroot };
 }
+
+/** The servers of any number of connect strings, which may be empty. @throws MisuseError */
+export function parseServerList(texts: string | readonly string[]): ServerAddress[] {
+  return [texts].flat().flatMap((text) => (text.trim() === "" ? [] : parseConnectString(text).servers));
+}
+
+const texts: Schema<string | readonly string[]> = string.or(listOf(string, "servers"));
+
+/** What {@link parseServerList} accepts. */
+export const serverList: Schema<string | readonly string[]> = new Schema(texts.expected, (value) => {
+  const issue = texts.issueOf(value);
+  try {
+    if (issue === undefined) parseServerList(value as string | readonly string[]);
+    return issue;
+  } catch (error) {
+    return { at: "", problem: `is invalid: ${(error as Error).message}` };
+  }
+});
 
 /** What a client connects to. For a DNS SRV record, `servers` is empty. */
 export interface ConnectTarget extends ConnectString {

@@ -1,6 +1,6 @@
 import { createDigestMd5Initiator } from "../protocol/sasl/digest-md5-initiator.ts";
 import type { ClientPorts } from "./client-ports.ts";
-import { type ConnectString, matcherOf, parseConnectString, withServers } from "./connect-string.ts";
+import { type ConnectString, parseServerList } from "./connect-string.ts";
 import type { ClientMachineOptions } from "./machine/machine-options.ts";
 import type { ResolvedOptions } from "./options.ts";
 
@@ -14,12 +14,9 @@ export function machineOptionsOf(
   ports: ClientPorts,
 ): ClientMachineOptions {
   const { session, sasl, sessionTimeoutMs } = options;
-  const listed = [options.preferredServers ?? []].flat().join();
-  const preferred = listed.trim() === "" ? [] : parseConnectString(listed).servers;
   return {
-    // With an SRV record, the list is empty until the first lookup.
-    servers: where.servers.length === 0 ? where.servers : withServers(where.servers, preferred),
-    isPreferred: matcherOf(preferred),
+    servers: where.servers,
+    preferredServers: parseServerList(options.preferredServers ?? []),
     isShuffled: options.serverOrder !== "asListed",
     chroot: where.chroot,
     clientName: options.name,

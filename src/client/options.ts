@@ -20,6 +20,7 @@ import {
 } from "../base/arguments/index.ts";
 import type { Log } from "../base/ports.ts";
 import type { Int64 } from "../protocol/int64.ts";
+import { serverList } from "./connect-string.ts";
 import { KERBEROS, orKerberos } from "./kerberos-options.ts";
 import { retryOption } from "./retry-options.ts";
 
@@ -191,7 +192,7 @@ export const CONNECT = options({
    * The near servers, written as in the connect string. The session uses the others only while none of these serves,
    * and returns within a minute if it can move unnoticed, or else at its next reconnect.
    */
-  preferredServers: lenient(string.or(listOf(string, "servers"))),
+  preferredServers: lenient(serverList),
   /** "followsEnsemble" takes client addresses from /zookeeper/config whenever it changes. Default: "fixed". */
   serverList: oneOf("fixed", "followsEnsemble").default("fixed"),
   /** For `dns-srv://`: how often a connected client looks up the record again. Default: 60000. */

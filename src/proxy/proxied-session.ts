@@ -159,7 +159,8 @@ export class ProxiedSession {
         opened() {},
         using: (target, socket) => this.#use(target, socket),
         received: (bytes) => this.fromServer(bytes),
-        attemptFailed: ({ message }) => this.#serverFailed(message),
+        attemptFailed: ({ kind, message }) =>
+          this.#serverFailed(message, kind !== "timeout" && kind !== "unreachable"),
         closed: (failure) => this.#serverLost(failure),
         moved: (_, pauseMs) => this.#moved(pauseMs),
       },
@@ -371,9 +372,9 @@ export class ProxiedSession {
     this.#awaitsDrain = false;
   }
 
-  #serverFailed(message: string): void {
+  #serverFailed(message: string, isPrompt: boolean): void {
     const { pool, clock } = this.#context;
-    pool.failed(this.#server, message, clock.now().elapsedMs, this.#sessionId);
+    pool.failed(this.#server, message, clock.now().elapsedMs, this.#sessionId, isPrompt);
   }
 
   #moved(pauseMs: number): void {
@@ -388,7 +389,7 @@ export class ProxiedSession {
     if (this.#phase === "connecting") this.#warn(`a client gets no session: ${server} ${message}`);
     if (this.#phase === "connected" && this.#link.sessionId !== undefined) {
       this.#context.counters.failedMoves++;
-      if (this.#server === this.#home) this.#serverFailed(message);
+      if (this.#server === this.#home) this.#serverFailed(message, true);
       this.#warn(`a client loses its connection: ${server} ${message}`);
     }
     // Without a server, the session may have expired already.
@@ -402,7 +403,7 @@ export class ProxiedSession {
     // The client may have given the server up, and like a direct client it should try another one next.
     const isWaiting = this.#phase === "connecting" || this.#pending > 0 || this.#awaitsPing;
     if (isWaiting && this.#phase !== "closing" && !this.#client.wasClosedHere)
-      this.#serverFailed("had not replied when a client disconnected");
+      this.#serverFailed("had not replied when a client disconnected", false);
     if (this.#pending > 0 && this.#link.server !== undefined) {
       const closed = this.#socket?.shutDown?.();
       this.#context.shutdowns = this.#context.shutdowns.then(() => closed);

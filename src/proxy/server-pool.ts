@@ -165,6 +165,7 @@ export class ServerPool<Session = unknown> {
         (one, other) =>
           rankOf(one) - rankOf(other) ||
           failed.indexOf(one.name) - failed.indexOf(other.name) ||
+          Number(other.isPreferred ?? false) - Number(one.isPreferred ?? false) ||
           one.turn - other.turn,
       )
       .map(({ target }) => target);
@@ -187,12 +188,23 @@ export class ServerPool<Session = unknown> {
     if (server.health !== "serving" && server.health !== "readOnly") server.checkAtMs = 0;
   }
 
-  /** A server has failed a session. That may be the fault of the client, so only a health check marks it as down. */
-  failed(server: PooledServer<Session> | undefined, failure: string, nowMs: number, sessionId = 0n): void {
+  /**
+   * A server has failed a session. That may be the fault of the client, so only a health check marks it as down.
+   * @param isPrompt whether it has closed or refused the connection. A preferred server is then not avoided, because
+   * another attempt costs little, and Apache closes all connections in each election.
+   */
+  failed(
+    server: PooledServer<Session> | undefined,
+    failure: string,
+    nowMs: number,
+    sessionId = 0n,
+    isPrompt = false,
+  ): void {
     if (server === undefined) return;
     server.failure = failure;
-    server.avoidedUntilMs = nowMs + AVOID_MS;
     this.recheck();
+    if (server.isPreferred && isPrompt) return;
+    server.avoidedUntilMs = nowMs + AVOID_MS;
     if (sessionId === 0n) return;
     const earlier = this.#failures.get(sessionId)?.filter((name) => name !== server.name) ?? [];
     this.#failures.delete(sessionId);
@@ -226,8 +238,19 @@ export class ServerPool<Session = unknown> {
     if (!hasChanged) return;
     // The cause may be another server, such as a silent leader.
     if (health !== "serving") this.recheck();
-    else this.accepted(server);
+    else this.#recovered(server);
     this.#changed(server);
+  }
+
+  /** Sessions that cannot move return to a preferred server only if they no longer avoid it at their next reconnect. */
+  #recovered(server: PooledServer<Session>): void {
+    this.accepted(server);
+    if (!server.isPreferred) return;
+    for (const [sessionId, names] of this.#failures)
+      this.#failures.set(
+        sessionId,
+        names.filter((name) => name !== server.name),
+      );
   }
 
   /** For the simulator and tests. @throws InvariantError */

@@ -50,7 +50,12 @@ it(
 
 describe.each(["direct", "proxied"])("%s sessions", (route) => {
   /** Returns clients that prefer these servers, and a count of their connections on each server. */
-  async function connectTo({ cluster, settled }: MoveScene, count: number, near: readonly number[]) {
+  async function connectTo(
+    { cluster, settled }: MoveScene,
+    count: number,
+    near: readonly number[],
+    sessionTimeoutMs = 30_000,
+  ) {
     // A simulated close loses the last bytes half of the time, which would fail the proxy's health checks.
     onTestFinished(patched(VirtualLink.prototype, { destroy: VirtualLink.prototype.close }));
     const preferred = near.map((sid) => ({ host: hostOf(sid), port: CLIENT_PORT }));
@@ -58,8 +63,8 @@ describe.each(["direct", "proxied"])("%s sessions", (route) => {
       route === "proxied" ? await startVirtualProxy(cluster, [1, 2, 3], { preferred }) : undefined;
     const clients = Array.from({ length: count }, () =>
       proxy === undefined
-        ? cluster.client([1, 2, 3], { movesSession: true, preferred: near, sessionTimeoutMs: 30_000 }).client
-        : cluster.client([PROXY], { sessionTimeoutMs: 30_000 }).client,
+        ? cluster.client([1, 2, 3], { movesSession: true, preferred: near, sessionTimeoutMs }).client
+        : cluster.client([PROXY], { sessionTimeoutMs }).client,
     );
     const all = (path: string) =>
       settled(
@@ -76,10 +81,10 @@ describe.each(["direct", "proxied"])("%s sessions", (route) => {
     return { all, noticed, sessionsOn };
   }
 
-  const scene = (steps: (scene: MoveScene) => Promise<void>) =>
+  const scene = (steps: (scene: MoveScene) => Promise<void>, ...settings: string[]) =>
     moveScene(steps, {
       checkers: [],
-      settings: ["maxSessionTimeout=30000", "leaderChange.detectionTime=1200"],
+      settings: ["maxSessionTimeout=30000", "leaderChange.detectionTime=1200", ...settings],
     });
 
   it("spread over the preferred servers", () =>
@@ -123,6 +128,31 @@ describe.each(["direct", "proxied"])("%s sessions", (route) => {
       expect(noticed).toEqual([]);
     }),
   );
+
+  // With this setting, as on Apache's servers, no session moves.
+  const NO_MOVES = "leaderChange.holdTime=0";
+
+  it("that cannot move reconnect to a preferred server which has closed their connections", () =>
+    scene(async (scene) => {
+      const [near] = scene.followers;
+      const { noticed, sessionsOn } = await connectTo(scene, 2, [near]);
+      for (const host of route === "proxied" ? [hostOf(PROXY)] : ["c2", "c3"])
+        scene.cluster.network.reset(host, hostOf(near));
+      await scene.until("both have reconnected", () => noticed.length === 4);
+      expect(sessionsOn(near)).toBe(2);
+    }, NO_MOVES));
+
+  it("that cannot move survive a preferred server that freezes", () =>
+    scene(async (scene) => {
+      const [near] = scene.followers;
+      const { noticed } = await connectTo(scene, 1, [near]);
+      member(scene.cluster, near).pause();
+      const pausedAtMs = scene.cluster.clock.now().elapsedMs;
+      await scene.until("it has reconnected", () => noticed.length >= 2);
+      expect(noticed).toEqual(["suspended", "connected"]);
+      // The silence takes two thirds of the timeout.
+      expect(scene.cluster.clock.now().elapsedMs - pausedAtMs).toBeLessThan(21_000);
+    }, NO_MOVES));
 });
 
 it("a client that cannot move returns at its next reconnect", () =>

@@ -37,7 +37,7 @@ export class Attempts {
   lastFailure: ConnectionError | undefined;
 
   constructor(options: ClientMachineOptions) {
-    this.list = new ServerList(options.servers, options.rng, options.isShuffled, options.isPreferred);
+    this.list = new ServerList(options.servers, options.rng, options.isShuffled, options.preferredServers);
     this.#options = options;
   }
 
@@ -67,6 +67,8 @@ export class Attempts {
     if (kind === "timeout") this.#timeouts++;
     // The session has no time to wait for the same servers again.
     if (silentServer !== undefined) this.list.continueAfter(silentServer);
+    if (wasServing && (silentServer !== undefined || this.followsMove))
+      this.list.avoid(server, silentServer ?? server);
     const name = formatAddress(server);
     this.lastFailure = new ConnectionError(kind, `${name} ${message}`, { server: name, cause });
     this.#failures.set(name, this.lastFailure);

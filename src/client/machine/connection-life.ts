@@ -134,7 +134,10 @@ export class ConnectionLife {
     }
     const silentMs = this.#liveness.tooSilentMs(nowMs);
     if (silentMs !== undefined) {
-      this.#drop({ kind: "lost", message: `sent nothing for ${silentMs} ms` }, nowMs);
+      this.#drop(
+        { kind: "lost", message: `sent nothing for ${silentMs} ms`, silentServer: this.#server },
+        nowMs,
+      );
       return;
     }
     if (nowMs >= this.#liveness.pingAtMs(this.#flow.quietSinceMs)) this.#flow.ping(nowMs);

@@ -7,8 +7,7 @@ import type { Session } from "../types.ts";
 export interface ClientMachineOptions {
   readonly servers: readonly ServerAddress[];
   readonly isShuffled: boolean;
-  /** Selects the servers of `preferredServers`. Undefined without that option. */
-  readonly isPreferred?: ((server: ServerAddress) => boolean) | undefined;
+  readonly preferredServers?: readonly ServerAddress[];
   /** The prefix that is removed from the paths that the server sends, or "" for none. */
   readonly chroot: string;
   readonly clientName?: string | undefined;

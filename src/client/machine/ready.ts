@@ -13,7 +13,7 @@ export interface LinkFailure {
   readonly message: string;
   readonly problem?: SettingProblem | undefined;
   readonly cause?: unknown;
-  /** The last server for which a failed move has waited in vain. */
+  /** The last server for which the connection, or its failed move, has waited in vain. */
   readonly silentServer?: DialTarget | undefined;
 }
 

@@ -1,5 +1,5 @@
 import type { Rng } from "../../base/ports.ts";
-import { formatAddress, type ServerAddress } from "../connect-string.ts";
+import { formatAddress, matcherOf, type ServerAddress, withServers } from "../connect-string.ts";
 
 /** One server. A name with several addresses stands for several. */
 export interface DialTarget extends ServerAddress {
@@ -7,10 +7,15 @@ export interface DialTarget extends ServerAddress {
   readonly addressIndex?: number;
 }
 
+export function targetKeyOf(server: DialTarget): string {
+  return `${formatAddress(server)} ${server.addressIndex ?? 0}`;
+}
+
 /** Chooses the next server, round robin. The list is shuffled once to spread clients evenly (client-protocol 10.1). */
 export class ServerList {
   readonly #rng: Rng;
   readonly #isShuffled: boolean;
+  readonly #preferred: readonly ServerAddress[];
   readonly #isPreferred: ((server: ServerAddress) => boolean) | undefined;
   #servers: ServerAddress[];
   /** The number of addresses of each name that has been looked up. */
@@ -18,20 +23,25 @@ export class ServerList {
   /** The server that was chosen last. */
   #last: DialTarget | undefined;
   #triesOfRound = 0;
+  /** The keys of the servers that this round has tried, and of those that come last although they may be preferred. */
+  readonly #tried = new Set<string>();
+  #avoided: readonly string[] = [];
   /** The servers to try next, ahead of the round robin. */
   #queued: DialTarget[] = [];
 
-  /** @param isPreferred selects the servers with which each round begins */
+  /** @param preferred the servers with which each round begins. They are added to every list that lacks them. */
   constructor(
     servers: readonly ServerAddress[],
     rng: Rng,
     isShuffled: boolean,
-    isPreferred?: (server: ServerAddress) => boolean,
+    preferred: readonly ServerAddress[] = [],
   ) {
-    this.#isPreferred = isPreferred;
+    this.#preferred = preferred;
+    this.#isPreferred = matcherOf(preferred);
     this.#rng = rng;
     this.#isShuffled = isShuffled;
-    this.#servers = this.#ordered(servers);
+    // With an SRV record, the list is empty until the first lookup.
+    this.#servers = servers.length === 0 ? [] : this.#ordered(servers);
   }
 
   get size(): number {
@@ -49,11 +59,21 @@ export class ServerList {
 
   next(): DialTarget {
     if (this.isRoundDone) this.#triesOfRound = 0;
-    if (this.#isPreferred !== undefined && this.#triesOfRound === 0 && this.#queued.length === 0)
-      this.#queued = this.targets();
-    this.#triesOfRound++;
-    this.#last = this.#queued.shift() ?? this.#successorOf(this.#last);
+    if (this.#triesOfRound++ === 0) this.#tried.clear();
+    this.#last = this.#queued.shift() ?? this.#nextByPreference() ?? this.#successorOf(this.#last);
+    this.#tried.add(targetKeyOf(this.#last));
     return this.#last;
+  }
+
+  #nextByPreference(): DialTarget | undefined {
+    if (this.#isPreferred === undefined) return undefined;
+    const untried = this.targets().filter((server) => !this.#tried.has(targetKeyOf(server)));
+    return untried.find((server) => !this.#avoided.includes(targetKeyOf(server))) ?? untried[0];
+  }
+
+  /** Suspends the preference for these servers until the next connection. The round robin has just passed them. */
+  avoid(...servers: DialTarget[]): void {
+    this.#avoided = servers.map(targetKeyOf);
   }
 
   /** Returns one round of servers without advancing. */
@@ -81,6 +101,7 @@ export class ServerList {
   succeeded(): void {
     this.#triesOfRound = 0;
     this.#queued = [];
+    this.#avoided = [];
   }
 
   /** Makes `server` the next one. */
@@ -111,7 +132,7 @@ export class ServerList {
     this.#servers = this.#ordered(servers);
     this.#last = undefined;
     for (const host of this.#addressCounts.keys())
-      if (!servers.some((server) => server.host === host)) this.#addressCounts.delete(host);
+      if (!this.#servers.some((server) => server.host === host)) this.#addressCounts.delete(host);
     this.#triesOfRound = 0;
     const kept = this.#servers.filter((server) => old.has(formatAddress(server)));
     const added = this.#servers.filter((server) => !old.has(formatAddress(server)));
@@ -156,8 +177,9 @@ export class ServerList {
   }
 
   #ordered(servers: readonly ServerAddress[]): ServerAddress[] {
+    const all = withServers(servers, this.#preferred);
     // A server that is listed twice would be its own successor.
-    const distinct = [...new Map(servers.map((server) => [formatAddress(server), server])).values()];
+    const distinct = [...new Map(all.map((server) => [formatAddress(server), server])).values()];
     return this.#isShuffled ? this.#shuffled(distinct) : distinct;
   }
 

@@ -1,8 +1,7 @@
 import type { Timer } from "../../base/ports.ts";
 import type { ClientLink, ClientLinkHandler } from "../client-ports.ts";
 import type { LinkFailure } from "../machine/ready.ts";
-import type { DialTarget } from "../machine/server-list.ts";
-import { targetKeyOf } from "./server-rotation.ts";
+import { type DialTarget, targetKeyOf } from "../machine/server-list.ts";
 
 /** The time without a reply before the second connection, and from then until the third. */
 const DELAYS_MS = [2_000, 500];

@@ -2,9 +2,8 @@ import { Buffer } from "node:buffer";
 import { encodeMoveProbe, MOVE_NOTICE_BYTES, probeReplyOf } from "../../protocol/move-wire.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ClientLink, ClientLinkHandler } from "../client-ports.ts";
-import type { DialTarget } from "../machine/server-list.ts";
+import { type DialTarget, targetKeyOf } from "../machine/server-list.ts";
 import type { MoverReady } from "./mover-io.ts";
-import { targetKeyOf } from "./server-rotation.ts";
 
 /** The pending probes of a sole address, and of each of two. A load balancer may pass several to a dead machine. */
 const BALANCED_PROBES = [8, 3];

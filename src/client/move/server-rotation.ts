@@ -1,5 +1,4 @@
-import { formatAddress } from "../connect-string.ts";
-import type { DialTarget } from "../machine/server-list.ts";
+import { type DialTarget, targetKeyOf } from "../machine/server-list.ts";
 
 /**
  * The pauses between the rounds over all servers. A member that expects a leader soon keeps a handshake waiting, so a
@@ -62,8 +61,4 @@ export class ServerRotation {
     const isLeft = (server: DialTarget): boolean => targetKeyOf(server) === this.#left;
     return [...servers.filter((server) => !isLeft(server)), ...servers.filter(isLeft)];
   }
-}
-
-export function targetKeyOf(server: DialTarget): string {
-  return `${formatAddress(server)} ${server.addressIndex ?? 0}`;
 }

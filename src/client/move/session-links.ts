@@ -1,4 +1,5 @@
 import type { ClientLink, ClientPorts } from "../client-ports.ts";
+import { matcherOf } from "../connect-string.ts";
 import type { ClientMachine } from "../machine/client-machine.ts";
 import { digestLogin } from "../machine/digest-login.ts";
 import type { DialTarget } from "../machine/server-list.ts";
@@ -19,8 +20,9 @@ export class SessionLinks {
 
   dial(server: DialTarget, handler: MovingLinkHandler): ClientLink {
     const machine = this.#machine;
-    const { movesSession, replyBytesMax } = machine.options;
+    const { movesSession, preferredServers = [], replyBytesMax } = machine.options;
     if (movesSession !== true) return this.#ports.dial(server, handler);
+    const includes = matcherOf(preferredServers);
     const options: MovingLinkOptions = {
       server,
       servers: () => machine.targets,
@@ -30,10 +32,7 @@ export class SessionLinks {
       replyBytesMax,
       watchBytesMax: WATCH_BYTES_MAX,
       login: this.#login(),
-      preference: machine.options.isPreferred && {
-        includes: machine.options.isPreferred,
-        rng: this.#ports.rng,
-      },
+      preference: includes && { includes, rng: this.#ports.rng },
       mayMove: () => machine.server !== undefined,
     };
     const using = (other: DialTarget): void => {

@@ -1,9 +1,9 @@
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { DialTarget } from "../machine/server-list.ts";
+import { type DialTarget, targetKeyOf } from "../machine/server-list.ts";
 import type { ConnectionTracker } from "./connection-tracker.ts";
 import type { MoveDeadlines } from "./move-deadlines.ts";
 import type { MoverReady } from "./mover-io.ts";
-import { SERVERS_MIN, targetKeyOf } from "./server-rotation.ts";
+import { SERVERS_MIN } from "./server-rotation.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** The longest silence of a server that owes a reply. */
