@@ -129,6 +129,23 @@ describe.each(["direct", "proxied"])("%s sessions", (route) => {
     }),
   );
 
+  it("get the lease that they need to leave it, although it has fallen silent", () =>
+    scene(async (scene) => {
+      const { cluster, followers, leader, wait } = scene;
+      const { all, noticed } = await connectTo(scene, 1, [followers[0]], 6000);
+      await wait(1800);
+      // Only the next request, a ping, can tell the client that this one has been confirmed.
+      await all("/before-");
+      await wait(300);
+      for (const other of [leader, followers[1]]) {
+        cluster.network.cut(hostOf(followers[0]), hostOf(other));
+        cluster.network.cut(hostOf(other), hostOf(followers[0]));
+      }
+      await wait(3850);
+      await all("/after-");
+      expect(noticed).toEqual([]);
+    }));
+
   // With this setting, as on Apache's servers, no session moves.
   const NO_MOVES = "leaderChange.holdTime=0";
 

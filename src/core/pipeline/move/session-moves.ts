@@ -141,13 +141,18 @@ export class SessionMoves {
       return true;
     }
     const nowMs = this.#context.turn.elapsedMs;
-    if (nowMs >= move.leaseDueMs && this.#isReady(connection, move) && !this.#heartbeats.isCutOff) {
+    if (nowMs >= move.leaseDueMs && this.#isReady(connection, move) && !this.#keepsSilence(connection)) {
       const { confirmedMs, timeoutMs } = connection.session!;
       move.leaseDueMs = nowMs + timeoutMs * LEASE_INTERVAL;
       const leaseMs = Math.max(0, Math.floor(confirmedMs + timeoutMs * MOVE_LEASE - nowMs));
       this.#tell(connection, move, MoveNotice.position, leaseMs);
     }
     return false;
+  }
+
+  /** A session needs its lease to leave a member that is cut off, but a notice must not end a wait that has begun. */
+  #keepsSilence(connection: Connection): boolean {
+    return connection.requestBytes > 0 && this.#heartbeats.isCutOff;
   }
 
   /** A local session can move once its upgrade is committed. */
