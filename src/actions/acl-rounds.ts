@@ -1,4 +1,4 @@
-import { inParallel } from "../base/concurrency.ts";
+import { inParallel, inParallelBySize } from "../base/concurrency.ts";
 import { type ACL, type Client, formatAcl, KeeperError, type Stat } from "../client/index.ts";
 import { counterOf } from "../protocol/counter-marker.ts";
 import { childOf } from "../protocol/path.ts";
@@ -6,7 +6,6 @@ import { isExported } from "./export/export.ts";
 import { listChildren } from "./walk/list-children.ts";
 import { absence, pacedWalk, type Visited } from "./walk/paced-walk.ts";
 
-const WRITES_AT_ONCE = 200;
 const UNLISTED =
   "it has new children, which the new ACL does not let you list; log in as a user whom it names";
 
@@ -69,8 +68,9 @@ export class AclRounds {
           this.rejected.set(target.path, { path: target.path, code: error.code });
       }
     };
+    const aclBytes = formatAcl(this.#acl).length;
     // The writes in flight end before a failure is reported, so that its count includes them.
-    await inParallel(targets, write, WRITES_AT_ONCE);
+    await inParallelBySize(targets, () => aclBytes, write);
     if (failures.length > 0) throw failures.at(-1);
   }
 

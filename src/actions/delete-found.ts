@@ -1,4 +1,5 @@
 import { batches } from "../base/batches.ts";
+import { IN_FLIGHT_MAX } from "../base/concurrency.ts";
 import { performance, sleep } from "../base/real-time.ts";
 import type { Client } from "../client/index.ts";
 import type { Denied, GuardedZnode } from "../protocol/children-scan.ts";
@@ -7,7 +8,7 @@ import { zxidText } from "../protocol/zxid.ts";
 import { ActionError } from "./action-error.ts";
 import { type FindCriteria, type FoundZnode, findZnodes, type SearchOptions } from "./find.ts";
 import { CHECK_CVERSIONS, guardedDelete, statsOf } from "./guarded-delete.ts";
-import { type ActionOptions, asOneOperation, trackWrites } from "./operation.ts";
+import { type ActionOptions, allEnded, asOneOperation, trackWrites } from "./operation.ts";
 import { checkRules, Permissions } from "./permissions.ts";
 
 /** The parent of a busy lock is empty between two holders. It must stay unchanged for this long to be deleted. */
@@ -17,6 +18,10 @@ const BATCH_ZNODES = 200;
 const BATCH_BYTES = 64 * 1024;
 /** The size of a checkStat and a delete, without their paths. */
 const OPERATION_BYTES = 110;
+/** Batches run together as long as they fit into this share of a second at the permitted rate. */
+const ROUND_SECONDS = 0.2;
+/** A batch reads the Stats, deletes and verifies. Apache's guards take more. */
+const BATCH_ROUND_TRIPS = 3;
 
 /** What {@link applyDeletion} would delete. */
 export interface DeletionPlan {
@@ -69,6 +74,10 @@ export async function planDeletion(
     const level = matches.filter(({ path, children }) => children === (deletedChildren.get(path) ?? 0));
     kept.parent += matches.length - level.length;
     levels.push(level);
+    await permissions.prefetch(
+      level.map(({ path }) => parentOf(path)!),
+      options.signal,
+    );
     for (const { path } of level) {
       options.signal.throwIfAborted();
       const parent = parentOf(path)!;
@@ -111,7 +120,7 @@ export async function untilQuiet({ levels, foundAtMs }: DeletionPlan, signal: Ab
 /** The writes of {@link applyDeletion}, for an action that has other writes too. */
 export async function deleteInBatches(
   client: Client,
-  { levels, count }: DeletionPlan,
+  { root, levels, count }: DeletionPlan,
   { signal, znodesPerSecond, onDeleted }: DeletionOptions,
   report: (done: number, total: number) => void,
 ): Promise<void> {
@@ -120,14 +129,14 @@ export async function deleteInBatches(
     bytes: BATCH_BYTES,
     bytesOf: ({ path }: FoundZnode) => OPERATION_BYTES + 2 * Buffer.byteLength(client.chroot + path),
   };
+  const roundLimits = {
+    count: IN_FLIGHT_MAX / BATCH_ZNODES,
+    bytes: ROUND_SECONDS * znodesPerSecond,
+    bytesOf: (batch: readonly FoundZnode[]) => batch.length,
+  };
   let done = 0;
-  let pauseMs = 0;
   const guardChanges = new Map<string, number>();
-  report(done, count);
-  for (const batch of levels.flatMap((level) => [...batches(level, limits)])) {
-    await sleep(pauseMs, signal);
-    signal.throwIfAborted();
-    const startMs = performance.now();
+  const deleteBatch = async (batch: readonly FoundZnode[]): Promise<void> => {
     // This plan has raised the cversion itself, by its deletions of children and by their guards.
     const expected = batch.map((each) => ({
       ...each,
@@ -141,9 +150,25 @@ export async function deleteInBatches(
       report(done, count);
       await verifyDeleted(client, znodes);
     }
-    // Pausing for at least as long as the batch took slows the deletion down with the ensemble.
+  };
+  let pauseMs = 0;
+  let roundTripMs = Number.POSITIVE_INFINITY;
+  report(done, count);
+  // A round stays within one level, so none of its batches changes a znode that another one guards.
+  for (const round of levels.flatMap((level) => [...batches(batches(level, limits), roundLimits)])) {
+    await sleep(pauseMs, signal);
+    signal.throwIfAborted();
+    const startMs = performance.now();
+    const measureRoundTrip = async (): Promise<void> => {
+      await statsOf(client, [{ path: root }]);
+      roundTripMs = Math.min(roundTripMs, performance.now() - startMs);
+    };
+    await allEnded([measureRoundTrip(), ...round.map(deleteBatch)]);
+    // Pausing for at least as long as the servers took slows the deletion down with the ensemble. The time on the link
+    // is no load. It is the shortest read so far, because a busy server delays that read too.
     const tookMs = performance.now() - startMs;
-    pauseMs = Math.max(tookMs, (1000 * batch.length) / znodesPerSecond - tookMs);
+    const dueMs = (1000 * round.flat().length) / znodesPerSecond;
+    pauseMs = Math.max(0, tookMs - BATCH_ROUND_TRIPS * roundTripMs, dueMs - tookMs);
   }
 }
 

@@ -1,4 +1,4 @@
-import { inParallel } from "../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../base/concurrency.ts";
 import type { Client } from "../client/index.ts";
 import { parentOf, pathAndAncestors } from "../protocol/path.ts";
 import { ActionError, listed } from "./action-error.ts";
@@ -12,10 +12,11 @@ import type { Lifetime } from "./import/import-target.ts";
 import { inspect, isWithin } from "./inspect.ts";
 import { type Original, removeOriginal } from "./move-original.ts";
 import { lostPolicies, rejectExposure } from "./move-policies.ts";
-import { asOneOperation, trackWrites } from "./operation.ts";
+import { allEnded, asOneOperation, trackWrites } from "./operation.ts";
 import { ADVANCE_MAX } from "./sequence-counter.ts";
 import { absence, type WidthLimit } from "./walk/paced-walk.ts";
 
+/** Smaller than other batches, because each deletion should closely follow the check of its original. */
 const BATCH_SIZE = 200;
 
 // A move rejects an existing destination, so repeating it does not finish it.
@@ -156,15 +157,19 @@ async function withLifetimes(
 ): Promise<{ plan: ImportPlan; originals: Original[] }> {
   const lifetimes = new Map<string, Lifetime>();
   const emptyContainers = new Set<string>();
-  const originals = await inParallel(copies, async (original) => {
-    const { path, copy, znode, stat } = original;
-    const { mode, ttlMs } = (await inspect(client, "znode", path)) ?? {};
-    if (mode === "container") lifetimes.set(copy, { mode });
-    if (mode === "persistent-ttl") lifetimes.set(copy, { mode, ttlMs: ttlMs! });
-    // The server reaps an empty container once it has a counter, so that waits until the original is gone.
-    if (mode === "container" && stat.numChildren === 0) emptyContainers.add(copy);
-    return { ...original, counter: emptyContainers.has(copy) ? 0 : (znode.counter ?? 0) };
-  });
+  const originals = await inParallel(
+    copies,
+    async (original) => {
+      const { path, copy, znode, stat } = original;
+      const { mode, ttlMs } = (await inspect(client, "znode", path)) ?? {};
+      if (mode === "container") lifetimes.set(copy, { mode });
+      if (mode === "persistent-ttl") lifetimes.set(copy, { mode, ttlMs: ttlMs! });
+      // The server reaps an empty container once it has a counter, so that waits until the original is gone.
+      if (mode === "container" && stat.numChildren === 0) emptyContainers.add(copy);
+      return { ...original, counter: emptyContainers.has(copy) ? 0 : (znode.counter ?? 0) };
+    },
+    IN_FLIGHT_MAX,
+  );
   const writes = plan.writes.map((write) => ({ ...write, lifetime: lifetimes.get(write.path) }));
   const raises = plan.raises.filter(({ path }) => !emptyContainers.has(path));
   // The deletion of each original checks its copy.
@@ -193,8 +198,7 @@ async function removeSource(
     for (const batch of batches) {
       signal.throwIfAborted();
       await client.sync(source);
-      // The writes in flight end before a failure is reported, so that its count includes them.
-      const results = await Promise.allSettled(
+      await allEnded(
         batch.map(async (original) => {
           const outcome = await removeOriginal(client, original, allowance, (copy) => lowCounters.push(copy));
           if (outcome === "moved") report(++progress.deleted, progress.total);
@@ -202,7 +206,6 @@ async function removeSource(
           else progress.kept.push(outcome);
         }),
       );
-      for (const result of results) if (result.status === "rejected") throw result.reason;
       onBatch();
     }
     if (progress.kept.length === 0 && (await client.getAcl(source).catch(absence)) !== "NONODE")

@@ -54,9 +54,23 @@ export async function trackWrites(
     });
     return { ...progress, since, undo: undoTarget() };
   } catch (error) {
-    if (!isBegun && progress.done === 0 && (error as { outcome?: string }).outcome !== "unknown") throw error;
+    if (!isBegun && progress.done === 0 && !mayHaveWritten(error)) throw error;
     throw new IncompleteError(error, { ...progress, path, since, verb, finish, undo: undoTarget() });
   }
+}
+
+/**
+ * Like `Promise.all` for concurrent writes, but fails only after all have ended, so that a report counts them all. A
+ * failure that may have changed something takes precedence, or the report would claim to be exact.
+ */
+export async function allEnded<T>(writes: readonly Promise<T>[]): Promise<T[]> {
+  for (const result of await Promise.allSettled(writes))
+    if (result.status === "rejected" && mayHaveWritten(result.reason)) throw result.reason;
+  return Promise.all(writes);
+}
+
+function mayHaveWritten(error: unknown): boolean {
+  return (error as { outcome?: string } | undefined)?.outcome === "unknown";
 }
 
 /** The zxid after which the history lists the writes that follow. */

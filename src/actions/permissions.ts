@@ -1,7 +1,7 @@
 // Foresees which writes the server would reject. Only the server knows its schemes, super users and rules, so it is
 // probed with requests that cannot succeed.
 
-import { inParallel } from "../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../base/concurrency.ts";
 import { type ACL, type Client, KeeperError, op, Perms, type WriteOp } from "../client/index.ts";
 import { ErrorCode } from "../protocol/error-code.ts";
 import { isCode } from "../protocol/is-code.ts";
@@ -44,6 +44,15 @@ export class Permissions {
 
   constructor(client: Client) {
     this.#client = client;
+  }
+
+  /** Reads the ACLs of these znodes together, which {@link allows} would read one at a time. */
+  async prefetch(paths: Iterable<string>, signal: AbortSignal): Promise<void> {
+    const read = async (path: string): Promise<void> => {
+      signal.throwIfAborted();
+      await this.#aclOf(path);
+    };
+    await inParallel(new Set(paths), read, IN_FLIGHT_MAX);
   }
 
   /** Whether the present ACLs allow a write. `acl` is that of its guard, if the caller knows it. */

@@ -10,6 +10,8 @@ import type { ResponseMemory } from "./response-memory.ts";
 
 /** The limits of one recursive request. The bytes are those of the paths and the data. */
 export const SUBTREE_LIMITS = { readZnodes: 10_000, readBytes: 16 * 1024 * 1024, deletedZnodes: 100_000 };
+/** The API runs in the server, so larger batches would save no time, and hundreds of requests may share a session. */
+const BATCH_ZNODES = 200;
 
 /** Reads the znodes below `root`, sorted by path. Those that the caller may not read are listed in `denied`. */
 export async function readDescendants(client: Client, root: string, memory: ResponseMemory) {
@@ -27,6 +29,7 @@ export async function readDescendants(client: Client, root: string, memory: Resp
     childrenMax: readZnodes,
     onExceeded: tooLarge,
     onDenied,
+    batchSize: BATCH_ZNODES,
   })) {
     const below = found.filter(({ path }) => path !== root);
     znodes += below.length;

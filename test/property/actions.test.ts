@@ -7,10 +7,10 @@ import { IncompleteError } from "../../src/actions/action-error.ts";
 import { deleteSubtree } from "../../src/actions/delete.ts";
 import { applyDeletion, planDeletion } from "../../src/actions/delete-found.ts";
 import { importSubtree } from "../../src/actions/import/import-subtree.ts";
-import { IMPORT_BATCH_MAX } from "../../src/actions/import/import-target.ts";
 import { moveSubtree } from "../../src/actions/move.ts";
 import { removeRules } from "../../src/actions/rules.ts";
 import { planAclChange, writeAcls } from "../../src/actions/set-acl.ts";
+import { IN_FLIGHT_MAX } from "../../src/base/concurrency.ts";
 import { runHistorical } from "../../src/cli/commands/history/run-historical.ts";
 import { MENAGERIE_WORDING } from "../../src/cli/frame/wording.ts";
 import { painter } from "../../src/cli/print/painter.ts";
@@ -222,7 +222,7 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
   async import(run) {
     const paths = [...(run.scenario.variant ? run.model : lasting(run.model)).keys(), "/new", "/new/leaf"];
     // The import's batch size is fixed, so some files exceed it.
-    if (run.scenario.batchSize === 1) for (let at = 0; at < IMPORT_BATCH_MAX; at++) paths.push(`/new/${at}`);
+    if (run.scenario.batchSize === 1) for (let at = 0; at < IN_FLIGHT_MAX; at++) paths.push(`/new/${at}`);
     const file = { root: run.root, znodes: paths.map((path) => ({ path, data: "imported" })) };
     const warnings: string[] = [];
     const options = {

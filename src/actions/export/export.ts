@@ -1,4 +1,4 @@
-import { inParallel } from "../../base/concurrency.ts";
+import { inParallelBySize } from "../../base/concurrency.ts";
 import { type AclResult, type Client, type GetResult, KeeperError, type Stat } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import { ErrorCode } from "../../protocol/error-code.ts";
@@ -46,15 +46,18 @@ export async function readSubtree(
   signal: AbortSignal,
 ): Promise<SubtreeExport> {
   const visited = await walk(client, root, { signal, includes: (path) => isExported(root, path) });
-  const paths = [...visited.keys()];
   const znodes: ExportedZnode[] = [];
   let done = 0;
-  await inParallel(paths, async (path) => {
-    signal.throwIfAborted();
-    const read = await readZnode(client, root, path);
-    if (read !== undefined) znodes.push(read.znode);
-    progress(++done, paths.length);
-  });
+  await inParallelBySize(
+    visited.values(),
+    ({ dataLength }) => dataLength,
+    async ({ path }) => {
+      signal.throwIfAborted();
+      const read = await readZnode(client, root, path);
+      if (read !== undefined) znodes.push(read.znode);
+      progress(++done, visited.size);
+    },
+  );
   return { root, znodes: sortedByPath(znodes) };
 }
 

@@ -7,6 +7,7 @@ import { MULTI_READ_OPS_MAX } from "../../protocol/multi.ts";
 import { parentOf } from "../../protocol/path.ts";
 import { ActionError } from "../action-error.ts";
 import { hasSameAcl, isExported } from "../export/export.ts";
+import { statsOf } from "../guarded-delete.ts";
 import { listChildren } from "../walk/list-children.ts";
 import { absence } from "../walk/paced-walk.ts";
 import { Traversal } from "../walk/walk.ts";
@@ -142,19 +143,24 @@ export class SubtreeMirror {
     await this.#client.sync(this.#root);
     const unseen = new Set([...this.znodes.keys(), ...this.unreadable]);
     const traversal = new Traversal(this.#root);
-    for (const paths of traversal.batches())
-      await forEachSettled(paths, async (path) => {
-        unseen.delete(path);
-        const known = this.znodes.get(path);
-        const now = known && (await this.#client.exists(path).catch(absence));
-        if (known && now && typeof now === "object" && isUnchanged(known.stat, now))
-          this.znodes.set(path, { ...known, stat: now });
-        else await this.#read(path, true);
-        if (!this.znodes.get(path)?.stat.numChildren) return;
-        const list = await listChildren(this.#client, path).catch(absence);
-        if (typeof list === "string") await this.#store(path, list);
-        else traversal.descend(path, list.children);
-      });
+    const visit = async ({ path, now }: { path: string; now: Stat | null }): Promise<void> => {
+      unseen.delete(path);
+      const known = this.znodes.get(path);
+      if (known && now && isUnchanged(known.stat, now)) this.znodes.set(path, { ...known, stat: now });
+      else await this.#read(path, true);
+      if (!this.znodes.get(path)?.stat.numChildren) return;
+      const list = await listChildren(this.#client, path).catch(absence);
+      if (typeof list === "string") await this.#store(path, list);
+      else traversal.descend(path, list.children);
+    };
+    for (const paths of traversal.batches()) {
+      const stats = await statsOf(
+        this.#client,
+        paths.map((path) => ({ path })),
+      );
+      const found = paths.map((path, at) => ({ path, now: stats[at]! }));
+      await forEachSettled(found, visit, ({ now }) => now?.dataLength ?? 0);
+    }
     for (const path of unseen) await this.#store(path, "NONODE");
   }
 

@@ -1,4 +1,4 @@
-import { inParallel } from "../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { type Client, KeeperError, op, type WriteOp } from "../../client/index.ts";
 import type { GuardedZnode } from "../../protocol/children-scan.ts";
 import { PostconditionError } from "../action-error.ts";
@@ -43,7 +43,7 @@ export async function writeAtomically(
   checks: readonly WriteOp[],
 ): Promise<number> {
   const overwrites = writes.filter(({ version }) => version !== undefined);
-  await inParallel(overwrites, ({ path }) => rejectEphemeral(client, path));
+  await inParallel(overwrites, ({ path }) => rejectEphemeral(client, path), IN_FLIGHT_MAX);
   try {
     return (await deleteWithWrites(client, deletions, [...checks, ...operationsOf(writes)])).length;
   } catch (error) {

@@ -1,11 +1,21 @@
-import { inParallel } from "../../base/concurrency.ts";
-import { type ACL, type Client, MisuseError, OPEN_ACL, op, type WriteOp } from "../../client/index.ts";
+import { IN_FLIGHT_MAX, inParallelBySize } from "../../base/concurrency.ts";
+import {
+  type ACL,
+  type AclResult,
+  type Client,
+  MisuseError,
+  OPEN_ACL,
+  op,
+  type WriteOp,
+} from "../../client/index.ts";
 import { QUOTA_PATH } from "../../protocol/path.ts";
 import { isMasked } from "../acl-entry.ts";
 import { PostconditionError } from "../action-error.ts";
+import { hasSameAcl } from "../export/export.ts";
 import type { ExportedZnode } from "../export/export-format.ts";
+import { allEnded } from "../operation.ts";
 import { trial } from "../permissions.ts";
-import { raiseCounter } from "../sequence-counter.ts";
+import { raiseCounters } from "../sequence-counter.ts";
 import { absence } from "../walk/paced-walk.ts";
 import { aclFromEntries, aclToEntries, dataOf, isParent, isSameData } from "../znode-values.ts";
 import type { Existing, ImportTarget, ImportWrite } from "./import-target.ts";
@@ -13,8 +23,7 @@ import type { Existing, ImportTarget, ImportWrite } from "./import-target.ts";
 /** What the two checks of a trial, the end marker and the header of the tried operation add to a multi. */
 const TRIAL_OVERHEAD_BYTES = 2 * 18 + 9 + 9;
 const LARGE_DATA_BYTES = 128 * 1024;
-/** Existing data is fetched for this many znodes at a time, because each reply may be a megabyte. */
-const READS_IN_FLIGHT = 32;
+const LIMITS = { count: IN_FLIGHT_MAX, bytes: 4 * 1024 * 1024 };
 
 /** How far one import may advance sequence counters by single creates: at least, and for each znode that it writes. */
 const ADVANCE_ALLOWANCE = { base: 10_000, perWrite: 10 };
@@ -26,21 +35,15 @@ const ADVANCE_ALLOWANCE = { base: 10_000, perWrite: 10 };
 export function clientTarget(client: Client, onWritten?: () => void): ImportTarget {
   const allowance = { creates: ADVANCE_ALLOWANCE.base };
   return {
-    inspect: (znodes) => inParallel(znodes, (znode) => inspect(client, znode), READS_IN_FLIGHT),
+    limits: LIMITS,
+    inspect: (znodes) => inspect(client, znodes),
     trial: async (writes) => trial(client, withRoomForTrial(writes.map(decode)).map(operationOf)),
     async write(writes, signal) {
       const decoded = writes.filter(({ counter }) => counter === undefined).map(decode);
-      // Wait for all, so that no write is still under way when the failure is reported.
-      const results = await Promise.allSettled(
-        decoded.map((write) => writeOne(client, write).then(onWritten)),
-      );
-      for (const result of results) if (result.status === "rejected") throw result.reason;
+      await allEnded(decoded.map((write) => writeOne(client, write).then(onWritten)));
       allowance.creates += ADVANCE_ALLOWANCE.perWrite * decoded.length;
-      const tooLow: string[] = [];
-      for (const { path, counter } of writes)
-        if (counter !== undefined && !(await raiseCounter(client, { path, counter }, allowance, signal)))
-          tooLow.push(path);
-      return tooLow;
+      const raises = writes.flatMap(({ path, counter }) => (counter === undefined ? [] : { path, counter }));
+      return raiseCounters(client, raises, allowance, signal);
     },
   };
 }
@@ -65,10 +68,23 @@ export function operationsOf(writes: readonly ImportWrite[]): WriteOp[] {
   return writes.map(decode).map(operationOf);
 }
 
-async function inspect(client: Client, znode: ExportedZnode): Promise<Existing> {
+/** The ACLs come first, because their Stats tell how much data there is to fetch. */
+async function inspect(client: Client, znodes: readonly ExportedZnode[]): Promise<Existing[]> {
+  const found = await Promise.all(
+    znodes.map(async (znode) => ({ znode, reply: await client.getAcl(znode.path).catch(unavailable) })),
+  );
+  return inParallelBySize(
+    found,
+    ({ reply }) => (typeof reply === "string" ? 0 : reply.stat.dataLength),
+    async ({ znode, reply }) => (typeof reply === "string" ? reply : compare(client, znode, reply)),
+  );
+}
+
+async function compare(client: Client, znode: ExportedZnode, earlier: AclResult): Promise<Existing> {
   const wanted = dataOf(znode);
   try {
-    const [{ data, stat }, { acl }] = await Promise.all([client.get(znode.path), client.getAcl(znode.path)]);
+    const { data, stat } = await client.get(znode.path);
+    const { acl } = hasSameAcl(stat, earlier.stat) ? earlier : await client.getAcl(znode.path);
     const { version, dataLength } = stat;
     const quotaText = znode.path.startsWith(`${QUOTA_PATH}/`)
       ? Buffer.from(data ?? []).toString()
@@ -83,8 +99,12 @@ async function inspect(client: Client, znode: ExportedZnode): Promise<Existing> 
       ...(!stat.ephemeralOwner.isZero() && { isEphemeral: true }),
     };
   } catch (error) {
-    return absence(error) === "NONODE" ? "missing" : "unreadable";
+    return unavailable(error);
   }
+}
+
+function unavailable(error: unknown): "missing" | "unreadable" {
+  return absence(error) === "NONODE" ? "missing" : "unreadable";
 }
 
 interface DecodedWrite extends Pick<ImportWrite, "lifetime"> {

@@ -14,7 +14,7 @@ import {
 import { accessWarnings } from "./import-access.ts";
 import { countersFor } from "./import-counters.ts";
 import { type Growth, quotaExcess } from "./import-quotas.ts";
-import { type Existing, IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-target.ts";
+import { type Existing, type ImportTarget, type ImportWrite, limitsOf } from "./import-target.ts";
 import { charsOf, tryWrites } from "./import-trial.ts";
 
 /** What an import does with the znodes of the file. "kept" znodes exist with other data, and are left alone. */
@@ -57,8 +57,6 @@ export interface ImportPlan extends Pick<ImportOptions, "acceptsData" | "require
   /** The length of the data that each overwrite replaces. */
   readonly oldLengths?: ReadonlyMap<string, number>;
 }
-
-const BATCH_LIMITS = { count: IMPORT_BATCH_MAX, bytes: 512 * 1024, bytesOf: charsOf };
 
 /**
  * Compares an export with the target and has the server check every write. Changes nothing.
@@ -240,13 +238,13 @@ export async function* applyImport(
 ): AsyncIterable<number> {
   const { writes, raises, warnings } = plan;
   let done = 0;
-  for (const batch of levelsOf(writes).flatMap((level) => [...batches(level, BATCH_LIMITS)])) {
+  for (const batch of levelsOf(writes).flatMap((level) => batchesFor(target, level))) {
     signal.throwIfAborted();
     await target.write(batch);
     yield (done += batch.length);
   }
   const tooLow: string[] = [];
-  for (const batch of batches(raises, BATCH_LIMITS)) {
+  for (const batch of batchesFor(target, raises)) {
     signal.throwIfAborted();
     tooLow.push(...(await target.write(batch, signal)));
   }
@@ -288,6 +286,10 @@ export async function verifyImport(
   );
 }
 
+function batchesFor<Znode extends ExportedZnode>(target: ImportTarget, znodes: readonly Znode[]): Znode[][] {
+  return [...batches<Znode>(znodes, { ...limitsOf(target), bytesOf: charsOf })];
+}
+
 function levelsOf(writes: readonly ImportWrite[]): ImportWrite[][] {
   const levels: ImportWrite[][] = [];
   for (const write of writes)
@@ -309,7 +311,7 @@ async function* inspect<Znode extends ExportedZnode>(
   znodes: readonly Znode[],
   signal: AbortSignal,
 ): AsyncIterable<[Znode, Existing]> {
-  for (const batch of batches(znodes, BATCH_LIMITS)) {
+  for (const batch of batchesFor(target, znodes)) {
     signal.throwIfAborted();
     for (const [index, found] of (await target.inspect(batch)).entries()) yield [batch[index]!, found];
   }

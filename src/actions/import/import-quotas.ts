@@ -1,6 +1,6 @@
 import { batches } from "../../base/batches.ts";
 import { parentOf, QUOTA_PATH } from "../../protocol/path.ts";
-import { type Existing, IMPORT_BATCH_MAX, type ImportTarget } from "./import-target.ts";
+import { type Existing, type ImportTarget, limitsOf } from "./import-target.ts";
 
 /** What one write adds to the usage of a quota. */
 export interface Growth {
@@ -73,11 +73,7 @@ async function quotasAbove(
   const inspect = async (paths: readonly string[], suffix = "") => {
     const found: Existing[] = [];
     const znodes = paths.map((path) => ({ path: QUOTA_PATH + path + suffix }));
-    const limits = {
-      count: IMPORT_BATCH_MAX,
-      bytes: 512 * 1024,
-      bytesOf: ({ path }: { path: string }) => path.length,
-    };
+    const limits = { ...limitsOf(target), bytesOf: ({ path }: { path: string }) => path.length };
     for (const batch of batches(znodes, limits)) {
       signal.throwIfAborted();
       found.push(...(await target.inspect(batch)));

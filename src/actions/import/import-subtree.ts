@@ -1,4 +1,4 @@
-import { inParallel } from "../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { counted } from "../../base/text.ts";
 import { type Client, op, type WriteOp } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
@@ -148,10 +148,14 @@ async function raisedCounters(client: Client, { writes, raises }: ImportPlan): P
   const growing = new Set(
     writes.flatMap(({ path, version }) => (version === undefined ? [path, parentOf(path)] : [])),
   );
-  const raised = await inParallel(raises, async ({ path, counter = 0 }) => {
-    const stat = growing.has(path) ? null : await client.exists(path).catch(absence);
-    return stat !== null && typeof stat === "object" && counterOf(stat) < counter ? path : [];
-  });
+  const raised = await inParallel(
+    raises,
+    async ({ path, counter = 0 }) => {
+      const stat = growing.has(path) ? null : await client.exists(path).catch(absence);
+      return stat !== null && typeof stat === "object" && counterOf(stat) < counter ? path : [];
+    },
+    IN_FLIGHT_MAX,
+  );
   return raised.flat();
 }
 

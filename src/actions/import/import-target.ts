@@ -35,11 +35,20 @@ export interface RejectedWrite {
   readonly code: string;
 }
 
-/** The most znodes in one call of an {@link ImportTarget}. */
-export const IMPORT_BATCH_MAX = 200;
+/** How many znodes a target takes at a time, and about how many characters they may have. */
+export interface TargetLimits {
+  readonly count: number;
+  readonly bytes: number;
+}
+
+/** The default fits into one HTTP call of the dashboard. */
+export function limitsOf({ limits }: ImportTarget): TargetLimits {
+  return limits ?? { count: 200, bytes: 512 * 1024 };
+}
 
 /** The server side of an import. The shell implements it with its client, the dashboard's pages with HTTP calls. */
 export interface ImportTarget {
+  readonly limits?: TargetLimits;
   inspect(znodes: readonly ExportedZnode[]): Promise<readonly Existing[]>;
   /** Has the server check the writes, in order, without applying them. Resolves with null if it accepts all. */
   trial(writes: readonly ImportWrite[]): Promise<RejectedWrite | null>;

@@ -1,14 +1,20 @@
+import { batches } from "../../base/batches.ts";
 import { nameOf, parentOf } from "../../protocol/path.ts";
 import { ImportError } from "../export/export-format.ts";
-import { IMPORT_BATCH_MAX, type ImportTarget, type ImportWrite } from "./import-target.ts";
+import { type ImportTarget, type ImportWrite, limitsOf } from "./import-target.ts";
 
+const TRIAL_WRITES_MAX = 200;
 /** The characters of paths, data and ACLs in one trial. Even as UTF-8 they stay far below the usual request limit. */
 const TRIAL_CHARS_MAX = 128 * 1024;
 /** A write with more new ancestors than this is tried below a placeholder, so that its trial fits into a request. */
 const ANCESTORS_MAX = 32;
+const NEW_WRITES_MAX = TRIAL_WRITES_MAX - ANCESTORS_MAX;
 
 /** A write as it is tried, and the path that a message names for it. */
 type Tried = { readonly write: ImportWrite; readonly shown: string };
+
+/** `count` of its writes are tried for the first time. The others are their ancestors. */
+type Trial = { readonly batch: readonly Tried[]; readonly count: number };
 
 /** A znode that the import creates. `top` is its highest new ancestor, or itself, and has the depth 1. */
 interface Created {
@@ -19,7 +25,7 @@ interface Created {
 }
 
 /**
- * Has the server check all writes of an import, a batch at a time.
+ * Has the server check all writes of an import.
  * @param writes parents before their children
  * @throws {@link ImportError} for the first write that the server would reject
  */
@@ -34,8 +40,8 @@ export async function tryWrites(
     const parent = created.get(parentOf(write.path) ?? "");
     created.set(write.path, { write, parent, top: parent?.top ?? write, depth: (parent?.depth ?? 0) + 1 });
   }
-  let countMax = IMPORT_BATCH_MAX - ANCESTORS_MAX;
-  for (let at = 0; at < writes.length; ) {
+  let countMax = NEW_WRITES_MAX;
+  for (let at = await countAccepted(target, writes, created, signal); at < writes.length; ) {
     signal.throwIfAborted();
     const { batch, count } = nextBatch(writes.slice(at, at + countMax), created);
     try {
@@ -54,18 +60,54 @@ export async function tryWrites(
   }
 }
 
-/** Takes as many writes as fit into a trial, and adds their new ancestors from earlier batches, without data. */
-function nextBatch(
+/**
+ * Runs trials concurrently for as long as that is possible and they succeed, and resolves with the number of writes
+ * that they have covered. A lost connection fails them all, so only single trials can show the cause of a failure.
+ */
+async function countAccepted(
+  target: ImportTarget,
   writes: readonly ImportWrite[],
   created: ReadonlyMap<string, Created>,
-): { batch: Tried[]; count: number } {
+  signal: AbortSignal,
+): Promise<number> {
+  const { count, bytes } = limitsOf(target);
+  const limits = {
+    count: Math.floor(count / TRIAL_WRITES_MAX),
+    bytes,
+    bytesOf: ({ batch }: Trial) => batch.reduce((sum, { write }) => sum + charsOf(write), 0),
+  };
+  let accepted = 0;
+  for (const round of batches(trialsOf(writes, created), limits)) {
+    if (round.length === 1) break;
+    signal.throwIfAborted();
+    const results = await Promise.allSettled(
+      round.map(({ batch }) => target.trial(batch.map(({ write }) => write))),
+    );
+    for (const [at, result] of results.entries()) {
+      if (result.status === "rejected" || result.value !== null) return accepted;
+      accepted += round[at]!.count;
+    }
+  }
+  return accepted;
+}
+
+function* trialsOf(writes: readonly ImportWrite[], created: ReadonlyMap<string, Created>): Iterable<Trial> {
+  for (let at = 0; at < writes.length; ) {
+    const trial = nextBatch(writes.slice(at, at + NEW_WRITES_MAX), created);
+    yield trial;
+    at += trial.count;
+  }
+}
+
+/** Takes as many writes as fit into a trial, and adds their new ancestors from earlier batches, without data. */
+function nextBatch(writes: readonly ImportWrite[], created: ReadonlyMap<string, Created>): Trial {
   const batch = new Map<string, Tried>();
   let count = 0;
   let chars = 0;
   for (const write of writes) {
     const added = withAncestors(write, created).filter((tried) => !batch.has(tried.write.path));
     chars += added.reduce((sum, tried) => sum + charsOf(tried.write), 0);
-    if (count > 0 && (chars > TRIAL_CHARS_MAX || batch.size + added.length > IMPORT_BATCH_MAX)) break;
+    if (count > 0 && (chars > TRIAL_CHARS_MAX || batch.size + added.length > TRIAL_WRITES_MAX)) break;
     for (const tried of added) batch.set(tried.write.path, tried);
     count++;
   }

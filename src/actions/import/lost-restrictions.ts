@@ -1,4 +1,4 @@
-import { inParallel } from "../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import type { Client } from "../../client/index.ts";
 import { grantsMore } from "../acl-entry.ts";
 import { listed } from "../action-error.ts";
@@ -27,10 +27,14 @@ export async function lostRestrictions(client: Client, change: Replacement): Pro
 }
 
 async function lostAcls(client: Client, { deleted, created, identities }: Replacement): Promise<string[]> {
-  const stored = await inParallel(deleted, async (path) => {
-    const reply = await client.getAcl(path).catch(absence);
-    return typeof reply === "object" ? [{ path, acl: aclToEntries(reply.acl) }] : [];
-  });
+  const stored = await inParallel(
+    deleted,
+    async (path) => {
+      const reply = await client.getAcl(path).catch(absence);
+      return typeof reply === "object" ? [{ path, acl: aclToEntries(reply.acl) }] : [];
+    },
+    IN_FLIGHT_MAX,
+  );
   const before = groupedByAcl(stored.flat());
   const after = groupedByAcl(
     created.map(({ path, acl = OPEN }) => ({ path, acl: resolvedAcl(acl, identities) })),

@@ -1,4 +1,4 @@
-import { inParallel } from "../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import type { Client } from "../../client/index.ts";
 import { counterOf } from "../../protocol/counter-marker.ts";
 import type { StepLine } from "../../protocol/history.ts";
@@ -90,19 +90,27 @@ export class UndoWriter {
       this.#expected.set(path, { czxid: Number(czxid), aversion, version });
     }
     await this.#client.sync("/");
-    await inParallel(this.#expected.keys(), async (path) => void (await this.#check(path)));
-    await inParallel(steps.filter(opens), async ({ path, before }) => {
-      const stat = await this.#check(path);
-      const { pzxid } = before!.stat;
-      if (pzxid !== undefined && Number(pzxid) !== stat.pzxid) throw new StalePlanError(path);
-      this.#expected.get(path)!.counter = counterOf(stat);
-    });
+    await this.#checkAll(this.#expected.keys());
+    await inParallel(
+      steps.filter(opens),
+      async ({ path, before }) => {
+        const stat = await this.#check(path);
+        const { pzxid } = before!.stat;
+        if (pzxid !== undefined && Number(pzxid) !== stat.pzxid) throw new StalePlanError(path);
+        this.#expected.get(path)!.counter = counterOf(stat);
+      },
+      IN_FLIGHT_MAX,
+    );
     // A znode below a missing parent cannot exist.
     const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
     const tops = [...created].filter((path) => !created.has(parentOf(path)!));
-    await inParallel(tops, async (path) => {
-      if ((await this.#client.exists(path)) !== null) throw new StalePlanError(path);
-    });
+    await inParallel(
+      tops,
+      async (path) => {
+        if ((await this.#client.exists(path)) !== null) throw new StalePlanError(path);
+      },
+      IN_FLIGHT_MAX,
+    );
   }
 
   /** Writes the txns. Several are marked as one operation on the subtree at `root`. */
@@ -111,6 +119,10 @@ export class UndoWriter {
       for (const txn of txns) await ("acl" in txn ? this.#setAcl(txn) : this.#write(txn));
     };
     await (txns.length > 1 ? asOneOperation(this.#client, root, write) : write());
+  }
+
+  async #checkAll(paths: Iterable<string>): Promise<void> {
+    await inParallel(paths, async (path) => void (await this.#check(path)), IN_FLIGHT_MAX);
   }
 
   /** A multi checks neither ACL versions nor whether a znode was replaced, so that is done just before it. */
@@ -134,7 +146,7 @@ export class UndoWriter {
     );
     await this.#client.sync("/");
     const known = new Set(affected.filter((path) => this.#expected.has(path)));
-    await inParallel(known, async (path) => void (await this.#check(path)));
+    await this.#checkAll(known);
     const written = await this.#multi(batch);
     for (const write of written) this.#record(write);
     this.#onProgress(this.applied);

@@ -1,4 +1,4 @@
-import { inParallel } from "../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { type Client, KeeperError } from "../../client/index.ts";
 import { counterOf, trailingSequence } from "../../protocol/counter-marker.ts";
 import type { HistoryLine, RangeLine, StepLine } from "../../protocol/history.ts";
@@ -56,11 +56,15 @@ export async function planUndo(
     else onLine(line);
   }
   const created = new Set(steps.filter(({ op }) => op === "create").map(({ path }) => path));
-  await inParallel([...counters], async ([path, counter]) => {
-    if (client === undefined || created.has(path)) return;
-    const stat = await statOf(client, path);
-    if (stat === null || counterOf(stat) >= counter) counters.delete(path);
-  });
+  await inParallel(
+    [...counters],
+    async ([path, counter]) => {
+      if (client === undefined || created.has(path)) return;
+      const stat = await statOf(client, path);
+      if (stat === null || counterOf(stat) >= counter) counters.delete(path);
+    },
+    IN_FLIGHT_MAX,
+  );
   return { steps, counts, counters, schedule: scheduleUndo(steps, counters), range };
 }
 
@@ -122,6 +126,7 @@ async function checkResult(client: Client, steps: readonly StepLine[]): Promise<
   const isMissing = await inParallel(
     paths,
     async (path) => (await client.exists(path).catch(absence)) === null,
+    IN_FLIGHT_MAX,
   );
   const missing = paths.filter((_, at) => isMissing[at]);
   const isJob = (path: string): boolean =>

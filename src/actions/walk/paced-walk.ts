@@ -1,4 +1,5 @@
 import { batches } from "../../base/batches.ts";
+import { IN_FLIGHT_MAX } from "../../base/concurrency.ts";
 import { nextTurn } from "../../base/pacing.ts";
 import type { AclResult, Client, GetResult } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
@@ -11,7 +12,6 @@ export type Visited = AclResult & { readonly path: string };
 
 /** Lists of children are requested together as long as they add up to this many names. */
 const NAMES_PER_TURN = 10_000;
-const ZNODES_PER_TURN = 200;
 
 /** Keeps a walk out of very wide znodes. */
 export interface WidthLimit {
@@ -23,16 +23,18 @@ export interface WidthLimit {
 export interface PacedWalkOptions extends Partial<WidthLimit> {
   /** Called for each znode that may not be read or listed. */
   readonly onDenied?: (path: string) => void;
+  /** The most znodes in a batch. The default suits a long link. */
+  readonly batchSize?: number;
 }
 
 /**
- * Visits a subtree, parents before their children, with one small batch in each turn of the event loop. The walk only
+ * Visits a subtree, parents before their children, with one batch in each turn of the event loop. The walk only
  * advances while its consumer reads, and holds only the names that it has yet to visit.
  */
 export async function* pacedWalk(
   client: Client,
   root: string,
-  { childrenMax = Number.POSITIVE_INFINITY, onExceeded, onDenied }: PacedWalkOptions = {},
+  { childrenMax = Number.POSITIVE_INFINITY, onExceeded, onDenied, batchSize }: PacedWalkOptions = {},
 ): AsyncIterable<WalkStep<Visited>> {
   const traversal = new Traversal(root);
   let visited = 0;
@@ -40,7 +42,7 @@ export async function* pacedWalk(
   let tooWide: Visited | undefined;
   // A missing or forbidden root is an error. Below it such znodes are only left out.
   await client.getAcl(root);
-  for (const paths of traversal.batches()) {
+  for (const paths of traversal.batches(batchSize)) {
     const results = await Promise.all(
       paths.map((path) => client.getAcl(path).then((got) => ({ ...got, path }), absence)),
     );
@@ -66,7 +68,7 @@ async function addFamilies(
 ): Promise<string[]> {
   const denied: string[] = [];
   for (const batch of batches(parents, {
-    count: ZNODES_PER_TURN,
+    count: IN_FLIGHT_MAX,
     bytes: NAMES_PER_TURN,
     bytesOf: ({ stat }) => stat.numChildren,
   })) {
@@ -86,7 +88,7 @@ export async function* withData(
   onForbidden?: (path: string) => void,
 ): AsyncIterable<(GetResult & { readonly path: string })[]> {
   for (const batch of batches(znodes, {
-    count: ZNODES_PER_TURN,
+    count: IN_FLIGHT_MAX,
     bytes: 1 << 20,
     bytesOf: ({ stat }) => stat.dataLength,
   })) {

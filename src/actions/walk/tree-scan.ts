@@ -15,10 +15,10 @@ import { ActionError } from "../action-error.ts";
 import type { ActionOptions } from "../operation.ts";
 import { absence } from "./paced-walk.ts";
 
-/** How many parents are read concurrently. */
-const PARENTS_MAX = 8;
-/** How many children of each are read concurrently from a server without scans. */
+/** How many children of a parent are read concurrently from a server without scans. A scan's page has about as many. */
 const PLAIN_PAGE_SIZE = 200;
+/** Parents are read concurrently as long as their next pages are expected to add up to this many znodes. */
+const STEP_ZNODES_MAX = 8 * PLAIN_PAGE_SIZE;
 
 /** A page of the children of `parent`. */
 export interface ScanStep {
@@ -47,20 +47,21 @@ export class TreeScan {
   /** Yields the pages of `root` and of all partial entries, each after the page that has its entry. */
   async *steps(root: string, levels: number = Number.POSITIVE_INFINITY): AsyncIterable<ScanStep> {
     const { signal, onProgress } = this.#options;
-    const stack = [{ depth: 1, pages: this.#pages(root) }];
+    const stack = [{ depth: 1, pageZnodes: PLAIN_PAGE_SIZE, pages: this.#pages(root) }];
     let done = 0;
     while (stack.length > 0) {
       signal.throwIfAborted();
-      const tasks = stack.splice(-PARENTS_MAX);
+      const tasks = takeStep(stack);
       const steps = await Promise.all(tasks.map(async ({ pages }) => (await pages.next()).value!));
       stack.push(...tasks.filter((_, at) => !steps[at]!.isLast));
       for (const [at, step] of steps.entries()) {
         const { entries, rest, denied } = step.page;
         const depth = tasks[at]!.depth + 1;
-        for (const { name, isPartial, znodes } of entries) {
+        for (const { name, isPartial, znodes, children } of entries) {
           done += znodes;
-          if (isPartial && depth <= levels)
-            stack.push({ depth, pages: this.#pages(childOf(step.parent, name)) });
+          if (!isPartial || depth > levels) continue;
+          const pageZnodes = Math.min(1 + children, PLAIN_PAGE_SIZE);
+          stack.push({ depth, pageZnodes, pages: this.#pages(childOf(step.parent, name)) });
         }
         done += rest.znodes;
         this.denied.count += denied.count;
@@ -133,4 +134,12 @@ export class TreeScan {
       yield { parent, page, isLast: cursor === undefined };
     }
   }
+}
+
+/** Removes the parents of the next step from the top of the stack. */
+function takeStep<Task extends { readonly pageZnodes: number }>(stack: Task[]): Task[] {
+  let start = stack.length;
+  let room = STEP_ZNODES_MAX;
+  while (start > 0 && stack[start - 1]!.pageZnodes <= room) room -= stack[--start]!.pageZnodes;
+  return stack.splice(start);
 }

@@ -1,13 +1,10 @@
-import { inParallel } from "../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { Fifo } from "../../base/fifo.ts";
 import type { WatchCallback } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
 import { CONFIG_PATH, childOf, parentOf } from "../../protocol/path.ts";
 import { RULES_PATH } from "../../protocol/rules.ts";
 import { type ChildLister, listChildren } from "./list-children.ts";
-
-/** The most paths in one batch of a traversal. */
-const BATCH_PATHS_MAX = 200;
 
 /** The order of every walk: batches of paths, parents before their children. */
 export class Traversal {
@@ -24,17 +21,17 @@ export class Traversal {
     if (listed.length > 0) this.#families.push({ parent, names: listed });
   }
 
-  *batches(): Iterable<readonly string[]> {
-    for (let paths = [this.#root]; paths.length > 0; paths = this.#nextPaths()) yield paths;
+  *batches(pathsMax: number = IN_FLIGHT_MAX): Iterable<readonly string[]> {
+    for (let paths = [this.#root]; paths.length > 0; paths = this.#nextPaths(pathsMax)) yield paths;
   }
 
   /** Sibling groups take turns, so that one huge znode does not keep a search from the rest of the tree. */
-  #nextPaths(): string[] {
+  #nextPaths(pathsMax: number): string[] {
     const paths: string[] = [];
-    while (paths.length < BATCH_PATHS_MAX) {
+    while (paths.length < pathsMax) {
       const family = this.#families.shift();
       if (family === undefined) break;
-      for (const name of family.names.splice(paths.length - BATCH_PATHS_MAX))
+      for (const name of family.names.splice(paths.length - pathsMax))
         paths.push(childOf(family.parent, name));
       if (family.names.length > 0) this.#families.push(family);
     }
@@ -53,6 +50,8 @@ export interface WalkEntry {
   /** 0 for the root of the walk. */
   readonly depth: number;
   readonly children: readonly string[];
+  /** The size of its data when it was listed, or 0 if it may not be read. */
+  readonly dataLength: number;
 }
 
 export interface WalkOptions {
@@ -78,35 +77,34 @@ export async function walk(
 ): Promise<Map<string, WalkEntry>> {
   const visited = new Map<string, WalkEntry>();
   const traversal = new Traversal(root);
-  for (const paths of traversal.batches()) {
-    await inParallel(paths, async (path) => {
-      options.signal?.throwIfAborted();
-      if (options.includes?.(path) === false) return;
-      const depth = path === root ? 0 : visited.get(parentOf(path)!)!.depth + 1;
-      const children = await childrenOf(client, path, depth === 0, options);
-      if (children === undefined) return;
-      visited.set(path, { path, depth, children });
-      if (depth < (options.depthMax ?? Number.POSITIVE_INFINITY)) traversal.descend(path, children);
-    });
-  }
+  const visit = async (path: string): Promise<void> => {
+    options.signal?.throwIfAborted();
+    if (options.includes?.(path) === false) return;
+    const depth = path === root ? 0 : visited.get(parentOf(path)!)!.depth + 1;
+    const listing = await listingOf(client, path, depth === 0, options);
+    if (listing === undefined) return;
+    visited.set(path, { path, depth, ...listing });
+    if (depth < (options.depthMax ?? Number.POSITIVE_INFINITY)) traversal.descend(path, listing.children);
+  };
+  for (const paths of traversal.batches()) await inParallel(paths, visit, IN_FLIGHT_MAX);
   return new Map([...visited].sort(([a, x], [b, y]) => x.depth - y.depth || byCodeUnit(a, b)));
 }
 
-async function childrenOf(
+async function listingOf(
   client: ChildLister,
   path: string,
   isRoot: boolean,
   { watch, onDenied }: WalkOptions,
-): Promise<string[] | undefined> {
+): Promise<Pick<WalkEntry, "children" | "dataLength"> | undefined> {
   try {
-    const { children } = await listChildren(client, path, watch?.(path));
-    return withoutRules(path, children).sort(byCodeUnit);
+    const { children, stat } = await listChildren(client, path, watch?.(path));
+    return { children: withoutRules(path, children).sort(byCodeUnit), dataLength: stat.dataLength };
   } catch (error) {
     if (isRoot) throw error;
     if (isCode(error, "NONODE")) return undefined;
     if (!isCode(error, "NOAUTH") || onDenied === undefined) throw error;
     onDenied(path);
-    return [];
+    return { children: [], dataLength: 0 };
   }
 }
 

@@ -1,6 +1,6 @@
 import { listChildren } from "../../actions/walk/list-children.ts";
 import { byCodeUnit, listings, walk } from "../../actions/walk/walk.ts";
-import { inParallel } from "../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import type { WatchCallback } from "../../client/types.ts";
 import { statJson, statLines } from "../print/stat-text.ts";
 import { CallFailure } from "../session/failure.ts";
@@ -45,7 +45,11 @@ async function showSubtree(
     ...(watcher && { watch: (at) => watcher("children", at) }),
   });
   if (watcher !== undefined)
-    await inParallel(visited.keys(), (at) => client.exists(at, { watch: watcher("data", at) }));
+    await inParallel(
+      visited.keys(),
+      (at) => client.exists(at, { watch: watcher("data", at) }),
+      IN_FLIGHT_MAX,
+    );
   const listed = [path];
   out(path);
   for (const { path: at, paths } of listings(visited, path)) {

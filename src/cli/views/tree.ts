@@ -1,5 +1,5 @@
 import { type WalkEntry, walk } from "../../actions/walk/walk.ts";
-import { inParallel } from "../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel } from "../../base/concurrency.ts";
 import { counted } from "../../base/text.ts";
 import { childOf } from "../../protocol/path.ts";
 import { byteCount } from "../print/byte-count.ts";
@@ -20,12 +20,16 @@ export async function showTree(
   if (context.isJson) return nestedJson(visited, root, depthMax, denied);
   const notes = new Map<string, string>();
   if (stat) {
-    await inParallel(visited.keys(), async (path) => {
-      const found = await context.client.exists(path);
-      if (found === null) return;
-      const owner = found.ephemeralOwner.isZero() ? "" : ", ephemeral";
-      notes.set(path, `(${byteCount(found.dataLength)}, version ${found.version}${owner})`);
-    });
+    await inParallel(
+      visited.keys(),
+      async (path) => {
+        const found = await context.client.exists(path);
+        if (found === null) return;
+        const owner = found.ephemeralOwner.isZero() ? "" : ", ephemeral";
+        notes.set(path, `(${byteCount(found.dataLength)}, version ${found.version}${owner})`);
+      },
+      IN_FLIGHT_MAX,
+    );
   }
   for (const path of denied) notes.set(path, "[not readable]");
   let omitted = 0;

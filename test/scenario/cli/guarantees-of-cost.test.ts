@@ -144,7 +144,7 @@ test("a write to a full tree is rejected with the limit, through every front end
 test("tree --json prints branches of any depth", async () => {
   const children = (path: string) =>
     path === "/" ? ["a", "b"] : path.length < 6000 && path.startsWith("/a") ? ["a"] : [];
-  const client = { children: async (path: string) => ({ children: children(path) }) };
+  const client = { children: async (path: string) => ({ children: children(path), stat: {} }) };
   const context = { client, isJson: true, signal: NEVER_ABORTED } as never;
   const text = jsonLine(await showTree("/", { levels: undefined, stat: false }, context));
   const chain = `${'{"name":"a","children":['.repeat(3000)}${"]}".repeat(3000)}`;

@@ -111,7 +111,8 @@ test("a failed write is reported after the others of its level", async () => {
 });
 
 test("a failure that is no rejection is never taken for a result", async () => {
-  await expect(clientTarget(intercept(world.zk, "get", lose)).inspect(znodesOf("/a"))).rejects.toBe(LOST);
+  for (const read of ["get", "getAcl"] as const)
+    await expect(clientTarget(intercept(world.zk, read, lose)).inspect(znodesOf("/"))).rejects.toBe(LOST);
   await expect(clientTarget(intercept(world.zk, "multi", lose)).trial(znodesOf("/a"))).rejects.toBe(LOST);
   const raising = raiseCounter(
     intercept(world.zk, "multi", lose),

@@ -18,12 +18,12 @@ import {
 const world = actionWorld();
 const below = (root: string, paths: Iterable<string>) => [...paths].map((path) => path.slice(root.length));
 
-test("a traversal takes at most 200 paths at a time, and sibling groups take turns", () => {
+test("a traversal takes at most 1,000 paths at a time, and sibling groups take turns", () => {
   const traversal = new Traversal("/");
-  traversal.descend("/wide", Array.from({ length: 300 }, String));
+  traversal.descend("/wide", Array.from({ length: 1100 }, String));
   traversal.descend("/narrow", ["a"]);
   const batches = [...traversal.batches()];
-  expect(batches.map(({ length }) => length)).toEqual([1, 200, 101]);
+  expect(batches.map(({ length }) => length)).toEqual([1, 1000, 101]);
   expect(batches[2]![0]).toBe("/narrow/a");
 });
 
@@ -97,13 +97,13 @@ describe("a paced walk", () => {
     expect(below(root, exceeded)).toEqual(["/wide"]);
   });
 
-  test("reads about a megabyte or 200 znodes at a time", async () => {
+  test("reads about a megabyte or 1,000 znodes at a time", async () => {
     const sizesOf = async (count: number, dataLength: number) =>
       (await collect(withData(world.zk, Array(count).fill({ path: "/", stat: { dataLength } })))).map(
         ({ length }) => length,
       );
-    expect([await sizesOf(201, 0), await sizesOf(3, 500_000)]).toEqual([
-      [200, 1],
+    expect([await sizesOf(1001, 0), await sizesOf(3, 500_000)]).toEqual([
+      [1000, 1],
       [2, 1],
     ]);
   });

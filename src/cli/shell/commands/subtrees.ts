@@ -9,7 +9,7 @@ import {
 } from "../../../actions/export/export-format.ts";
 import { byCodeUnit, levelOrder, walk } from "../../../actions/walk/walk.ts";
 import { dataOf, isSameData } from "../../../actions/znode-values.ts";
-import { inParallel } from "../../../base/concurrency.ts";
+import { IN_FLIGHT_MAX, inParallel, inParallelBySize } from "../../../base/concurrency.ts";
 import { matchesGlob } from "../../../base/glob.ts";
 import { counted } from "../../../base/text.ts";
 import type { Client } from "../../../client/client.ts";
@@ -63,10 +63,14 @@ export const du: ShellCommand = {
     const visited = await walk(context.client, root, { signal: context.signal, onDenied: () => undefined });
     const usage = new Map<string, Usage>();
     for (const { path, depth } of visited.values()) usage.set(path, { path, depth, bytes: 0, znodes: 1 });
-    await inParallel(visited.keys(), async (path) => {
-      const stat = await context.client.exists(path);
-      usage.get(path)!.bytes = stat?.dataLength ?? 0;
-    });
+    await inParallel(
+      visited.keys(),
+      async (path) => {
+        const stat = await context.client.exists(path);
+        usage.get(path)!.bytes = stat?.dataLength ?? 0;
+      },
+      IN_FLIGHT_MAX,
+    );
     const deepestFirst = [...usage.values()].sort((a, b) => b.depth - a.depth);
     for (const { path, depth, bytes, znodes } of deepestFirst) {
       const parent = depth === 0 ? undefined : usage.get(parentOf(path)!);
@@ -105,10 +109,14 @@ export const find: ShellCommand = {
     );
     const text = args.value("data");
     const kept = new Set<string>();
-    await inParallel(named, async (path) => {
-      context.signal.throwIfAborted();
-      if (await holds(context.client, path, text, args.has("e"))) kept.add(path);
-    });
+    await inParallelBySize(
+      named,
+      (path) => visited.get(path)!.dataLength,
+      async (path) => {
+        context.signal.throwIfAborted();
+        if (await holds(context.client, path, text, args.has("e"))) kept.add(path);
+      },
+    );
     const paths = named.filter((path) => kept.has(path));
     for (const path of paths) context.out(path);
     return { path: root, paths };
