@@ -105,7 +105,6 @@ export async function applyDeletion(
 ): Promise<number> {
   const { root, count } = plan;
   if (count === 0) return 0;
-  await untilQuiet(plan, options.signal);
   const writes = { path: root, verb: "deleted", onProgress: options.onProgress };
   const write = () => trackWrites(client, writes, (report) => deleteInBatches(client, plan, options, report));
   return (await asOneOperation(client, root, write)).done;
@@ -113,14 +112,19 @@ export async function applyDeletion(
 
 /** Gives the parents among the matches time to show that they are in use. */
 export async function untilQuiet({ levels, foundAtMs }: DeletionPlan, signal: AbortSignal): Promise<void> {
-  if (levels.some((level) => level.some(({ cversion }) => cversion !== 0)))
-    await sleep(Math.max(0, foundAtMs + QUIET_MS - performance.now()), signal);
+  const leftMs = quietMsLeft(levels.flat(), foundAtMs);
+  if (leftMs > 0) await sleep(leftMs, signal);
+}
+
+function quietMsLeft(znodes: readonly FoundZnode[], foundAtMs: number): number {
+  const hasParents = znodes.some(({ cversion }) => cversion !== 0);
+  return hasParents ? Math.max(0, foundAtMs + QUIET_MS - performance.now()) : 0;
 }
 
 /** The writes of {@link applyDeletion}, for an action that has other writes too. */
 export async function deleteInBatches(
   client: Client,
-  { root, levels, count }: DeletionPlan,
+  { root, levels, count, foundAtMs }: DeletionPlan,
   { signal, znodesPerSecond, onDeleted }: DeletionOptions,
   report: (done: number, total: number) => void,
 ): Promise<void> {
@@ -156,7 +160,7 @@ export async function deleteInBatches(
   report(done, count);
   // A round stays within one level, so none of its batches changes a znode that another one guards.
   for (const round of levels.flatMap((level) => [...batches(batches(level, limits), roundLimits)])) {
-    await sleep(pauseMs, signal);
+    await sleep(Math.max(pauseMs, quietMsLeft(round.flat(), foundAtMs)), signal);
     signal.throwIfAborted();
     const startMs = performance.now();
     const measureRoundTrip = async (): Promise<void> => {

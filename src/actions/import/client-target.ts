@@ -6,6 +6,7 @@ import {
   MisuseError,
   OPEN_ACL,
   op,
+  type Stat,
   type WriteOp,
 } from "../../client/index.ts";
 import { QUOTA_PATH } from "../../protocol/path.ts";
@@ -18,7 +19,7 @@ import { trial } from "../permissions.ts";
 import { raiseCounters } from "../sequence-counter.ts";
 import { absence } from "../walk/paced-walk.ts";
 import { aclFromEntries, aclToEntries, dataOf, isParent, isSameData } from "../znode-values.ts";
-import type { Existing, ImportTarget, ImportWrite } from "./import-target.ts";
+import type { Existing, ImportTarget, ImportWrite, Presence } from "./import-target.ts";
 
 /** What the two checks of a trial, the end marker and the header of the tried operation add to a multi. */
 const TRIAL_OVERHEAD_BYTES = 2 * 18 + 9 + 9;
@@ -37,6 +38,8 @@ export function clientTarget(client: Client, onWritten?: () => void): ImportTarg
   return {
     limits: LIMITS,
     inspect: (znodes) => inspect(client, znodes),
+    probe: (znodes) =>
+      Promise.all(znodes.map(({ path }) => client.exists(path).then(presenceOf, unavailable))),
     trial: async (writes) => trial(client, withRoomForTrial(writes.map(decode)).map(operationOf)),
     async write(writes, signal) {
       const decoded = writes.filter(({ counter }) => counter === undefined).map(decode);
@@ -101,6 +104,11 @@ async function compare(client: Client, znode: ExportedZnode, earlier: AclResult)
   } catch (error) {
     return unavailable(error);
   }
+}
+
+function presenceOf(stat: Stat | null): Presence {
+  if (stat === null) return "missing";
+  return stat.ephemeralOwner.isZero() ? "persistent" : "ephemeral";
 }
 
 function unavailable(error: unknown): "missing" | "unreadable" {

@@ -267,15 +267,19 @@ export async function verifyImport(
   const missing: string[] = [];
   const replaced: string[] = [];
   const changed: string[] = [];
-  for await (const [{ path }, found] of inspect(
-    target,
-    expected.map((path) => compared?.get(path) ?? { path, data: null }),
-    signal,
-  ))
-    if (found === "missing") missing.push(path);
-    else if (found === "unreadable") continue;
-    else if (found.isEphemeral) replaced.push(path);
-    else if (compared?.has(path) && !found.hasSameData && !acceptsData?.(path, found)) changed.push(path);
+  const znodes = expected.map((path) => compared?.get(path) ?? { path, data: null });
+  for (const batch of batchesFor(target, znodes)) {
+    signal.throwIfAborted();
+    const results = await (target.probe && !compared?.size ? target.probe(batch) : target.inspect(batch));
+    for (const [at, found] of results.entries()) {
+      const { path } = batch[at]!;
+      if (found === "missing") missing.push(path);
+      else if (found === "ephemeral") replaced.push(path);
+      else if (typeof found === "string") continue;
+      else if (found.isEphemeral) replaced.push(path);
+      else if (compared?.has(path) && !found.hasSameData && !acceptsData?.(path, found)) changed.push(path);
+    }
+  }
   if (replaced.length > 0) throw new PostconditionError(replaced, "created the ephemeral znode");
   if (changed.length > 0) throw new PostconditionError(changed, "changed");
   if (missing.length === 0) return;

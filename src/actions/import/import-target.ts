@@ -29,6 +29,8 @@ export type Existing =
       readonly quotaText?: string | undefined;
     };
 
+export type Presence = "missing" | "unreadable" | "ephemeral" | "persistent";
+
 /** The first write of a trial that the server would reject. */
 export interface RejectedWrite {
   readonly index: number;
@@ -50,6 +52,8 @@ export function limitsOf({ limits }: ImportTarget): TargetLimits {
 export interface ImportTarget {
   readonly limits?: TargetLimits;
   inspect(znodes: readonly ExportedZnode[]): Promise<readonly Existing[]>;
+  /** Like `inspect`, but cheaper, because it reads no data. */
+  probe?(znodes: readonly ExportedZnode[]): Promise<readonly Presence[]>;
   /** Has the server check the writes, in order, without applying them. Resolves with null if it accepts all. */
   trial(writes: readonly ImportWrite[]): Promise<RejectedWrite | null>;
   /** Applies writes that do not depend on each other. Resolves with the paths whose counter stays too low. */

@@ -69,7 +69,7 @@ function withoutExtensions(zk: Client): void {
 const exportAll = (zk: Client) => readSubtree(zk, "/t", () => {}, signal);
 
 function importTo(zk: Client, root: string, znodes: ExportedZnode[], more?: Partial<ImportSubtreeOptions>) {
-  const options = { root, existing: "overwrite", dryRun: false, signal, onWarning: expect.fail } as const;
+  const options = { root, existing: "keep", dryRun: false, signal, onWarning: expect.fail } as const;
   return importSubtree(zk, { root, znodes }, { ...options, ...more });
 }
 
@@ -97,18 +97,20 @@ const ACTIONS: Record<string, [number, (zk: Client) => Promise<number>]> = {
   ],
   "an export to a directory": [24, mirror],
   "an atomic import": [
-    20,
+    17,
     async (zk) => (await importTo(zk, "/u", znodesOf(TREE), { prefersAtomic: true })).created,
   ],
   "an import that overwrites with 2 kB": [
     36,
-    async (zk) => (await importTo(zk, "/t", znodesOf(TREE, { data: "b".repeat(2000) }))).updated,
+    async (zk) =>
+      (await importTo(zk, "/t", znodesOf(TREE, { data: "b".repeat(2000) }), { existing: "overwrite" }))
+        .updated,
   ],
   "an import of sequence counters": [
-    32,
+    29,
     async (zk) => (await importTo(zk, "/u", znodesOf(TREE, { counter: 30 }))).created,
   ],
-  "a copy": [31, async (zk) => (await importTo(zk, "/u", [...(await exportAll(zk)).znodes])).created],
+  "a copy": [28, async (zk) => (await importTo(zk, "/u", [...(await exportAll(zk)).znodes])).created],
   "a move": [105, async (zk) => (await moveSubtree(zk, "/t", "/u", { signal, dryRun: false })).deleted],
   "an ACL change": [
     27,
@@ -141,7 +143,7 @@ describe("of large values, at most 8 MiB are in flight in", () => {
     ["an export", exportAll],
     ["an export to a directory", mirror],
     [
-      "an import that replaces them with small ones",
+      "an import that compares them with small ones",
       (zk) => importTo(zk, "/t", znodesOf(flat(11)), { dryRun: true }),
     ],
     ["an import", (zk) => importTo(zk, "/u", znodesOf(flat(11), { data: MEGABYTE }))],
@@ -159,6 +161,15 @@ describe("of large values, at most 8 MiB are in flight in", () => {
     await run(action(zk));
     expect(most).toBeGreaterThan(1);
     expect(most).toBeLessThanOrEqual(8);
+  });
+});
+
+test("an import that compares no data still notices an ephemeral in the place of a znode", async () => {
+  const { zk, run } = await distant([""]);
+  const onProgress = (done: number) =>
+    void (done === 2 && zk.multi([op.delete("/u/n0"), op.create("/u/n0", { mode: "ephemeral" })]));
+  await expect(run(importTo(zk, "/u", znodesOf(flat(1)), { onProgress }))).rejects.toMatchObject({
+    cause: { message: expect.stringContaining("ephemeral znode /u/n0") },
   });
 });
 
@@ -201,6 +212,16 @@ describe("a deletion in concurrent batches", () => {
   ])("of at most %i a second does not pause for the link", async (rate, expected) => {
     const { zk, run, pauses } = await distant(flat(1001));
     expect([await run(deleteFound(zk, rate)), pauses.slice(1)]).toEqual([1001, expected]);
+  });
+
+  test("deletes leaves at once, and spares their parent if it is used within three seconds", async () => {
+    const { actor, zk, run, size } = await distant(["", "/p", "/p/a"]);
+    const plan = await run(planDeletion(zk, "/t", {}, { signal }));
+    const deletion = applyDeletion(zk, plan, { signal, znodesPerSecond: 5000 });
+    await run(actor.sleep(2300));
+    expect(await size("/t/p")).toBe(1);
+    await run(zk.multi([op.create("/t/p/lock"), op.delete("/t/p/lock")]));
+    expect([await run(deletion), await size("/t")]).toEqual([1, 2]);
   });
 
   test("pauses for as long as the servers take", async () => {

@@ -203,7 +203,7 @@ describe("deleting the matches", () => {
     await zk.createAll("/gone/b/c");
     await zk.createAll("/held/lock", { mode: "ephemeral" });
     expect(await remove({})).toBe(3);
-    expect(pauses).toHaveLength(4);
+    expect(pauses).toHaveLength(3);
     expect(await remove({ kinds: ["ephemeral"] })).toBe(1);
     expect(await found("/")).toEqual(["/held", "/zookeeper", "/zookeeper/config", "/zookeeper/quota"]);
   });
