@@ -235,10 +235,9 @@ export class Operator {
 
   /** Opens the sessions, makes the first writes and starts the load. A drill that starts stopped calls this itself. */
   async startClients(): Promise<void> {
-    if (!this.site.setup.isIdle)
-      await Promise.all(
-        SESSION_TIMEOUTS_MS.map((timeoutMs) => this.openSessions(this.ids.length, timeoutMs)),
-      );
+    const { isIdle, sessionTimeoutsMs = SESSION_TIMEOUTS_MS } = this.site.setup;
+    if (!isIdle)
+      await Promise.all(sessionTimeoutsMs.map((timeoutMs) => this.openSessions(this.ids.length, timeoutMs)));
     const delays = this.members.map(({ flushDelay }) => flushDelay);
     const proveDelay = (client: Client): Promise<void> =>
       FlushDelay.prove(delays, () => this.ledger.write(client, "scripted"));
@@ -357,7 +356,7 @@ export class Operator {
    */
   measure(name: string, value: number, allowance = 0): void {
     this.allowances[name] = allowance;
-    this.figures[name] = Math.round(value);
+    this.figures[name] = Number(value.toFixed(value < 10 ? 1 : 0));
   }
 
   /** States what must hold on Menagerie, whatever Apache does. */

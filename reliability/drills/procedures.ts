@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { digestAcl, OPEN_ACL } from "../../src/client/index.ts";
 import { logNames, snapshotNames } from "../../src/storage/directory/file-names.ts";
+import type { SessionGroup } from "./load/session-group.ts";
 import type { Operator } from "./operator.ts";
 import type { DrillServer } from "./site/drill-server.ts";
 import { within } from "./site/service.ts";
@@ -50,6 +51,20 @@ export function damage(file: string, which: "first" | "last" = "first"): void {
   must(position >= 0, `finding a write in ${file}`);
   bytes[position + 1]! ^= 0x20;
   writeFileSync(file, bytes);
+}
+
+/** If server 1 does not start on its damaged files, they are deleted, as Apache's guide advises. */
+export async function restartDamaged(op: Operator, harm: (server: DrillServer) => void): Promise<void> {
+  await op.write(200);
+  if (await op.restart(1, harm)) return;
+  op.stepIn("a member");
+  await op.restart(1, (server) => server.empty());
+}
+
+export function expectConnected(op: Operator, groups: readonly SessionGroup[]): void {
+  const disconnected = groups.reduce((sum, group) => sum + group.disconnected, 0);
+  op.measure("clients disconnected", disconnected);
+  op.expect(disconnected === 0, "no client of a healthy member is disconnected");
 }
 
 /** A number from `mntr`, or NaN. */

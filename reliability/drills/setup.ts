@@ -1,4 +1,5 @@
 import type { ConfigEntries } from "../../test/support/servers/server-process.ts";
+import type { Layout } from "./site/regions.ts";
 
 export type { ConfigEntries };
 
@@ -7,6 +8,8 @@ export interface DrillSetup {
   /** Default 3. One voter without observers is a standalone server. */
   readonly voters?: number;
   readonly observers?: number;
+  /** Puts the servers into regions, with a delay between them. Without it, links have no delay and lose nothing. */
+  readonly layout?: Layout;
   /** Added to every zoo.cfg. The defaults are the timing of conf/zoo_sample.cfg, and autopurge. */
   readonly config?: ConfigEntries;
   /** Java system properties, which both products read. */
@@ -21,6 +24,8 @@ export interface DrillSetup {
   readonly startsStopped?: boolean;
   /** No sessions stay open and health checks open none, for a drill that needs an epoch without any txn. */
   readonly isIdle?: boolean;
+  /** The sessions that each member has from the start. Default 4, 6, 10, 18 and 30 s. */
+  readonly sessionTimeoutsMs?: readonly number[];
   /** How long every flush takes at least. `--flush` can only raise it. */
   readonly flushMs?: number;
   /** The pause between two writes of the load on each server. Default 200. */

@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { LongLinks } from "./long-links.ts";
 
 /** Holds the namespaces that the run has left, so that it can verify that it is no longer in them. */
 const OUTER = "PROOF_OUTER_NAMESPACES";
@@ -47,12 +48,15 @@ function run([program, ...args]: readonly string[], input = ""): void {
 /** Gives each server a network namespace on one bridge, and a small disk. The clients are on the bridge itself. */
 export class Namespaces {
   readonly #directory: string;
+  readonly #longLinks: LongLinks | undefined;
   readonly #mounts: string[] = [];
   /** The sender of each throttled link, by the link's name. */
   readonly #slowLinks = new Map<string, number>();
 
-  constructor(directory: string, sids: readonly number[]) {
+  /** @param longLinks carries each server's packets to and from the bridge, instead of the kernel */
+  constructor(directory: string, sids: readonly number[], longLinks?: LongLinks) {
     this.#directory = directory;
+    this.#longLinks = longLinks;
     this.#ip([], "link set lo up", "link add name hub address 02:00:00:00:00:01 type bridge");
     this.#ip([], "address add 192.0.2.254/24 dev hub", "link set hub up");
     for (const sid of sids) this.add(sid);
@@ -64,17 +68,20 @@ export class Namespaces {
     writeFileSync(file, "");
     run(["unshare", `--net=${file}`, "true"]);
     this.#mounts.push(file);
-    this.#ip(
-      [],
-      `link add name to${sid} type veth peer name eth0 netns ${file}`,
-      `link set to${sid} master hub up`,
-    );
+    if (this.#longLinks === undefined)
+      this.#ip([], `link add name to${sid} type veth peer name eth0 netns ${file}`);
+    else {
+      this.#ip([], `tuntap add name to${sid} mode tap`);
+      this.#ip(this.launcher(sid), "tuntap add name eth0 mode tap");
+    }
+    this.#ip([], `link set to${sid} master hub up`);
     this.#ip(
       this.launcher(sid),
       "link set lo up",
       `address add ${this.host(sid)}/24 dev eth0`,
       "link set eth0 up",
     );
+    this.#longLinks?.connect(sid, `to${sid}`, file, "eth0");
   }
 
   host(sid: number): string {

@@ -13,8 +13,13 @@ export class SessionGroup {
   readonly #disconnected = new Set<Client>();
   readonly #lost = new Set<Client>();
 
-  /** Client N prefers address N, and moves to the following ones. */
-  async open(addresses: readonly string[], count: number, sessionTimeoutMs: number): Promise<void> {
+  /** Client N prefers address N, and moves to the following ones. By default it reconnects, like an unchanged client. */
+  async open(
+    addresses: readonly string[],
+    count: number,
+    sessionTimeoutMs: number,
+    failover: "reconnect" | "transparent" = "reconnect",
+  ): Promise<void> {
     this.timeoutMs = sessionTimeoutMs;
     const opening = Array.from({ length: count }, async (_, index) => {
       const first = index % addresses.length;
@@ -22,8 +27,7 @@ export class SessionGroup {
         sessionTimeoutMs,
         serverOrder: "asListed",
         afterExpiry: "end",
-        // Like an unchanged client, which cannot move its session.
-        failover: "reconnect",
+        failover,
         connectDeadlineMs: CONNECT_DEADLINE_MS,
         backoff: { initialMs: 100, maxMs: 1000 },
       });

@@ -9,18 +9,10 @@ import {
   must,
   newestLog,
   newestSnapshot,
+  restartDamaged,
   serveWithoutAcknowledgedWrites,
 } from "../procedures.ts";
 import { BASELINE } from "../products.ts";
-import type { DrillServer } from "../site/drill-server.ts";
-
-/** If a member does not start on its damaged files, they are deleted, as Apache's guide advises. */
-async function restartDamaged(op: Operator, harm: (server: DrillServer) => void): Promise<void> {
-  await op.write(200);
-  if (await op.restart(1, harm)) return;
-  op.stepIn("a member");
-  await op.restart(1, (server) => server.empty());
-}
 
 async function logToolkit(op: Operator, ...args: string[]): Promise<void> {
   if (op.isApache)

@@ -7,6 +7,7 @@ import { spawnChild } from "../../../test/support/processes/spawn-child.ts";
 import type { Drill } from "../drill.ts";
 import type { SessionGroup } from "../load/session-group.ts";
 import type { Operator } from "../operator.ts";
+import { expectConnected } from "../procedures.ts";
 
 /** The shortest session that the sample timing allows. */
 const SHORTEST_MS = 4000;
@@ -20,12 +21,6 @@ async function shortSessions(op: Operator, ...ids: number[]): Promise<SessionGro
     groups.push(await op.openSessions(10, timeoutMs, ...ids));
   await op.wait(2000);
   return groups;
-}
-
-function expectConnected(op: Operator, groups: readonly SessionGroup[]): void {
-  const disconnected = groups.reduce((sum, group) => sum + group.disconnected, 0);
-  op.measure("clients disconnected", disconnected);
-  op.expect(disconnected === 0, "no client of a healthy member is disconnected");
 }
 
 /** The leader's epoch, which every election raises. */

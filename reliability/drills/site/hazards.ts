@@ -1,5 +1,6 @@
 import { rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { LinkFaults } from "../../faults/long-links.ts";
 import type { Site } from "./site.ts";
 
 const DISK_BYTES = 2 ** 31;
@@ -37,6 +38,11 @@ export class Hazards {
     this.#senders.add(from);
   }
 
+  /** Replaces the faults of all links between regions. The drill needs a `layout`. */
+  impairLinks(faults: LinkFaults): void {
+    this.#site.regions.impair(faults);
+  }
+
   slowDisk(id: number, diskDelayMs: number): void {
     this.#site.member(id).impair({ diskDelayMs });
   }
@@ -67,6 +73,7 @@ export class Hazards {
   }
 
   heal(): void {
+    if (this.#site.setup.layout !== undefined) this.impairLinks({});
     for (const id of this.#senders) this.#site.namespaces.heal(id);
     for (const disk of this.#fullDisks) {
       this.#site.namespaces.resizeDisk(disk, DISK_BYTES);

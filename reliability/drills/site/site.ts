@@ -4,11 +4,13 @@ import { EnsembleProcesses } from "../../../test/support/ensemble/ensemble.ts";
 import { freeMemberPorts } from "../../../test/support/ensemble/ensemble-files.ts";
 import { freePort } from "../../../test/support/free-port.ts";
 import { BadMachine, compileBadMachine } from "../../faults/bad-machine.ts";
+import { LongLinks } from "../../faults/long-links.ts";
 import { isIsolated, Namespaces } from "../../faults/namespaces.ts";
 import { probeForever } from "../load/health-check.ts";
 import { BASELINE, type DrilledProduct, productOf } from "../products.ts";
 import type { ConfigEntries, DrillSetup } from "../setup.ts";
 import { type DrillPorts, DrillServer } from "./drill-server.ts";
+import { Regions, regionOf } from "./regions.ts";
 
 /** The timing of conf/zoo_sample.cfg. Small log files keep a drill cheap. */
 const CONFIG: ConfigEntries = {
@@ -24,6 +26,10 @@ const CONFIG: ConfigEntries = {
 };
 
 const USUAL_PORTS: DrillPorts = { client: 2181, quorum: 2888, election: 3888, admin: 8080 };
+/** Above the id of any server. */
+const FIRST_CLIENT_MACHINE = 200;
+const NEEDS_NAMESPACES =
+  "This drill needs network and mount namespaces. Run it as root, with `ip` installed.";
 
 /** What one run of a drill on one product is given. */
 export interface RunSettings {
@@ -46,14 +52,21 @@ export class Site extends EnsembleProcesses<DrillServer> {
   /** A drill turns this off for a step that needs a moment without any txn. */
   hasHealthChecks: boolean;
   readonly #namespaces: Namespaces | undefined;
+  readonly #regions: Regions | undefined;
   readonly #names = new Map<string, readonly string[]>();
+  #nextClientMachine = FIRST_CLIENT_MACHINE;
 
   constructor(setup: DrillSetup, settings: RunSettings) {
     super(settings.directory, []);
     this.setup = setup;
     this.hasHealthChecks = setup.isIdle !== true;
     this.settings = settings;
-    this.#namespaces = isIsolated() ? new Namespaces(settings.directory, []) : undefined;
+    const { layout } = setup;
+    if (layout !== undefined && !isIsolated()) throw new Error(NEEDS_NAMESPACES);
+    this.#regions = layout && new Regions(layout, new LongLinks(settings.directory));
+    this.#namespaces = isIsolated()
+      ? new Namespaces(settings.directory, [], this.#regions?.links)
+      : undefined;
   }
 
   /** How long a flush takes on a disk without a hazard. */
@@ -63,7 +76,12 @@ export class Site extends EnsembleProcesses<DrillServer> {
 
   get namespaces(): Namespaces {
     if (this.#namespaces !== undefined) return this.#namespaces;
-    throw new Error("This drill needs network and mount namespaces. Run it as root.");
+    throw new Error(NEEDS_NAMESPACES);
+  }
+
+  get regions(): Regions {
+    if (this.#regions !== undefined) return this.#regions;
+    throw new Error("This drill needs a `layout`.");
   }
 
   /** In the run for comparison, every release of Menagerie stands for Apache. */
@@ -81,6 +99,7 @@ export class Site extends EnsembleProcesses<DrillServer> {
     const disk = join(directory, "disk");
     mkdirSync(disk, { recursive: true });
     namespaces?.add(id);
+    this.#regions?.place(id, regionOf(this.#regions.layout, id));
     namespaces?.mountEmptyDisk(disk);
     const host = namespaces?.host(id) ?? "127.0.0.1";
     const server = new DrillServer({
@@ -111,6 +130,14 @@ export class Site extends EnsembleProcesses<DrillServer> {
     this.members.push(server);
     this.resolve(`zk${id}.test`, [host]);
     return server;
+  }
+
+  /** Creates a machine for clients in a region. Returns the args that run a command on it. */
+  addClientMachine(region: string): string[] {
+    const machine = this.#nextClientMachine++;
+    this.namespaces.add(machine);
+    this.regions.place(machine, region);
+    return this.namespaces.launcher(machine);
   }
 
   /** Sets the addresses that the servers get for a name below `.test`. */
