@@ -11,7 +11,7 @@ export interface Drill extends DrillSetup {
   readonly summary: string;
   /** Part of the selection that CI runs. It must need no namespaces, and give the same result on a busy machine. */
   readonly isQuick?: boolean;
-  /** Whether one run needs two cores, so that the products run one after the other. */
+  /** Whether one run needs the whole machine, so that the products run one after the other. */
   readonly isCpuBound?: boolean;
   /** The commits that the drill passes to {@link Operator.use}. They are built before it starts. */
   readonly releases?: readonly string[];

@@ -59,6 +59,8 @@ async function measureLatencies(op: Operator): Promise<void> {
     if (!(await leadsInMainRegion(op))) await op.restart(await op.leader());
     must(await leadsInMainRegion(op), "placing the leader");
     await cause(op);
+    // Until an epoch has a txn, Apache's followers can refuse a client that has been connected to a leader.
+    must(await op.write(1), `writing after ${event}`);
 
     const endedMs = performance.now();
     const isPlaced = async (): Promise<boolean> =>
@@ -92,8 +94,9 @@ function latencyDrill(position: string, servers: string): Drill {
     layout: { servers, roundTripsMs: THREE_REGIONS },
     startsStopped: true,
     isIdle: true,
+    isCpuBound: true,
     run: measureLatencies,
   };
 }
 
-export const DRILLS: readonly Drill[] = [latencyDrill("last", "bbaac"), latencyDrill("first", "cbbaa")];
+export const DRILLS: readonly Drill[] = [latencyDrill("last", "aabbc"), latencyDrill("first", "cbbaa")];
