@@ -188,7 +188,10 @@ export class QueueConsumer {
 
 type Found<R> = R[] | "missed" | "deferred" | undefined;
 
-/** Sends the claims together. If one fails, the items of the others are given back, because they would overtake it. */
+/**
+ * Sends the claims together. If one fails, the items after it are given back, because they would overtake it. Those
+ * before it are kept, and the next search meets the error again.
+ */
 async function claimAll<R>(
   names: readonly string[],
   batch: Batch<R>,
@@ -198,6 +201,8 @@ async function claimAll<R>(
   const claims = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
   const failure = results.find((result) => result.status === "rejected");
   if (failure === undefined) return claims;
-  await Promise.allSettled(claims.map((claim) => typeof claim === "object" && batch.release?.(claim.item)));
+  const later = claims.splice(results.indexOf(failure));
+  await Promise.allSettled(later.map((claim) => typeof claim === "object" && batch.release?.(claim.item)));
+  if (claims.some((claim) => typeof claim === "object")) return claims;
   throw failure.reason;
 }

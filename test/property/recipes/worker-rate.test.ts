@@ -103,6 +103,17 @@ scenario("a worker that stops during its claims leaves no lock", async (a, b) =>
   }
 });
 
+scenario("a job that cannot be claimed does not hold back the earlier jobs of its batch", async (a, b) => {
+  const { ids, started, work } = await backlog(a, b);
+  const get = a.zk.get.bind(a.zk);
+  a.zk.get = (path, options) =>
+    path.endsWith(ids[3]!) ? Promise.reject(new Error("cannot be read")) : get(path, options);
+  const worker = work();
+  await a.sleep(10_000);
+  await worker.stop();
+  expect(started).toEqual([0, 1, 2]);
+});
+
 for (const fault of ["loseRequest", "loseReply"] as const)
   scenario(`a batch runs each job once and in order after the fault ${fault}`, async (a, b) => {
     const { queue, started, work, locks } = await backlog(a, b);
