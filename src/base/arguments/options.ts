@@ -184,7 +184,8 @@ const LENIENT = new WeakSet<Schema<unknown, Presence>>();
 
 /**
  * Marks an option that a released call used to ignore. Programs may pass anything under its name or a similar one, so
- * an invalid value or a misspelling causes a warning instead of an error.
+ * an invalid value or a misspelling causes a warning instead of an error. Nested options keep such a value, so their
+ * reader must validate them once more.
  */
 export function lenient<T>(schema: Schema<T>): Schema<T> {
   const marked = new Schema<T>(schema.expected, schema.issueOf, "optional", undefined, schema.fallbackText);
@@ -232,7 +233,8 @@ function faultFinder(
         return issue;
       }
       const issue = schema.issueOf(part);
-      if (issue !== undefined) return { at: `.${name}${issue.at}`, problem: issue.problem };
+      if (issue !== undefined && !LENIENT.has(schema))
+        return { at: `.${name}${issue.at}`, problem: issue.problem };
       if (schema.presence === "required") missing--;
     }
     if (missing === 0) return undefined;

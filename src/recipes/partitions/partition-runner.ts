@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import { invariant } from "../../base/invariant.ts";
 import { MisuseError } from "../../client/index.ts";
 import { isCode } from "../../protocol/is-code.ts";
@@ -30,6 +31,8 @@ export interface RunnerOptions extends HoldOptions, ReportOptions {
   readonly health: HandlerHealth;
   /** The partitions whose handlers this worker has called, until they return. */
   readonly running: Set<string>;
+  /** Whether the program has closed the worker. Its own shutdown may then end a handler before the signal does. */
+  isClosing(): boolean;
   /** Called when a problem of the handler begins, and with undefined when it ends. */
   onNotice(partition: string, notice: HandlerNotice | undefined): void;
 }
@@ -149,14 +152,16 @@ export class PartitionRunner {
   }
 
   async #call(hold: Hold): Promise<boolean> {
-    const { handler, health } = this.#options;
+    const { handler, health, isClosing } = this.#options;
     // An error after the abort is usually its consequence, and says nothing about the machine.
     let hasFailed = false;
     const endRun = health.started(this.#partition);
     hold.signal.addEventListener("abort", () => endRun(hasFailed));
+    const listenerCount = (): number => getEventListeners(hold.signal, "abort").length;
+    const ownListeners = listenerCount();
     try {
       await handler(this.#partition, hold);
-      if (!hold.signal.aborted) this.#reportReturn();
+      if (!hold.signal.aborted && !isClosing()) this.#reportReturn(listenerCount() > ownListeners);
       return false;
     } catch (error) {
       const { aborted, reason } = hold.signal;
@@ -168,15 +173,18 @@ export class PartitionRunner {
     }
   }
 
-  /** It is not called again, because it may have left its work running in the background. */
-  #reportReturn(): void {
+  /**
+   * It is not called again, because it may have left its work running in the background.
+   * @param isListening whether it has left a listener on its signal, as such work does
+   */
+  #reportReturn(isListening: boolean): void {
     const message =
       `the handler of partition ${this.#partition} has returned before its signal aborted, and is not called again ` +
       "while this worker holds the partition. Throw an error to restart it";
     this.#options.onNotice(this.#partition, { problem: "handler-returned", message });
     const { lifecycle } = this.#context;
     // The partition may now be idle for good, which a program that listens only for errors must learn too.
-    if (this.#options.onWarning === undefined) lifecycle.report(new MisuseError(message));
+    if (this.#options.onWarning === undefined && !isListening) lifecycle.report(new MisuseError(message));
     else lifecycle.warn(new MisuseError(message));
   }
 

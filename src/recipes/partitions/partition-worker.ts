@@ -122,6 +122,7 @@ export class PartitionWorker implements AsyncDisposable {
       identifier,
       health: this.#health,
       running: new Set(),
+      isClosing: () => this.#closed !== undefined,
       onNotice: (partition, notice) => this.#setNotice(partition, notice),
     };
   }

@@ -2,6 +2,7 @@ import {
   type Complete,
   callable,
   isNumber,
+  lenient,
   listOf,
   type OptionsOf,
   options,
@@ -12,7 +13,7 @@ import {
 import { Emitter } from "../../base/emitter.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
 import { childOf } from "../../protocol/path.ts";
-import { HOLD, type Hold } from "../holds/hold.ts";
+import { type Hold, onSuspended } from "../holds/hold.ts";
 import { selfCheckingSignal } from "../holds/self-checking-signal.ts";
 import { Lock } from "../locks/lock.ts";
 import { PersistentNode } from "../membership/persistent-node.ts";
@@ -47,7 +48,8 @@ export const SET_PARTITIONER = options({
   settleMs: delay.default(30_000),
   /** Returns the items assigned to a member. All members must use the same function. Default: {@link partition}. */
   partition: callable<PartitionRule>().default(partition, "`partition`"),
-  ...HOLD.fields,
+  /** What a broken connection does to the locks of the items, as for a `Lock`. Default: "stop". */
+  onSuspended: lenient(onSuspended.defaultText('"stop"')),
   ...REPORTS.fields,
 });
 /** Options for {@link SetPartitioner}. */
@@ -255,7 +257,8 @@ export class SetPartitioner implements AsyncDisposable {
       await this.#changed.wait(deadline);
       // Unless the hold stops at once, the locks decide how long a broken connection may last.
       const { state } = this.#client;
-      if (state !== "connected" && (state !== "suspended" || this.#options.onSuspended === "stop")) return;
+      const { onSuspended = "stop" } = this.#options;
+      if (state !== "connected" && (state !== "suspended" || onSuspended === "stop")) return;
       if ((await this.#members(deadline)).join("/") !== members.join("/")) return;
     }
   }
