@@ -23,6 +23,8 @@ export interface DispatchContext {
   /** The chroot of the connect string. */
   readonly chroot: string;
   readonly deadlineMs: number;
+  /** The {@link Call.renewalMs} of calls with the default deadline. */
+  readonly renewalMs: number;
   readonly tracing: CallTracing;
   readonly retries: RetryPolicy;
 }
@@ -34,17 +36,22 @@ export class CallDispatcher {
   readonly retries: RetryPolicy;
   readonly #host: Host;
   readonly #deadlineMs: number;
+  readonly #renewalMs: number;
   readonly #tracing: CallTracing;
   /** The part of {@link chroot} that the state machine does not remove from the paths of events. */
   readonly #viewPath: string;
   readonly #viewWatchers = new WeakMap<Watcher, Watcher>();
 
-  constructor({ host, chroot: shared, deadlineMs, tracing, retries }: DispatchContext, chroot: string) {
+  constructor(
+    { host, chroot: shared, deadlineMs, renewalMs, tracing, retries }: DispatchContext,
+    chroot: string,
+  ) {
     this.#tracing = tracing;
     this.#host = host;
     this.chroot = chroot;
     this.retries = retries;
     this.#deadlineMs = deadlineMs;
+    this.#renewalMs = renewalMs;
     this.#viewPath = chroot.slice(shared.length);
   }
 
@@ -119,6 +126,7 @@ export class CallDispatcher {
     const signal = options?.signal;
     if (signal?.aborted === true) return Promise.reject(abortedBefore(signal));
     call.deadlineMs = this.#host.nowMs + (options?.deadlineMs ?? this.#deadlineMs);
+    if (options?.deadlineMs === undefined) call.renewalMs = this.#renewalMs;
     const promise = new Promise<T>((resolve, reject) => {
       call.resolve = resolve as (value: never) => void;
       call.reject = reject;
@@ -148,6 +156,7 @@ export class CallDispatcher {
   #syncBefore(read: Call): void {
     read.sync = new Call(OpCode.sync, withChroot(this.chroot, "/"));
     read.sync.deadlineMs = read.deadlineMs;
+    read.sync.renewalMs = read.renewalMs;
     this.#host.step(read.sync);
   }
 

@@ -22,6 +22,7 @@ import type { Log } from "../base/ports.ts";
 import type { Int64 } from "../protocol/int64.ts";
 import { serverList } from "./connect-string.ts";
 import { KERBEROS, orKerberos } from "./kerberos-options.ts";
+import { RENEWED_DEADLINES, renewsDeadlines } from "./renewed-deadlines.ts";
 import { retryOption } from "./retry-options.ts";
 
 const INT_MAX = 0x7fff_ffff;
@@ -220,5 +221,6 @@ export function resolveOptions(provided: ConnectOptions | undefined, call = "con
   const { tls, sasl } = options;
   if (tls !== undefined) TLS.validate(tls, `${call} (tls)`);
   if (sasl !== undefined) (sasl.mechanism === "GSSAPI" ? KERBEROS : SASL).validate(sasl, `${call} (sasl)`);
-  return { ...options, backoff: BACKOFF.read(options.backoff, call) };
+  const internal = renewsDeadlines(provided) ? RENEWED_DEADLINES : {};
+  return { ...options, ...internal, backoff: BACKOFF.read(options.backoff, call) };
 }

@@ -10,6 +10,7 @@ import { Host } from "./host.ts";
 import { ClientMachine } from "./machine/client-machine.ts";
 import { machineOptionsOf } from "./machine-options-of.ts";
 import type { ResolvedOptions } from "./options.ts";
+import { renewsDeadlines } from "./renewed-deadlines.ts";
 import { RetryPolicy } from "./retry-policy.ts";
 import { StateTracker } from "./state-tracker.ts";
 import type { ClientState, Session } from "./types.ts";
@@ -23,6 +24,7 @@ export class SharedConnection implements DispatchContext {
   readonly options: ResolvedOptions;
   readonly chroot: string;
   readonly deadlineMs: number;
+  readonly renewalMs: number;
   readonly tracing: CallTracing;
   readonly retries: RetryPolicy;
   readonly updates: UpdateTurns;
@@ -43,6 +45,7 @@ export class SharedConnection implements DispatchContext {
     this.options = options;
     this.chroot = where.chroot;
     this.deadlineMs = options.requestDeadlineMs;
+    this.renewalMs = renewsDeadlines(options) ? this.deadlineMs : 0;
     this.machine = new ClientMachine(machineOptionsOf(where, options, ports));
     this.states = new StateTracker(ports.timer, () => this.machine.endError);
     this.host = new Host(this.machine, ports, where.chroot, {

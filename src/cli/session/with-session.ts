@@ -1,5 +1,6 @@
 import { connectLazily } from "../../client/connect.ts";
 import type { ConnectOptions } from "../../client/options.ts";
+import { RENEWED_DEADLINES } from "../../client/renewed-deadlines.ts";
 import { printableData } from "../../tools/printable.ts";
 import { CliExit } from "../frame/cli-error.ts";
 import { connectOptionsOf, serverOf } from "../frame/connection.ts";
@@ -44,6 +45,7 @@ export async function withConnection<T>(
   work: (connection: CommandConnection, options: ConnectOptions) => Promise<T>,
 ): Promise<T> {
   const all: ConnectOptions = {
+    ...RENEWED_DEADLINES,
     sessionTimeoutMs: TIMEOUT_MS,
     afterExpiry: "end",
     backoff: { initialMs: 50, maxMs: 2000 },

@@ -1,6 +1,7 @@
 import { TextLines } from "../../base/decode-text.ts";
 import { connectLazily } from "../../client/connect.ts";
 import type { ConnectOptions } from "../../client/options.ts";
+import { RENEWED_DEADLINES } from "../../client/renewed-deadlines.ts";
 import { CliExit } from "../frame/cli-error.ts";
 import { checkArguments, decodeInLocale, encodingWarning, GUESS_WARNING } from "../frame/input-encoding.ts";
 import { terminalPrompt } from "../frame/terminal-prompt.ts";
@@ -89,7 +90,7 @@ async function runShell(
     ...(connectString === parsed.server && { auth }),
   });
   const open: OpenClient = (connectString, log) =>
-    connectLazily(connectString, { ...optionsFor(connectString), log });
+    connectLazily(connectString, { ...optionsFor(connectString), ...RENEWED_DEADLINES, log });
   const base = {
     server: parsed.server,
     timeoutMs,

@@ -42,6 +42,8 @@ export class Call implements CallArguments {
   isOwn = false;
   /** The deadline on the monotonic clock, or Infinity if there is none. */
   deadlineMs = Number.POSITIVE_INFINITY;
+  /** The call outlasts its deadline until this long after the last reply to an earlier call. */
+  renewalMs = 0;
   /** The encoded frame, kept while the call waits for a connection. The xid is filled in when it is sent. */
   frame: Uint8Array | null = null;
   /** See {@link watch}. */

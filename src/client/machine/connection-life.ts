@@ -281,7 +281,7 @@ export class ConnectionLife {
   }
 
   #served(frame: Uint8Array, nowMs: number): void {
-    switch (this.#flow.reply(frame)) {
+    switch (this.#flow.reply(frame, nowMs)) {
       case "handled":
         if (this.#isMoving && this.#flow.calls.sent.length === 0) this.#move(nowMs);
         break;

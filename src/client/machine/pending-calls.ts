@@ -39,6 +39,8 @@ export class PendingCalls {
   #own = 0;
   /** A lower bound for the earliest deadline of any pending call. */
   #nextDeadlineMs = Number.POSITIVE_INFINITY;
+  /** When the last reply to an application's call arrived. */
+  #repliedMs = 0;
 
   get count(): number {
     return this.waiting.length + this.sent.length;
@@ -81,8 +83,9 @@ export class PendingCalls {
   }
 
   /** Removes the oldest sent call, whose reply has arrived. */
-  replyReceived(): void {
+  replyReceived(nowMs: number): void {
     if (this.sent.shift()!.isOwn) this.#own--;
+    else this.#repliedMs = nowMs;
   }
 
   /** Whether another call fits within `limit`. If the queues are full, abandoned waiting calls are dropped first. */
@@ -165,7 +168,8 @@ export class PendingCalls {
     for (const queue of [this.sent, this.waiting]) {
       for (const call of queue) {
         if (call.state === CallState.settled) continue;
-        if (call.deadlineMs > nowMs) next = Math.min(next, call.deadlineMs);
+        const deadlineMs = Math.max(call.deadlineMs, this.#repliedMs + call.renewalMs);
+        if (deadlineMs > nowMs) next = Math.min(next, deadlineMs);
         else this.fail(call, deadlineError(call, lastFailure));
       }
     }

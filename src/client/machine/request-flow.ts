@@ -177,7 +177,7 @@ export class RequestFlow {
    * Processes one frame received after the handshake.
    * @throws JuteError if the frame is malformed
    */
-  reply(frame: Uint8Array): ReplyKind {
+  reply(frame: Uint8Array, nowMs: number): ReplyKind {
     const reader = this.#reader;
     reader.reset(frame);
     const xid = reader.readInt();
@@ -201,7 +201,7 @@ export class RequestFlow {
       const unused =
         call.watchTable !== null && isAbandoned(call) && setsWatch(call, err) ? call.watchTable : null;
       this.#settle(call, zxid, err);
-      this.calls.replyReceived();
+      this.calls.replyReceived(nowMs);
       if (unused !== null) this.#removeUnused(unused, call.path!, this.lastSentMs);
       return call.op === OpCode.closeSession ? "closed" : isAuthRequired(err) ? "authRequired" : "handled";
     }

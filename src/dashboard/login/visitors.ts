@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { DASHBOARD_CLIENT_NAME } from "../../admin/top-traffic.ts";
 import { clearTimeout, performance, setTimeout } from "../../base/real-time.ts";
 import { type Client, type ConnectOptions, DeadlineError } from "../../client/index.ts";
+import { RENEWED_DEADLINES } from "../../client/renewed-deadlines.ts";
 import { CallRejectedError } from "../failure.ts";
 import { LIMITS } from "../limits.ts";
 import type { DashboardUser } from "../shared/api.ts";
@@ -12,6 +13,7 @@ export const CLIENT_OPTIONS: ConnectOptions = {
   name: DASHBOARD_CLIENT_NAME,
   readOnly: "allowed",
   requestDeadlineMs: 20_000,
+  ...RENEWED_DEADLINES,
   replyBytesMax: 64 * 1024 * 1024,
   backoff: { initialMs: 100, maxMs: 1000 },
 };
