@@ -3,6 +3,7 @@ import { type ACL, type Client, formatAcl, KeeperError, type Stat } from "../cli
 import { counterOf } from "../protocol/counter-marker.ts";
 import { childOf } from "../protocol/path.ts";
 import { isExported } from "./export/export.ts";
+import { mayHaveWritten } from "./operation.ts";
 import { listChildren } from "./walk/list-children.ts";
 import { absence, pacedWalk, type Visited } from "./walk/paced-walk.ts";
 
@@ -71,7 +72,7 @@ export class AclRounds {
     const aclBytes = formatAcl(this.#acl).length;
     // The writes in flight end before a failure is reported, so that its count includes them.
     await inParallelBySize(targets, () => aclBytes, write);
-    if (failures.length > 0) throw failures.at(-1);
+    if (failures.length > 0) throw failures.find(mayHaveWritten) ?? failures.at(-1);
   }
 
   async #writeOne({ path, aversion, isLeaf }: AclTarget): Promise<void> {

@@ -7,7 +7,7 @@ import { parentOf } from "../protocol/path.ts";
 import { zxidText } from "../protocol/zxid.ts";
 import { ActionError } from "./action-error.ts";
 import { type FindCriteria, type FoundZnode, findZnodes, type SearchOptions } from "./find.ts";
-import { CHECK_CVERSIONS, guardedDelete, statsOf } from "./guarded-delete.ts";
+import { CHECK_CVERSIONS, type Deletion, guardedDelete, statsOf } from "./guarded-delete.ts";
 import { type ActionOptions, allEnded, asOneOperation, trackWrites } from "./operation.ts";
 import { checkRules, Permissions } from "./permissions.ts";
 
@@ -140,20 +140,18 @@ export async function deleteInBatches(
   };
   let done = 0;
   const guardChanges = new Map<string, number>();
-  const deleteBatch = async (batch: readonly FoundZnode[]): Promise<void> => {
-    // This plan has raised the cversion itself, by its deletions of children and by their guards.
-    const expected = batch.map((each) => ({
-      ...each,
-      cversion: (each.cversion + each.children + (guardChanges.get(each.path) ?? 0)) | 0,
-    }));
-    for await (const { znodes, zxid, checkedParents = [] } of guardedDelete(client, expected)) {
-      if (zxid !== undefined) onDeleted?.(zxidText(zxid));
-      for (const path of checkedParents)
-        guardChanges.set(path, (guardChanges.get(path) ?? 0) + CHECK_CVERSIONS);
-      done += znodes.length;
-      report(done, count);
-      await verifyDeleted(client, znodes);
-    }
+  // This plan has raised the cversion itself, by its deletions of children and by their guards.
+  const asExpected = (znode: FoundZnode): FoundZnode => ({
+    ...znode,
+    cversion: (znode.cversion + znode.children + (guardChanges.get(znode.path) ?? 0)) | 0,
+  });
+  const record = async ({ znodes, zxid, checkedParents = [] }: Deletion): Promise<void> => {
+    if (zxid !== undefined) onDeleted?.(zxidText(zxid));
+    for (const path of checkedParents)
+      guardChanges.set(path, (guardChanges.get(path) ?? 0) + CHECK_CVERSIONS);
+    done += znodes.length;
+    report(done, count);
+    await verifyDeleted(client, znodes);
   };
   let pauseMs = 0;
   let roundTripMs = Number.POSITIVE_INFINITY;
@@ -167,7 +165,8 @@ export async function deleteInBatches(
       await statsOf(client, [{ path: root }]);
       roundTripMs = Math.min(roundTripMs, performance.now() - startMs);
     };
-    await allEnded([measureRoundTrip(), ...round.map(deleteBatch)]);
+    const expected = round.map((batch) => batch.map(asExpected));
+    await allEnded([measureRoundTrip(), guardedDelete(client, expected, record)]);
     // Pausing for at least as long as the servers took slows the deletion down with the ensemble. The time on the link
     // is no load. It is the shortest read so far, because a busy server delays that read too.
     const tookMs = performance.now() - startMs;

@@ -8,6 +8,7 @@ import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf, pathAndAncestors } from "../protocol/path.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { ActionError } from "./action-error.ts";
+import { allEnded } from "./operation.ts";
 import { absence } from "./walk/paced-walk.ts";
 
 const CHANGES = ["BADVERSION", "NOTEMPTY", "NONODE", "NOCHILDRENFOREPHEMERALS"] as const;
@@ -27,16 +28,29 @@ export interface Deletion {
 }
 
 /**
- * Deletes those of the leaves that are unchanged, and yields after each txn.
+ * Deletes the unchanged leaves of several batches concurrently, and calls `onDeleted` after each txn.
  * @throws ActionError if the server permits no guard
  */
-export async function* guardedDelete(
+export async function guardedDelete(
+  client: Client,
+  batches: readonly (readonly GuardedZnode[])[],
+  onDeleted: (deletion: Deletion) => Promise<void>,
+): Promise<void> {
+  // All pins must be gone first, because they could fill a quota in which the parents' counter checks need room.
+  const unpinned = await allEnded(batches.map((leaves) => deleteByOwnGuards(client, leaves, onDeleted)));
+  const remaining = unpinned.filter(({ length }) => length > 0);
+  await allEnded(remaining.map((leaves) => deleteByParents(client, leaves).then(onDeleted)));
+}
+
+/** Deletes by the server's own check, or else with pins. Resolves with the leaves that can have neither guard. */
+async function deleteByOwnGuards(
   client: Client,
   leaves: readonly GuardedZnode[],
-): AsyncIterable<Deletion> {
+  onDeleted: (deletion: Deletion) => Promise<void>,
+): Promise<GuardedZnode[]> {
   const { znodes, zxid } = await withUnchanged(client, leaves, (znodes) => client[DELETE_UNCHANGED](znodes));
-  if (zxid !== undefined) yield { znodes, zxid };
-  if (zxid !== undefined || znodes.length === 0) return;
+  if (zxid !== undefined) await onDeleted({ znodes, zxid });
+  if (zxid !== undefined || znodes.length === 0) return [];
   const pins = new Map<string, string>();
   const unpinned: GuardedZnode[] = [];
   try {
@@ -53,13 +67,13 @@ export async function* guardedDelete(
     const deletion = await deletePinned(client, pinned, pins).catch(ignoreRejection);
     // The pins themselves can fill a quota.
     if (deletion === undefined) unpinned.push(...withRaisedCversion(pinned, 1));
-    else yield deletion;
+    else await onDeleted(deletion);
   } finally {
     // A pin that cannot be deleted ends with the session.
     if (client.state === "connected")
       await Promise.allSettled([...pins.values()].map((path) => client.delete(path)));
   }
-  if (unpinned.length > 0) yield await deleteByParents(client, unpinned);
+  return unpinned;
 }
 
 /**

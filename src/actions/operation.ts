@@ -69,7 +69,8 @@ export async function allEnded<T>(writes: readonly Promise<T>[]): Promise<T[]> {
   return Promise.all(writes);
 }
 
-function mayHaveWritten(error: unknown): boolean {
+/** Whether an error leaves open if its call has changed something. */
+export function mayHaveWritten(error: unknown): boolean {
   return (error as { outcome?: string } | undefined)?.outcome === "unknown";
 }
 

@@ -7,6 +7,7 @@ import { ChangeWatch } from "../../../src/actions/follow/change-watch.ts";
 import { SubtreeMirror } from "../../../src/actions/follow/subtree-mirror.ts";
 import { type ImportSubtreeOptions, importSubtree } from "../../../src/actions/import/import-subtree.ts";
 import { moveSubtree } from "../../../src/actions/move.ts";
+import { createQuota } from "../../../src/actions/quota.ts";
 import { planAclChange, writeAcls } from "../../../src/actions/set-acl.ts";
 import { walk } from "../../../src/actions/walk/walk.ts";
 import { nextTurn } from "../../../src/base/pacing.ts";
@@ -15,6 +16,8 @@ import { NOT_OFFERED, ServerOffer } from "../../../src/client/bulk/server-offer.
 import { type Client, ConnectionError, op, parseAcl, READ_ACL } from "../../../src/client/index.ts";
 import { DELETE_UNCHANGED, SCAN_CHILDREN } from "../../../src/protocol/children-scan.ts";
 import { counterOf } from "../../../src/protocol/counter-marker.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { NO_QUOTA } from "../../../src/protocol/quota-text.ts";
 import { collect, LOST, NEVER_ABORTED as signal } from "../../support/clients/action-world.ts";
 import { TappedServer } from "../../support/recipes/contract/tapped-server.ts";
 
@@ -34,7 +37,7 @@ afterEach(() => void vi.restoreAllMocks());
 
 /** A distant server with these znodes below /t. */
 async function distant(paths: string[], data = "a") {
-  const server = new TappedServer(ROUND_TRIP_MS / 2);
+  const server = new TappedServer(ROUND_TRIP_MS / 2, { enforcesQuota: true });
   const actor = server.connect("operator");
   const { zk } = actor;
   const pauses: number[] = [];
@@ -173,6 +176,15 @@ test("an import that compares no data still notices an ephemeral in the place of
   });
 });
 
+test("an ACL change that loses the replies to writes and to a later read claims no exact count", async () => {
+  const { actor, zk, run } = await distant(flat(2));
+  // The root is the anchor of the markers, so it comes last, and its children are listed first.
+  await run(zk.setAcl("/", parseAcl("world:anyone:a")));
+  const targets = await run(planAclChange(zk, "/t", { signal }));
+  actor.route.onRequest = (frame) => (frame.readInt32BE(4) === OpCode.setACL ? "loseReply" : undefined);
+  await expect(run(writeAcls(zk, targets, READ_ACL, { signal }))).rejects.toThrow("At least 0 of 3");
+});
+
 describe("concurrent trials", () => {
   const znodes = znodesOf([...flat(800), "/n700/a"]);
 
@@ -241,6 +253,15 @@ describe("a deletion in concurrent batches", () => {
       cause,
     });
     expect(await size("/t")).toBe(402);
+  });
+
+  test("drops all its pins before it needs room in a quota for the other guard", async () => {
+    const { zk, run, size } = await distant(flat(200));
+    const ephemerals = Array.from({ length: 400 }, (_, at) => op.create(`/t/z${at}`, { mode: "ephemeral" }));
+    await run(zk.multi(ephemerals));
+    await run(createQuota(zk, "/t", { ...NO_QUOTA, countHardLimit: 801 }));
+    withoutExtensions(zk);
+    expect([await run(deleteFound(zk)), await size("/t")]).toEqual([600, 1]);
   });
 
   test("shares one parent's counter as its guard, and spares a znode that was created again", async () => {

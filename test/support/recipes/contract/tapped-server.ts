@@ -3,11 +3,12 @@ import { createPrng } from "../../../../src/base/prng.ts";
 import type { ClientLink, ClientLinkHandler } from "../../../../src/client/client-ports.ts";
 import type { ConnectOptions } from "../../../../src/client/index.ts";
 import { ServerMachine } from "../../../../src/core/pipeline/server-machine.ts";
+import type { ServerOptions } from "../../../../src/core/pipeline/server-options.ts";
 import type { Input } from "../../../../src/core/ready.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
 import { FrameReader } from "../../../../src/protocol/frame.ts";
 import { decodeTxn, type LoggedTxn } from "../../../../src/protocol/txn.ts";
-import { serverOptions } from "../../core/server-options.ts";
+import { changed, type DeepPartial, serverOptions } from "../../core/server-options.ts";
 import { Actor } from "../actor.ts";
 
 export const SESSION_TIMEOUT_MS = 30_000;
@@ -37,12 +38,12 @@ export class TappedServer {
   #cancelTick = (): void => {};
 
   /** @param latencyMs the delay in each direction */
-  constructor(latencyMs = 1) {
+  constructor(latencyMs = 1, changes: DeepPartial<ServerOptions> = {}) {
     this.#latencyMs = latencyMs;
     const settings = { hasDigest: OPTIONS.hasDigest, hasExtendedTypes: true, emulate353TTLNodes: false };
     const database = new Database({ ...settings, onDigestMismatch() {} });
     this.machine = new ServerMachine({
-      server: OPTIONS,
+      server: changed(OPTIONS, changes),
       database,
       rng: createPrng(1),
       startedAt: this.clock.now(),
