@@ -127,20 +127,20 @@ function tableOf(members: readonly MemberStatus[]): string[] {
   return formatTable([hasRoundTrips ? [...columns, "ROUND TRIP"] : columns, ...rows]);
 }
 
-/** It names no role, because scripts count the lines that do. */
+/** The lines below the table name no role or address, because scripts select a member's row by those. */
 function quorumLines(members: readonly MemberStatus[]): string[] {
-  return members.flatMap(({ address, numbers: { quorum_round_trip_ms: ms } }) =>
-    ms === undefined ? [] : `The round trip from ${address} to a quorum takes ${roundTripText(ms)}.`,
+  return members.flatMap(({ serverId, numbers: { quorum_round_trip_ms: ms } }) =>
+    ms === undefined ? [] : `The round trip from server ${serverId} to a quorum takes ${roundTripText(ms)}.`,
   );
 }
 
 /** Each member keeps its own history, which a full disk or a leader's snapshot shortens. */
 function historyLines(members: readonly MemberStatus[]): string[] {
-  return members.flatMap(({ address, numbers: { history_start_time: startS } }) => {
+  return members.flatMap(({ serverId, numbers: { history_start_time: startS } }) => {
     const start = new Date(1000 * (startS ?? Number.NaN));
     if (Number.isNaN(start.getTime())) return [];
     const time = start.toISOString().replace(".000", "");
-    return `History reaches back to ${time}${members.length > 1 ? ` on ${address}` : ""}.`;
+    return `History reaches back to ${time}${members.length > 1 && serverId !== undefined ? ` on server ${serverId}` : ""}.`;
   });
 }
 
