@@ -15,6 +15,7 @@ import { TREE_BYTES_MAX } from "./bulk-churn.ts";
 
 /** What docs/guides/install.md asks for, with the 16 MB of data that the soak keeps at most. */
 export const DISK_BYTES = 1e9 + 5 * 16e6;
+export const BACKUPS_KEPT = 2;
 export const CACHED_VALUES = 1800;
 export const DEADLINE_MS = 90_000;
 const YEAR_MS = 365 * 86_400_000;
@@ -25,7 +26,7 @@ const ACCELERATED = {
   "autopurge.purgeInterval": "5s",
   "backup.interval": "10s",
   "backup.fullInterval": "20s",
-  "backup.keep": 2,
+  "backup.keep": BACKUPS_KEPT,
   snapCount: 4000,
   treeMemoryLimit: TREE_BYTES_MAX,
 };

@@ -1,11 +1,12 @@
-import { readdirSync, statfsSync, statSync } from "node:fs";
+import { existsSync, readdirSync, statfsSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
+import { isPartName, seriesOf } from "../../src/backup/format/part-name.ts";
 import { processCpuSeconds } from "../../test/support/processes/proc.ts";
 import type { Installation } from "./installation.ts";
 
-/** What one process holds. Memory is measured after a garbage collection. */
+/** What one process holds. Memory is measured after a garbage collection, and without compiled code. */
 export interface Usage {
   readonly heapBytes: number;
   readonly bufferBytes: number;
@@ -27,8 +28,11 @@ export async function usagesOf(installation: Installation): Promise<Record<strin
   const usages: Record<string, Usage> = {};
   for (const [name, pid] of pidsOf(installation)) {
     const descriptors = readdirSync(`/proc/${pid}/fd`).length;
-    const memory = (await json(connect(join(installation.probes, String(pid))))) as NodeJS.MemoryUsage;
-    usages[name] = { heapBytes: memory.heapUsed, bufferBytes: memory.arrayBuffers, descriptors };
+    const memory = (await json(connect(join(installation.probes, String(pid))))) as Omit<
+      Usage,
+      "descriptors"
+    >;
+    usages[name] = { ...memory, descriptors };
   }
   return usages;
 }
@@ -51,11 +55,8 @@ export function diskBytesOf({ members }: Installation): number {
   return Math.max(...disks.map(({ blocks, bavail, bsize }) => (blocks - bavail) * bsize));
 }
 
-export function backupBytesOf({ setup }: Installation): number {
+/** The series of backups that are stored now. */
+export function backupSeriesOf({ setup }: Installation): string[] {
   const location = join(setup.directory, "backups");
-  // A backup that is in progress renames and deletes files.
-  return readdirSync(location, { recursive: true, encoding: "utf8" }).reduce(
-    (sum, name) => sum + (statSync(join(location, name), { throwIfNoEntry: false })?.size ?? 0),
-    0,
-  );
+  return existsSync(location) ? [...new Set(readdirSync(location).filter(isPartName).map(seriesOf))] : [];
 }

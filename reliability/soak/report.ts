@@ -2,7 +2,7 @@ import { loadJson } from "../reports/files.ts";
 import { type CheckVerdict, count, MIB, table, writeReport } from "../reports/report.ts";
 import { TREE_BYTES_MAX } from "./bulk-churn.ts";
 import { earlyAndLate, isFlat } from "./growth.ts";
-import { DISK_BYTES } from "./installation.ts";
+import { BACKUPS_KEPT, DISK_BYTES } from "./installation.ts";
 import type { Soak } from "./soak-run.ts";
 import type { Month } from "./year.ts";
 
@@ -102,12 +102,15 @@ function level({ name, share, noise, of }: Figure, months: readonly Month[]): Ch
   return { check: name, scope: `grows by at most ${share * 100} %, or by ${noise}`, findings };
 }
 
-/** A location holds between one and three series, depending on the moment. */
+/** A new series is stored before the oldest is deleted, so there can be one more for a moment. */
 function boundedBackups(months: readonly Month[]): CheckVerdict {
-  const sizes = months.map(({ backupBytes }) => backupBytes / MIB);
-  const findings =
-    sizes.at(-1) === 0 ? ["none was taken"] : isFlat(sizes, 1) ? [] : ["they have more than doubled"];
-  return { check: "backups", scope: `${change(sizes)} MiB`, findings };
+  const seriesMax = BACKUPS_KEPT + 1;
+  const taken = new Set(months.flatMap(({ backupSeries }) => backupSeries)).size;
+  const findings = months.flatMap(({ backupSeries: { length } }, at) =>
+    length > seriesMax ? `${length} series in month ${at + 1}` : [],
+  );
+  if (taken <= seriesMax) findings.push("too few were taken to tell");
+  return { check: "backups", scope: `at most ${seriesMax} of ${taken} series are kept`, findings };
 }
 
 function limited(check: string, bytes: readonly number[], bytesMax: number): CheckVerdict {

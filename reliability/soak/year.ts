@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, connect } from "../../src/client/index.ts";
@@ -6,7 +6,7 @@ import { until } from "../../test/support/until.ts";
 import { bulkChurn } from "./bulk-churn.ts";
 import { VISITOR, visit } from "./churn.ts";
 import { CACHED_VALUES, DEADLINE_MS, type Installation } from "./installation.ts";
-import { backupBytesOf, costsOf, diskBytesOf, type Usage, usagesOf } from "./measure.ts";
+import { backupSeriesOf, costsOf, diskBytesOf, type Usage, usagesOf } from "./measure.ts";
 
 /** What was measured in one month. */
 export interface Month {
@@ -17,7 +17,7 @@ export interface Month {
   readonly requestCosts: Record<string, number>;
   readonly watchCosts: Record<string, number>;
   readonly peakDiskBytes: number;
-  readonly backupBytes: number;
+  readonly backupSeries: readonly string[];
   readonly treeBytes: number;
   /** The changes of epoch without an election. */
   readonly rollovers: number;
@@ -78,9 +78,7 @@ export class Year {
       requestCosts,
       watchCosts,
       peakDiskBytes: this.#peakDiskBytes,
-      backupBytes: existsSync(join(installation.setup.directory, "backups"))
-        ? backupBytesOf(installation)
-        : 0,
+      backupSeries: backupSeriesOf(installation),
       treeBytes: Number(await installation.members[0]!.monitored("zk_tree_memory_bytes")),
       rollovers,
     };
