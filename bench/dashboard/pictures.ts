@@ -39,7 +39,7 @@ export async function run(): Promise<void> {
   await fixture.ensemble.startAll();
   await tab.see("Healthy");
   await sleep(12_000);
-  await tab.page.setViewportSize({ width: 1280, height: 962 });
+  await tab.page.setViewportSize({ width: 1280, height: 1050 });
   await save(tab, "overview");
 }
 

@@ -5,13 +5,11 @@ import { ratioOf } from "./tables.ts";
 
 /** The rows of the README's table: label, workload and metric. */
 const ROWS = [
-  ["TLS sessions that survive the loss of a member", "own-core-capacity", "largest fleet"],
   ["Time to the first write after the leader is killed", "failover", "first write"],
   ["Pipelined writes per second", "ensemble-set", "rate"],
   ["Production workload: operations per second", "production", "rate"],
   ["Production workload: memory of one server", "production", "RSS"],
-  ["p99 of writes with 1,000 TLS sessions on one member", "own-core", "p99 of writes"],
-  ["Synchronous TLS reads per second from one member", "threads-auto", "synchronous reads"],
+  ["p99 of writes with 3,000 TLS sessions", "serving", "p99 of writes at 4,000 requests a second"],
 ] as const;
 
 /** Renders the README's comparison with Apache. A row whose result is not stored is omitted. */
@@ -19,7 +17,7 @@ export function headlineTable(results: readonly StoredResult[]): string {
   const versions = new Set<string>();
   const rows = ROWS.flatMap(([label, workload, metricName]) => {
     const result = results.find(
-      ({ suite, name }) => ["headline", "member"].includes(suite) && name === workload,
+      ({ suite, name }) => ["headline", "fleet"].includes(suite) && name === workload,
     );
     const metric = result?.metrics.find(({ name }) => name === metricName);
     if (metric === undefined) return [];

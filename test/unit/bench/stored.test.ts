@@ -136,6 +136,13 @@ describe("bench --store", () => {
     for (const { title } of all) expect(files.get(PAGE)!).toContain(title);
   });
 
+  it("has only results of this version; a release measures them again", () => {
+    const { version } = JSON.parse(readFileSync(join(REPOSITORY, "package.json"), "utf8"));
+    expect(new Set(readStored(REPOSITORY).map(({ machine }) => machine.menagerie))).toEqual(
+      new Set([version]),
+    );
+  });
+
   it("agrees with docs/reference/performance.md; if not, run `npm run bench -- --render`", () => {
     for (const [path, text] of pageFiles(REPOSITORY))
       expect(readFileSync(join(REPOSITORY, path), "utf8")).toBe(text);
