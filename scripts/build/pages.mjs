@@ -65,6 +65,8 @@ async function buildScripts(root) {
     format: "esm",
     minify: true,
     comments: false,
+    // Without this group, whether shared code stays in the entry depends on the order of the imports.
+    codeSplitting: { groups: [{ name: "dashboard", tags: ["$initial"] }] },
     chunkFileNames: "chunks/[name]-[hash].js",
   });
   await bundle.close();
