@@ -122,7 +122,7 @@ restore:
   from: ""
   # A zxid or a time. The default is the newest backup.
   at: ""
-  # Ends the backup's sessions, so that clients which still run see an expiry. It needs an image after 0.6.0.
+  # Ends the backup's sessions, so that clients which still run see an expiry. It needs an image of 0.7.0 or later.
   endSessions: false
   endpoint: ""
   credentialsSecret: ""
