@@ -99,7 +99,8 @@ const LOADING_OPTIONS = new WeakMap<TlsOptions, TlsConnectionOptions>();
 /** Keep the result for all connections, because the last good contents belong to it. */
 export function dialOptions(tls: TlsOptions, warn?: (message: string) => void): TlsConnectionOptions {
   const options = { ...usableOptions(tls), ...(warn && { warn }) };
-  const { load } = tls;
+  // Like the other options, it must be an own property. A class of settings may have a method of that name.
+  const { load } = { ...tls };
   if (typeof load !== "function") return options;
   const loadChecked = async (): Promise<TlsConnectionOptions> => {
     const loaded = await load();

@@ -63,7 +63,7 @@ export const TLS = options({
   server: oneOf("verified", "nameOrAddress", "anyName", "unverified").default("verified"),
   /** Revocation lists (PEM or DER), one for each CA. A server whose certificate is listed is rejected. */
   crl: pem,
-  /** A file with `ca`. Each file is read for every connection, unless its contents are given too. */
+  /** A file with `ca`. Each file is read for every connection, unless such contents are given in any form. */
   caFile: fileName,
   /** A file with `cert`. */
   certFile: fileName,

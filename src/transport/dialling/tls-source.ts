@@ -98,7 +98,7 @@ async function contentsOf({ load, warn: _, ...given }: TlsConnectionOptions): Pr
   const contents: Record<string, unknown> = { ...options };
   for (const name of TLS_FILES) {
     const file = files[`${name}File`];
-    if (file === undefined || options[name] !== undefined) continue;
+    if (file === undefined || REPLACED_BY[name].some((other) => options[other] !== undefined)) continue;
     const bytes = await readFile(file);
     // Without `ca`, Node.js would trust the system's CAs.
     if (bytes.length === 0) throw new Error(`${file} is empty`);
@@ -106,6 +106,19 @@ async function contentsOf({ load, warn: _, ...given }: TlsConnectionOptions): Pr
   }
   return contents;
 }
+
+type FileName = (typeof TLS_FILES)[number];
+
+/** The contents that make each file unnecessary. A program that reads its files itself may pass their names along. */
+const REPLACED_BY: Readonly<Record<FileName, readonly FileName[]>> = {
+  ca: ["ca", "trustStore"],
+  trustStore: ["ca", "trustStore"],
+  cert: ["cert", "pfx", "keyStore"],
+  key: ["key", "pfx", "keyStore"],
+  pfx: ["key", "pfx", "keyStore"],
+  keyStore: ["key", "pfx", "keyStore"],
+  crl: ["crl"],
+};
 
 const PEM_ONLY: readonly string[] = ["ca", "cert", "key"];
 

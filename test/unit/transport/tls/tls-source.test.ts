@@ -1,5 +1,6 @@
 // Loaded contents must not make a client trust more than its user has asked for.
 import { expect, test, vi } from "vitest";
+import { dialOptions } from "../../../../src/client/connect.ts";
 import type { TlsConnectionOptions } from "../../../../src/transport/dialling/dial-options.ts";
 import { clientTlsOf } from "../../../../src/transport/dialling/tls-source.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
@@ -31,4 +32,31 @@ test.each(["ca", "crl"] as const)("a renewal without %s keeps the last good cont
   await clientTlsOf(options);
   expect((await clientTlsOf(options)).options).toEqual(complete);
   expect(warnings).toEqual([expect.stringContaining(`${name} is missing`)]);
+});
+
+test("no file is read for what the program has given in another form", async () => {
+  const store = authority.issue("client");
+  const file = "read-by-the-program";
+  for (const options of [
+    {
+      keyStore: Buffer.from(store),
+      trustStore: Buffer.from(ca),
+      certFile: file,
+      keyFile: file,
+      caFile: file,
+    },
+    { key: store, cert: store, ca, pfxFile: file, keyStoreFile: file, trustStoreFile: file },
+  ])
+    expect((await clientTlsOf(options)).options).toEqual(options);
+});
+
+test("a method of the program's own class is not the option load", async () => {
+  class Settings {
+    ca = "";
+    load(): this {
+      this.ca = ca;
+      return this;
+    }
+  }
+  expect((await clientTlsOf(dialOptions(new Settings().load()))).options).toEqual({ ca });
 });
