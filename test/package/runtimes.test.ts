@@ -1,10 +1,11 @@
+import { createPrivateKey } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { createServer, type TlsOptions } from "node:tls";
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { installCached } from "../../scripts/install-cached.mjs";
-import { build, buildCa, EXTENSIONS } from "../support/security/certificate-builder.ts";
+import { type Built, build, buildCa, EXPIRED, EXTENSIONS } from "../support/security/certificate-builder.ts";
 import { secureServer, testCa } from "../support/security/secure-server.ts";
 import { badKeyStores, TestCa } from "../support/security/test-ca.ts";
 import { Project } from "./support/project.ts";
@@ -61,6 +62,14 @@ async function tlsServer(store: string, options: TlsOptions = {}): Promise<numbe
   return (server.address() as AddressInfo).port;
 }
 
+/** The key store of a server that has copied a certificate, and has only the public half of its key. */
+function withWrongKey({ key, pem }: Built): string {
+  const bytes = key.export({ type: "sec1", format: "der" });
+  bytes[20]! ^= 1;
+  const wrong = createPrivateKey({ key: bytes, type: "sec1", format: "der" });
+  return wrong.export({ type: "sec1", format: "pem" }) + pem;
+}
+
 test.each(Object.keys(RUNTIMES))("%s accepts only the handshakes that Node.js accepts", async (runtime) => {
   const root = buildCa("Root");
   const below = (spec: Parameters<typeof buildCa>[1]) =>
@@ -71,7 +80,17 @@ test.each(Object.keys(RUNTIMES))("%s accepts only the handshakes that Node.js ac
     buildCa("Other", { keyOf: other, issuer: one }),
   ];
   const aes128 = await tlsServer(below({}), { ciphers: "TLS_AES_128_GCM_SHA256" });
+  const trusting = async (issuer: Built) => ({
+    port: await tlsServer(build("server", { issuer }).store),
+    ca: issuer.pem,
+  });
+  const sha1Ca = buildCa("Root", { keyOf: root, issuer: one, hash: "sha1" });
+  const forger = buildCa("Root");
   const accepted = {
+    "unused SHA-1 certificate": { port: await tlsServer(below({}) + sha1Ca.pem) },
+    "trusted SHA-1 intermediate": { ...(await trusting(sha1Ca)), trustStore: sha1Ca.pem },
+    "extended key usage": { port: await tlsServer(below({ extensions: [EXTENSIONS.serverAuth] })) },
+    "root of version 1": await trusting(buildCa("Old", { version: 1 })),
     valid: { port: await tlsServer(below({})) },
     "listed suite": { port: aes128, cipherSuites: ["TLS_AES_128_GCM_SHA256"] },
     "cross-signed CAs": {
@@ -80,6 +99,23 @@ test.each(Object.keys(RUNTIMES))("%s accepts only the handshakes that Node.js ac
     },
   };
   const rejected = {
+    "forged version 1": { port: await tlsServer(build("localhost", { issuer: forger, version: 1 }).store) },
+    "forged CA of version 1": { port: await tlsServer(below({ issuer: forger, version: 1 })) },
+    "copied version 1": {
+      port: await tlsServer(withWrongKey(build("localhost", { issuer: root, version: 1 }))),
+    },
+    "copied version 2": {
+      port: await tlsServer(withWrongKey(build("localhost", { issuer: root, version: 2 }))),
+    },
+    "issuer that is no CA": await trusting(build("Peer")),
+    "expired root": await trusting(buildCa("Expired", { days: EXPIRED })),
+    "key for lists only": {
+      port: await tlsServer(build("server", { issuer: root, extensions: [EXTENSIONS.onlyCrlSign] }).store),
+    },
+    "SHA-1 beside cross-signed CAs": {
+      port: await tlsServer(below({ hash: "sha1" })),
+      trustStore: crossSigned.map(({ pem }) => pem).join(""),
+    },
     "unlisted suite": { port: aes128, cipherSuites: ["TLS_AES_256_GCM_SHA384"] },
     "SHA-1": { port: await tlsServer(build("server", { issuer: root, hash: "sha1" }).store) },
     "short key": { port: await tlsServer(below({ rsaBits: 768 })) },

@@ -4,9 +4,11 @@ import type { Trust } from "../tls/chain-validation.ts";
 import { negotiationOf } from "../tls/negotiation.ts";
 import { readRevocationLists } from "../tls/revocation.ts";
 import { RevocationList } from "../tls/revocation-status.ts";
+import { HAS_OPENSSL } from "../tls/runtime-checks.ts";
 import { pemBlocks } from "../tls/stores/pem.ts";
 import type { TlsConnectionOptions } from "./dial-options.ts";
 import { withJavaStores } from "./java-key-store.ts";
+import { runtimeAnchors } from "./runtime-anchors.ts";
 
 /** A client's TLS options with the stores opened. */
 export interface ClientTls {
@@ -14,6 +16,8 @@ export interface ClientTls {
   readonly context: SecureContext;
   /** Set with a `trustStore`, which follows Java's rules. `ca` alone follows Node's. */
   readonly trust: Trust | undefined;
+  /** The trusted certificates, for the checks on Bun and Deno. Empty on Node.js. */
+  readonly anchors: readonly X509Certificate[];
   readonly revocationLists: readonly RevocationList[];
   /** `cipherSuites` as an option of node:tls. */
   readonly ciphers: string | undefined;
@@ -47,6 +51,7 @@ export async function openClientTls(options: TlsConnectionOptions): Promise<Clie
     options,
     context,
     trust,
+    anchors: HAS_OPENSSL || options.server === "unverified" ? [] : await runtimeAnchors(contents),
     revocationLists,
     ciphers: negotiation.ciphers,
     cert: String(contents.cert ?? ""),

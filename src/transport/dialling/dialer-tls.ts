@@ -54,7 +54,7 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
 async function serverRejection(
   socket: TLSSocket,
   host: string,
-  { options: { server = "verified" }, trust, revocationLists, ciphers }: ClientTls,
+  { options: { server = "verified" }, trust, anchors, revocationLists, ciphers }: ClientTls,
 ): Promise<Rejection | undefined> {
   if (server === "unverified") return cipherRejection(socket, ciphers);
   // A certificate that fits by Node's rules or by Apache's is accepted. They differ in when the CN counts.
@@ -66,6 +66,7 @@ async function serverRejection(
     expected,
     role: "server",
     trust,
+    anchors,
     revocationLists,
     ciphers,
     nowMs: wallMs(),

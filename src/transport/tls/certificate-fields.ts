@@ -30,7 +30,7 @@ type CertificateParts = { readonly isVersion1: boolean } & Readonly<
 const VERSION_TAG = 0xa0;
 const EXTENSIONS_TAG = 0xa3;
 const PSS_HASH_TAG = 0xa0;
-const RSA_PSS = "1.2.840.113549.1.1.10";
+export const RSA_PSS = "1.2.840.113549.1.1.10";
 
 /** The RSA, ECDSA, DSA and EdDSA signature algorithms, and the bare hash functions that RSA-PSS names. */
 const HASHES: ReadonlyMap<string, SignatureHash> = new Map(
@@ -72,6 +72,12 @@ export function certificateFields(certificate: X509Certificate): CertificateFiel
     signatureHash: signatureHashOf(algorithm),
     extensions: extensionsIn(extensions),
   };
+}
+
+/** @throws MalformedCertificateError */
+export function isVersion3({ raw }: Pick<X509Certificate, "raw">): boolean {
+  const [version] = childrenOf(childrenOf(derValues(raw)[0])[0]);
+  return version?.tag === VERSION_TAG && present(childrenOf(version)[0]).content.join() === "2";
 }
 
 /** Reads a sequence of extensions, which may be absent. With `only`, the others are not decoded. */

@@ -3,7 +3,7 @@ import { certificateFields, childrenOf } from "./certificate-fields.ts";
 import { keyWeakness, signatureWeakness } from "./certificate-strength.ts";
 import { certificateRejection, oneLine, type Rejection } from "./rejection.ts";
 import { type RevocationList, revocationCode } from "./revocation-status.ts";
-import { type Asn1, Tag } from "./stores/asn1.ts";
+import { type Asn1, oidText, Tag } from "./stores/asn1.ts";
 
 /*
  * Validates a chain by Java's rules, which differ from OpenSSL's: a trust anchor is a name and a key without dates, and
@@ -43,7 +43,13 @@ const ROLES = {
   server: { usage: "1.3.6.1.5.5.7.3.1", netscapeBit: 0x40 },
   client: { usage: "1.3.6.1.5.5.7.3.2", netscapeBit: 0x80 },
 } as const;
-const KEY_BITS = { digitalSignature: 0x80, keyEncipherment: 0x20, keyCertSign: 0x04, cRLSign: 0x02 } as const;
+const KEY_BITS = {
+  digitalSignature: 0x80,
+  keyEncipherment: 0x20,
+  keyAgreement: 0x08,
+  keyCertSign: 0x04,
+  cRLSign: 0x02,
+} as const;
 
 /**
  * Returns why a chain is rejected, or undefined if it is valid.
@@ -82,9 +88,21 @@ export function hasSigned(issuer: X509Certificate, certificate: X509Certificate)
   return isNamed && certificate.verify(issuer.publicKey);
 }
 
-/** Whether the key usage of a CA's certificate allows it to issue others. */
-export function maySignCertificates(issuer: X509Certificate): boolean {
-  return allowsBit(issuer, KEY_USAGE, KEY_BITS.keyCertSign);
+/** Returns why OpenSSL would not let the last certificate of a path be used in its place. */
+export function usageCode(
+  path: readonly X509Certificate[],
+  role: CertificateUse["role"],
+): string | undefined {
+  const certificate = path.at(-1)!;
+  if (!allowsRole(certificate, role)) return "INVALID_PURPOSE";
+  const { digitalSignature, keyEncipherment, keyAgreement, keyCertSign } = KEY_BITS;
+  if (path.length === 1) {
+    const fits = allowsBit(certificate, KEY_USAGE, digitalSignature | keyEncipherment | keyAgreement);
+    return fits ? undefined : "INVALID_PURPOSE";
+  }
+  return allowsBit(certificate, KEY_USAGE, keyCertSign)
+    ? caCode(path, path.length - 1, { role })
+    : "INVALID_CA";
 }
 
 /** Whether the signatures of a chain lead to one of these anchors. Nothing else is checked. */
@@ -150,7 +168,11 @@ function leafCode(leaf: X509Certificate, { role, decrypts }: CertificateUse): st
   return fits ? undefined : "INVALID_PURPOSE";
 }
 
-function caCode(path: readonly X509Certificate[], at: number, { role }: CertificateUse): string | undefined {
+function caCode(
+  path: readonly X509Certificate[],
+  at: number,
+  { role }: Pick<CertificateUse, "role">,
+): string | undefined {
   const issuer = path[at]!;
   // Version 1 has no extensions, so such a root cannot declare that it is a CA.
   const isOldRoot = at === path.length - 1 && certificateFields(issuer).isVersion1 && isSelfIssued(issuer);
@@ -160,6 +182,12 @@ function caCode(path: readonly X509Certificate[], at: number, { role }: Certific
   return allowsRole(issuer, role) ? undefined : "INVALID_PURPOSE";
 }
 
+/** Returns why a certificate is not valid at this time. */
+export function dateCode({ validFrom, validTo }: X509Certificate, nowMs: number): string | undefined {
+  if (!(Date.parse(validFrom) <= nowMs)) return "CERT_NOT_YET_VALID";
+  return nowMs <= Date.parse(validTo) ? undefined : "CERT_HAS_EXPIRED";
+}
+
 /** Dates and revocation, which count for everything but the anchor. */
 function statusCode(
   certificate: X509Certificate,
@@ -167,9 +195,8 @@ function statusCode(
   { revocationLists }: Trust,
   { nowMs }: CertificateUse,
 ): string | undefined {
-  if (!(Date.parse(certificate.validFrom) <= nowMs)) return "CERT_NOT_YET_VALID";
-  if (!(nowMs <= Date.parse(certificate.validTo))) return "CERT_HAS_EXPIRED";
-  if (revocationLists.length === 0) return undefined;
+  const code = dateCode(certificate, nowMs);
+  if (code !== undefined || revocationLists.length === 0) return code;
   if (!allowsBit(issuer, KEY_USAGE, KEY_BITS.cRLSign)) return "UNABLE_TO_GET_CRL";
   return revocationCode(certificate, issuer, revocationLists, nowMs);
 }
@@ -218,10 +245,12 @@ function isSelfIssued({ subject, issuer }: X509Certificate): boolean {
   return subject === issuer;
 }
 
-/** Node calls the extended key usage `keyUsage`. */
+/** Reads the extended key usage itself, because `keyUsage` has another meaning on Deno. */
 function allowsRole(certificate: X509Certificate, role: CertificateUse["role"]): boolean {
-  if (extensionOf(certificate, "2.5.29.37") === undefined) return true;
-  return certificate.keyUsage?.some((oid) => oid === ANY_USAGE || oid === ROLES[role].usage) === true;
+  const usages = extensionOf(certificate, "2.5.29.37");
+  if (usages === undefined) return true;
+  const fitting: readonly string[] = [ANY_USAGE, ROLES[role].usage];
+  return childrenOf(usages).some(({ tag, content }) => tag === Tag.oid && fitting.includes(oidText(content)));
 }
 
 /** Tests the first byte of a bit string. A missing extension allows everything. */

@@ -7,7 +7,7 @@ import { certificateNames, issuerName } from "./client-certificate.ts";
 import { type ExpectedHost, hostRejection } from "./host-verification.ts";
 import { certificateRejection, type Rejection } from "./rejection.ts";
 import type { RevocationList } from "./revocation-status.ts";
-import { acceptedChainRejection, cipherRejection, HAS_OPENSSL } from "./runtime-checks.ts";
+import { acceptedChainRejection, cipherRejection, HAS_OPENSSL, versionRejection } from "./runtime-checks.ts";
 
 /** What the other side of a handshake must present. */
 export interface PeerRules {
@@ -17,6 +17,8 @@ export interface PeerRules {
   readonly role: "client" | "server";
   /** Undefined leaves the chain to OpenSSL alone. */
   readonly trust: Trust | undefined;
+  /** The trusted certificates, for the checks on Bun and Deno. The default is those of `trust`. */
+  readonly anchors?: readonly X509Certificate[];
   /** The lists that may name revoked keys. The default is those of `trust`. */
   readonly revocationLists?: readonly RevocationList[];
   /** The cipher suites that the handshake was limited to, as an option of node:tls. */
@@ -51,7 +53,8 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
       return { ...agreed, certificate: undefined };
     }
     // Even where a certificate is optional, one that is presented must be valid.
-    const rejection = trustRejection(socket, shown.raw, error, rules);
+    const rejection =
+      versionRejection(shown.raw, rules.nowMs) ?? trustRejection(socket, shown.raw, error, rules);
     if (rejection !== undefined) return rejection;
     const certificate = certificateNames(shown);
     const hostMismatch = rules.expected && (await hostRejection(certificate, rules.expected, rules.resolve));
@@ -74,12 +77,22 @@ function trustRejection(
   socket: TLSSocket,
   leaf: PeerCertificate["raw"],
   error: VerifyError | null,
-  { trust, revocationLists = trust?.revocationLists ?? [], role, nowMs }: PeerRules,
+  {
+    trust,
+    anchors = trust?.anchors ?? [],
+    revocationLists = trust?.revocationLists ?? [],
+    role,
+    nowMs,
+  }: PeerRules,
 ): Rejection | undefined {
   // OpenSSL's approval is not always enough: it knows no revoked keys, and checks no strength if weak ones are allowed.
   const listing = revocationLists.filter((list) => list.listsKeyOf({ raw: leaf }));
-  if (error === null && listing.length === 0 && !trust?.allowsWeakCertificates)
-    return HAS_OPENSSL ? undefined : acceptedChainRejection(peerChain(socket, leaf, trust), nowMs);
+  if (error === null && listing.length === 0 && !trust?.allowsWeakCertificates) {
+    if (HAS_OPENSSL) return undefined;
+    const rules = { anchors, followsJava: trust !== undefined, role, nowMs };
+    // `connect` has already followed the issuers of a server, so they have no cycle.
+    return acceptedChainRejection(peerChain(socket, leaf, role === "server" ? undefined : trust), rules);
+  }
   if (trust === undefined && listing.some((list) => list.covers(new X509Certificate(leaf))))
     return certificateRejection({ code: "CERT_REVOKED", message: "" }, new X509Certificate(leaf), nowMs);
   const original = error === null ? undefined : certificateRejection(error, new X509Certificate(leaf), nowMs);

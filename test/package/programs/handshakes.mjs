@@ -6,6 +6,7 @@ import { connectLazily } from "menagerie";
 const { ca, cases } = JSON.parse(readFileSync("cases.json", "utf8"));
 const accepted = [];
 for (const [name, { port, ...tls }] of Object.entries(cases)) {
+  if (tls.trustStore) tls.trustStore = new TextEncoder().encode(tls.trustStore);
   const zk = connectLazily(`127.0.0.1:${port}`, { tls: { ca, servername: "localhost", ...tls } });
   // The servers do not speak ZooKeeper, so every attempt fails, in the handshake or after it.
   while (zk.connectionFailures.length === 0) await sleep(10);

@@ -26,6 +26,8 @@ export interface CertificateSpec {
   readonly host?: string;
   /** Certifies the key of this certificate again. */
   readonly keyOf?: Built;
+  /** Default: 3. Earlier versions have no extensions, so their common name must be the host. */
+  readonly version?: 1 | 2 | 3;
 }
 
 const ALGORITHMS: Readonly<Record<string, string>> = {
@@ -66,15 +68,16 @@ export function build(commonName: string, spec: CertificateSpec = {}): Built {
   const algorithm = signer.asymmetricKeyType === "rsa" ? der.sequence(oid, der.NULL) : der.sequence(oid);
   const { validFromMs, validToMs } = validDays(...days);
   const hosts = extension(17, der.sequence(der.taggedBytes(2, Buffer.from(host))));
+  const { version = 3 } = spec;
   const signed = der.sequence(
-    der.tagged(0, der.integer(2)),
+    ...(version > 1 ? [der.tagged(0, der.integer(version - 1))] : []),
     der.integer(Buffer.concat([Buffer.from([1]), randomBytes(8)])),
     algorithm,
     issuer?.name ?? name,
     der.sequence(der.time(validFromMs), der.time(validToMs)),
     name,
     publicKey.export({ type: "spki", format: "der" }),
-    der.tagged(3, der.sequence(hosts, ...extensions)),
+    ...(version === 3 ? [der.tagged(3, der.sequence(hosts, ...extensions))] : []),
   );
   const signature = der.bitString(sign(hash, signed, signer));
   const certificate = new X509Certificate(der.sequence(signed, algorithm, signature));
