@@ -70,7 +70,7 @@ const NEXT: Readonly<Record<OwnerState, readonly OwnerState[]>> = {
 
 type Mode = MaintainedZnodeOptions["mode"];
 
-/** The two modes want different znodes, so they compete for a path as two processes do. */
+/** The two modes want different znodes, so each has its own owner for a path. */
 const OWNERS = { ephemeral: new PathMap<PathOwner>(), persistent: new PathMap<PathOwner>() };
 
 /**
@@ -153,20 +153,29 @@ export class PathOwner {
     const wasNewest = users.at(-1) === user;
     users.splice(users.indexOf(user), 1);
     this.#unwritten.delete(user);
-    const successor = users.at(-1);
-    if (successor === undefined) {
+    if (users.length === 0) {
       OWNERS[this.#mode].delete(this.#client, this.#path);
       this.doubt();
+      // An ephemeral znode stays with the objects that maintain it as such.
+      const heir = OWNERS.ephemeral.get(this.#client, this.#path);
+      if (heir !== undefined && this.#last?.stat.ephemeralOwner?.isZero() === false) {
+        heir.#replaceDataOf(user);
+        return false;
+      }
       return !user.outlastsClose && (this.#last ?? this.#created) !== undefined;
     }
     // An older user has not written its data while this one decided it, and must not do so later.
     if (wasNewest && user.hasExisted) this.#unwritten.clear();
-    // The data goes as the znode would, unless it is meant to outlast its user.
-    if (wasNewest && !user.outlastsClose && !successor.outlastsClose && successor.options.hasData) {
-      this.#unwritten.add(successor);
-      successor.wakeup.notify();
-    }
+    if (wasNewest) this.#replaceDataOf(user);
     return false;
+  }
+
+  /** The data of a user that has left goes as the znode would, unless it is meant to outlast that user. */
+  #replaceDataOf(user: ZnodeUser): void {
+    const successor = this.#users.at(-1)!;
+    if (user.outlastsClose || successor.outlastsClose || !successor.options.hasData) return;
+    this.#unwritten.add(successor);
+    successor.wakeup.notify();
   }
 
   /** Deletes the znode after the last `user` has left. After a failure, another call tries again. */

@@ -48,3 +48,17 @@ scenario(
     await persistent.close();
   },
 );
+
+scenario("a persistent node that closes does not delete the znode of an ephemeral one", async (world) => {
+  const { zk, recipes, sleep } = world.observer;
+  await new recipes.PersistentNode(zk, "/n", { mode: "ephemeral", data: "own" }).start();
+  const { czxid } = (await zk.get("/n")).stat;
+  const persistent = await new recipes.PersistentNode(zk, "/n", {
+    mode: "persistent",
+    data: "other",
+  }).start();
+  await persistent.close();
+  await sleep(1000);
+  const { stat, data } = await zk.get("/n");
+  expect([stat.czxid, String(data)]).toEqual([czxid, "own"]);
+});
