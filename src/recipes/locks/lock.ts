@@ -11,6 +11,13 @@ import { resumeAfterDenial } from "../shared/denials.ts";
 import { retryAcrossSessions, retryOverload } from "../shared/retry.ts";
 import { readStat } from "../shared/znode-calls.ts";
 
+/**
+ * Lets a wrapper of `run` use the callback's result as a promise. The second signature makes the compiler ignore this
+ * type when it infers that of a callback. An overload of `run` would instead lose `T` in generic wrappers.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: no other type accepts a synchronous callback and can be used as a promise
+type WrappedWork = ((hold: Hold) => any) & (<_>(hold: Hold) => any);
+
 /** @internal A symbol keeps the method out of the public names of a lock. */
 export const ACQUIRE_AS_STEP: unique symbol = Symbol("acquire as step");
 
@@ -148,11 +155,10 @@ export class Lock {
    * Acquires the lock, calls `work`, and releases the lock even if `work` throws. Resolves with the result of `work`,
    * which must stop when `hold.signal` is aborted.
    */
-  run<T>(work: (hold: Hold) => Promise<T> | T, options?: AcquireOptions): Promise<T>;
-  /** A wrapper or test double of `run` gets this type for `work`, so it can treat the result as a promise. */
-  // biome-ignore lint/suspicious/noExplicitAny: no other type accepts a synchronous callback and can be used as a promise
-  run<T>(work: (hold: Hold) => any, options?: AcquireOptions): Promise<T>;
-  async run<T>(work: (hold: Hold) => Promise<T> | T, options: AcquireOptions = {}): Promise<T> {
+  async run<T>(
+    work: ((hold: Hold) => Promise<T> | T) | WrappedWork,
+    options: AcquireOptions = {},
+  ): Promise<T> {
     aFunction.check(work, "Lock.run", "work");
     const hold = await this.acquire(ACQUIRE.validate(options, "Lock.run"));
     try {

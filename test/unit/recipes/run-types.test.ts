@@ -25,3 +25,10 @@ it("a double and a wrapper of LeaderSelector.run compile", async () => {
   await selector.run(quiet(async ({ path }) => void paths.push(path)));
   expect(paths).toEqual(["/held", "/held"]);
 });
+
+it("a generic wrapper of Lock.run keeps the type of the result", async () => {
+  const lock: Pick<Lock, "run"> = { run: async (work) => work(hold) };
+  const traced = <Arguments extends unknown[], Result>(call: (...args: Arguments) => Result) => call;
+  const count: number = await traced(lock.run.bind(lock))(async () => 1);
+  expect(count).toBe(1);
+});
