@@ -9,7 +9,6 @@ import { isDenied } from "../shared/denials.ts";
 import { followPath } from "../shared/followed-path.ts";
 import { Lifecycle, type Work } from "../shared/lifecycle.ts";
 import type { ErrorSink } from "../shared/report.ts";
-import { isOversized } from "../shared/retry.ts";
 import { isSameWrite } from "../shared/same-write.ts";
 import { OPTIONAL_VALUES, ValueFormat, type ValueOptions } from "../shared/value-format.ts";
 import { mapCalls, readIfExists, readStat } from "../shared/znode-calls.ts";
@@ -60,11 +59,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
   /** How znodes are decoded, and from which level on. Undefined if the cache holds only bytes. */
   #decoding: { readonly format: Pick<ValueFormat<T>, "decode">; readonly fromDepth: number } | undefined;
   readonly #lifecycle: Lifecycle;
-  readonly #refreshes = new RefreshQueue((error) => {
-    this.#events.emit({ type: "failed", error });
-    // The repair after the lost connection would repeat the read at once.
-    if (isOversized(error)) this.#lifecycle.fail(error);
-  });
+  readonly #refreshes = new RefreshQueue((error) => this.#events.emit({ type: "failed", error }));
 
   constructor(client: Client, path: string, options: TreeCacheOptions<T> = {}) {
     checkClientAndPath("TreeCache", client, path);
@@ -154,9 +149,13 @@ export class TreeCache<T = never> implements AsyncDisposable {
   }
 
   #onEvent(event: WatchEvent | GapEvent): void {
-    if (event.type === "gap") this.#refreshes.add(REPAIR, (deadline) => this.#repair(deadline));
+    if (event.type === "gap") this.#schedule(REPAIR, (deadline) => this.#repair(deadline));
     else if (this.#depthOf(event.path) <= this.#depth)
-      this.#refreshes.add(event.path, (deadline) => this.#refresh(event.path, deadline));
+      this.#schedule(event.path, (deadline) => this.#refresh(event.path, deadline));
+  }
+
+  #schedule(key: string, refresh: (deadline: Deadline) => Promise<void>): void {
+    this.#refreshes.add(key, (deadline) => this.#lifecycle.retryOversized(() => refresh(deadline), deadline));
   }
 
   #depthOf(path: string): number {
@@ -183,7 +182,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
       // A program without a listener for `failed` would take the incomplete cache for the whole tree.
       if (unreadable++ === 0) this.#lifecycle.report(error);
       // No event marks the end of a denial, so the queue retries.
-      this.#refreshes.add(`walk ${child}`, (limit) => this.#walk(child, limit));
+      this.#schedule(`walk ${child}`, (limit) => this.#walk(child, limit));
     };
     let level = top === undefined || top.stat.numChildren === 0 ? [] : [top];
     for (let at = this.#depthOf(path); at < this.#depth && level.length > 0; at++) {
@@ -225,7 +224,7 @@ export class TreeCache<T = never> implements AsyncDisposable {
     };
     const retryAlone = (path: string) => (error: unknown) => {
       if (!isDenied(error)) throw error;
-      this.#refreshes.add(`repair ${path}`, () => repair(path, true));
+      this.#schedule(`repair ${path}`, () => repair(path, true));
     };
     // While the root is denied, the whole repair waits. Any other znode is retried alone.
     await (before.length === 0 ? this.#walk(this.path, deadline) : repair(this.path));

@@ -15,7 +15,14 @@ import { LostError } from "../holds/lost-error.ts";
 import { selfCheckingSignal } from "../holds/self-checking-signal.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
 import { type ErrorSink, report } from "../shared/report.ts";
-import { isEnded, isOversized, isSessionExpired, isSessionRenewed, outcomeOf } from "../shared/retry.ts";
+import {
+  isEnded,
+  isOversized,
+  isSessionExpired,
+  isSessionRenewed,
+  OVERSIZED_PAUSE_MS,
+  outcomeOf,
+} from "../shared/retry.ts";
 import type { ValueOptions } from "../shared/value-format.ts";
 import { Wakeup } from "../shared/wakeup.ts";
 import type { DeadLetters } from "./dead-letters.ts";
@@ -115,8 +122,6 @@ interface Failure {
 
 /** How long a worker waits after an unexpected error, such as NOAUTH, before it tries the same step again. */
 const ERROR_PAUSE_MS = 1000;
-/** The same after a listing that was too large. Each attempt breaks the connection, and with it the holds of the client. */
-const OVERSIZED_PAUSE_MS = 60_000;
 /** How long `stop` waits for a connection, to record the results of the last attempts. */
 const RECONNECT_MS = 2000;
 /** How long a job that this process cannot admit stays locked, before other processes get a chance to take it. */

@@ -11,6 +11,7 @@ import {
 import { Deadline } from "./deadline.ts";
 import { Denials } from "./denials.ts";
 import { type ErrorSink, type ReportOptions, report, warn } from "./report.ts";
+import { isOversized, OVERSIZED_PAUSE_MS } from "./retry.ts";
 import { settlesSoon } from "./writes.ts";
 
 /** Name the methods with which a recipe starts a `PersistentNode`, and undoes that. Subclasses cannot collide with them. */
@@ -163,6 +164,19 @@ export class Lifecycle {
         awaitsQuorum: true,
       },
     );
+  }
+
+  /** Calls `step` until its replies fit into `replyBytesMax`, with a warning and a long pause after each that does not. */
+  async retryOversized<T>(step: () => Promise<T>, deadline: Deadline): Promise<T> {
+    for (;;) {
+      try {
+        return await step();
+      } catch (error) {
+        if (!isOversized(error)) throw error;
+        this.warn(error as Error);
+        await deadline.pause(OVERSIZED_PAUSE_MS);
+      }
+    }
   }
 
   /** Resolves with the result of `probe`, which runs again at each {@link notify}. Rejects once the recipe has ended. */

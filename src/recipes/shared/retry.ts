@@ -63,6 +63,9 @@ export function isOversized(error: unknown): boolean {
   return isConnectionLost(error) && !(error as ConnectionError).retryable;
 }
 
+/** How long background work waits after such a read. Each attempt also ends the holds of the client. */
+export const OVERSIZED_PAUSE_MS = 60_000;
+
 function isCutOff(error: unknown): boolean {
   return isConnectionLost(error) && !isOversized(error);
 }

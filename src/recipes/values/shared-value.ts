@@ -10,13 +10,7 @@ import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts
 import { followPath } from "../shared/followed-path.ts";
 import { Lifecycle, type Work } from "../shared/lifecycle.ts";
 import { ERRORS, type ErrorOptions } from "../shared/report.ts";
-import {
-  isInterrupted,
-  isOversized,
-  isSessionRenewed,
-  outcomeOf,
-  retryAcrossSessions,
-} from "../shared/retry.ts";
+import { isInterrupted, isSessionRenewed, outcomeOf, retryAcrossSessions } from "../shared/retry.ts";
 import { isSameWrite } from "../shared/same-write.ts";
 import {
   aCodec,
@@ -208,12 +202,12 @@ export class SharedValue<T = Uint8Array, Input = Uninferred<T>> implements Async
     await refresh();
     for (;;) {
       await changed.wait(deadline);
-      await lifecycle.retry(refresh, deadline).catch((error) => {
-        deadline.check();
-        // The gap after the lost connection would repeat the read at once.
-        if (isOversized(error)) throw error;
-        lifecycle.report(error);
-      });
+      await lifecycle
+        .retry(() => lifecycle.retryOversized(refresh, deadline), deadline)
+        .catch((error) => {
+          deadline.check();
+          lifecycle.report(error);
+        });
     }
   }
 

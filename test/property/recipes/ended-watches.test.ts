@@ -92,14 +92,25 @@ scenario(
 );
 
 scenario(
-  "a cache and a watch whose value has grown too large stop with an error",
+  "a cache and a watch whose value is too large warn, pause, and recover once it fits",
   async (a, b) => {
-    await new a.recipes.NodeCache(a.zk, P).start();
-    await new a.recipes.SharedValue(a.zk, P, new Uint8Array(0)).watch(() => {});
+    const errors: unknown[] = [];
+    const options = { onError: (error: unknown) => errors.push(error) };
+    await b.zk.create(P, { data: "1" });
+    const config = await a.recipes.liveConfig(a.zk, P, options);
+    const seen: number[] = [];
+    const shared = new a.recipes.SharedValue(a.zk, P, 0, {
+      codec: a.recipes.jsonCodec<number>(),
+      ...options,
+    });
+    await shared.watch(({ value }) => seen.push(value));
     const losses = countLosses(a);
     await b.zk.set(P, LARGE);
     await a.sleep(30_000);
     expect([a.reports.length, losses()]).toEqual([2, 2]);
+    await b.zk.set(P, "2");
+    await a.sleep(60_000);
+    expect([config.value, seen, errors, losses()]).toEqual([2, [1, 2], [], 2]);
   },
   SMALL_REPLIES,
 );
