@@ -132,6 +132,7 @@ it.each<[string, (zk: Client, limits: { deadlineMs: number }) => Promise<unknown
   ["put", (zk, limits) => zk.put(DEEP, "x", limits)],
   ["createAll", (zk, limits) => zk.createAll(DEEP, limits)],
   ["createIfAbsent", (zk, limits) => zk.createIfAbsent(DEEP, { parents: true, ...limits })],
+  ["create with parents", (zk, limits) => zk.create(DEEP, { parents: true, ...limits })],
   ["ensurePath", (zk, limits) => zk.ensurePath(DEEP, limits)],
   ["deleteAll", (zk, limits) => zk.deleteAll("/old", { batchSize: 1, ...limits })],
 ])("the requests of %s share its deadline", async (_, call) => {
