@@ -28,7 +28,7 @@ import { LogOutput, standardStream } from "../process/log-output.ts";
 import { SystemdNotifier } from "../process/systemd-notifier.ts";
 import { tuneV8ForSize } from "../process/v8-flags.ts";
 
-/** How often the files with passwords are read again. Those of TLS are read for each connection. */
+/** How often the settings and passwords are read again. The files of TLS are read for each connection. */
 const RELOAD_MS = 30_000;
 /** The open files that sessions cannot have. */
 const FILES_RESERVED = 256;
@@ -40,7 +40,7 @@ export interface RunningProxy {
   readonly proxy: SessionProxy;
   /** The address for clients. */
   readonly address: string;
-  /** Reads the files with passwords again. Files that cannot be used change nothing. */
+  /** Reads the settings and passwords again. Files that cannot be used change nothing. */
   reload(): Promise<void>;
   stop(): Promise<void>;
 }
@@ -128,7 +128,7 @@ export async function startProxy(flags: ProxyFlags, variables: Variables, log: L
       if (read === credentials) return;
       credentials = read;
       proxy.useCredentials(read);
-      log.info({}, "new connections to the servers use the changed passwords");
+      log.info({}, "new connections to the servers use the changed certificates or passwords");
     } catch (error) {
       log.warn({}, `the earlier certificates and passwords stay in use: ${(error as Error).message}`);
     }
@@ -177,6 +177,10 @@ function connectionsMaxOf({ maxConnections }: ProxyFlags): number {
   return Math.min(maxConnections, Math.floor(files / FILES_PER_SESSION));
 }
 
+function settingNames(tls: ProxyCredentials["tls"]): string[] | undefined {
+  return tls && Object.entries(tls).flatMap(([name, value]) => (value === undefined ? [] : name));
+}
+
 /** Reads and checks the credentials. Returns `known` if they equal it. @throws CliError */
 async function credentialsOf(
   flags: ProxyFlags,
@@ -187,8 +191,12 @@ async function credentialsOf(
   const { tls, sasl, auth } = connectOptionsOf(flags, variables);
   if (flags.saslMovesOnly === true && sasl === undefined)
     throw unusable("--sasl-moves-only needs a SASL login: name a JAAS file in --client-configuration");
-  const read = { tls: known?.tls ?? tls, sasl, auth };
-  if (known !== undefined) return isDeepStrictEqual(read, known) ? known : read;
+  // Each connection loads the current values, but that can neither remove a setting nor turn TLS on or off.
+  if (known !== undefined && isDeepStrictEqual(settingNames(tls), settingNames(known.tls))) {
+    const renewed = { tls: known.tls, sasl, auth };
+    return isDeepStrictEqual(renewed, known) ? known : renewed;
+  }
+  const read = { tls, sasl, auth };
   if (tls === undefined) return read;
   const { clientTlsOf } = await import("../../transport/dialling/dialer-tls.ts");
   await clientTlsOf(dialOptions(tls, (message) => log.warn({}, message))).catch(({ message }: Error) => {
