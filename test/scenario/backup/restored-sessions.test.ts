@@ -66,3 +66,9 @@ test("Apache's command keeps the sessions", async () => {
   await restore(snapshot);
   expect(await namesOf(await client())).toContain("lock");
 });
+
+test("a restore into a directory advises on its sessions only at a terminal", async () => {
+  const { run } = await backedUp();
+  expect(await run("restore", { dataDir: "/by-hand" }, "")).toContain("--end-sessions");
+  expect(await run("restore", { dataDir: "/by-script" })).not.toContain("--end-sessions");
+});

@@ -52,7 +52,9 @@ async function intoDirectory(
     zxid,
   });
   print(BEFORE_THE_START);
-  if (!flags.keepSessions && data.database.sessions.size > 0) print(SESSIONS_KEPT);
+  // Scripts read this output, and cron mails it, so only a person at a terminal gets the advice.
+  const isAttended = context.prompt !== undefined && !flags.json;
+  if (isAttended && !flags.keepSessions && data.database.sessions.size > 0) context.warn(SESSIONS_KEPT);
   return exitCodeOf(data);
 }
 
