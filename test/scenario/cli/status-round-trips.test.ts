@@ -11,10 +11,14 @@ test("status shows the round trips, without repeating an address", async () => {
   const addresses = ensemble.ids.map((id) => `127.0.0.1:${ensemble.member(id).clientPort}`);
   const timed = async () => {
     const { out } = await runMenagerie(["status", "--cluster", "--server", addresses.join()]);
-    return out.match(/ follower .* <?\d+ ms$/gm)?.length === 2 && out;
+    return (
+      out.match(/^The round trip from server [1-3] to server [1-3] takes <?\d+ ms\.$/gm)?.length === 2 && out
+    );
   };
   const out = await until("both followers are timed", timed, 60_000);
-  expect(out).toMatch(/^SERVER .* VERSION +ROUND TRIP$/m);
+  // Scripts take the version from the end of a row.
+  expect(out).toMatch(/^SERVER .* VERSION$/m);
+  expect(out.match(/ (leader|follower) .*-menagerie-\S+$/gm)).toHaveLength(3);
   expect(out).toMatch(/^The round trip from server [1-3] to a quorum takes <?\d+ ms\.$/m);
   const examined = out.replace(/^Not examined.*$/gm, "");
   expect(addresses.map((address) => examined.split(address).length - 1)).toEqual([1, 1, 1]);

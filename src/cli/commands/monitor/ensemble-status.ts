@@ -77,7 +77,7 @@ export function ensembleStatus(invocation: Invocation<StatusFlags>): Promise<num
     const lines = [
       ...tableOf(members),
       ...members.flatMap(({ address, problem }) => (problem ? `${address}: ${problem}` : [])),
-      ...quorumLines(members),
+      ...roundTripLines(members),
       ...historyLines(members),
       ...findings.map((finding) => findingLine(finding, members.length === 1)),
       // The lines below describe the other members.
@@ -110,8 +110,7 @@ function findingLine({ id, level, title }: HealthFinding, isProbe: boolean): str
 }
 
 function tableOf(members: readonly MemberStatus[]): string[] {
-  const hasRoundTrips = members.some(({ roundTripMs }) => roundTripMs !== undefined);
-  const rows = members.map(({ address, serverId, role, safety, zxid, numbers, version, roundTripMs }) =>
+  const rows = members.map(({ address, serverId, role, safety, zxid, numbers, version }) =>
     [
       address,
       serverId,
@@ -120,18 +119,20 @@ function tableOf(members: readonly MemberStatus[]): string[] {
       znodeCountOf(numbers),
       numbers.num_alive_connections,
       version?.replace(/,.*/, ""),
-      ...(hasRoundTrips ? [roundTripMs === undefined ? undefined : roundTripText(roundTripMs)] : []),
     ].map((cell) => printable(String(cell ?? "-"))),
   );
-  const columns = ["SERVER", "ID", "ROLE", "ZXID", "ZNODES", "CONNECTIONS", "VERSION"];
-  return formatTable([hasRoundTrips ? [...columns, "ROUND TRIP"] : columns, ...rows]);
+  return formatTable([["SERVER", "ID", "ROLE", "ZXID", "ZNODES", "CONNECTIONS", "VERSION"], ...rows]);
 }
 
 /** The lines below the table name no role or address, because scripts select a member's row by those. */
-function quorumLines(members: readonly MemberStatus[]): string[] {
-  return members.flatMap(({ serverId, numbers: { quorum_round_trip_ms: ms } }) =>
-    ms === undefined ? [] : `The round trip from server ${serverId} to a quorum takes ${roundTripText(ms)}.`,
-  );
+function roundTripLines(members: readonly MemberStatus[]): string[] {
+  const line = (from: number | undefined, to: string, ms: number | undefined): string[] =>
+    ms === undefined ? [] : [`The round trip from server ${from} to ${to} takes ${roundTripText(ms)}.`];
+  const leaderId = members.find(({ role }) => role === "leader")?.serverId;
+  return [
+    ...members.flatMap(({ serverId, roundTripMs }) => line(leaderId, `server ${serverId}`, roundTripMs)),
+    ...members.flatMap(({ serverId, numbers }) => line(serverId, "a quorum", numbers.quorum_round_trip_ms)),
+  ];
 }
 
 /** Each member keeps its own history, which a full disk or a leader's snapshot shortens. */
