@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { X509Certificate } from "node:crypto";
 import {
   appendFileSync,
   cpSync,
@@ -14,6 +15,8 @@ import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { loadConfig } from "../../src/config/load.ts";
 import { SILENT_LOG, startServer } from "../../src/server/start-server.ts";
+import { CaRegister } from "../../src/tools/certs/ca-register.ts";
+import { revokedSerialNumbers } from "../../src/tools/certs/revocation-list.ts";
 import { commitAll, git } from "../support/cli/git-copies.ts";
 import { runMenagerie } from "../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../support/free-port.ts";
@@ -112,4 +115,51 @@ it("ae4e6f32 and today's apply each catch up from the change record that the oth
   for (const name of ["old", "new"])
     for (const folder of ["files", HOST]) expect(read(`${folder}/${name}`)).toBe(`files/${name}`);
   expect(await apply(0, "--dry-run")).toContain("up to date");
+});
+
+it("91945877 and today's apply each extend the other's revocation to an older copy's renewals", {
+  timeout: 300_000,
+}, async () => {
+  const { root, path, read, released, apply } = await ensembleOf("91945877");
+  async function today(...args: string[]): Promise<unknown> {
+    if (args[0] === "apply") return apply(0);
+    return expect(await runMenagerie([...args, "--dir", path()])).toMatchObject({ code: 0 });
+  }
+  const serialNumberOf = (name: string): string =>
+    new X509Certificate(read(`certs/${name}/keystore.pem`)).serialNumber;
+  await released(...APPLY);
+  expect(await apply(0, "--dry-run")).toContain("up to date");
+
+  const revoked: string[] = [];
+  for (const [name, revoker, other] of [
+    ["app", released, today],
+    ["shop", today, released],
+  ] as const) {
+    await revoker("certs", "client", name);
+    revoked.push(serialNumberOf(name));
+    cpSync(path("certs"), join(root, name), { recursive: true });
+    await revoker("certs", "revoke", name);
+    await revoker(...APPLY);
+
+    rmSync(path("certs"), { recursive: true });
+    cpSync(join(root, name), path("certs"), { recursive: true });
+    await other("certs", "renew", name);
+    const keyless = serialNumberOf(name);
+    await other("certs", "renew", name);
+    revoked.push(keyless, serialNumberOf(name));
+    // Without its key, as 0.5.0 records it, a renewal is revoked as a precaution and listed in `learnt`.
+    const issued = "certs/authority/issued";
+    writeFileSync(path(issued), read(issued).replace(new RegExp(`^${name} ${keyless} .*\n`, "m"), ""));
+    await other(...APPLY);
+    expect(revokedSerialNumbers(read(`${HOST}/tls/crl.pem`))).toEqual(expect.arrayContaining(revoked));
+    expect(new CaRegister(path("certs/authority")).learnt()).toContain(keyless);
+  }
+
+  // The plain records alone yield the same list, with its entries for keys.
+  const listed = (): string[] => revokedSerialNumbers(read("certs/authority/crl.pem")).sort();
+  const before = listed();
+  rmSync(path("certs/authority/crl.pem"));
+  await today("certs", "revoke");
+  expect(listed()).toEqual(before);
+  expect(before).not.toContain(serialNumberOf("admin"));
 });
