@@ -1,11 +1,21 @@
-import { createPrivateKey } from "node:crypto";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { createServer, type TlsOptions } from "node:tls";
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { installCached } from "../../scripts/install-cached.mjs";
-import { type Built, build, buildCa, EXPIRED, EXTENSIONS } from "../support/security/certificate-builder.ts";
+import { extension } from "../../src/tools/certs/new-certificate.ts";
+import { partsOf, readAsn1 } from "../../src/transport/tls/stores/asn1.ts";
+import * as der from "../../src/transport/tls/stores/asn1-write.ts";
+import {
+  type Built,
+  build,
+  buildCa,
+  type CertificateSpec,
+  EXPIRED,
+  EXTENSIONS,
+} from "../support/security/certificate-builder.ts";
 import { secureServer, testCa } from "../support/security/secure-server.ts";
 import { badKeyStores, TestCa } from "../support/security/test-ca.ts";
 import { Project } from "./support/project.ts";
@@ -70,6 +80,56 @@ function withWrongKey({ key, pem }: Built): string {
   return wrong.export({ type: "sec1", format: "pem" }) + pem;
 }
 
+/** Deno's library can parse neither of these, so Deno skips checks. */
+const since1960 = (fields: Buffer[]) =>
+  fields.with(4, der.sequence(der.time(Date.UTC(1960)), der.time(Date.UTC(2100))));
+const withUniqueId = (fields: Buffer[]) => fields.toSpliced(7, 0, der.taggedBytes(2, Buffer.of(0, 1)));
+
+/** An ordinary certificate, changed outside its signed part: the signature's last bit, a zero, is declared unused. */
+function withUnusedBit(issuer: Built): Built {
+  const built = build("server", { issuer });
+  const raw = Buffer.from(built.certificate.raw);
+  if (raw.at(-1)! & 1) return withUnusedBit(issuer);
+  partsOf(readAsn1(raw))[2]!.content[0] = 1;
+  return { ...built, pem: new X509Certificate(raw).toString() };
+}
+
+test.each([
+  ["--cert", ["--cert=root.pem"]],
+  ["--cert", ["--cert=root.pem", "--deny-sys"]],
+  ["setDefaultCACertificates", []],
+  ["setDefaultCACertificates", ["--deny-sys"]],
+])("Deno verifies with the CAs of %s, given %j", async (source, flags) => {
+  const root = buildCa("Root", { hash: "sha1" });
+  const forger = buildCa("Root");
+  const serving = async (issuer: Built, spec: CertificateSpec = {}, unused = "") => ({
+    port: await tlsServer(build("localhost", { issuer, ...spec }).store + unused),
+  });
+  const valid = await serving(buildCa("Intermediate", { issuer: root }));
+  const accepted = { valid, "valid again": valid, "with its root": await serving(root, {}, root.pem) };
+  const forged = await serving(forger);
+  const oldCa = buildCa("Old", { issuer: forger, version: 1 });
+  const rejected = {
+    forged,
+    "forged again": forged,
+    "version 1": await serving(forger, { version: 1 }),
+    "CA of version 1": await serving(oldCa),
+    "CA at the end of a long chain": await serving({
+      ...oldCa,
+      intermediates: build("Unused").pem.repeat(10) + oldCa.pem,
+    }),
+    "early date": await serving(forger, { edit: since1960 }),
+    "large path length": await serving(
+      build("CA", { issuer: forger, extensions: [extension(19, der.sequence(der.TRUE, der.integer(256)))] }),
+    ),
+    "CA for lists only": await serving(buildCa("CA", { issuer: root, extensions: [EXTENSIONS.onlyCrlSign] })),
+  };
+  const defaultCa = source === "--cert" ? undefined : root.pem;
+  await project.write("root.pem", root.pem);
+  await project.write("cases.json", JSON.stringify({ defaultCa, cases: { ...accepted, ...rejected } }));
+  expect(JSON.parse(await runOn("Deno", ...flags, "handshakes.mjs"))).toEqual(Object.keys(accepted));
+});
+
 test.each(Object.keys(RUNTIMES))("%s accepts only the handshakes that Node.js accepts", async (runtime) => {
   const root = buildCa("Root");
   const below = (spec: Parameters<typeof buildCa>[1]) =>
@@ -86,7 +146,19 @@ test.each(Object.keys(RUNTIMES))("%s accepts only the handshakes that Node.js ac
   });
   const sha1Ca = buildCa("Root", { keyOf: root, issuer: one, hash: "sha1" });
   const forger = buildCa("Root");
+  const constrained = async (list: 0 | 1, base: Buffer, host: string | Buffer, name = "server") => {
+    const extensions = [extension(30, der.sequence(der.tagged(list, der.sequence(base))), der.TRUE)];
+    const issuer = buildCa("Constrained", { issuer: root, extensions });
+    return { port: await tlsServer(build(name, { issuer, host, edit: since1960 }).store), server: "anyName" };
+  };
+  const domain = der.taggedBytes(2, Buffer.from("example.test"));
+  const network = der.taggedBytes(7, Buffer.of(127, 0, 0, 0, 255, 255, 255, 0));
+  const p521 = buildCa("P-521", { curve: "P-521" });
   const accepted = {
+    "P-521 with SHA-256": await trusting(p521),
+    "permitted name": await constrained(0, domain, "zk.Example.test"),
+    "permitted address": await constrained(0, network, Buffer.of(127, 0, 0, 1)),
+    "name that is not excluded": await constrained(1, domain, "localhost"),
     "unused SHA-1 certificate": { port: await tlsServer(below({}) + sha1Ca.pem) },
     "trusted SHA-1 intermediate": { ...(await trusting(sha1Ca)), trustStore: sha1Ca.pem },
     "extended key usage": { port: await tlsServer(below({ extensions: [EXTENSIONS.serverAuth] })) },
@@ -99,6 +171,28 @@ test.each(Object.keys(RUNTIMES))("%s accepts only the handshakes that Node.js ac
     },
   };
   const rejected = {
+    "forged P-521": {
+      port: await tlsServer(
+        build("server", { issuer: buildCa("P-521", { curve: "P-521" }), edit: since1960 }).store,
+      ),
+      ca: p521.pem,
+    },
+    "name that is not permitted": await constrained(0, domain, "otherexample.test"),
+    "address that is not permitted": await constrained(0, network, Buffer.of(127, 0, 1, 1)),
+    "common name that is not permitted": await constrained(0, domain, Buffer.of(127, 0, 0, 1), "other.test"),
+    "excluded name": await constrained(1, domain, "example.test"),
+    "unknown critical extension": {
+      port: await tlsServer(
+        build("server", {
+          issuer: buildCa("CA", { issuer: root, extensions: [EXTENSIONS.unknownCritical] }),
+          edit: since1960,
+        }).store,
+      ),
+    },
+    "copied with a unique id": {
+      port: await tlsServer(withWrongKey(build("server", { issuer: root, edit: withUniqueId }))),
+    },
+    "copied with another encoding": { port: await tlsServer(withWrongKey(withUnusedBit(root))) },
     "forged version 1": { port: await tlsServer(build("localhost", { issuer: forger, version: 1 }).store) },
     "forged CA of version 1": { port: await tlsServer(below({ issuer: forger, version: 1 })) },
     "copied version 1": {

@@ -4,7 +4,7 @@ import type { Trust } from "../tls/chain-validation.ts";
 import { negotiationOf } from "../tls/negotiation.ts";
 import { readRevocationLists } from "../tls/revocation.ts";
 import { RevocationList } from "../tls/revocation-status.ts";
-import { HAS_OPENSSL } from "../tls/runtime-checks.ts";
+import { HAS_OPENSSL, IS_DENO } from "../tls/runtime-checks.ts";
 import { pemBlocks } from "../tls/stores/pem.ts";
 import type { TlsConnectionOptions } from "./dial-options.ts";
 import { withJavaStores } from "./java-key-store.ts";
@@ -41,6 +41,8 @@ export async function openClientTls(options: TlsConnectionOptions): Promise<Clie
     // Java trusts every certificate of a trust store, including those that are not self-signed.
     allowPartialTrustChain: options.trustStore !== undefined,
   });
+  // Deno 2.9.5 resumes a rejected session and reports it as verified, unless the context has CAs of its own.
+  if (IS_DENO && !contents.ca) context.context.addCACert("\n");
   const revocationLists = lists.map((pem) => new RevocationList(pem));
   const trust = options.trustStore && {
     anchors: pemBlocks([contents.ca].flat().join("\n"), "CERTIFICATE").map((pem) => new X509Certificate(pem)),

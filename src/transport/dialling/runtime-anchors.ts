@@ -3,7 +3,7 @@ import tls, { type SecureContextOptions } from "node:tls";
 import { pemBlocks } from "../tls/stores/pem.ts";
 import { readStores } from "../tls/stores/read-store.ts";
 
-/** The certificates that Bun or Deno trusts with these options. Neither says which one a handshake has used. */
+/** The certificates that Bun or Deno is known to trust with these options. Neither says which one a handshake has used. */
 export async function runtimeAnchors({
   ca,
   pfx,
@@ -18,7 +18,15 @@ export async function runtimeAnchors({
   return [...anchors, ...certificatesIn(own?.cert ?? "").slice(1)];
 }
 
+/** What Deno asks for to list its CAs. Even then it omits those of `DENO_CERT` and `--cert`. */
+const PERMISSIONS = [
+  { name: "sys", kind: "ca" },
+  { name: "env", variable: "NODE_USE_SYSTEM_CA" },
+];
+
 function defaultCas(): readonly string[] {
+  const { Deno } = globalThis as { Deno?: { permissions: { querySync(what: object): { state: string } } } };
+  if (Deno && PERMISSIONS.some((each) => Deno.permissions.querySync(each).state !== "granted")) return [];
   const { getCACertificates } = tls as { getCACertificates?: () => string[] };
   return getCACertificates?.() ?? tls.rootCertificates;
 }

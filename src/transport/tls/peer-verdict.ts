@@ -7,7 +7,13 @@ import { certificateNames, issuerName } from "./client-certificate.ts";
 import { type ExpectedHost, hostRejection } from "./host-verification.ts";
 import { certificateRejection, type Rejection } from "./rejection.ts";
 import type { RevocationList } from "./revocation-status.ts";
-import { acceptedChainRejection, cipherRejection, HAS_OPENSSL, versionRejection } from "./runtime-checks.ts";
+import {
+  acceptedChainRejection,
+  CHAIN_LENGTH_MAX,
+  cipherRejection,
+  encodingRejection,
+  HAS_OPENSSL,
+} from "./runtime-checks.ts";
 
 /** What the other side of a handshake must present. */
 export interface PeerRules {
@@ -33,9 +39,6 @@ export interface PeerRules {
 type VerifiedSocket = TLSSocket & { readonly ssl: { verifyError(): VerifyError | string | null } };
 type VerifyError = Pick<NodeJS.ErrnoException, "code" | "message">;
 
-/** Java's limit. It also bounds the work that a peer can cause. */
-const CHAIN_LENGTH_MAX = 10;
-
 /** The errors of OpenSSL that Java's rules may not share. */
 const DISPUTED = ["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID", "CERT_SIGNATURE_FAILURE", "INVALID_PURPOSE"];
 
@@ -53,8 +56,9 @@ export async function peerVerdict(socket: TLSSocket, rules: PeerRules): Promise<
       return { ...agreed, certificate: undefined };
     }
     // Even where a certificate is optional, one that is presented must be valid.
-    const rejection =
-      versionRejection(shown.raw, rules.nowMs) ?? trustRejection(socket, shown.raw, error, rules);
+    const found =
+      encodingRejection(shown.raw, rules.nowMs) ?? trustRejection(socket, shown.raw, error, rules);
+    const rejection = found instanceof Promise ? await found : found;
     if (rejection !== undefined) return rejection;
     const certificate = certificateNames(shown);
     const hostMismatch = rules.expected && (await hostRejection(certificate, rules.expected, rules.resolve));
@@ -84,13 +88,13 @@ function trustRejection(
     role,
     nowMs,
   }: PeerRules,
-): Rejection | undefined {
+): Rejection | undefined | Promise<Rejection | undefined> {
   // OpenSSL's approval is not always enough: it knows no revoked keys, and checks no strength if weak ones are allowed.
   const listing = revocationLists.filter((list) => list.listsKeyOf({ raw: leaf }));
   if (error === null && listing.length === 0 && !trust?.allowsWeakCertificates) {
     if (HAS_OPENSSL) return undefined;
     const rules = { anchors, followsJava: trust !== undefined, role, nowMs };
-    // `connect` has already followed the issuers of a server, so they have no cycle.
+    // The issuers of a server must be checked even if some trusted CAs have signed each other.
     return acceptedChainRejection(peerChain(socket, leaf, role === "server" ? undefined : trust), rules);
   }
   if (trust === undefined && listing.some((list) => list.covers(new X509Certificate(leaf))))

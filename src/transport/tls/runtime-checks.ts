@@ -1,11 +1,13 @@
-import { constants, verify, X509Certificate } from "node:crypto";
+import { constants, type KeyObject, subtle, verify, X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
-import { childrenOf, isVersion3, RSA_PSS, signatureHashOf } from "./certificate-fields.ts";
+import { certificateFields, childrenOf, isVersion3, RSA_PSS, signatureHashOf } from "./certificate-fields.ts";
 import { keyWeakness, signatureWeakness } from "./certificate-strength.ts";
 import { dateCode, hasSigned, usageCode } from "./chain-validation.ts";
+import { keepsNameConstraints } from "./name-constraints.ts";
 import { openSslName } from "./negotiation.ts";
 import { certificateRejection, type Rejection } from "./rejection.ts";
 import { derValues, oidText, present } from "./stores/asn1.ts";
+import { hasStrictFields, hasStrictStructure, KNOWN_EXTENSIONS } from "./strict-encoding.ts";
 
 /*
  * Bun and Deno have other TLS libraries, which omit some checks that OpenSSL makes during a handshake. Both ignore some
@@ -13,8 +15,11 @@ import { derValues, oidText, present } from "./stores/asn1.ts";
  * checks only the names of a chain that its library cannot parse (denoland/deno#36248).
  */
 
-const IS_DENO = process.versions.deno !== undefined;
+export const IS_DENO: boolean = process.versions.deno !== undefined;
 export const HAS_OPENSSL: boolean = process.versions.bun === undefined && !IS_DENO;
+
+/** Java's limit. It also bounds the work that a peer can cause. */
+export const CHAIN_LENGTH_MAX = 10;
 
 /** Returns why the agreed cipher suite is rejected. @param ciphers the option of node:tls that the handshake began with */
 export function cipherRejection(socket: TLSSocket, ciphers: string | undefined): Rejection | undefined {
@@ -28,11 +33,12 @@ export function cipherRejection(socket: TLSSocket, ciphers: string | undefined):
   };
 }
 
-/** Deno does not check that the peer has the key of a certificate of version 1 or 2, and nor can we. */
-export function versionRejection(raw: X509Certificate["raw"], nowMs: number): Rejection | undefined {
-  if (!IS_DENO || isVersion3({ raw })) return undefined;
-  const message = "Deno verifies only certificates of X.509 version 3: replace it, or use Node.js";
-  return certificateRejection({ code: "UNSUPPORTED_VERSION", message }, new X509Certificate(raw), nowMs);
+/** Deno does not check that the peer has the key of a certificate that it cannot parse, and nor can we. */
+export function encodingRejection(raw: X509Certificate["raw"], nowMs: number): Rejection | undefined {
+  if (!IS_DENO || hasStrictStructure(raw)) return undefined;
+  const message =
+    "Deno verifies only certificates of X.509 version 3 in strict DER: replace it, or use Node.js";
+  return certificateRejection({ code: "UNSUPPORTED_ENCODING", message }, new X509Certificate(raw), nowMs);
 }
 
 interface ChainRules {
@@ -47,34 +53,42 @@ interface ChainRules {
  * Returns why a chain that Bun or Deno has accepted is rejected. They show what the peer has sent, in any order and with
  * unused certificates, so this searches for a signed path to an anchor.
  */
-export function acceptedChainRejection(
-  [leaf, ...sent]: readonly X509Certificate[],
+export async function acceptedChainRejection(
+  chain: readonly X509Certificate[],
   rules: ChainRules,
-): Rejection | undefined {
+): Promise<Rejection | undefined> {
+  const [leaf, ...sent] = chain;
   const unused = new Set([...rules.anchors, ...sent]);
   const paths = [[leaf!]];
   let rejection: Rejection | undefined;
   for (const path of paths) {
     const last = path.at(-1)!;
     const isAnchor = rules.anchors.some(({ raw }) => raw.equals(last.raw));
-    const code = faultOf(path, isAnchor, rules);
+    // The peer may send a root that only the runtime knows as an anchor.
+    const isEnd = isAnchor || (last !== leaf && (await hasIssued(last, last)));
+    const code = faultOf(path, isEnd, rules);
     if (code !== undefined) {
       const what = last === leaf ? "its certificate" : "a CA of its certificate";
       rejection ??= certificateRejection({ code, message: code }, last, rules.nowMs, what);
     } else if (isAnchor) return undefined;
-    else
+    else if (!isEnd)
       for (const issuer of unused)
-        if (hasIssued(issuer, last) && unused.delete(issuer)) paths.push([...path, issuer]);
+        if ((await hasIssued(issuer, last)) && unused.delete(issuer)) paths.push([...path, issuer]);
   }
-  const code = "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
   // Bun has verified the signatures, so it must have an anchor that is unknown here.
-  return (
-    rejection ?? (IS_DENO ? certificateRejection({ code, message: code }, leaf!, rules.nowMs) : undefined)
-  );
+  if (rejection !== undefined || !IS_DENO || hasUnlistedAnchor(chain, rules)) return rejection;
+  const code = "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
+  return certificateRejection({ code, message: code }, leaf!, rules.nowMs);
+}
+
+/** Whether Deno has verified the signatures, with a default CA. It does so if it can parse all that the peer has sent. */
+function hasUnlistedAnchor(chain: readonly X509Certificate[], { anchors, followsJava }: ChainRules): boolean {
+  const namesAnchor = chain.some(({ issuer }) => anchors.some(({ subject }) => subject === issuer));
+  return !followsJava && !namesAnchor && chain.length < CHAIN_LENGTH_MAX && chain.every(hasStrictFields);
 }
 
 /** On Deno, `X509Certificate.verify` lacks RSA-PSS and P-521. */
-function hasIssued(issuer: X509Certificate, certificate: X509Certificate): boolean {
+async function hasIssued(issuer: X509Certificate, certificate: X509Certificate): Promise<boolean> {
   if (!IS_DENO) return hasSigned(issuer, certificate);
   const [signed, algorithm, signature] = childrenOf(derValues(certificate.raw)[0]);
   const hash = signatureHashOf(algorithm);
@@ -84,11 +98,23 @@ function hasIssued(issuer: X509Certificate, certificate: X509Certificate): boole
   try {
     const key = { key: issuer.publicKey, ...(isPss && pss) };
     const bits = present(signature).content.subarray(1);
+    if (hash === "sha256" && key.key.asymmetricKeyDetails?.namedCurve === "secp521r1")
+      return await verifyP521(present(signed).bytes, key.key, bits);
     return verify(hash === "intrinsic" ? null : hash, present(signed).bytes, key, bits);
   } catch {
     // The key is of another type than the signature.
     return false;
   }
+}
+
+/** On Deno, only Web Crypto combines P-521 with SHA-256. It takes the signature as two numbers of 66 bytes. */
+async function verifyP521(data: Uint8Array, key: KeyObject, signature: Uint8Array): Promise<boolean> {
+  const algorithm = { name: "ECDSA", namedCurve: "P-521", hash: "SHA-256" };
+  const spki = key.export({ type: "spki", format: "der" });
+  const imported = await subtle.importKey("spki", spki, algorithm, false, ["verify"]);
+  const numbers = childrenOf(derValues(signature)[0]);
+  const padded = numbers.flatMap(({ content }) => [Buffer.alloc(66 - content.length), content]);
+  return subtle.verify(algorithm, imported, Buffer.concat(padded), Buffer.from(data));
 }
 
 /** Checks the last certificate of a path. */
@@ -100,8 +126,12 @@ function faultOf(
   const certificate = path.at(-1)!;
   if (isWeak(certificate, isAnchor)) return "TOO_WEAK";
   if (!IS_DENO) return undefined;
+  if (!keepsNameConstraints(path)) return "NAME_CONSTRAINT_VIOLATION";
   if (isAnchor && followsJava) return path.length === 1 ? undefined : usageCode(path, role);
   if (!isAnchor && !isVersion3(certificate)) return "INVALID_CA";
+  const { extensions } = certificateFields(certificate);
+  if (!isAnchor && extensions.some(({ oid, isCritical }) => isCritical && !KNOWN_EXTENSIONS.has(oid)))
+    return "UNHANDLED_CRITICAL_EXTENSION";
   return usageCode(path, role) ?? dateCode(certificate, nowMs);
 }
 

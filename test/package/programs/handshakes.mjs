@@ -1,9 +1,11 @@
 // Connects to each server of cases.json, and prints the names of the cases whose TLS handshake is accepted.
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import nodeTls from "node:tls";
 import { connectLazily } from "menagerie";
 
-const { ca, cases } = JSON.parse(readFileSync("cases.json", "utf8"));
+const { ca, defaultCa, cases } = JSON.parse(readFileSync("cases.json", "utf8"));
+if (defaultCa) nodeTls.setDefaultCACertificates([defaultCa]);
 const accepted = [];
 for (const [name, { port, ...tls }] of Object.entries(cases)) {
   if (tls.trustStore) tls.trustStore = new TextEncoder().encode(tls.trustStore);

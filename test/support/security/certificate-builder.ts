@@ -23,7 +23,12 @@ export interface CertificateSpec {
   readonly hash?: "sha1" | "sha256" | "md5";
   /** Default: an EC key. */
   readonly rsaBits?: number;
-  readonly host?: string;
+  /** Default: P-256. */
+  readonly curve?: string;
+  /** A name, or the bytes of an address. */
+  readonly host?: string | Buffer;
+  /** Changes the encoded fields before they are signed. */
+  readonly edit?: (fields: Buffer[]) => Buffer[];
   /** Certifies the key of this certificate again. */
   readonly keyOf?: Built;
   /** Default: 3. Earlier versions have no extensions, so their common name must be the host. */
@@ -61,15 +66,18 @@ export function build(commonName: string, spec: CertificateSpec = {}): Built {
     ? { privateKey: spec.keyOf.key, publicKey: spec.keyOf.certificate.publicKey }
     : rsaBits
       ? generateKeyPairSync("rsa", { modulusLength: rsaBits })
-      : generateKeyPairSync("ec", { namedCurve: "P-256" });
+      : generateKeyPairSync("ec", { namedCurve: spec.curve ?? "P-256" });
   const name = der.sequence(der.setOf(der.sequence(der.oidValue("2.5.4.3"), der.utf8String(commonName))));
   const signer = issuer?.key ?? key;
   const oid = der.oidValue(ALGORITHMS[`${signer.asymmetricKeyType} ${hash}`]!);
   const algorithm = signer.asymmetricKeyType === "rsa" ? der.sequence(oid, der.NULL) : der.sequence(oid);
   const { validFromMs, validToMs } = validDays(...days);
-  const hosts = extension(17, der.sequence(der.taggedBytes(2, Buffer.from(host))));
+  const hosts = extension(
+    17,
+    der.sequence(der.taggedBytes(typeof host === "string" ? 2 : 7, Buffer.from(host))),
+  );
   const { version = 3 } = spec;
-  const signed = der.sequence(
+  const fields = [
     ...(version > 1 ? [der.tagged(0, der.integer(version - 1))] : []),
     der.integer(Buffer.concat([Buffer.from([1]), randomBytes(8)])),
     algorithm,
@@ -78,7 +86,8 @@ export function build(commonName: string, spec: CertificateSpec = {}): Built {
     name,
     publicKey.export({ type: "spki", format: "der" }),
     ...(version === 3 ? [der.tagged(3, der.sequence(hosts, ...extensions))] : []),
-  );
+  ];
+  const signed = der.sequence(...(spec.edit?.(fields) ?? fields));
   const signature = der.bitString(sign(hash, signed, signer));
   const certificate = new X509Certificate(der.sequence(signed, algorithm, signature));
   const pem = certificate.toString();
