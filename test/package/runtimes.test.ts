@@ -118,6 +118,7 @@ test.each([
       ...oldCa,
       intermediates: build("Unused").pem.repeat(10) + oldCa.pem,
     }),
+    "CA with a unique id": await serving(buildCa("CA", { issuer: forger, edit: withUniqueId })),
     "early date": await serving(forger, { edit: since1960 }),
     "large path length": await serving(
       build("CA", { issuer: forger, extensions: [extension(19, der.sequence(der.TRUE, der.integer(256)))] }),
@@ -217,6 +218,16 @@ test.each(Object.keys(RUNTIMES))("%s accepts only the handshakes that Node.js ac
   };
   await project.write("cases.json", JSON.stringify({ ca: root.pem, cases: { ...accepted, ...rejected } }));
   expect(JSON.parse(await runOn(runtime, "handshakes.mjs"))).toEqual(Object.keys(accepted));
+});
+
+test("Node.js connects with a trust store of two CAs that have signed each other", async () => {
+  const [one, other] = [buildCa("One"), buildCa("Other")];
+  const trustStore =
+    buildCa("One", { keyOf: one, issuer: other }).pem + buildCa("Other", { keyOf: other, issuer: one }).pem;
+  const port = await tlsServer(build("server", { issuer: one }).store);
+  await project.write("cases.json", JSON.stringify({ cases: { valid: { port, trustStore } } }));
+  const args = ["--max-old-space-size=100", "handshakes.mjs"];
+  expect(JSON.parse(await run(process.execPath, args, { cwd: project.directory }))).toEqual(["valid"]);
 });
 
 test.each(Object.keys(RUNTIMES))("the client, TLS, recipes and test servers work on %s", async (runtime) => {

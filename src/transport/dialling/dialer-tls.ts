@@ -41,7 +41,12 @@ export function connectTls({ host, port, lookup }: DialOptions, tls: ClientTls, 
   };
   socket.setNoDelay(true).setKeepAlive(true);
   socket.once("connect", () => socket.on("error", broke));
+  // The runtime collects the issuers for `checkServerIdentity`, which needs none. On Deno a malformed one would end the
+  // process, and CAs that have signed each other would be followed forever.
+  const { getPeerCertificate } = socket;
+  Object.assign(socket, { getPeerCertificate: () => getPeerCertificate.call(socket, false) });
   socket.once("secureConnect", async () => {
+    socket.getPeerCertificate = getPeerCertificate;
     const rejection = await serverRejection(socket, name, tls);
     if (rejection === undefined) return serve(socket, link, fail);
     closeWith(socket, rejectionNote(rejection.code));
