@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { ApiHost } from "../admin/api-host.ts";
 import type { HttpCaller } from "../admin/dashboard-host.ts";
+import type { Timer } from "../base/ports.ts";
 import { clearTimeout, setTimeout } from "../base/real-time.ts";
 import type { Client, ConnectOptions, Identity } from "../client/index.ts";
 import { localClient } from "../client/local-client.ts";
@@ -78,16 +79,25 @@ interface Shared {
   readonly address: string;
   readonly login: Promise<Login>;
   users: number;
-  idle?: NodeJS.Timeout;
+  cancelIdle?: () => void;
 }
+
+const REAL_TIMER: Pick<Timer, "after"> = {
+  after(delayMs, callback) {
+    const timeout = setTimeout(callback, delayMs);
+    return () => clearTimeout(timeout);
+  },
+};
 
 /** Lets the requests of one caller share a session, because opening and closing one costs two txns. */
 export class SharedSessions {
   readonly #host: ApiHost;
+  readonly #timer: Pick<Timer, "after">;
   readonly #sessions = new Map<string, Shared>();
 
-  constructor(host: ApiHost) {
+  constructor(host: ApiHost, timer: Pick<Timer, "after"> = REAL_TIMER) {
     this.#host = host;
+    this.#timer = timer;
   }
 
   /** Runs `work` with the caller's session. */
@@ -95,7 +105,7 @@ export class SharedSessions {
     const { address, encryption, authorization } = caller;
     const key = JSON.stringify([address, encryption !== undefined, encryption?.certificate, authorization]);
     const shared = this.#sessions.get(key) ?? this.#add(key, caller);
-    clearTimeout(shared.idle);
+    shared.cancelIdle?.();
     shared.users++;
     let login: Login | undefined;
     try {
@@ -103,7 +113,7 @@ export class SharedSessions {
       return await work(login);
     } finally {
       if (--shared.users === 0 && this.#sessions.get(key) === shared)
-        shared.idle = setTimeout(() => this.#end(shared), IDLE_MS);
+        shared.cancelIdle = this.#timer.after(IDLE_MS, () => this.#end(shared));
       if (login === undefined || login.client.state === "authFailed") void this.#end(shared);
     }
   }
@@ -126,7 +136,7 @@ export class SharedSessions {
   }
 
   async #end(shared: Shared): Promise<void> {
-    clearTimeout(shared.idle);
+    shared.cancelIdle?.();
     if (this.#sessions.get(shared.key) === shared) this.#sessions.delete(shared.key);
     await (await shared.login.catch(() => undefined))?.client.close();
   }

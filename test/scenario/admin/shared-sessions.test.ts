@@ -1,37 +1,17 @@
 // An earlier request's idle timer or failure must not end the session of a later request.
-import { createHook } from "node:async_hooks";
 import { connect } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { SharedSessions } from "../../../src/http-api/sessions.ts";
 import { HeldCalls, nextTurn } from "../../support/held-calls.ts";
 import { startInProcessServer } from "../../support/servers/test-server.ts";
 
-/** Clearing a timer sets its callback to null. */
-interface NodeTimeout {
-  readonly _onTimeout: (() => void) | null;
-}
-
-/** Returns a function that fires the pending idle timers. They are real ones, which fake timers do not replace. */
-function captureIdleTimers(): () => Promise<void> {
-  const timers: NodeTimeout[] = [];
-  const hook = createHook({
-    init(_id, type, _trigger, timer) {
-      if (type === "Timeout" && /at setTimeout .*\n.*at SharedSessions\./.test(new Error().stack!))
-        timers.push(timer as NodeTimeout);
-    },
-  }).enable();
-  onTestFinished(() => void hook.disable());
-  return () => {
-    for (const timer of timers.splice(0)) timer._onTimeout?.();
-    return nextTurn();
-  };
-}
-
 async function start() {
   const { server } = await startInProcessServer({});
   const host = { connect: () => connect(server.clientPort!, "127.0.0.1"), requestBytesMax: 0xfffff };
-  const sessions = new SharedSessions(host as never);
+  const clock = new VirtualClock();
+  const sessions = new SharedSessions(host as never, clock);
   onTestFinished(() => sessions.close());
   const requests = new HeldCalls();
   /** Resolves with the client of a new request, which stays pending. */
@@ -44,7 +24,10 @@ async function start() {
       });
       used.catch(reject);
     });
-  return { begin, requests };
+  const passIdleTime = async () => {
+    while (clock.runNext()) await nextTurn();
+  };
+  return { begin, requests, passIdleTime };
 }
 
 test.each([
@@ -53,8 +36,7 @@ test.each([
   ["failed", "before"],
   ["failed", "after"],
 ])("a request keeps its session if its predecessor %s %s it began", async (result, order) => {
-  const { begin, requests } = await start();
-  const passIdleTime = captureIdleTimers();
+  const { begin, requests, passIdleTime } = await start();
   const endFirst = () =>
     result === "failed" ? requests.reject(0, new Error("failed")) : requests.resolve(0);
   const client = await begin();
