@@ -1,0 +1,114 @@
+// A stop or a client arrives while a whole server, on a virtual disk and without sockets, has unfinished work.
+import { afterEach, describe, expect, test, vi } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { virtualConfig } from "../../../sim/virtual/virtual-config.ts";
+import { createPrng } from "../../../src/base/prng.ts";
+import type { AssembledServer } from "../../../src/server/assembled-server.ts";
+import { BackgroundServices } from "../../../src/server/background-services.ts";
+import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
+import { SpaceKeeper } from "../../../src/server/disk/space-keeper.ts";
+import { StorageManager } from "../../../src/server/disk/storage-manager.ts";
+import { DurableQueue } from "../../../src/server/ensemble/durable-queue.ts";
+import { EpochStore } from "../../../src/server/ensemble/epoch-store.ts";
+import { prepareMember } from "../../../src/server/ensemble/member-start.ts";
+import { CommitRecorder } from "../../../src/server/ensemble/safety/commit-recorder.ts";
+import { Replica } from "../../../src/server/replica.ts";
+import { ServerRun } from "../../../src/server/server-run.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { newDisk } from "../../support/data/storage.ts";
+import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
+
+const MEMBER = { initLimit: "10", syncLimit: "5", standaloneEnabled: "false", "server.1": "127.0.0.1:1:2" };
+
+afterEach(() => void vi.restoreAllMocks());
+
+async function start(entries = {}) {
+  const [clock, disk] = [new VirtualClock(), newDisk()];
+  const listen = async () => ({ host: "127.0.0.1", port: 0, async stop() {}, async close() {} });
+  const config = virtualConfig(
+    { dataDir: "/data", tickTime: "2000", clientPort: "0", "admin.enableServer": "false", ...entries },
+    1,
+  );
+  const assembled = vi.fn<(server: AssembledServer) => void>();
+  const system = {
+    disk,
+    clock,
+    timer: clock,
+    rng: createPrng(1),
+    log: SILENT_LOG,
+    listen,
+    network: { listen },
+    prepareMember,
+    assembled,
+  };
+  const server = await clock.runUntil(ServerRun.recover(config, system as never));
+  await clock.runUntil(server.listen());
+  const isLocked = () =>
+    disk.lock("/data").then(
+      (lock) => lock.release().then(() => false),
+      () => true,
+    );
+  return { server, parts: assembled.mock.calls[0]![0], clock, isLocked };
+}
+
+/** Delays every call of an asynchronous method until the returned function is called. */
+function delay({ prototype }: { prototype: object }, method: string): () => Promise<void> {
+  const held = new HeldCalls();
+  const released = held.call();
+  const methods = prototype as Record<string, (...args: unknown[]) => unknown>;
+  const original = methods[method]!;
+  vi.spyOn(methods, method).mockImplementation(function (this: unknown, ...args) {
+    return released.then(() => original.apply(this, args));
+  });
+  return () => held.resolve(0);
+}
+
+test.each([
+  ["the start of its services", BackgroundServices, "start"],
+  ["a purge for space", SpaceKeeper, "stop"],
+  ["a snapshot", SnapshotWorker, "idle"],
+  ["the transaction log", StorageManager, "close"],
+  ["a storage job", DurableQueue, "stop"],
+  ["the commit record", CommitRecorder, "stop"],
+  ["staged epochs", EpochStore, "settled"],
+])("a member keeps its directory, and each close waits, for %s", async (_name, owner, method) => {
+  const release = delay(owner, method);
+  const { server, clock, isLocked } = await start(MEMBER);
+  const closes = [server.close(), server.close()];
+  await clock.advance(1000);
+  expect([await hasSettled(Promise.race(closes)), await isLocked()]).toEqual([false, true]);
+  await release();
+  await clock.advance(1000);
+  expect([await hasSettled(Promise.all(closes)), await isLocked()]).toEqual([true, false]);
+});
+
+describe("while a standalone server installs a restored snapshot", () => {
+  async function restoring() {
+    const release = delay(StorageManager, "perform");
+    const started = await start();
+    const { restorer, storage } = started.parts;
+    const restored = restorer.restore(storage.storageFactory.createDatabase());
+    return { ...started, finish: () => release().then(() => started.clock.runUntil(restored)) };
+  }
+
+  test("it does not serve, and afterwards ends the connections of that time", async () => {
+    const { server, parts, clock, finish } = await restoring();
+    const destroyAll = vi.spyOn(parts.gateway, "destroyAll");
+    expect(server.view.isServing()).toBe(false);
+    await finish();
+    expect(server.view.isServing()).toBe(true);
+    expect(destroyAll).toHaveBeenCalled();
+    await clock.runUntil(server.close());
+  });
+
+  test("a close waits, and the restored machine never starts", async () => {
+    const { server, clock, finish, isLocked } = await restoring();
+    const startReplica = vi.spyOn(Replica.prototype, "start");
+    const closed = server.close();
+    await clock.advance(1000);
+    expect([await hasSettled(closed), await isLocked()]).toEqual([false, true]);
+    await finish();
+    await clock.runUntil(closed);
+    expect(startReplica).not.toHaveBeenCalled();
+  });
+});
