@@ -166,6 +166,7 @@ export class LinkOutbox {
       let last = after;
       const writer = new JuteWriter(SLICE_BYTES + 4096);
       for await (const records of readLog(after, through)) {
+        if (this.#isClosed) return;
         for (const { zxid, bytes } of records) {
           // A server of Apache may have logged it twice, in its old role and in the new one (quorum-protocol 3.8).
           if (zxid <= last) continue;

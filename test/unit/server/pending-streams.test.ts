@@ -39,6 +39,14 @@ describe("a link that is closed", () => {
     expect(failed).not.toHaveBeenCalled();
   });
 
+  test("releases the log if it was reading more than a slice", async () => {
+    const { outbox, reads, write, released } = sendingLog(100_000);
+    outbox.close();
+    await reads.resolve(0);
+    expect(released).toHaveBeenCalled();
+    expect(write).not.toHaveBeenCalled();
+  });
+
   test("releases the log if it was waiting for the network", async () => {
     const { outbox, reads, write, released } = sendingLog(100_000);
     await reads.resolve(0);
