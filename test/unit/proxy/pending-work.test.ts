@@ -1,0 +1,118 @@
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { Client } from "../../../src/client/client.ts";
+import { ConfirmedMembers } from "../../../src/proxy/confirmed-members.ts";
+import { SessionProxy } from "../../../src/proxy/proxy.ts";
+import { nodeRng } from "../../../src/server/node-ports.ts";
+import { startFaultProxy } from "../../../src/testing/index.ts";
+import type { LinkHandler } from "../../../src/transport/dialling/socket-link.ts";
+import { HeldCalls, nextTurn } from "../../support/held-calls.ts";
+import { ManualTimer } from "../../support/manual-timer.ts";
+import { RecordedLog, startInProcessServer } from "../../support/servers/test-server.ts";
+
+afterEach(() => void vi.restoreAllMocks());
+
+const at = (port: number) => ({ host: "127.0.0.1", port });
+
+/** Only the session that follows the membership uses a socket, and only if it has a `serverPort`. */
+async function start(serverPort?: number) {
+  const timer = new ManualTimer();
+  const link = { write() {}, close() {}, pause: vi.fn(), resume: vi.fn() };
+  const dials: LinkHandler[] = [];
+  const listen = vi.fn().mockResolvedValue({ async stop() {} });
+  const proxy = new SessionProxy(
+    {
+      servers: [at(serverPort ?? 1)],
+      listen: at(0),
+      credentials: {},
+      followsMembership: serverPort !== undefined,
+      lendsSasl: false,
+      hidesClientAddresses: true,
+      connectionsMax: 10,
+      frameBytesMax: 1000,
+    },
+    {
+      timer,
+      listen,
+      rng: nodeRng,
+      log: new RecordedLog(),
+      nextTick: queueMicrotask,
+      clock: { now: () => ({ elapsedMs: 0, wallMs: 0 }) },
+      dial(_options, handler) {
+        dials.push(handler);
+        return link as never;
+      },
+    },
+  );
+  onTestFinished(() => proxy.stop(0));
+  const started = proxy.start();
+  await nextTurn();
+  dials[0]!.received(Buffer.from("Mode: leader\n"));
+  dials[0]!.closed({ kind: "lost", message: "" });
+  await started;
+  return { proxy, timer, link, dials, handler: listen.mock.calls[0]![0].handler };
+}
+
+test("a slow reader of a forwarded word pauses the server, and no earlier timer cuts its reply", async () => {
+  const { timer, link, dials, handler } = await start();
+  const parts = new HeldCalls();
+  const client = { send: vi.fn(), sendPart: parts.call, destroy: vi.fn(), close() {} };
+  handler.opened(client);
+  handler.command(client, "dump", Buffer.alloc(0));
+  const server = dials.at(-1)!;
+  server.received(Buffer.from("sessions"));
+  await nextTurn();
+  expect(link.pause).toHaveBeenCalledOnce();
+  expect(link.resume).not.toHaveBeenCalled();
+  await parts.resolve(0);
+  expect(link.resume).toHaveBeenCalledOnce();
+  server.closed({ kind: "lost", message: "" });
+  await timer.fire();
+  expect(client.destroy).not.toHaveBeenCalled();
+  expect(client.send).toHaveBeenCalledOnce();
+});
+
+test("a stopped proxy leaves no timer", async () => {
+  const { proxy, timer } = await start();
+  await timer.fire();
+  await proxy.stop(1000);
+  expect(timer.count).toBe(0);
+});
+
+test.each(["before", "after"])(
+  "credentials that arrive %s the stop leave no session of the proxy open",
+  async (order) => {
+    const { port } = await startInProcessServer({});
+    const on = vi.spyOn(Client.prototype, "on");
+    const close = vi.spyOn(Client.prototype, "close");
+    const { proxy } = await start(port);
+    if (order === "before") proxy.useCredentials({});
+    await proxy.stop(1000);
+    if (order === "after") proxy.useCredentials({});
+    const clients = [...new Set(on.mock.contexts as Client[])];
+    const wereClosed = clients.map((client) => close.mock.contexts.includes(client));
+    await Promise.all(clients.map((client) => client.close()));
+    expect(wereClosed).toEqual(order === "before" ? [true, true] : [true]);
+  },
+);
+
+test("a member that is removed during its confirmation is not used", async () => {
+  const { port } = await startInProcessServer({});
+  const given = await startFaultProxy({ target: `127.0.0.1:${port}` });
+  onTestFinished(() => given.close());
+  const changed = vi.fn();
+  const members = new ConfirmedMembers([at(given.port)], {}, new RecordedLog(), changed);
+  onTestFinished(() => members.close());
+  const { close } = Client.prototype;
+  await new Promise<void>((resolve) => {
+    vi.spyOn(Client.prototype, "close").mockImplementation(async function (this: Client, options) {
+      await close.call(this, options);
+      // Ending the session is the last step of a confirmation.
+      if (options?.session === "keep") return;
+      members.list([at(given.port)]);
+      resolve();
+    });
+    members.list([at(given.port), at(port)]);
+  });
+  await nextTurn();
+  expect(changed).toHaveBeenLastCalledWith([at(given.port)]);
+});
