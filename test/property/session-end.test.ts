@@ -80,3 +80,18 @@ it("writes that are prepared while sessions end have the same txns as if each ha
     { numRuns: 400 },
   );
 });
+
+it.each([[[]], [["/b/0"]], [["/b/1"]], [["/b/0", "/b/1"]]])(
+  "a delete right behind a close sees how many children are left, with outstanding writes to %j",
+  (written: string[]) => {
+    const steps: Step[] = [
+      ...written.map((path): Step => ({ session: 0, path, kind: "set", persisted: 0 })),
+      { session: 0, path: "/", kind: "close", persisted: 0 },
+      ...PARENTS.map((path): Step => ({ session: 1, path, kind: "delete", persisted: 0 })),
+    ];
+    // /b becomes empty, and /a keeps the child of another session.
+    const owners = PATHS.map((path) => (path === "/a/0" ? 1 : 0));
+    for (const isListed of [true, false])
+      expect(run(owners, steps, isListed, true)).toEqual(run(owners, steps, isListed, false));
+  },
+);

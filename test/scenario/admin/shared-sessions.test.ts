@@ -64,3 +64,19 @@ test("further callers displace the oldest idle session, and none that is in use"
   expect(await busy.exists("/")).not.toBeNull();
   await expect(idle[0]!.exists("/")).rejects.toThrow(/closed/);
 });
+
+test.each(["before", "after"])(
+  "further callers do not displace a request whose predecessor ended %s it began",
+  async (order) => {
+    const { begin, requests } = await start();
+    await begin();
+    if (order === "before") await requests.resolve(0);
+    const busy = await begin();
+    if (order === "after") await requests.resolve(0);
+    for (let request = 2; request <= 11; request++) {
+      await begin(`user${request}`);
+      await requests.resolve(request);
+    }
+    expect(await busy.exists("/")).not.toBeNull();
+  },
+);

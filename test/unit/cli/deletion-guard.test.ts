@@ -1,5 +1,10 @@
-import { expect, test } from "vitest";
-import { DeletionGuard, type PendingChanges } from "../../../src/cli/directory/deletion-guard.ts";
+import { expect, test, vi } from "vitest";
+import { performance } from "../../../src/base/real-time.ts";
+import {
+  DELETION_PAUSE_MS,
+  DeletionGuard,
+  type PendingChanges,
+} from "../../../src/cli/directory/deletion-guard.ts";
 import { combinations } from "../../support/combinations.ts";
 
 const NOTHING = {
@@ -29,4 +34,19 @@ test.each<[string, Partial<PendingChanges>, string[]]>([
     guard.review({ ...NOTHING, ...change, deleted: new Set([...earlier, ...paths]), multis });
     expect(paths.filter((path) => guard.held.has(path))).toEqual([]);
   }
+});
+
+test.each<[string, Partial<PendingChanges>]>([
+  ["a creation", { created: OTHER }],
+  ["a replacement", { created: OTHER, deleted: new Set(["/old"]) }],
+  ["a deletion of the same path", { deleted: new Set(["/a"]), blocksWrite: true }],
+])("%s in a completed update does not change how long a deletion is held back", (_, earlier) => {
+  using now = vi.spyOn(performance, "now").mockReturnValue(0);
+  const guard = new DeletionGuard();
+  expect(guard.review({ ...NOTHING, deleted: new Set(), ...earlier })).toBe("delete");
+  const verdicts = [0, DELETION_PAUSE_MS - 1, DELETION_PAUSE_MS].map((elapsedMs) => {
+    now.mockReturnValue(100 + elapsedMs);
+    return guard.review({ ...NOTHING, deleted: new Set(["/a"]) });
+  });
+  expect(verdicts).toEqual(["hold", "hold", "delete"]);
 });

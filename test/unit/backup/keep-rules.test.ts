@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { keepRules } from "../../../src/backup/keep-rules.ts";
+import { readStoredRules } from "../../../src/core/access/rules/stored-rules.ts";
+import { NO_CHANGE_SINK } from "../../../src/core/tree/tree-types.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { childOf, sequenceSuffix } from "../../../src/protocol/path.ts";
+import { RULE_PREFIX, RULES_PATH } from "../../../src/protocol/rules.ts";
+import { NO_SESSION } from "../../../src/protocol/session-id.ts";
+import type { TxnBody } from "../../../src/protocol/txn.ts";
+import { CoreHarness } from "../../support/core/core-harness.ts";
+import { ADMIN_ACL, ruleData } from "../../support/core/rule-fixture.ts";
+import { zx } from "../../support/data/storage.ts";
+
+const pathOf = (id: number) => childOf(RULES_PATH, RULE_PREFIX + sequenceSuffix(id));
+const blockOf = (name: string) => `subtree /${name} block`;
+
+/** @param time when the first rule was added, which identifies the ensemble */
+function treeWithRules(time: number, names: string[], removedIds: number[] = []) {
+  const { tree } = new CoreHarness().machine.database;
+  const apply = (body: TxnBody) =>
+    tree.apply(
+      { clientId: NO_SESSION, cxid: 0, zxid: zx(tree.lastProcessedZxid + 1), time, type: body.type },
+      body,
+      NO_CHANGE_SINK,
+    );
+  const create = (path: string, data: Uint8Array | null, parentCVersion: number) =>
+    apply({ type: OpCode.create, path, data, acl: ADMIN_ACL, ephemeral: false, parentCVersion });
+  create(RULES_PATH, null, 1);
+  for (const [id, name] of names.entries()) create(pathOf(id), ruleData(blockOf(name)), id + 1);
+  for (const id of removedIds) apply({ type: OpCode.delete, path: pathOf(id) });
+  return tree;
+}
+
+test.each<[number[], Record<number, string>]>([
+  [[], { 0: "a", 1: "b" }],
+  [[0], { 1: "b" }],
+  [[1], { 0: "a" }],
+  [[0, 1], {}],
+])("another ensemble's rules get ids that were never used, after the removal of %j", (removedIds, kept) => {
+  const restored = treeWithRules(1000, ["x", "y"]);
+
+  keepRules(treeWithRules(2000, ["a", "b"], removedIds), restored);
+
+  expect(readStoredRules(restored).map(({ id, stored }) => [id, stored?.rule])).toEqual(
+    Object.entries({ ...kept, 2: "x", 3: "y" }).map(([id, name]) => [id, blockOf(name)]),
+  );
+  expect(restored.cversion(restored.lookup(RULES_PATH)), "the next id").toBe(4);
+});
