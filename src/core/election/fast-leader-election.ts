@@ -12,6 +12,9 @@ import { describeSearch } from "./search-report.ts";
 import { beats, type Candidate, type ElectionVote, type PeerState } from "./vote.ts";
 import { VoteRecord } from "./vote-record.ts";
 
+/** How long to wait for a better vote once a quorum agrees on one (FastLeaderElection's finalizeWait). */
+export const FINALIZE_WAIT_MS = 200;
+
 export interface ElectionOptions {
   readonly sid: number;
   /** `fastleader.minNotificationInterval`: first wait before the proposal is repeated. */

@@ -1,7 +1,7 @@
 import { JuteReader } from "../../protocol/jute-reader.ts";
 import { JuteWriter } from "../../protocol/jute-writer.ts";
 import { epochOf, ZXID_ZERO } from "../../protocol/zxid.ts";
-import { type ElectionVote, PEER_STATES } from "./vote.ts";
+import { type ElectionVote, PEER_STATES, type PeerState } from "./vote.ts";
 
 /** An election message (quorum-protocol 2.1): the sender's vote, its state, and the configuration that it has. */
 export interface Notification extends ElectionVote {
@@ -59,9 +59,9 @@ export function decodeNotification(payload: Uint8Array): Notification {
   return { state, leader, zxid, electionEpoch, peerEpoch, version, config };
 }
 
-/** Whether the sender of a notification is in the state LEADING. It does not validate the rest. */
-export function claimsToLead(payload: Uint8Array): boolean {
-  return payload.length >= BYTES_MIN && PEER_STATES[new JuteReader(payload).readInt()] === "leading";
+/** The state of a notification's sender, or undefined if it is invalid. The rest is not validated. */
+export function stateIn(payload: Uint8Array): PeerState | undefined {
+  return payload.length < BYTES_MIN ? undefined : PEER_STATES[new JuteReader(payload).readInt()];
 }
 
 function readConfig(reader: JuteReader): string {

@@ -1,6 +1,10 @@
 import { invariant } from "../../base/invariant.ts";
 import { ZXID_NONE, type Zxid } from "../../protocol/zxid.ts";
-import { type ElectionOutput, FastLeaderElection } from "../election/fast-leader-election.ts";
+import {
+  type ElectionOutput,
+  FastLeaderElection,
+  FINALIZE_WAIT_MS,
+} from "../election/fast-leader-election.ts";
 import type { ElectionVote, PeerState } from "../election/vote.ts";
 import { type Membership, sameMembers } from "../quorum/membership.ts";
 import type { Database } from "../tree/database.ts";
@@ -8,6 +12,7 @@ import { BetweenRoles } from "./between-roles.ts";
 import { JoinMonitor } from "./failure-detection/join-monitor.ts";
 import { LeaderMonitor } from "./failure-detection/leader-monitor.ts";
 import { statusIn } from "./failure-detection/status-message.ts";
+import { StatusSender } from "./failure-detection/status-sender.ts";
 import { Leader } from "./leader/leader.ts";
 import { Learner } from "./learner/learner.ts";
 import { type AfterReconfig, afterReconfig, type NextRole, roleUnder } from "./next-role.ts";
@@ -19,8 +24,6 @@ import type { Role, RoleEnd } from "./role.ts";
 import { SearchDelay } from "./search-delay.ts";
 import { LeaderTransfer } from "./transfer/leader-transfer.ts";
 
-/** How long to wait for a better vote once a quorum agrees on one (FastLeaderElection's finalizeWait). */
-const FINALIZE_WAIT_MS = 200;
 /** The minimum time without a quorum before a read-only server starts. Apache's rule is in quorum-protocol 4.8. */
 const READ_ONLY_DELAY_MIN_MS = 2000;
 /** Read-only mode closes all client connections, so an election gets at least this long to succeed first. */
@@ -40,6 +43,7 @@ export class Roles {
   readonly #takeover: OracleTakeover | undefined;
   readonly #transfer: LeaderTransfer;
   readonly #monitor: LeaderMonitor;
+  readonly #statusSender: StatusSender;
   readonly #joinMonitor: JoinMonitor;
   #current: Role | null = null;
   #next: NextRole | undefined;
@@ -55,6 +59,7 @@ export class Roles {
 
   constructor(context: PeerContext) {
     this.#context = context;
+    this.#statusSender = new StatusSender(context);
     this.#between = new BetweenRoles(context);
     this.#delay = new SearchDelay(context.options);
     const { sid, notificationIntervalMinMs, notificationIntervalMaxMs, rules } = context.ensemble;
@@ -71,8 +76,10 @@ export class Roles {
       stepDown: (reason) => this.#end(reason, undefined),
       revote: () => this.#election.isLooking && this.#startElection(),
     });
-    this.#joinMonitor = new JoinMonitor(context, (reason) => this.#end(reason, undefined));
-    this.#monitor = new LeaderMonitor(context, (reason, silentSid) => {
+    this.#joinMonitor = new JoinMonitor(context, this.#statusSender, (reason) =>
+      this.#end(reason, undefined),
+    );
+    this.#monitor = new LeaderMonitor(context, this.#statusSender, (reason, silentSid) => {
       // Whatever has silenced this leader may happen again, so another member is the better choice.
       if (silentSid === sid) this.#transfer.abstain();
       else context.silentSid = silentSid;
@@ -107,6 +114,7 @@ export class Roles {
   /** Handles an election notification from another server. */
   notified(from: number, payload: Uint8Array): void {
     const status = statusIn(payload);
+    this.#statusSender.received(from, payload);
     this.#monitor.limit.heard(from);
     if (status !== undefined) {
       this.#monitor.received(from, status, this.#current);

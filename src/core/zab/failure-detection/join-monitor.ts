@@ -4,7 +4,8 @@ import { Learner } from "../learner/learner.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { Role } from "../role.ts";
 import { CHANGE_STEPS } from "./flush-probe.ts";
-import { EPOCH_OVERDUE, encodeStatus, type StatusMessage } from "./status-message.ts";
+import { EPOCH_OVERDUE, type StatusMessage } from "./status-message.ts";
+import type { StatusSender } from "./status-sender.ts";
 
 const CHECKS_PER_TICK = 4;
 const NEVER = Number.POSITIVE_INFINITY;
@@ -15,6 +16,7 @@ const NEVER = Number.POSITIVE_INFINITY;
  */
 export class JoinMonitor {
   readonly #context: PeerContext;
+  readonly #sender: StatusSender;
   readonly #leave: (reason: string) => void;
   #checkAtMs = NEVER;
   /** How long a named successor may be silent or lack a quorum. An elected leader has `initLimit`, as in Apache. */
@@ -30,8 +32,9 @@ export class JoinMonitor {
   #withdrawnInEpoch: number | undefined;
 
   /** @param leave ends the current role */
-  constructor(context: PeerContext, leave: (reason: string) => void) {
+  constructor(context: PeerContext, sender: StatusSender, leave: (reason: string) => void) {
     this.#context = context;
+    this.#sender = sender;
     this.#leave = leave;
   }
 
@@ -101,20 +104,19 @@ export class JoinMonitor {
   }
 
   #queryLeader({ leaderSid, phase, zabPhase }: Learner): void {
-    const { currentEpoch: epoch, hold, peerOutbox, sid } = this.#context;
+    const { currentEpoch: epoch, hold } = this.#context;
     const isWatched = this.#limitMs !== NEVER && zabPhase === "discovery";
     const isOverdue = phase === "introduced" && this.#isEpochOverdue();
     // A leader that sends packets but has never replied may run a version without status messages.
     if (isWatched && this.#waitedMs >= this.#limitMs && (this.#hasReplied || phase !== "acknowledged"))
       this.#leave(`server ${leaderSid} has not taken over, and has been silent for ${this.#waitedMs} ms`);
     else if (isWatched || isOverdue || hold.isActive) {
-      const payload = encodeStatus(sid, {
+      this.#sender.send([leaderSid], {
         kind: "lagging",
         leaderSid,
         epoch,
         token: isOverdue ? EPOCH_OVERDUE : 0,
       });
-      peerOutbox.notify([{ to: leaderSid, payload }]);
     }
   }
 

@@ -1,5 +1,5 @@
 import { scaleTimeout } from "../../../base/scale-timeout.ts";
-import { claimsToLead } from "../../election/notification.ts";
+import { stateIn } from "../../election/notification.ts";
 import { containsAllQuorums, type QuorumView, votersOf } from "../../quorum/quorum-view.ts";
 import { Leader } from "../leader/leader.ts";
 import { Learner } from "../learner/learner.ts";
@@ -9,7 +9,8 @@ import type { Role } from "../role.ts";
 import { ElectionLimit } from "./election-limit.ts";
 import { CHANGE_STEPS } from "./flush-probe.ts";
 import { isEstablishing } from "./join-monitor.ts";
-import { encodeStatus, type StatusMessage } from "./status-message.ts";
+import type { StatusMessage } from "./status-message.ts";
+import type { StatusSender } from "./status-sender.ts";
 
 /** The detection time is measured as this many checks, so that a pause of this process does not count. */
 const CHECKS = 6;
@@ -30,6 +31,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 export class LeaderMonitor {
   readonly limit: ElectionLimit;
   readonly #context: PeerContext;
+  readonly #sender: StatusSender;
   readonly #leave: (reason: string, silentSid: number) => void;
   /** The role in which this member serves, or null if it does not. */
   #role: Role | null = null;
@@ -48,8 +50,13 @@ export class LeaderMonitor {
   #deposed: { readonly sid: number; readonly untilMs: number } | undefined;
 
   /** @param leave ends the current role */
-  constructor(context: PeerContext, leave: (reason: string, silentSid: number) => void) {
+  constructor(
+    context: PeerContext,
+    sender: StatusSender,
+    leave: (reason: string, silentSid: number) => void,
+  ) {
     this.#context = context;
+    this.#sender = sender;
     this.#leave = leave;
     this.limit = new ElectionLimit(context);
   }
@@ -101,7 +108,7 @@ export class LeaderMonitor {
     const role = this.#role;
     if (role === null || (nowMs >= this.#countAtMs && this.#leaveIfAgreed(role))) return;
     if (role instanceof Learner && role.probes.takeQuery())
-      this.#send([role.masterSid], this.#about(role, "lagging"));
+      this.#sender.send([role.masterSid], this.#about(role, "lagging"));
     if (nowMs >= this.#checkAtMs) this.#check(this.#learner!);
   }
 
@@ -135,7 +142,7 @@ export class LeaderMonitor {
     this.#isReporting = true;
     const members = new Set([...votersOf(view), ...view.committed.servers.map(({ id }) => id)]);
     members.delete(sid);
-    this.#send(members, this.#about(learner, "silent"));
+    this.#sender.send(members, this.#about(learner, "silent"));
     this.#reported(sid);
   }
 
@@ -144,7 +151,11 @@ export class LeaderMonitor {
     const { nowMs, promises, sid, view } = this.#context;
     if (this.#missed < CHECKS || learner.state === "observing" || !learner.isLeaderBound) return;
     const voters = [...votersOf(view)].filter((each) => each !== sid && each !== learner.leaderSid);
-    this.#send(voters, { ...this.#about(learner, "extend"), token: nowMs | 0, timing: promises.timing });
+    this.#sender.send(voters, {
+      ...this.#about(learner, "extend"),
+      token: nowMs | 0,
+      timing: promises.timing,
+    });
   }
 
   /**
@@ -195,7 +206,9 @@ export class LeaderMonitor {
   /** Whether this is the vote of a deposed leader that has returned. Rejoining it would close all connections. */
   isStaleClaim(from: number, payload: Uint8Array): boolean {
     return (
-      this.#deposed?.sid === from && this.#context.nowMs < this.#deposed.untilMs && claimsToLead(payload)
+      this.#deposed?.sid === from &&
+      this.#context.nowMs < this.#deposed.untilMs &&
+      stateIn(payload) === "leading"
     );
   }
 
@@ -211,15 +224,18 @@ export class LeaderMonitor {
       const hasLeft = current?.leaderSid !== leaderSid || currentEpoch > epoch;
       // A reply would replace this member's own report, if that has not been sent yet.
       if (!this.#isReporting || !isOwnLeader)
-        this.#send([from], { ...message, kind: hasLeft && mayVote && !isStopping ? "leaderless" : "noted" });
+        this.#sender.send([from], {
+          ...message,
+          kind: hasLeft && mayVote && !isStopping ? "leaderless" : "noted",
+        });
     } else if (kind === "lagging") {
-      this.#send([from], { ...message, ...progressOf(current, from) });
+      this.#sender.send([from], { ...message, ...progressOf(current, from) });
     } else if (kind === "confirmed" && role instanceof Learner && from === role.masterSid) {
       role.probes.confirmedUpTo(message.token);
     } else if (kind === "extend") {
       const isGranted = isOwnLeader && this.#isMissingLeader && promises.agreesWith(message.timing);
       if (isGranted) promises.promise(from);
-      this.#send([from], { ...message, kind: isGranted ? "promised" : "noted" });
+      this.#sender.send([from], { ...message, kind: isGranted ? "promised" : "noted" });
     } else if (kind === "promised" && isOwnLeader) {
       promises.granted(from, Math.floor(nowMs) - ((nowMs - message.token) >>> 0));
     }
@@ -262,11 +278,6 @@ export class LeaderMonitor {
 
   #about({ leaderSid }: Role, kind: StatusMessage["kind"]): StatusMessage {
     return { kind, leaderSid, epoch: this.#context.currentEpoch, token: 0 };
-  }
-
-  #send(members: Iterable<number>, message: StatusMessage): void {
-    const payload = encodeStatus(this.#context.sid, message);
-    this.#context.peerOutbox.notify([...members].map((to) => ({ to, payload })));
   }
 }
 

@@ -4,10 +4,13 @@ import {
   EPOCH_OVERDUE,
   type StatusMessage,
 } from "../../../../src/core/zab/failure-detection/status-message.ts";
+import type { StatusSender } from "../../../../src/core/zab/failure-detection/status-sender.ts";
 import { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { Learner } from "../../../../src/core/zab/learner/learner.ts";
 import type { PeerContext } from "../../../../src/core/zab/peer-context.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+
+const sender = { send() {} } as unknown as StatusSender;
 
 test.each([
   [3, "acknowledged", 1],
@@ -15,7 +18,7 @@ test.each([
   [3, "dialing", 0],
 ])("a status from %i to a learner of 3 in the phase %s renews the hold %i times", (from, phase, count) => {
   const renew = vi.fn();
-  const monitor = new JoinMonitor({ hold: { renew } } as unknown as PeerContext, () => {});
+  const monitor = new JoinMonitor({ hold: { renew } } as unknown as PeerContext, sender, () => {});
   const learner = Object.setPrototypeOf({ leaderSid: 3, phase }, Learner.prototype);
   for (const role of [learner, null]) monitor.received(from, { kind: "establishing" } as StatusMessage, role);
   expect(renew).toHaveBeenCalledTimes(count);
@@ -32,7 +35,7 @@ test("a leader with an overdue epoch withdraws once per epoch, in case the other
     nowMs: 0,
   };
   const leave = vi.fn();
-  const monitor = new JoinMonitor(context as unknown as PeerContext, leave);
+  const monitor = new JoinMonitor(context as unknown as PeerContext, sender, leave);
   const leader = Object.setPrototypeOf({ isServing: false, isQuorumConnected: true }, Leader.prototype);
   const withdrawals = [1, 1, 2].map((epoch) => {
     leave.mockClear();
