@@ -62,6 +62,9 @@ case $verb in
     node -p 'Object.entries(require("/opt/menagerie/lib/package.json").bin).join("\n")' |
       while IFS=, read -r name file; do ln -s "../lib/$file" "/opt/menagerie/bin/$name"; done
     program /opt/stand-ins/journalctl <<<'tail -n 8 /var/log/zookeeper'
+    program /opt/stand-ins/systemd-notify <<'END'
+if [ "$1" = --version ]; then echo systemd 252; else echo "$@" >"$NOTIFY_SOCKET"; fi
+END
     program /opt/stand-ins/systemctl <<'END'
 runs() { [ -e /run/zookeeper.pid ] && kill -0 "$(cat /run/zookeeper.pid)" 2>/dev/null; }
 setting() { sed -n "s/^$1=//p" /etc/systemd/system/zookeeper.service | tail -n 1; }
@@ -73,10 +76,11 @@ case "$*" in
   start* | "enable --now"*)
     runs && exit
     cd / && umask 022 && echo start >>/var/log/starts
-    setsid env --default-signal setpriv --reuid "$(setting User)" --regid "$(setting User)" --init-groups \
+    install -m 666 /dev/null /run/notify
+    setsid env --default-signal NOTIFY_SOCKET=/run/notify setpriv --reuid "$(setting User)" --regid "$(setting User)" --init-groups \
       $(setting ExecStart) >>/var/log/zookeeper 2>&1 </dev/null &
     echo $! >/run/zookeeper.pid
-    until ss -Hltn | grep -q ':3888 '; do runs || { echo "Job for zookeeper.service failed." >&2; exit 1; }; sleep 0.1; done ;;
+    until grep -q -e --ready /run/notify; do runs || { echo "Job for zookeeper.service failed." >&2; exit 1; }; sleep 0.1; done ;;
 esac
 END
     rm -rf /etc/zookeeper /etc/hosts /etc/resolv.conf /etc/ssh/* /etc/fstab
