@@ -118,3 +118,57 @@ test.each([
     expect(repair.isResuming).toBe(cuts);
   },
 );
+
+const FRAME = logBytes([6]).subarray(LOG_HEADER_BYTES);
+
+test("the parts of a record are kept per source, and repeated or outdated replies are ignored", () => {
+  const { sendRecords, fetcher, repair } = fetching();
+  sendRecords(0, FRAME.subarray(0, 20));
+  sendRecords(0, FRAME.subarray(0, 20));
+  fetcher.replyReceived(3, { kind: "records", after: zx(5), skip: 0, bytes: new Uint8Array(0) });
+  fetcher.replyReceived(1, { kind: "records", after: zx(4), skip: 20, bytes: new Uint8Array(5) });
+  sendRecords(20, FRAME.subarray(20, 40));
+  sendRecords(40, FRAME.subarray(40));
+  expect(repair.filling.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame: FRAME }], 1);
+});
+
+test.each(["its last part", "further damage", "the repair of its source"])(
+  "a partial record is dropped after %s, and votes wait again",
+  (event) => {
+    const { sendRecords, receive, fetcher, repair, requests, tick } = fetching();
+    receive(1, { kind: "damaged", after: zx(9), skip: 0, bytes: new Uint8Array(0) });
+    sendRecords(0, FRAME.subarray(0, 20));
+    tick(2);
+    repair.filling.offer.mockReturnValue(true);
+    if (event === "its last part") sendRecords(20, FRAME.subarray(20));
+    else if (event === "further damage") repair.observe.mock.calls[0]![1]();
+    else receive(1);
+    expect(fetcher.holdsVotes).toBe(true);
+    fetcher.unreachable(1);
+    receive(1);
+    expect(requests.at(-1)).toBe("server 1, from byte 0");
+  },
+);
+
+test("the wait before a log is cut begins again after an interruption", () => {
+  const { receive, fetcher, repair, tick } = fetching("torn");
+  const claim = (readable: number) =>
+    receive(1, { kind: "doubtful", after: zx(4), skip: 0, bytes: Claim.encode({ readable, committed: 0 }) });
+  for (const readable of [4, 6, 4]) {
+    claim(readable);
+    tick(1);
+  }
+  fetcher.unreachable(1);
+  tick(5);
+  expect(repair.isResuming).toBe(false);
+  claim(4);
+  tick(2);
+  expect(repair.isResuming).toBe(true);
+});
+
+test("a vote that the machine has withdrawn is not repeated", () => {
+  const { fetcher, requests, tick } = fetching();
+  fetcher.requestsIn({ forgetsNotifications: true, notify: [{ to: 3, payload: VOTE }] } as never);
+  tick(5);
+  expect(requests).toEqual(["server 3, from byte 0"]);
+});

@@ -11,13 +11,7 @@ const ZXIDS = [1, 2, 3].map((counter) => makeZxid(1, counter));
 const STATES = combinations([1, 2], ZXIDS).map(([peerEpoch, zxid]) => ({ peerEpoch, zxid }));
 const EMPTY = { peerEpoch: 0, zxid: ZXID_ZERO };
 
-/** Whether a vote reaches the election of server 1, once servers 3 and 4 have reported their damage. */
-function passes(
-  own: Candidate,
-  candidate: Candidate,
-  kind: RepairMessage["kind"],
-  claims: readonly Uint8Array[],
-): boolean {
+function screening(own: Candidate) {
   const senders: unknown[] = [];
   const machine = {
     sid: 1,
@@ -36,6 +30,17 @@ function passes(
       { ...vote, state: "looking", electionEpoch: 1, version: 2 },
       message,
     );
+  return { screen, receive, senders };
+}
+
+/** Whether a vote reaches the election of server 1, once servers 3 and 4 have reported their damage. */
+function passes(
+  own: Candidate,
+  candidate: Candidate,
+  kind: RepairMessage["kind"],
+  claims: readonly Uint8Array[],
+): boolean {
+  const { screen, receive, senders } = screening(own);
   for (const [at, bytes] of claims.entries())
     receive({ leader: 3 + at, zxid: ZXID_NONE, peerEpoch: 0 }, { kind, after: ZXID_NONE, skip: 0, bytes });
   receive(candidate);
@@ -58,5 +63,28 @@ test.each(["damaged", "doubtful"] as const)(
       },
     );
     expect(wrong).toEqual([]);
+  },
+);
+
+test.each([true, false])(
+  "a vote waits until the damaged voter falls silent, and counts once if its sender is reachable (%s)",
+  (isReachable) => {
+    const { screen, receive, senders } = screening({ ...EMPTY, leader: 1 });
+    const bytes = Claim.encode({ readable: ZXIDS[2]!, committed: 0 });
+    const counted = () => senders.filter((sender) => sender === 2).length;
+    receive({ leader: 2, peerEpoch: 1, zxid: ZXIDS[0]! });
+    for (let tick = 0; tick < 20; tick++) {
+      if (tick % 2 === 0)
+        receive(
+          { leader: 3, zxid: ZXID_NONE, peerEpoch: 0 },
+          { kind: "damaged", after: ZXID_NONE, skip: 0, bytes },
+        );
+      screen.tick();
+    }
+    expect(counted()).toBe(0);
+    expect(senders).toContain(3);
+    if (!isReachable) screen.unreachable(2);
+    for (let tick = 0; tick < 20; tick++) screen.tick();
+    expect(counted()).toBe(Number(isReachable));
   },
 );
