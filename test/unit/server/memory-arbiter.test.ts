@@ -96,3 +96,38 @@ it("a full heap costs watches, not replies", () => {
   arbiter.check();
   expect(actions()).toEqual(["shed 50 of watches"]);
 });
+
+it("stops the newest large queries until their sum covers the shortage, and none that has ended", () => {
+  const { arbiter, used } = start(500);
+  const evicted: number[] = [];
+  const claims = [30, 31, 32, 1, 33].map((mib) => {
+    const claim = arbiter.claim("history query", () => evicted.push(mib));
+    claim.grow(mib * MIB);
+    return claim;
+  });
+  claims.at(-1)!.release();
+  used.tree = 900;
+  arbiter.check();
+  expect(evicted).toEqual([32, 31]);
+});
+
+it("takes from watches only what replies cannot give, and recovers after each shortage", () => {
+  const { arbiter, used, actions } = start(650);
+  for (const shortages of [0, 1]) {
+    Object.assign(used, { replies: 100, watches: 200 });
+    for (const isShort of [true, false]) {
+      arbiter.check();
+      expect([arbiter.isShort, arbiter.isCriticalWith(100 * MIB)]).toEqual([isShort, isShort]);
+    }
+    expect(actions().slice(2 * shortages)).toEqual(["shed 37.5 of replies", "shed 62.5 of watches"]);
+  }
+});
+
+it("collects the garbage of finished work before it rejects the next", () => {
+  const { used, work } = start(750);
+  const backup = work("backup", 90);
+  expect(() => work("history query", 50)).toThrow("needs");
+  backup.release();
+  Object.assign(used, { backup: 0, garbage: 90 });
+  expect(() => work("history query", 50)).not.toThrow();
+});
