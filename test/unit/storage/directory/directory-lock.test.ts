@@ -1,9 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { DiskError } from "../../../../src/base/ports.ts";
 import {
+  holderOf,
   type LockHolder,
   type LockSystem,
   lockDirectory,
+  respondingHolderOf,
 } from "../../../../src/storage/directory/directory-lock.ts";
 import { RecordedLog } from "../../../support/servers/test-server.ts";
 
@@ -237,3 +239,73 @@ it("the first of two that start together waits for the other to back off, and lo
     "/data was locked by process 30 on host alpha, waiting up to 1 s for it to release its lock",
   ]);
 });
+
+it.each(["before", "after"])("a dead lock file %s a live one does not hide it", async (order) => {
+  const world = new World();
+  const dead = world.boot({ pid: 10 });
+  await world.acquire(dead);
+  const remains = [...world.files];
+  world.kill(dead);
+  await world.acquire(world.boot({ pid: 20 }));
+  const files = order === "before" ? [...remains, ...world.files] : [...world.files, ...remains];
+  world.files.clear();
+  for (const [path, file] of files) world.files.set(path, file);
+
+  const system = world.boot({ pid: 30 });
+  for (const find of [holderOf, respondingHolderOf])
+    expect(await find(system, "/data")).toMatchObject({ pid: 20 });
+  expect(world.files.size).toBe(4);
+  await expect(world.acquire(system)).rejects.toThrow("in use by process 20");
+});
+
+it("a holder whose lock file cannot be parsed is still found", async () => {
+  const world = new World();
+  await world.acquire(world.boot({ pid: 10 }));
+  world.files.get("/data/menagerie.lock.10.0")!.text = "a newer format";
+  expect(await holderOf(world.boot({ pid: 20 }), "/data")).toEqual({});
+});
+
+it("the socket of a process that has not yet published its lock file stays", async () => {
+  const world = new World();
+  await world.boot({ pid: 10 }).listen("/data", "menagerie.alive.10.x");
+  await world.acquire(world.boot({ pid: 20 }));
+  expect(namesIn(world)).toContain("menagerie.alive.10.x");
+});
+
+it.each(["read", "modifiedAt", "sleep"] as const)(
+  "a lock that is released before the step %s is free",
+  async (step) => {
+    const world = new World();
+    const lock = await world.acquire(world.boot({ ...CONTAINER, kernel: "boot-2" }));
+    const system = world.boot({ pid: 20 });
+    await world.acquire({
+      ...system,
+      [step]: (argument: never) => lock.release().then<unknown>(() => system[step](argument)),
+    });
+    expect(namesIn(world)).toEqual(ofLockFile("20.1"));
+    expect(world.nowMs).toBeLessThan(1000);
+  },
+);
+
+it.each([1, 2])(
+  "a failure of write %i of the lock file leaves no file, socket or heartbeat",
+  async (failing) => {
+    const world = new World();
+    const system = world.boot({ pid: 10 });
+    let writes = 0;
+    let heartbeats = 0;
+    const locked = world.acquire({
+      ...system,
+      publish: (path, text) =>
+        ++writes === failing
+          ? Promise.reject(new DiskError("EIO", "create", path))
+          : system.publish(path, text),
+      heartbeat() {
+        heartbeats++;
+        return () => heartbeats--;
+      },
+    });
+    await expect(locked).rejects.toMatchObject({ code: "EIO" });
+    expect([namesIn(world), heartbeats]).toEqual([[], 0]);
+  },
+);

@@ -64,3 +64,35 @@ test("a txn that was logged twice is not damage, in any file", async () => {
   const disk = await diskWith({ "log.1": logBytes([1, 2]), "log.3": logBytes([3, 4, 4, 5]) });
   expect(await diagnose(recoverZxids(disk))).toMatchObject({ damage: undefined, recovered: { lastZxid: 5 } });
 });
+
+test("an unfinished snapshot is no loss, and does not hide an older one that is", async () => {
+  const files = { "log.1": logBytes([1, 2]), "snapshot.9": Buffer.alloc(20) };
+  expect((await diagnose(recoverZxids(await diskWith(files)))).damage).toBeUndefined();
+  const { damage } = await diagnose(recoverZxids(await diskWith({ ...files, "snapshot.5.gz": BROKEN_GZIP })));
+  expect(damage?.finding).toContain("snapshot.5.gz");
+});
+
+test("a read error behind a damaged snapshot does not trigger a repair either", async () => {
+  const disk = await diskWith({ "snapshot.5.gz": BROKEN_GZIP });
+  disk.inject({ operation: "read", path: /snapshot\.0/, code: "EIO" });
+  await expect(diagnose(recoverZxids(disk))).rejects.toThrow("EIO");
+});
+
+test("zeroed sectors in two logs are reported at the first, and are not taken for a torn write", async () => {
+  const zeroed = (epoch: number) =>
+    logBytes(range(makeZxid(epoch, 1), makeZxid(epoch, 40))).fill(0, 1024, 1536);
+  const disk = await diskWith({ "log.1": zeroed(0), "log.100000001": zeroed(1) });
+  const { damage } = await diagnose(recoverZxids(disk));
+  expect([damage?.log?.path, damage?.tornTail]).toEqual([`${DIRECTORY}/log.1`, undefined]);
+});
+
+test("a torn write that the next log has continued does not affect a later epoch", async () => {
+  class Agreeing extends ZxidDatabase {
+    validateLastTxn = (): DigestVerdict => "agrees";
+  }
+  const disk = await diskWith({
+    "log.1": logBytes([1, 2]).subarray(0, -20),
+    "log.2": logBytes([2, makeZxid(1, 5)]),
+  });
+  expect((await diagnose(recoverZxids(disk, { createTarget: () => new Agreeing() }))).damage).toBeUndefined();
+});

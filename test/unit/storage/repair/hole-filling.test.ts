@@ -104,3 +104,8 @@ it("a destroyed header needs no copies if the txn that names the file follows it
   };
   expect([1, 2].map(headerBefore)).toEqual(["ZKLG", undefined]);
 });
+
+it("one proven record does not prove the others of a hole", () => {
+  expect(fill([GARBAGE, GARBAGE], [record(1, 6), record(1, 7)])).toBeUndefined();
+  expect(fill([GARBAGE, GARBAGE, record(2, 2).frame], [record(1, 6), record(2, 1)])).toBeUndefined();
+});
