@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import { ChangingSource, modelOf } from "../../../sim/backup/changing-source.ts";
-import { BackupArchive, isReadable } from "../../../src/backup/backup-archive.ts";
+import { BackupArchive, isReadable, type Part } from "../../../src/backup/backup-archive.ts";
 import { BackupPassword, checksum } from "../../../src/backup/format/frame-seal.ts";
 import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
 import { FileStore } from "../../../src/backup/locations/file-store.ts";
@@ -253,4 +253,58 @@ test("an encrypted backup reveals nothing, needs its password, and cannot be rep
       rejection("password", text),
     );
   }
+});
+
+test("a time includes the early txns of several later parts", async () => {
+  const { source, archive, take } = await threeBackups();
+  for (let count = 0; count < 3; count++) {
+    const early = await source.write(1).checkpoint();
+    vi.spyOn(source, "checkpoint").mockResolvedValueOnce({ ...early, timeMs: early.timeMs + 2500 });
+    await take();
+  }
+  const { zxid, timeMs } = source.written.at(-1)!;
+  expect((await restoreBackup(archive, { timeMs })).position).toEqual({ zxid, timeMs });
+});
+
+test("a restore of old data reports the highest zxid of any branch", async () => {
+  const { source, archive, take } = await threeBackups();
+  const [{ branch }] = (await take({ isFull: true }, sourceOf(2).write(1))).added as [Part];
+  expect((await restoreBackup(archive, undefined, { branch })).zxidMax).toBe(source.written.at(-1)!.zxid);
+});
+
+test("the end of a part can be restored although the next one is cut", async () => {
+  const { disk, source, archive, paths } = await threeBackups();
+  disk.put(paths[2], disk.get(paths[2])!.subarray(0, -1));
+  const { zxid, model } = source.written[5]!;
+  expect(modelOf((await restoreBackup(archive, { zxid })).database)).toEqual(model);
+});
+
+test("a full backup that cannot be stored frees the snapshot of its source", async () => {
+  const { disk, source, take, paths } = await threeBackups();
+  const snapshot = { ...(await source.snapshot()), close: vi.fn() };
+  vi.spyOn(source, "snapshot").mockResolvedValue(snapshot);
+  disk.inject({ operation: "write", code: "EIO" });
+  await expect(take({ isFull: true, keepCount: 1 })).rejects.toThrow("EIO");
+  expect([snapshot.close.mock.calls.length, disk.paths()]).toEqual([1, paths]);
+});
+
+test("damage that a source finds after its checkpoint still rejects the backup", async () => {
+  const { disk, source, take, paths } = await threeBackups();
+  const { checkpoint, chunks } = await source.snapshot();
+  vi.spyOn(source, "snapshot").mockResolvedValue({
+    checkpoint: { ...checkpoint, damage: "A hole." },
+    chunks,
+  });
+  await expect(take({ isFull: true })).rejects.toThrow("A hole.");
+  expect(disk.paths()).toEqual(paths);
+});
+
+test("no damaged full backup counts towards retention, however many there are", async () => {
+  const { disk, take } = await threeBackups();
+  const fulls: string[] = [];
+  for (let count = 0; count < 4; count++) fulls.push(`/b/${(await take({ isFull: true })).added[0]!.name}`);
+  for (const path of fulls.slice(1, 3)) disk.put(path, disk.get(path)!.subarray(0, -1));
+  expect((await take({ keepCount: 3, forcesPrune: true })).removed).toEqual([]);
+  await take({ keepCount: 2, forcesPrune: true });
+  expect(disk.paths()[0]).toBe(fulls[0]);
 });

@@ -266,3 +266,20 @@ test("a schedule keeps a series until it is as old as all kept series together",
   clock.nowMs += 1;
   expect((await take(original, policy)).removed).toContain(first!.name);
 });
+
+test("an ensemble keeps its branch while its members are replaced one by one", async () => {
+  const { ids, restored, sourceOf, take } = await originalAndCopy("zk1:2888", undefined);
+  for (const last of [2, 3, 4]) await take(sourceOf(`zk${last}:2888`, `zk${last - 1}:2888`).write(last));
+  expect(await ids()).toEqual(["main"]);
+  expect(await restored("zk3")).toEqual(await restored());
+  await expect(restored("zk")).rejects.toThrow("has no branch zk");
+});
+
+test("a copy supersedes each of several ensembles that have ended before it", async () => {
+  const { clock, copy, restored, sourceOf, take } = await originalAndCopy("zk1:2888", "zk3:2888");
+  await take(sourceOf("zk2:2888").write(1));
+  await take(copy);
+  clock.nowMs += DAY_MS;
+  await take(copy.write(1));
+  expect(await restored()).toEqual(dataOf(copy));
+});

@@ -199,3 +199,32 @@ describe("a backup is complete", () => {
     expect(await backup()).toMatch(/^exit 0\nWrote.*holds 48 znodes/s);
   });
 });
+
+test("a commit that a running server records during the backup is no sign of damage", async () => {
+  const { backup, change, history, disk, path } = await directory();
+  const openRead = disk.openRead.bind(disk);
+  vi.spyOn(disk, "openRead").mockImplementation((name) => {
+    if (name === path(LAST)) {
+      const { database } = history.log(1).store(disk);
+      change(COMMITTED, () => encodeSafetyRecord((writer) => writer.writeZxid(database.lastProcessedZxid)));
+    }
+    return openRead(name);
+  });
+  expect(await backup()).toMatch(/^exit 0.*holds 64 znodes/s);
+});
+
+test.each([LAST, "snapshot.0"])(
+  "a directory is read again if %s is purged during the backup",
+  async (purged) => {
+    const { backup, history, disk, path, remove } = await directory();
+    const openRead = disk.openRead.bind(disk);
+    vi.spyOn(disk, "openRead").mockImplementation(async (name) => {
+      if (name === path(purged) && disk.paths().includes(name)) {
+        history.snapshot().log(1).store(disk);
+        await remove(purged);
+      }
+      return openRead(name);
+    });
+    expect(await backup()).toMatch(/^exit 0.*holds 65 znodes/s);
+  },
+);

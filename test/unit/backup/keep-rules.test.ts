@@ -46,3 +46,14 @@ test.each<[number[], Record<number, string>]>([
   );
   expect(restored.cversion(restored.lookup(RULES_PATH)), "the next id").toBe(4);
 });
+
+test.each([
+  ["the same ensemble", 2000, ["b", "c"]],
+  ["another ensemble", 1000, ["b", "c", "a", "x"]],
+])("a backup of %s duplicates no rule, even if the merge is repeated", (_, time, expected) => {
+  const restored = treeWithRules(time, ["a", "b", "x"]);
+  for (let count = 0; count < 2; count++) {
+    keepRules(treeWithRules(2000, ["a", "b", "c"], [0]), restored);
+    expect(readStoredRules(restored).map(({ stored }) => stored?.rule)).toEqual(expected.map(blockOf));
+  }
+});

@@ -7,6 +7,8 @@ import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { decodeSnapshot, encodeSnapshot, encodeSource } from "../../../src/backup/snapshot-stream.ts";
 import type { Source } from "../../../src/backup/source.ts";
 import { takeBackup } from "../../../src/backup/take-backup.ts";
+import { contradicts } from "../../../src/backup/verify/last-changes.ts";
+import { NewTxns } from "../../../src/backup/verify/new-txns.ts";
 import { verifySeries } from "../../../src/backup/verify/verify-series.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { MemoryShortageError, UNLIMITED_MEMORY } from "../../../src/base/working-memory.ts";
@@ -211,4 +213,57 @@ describe("an exact snapshot", () => {
     expect(() => snapshot.writeNext(new JuteWriter(), 1)).toThrow("no room");
     expect(database.observers.size).toBe(1);
   });
+});
+
+test.each(SEEDS)("the shards add up to the digest of each new txn (seed %i)", async (seed) => {
+  const { database, write, source, archive, take } = randomServer(seed);
+  const chain: Part[] = [];
+  for (let count = 0; count < 3; count++) {
+    write(60);
+    chain.push(...(await take()).added);
+  }
+  write(60);
+  const { zxid, znodes, sessions, digest } = checkpointOf(database, 0);
+  const { to } = chain.at(-1)!;
+  const next = { txns: new NewTxns(() => source.txns(to.zxid, zxid)), znodes };
+  expect(await verifySeries(archive, chain, { ...SHARDED, next, sought: to.oldest })).toMatchObject({
+    hasSought: true,
+    totals: { zxid, znodes, sessions, digest },
+    digests: { firstVerdict: "agrees", laterAgree: true },
+  });
+  expect(await contradicts(source, archive, chain)).toBe(false);
+});
+
+test("a tree may be much larger between two backups than at either", async () => {
+  const { clients, take } = randomServer(1);
+  const [full] = (await take()).added;
+  for (let count = 0; count < 400; count++) zk.create(clients[0]!, `/${count}`);
+  for (let count = 0; count < 400; count++) zk.delete(clients[0]!, `/${count}`);
+  expect(await take()).toMatchObject({ added: [{ parent: full!.name }], warnings: [] });
+});
+
+test("an unlisted ephemeral that was replaced outlives its first session", async () => {
+  const { clients, log, take } = randomServer(1);
+  for (const path of ["/a", "/b", "/c"]) zk.create(clients[0]!, path, { flags: 1 });
+  const [full] = (await take()).added;
+  zk.delete(clients[0]!, "/a");
+  zk.create(clients[1]!, "/a");
+  clients[0]!.call(OpCode.closeSession);
+  log.edit = (all) =>
+    all.with(
+      -1,
+      encodeTxn({ ...decodeTxn(all.at(-1)!), body: { type: OpCode.closeSession, paths2Delete: null } }),
+    );
+  expect(await take()).toMatchObject({ added: [{ parent: full!.name }], warnings: [] });
+});
+
+test("a verification returns its memory, whether it succeeds or fails", async () => {
+  const { archive, take } = randomServer(1);
+  const [full] = (await take()).added as [Part];
+  let releases = 0;
+  const memory = { ...UNLIMITED_MEMORY, claim: () => ({ grow() {}, release: () => void releases++ }) };
+  const limited = new BackupArchive(archive.store, undefined, undefined, memory);
+  await verifySeries(limited, [full]);
+  await archive.store.remove([full.name]);
+  expect([await verdictOf(verifySeries(limited, [full])), releases]).toEqual(["missing", 2]);
 });
