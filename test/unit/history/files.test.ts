@@ -1,10 +1,12 @@
 import { describe, expect, test } from "vitest";
+import { createPrng } from "../../../src/base/prng.ts";
 import { keepLimits } from "../../../src/config/schema/history-options.ts";
 import { OPEN_ACL } from "../../../src/core/tree/acl-cache.ts";
 import { ActorJournal } from "../../../src/history/actor-journal.ts";
 import type { HistoryReader } from "../../../src/history/history-reader.ts";
 import { addKeysOfTxn } from "../../../src/history/index/keys.ts";
 import { parsePointInTime } from "../../../src/history/point-in-time.ts";
+import { aclChangesAfter } from "../../../src/history/replay/acl-changes.ts";
 import { zxidAtTime } from "../../../src/history/replay/reach.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
@@ -12,9 +14,11 @@ import { encodeTxn, type LoggedTxn, type TxnBody } from "../../../src/protocol/t
 import { WorkShare } from "../../../src/server/history/work-share.ts";
 import { purge } from "../../../src/storage/retention.ts";
 import { range, TURNS, zx } from "../../support/data/storage.ts";
-import { createBody } from "../../support/data/tree.ts";
+import { createBody, deleteBody, setAclBody, setDataBody } from "../../support/data/tree.ts";
+import { hasSettled } from "../../support/held-calls.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";
 import { linesOf, znodeAt } from "../../support/history/history-model.ts";
+import { ManualTimer } from "../../support/manual-timer.ts";
 
 const EPOCH = 2 ** 32;
 const MINUTE = 60_000;
@@ -287,4 +291,181 @@ test("points in time are parsed in their common formats", () => {
   expect(read("1970-01-01T02:00+02:00")).toEqual({ timeMs: 0 });
   for (const text of ["", "2030-02-30", "25:00", "-1", "0xffffffffffffffff", "5 months", "10000001d"])
     expect(() => read(text)).toThrow("neither");
+});
+
+async function loggedZxids(reader: HistoryReader, after: number, through: number): Promise<number[]> {
+  const zxids: number[] = [];
+  for await (const records of reader.txns(zx(after), zx(through)))
+    zxids.push(...records.map(({ zxid }) => zxid));
+  return zxids;
+}
+
+describe("many logs", () => {
+  test("yield every range of txns exactly once, although they overlap", async () => {
+    const files = new HistoryFixture();
+    for (const zxid of range(1, 8)) files.log(creates(zxid, zxid + 2));
+    const reader = files.reader();
+    for (const after of range(0, 9))
+      for (const through of range(after + 1, 10))
+        expect(await loggedZxids(reader, after, through)).toEqual(range(after + 1, through));
+  });
+
+  test("list any number of a znode's last changes before any txn, whatever the sizes of the records", async () => {
+    const rng = createPrng(1);
+    const zxidsOf: number[][] = [[], [], []];
+    const txns = range(1, 56).map((zxid) => {
+      const id = rng.below(3);
+      const version = zxidsOf[id]!.push(zxid) - 1;
+      const data = Buffer.alloc(zxid === 20 ? 140_000 : rng.below(9000));
+      return txn(zxid, version === 0 ? createBody(`/${id}`, data) : setDataBody(`/${id}`, data, version));
+    });
+    const files = new HistoryFixture();
+    for (let at = 0; at < txns.length; at += 8) files.log(txns.slice(at, at + 8));
+    const reader = files.reader();
+    for (const [id, zxids] of zxidsOf.entries())
+      for (const last of [1, 3, 99])
+        for (const to of [25, 41, 56]) {
+          const lines = await linesOf(reader, {
+            queryType: "changes",
+            path: `/${id}`,
+            to: `${to}`,
+            last,
+            dataBytesMax: 0,
+          });
+          expect(lines.flatMap((line) => (line.type === "change" ? Number(line.zxid) : []))).toEqual(
+            zxids.filter((zxid) => zxid <= to).slice(-last),
+          );
+        }
+  });
+
+  test("with two gaps are listed past both, and past a damaged snapshot", async () => {
+    const files = new HistoryFixture().log(creates(1, 1)).log(creates(5, 5)).log(creates(8, 8));
+    for (const zxid of [3, 4, 7]) files.snapshot(creates(1, zxid));
+    flip(files, "/d/snapshot.3", 900, 901);
+    expect(await listed(files.reader())).toEqual([
+      1,
+      expect.stringMatching("goes on after 0x4"),
+      5,
+      expect.stringMatching("goes on after 0x7"),
+      8,
+    ]);
+  });
+
+  test("reveal the changes of ACLs beyond a gap", async () => {
+    const files = new HistoryFixture();
+    for (const first of [1, 5, 9, 13])
+      files.log([first, first + 1].map((zxid) => txn(zxid, setAclBody("/a", OPEN_ACL, zxid))));
+    const zxids = [];
+    for await (const { zxid } of aclChangesAfter(await files.reader().open(), zx(1))) zxids.push(zxid);
+    expect(zxids).toEqual([2, 5, 6, 9, 10, 13, 14]);
+  });
+
+  test("are rejected if they use a zxid for two txns", async () => {
+    const later = [3, 4]
+      .map((zxid) => txn(zxid, createBody(`/m${zxid}`)))
+      .map((each) => ({ ...each, header: { ...each.header, time: 99 * MINUTE } }));
+    const files = new HistoryFixture().log(creates(1, 1)).log(creates(2, 3)).log(later);
+    await expect(loggedZxids(files.reader(), 0, 4)).rejects.toThrow("two different histories");
+  });
+});
+
+test("one log can hold several epochs, and a gap", async () => {
+  const reader = new HistoryFixture()
+    .log([1, EPOCH + 1, 2 * EPOCH + 1, 2 * EPOCH + 3].flatMap((zxid) => creates(zxid, zxid)))
+    .reader();
+  expect(await loggedZxids(reader, 0, 2 * EPOCH + 1)).toEqual([1, EPOCH + 1, 2 * EPOCH + 1]);
+  await expect(loggedZxids(reader, 0, 2 * EPOCH + 3)).rejects.toThrow("after 0x200000001 are missing");
+});
+
+test.each([
+  ["log.2", 200, 1],
+  ["log.2", 6000, 2],
+])("damage in %s at byte %i hides the end of an epoch until it is repaired", async (name, at, last) => {
+  const files = new HistoryFixture()
+    .log(creates(1, 1))
+    .log(creates(2, 3))
+    .log(creates(EPOCH + 1, EPOCH + 1));
+  const reader = files.reader({ server: { committed: () => zx(EPOCH + 1), timer: TURNS } });
+  flip(files, `/d/${name}`, at, at + 1);
+  await expect(loggedZxids(reader, 0, EPOCH + 1)).rejects.toThrow(`after 0x${last} are missing`);
+  files.log(creates(2, 3));
+  expect(await loggedZxids(reader, 0, EPOCH + 1)).toEqual([1, 2, 3, EPOCH + 1]);
+});
+
+test("an empty newest log does not hide the txns before it", async () => {
+  const files = new HistoryFixture().log(creates(1, 1)).log(creates(2, 3));
+  files.disk.put("/d/log.4", Buffer.alloc(0));
+  expect((await files.reader().open()).present).toBe(3);
+});
+
+test("a query waits until its server has logged what was committed at its start", async () => {
+  const files = new HistoryFixture().log(creates(1, 1));
+  const timer = new ManualTimer();
+  let committed = 3;
+  const opened = files.reader({ server: { committed: () => zx(committed++), timer } }).open();
+  for (const last of [2, 3]) {
+    expect(await hasSettled(opened)).toBe(false);
+    files.log(creates(1, last));
+    await timer.fire();
+  }
+  expect(await hasSettled(opened)).toBe(true);
+  expect(await opened).toMatchObject({ present: 3, stored: 3 });
+});
+
+test("a query does not wait for the first txn of a new epoch", async () => {
+  const reader = new HistoryFixture()
+    .log(creates(1, 2))
+    .reader({ server: { committed: () => zx(EPOCH), timer: TURNS } });
+  expect(await loggedZxids(reader, 0, EPOCH)).toEqual([1, 2]);
+});
+
+test.each(["snapshot.2", "log.1"])("a query survives the purge of %s after its listing", async (name) => {
+  const files = new HistoryFixture().log(creates(1, 2)).snapshot(creates(1, 2)).log(creates(3, 3));
+  files.disk.inject({ operation: "open", path: new RegExp(`/${name}$`), code: "ENOENT" });
+  expect((await rootAt(files, 3))!.stat.numChildren).toBe(4);
+});
+
+test("a snapshot from a leader is exact only after the last deletion that it shows", async () => {
+  const later = [txn(4, deleteBody("/n2"))];
+  for (const delay of range(0, 9)) {
+    const idle = Array(delay).fill(txn(3, { type: OpCode.createSession, timeOut: 1 }));
+    const files = new HistoryFixture().snapshot(creates(1, 3), [...idle, ...later], false).log(later);
+    const before = await rootAt(files, 3).then((root) => `${root!.stat.numChildren} children`, String);
+    expect(before).toMatch(/^4 children|History reaches back to 0x4/);
+    expect((await rootAt(files, 4))!.stat.numChildren).toBe(3);
+  }
+});
+
+test("the last changes include all of a txn's", async () => {
+  const multi = txn(2, {
+    type: OpCode.multi,
+    txns: ["/a", "/b", "/c"].map((path) => createBody(path)),
+  } as TxnBody);
+  const reader = new HistoryFixture().log([...creates(1, 1), multi, ...creates(3, 3)]).reader();
+  for (const last of [2, 3, 4]) expect(await listed(reader, "/", last)).toEqual([2, 2, 2, 3]);
+});
+
+test("an index that could not be saved is saved by a later query", async () => {
+  const files = new HistoryFixture().log(creates(1, 10)).log(creates(11, 12));
+  const reader = files.reader();
+  files.disk.inject({ operation: "create", code: "ENOSPC", times: 1 });
+  for (const _ of [1, 2]) await listed(reader);
+  expect(files.disk.paths()).toContain("/d/history/index.log.1.16");
+});
+
+test("maintenance indexes a log once it is finished, and leaves the journal alone", async () => {
+  const files = new HistoryFixture();
+  files.disk.put("/d/history/sessions.1", Buffer.of(1));
+  const { index } = files.reader();
+  for (const first of [1, 9, 17]) {
+    files.log(creates(first, first + 7));
+    await index.update(async (work) => work());
+  }
+  await files.disk.remove("/d/history/index.log.1.16");
+  await index.update(async (work) => work());
+  expect((await files.disk.list("/d/history")).sort()).toEqual([
+    "index.log.1.16",
+    "index.log.9.16",
+    "sessions.1",
+  ]);
 });

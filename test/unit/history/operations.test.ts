@@ -5,7 +5,7 @@ import { asOneOperation } from "../../../src/actions/operation.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, CREATOR_ACL, connect, op, parseAcl } from "../../../src/client/index.ts";
 import { runQuery } from "../../../src/history/queries/run-query.ts";
-import type { HistoryLine } from "../../../src/protocol/history.ts";
+import type { HistoryLine, HistoryQuery } from "../../../src/protocol/history.ts";
 import { combinations } from "../../support/combinations.ts";
 import { HistoryFixture } from "../../support/history/history-fixture.ts";
 import { txnsIn } from "../../support/history/history-model.ts";
@@ -181,5 +181,111 @@ describe("a marked operation", () => {
       const lines = await collect(runQuery({ queryType: "undo", path: "/", zxid: `${zxid}` }, options));
       expect(summaryOf(lines, root)).toEqual(["delete /b", "delete /a"]);
     }
+  });
+});
+
+describe("a plan with several levels", () => {
+  test("keeps every ancestor of a znode that another client has added, and deletes their siblings", async () => {
+    const root = await newTree("/a", "/a/x", "/a/y", "/b", "/b/x", "/b/y");
+    const zxid = zk.lastZxid;
+    await other.create(`${root}/a/x/theirs`);
+    expect(summaryOf(await planOf(zxid), root)).toEqual([
+      "delete /b/y",
+      "delete /b/x",
+      "delete /b",
+      "delete /a/y",
+      "conflict /a/x",
+      "conflict /a",
+      "conflict",
+    ]);
+  });
+
+  test("restores nothing below a znode that has become ephemeral, and all that follows it", async () => {
+    const root = await newTree("/a", "/a/x", "/a/x/y", "/b", "/b/x");
+    await zk.multi(["/a/x/y", "/a/x", "/a", "/b/x", "/b"].map((path) => op.delete(root + path)));
+    const zxid = zk.lastZxid;
+    await other.create(`${root}/a`, { mode: "ephemeral" });
+    expect(summaryOf(await planOf(zxid), root)).toEqual([
+      "conflict /a",
+      "conflict /a/x",
+      "conflict /a/x/y",
+      "create /b",
+      "create /b/x",
+    ]);
+  });
+
+  test.each([1, 2])(
+    "opens an ACL only after it has deleted both new children (deleted: %i)",
+    async (count) => {
+      const root = await newTree("/old", "/old/x");
+      const from = zk.lastZxid;
+      await zk.setAcl(root, CREATOR_ACL);
+      await zk.multi([op.delete(`${root}/old/x`), op.delete(`${root}/old`)]);
+      const zxids = [];
+      for (const name of "ab") zxids.push((await zk.create(`${root}/${name}`)).stat.czxid);
+      const plan = await collect(
+        sendHistoryQuery(zk, { queryType: "undo", path: root, from: `${from}`, to: `${zxids[count - 1]}` }),
+      );
+      const first = count === 1 ? ["delete /a", "conflict"] : ["delete /b", "delete /a", "setACL"];
+      expect(summaryOf(plan, root)).toEqual([...first, "create /old", "create /old/x"]);
+    },
+  );
+
+  test("covers more znodes than the index looks up singly", async () => {
+    const names = Array.from({ length: 70 }, (_, at) => `/${at + 10}`);
+    const root = await newTree(...names);
+    await zk.multi(names.map((name) => op.set(root + name, "new")));
+    const zxid = zk.lastZxid;
+    await other.set(`${root}/79`, "theirs");
+    expect(summaryOf(await planOf(zxid), root)).toEqual(
+      names.map((name) => `${name === "/79" ? "conflict" : "setData"} ${name}`),
+    );
+  });
+});
+
+describe("a viewer", () => {
+  const queriesAt = (path: string, zxid: number): HistoryQuery[] => [
+    { queryType: "changes", path, depth: -1 },
+    { queryType: "state", path, depth: -1, at: `${zxid}` },
+    { queryType: "diff", path, from: `${zxid}` },
+    { queryType: "undo", path, from: `${zxid}` },
+  ];
+
+  test.each([false, true])(
+    "sees below a deleted private ancestor only if that was opened again (%s)",
+    async (isOpened) => {
+      const root = await newTree("/a", "/a/b", "/a/b/secret", "/later");
+      const zxid = zk.lastZxid;
+      await zk.setAcl(`${root}/a`, CREATOR_ACL);
+      if (isOpened) await zk.setAcl(`${root}/a`, parseAcl("world:anyone:cdrwa"));
+      await zk.deleteAll(`${root}/a`);
+      await zk.set(`${root}/later`, "new");
+      for (const query of queriesAt(root, zxid)) {
+        const text = JSON.stringify(await collect(sendHistoryQuery(other, query)));
+        expect(
+          [/secret/.test(text), /left out|hidden|may not read/.test(text), /later/.test(text)],
+          query.queryType,
+        ).toEqual([isOpened, !isOpened || query.queryType === "changes", true]);
+      }
+    },
+  );
+
+  test("sees no data that was private at either end of a comparison", async () => {
+    const root = await newTree();
+    const { stat } = await zk.create(`${root}/a`, { data: "secret", acl: CREATOR_ACL });
+    await zk.multi([op.delete(`${root}/a`), op.create(`${root}/a`)]);
+    const backwards: HistoryQuery = { queryType: "diff", path: root, from: "now", to: `${stat.czxid}` };
+    for (const query of [...queriesAt(root, stat.czxid), backwards])
+      expect(JSON.stringify(await collect(sendHistoryQuery(other, query)))).not.toContain("secret");
+  });
+
+  test("cannot see past a revocation by comparing backwards", async () => {
+    const root = await newTree("/a");
+    const to = `${zk.lastZxid}`;
+    await zk.setAcl(`${root}/a`, CREATOR_ACL);
+    await zk.delete(`${root}/a`);
+    expect(
+      (await collect(sendHistoryQuery(other, { queryType: "diff", path: root, from: "now", to })))[0],
+    ).toEqual({ type: "hidden", path: `${root}/a` });
   });
 });
