@@ -2,7 +2,9 @@
 
 import { EventEmitter } from "node:events";
 import { expect, test, vi } from "vitest";
+import { EventFormatter } from "../../../src/http-api/event-formatter.ts";
 import { watch } from "../../../src/http-api/watch-route.ts";
+import { FeedEndedError } from "../../../src/protocol/feed.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
 
 function watching(acceptsWrites = true) {
@@ -18,6 +20,7 @@ function watching(acceptsWrites = true) {
     request: { query: { path: "/" }, headers: {}, raw: { socket } },
     reply: { raw: response, headers: () => ({ hijack() {} }), getHeaders() {} },
     host: { follow: () => feed },
+    eventFormatter: new EventFormatter(),
     withClient: (work: (client: object) => unknown) => work({ sync: syncs.call }),
   } as never);
   const leave = () => {
@@ -54,4 +57,28 @@ test("a slow reader gets one page at a time, and its request ends when it leaves
   await pages.resolve(1);
   leave();
   expect(await hasSettled(served)).toBe(true);
+});
+
+test("a stream reports the position behind each page, and ends at the last", async () => {
+  const { syncs, feed, response, served } = watching();
+  let text = "";
+  const write = (piece: string) => (text += piece);
+  Object.assign(response, { write, end: write });
+  const event = (id: string) => ({ id, zxid: 1, data: null, stat: null });
+  feed.next = vi
+    .fn()
+    .mockResolvedValueOnce({ events: ["a", "b"].map(event), from: "b" })
+    .mockResolvedValueOnce({ events: ["c"].map(event), from: "d" })
+    .mockResolvedValueOnce({ events: [], from: "e" })
+    .mockRejectedValue(new FeedEndedError("TOOSLOW", ""));
+  await syncs.resolve(0);
+  await served;
+  expect(text.match(/(?<=^(id|event): ).*/gm)).toEqual(["a", "b", "c", "d", "e", "end", "e"]);
+});
+
+test("a feed whose first page fails is freed", async () => {
+  const { syncs, feed, served } = watching();
+  feed.next = () => Promise.reject(new FeedEndedError("NOAUTH", "denied"));
+  await Promise.all([expect(served).rejects.toThrow("denied"), syncs.resolve(0)]);
+  expect(feed.close).toHaveBeenCalled();
 });
