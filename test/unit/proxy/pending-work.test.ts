@@ -1,6 +1,10 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { Client } from "../../../src/client/client.ts";
 import { ConfirmedMembers } from "../../../src/proxy/confirmed-members.ts";
+import { followMembership } from "../../../src/proxy/membership.ts";
 import { SessionProxy } from "../../../src/proxy/proxy.ts";
 import { nodeRng } from "../../../src/server/node-ports.ts";
 import { startFaultProxy } from "../../../src/testing/index.ts";
@@ -115,4 +119,50 @@ test("a member that is removed during its confirmation is not used", async () =>
   });
   await nextTurn();
   expect(changed).toHaveBeenLastCalledWith([at(given.port)]);
+});
+
+/** Another address of the same server. */
+async function aliasOf(port: number) {
+  const relay = createServer({ allowHalfOpen: true }, (socket) =>
+    pipeline(socket, connect(at(port)), socket, () => {}),
+  );
+  onTestFinished(() => void relay.close());
+  await once(relay.listen(at(0)), "listening");
+  return at((relay.address() as AddressInfo).port);
+}
+
+test("confirmations add up and outlast a new list, but not the removal of their member", async () => {
+  const { port } = await startInProcessServer({});
+  const listed = [await aliasOf(port), await aliasOf(port)];
+  const changed = vi.fn();
+  const members = new ConfirmedMembers([at(port)], {}, new RecordedLog(), changed);
+  onTestFinished(() => members.close());
+  const list = (wanted: typeof listed, count: number) =>
+    new Promise((resolve) => {
+      const reports: unknown[] = [];
+      changed.mockImplementation((report) => reports.push(report) === count && resolve(reports));
+      members.list(wanted);
+    });
+
+  expect(await list(listed, 3)).toEqual([[at(port)], [expect.anything(), at(port)], listed]);
+  expect(await list(listed.slice(1), 1)).toEqual([[listed[1]]]);
+  expect(await list(listed, 2)).toEqual([[listed[1], at(port)], listed]);
+});
+
+test("every change of the members is reported, including a return to an earlier list", async () => {
+  const { port } = await startInProcessServer({});
+  const configOf = (count: number) => ({ members: Array(count).fill({ clientAddress: at(port) }) }) as never;
+  const config = vi.spyOn(Client.prototype, "config").mockResolvedValue(configOf(1));
+  const counts: number[] = [];
+  await using client = followMembership([at(port)], {}, new RecordedLog(), ({ length }) =>
+    counts.push(length),
+  );
+  await client.exists("/");
+  for (const count of [1, 2, 1, 0, 1]) {
+    const { watch } = config.mock.lastCall![0] as { watch(): void };
+    config.mockResolvedValue(configOf(count));
+    watch();
+    await nextTurn();
+  }
+  expect(counts).toEqual([1, 2, 1, 0, 1]);
 });

@@ -14,3 +14,17 @@ test.each([
   expect([ports.nowMs, link.isClosed]).toEqual([2000, true]);
   expect(await result).toMatchObject({ health });
 });
+
+test.each([
+  ["Mode: read-only\n", "readOnly"],
+  ["srvr is not in the whitelist.\n", "serving"],
+  ["not currently serving\n", "down"],
+])("the reply %j in many pieces means %s, and leaves no timer", async (reply, health) => {
+  const ports = new ManualPorts();
+  const result = new ServerDialer(ports as never, () => {}).check({ host: "a", port: 2181 });
+  const { handler } = ports.dialed[0]!;
+  ports.tick();
+  for (const character of reply) handler.received(Buffer.from(character));
+  handler.closed({ kind: "lost", message: "" });
+  expect([(await result).health, ports.timers.size]).toEqual([health, 0]);
+});

@@ -150,3 +150,63 @@ test.each([
   const members = memberAddresses(config, addresses(provided), usesTls);
   expect(members.map(({ host, port }) => `${host}:${port}`).join()).toBe(expected);
 });
+
+describe("after earlier changes", () => {
+  test("former members are forgotten one by one, and one that returns keeps its sessions", () => {
+    const { pool, server, connect, due } = poolOf("a");
+    pool.setMembers(addresses("a,b,c"));
+    connect(3);
+    pool.setMembers(addresses("a"));
+    server("c").sessions.clear();
+    expect(due(0)).toEqual(["a", "b"]);
+    pool.setMembers(addresses("a,b"));
+    pool.checkInvariants();
+    expect([server("b").isMember, server("b").sessions.size]).toEqual([true, 1]);
+  });
+
+  test("a name can lose addresses again, and each address has its own sessions", () => {
+    const { pool, connect } = poolOf("zk:1,zk:2");
+    for (const count of [3, 1, 2]) {
+      pool.resolved("zk", count);
+      expect(pool.servers).toHaveLength(2 * count);
+    }
+    connect(4);
+    expect(pool.servers.map(({ sessions }) => sessions.size)).toEqual([1, 1, 1, 1]);
+  });
+
+  test("a second failure extends the avoidance, and an accepted session ends it", () => {
+    const { pool, server, set, ranked } = poolOf("a,b");
+    set("a", "serving");
+    for (const nowMs of [0, 5000]) pool.failed(server("a"), "is slow", nowMs);
+    expect(ranked(14_999)[0]).toBe("b");
+    pool.accepted(server("a"));
+    expect([ranked(14_999)[0], server("a").failure]).toEqual(["a", ""]);
+  });
+
+  test("a server that was down is checked as soon as it accepts a session", () => {
+    const { pool, server, set, due } = poolOf();
+    set("abc", "down");
+    pool.accepted(server("b"));
+    pool.recheck();
+    expect(due(1)).toEqual(["b"]);
+  });
+
+  test("the session whose last failure is the oldest is forgotten first", () => {
+    const { pool, server, set } = poolOf("a,b");
+    set("a", "serving");
+    const fail = (session: bigint) => pool.failed(server("a"), "is slow", 0, session);
+    for (let session = 1n; session <= 10_000n; session++) fail(session);
+    for (const session of [1n, 10_001n]) fail(session);
+    expect([1n, 2n, 3n].map((session) => pool.rotation(20_000, session)[0]!.host)).toEqual(["b", "a", "b"]);
+  });
+
+  test("a preferred server's recovery counts for every session, and for no other server", () => {
+    const pool = new ServerPool(addresses("a,b,c"), createPrng(1), () => {}, addresses("a"));
+    pool.checked(pool.servers[1]!, "serving", "", 0);
+    for (const session of [1n, 2n])
+      for (const server of pool.servers.slice(0, 2)) pool.failed(server, "is slow", 0, session);
+    pool.checked(pool.servers[0]!, "serving", "", 0);
+    for (const session of [1n, 2n])
+      expect(pool.rotation(20_000, session).map(({ host }) => host)).toEqual(["a", "c", "b"]);
+  });
+});

@@ -20,3 +20,16 @@ it.each([
   }
   expect(results.every(Boolean)).toBe(isReachable);
 });
+
+it("each stall of a server is timed from its own start", () => {
+  const reachability = new ServerReachability({ isPaused: true, receivedBytes: 0 } as never);
+  const check = (unacknowledgedBytes: number, nowMs: number) => [
+    reachability.check({ unacknowledgedBytes, unreadBytes: 0 }, nowMs, TIMEOUT_MS),
+    reachability.needsInput,
+  ];
+  for (const round of [0, 1, 2]) {
+    expect(check(1000 - round, 4000 * round)).toEqual([true, false]);
+    expect(check(1000 - round, 4000 * round + 3999)).toEqual([true, true]);
+  }
+  expect(check(2000, 12_000)).toEqual([false, true]);
+});

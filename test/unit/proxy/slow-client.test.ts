@@ -1,0 +1,84 @@
+import { expect, test, vi } from "vitest";
+import { SlowClient } from "../../../src/proxy/slow-client.ts";
+
+const BACKLOG_BYTES = 2 ** 30;
+
+function start(hasPendingRequests = false) {
+  const newServer = () => ({
+    isPaused: false,
+    pause() {
+      this.isPaused = true;
+    },
+    resume() {
+      this.isPaused = false;
+    },
+  });
+  const state = { server: newServer(), kernelBytes: 10_000, isMoving: true };
+  const client = {
+    outputBytes: BACKLOG_BYTES,
+    isBehind: true,
+    isReading: true,
+    whenTaken: vi.fn(),
+    checkOutput: (report: (status: object) => void) =>
+      report({ isMoving: state.isMoving, pendingBytes: BACKLOG_BYTES + state.kernelBytes }),
+  };
+  const host = {
+    client,
+    ping: vi.fn(),
+    expire: vi.fn(),
+    nowMs: () => 0,
+    server: () => state.server,
+    hasPendingRequests: () => hasPendingRequests,
+    isMemoryShort: () => false,
+  };
+  const slow = new SlowClient(host as never);
+  slow.timeoutMs = 6000;
+  return { ...host, slow, state, newServer };
+}
+
+test("each backlog pauses the current server until the client has taken it", () => {
+  const { slow, state, client, newServer } = start();
+  for (const round of [0, 1]) {
+    slow.sent(1);
+    state.server = newServer();
+    slow.sent(1);
+    expect(state.server.isPaused).toBe(true);
+    client.whenTaken.mock.calls[round]![0]();
+    expect(state.server.isPaused).toBe(false);
+  }
+});
+
+test("the proxy reads as much as the client has acknowledged over all checks", () => {
+  const { slow, state } = start();
+  slow.sent(1);
+  for (const kernelBytes of [10_000, 9000, 20_000, 19_000]) {
+    state.kernelBytes = kernelBytes;
+    slow.tick(0);
+  }
+  slow.sent(1999);
+  expect(state.server.isPaused).toBe(false);
+  slow.sent(1);
+  expect(state.server.isPaused).toBe(true);
+});
+
+test("each wait for a reply is announced by one ping", () => {
+  const { slow, ping } = start(true);
+  for (const round of [1, 2]) {
+    slow.heard(false);
+    for (const ms of [0, 400, 800]) slow.tick(1000 * round + ms);
+    expect(ping).toHaveBeenCalledTimes(round);
+  }
+});
+
+test("a client that has closed its session has a whole timeout after each sign of life", () => {
+  const { slow, state, expire } = start();
+  slow.sent(1);
+  for (const nowMs of [0, 5000]) slow.tickWhileClosing(nowMs);
+  state.isMoving = false;
+  slow.tickWhileClosing(10_999);
+  slow.heard(true);
+  for (const nowMs of [11_000, 16_999]) slow.tickWhileClosing(nowMs);
+  expect(expire).not.toHaveBeenCalled();
+  slow.tickWhileClosing(17_000);
+  expect(expire).toHaveBeenCalledOnce();
+});
