@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { formatGauges } from "../../../src/applications/gauges.ts";
+import type { QueueApplication } from "../../../src/applications/types.ts";
+import { gapsOf, problemsFirst, verdictOf } from "../../../src/applications/wording.ts";
+
+const PROBLEM = { code: "dead-letters", message: "" } as const;
+const NONE = { count: 0, paths: [] };
+const COMPLETE = { isComplete: true, denied: NONE, cutShort: NONE, cost: 0 };
+
+function queue(fields: Partial<QueueApplication>): QueueApplication {
+  const counts = {
+    taken: 0,
+    waiting: 0,
+    retrying: 0,
+    delayed: 0,
+    deadLetters: 0,
+    oldestWaitingSinceMs: null,
+  };
+  return { kind: "queue", path: "/q", problems: [], warnings: [], isComplete: true, ...counts, ...fields };
+}
+
+function samples(name: string, ...applications: QueueApplication[]): number[] {
+  const lines = formatGauges({ root: "/", timeMs: 10_000, isComplete: true, applications }).split("\n");
+  return lines
+    .filter((line) => line.startsWith(`menagerie_app_queue_${name}`))
+    .map((line) => Number(line.split(" ")[1]));
+}
+
+test("the age of queues on one path is that of the oldest job, and is never negative", () => {
+  const since = (oldestWaitingSinceMs: number) => queue({ oldestWaitingSinceMs });
+  expect(samples("oldest", since(8000), since(3000), since(9000))).toEqual([7]);
+  expect(samples("oldest", since(11_000))).toEqual([0]);
+});
+
+test("a gauge omits a zero if any application of its own path is incomplete", () => {
+  const all = [queue({}), queue({ isComplete: false, waiting: 2 }), queue({ path: "/other" })];
+  expect(samples("dead", ...all)).toEqual([0]);
+  expect(samples("waiting", ...all)).toEqual([2, 0]);
+});
+
+test("applications are sorted by their worst finding, and then by path", () => {
+  const sorted = [
+    queue({ path: "/e", problems: [PROBLEM], isComplete: false }),
+    queue({ path: "/d", warnings: ["w"], isComplete: false }),
+    queue({ path: "/c", warnings: ["w"] }),
+    queue({ path: "/a" }),
+    queue({ path: "/b" }),
+  ];
+  expect(problemsFirst(sorted.toReversed())).toEqual(sorted);
+});
+
+test("a verdict counts applications rather than findings, and problems precede gaps", () => {
+  const [broken, warned] = [queue({ problems: [PROBLEM, PROBLEM] }), queue({ warnings: ["a", "b"] })];
+  const partial = { ...COMPLETE, isComplete: false };
+  expect(verdictOf([broken, warned], partial)).toBe("1 of 2 applications has problems");
+  expect(verdictOf([warned], COMPLETE)).toBe("No problems in 1 application, but warnings in 1");
+  expect(verdictOf([], partial)).toContain("incomplete");
+});
+
+test("both kinds of gaps are described, with the number of paths that are not shown", () => {
+  const paths = ["/a", "/b", "/c"];
+  expect(gapsOf({ ...COMPLETE, cutShort: { count: 3, paths }, denied: { count: 9, paths } })).toEqual([
+    "The search was cut short below /a, /b, /c.",
+    "Permission to read was denied for /a, /b, /c and 6 more.",
+  ]);
+});
