@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { AclRounds } from "../../../src/actions/acl-rounds.ts";
-import { parseAcl } from "../../../src/client/index.ts";
-import { actionWorld, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+import { op, parseAcl } from "../../../src/client/index.ts";
+import { actionWorld, intercept, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
 
@@ -23,4 +23,44 @@ test("the final check finds new znodes, and reports those that another client ha
     { path: `${root}/changed`, code: "BADVERSION" },
     { path: `${root}/hidden`, code: "NOAUTH" },
   ]);
+});
+
+async function written(root: string, perms: string, names: string[], client = world.zk) {
+  const rounds = new AclRounds(client, root, parseAcl(`world:anyone:${perms}`), NEVER_ABORTED);
+  await rounds.write(
+    names.map((name) => ({ path: root + name, aversion: 0 })),
+    () => {},
+  );
+  return rounds;
+}
+
+test("a later check finds a znode that was replaced or hidden after an earlier one", async () => {
+  const root = await world.plant("/replaced", "/hidden");
+  const rounds = await written(root, "cdra", ["", "/replaced", "/hidden"]);
+  expect(await rounds.findRemaining()).toEqual([]);
+  await world.zk.multi([op.delete(`${root}/replaced`), op.create(`${root}/replaced`)]);
+  await world.protect(`${root}/replaced`, "ra");
+  await world.protect(`${root}/hidden`, "w");
+  expect(await rounds.findRemaining()).toMatchObject([{ path: `${root}/replaced`, aversion: 1 }]);
+  expect([...rounds.rejected.keys()]).toEqual([`${root}/hidden`]);
+});
+
+test("the check descends through each level that the new ACL hides", async () => {
+  const root = await world.plant("/a", "/a/new", "/b", "/b/new");
+  const rounds = await written(root, "c", ["", "/a", "/b"]);
+  expect((await rounds.findRemaining()).map(({ path }) => path).sort()).toEqual([
+    `${root}/a/new`,
+    `${root}/b/new`,
+  ]);
+  expect(rounds.rejected.size).toBe(0);
+});
+
+test("a child that replaces another just before its parent is hidden is reported", async () => {
+  const root = await world.plant("/old");
+  const client = intercept(world.zk, "setAcl", () =>
+    world.zk.multi([op.delete(`${root}/old`), op.create(`${root}/new`)]),
+  );
+  const rounds = await written(root, "c", [""], client);
+  await rounds.findRemaining();
+  expect(rounds.rejected.get(root)?.reason).toContain("new children");
 });

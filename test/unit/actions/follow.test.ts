@@ -162,3 +162,57 @@ test("a burst that begins during a reaction causes one more, after both have end
   await follow(root, react, write);
   expect(log).toEqual(["start at 0", "end", "start at 2", "end"]);
 });
+
+test("the pauses of a second outage begin with the shortest", async () => {
+  const root = await world.plant();
+  let runs = 0;
+  const react = async () => (++runs === 3 ? world.zk.set(root, "new") : runs < 5 && lose());
+  expect(await follow(root, react)).toEqual([1000, 2000, 1000]);
+});
+
+async function refreshed(root: string) {
+  const watch = new ChangeWatch(world.zk, root, "persistent-recursive");
+  await watch.start();
+  const mirror = new SubtreeMirror(world.zk, root, watch);
+  await mirror.refresh();
+  return { watch, mirror };
+}
+
+test("after a gap, a mirror finds each change, and keeps its revision if there is none", async () => {
+  const root = await world.plant("/a", "/a/deep", "/gone", "/gone/deep", "/hidden", "/replaced");
+  await world.protect(`${root}/hidden`, "c");
+  const { watch, mirror } = await refreshed(root);
+  const changesRevision = async (...operations: Parameters<Client["multi"]>[0]) => {
+    const { revision } = mirror;
+    await world.zk.multi(operations);
+    watch.paths.clear();
+    watch.hasGap = true;
+    await mirror.refresh();
+    return mirror.revision > revision;
+  };
+  expect(await changesRevision(op.check(root))).toBe(false);
+  expect(await changesRevision(op.delete(`${root}/hidden`))).toBe(true);
+  expect(await changesRevision(op.delete(`${root}/gone/deep`), op.delete(`${root}/gone`))).toBe(true);
+  expect(await changesRevision(op.delete(`${root}/replaced`), op.create(`${root}/replaced`))).toBe(true);
+  expect(await changesRevision(op.set(`${root}/a/deep`, "new"))).toBe(true);
+  expect([mirror.znodes.size, mirror.unreadable.size]).toEqual([4, 0]);
+});
+
+test("a mirror reads what was written below a znode while that was hidden", async () => {
+  const root = await world.plant("/a", "/a/old");
+  await world.protect(`${root}/a`, "c");
+  const { mirror } = await refreshed(root);
+  await world.protect(`${root}/a`, "rw");
+  await world.zk.set(`${root}/a`, "visible");
+  await mirror.refresh();
+  expect([mirror.znodes.has(`${root}/a/old`), mirror.unreadable.size]).toEqual([true, 0]);
+});
+
+test("a watch that could not be added is added by the next start, and only once", async () => {
+  const hook = vi.fn().mockImplementationOnce(lose);
+  const watch = new ChangeWatch(intercept(world.zk, "watch", hook), await world.plant(), "persistent");
+  await expect(watch.start()).rejects.toBe(LOST);
+  await watch.start();
+  await watch.start();
+  expect(hook).toHaveBeenCalledTimes(2);
+});

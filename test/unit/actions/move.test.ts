@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { type MoveOptions, moveSubtree } from "../../../src/actions/move.ts";
 import { createQuota } from "../../../src/actions/quota.ts";
 import type { Client } from "../../../src/client/index.ts";
+import { parseAcl } from "../../../src/client/index.ts";
 import {
   ABORTED,
   actionWorld,
@@ -152,4 +153,68 @@ test("a move warns of a quota that it leaves, also on a server without inspectio
       ]);
     expect(await warnings("/a/b", "/a/c")).toEqual([]);
   }
+});
+
+test.each<[string, (copy: string) => unknown, object, number]>([
+  ["is unchanged", () => {}, { deleted: 1, kept: [], warnings: [expect.stringContaining("deleted too")] }, 1],
+  ["is gone too", (copy) => world.zk.delete(copy), { deleted: 1, kept: [] }, 1],
+  [
+    "has new data",
+    (copy) => world.zk.set(copy, "new"),
+    { kept: [{ path: expect.stringContaining("-new/a") }] },
+    2,
+  ],
+  ["has a child", (copy) => world.zk.create(`${copy}/x`), { deleted: 2, kept: [] }, 3],
+])("an original vanishes just before its deletion, and its copy %s", async (_, change, result, size) => {
+  const root = await world.plant("/a");
+  const client = intercept(
+    beforeDeleting(`${root}/a`, () => world.zk.delete(`${root}/a`)),
+    "delete",
+    (path) => change(path),
+  );
+  expect(await move(client, root, `${root}-new`)).toMatchObject(result);
+  expect(await world.size(`${root}-new`)).toBe(size);
+});
+
+test("a copy continues after a number that was drawn just before its original was deleted", async () => {
+  const root = await world.plant();
+  const draw = async (parent: string) => {
+    const { path } = await world.zk.create(`${parent}/n`, { mode: "persistent-sequential" });
+    await world.zk.delete(path);
+    return Number(path.slice(-10));
+  };
+  await draw(root);
+  const client = intercept(
+    world.zk,
+    "multi",
+    ([first]) => first?.type === "check" && first.path === `${root}-new` && draw(root),
+  );
+  await move(client, root, `${root}-new`);
+  expect(await draw(`${root}-new`)).toBe(2);
+});
+
+test("a parent with a used counter is moved without the permission to write it", async () => {
+  const root = await world.plant("/a");
+  await world.zk.delete(`${root}/a`);
+  await world.zk.setAcl(root, parseAcl("world:anyone:cdra"));
+  expect(await move(world.zk, root, `${root}-new`)).toMatchObject({ deleted: 1, kept: [] });
+});
+
+test("a move reports a source that another client has created again", async () => {
+  const root = await world.plant();
+  const client = intercept(
+    world.zk,
+    "getAcl",
+    async () => (await world.zk.exists(root)) ?? world.zk.create(root),
+  );
+  expect((await move(client, root, `${root}-new`)).kept).toEqual([
+    { path: root, reason: "another client has created it again" },
+  ]);
+});
+
+test("the undo of an incomplete move covers both its source and its destination", async () => {
+  const root = await world.plant("/a", "/a/x", "/ab");
+  await expect(
+    move(beforeDeleting(`${root}/a/x`, lose), `${root}/a/x`, `${root}/ab/x`),
+  ).rejects.toMatchObject({ undo: { path: root, zxid: expect.any(String) } });
 });

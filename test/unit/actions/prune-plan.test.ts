@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
 import { PostconditionError } from "../../../src/actions/action-error.ts";
-import { verifyPruned } from "../../../src/actions/import/prune-plan.ts";
-import { actionWorld, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+import type { FoundZnode } from "../../../src/actions/find.ts";
+import { markAsFiles, planPruning, verifyPruned } from "../../../src/actions/import/prune-plan.ts";
+import { op } from "../../../src/client/index.ts";
+import { actionWorld, intercept, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
 const verify = (root: string) =>
@@ -23,4 +25,43 @@ test.each([1, 2, 3])(
 
 test("a pruned subtree may keep all ancestors of the source's znodes", async () => {
   await expect(verify(await world.plant("/kept", "/kept/deep", "/kept/deep/file"))).resolves.toBeUndefined();
+});
+
+test("a planned deletion does not excuse a znode that was written or replaced since", async () => {
+  const root = await world.plant("/same", "/written", "/replaced");
+  const source = { root, znodes: [{ path: "/kept" }] };
+  const plan = await planPruning(world.zk, source, root, NEVER_ABORTED);
+  await world.zk.multi([
+    op.set(`${root}/written`, "new"),
+    op.delete(`${root}/replaced`),
+    op.create(`${root}/replaced`),
+  ]);
+  const { paths } = await verifyPruned(world.zk, source, root, NEVER_ABORTED, plan!.levels.flat()).catch(
+    (error) => error,
+  );
+  expect(paths.toSorted()).toEqual([`${root}/replaced`, `${root}/written`]);
+});
+
+test("a pruned subtree may keep the parent of a free lock, unless that has data", async () => {
+  const root = await world.plant("/lock", "/lock/x");
+  await world.zk.multi([op.delete(`${root}/lock/x`), op.create(`${root}/new`, { mode: "container" })]);
+  await expect(verify(root)).rejects.toMatchObject({ paths: [`${root}/lock`] });
+  await world.zk.set(`${root}/lock`, "");
+  await verify(root);
+});
+
+test("each file that replaces a folder is marked, without overwriting a newer value", async () => {
+  const root = await world.plant(...["/folder", "/a", "/b"].flatMap((name) => [name, `${name}/x`]));
+  const parents = ["/folder", "/a", "/b"].map((name) => root + name);
+  const deletions = parents.map((path) => ({ path: `${path}/x` }) as FoundZnode);
+  await world.zk.multi(deletions.map(({ path }) => op.delete(path)));
+  const client = intercept(world.zk, "set", (path) => path === parents[2] && world.zk.set(path, "newer"));
+  await expect(markAsFiles(client, deletions, new Set(parents.slice(1)))).rejects.toMatchObject({
+    code: "BADVERSION",
+  });
+  expect(await Promise.all(parents.map((path) => world.zk.exists(path)))).toMatchObject([
+    { version: 0 },
+    { version: 1 },
+    { version: 1 },
+  ]);
 });

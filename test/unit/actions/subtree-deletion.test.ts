@@ -54,3 +54,26 @@ test.each([
   );
   expect(paths !== undefined).toBe(isUndone);
 });
+
+test("a partial deletion does not restore a znode that was created again during it", async () => {
+  const { paths } = await choose(CREATION, [
+    ...DELETION.slice(0, 9),
+    ["create", "/t/29"],
+    ...DELETION.slice(9, 12),
+  ]);
+  expect(paths).toEqual(new Set(DELETION.slice(1, 12).map(([, path]) => path)));
+});
+
+test("a deletion that began before the first window is found from its start", async () => {
+  const { from } = await choose(CREATION, [
+    ...DELETION.slice(0, 9),
+    ...WRITES.slice(0, 19_975),
+    ...DELETION.slice(9),
+  ]);
+  expect(Number(from)).toBe(CREATION.length);
+});
+
+test("the notes name only those earlier deletions that are still in effect", async () => {
+  const { notes } = await choose(CREATION, PARTIAL, [["create", "/t/28"]], DELETION.slice(1));
+  expect(notes[1]).toMatch(/1 earlier deletion, .*: \/t\/29\. /);
+});

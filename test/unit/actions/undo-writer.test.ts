@@ -1,13 +1,13 @@
 import { Readable } from "node:stream";
 import { describe, expect, test, vi } from "vitest";
 import { checkUndo } from "../../../src/actions/undo/check-undo.ts";
-import { planUndo } from "../../../src/actions/undo/undo.ts";
+import { applyUndo, planUndo } from "../../../src/actions/undo/undo.ts";
 import { scheduleUndo, type Write } from "../../../src/actions/undo/undo-schedule.ts";
 import { batchesOf, StalePlanError, txnsOf, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
 import { aclToEntries } from "../../../src/actions/znode-values.ts";
 import { op, parseAcl } from "../../../src/client/index.ts";
 import type { StepLine } from "../../../src/protocol/history.ts";
-import { ABORTED, actionWorld, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+import { ABORTED, actionWorld, intercept, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
 const OPEN = ["world:anyone:cdrwa"];
@@ -204,4 +204,50 @@ describe("a schedule", () => {
       [true, false],
     );
   });
+});
+
+test.each([
+  ["/job-0000000001/part", true],
+  ["/config", false],
+])("if a client deletes the restored %s during an undo, it counts as consumed: %s", async (name, isJob) => {
+  const root = await world.plant();
+  const jobs = ["/job-0000000000", "/job-0000000001"];
+  const steps = [
+    ...[...jobs, name].map((each) => creating(root + each)),
+    await changing("setACL", root, stateOf()),
+  ];
+  const paths = [root + jobs[0], root + name];
+  const client = intercept(world.zk, "setAcl", () => world.zk.multi(paths.map((path) => op.delete(path))));
+  const plan = await planUndo(client, Readable.from(steps), () => {});
+  const outcome = await applyUndo(client, root, plan, { signal: NEVER_ABORTED, onProgress: () => {} }).catch(
+    (error) => error,
+  );
+  expect(outcome).toMatchObject(isJob ? { consumed: paths } : { cause: { paths } });
+});
+
+test("an undo restores the other counters and znodes if several markers are rejected", async () => {
+  const root = await world.plant("/a", "/b", "/c");
+  const parents = ["/a", "/b", "/c"].map((name) => root + name);
+  for (const path of parents.slice(0, 2)) await world.protect(path, "cr");
+  const schedule = scheduleUndo(
+    parents.map((path) => creating(`${path}/x`)),
+    new Map(parents.map((path) => [path, 50])),
+  );
+  const writer = new UndoWriter(world.zk, NEVER_ABORTED, () => {});
+  await writer.run(root, txnsOf(schedule, world.zk));
+  expect([writer.applied, writer.failedRaises.map(({ path }) => path)]).toEqual([3, parents.slice(0, 2)]);
+  expect((await world.zk.exists(parents[2]!))!.cversion).toBeGreaterThan(50);
+});
+
+test("all levels below a closing ACL are restored after it", () => {
+  const closing = stepOf("setACL", "/a", stateOf(), stateOf({ acl: ["digest:ann:hash:cdrwa"] }));
+  const paths = ["/a/b", "/a/b/c", "/a/b/c/d"];
+  const { late } = scheduleUndo([closing, ...[...paths, "/ab"].map((path) => creating(path))], new Map());
+  expect(late.map(({ operation }) => operation.path)).toEqual(paths);
+});
+
+test.each(["rwa", "cra"])("an ACL with only %s is temporary if both data and a child follow it", (perms) => {
+  const after = stateOf({ acl: [`digest:ann:hash:${perms}`] });
+  const steps = ["setACL", "setData"].map((kind) => stepOf(kind, "/a", stateOf(), after));
+  expect(scheduleUndo([...steps, creating("/a/b")], new Map()).finalAcls).toHaveLength(1);
 });

@@ -217,3 +217,10 @@ describe("an operation", () => {
     await expect(asOneOperation(intercept(world.zk, "get", lose), "/a", async () => {})).rejects.toBe(LOST);
   });
 });
+
+test("a quota is created although another client creates its parents at the same time", async () => {
+  const path = `${await world.plant("/a")}/a`;
+  const client = intercept(world.zk, "create", (at) => !at.includes("zookeeper_") && world.zk.create(at));
+  await createQuota(client, path, { count: 9, bytes: -1, countHardLimit: -1, byteHardLimit: -1 });
+  expect(await quotaAbove(world.zk, `${path}/b/c`)).toBe(path);
+});
