@@ -428,3 +428,31 @@ it("warns of members on which a flag has no effect", async () => {
     stderr: expect.stringContaining("on server 2 too"),
   });
 });
+
+it("a running member blocks only the choices that change it, and leaves the others unlocked", async () => {
+  const members = [member(1), member(2)] as const;
+  const running = await openDataDirectory({ disk: createNodeDisk(), dataDir: members[1].dataDir });
+  try {
+    expect((await recover(members, { keep: 1, without: [3], yes: true })).stderr).toContain("Stop server 2");
+    expect(await recover(members, { discard: [1], yes: true })).toMatchObject({ code: 0, stderr: "" });
+  } finally {
+    await running.release();
+  }
+});
+
+it("a member's files take precedence over its outdated report", async () => {
+  const fixture = member(1);
+  const report = await reportFile(fixture);
+  const { stdout } = await recover([report, member(2), fixture.logEpoch(1)]);
+  expect(stdout).toContain("Keeping server 2 LOSES:\n  1 txn that server 1 can read");
+});
+
+it("a discarded observer keeps no epoch, and a seed ends its wait for a leader", async () => {
+  const fixture = member(3).epochs(4);
+  fixture.write("../zoo.cfg", `${fixture.read("../zoo.cfg")}:observer`);
+  await recover([fixture], { discard: [3], yes: true });
+  expect(liveNames(fixture)).toEqual(["awaiting-leader"]);
+  const kept = member(1);
+  await recover([kept, fixture], { keep: 1, without: [2], yes: true });
+  expect(liveNames(fixture)).toEqual(liveNames(kept));
+});

@@ -22,7 +22,7 @@ async function start() {
       return stat;
     });
   const acquire = (isRepair: boolean) => lock.acquire([server.connectString], isRepair);
-  return { other, warn, afterExists, acquire };
+  return { other, warn, afterExists, acquire, lock };
 }
 
 test.each([false, true])("waits if the holder releases during the attempt (repair: %s)", async (isRepair) => {
@@ -55,4 +55,23 @@ test("continues with one warning if the ensemble rejects the lock", async () => 
   await other.setAcl("/zookeeper", parseAcl("world:anyone:r"));
   expect([await acquire(false), await acquire(false)]).toEqual([undefined, undefined]);
   expect(warn.mock.calls).toEqual([[expect.stringContaining("NOAUTH")]]);
+});
+
+test("confirms its own lock, notices its loss, and releases only its own", async () => {
+  const { other, acquire, lock } = await start();
+  expect([await acquire(false), await acquire(false)]).toEqual([undefined, undefined]);
+  await other.delete(LOCK_PATH);
+  await other.create(LOCK_PATH, { data: "the successor", mode: "ephemeral" });
+  expect(await acquire(false)).toContain("the successor");
+  await lock.release();
+  expect(await other.exists(LOCK_PATH)).not.toBeNull();
+});
+
+test("takes the lock after a repair that could not connect", async () => {
+  const { other, acquire, lock, warn } = await start();
+  await lock.acquire([], true);
+  expect([await acquire(false), warn.mock.calls.length]).toEqual([undefined, 1]);
+  expect(await other.exists(LOCK_PATH)).not.toBeNull();
+  await lock.release();
+  expect(await other.exists(LOCK_PATH)).toBeNull();
 });

@@ -1,0 +1,161 @@
+import { describe, expect, test } from "vitest";
+import { createPrng } from "../../../src/base/prng.ts";
+import { NO_CHANGE_SINK } from "../../../src/core/tree/tree-types.ts";
+import { OpCode } from "../../../src/protocol/opcode.ts";
+import { encodeTxn } from "../../../src/protocol/txn.ts";
+import { epochOf, makeZxid, ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
+import type { InspectedMember } from "../../../src/tools/recover/inspect-member.ts";
+import { isLoss, lossOf } from "../../../src/tools/recover/losses.ts";
+import {
+  formatReports,
+  type MemberReport,
+  parseReports,
+  withHistory,
+} from "../../../src/tools/recover/member-report.ts";
+import { planDiscard, planKeep, planSeed, type RecoveryInput } from "../../../src/tools/recover/plan.ts";
+import { lossLines } from "../../../src/tools/recover/report-text.ts";
+import { makeSeed } from "../../../src/tools/recover/seed.ts";
+import { TxnRanges } from "../../../src/tools/recover/txn-ranges.ts";
+import { range } from "../../support/data/storage.ts";
+import { createBody, logged, newDatabase, session } from "../../support/data/tree.ts";
+
+const epoch = (number: number, first: number, last: number) =>
+  range(first, last).map((counter) => makeZxid(number, counter));
+
+function report(id: number, zxids: number[], fields: object = {}, snapshotZxid = 0): MemberReport {
+  const ranges = new TxnRanges();
+  for (const zxid of zxids) ranges.add({ zxid, bytes: encodeTxn(logged(zxid, createBody("/a"))) } as never);
+  const tree = {
+    snapshotZxid: snapshotZxid as Zxid,
+    lastZxid: Math.max(snapshotZxid, ...zxids) as Zxid,
+    znodes: 1,
+  };
+  const epochs = { acceptedEpoch: 1, currentEpoch: 1, highestEpoch: 1, lineage: [] };
+  return {
+    id,
+    location: "",
+    isRunning: false,
+    serverIds: null,
+    committedZxid: ZXID_ZERO,
+    ...epochs,
+    tree,
+    txns: ranges.result(),
+    damage: [],
+    notes: [],
+    ...fields,
+  };
+}
+
+function inputOf(...members: MemberReport[]): RecoveryInput {
+  return { members, local: members.map(({ id }) => ({ id }) as InspectedMember) };
+}
+
+test("the loss between two complete logs is their difference, wherever their snapshots are", () => {
+  const rng = createPrng(1);
+  const history = () =>
+    [1, 2, 3].flatMap((number) => epoch(number, 1, 4).slice(0, rng.below(4) + Number(number === 1)));
+  const reportOf = (zxids: number[]) => report(1, zxids, {}, zxids[rng.below(zxids.length + 1)]);
+  for (let run = 0; run < 200; run++) {
+    const [kept, held] = [history(), history()];
+    const lost = held.filter((zxid) => !kept.includes(zxid));
+    const loss = lossOf(reportOf(kept), reportOf(held));
+    expect(loss.ranges.flatMap(({ first, last }) => range(first, last))).toEqual(lost);
+    expect(loss).toMatchObject({
+      txns: lost.length,
+      snapshotZxid: null,
+      isDiverged: false,
+      isUncertain: false,
+    });
+  }
+});
+
+test("a snapshot in an earlier epoch that both logs have is no loss", () => {
+  const later = epoch(2, 1, 2);
+  const loss = lossOf(report(1, [...epoch(1, 1, 3), ...later]), report(2, later, {}, makeZxid(1, 3)));
+  expect(isLoss(loss)).toBe(false);
+});
+
+test("logs that overlap, or that start at different txns, have not diverged", () => {
+  const holder = report(2, [2, 3, 4, 3, 4, 5], {}, 1);
+  expect(holder.txns).toMatchObject([{ first: 2, last: 5 }]);
+  expect(lossOf(report(1, [1, 2, 3]), holder)).toMatchObject({ txns: 2, isDiverged: false });
+});
+
+test("a gap within an epoch before the snapshot is uncertain, also if only one member shows it", () => {
+  const kept = report(1, [1, 4, 5], {}, 4);
+  const losses = [kept, report(2, [1, 2, 3]), kept].map((holder) => lossOf(kept, holder));
+  expect(lossLines("It", losses)).toEqual(["It MAY LOSE txns:", expect.stringContaining("2 txns older")]);
+});
+
+describe.each([1, 2, 3])("a choice considers what only server %i reports:", (special) => {
+  const inputWith = (fields: object) =>
+    inputOf(...[1, 2, 3].map((id) => report(id, [1], id === special ? fields : {})));
+  const keep = (fields: object, without: number[] = []) =>
+    planKeep(inputWith(fields), newDatabase(), { keep: 2, without });
+
+  test("a running server", () => {
+    expect(() => keep({ isRunning: true })).toThrow("was running");
+    expect(() => planSeed(inputWith({ isRunning: true }), keep({}).seed!.database)).toThrow("was running");
+    expect(() => planDiscard(inputWith({ isRunning: true }), [1, 2, 3])).toThrow("was running");
+  });
+
+  test("further members", () => {
+    expect(() => keep({ serverIds: [4, 5] }, [4])).toThrow("about server 5,");
+    expect(keep({ serverIds: [4, 5] }, [4, 5]).seed!.members.map(({ id }) => id)).toEqual([2, 1, 3]);
+  });
+
+  test("a committed txn", () => {
+    expect(keep({ committedZxid: 9 }).lines.join()).toContain("up to 0x9 were committed");
+  });
+
+  test.each([0, 1])("a write %i epochs after an earlier seed", (gap) => {
+    const { database } = keep({}).seed!;
+    const highestEpoch = epochOf(database.lastProcessedZxid) + gap;
+    const input = inputWith({ highestEpoch, tree: { lastZxid: database.lastProcessedZxid + 1 } });
+    expect(() => planSeed(input, database)).toThrow(`Server ${special} has been in epoch`);
+    makeSeed(database, input.members);
+    expect(epochOf(database.lastProcessedZxid)).toBe(highestEpoch + 1000);
+  });
+});
+
+test("each discarded member is compared with each member that remains", () => {
+  const input = inputOf(report(1, [1, 2, 3]), report(2, [1, 2]), report(3, [1, 2, 3]), report(4, [1]));
+  expect(
+    planDiscard(input, [1, 2, 1])
+      .lines.join()
+      .match(/(Following s|S)erver \d/g),
+  ).toEqual(["Server 1", "Following server 4", "Server 2", "Following server 4"]);
+});
+
+test("a set-aside history has its own epochs, and neither the lineage nor the commits of its member", () => {
+  const member = report(1, [1], { committedZxid: 1, lineage: [{ epoch: 9, base: 1, id: 1 }] });
+  const set = {
+    ...report(1, [1, ...epoch(7, 1, 1)], { tree: member.tree }),
+    name: "set",
+    state: null,
+    after: ZXID_ZERO,
+  };
+  expect(withHistory(member, set)).toMatchObject({ highestEpoch: 7, committedZxid: 0, lineage: [] });
+});
+
+test("the zxid of a seed depends on its sessions, but not on their order", () => {
+  const zxidWith = (...ids: number[]) => {
+    const database = newDatabase();
+    for (const [at, id] of ids.entries())
+      database.applyTxn(
+        logged(at + 1, { type: OpCode.createSession, timeOut: 4000 }, session(id)),
+        NO_CHANGE_SINK,
+      );
+    makeSeed(database, [report(1, [1])]);
+    return database.lastProcessedZxid;
+  };
+  expect(zxidWith(1, 2)).toBe(zxidWith(2, 1));
+  expect(zxidWith(1, 2)).not.toBe(zxidWith(1, 3));
+});
+
+test("a file of reports is rejected if any range of any member is incomplete", () => {
+  const good = report(1, [1, 3]);
+  const bad = { ...good, txns: [good.txns[0]!, { ...good.txns[1]!, fingerprints: "" }] };
+  expect(parseReports(formatReports([good], []), "file")).toEqual([good]);
+  expect(() => parseReports(formatReports([good, bad], []), "file")).toThrow("not a complete report");
+});

@@ -1,0 +1,119 @@
+import { expect, test, vi } from "vitest";
+import { votingText } from "../../../src/monitor/health/membership-checks.ts";
+import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
+import { healthProblems, quorumProblems } from "../../../src/tools/rollout/readiness.ts";
+import { RollingChange } from "../../../src/tools/rollout/rolling-change.ts";
+import { ModelEnsemble } from "../doctor/model-ensemble.ts";
+
+const IDS = [1, 2, 3, 4, 5, 6];
+const LINES = IDS.map((id) => `server.${id}=zk${id}:1:2${id === 6 ? ":observer" : ""}`);
+const MEMBERSHIP = membershipIn(LINES.join("\n"))!;
+
+/** Members of an ensemble of five voters and an observer, which server 1 leads. */
+function statesOf(ids: number[], synced: number): ServerReport[] {
+  return ids.map((id) => ({
+    serverId: id,
+    name: `zk${id}`,
+    address: `zk${id}`,
+    role: id === 1 ? "leader" : "follower",
+    zxid: "0x5",
+    membership: MEMBERSHIP,
+    numbers: { synced_followers: synced },
+  }));
+}
+
+test.each([
+  [[], [], [4]],
+  [[6], [6], [4]],
+  [[4, 5], [], [2]],
+  [[4, 5, 6], [5], [2, 3]],
+  [
+    [4, 5],
+    [4, 5],
+    [2, 3, 4],
+  ],
+] as number[][][])(
+  "without %j, of which %j have no address, the leader may count %j followers",
+  (absent, unknown, counts) => {
+    const ids = IDS.filter((id) => !unknown.includes(id));
+    const expected = {
+      membership: votingText(MEMBERSHIP),
+      servers: ids.map((id) => ({ id, address: `zk${id}` })),
+    };
+    expect(
+      [1, 2, 3, 4, 5].filter(
+        (synced) => healthProblems(expected, statesOf(ids, synced), absent).length === 0,
+      ),
+    ).toEqual(counts);
+  },
+);
+
+test.each([
+  [[5, 6], 0],
+  [[4, 5], 2],
+])("without %j, %i of an observer and two voters must stay", (absent, count) => {
+  expect(quorumProblems(statesOf(IDS, 4), [6, 2, 3], absent)).toHaveLength(count);
+});
+
+function rollingWith(read: () => ServerReport[]) {
+  let nowMs = 0;
+  const lock = vi.fn();
+  const ports = {
+    read: async () => read(),
+    probe: async () => {},
+    lock,
+    elapsedMs: () => nowMs,
+    sleep: async (ms: number) => void (nowMs += ms),
+    print: () => {},
+  };
+  return { lock, rolling: new RollingChange(() => [], { timeoutMs: 3000, settleMs: 0 }, ports) };
+}
+
+test("followers of a busy leader need to reach its zxid from the start of each check", async () => {
+  let zxid = 20;
+  const { rolling } = rollingWith(() => {
+    zxid++;
+    return statesOf([2, 1], 1).map((state) => ({
+      ...state,
+      zxid: `0x${(zxid - (state.role === "leader" ? 0 : 6)).toString(16)}`,
+    }));
+  });
+  for (let check = 0; check < 3; check++) {
+    const due = zxid + 1;
+    expect(Number((await rolling.awaitHealthy())[0]!.zxid)).toBe(due);
+  }
+});
+
+test("a repair does not lock on a server that has started standalone", async () => {
+  const [first, second] = statesOf([1, 2], 1);
+  const { rolling, lock } = rollingWith(() => [{ ...first!, role: "standalone" }, second!]);
+  await rolling.awaitLock({ isRepair: true });
+  expect(lock.mock.calls).toEqual([[["zk2"], true]]);
+});
+
+test("a plan waits for an election that is under way", async () => {
+  const model = new ModelEnsemble();
+  let reads = 0;
+  model.distort = ({ serverId }) => serverId === 2 && ++reads < 3 && { role: "looking" };
+  expect((await model.rollout().plan()).steps).toHaveLength(4);
+});
+
+test("a skipped voter that fails midway keeps the other voters running", async () => {
+  const model = new ModelEnsemble();
+  model.probe = async () => void (model.commands.length > 0 && model.programs.delete(3));
+  await expect(model.rollout({ skippedIds: [3] }).run()).rejects.toThrow("Bring back server 3");
+  expect(model.commands).toEqual(["stop Apache 4", "start Apache 4"]);
+});
+
+test("a member must reach what the leader has committed while that member was away", async () => {
+  const model = new ModelEnsemble();
+  let isBack = false;
+  model.distort = ({ serverId }) => serverId !== 4 && isBack && { zxid: "0x100000020" };
+  model.probe = async () => {
+    if (isBack) return;
+    isBack = true;
+    throw new Error("closed");
+  };
+  await expect(model.rollout().run()).rejects.toThrow("has not reached 0x100000020");
+  expect(model.commands).toEqual([]);
+});
