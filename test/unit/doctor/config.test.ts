@@ -240,3 +240,21 @@ describe("the doctor on a zoo.cfg", () => {
     ]);
   });
 });
+
+it("accepts a certificate whose intermediate CA is in the key store", async () => {
+  const fixture = new ConfigFixture();
+  const root = buildCa("Root");
+  const issuer = buildCa("Intermediate", { issuer: root });
+  const own = build("zk1", { issuer, host: "zk1" });
+  const entries = fixture.tlsWith({ ...own, store: own.store + issuer.pem }, root);
+  expect(idsOf(await fixture.examine(entries))).not.toContain("certificate-untrusted");
+});
+
+it("ignores the dynamic files that earlier reconfigs have left", async () => {
+  const fixture = new ConfigFixture();
+  fixture.write("zoo.cfg.dynamic.ff", textOf(voters(5)));
+  fixture.write("zoo.cfg.dynamic.next", textOf({ ...voters(5), version: "ff" }));
+  expect(idsOf(await fixture.examine(fixture.dynamic()), "data-in-tmp", "quorum-unauthenticated")).toEqual(
+    [],
+  );
+});

@@ -293,3 +293,14 @@ it("accepts certificates with one usage in separate stores, and the names of for
   expect(codes, texts.join()).toEqual([0, 0, 0]);
   expect((await verdicts({ ...files, "dialers.pem": servers.pem })).texts[0]).toContain("rejects a peer");
 });
+
+it("examines the quorum's stores although those of the clients are on another machine", async () => {
+  const cfg = `${members("zk")}secureClientPort=2281\nssl.keyStore.location=DIR/absent.pem`;
+  const found = findDifferences(await setupIn(write(quorumTls(["192.0.2.1"], cfg))));
+  expect(found.map(({ id }) => id)).toContain("certificate-without-name");
+});
+
+it("finds nothing in a certificate with both a name and an address", async () => {
+  for (const host of ["zk", "192.0.2."])
+    expect(findDifferences(await setupIn(write(quorumTls(["192.0.2.1", "zk1"], members(host)))))).toEqual([]);
+});

@@ -259,3 +259,36 @@ it.each<[string, Partial<ServerReport>, number, boolean]>([
     expect(hasDigestMismatch(withDigestCharsets(model.states())[0]!)).toBe(isDamaged);
   },
 );
+
+it.each(["stop Apache 4", "start Menagerie 4"])(
+  "a step that is resumed at %s counts, and is still compared with Apache",
+  async (command) => {
+    const model = new ModelEnsemble();
+    model.rejected.Apache = ["without TLS", "without a login"];
+    model.rejected.Menagerie = ["without TLS"];
+    model.broken.set(command, "has failed");
+    await expect(model.run()).rejects.toThrow("has failed");
+    model.broken.clear();
+    await expect(model.run()).rejects.toThrow("Server 4 admits a client without a login");
+    model.rejected.Menagerie = model.rejected.Apache;
+    expect([await model.run({ stepsMax: 1 }), programsOf(model)]).toEqual([3, "AAAM"]);
+  },
+);
+
+it("compares each replacement with its own predecessor", async () => {
+  const model = new ModelEnsemble();
+  model.probe = async (address) => {
+    model.rejected.Apache = address === "zk3:2181" ? ["without TLS"] : [];
+  };
+  await expect(model.run()).rejects.toThrow("Server 3 admits");
+  expect(programsOf(model)).toBe("MA-M");
+});
+
+it("stops no server if the check of the last one fails, which does not block the way back", async () => {
+  const model = new ModelEnsemble();
+  model.programs.set(4, "Menagerie");
+  for (const id of [2, 4]) model.broken.set(`check Menagerie ${id}`, "has failed");
+  await expect(model.run()).rejects.toThrow("check of server 2");
+  expect(model.commands).toEqual([]);
+  expect(await model.run({ target: "Apache" })).toBe(0);
+});

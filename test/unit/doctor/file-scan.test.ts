@@ -1,0 +1,72 @@
+import { appendFileSync, existsSync } from "node:fs";
+import { expect, test } from "vitest";
+import { encodeTxn } from "../../../src/protocol/txn.ts";
+import { makeZxid } from "../../../src/protocol/zxid.ts";
+import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import { scanFiles } from "../../../src/tools/doctor/data/scan-files.ts";
+import { Traffic } from "../../../src/tools/doctor/data/scan-log.ts";
+import { createBody, logged, session } from "../../support/data/tree.ts";
+import { DataFixture } from "./data-fixture.ts";
+import { directories, idsOf } from "./helpers.ts";
+
+const newDirectory = directories();
+
+test.each(["snapshot.3", "log.1"])(
+  "%s is no finding if it is purged just before it is read",
+  async (name) => {
+    const data = new DataFixture(newDirectory());
+    const machine = {
+      ...data.machine,
+      onStep: (text: string) => void (text.endsWith(name) && data.remove(name)),
+    };
+    const directory = data.path("");
+    const { unreadable, snapshots, logs } = await scanFiles(
+      createNodeDisk(),
+      { snapDir: directory, logDir: directory },
+      machine,
+    );
+    expect([unreadable, snapshots.length + logs.length]).toEqual([[], 5]);
+  },
+);
+
+test("only the newest snapshot can still be growing", async () => {
+  const data = new DataFixture(newDirectory());
+  data.write("snapshot.3", data.read("snapshot.3").subarray(0, 100));
+  expect(idsOf(await data.examine())).toContain("snapshot-damaged");
+});
+
+test("the trial start ignores what a running server writes after the scan", async () => {
+  const data = new DataFixture(newDirectory());
+  const before = await data.examine();
+  const onStep = (text: string): void => {
+    if (text !== "Loading the tree") return;
+    appendFileSync(data.path("log.7"), "half of a record");
+    data.write("snapshot.9", "half of a snapshot");
+  };
+  data.machine = { ...data.machine, onStep };
+  expect(await data.examine()).toEqual(before);
+  expect(existsSync(data.path("snapshot.9"))).toBe(true);
+});
+
+test("the traffic counts each recent txn once, and keeps the largest txn and step back", () => {
+  const traffic = new Traffic(3_600_000 + 1000);
+  const txns = [
+    [1, 1, 500],
+    [2, 1, 600],
+    [2, 2, 9000],
+    [3, 1, 900],
+    [3, 2, 2000],
+    [3, 3, 1900],
+  ] as const;
+  for (const [epoch, counter, timeMs] of [...txns, ...txns]) {
+    const zxid = makeZxid(epoch, counter);
+    traffic.add({
+      zxid,
+      bytes: encodeTxn(logged(zxid, createBody("/a", Buffer.alloc(timeMs)), session(1), timeMs)),
+    } as never);
+  }
+  expect(traffic).toMatchObject({
+    largest: { zxid: makeZxid(2, 2) },
+    recent: { txns: 4, elections: 1, stepBackMs: 8100 },
+  });
+});
