@@ -53,3 +53,15 @@ test("changes are described without secrets, members and comments", () => {
     { section: "[Unit]", line: "After=a b" },
   ]);
 });
+
+test("all added files of a host are discarded, and all added lines of its unit are kept", async () => {
+  const { apply, hosts, steps, read } = await installedHosts();
+  Object.assign(hosts[1].live, { "java.env": "A=1\n", "zookeeper-env.sh": "B=1\n" });
+  await apply("--edits", "discard");
+  expect(steps[0]).toBe("2 install --discard=java.env --discard=zookeeper-env.sh");
+
+  for (const { live } of hosts.slice(1)) live["zookeeper.service"] += "[Service]\nNice=5\nUMask=077\n";
+  await apply("--edits", "keep");
+  for (const { name } of hosts.slice(1))
+    expect(read(`files/${name}/zookeeper.service`)).toMatch(/Nice=5.*UMask=077/s);
+});

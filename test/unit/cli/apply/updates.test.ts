@@ -174,3 +174,55 @@ test("a new package takes effect with the same restart as new files", async () =
   expect((await apply()).out).toContain("Menagerie 0.1.0 is running, and Menagerie 0.2.0 is installed");
   expect(steps.join()).toBe("2 install --restart,wait,2 commit,3 install --restart,wait,3 commit");
 });
+
+test("a skipped host gets its own file later, and no other host's record has it", async () => {
+  const { apply, hosts, write } = await installedHosts();
+  for (const text of ["first", "second"]) {
+    write("files/zk3.invalid/secret", text);
+    await apply("--skip", "3");
+    expect([(await apply()).err, hosts[2].live.secret]).toEqual(["", text]);
+  }
+  expect(hosts.map(({ change }) => change!.includes("zk3.invalid/secret"))).toEqual([false, false, true]);
+});
+
+test("a revert that fails on one host is still made on the others", async () => {
+  const { apply, hosts, steps } = await installedHosts();
+  for (const host of hosts) host.isUp = false;
+  hosts[0].failingStep = "revert";
+  hosts[2].failingStep = "install";
+  expect((await apply()).err).toContain("zk1.invalid has not started with its old files");
+  expect(steps.slice(-3)).toEqual(["1 revert", "2 revert", "3 revert"]);
+});
+
+test("a member that returns during the repair of another is not restarted", async () => {
+  const { apply, hosts, steps } = await installedHosts();
+  for (const host of hosts) host.isUp = false;
+  const run = hosts[0].run.bind(hosts[0]);
+  hosts[0].run = (step, files) => {
+    hosts[1].isUp ||= step === "install";
+    return run(step, files);
+  };
+  await apply();
+  expect(steps.join()).toBe("1 install --restart,3 install --restart,wait,1 commit,3 commit");
+});
+
+test("the newest stored members count, and may exclude a host that was unreachable before", async () => {
+  const { apply, hosts, read } = await installedHosts();
+  const lines = read("zk1.invalid/zoo.cfg").match(/^server\..*/gm)!;
+  for (const host of hosts) host.isUp = false;
+  hosts[0].failingStep = "show";
+  for (const [host, version, members] of [
+    [hosts[1], "10", lines.slice(1)],
+    [hosts[2], "f", lines],
+  ] as const) {
+    host.live["zoo.cfg"] += `dynamicConfigFile=/etc/zoo.cfg.dynamic.${version}\n`;
+    host.output.show = [`file: members ${btoa(members.join("\n"))}`];
+  }
+  expect((await apply("--dry-run")).out.match(/\(server \d\)/g)).toEqual(["(server 2)", "(server 3)"]);
+});
+
+test("a change of only the first host needs a confirmation", async () => {
+  const { menagerie, steps, write } = await installedHosts();
+  write("files/zk1.invalid/zoo.cfg", "snapCount=7\n");
+  expect([(await menagerie("apply")).code, steps]).toEqual([1, []]);
+});
