@@ -33,7 +33,8 @@ export class ActorJournal {
     this.#current ??= { path: pathIn(this.#directory, PREFIX + zxidToHex(from)), keys: new Set() };
     const { path, keys } = this.#current;
     const size = (await disk.size(path)) ?? 0;
-    const fresh = [...lines].filter(([key]) => size === 0 || !keys.has(key));
+    if (size === 0) keys.clear();
+    const fresh = [...lines].filter(([key]) => !keys.has(key));
     if (fresh.length === 0) return;
     await disk.makeDirectory(this.#directory);
     const file = await (size === 0 ? disk.create(path) : disk.openWrite(path));

@@ -67,3 +67,12 @@ test("a session has all its users and addresses, and its latest name", () => {
   actors.read(lineOf("server").replace("create", "ephemeralZNodeDeletionOnSessionCloseOrExpire"));
   expect(actors.of("0x1")).toEqual({ users: ["a", "b,c"], addresses: ["::1", "::2"], clientName: "new" });
 });
+
+test("a deleted file gets every session again, not only the first that writes", async () => {
+  const { disk, append, usersAt } = start();
+  await append(1, "a", "b");
+  await disk.remove(FILE);
+  await append(2, "a");
+  await append(3, "b");
+  expect(await usersAt(3)).toEqual(["a", "b"]);
+});
