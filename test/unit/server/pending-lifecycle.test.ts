@@ -112,3 +112,26 @@ describe("while a standalone server installs a restored snapshot", () => {
     expect(startReplica).not.toHaveBeenCalled();
   });
 });
+
+test.each(["abandon", "failure"])(
+  "%s during a close keeps the directory for the commit record",
+  async (how) => {
+    const { server, parts, clock, isLocked } = await start(MEMBER);
+    const { disk } = parts.ports;
+    const [held, rename] = [new HeldCalls(), disk.rename.bind(disk)];
+    vi.spyOn(disk, "rename").mockImplementation(async (from, to) => {
+      if (to.endsWith("safety.committed")) await held.call();
+      return rename(from, to);
+    });
+    const record = vi.spyOn(CommitRecorder.prototype, "record");
+    await clock.advance(3000);
+    (record.mock.contexts[0] as CommitRecorder).record({ committed: 7 as never });
+    void server.close();
+    await clock.advance(1000);
+    expect([held.count, await isLocked()]).toEqual([1, true]);
+    if (how === "abandon") void server.abandon();
+    else parts.failed(10, "the snapshot could not be written", new Error("I/O error"));
+    await clock.advance(100);
+    expect(await isLocked()).toBe(true);
+  },
+);

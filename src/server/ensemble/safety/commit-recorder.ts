@@ -22,6 +22,7 @@ export class CommitRecorder {
   #cancel: (() => void) | undefined;
   #writing: Promise<void> | undefined;
   #isStopped = false;
+  #stopping: Promise<void> | undefined;
 
   /** @param directory `DataDirectory.snapDir` */
   constructor(ports: HostPorts, directory: string, { committed, committedChange }: CommitRecord) {
@@ -37,8 +38,12 @@ export class CommitRecorder {
   }
 
   /** Makes the last record durable and closes the file. */
-  async stop(): Promise<void> {
-    if (this.#isStopped) return;
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop();
+    return this.#stopping;
+  }
+
+  async #stop(): Promise<void> {
     this.#isStopped = true;
     this.#cancel?.();
     await this.#writing;
