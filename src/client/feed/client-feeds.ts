@@ -156,7 +156,7 @@ export class ClientFeeds {
     if (this.#connection === undefined) return;
     this.#connection.forget(feed);
     if (this.#running.size > 0) return;
-    this.#closing = this.#connection.client.close();
+    this.#closing = Promise.all([this.#closing, this.#connection.client.close()]).then(() => {});
     this.#connection = undefined;
   }
 }

@@ -55,6 +55,20 @@ describe("the feeds of a client", () => {
     expect(addAuth).toHaveBeenCalledWith("digest", Buffer.from("a:b"), expect.anything());
   });
 
+  test("end only when the session of an earlier feed is closed too", async () => {
+    const { feeds, follow, syncs, closes } = start();
+    for (const feed of [0, 1]) {
+      const { stop } = follow();
+      await syncs.resolve(feed);
+      stop.abort();
+    }
+    const ended = Promise.resolve(feeds.endAll());
+    await closes.resolve(1);
+    expect(await hasSettled(ended)).toBe(false);
+    await closes.resolve(0);
+    await ended;
+  });
+
   test.each(["running", "stopped"])("end only when the session of a %s feed is closed", async (state) => {
     const { feeds, follow, syncs, closes } = start();
     const { stop } = follow();
