@@ -56,3 +56,11 @@ test("a flush writes the lines at once, and only once", async () => {
   await written();
   expect(files()).toEqual(["fatal\n"]);
 });
+
+test.each([false, true])("a backlog of several megabytes keeps its order (flushed: %s)", async (flushes) => {
+  const { output, files, written } = create();
+  for (const line of ["a".repeat(2 ** 20), "b".repeat(2 ** 20), "c"]) output.write(line);
+  if (flushes) output.flush();
+  await written();
+  expect(["a", "b", "c"].map((letter) => files()[0]!.indexOf(letter))).toEqual([0, 2 ** 20, 2 ** 21]);
+});

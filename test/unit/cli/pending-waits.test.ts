@@ -1,3 +1,4 @@
+import { EventEmitter } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
@@ -89,4 +90,24 @@ test("a log file stays busy until its rotation has ended", async () => {
   const wasBusy = output.isBusy;
   await rotations.resolve(0);
   expect([wasBusy, output.isBusy]).toEqual([true, false]);
+});
+
+test("in each outage a command tries every server, and reports only the failures of that outage", async () => {
+  const client = Object.assign(new EventEmitter(), { state: "connecting", serverCount: 2 });
+  let log!: Log;
+  const connection = new CommandConnection("unused", (_servers, given) => {
+    log = given;
+    return client as never;
+  });
+  for (const message of ["refused", "timed out"]) {
+    client.state = "connecting";
+    const ready = connection.ready(3_600_000);
+    log.info({}, message);
+    expect(await hasSettled(ready)).toBe(false);
+    log.info({}, message);
+    await expect(ready).rejects.toMatchObject({ reasons: [{ message }, { message }] });
+    client.state = "connected";
+    client.emit("state");
+    log.info({}, "connected");
+  }
 });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { SystemdNotifier } from "../../../src/cli/process/systemd-notifier.ts";
+import { ManualTimer } from "../../support/manual-timer.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
 
 /** Returns the programs that send READY=1 during the first two minutes of a server whose status never changes. */
@@ -31,4 +32,20 @@ test("an older systemd is also notified by a process that stays alive", async ()
 
 test("without such a process, the message is repeated every second at first, and then every 30 s", async () => {
   expect(await sendersWith(239, ["systemd-notify"])).toHaveLength(33);
+});
+
+test("each change of the status is repeated until it has been sent, with one warning in all", async () => {
+  const [timer, log] = [new ManualTimer(), new RecordedLog()];
+  const sent: boolean[] = [];
+  let [isServing, fails] = [true, false];
+  const run = async (_program: string, [, status]: readonly string[]): Promise<string> => {
+    if (fails) throw new Error("no memory");
+    if (status !== undefined) sent.push(status === "--status=Serving clients");
+    return "systemd 255\n";
+  };
+  new SystemdNotifier({ NOTIFY_SOCKET: "@test" }, log, () => isServing, { run, after: timer.after }).start();
+  await timer.fire();
+  for (isServing of [false, true]) for (fails of [true, false, false]) await timer.fire();
+  expect(sent).toEqual([true, false, true]);
+  expect(log.messages("warn")).toHaveLength(1);
 });

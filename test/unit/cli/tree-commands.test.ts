@@ -2,6 +2,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { ChangeWatch } from "../../../src/actions/follow/change-watch.ts";
 import { directoryWith, filesIn } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
+import { runShell } from "../../support/cli/run-shell.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
@@ -42,4 +43,24 @@ test("import --prune needs a confirmation, but its dry run does not", async () =
   expect((await menagerie(...args)).err).toContain("Nothing was imported");
   expect((await menagerie(...args, "--dry-run")).code).toBe(0);
   expect((await world.zk.children(root)).children).toEqual(["old"]);
+});
+
+test("tree sums up what it leaves out, and its JSON returns from several levels at once", async () => {
+  const root = await world.plant("/a", "/a/b", "/a/b/c", "/a/b/c/d", "/e", "/e/f", "/e/g");
+  const tree = async (...args: string[]) =>
+    (await runShell(world.server.connectString, ["tree", root, ...args])).out;
+  expect(await tree("-L", "1")).toContain("Left out: 3 znodes");
+  expect(JSON.parse((await menagerie("tree", root, "--json")).out).children).toMatchObject([
+    { name: "a", children: [{ name: "b" }] },
+    { name: "e", children: [{ name: "f" }, { name: "g" }] },
+  ]);
+});
+
+test("import --prune --yes deletes nothing below a folder that has only empty folders", async () => {
+  const root = await world.plant("/mount", "/mount/old");
+  const directory = directoryWith({ a: "1", "mount/empty": null });
+  expect((await menagerie("import", directory, root, "--prune", "--yes")).err).toContain(
+    "there is no file in",
+  );
+  expect(await world.size(root)).toBe(3);
 });
