@@ -70,3 +70,13 @@ test("a member learns an address that appears late, and logs each outage of a na
   expect(cache.known("zk2")).toEqual(["192.0.2.2"]);
   expect(log.lines.map(({ level }) => level)).toEqual(["warn", "info"]);
 });
+
+test("a moved address is taken from every other name, which keeps its remaining addresses", async () => {
+  const [a, b, c] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"] as const;
+  const answers = { zk1: [a], all: [a, b], zk3: [c], alias: [c] };
+  const { cache } = create(answers);
+  for (const name of Object.keys(answers)) await cache.resolve(name);
+  Object.assign(answers, { zk3: [c, a] });
+  await cache.resolve("zk3");
+  expect(Object.keys(answers).map((name) => cache.known(name))).toEqual([undefined, [b], [c, a], [c]]);
+});

@@ -39,3 +39,25 @@ test.each([
   identity.close();
   expect(release).toHaveBeenCalledOnce();
 });
+
+test("two principals of one keytab do not share their tickets", () => {
+  fakeHelper();
+  for (const principal of "ab") new KerberosUser({ principal, keyTab: "shared" }).close();
+  const [first, second] = vi.mocked(GssHelper.acquire).mock.calls;
+  expect(first![0].KRB5CCNAME).not.toBe(second![0].KRB5CCNAME);
+});
+
+test("each exchange frees its own context when it fails or completes, and only then is complete", async () => {
+  const { call } = fakeHelper();
+  const offer = Buffer.of(1, 0, 0, 0);
+  const idsOf = (wanted: string) => call.mock.calls.filter(([name]) => name === wanted).map(([, id]) => id);
+  call.mockResolvedValue(offer.toString("base64"));
+  const user = new KerberosUser({});
+  const [failing, working] = [user.begin("zookeeper/a.test"), user.begin("zookeeper/a.test")];
+  for (const exchange of [failing, working]) await exchange.start().then(() => exchange.respond(offer));
+  call.mockRejectedValueOnce(new Error("damaged"));
+  expect(await failing.respond(offer)).toBeInstanceOf(Error);
+  await working.respond(offer);
+  expect([failing.isComplete, working.isComplete]).toEqual([false, true]);
+  expect(idsOf("end")).toEqual([...new Set(idsOf("begin"))]);
+});

@@ -60,3 +60,24 @@ test("a method of the program's own class is not the option load", async () => {
   }
   expect((await clientTlsOf(dialOptions(new Settings().load()))).options).toEqual({ ca });
 });
+
+test("each outage of a source is reported once, and falls back to the latest good contents", async () => {
+  const [load, warn] = [vi.fn(), vi.fn()];
+  const options = { load, warn };
+  load.mockRejectedValue(new Error("unavailable"));
+  await expect(clientTlsOf(options)).rejects.toThrow("unavailable");
+  for (const [outages, good] of [ca, new TestCa().pem].entries()) {
+    load.mockResolvedValueOnce({ ca: good });
+    for (let dials = 0; dials < 3; dials++) expect((await clientTlsOf(options)).options.ca).toBe(good);
+    expect(warn).toHaveBeenCalledTimes(outages + 1);
+  }
+});
+
+test.each([[ca + ca.slice(0, 200)], [[ca, ca.slice(0, 200)]]])(
+  "a bundle whose second CA is cut off is rejected each time (%#)",
+  async (bundle) => {
+    const options = { load: async () => ({ ca: bundle }) };
+    for (let dials = 0; dials < 2; dials++)
+      await expect(clientTlsOf(options)).rejects.toThrow("ca is incomplete");
+  },
+);
