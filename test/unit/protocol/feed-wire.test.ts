@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { encodeFeedReply, readFeedReply } from "../../../src/protocol/feed-wire.ts";
+import { JuteReader } from "../../../src/protocol/jute-reader.ts";
+
+const HEAD_BYTES = 20;
+
+test("the events of a page keep their data when the next read overwrites its frame", () => {
+  const common = { kind: "changed", id: "1", path: "/a", zxid: 1, time: 2, stat: null, more: false };
+  const events = [Uint8Array.of(1, 2), null, Uint8Array.of(), Uint8Array.of(3)].map((data) => ({
+    ...common,
+    data,
+  }));
+  const outcome = { from: "next", events };
+  const frame = Buffer.from(encodeFeedReply(7, outcome as never));
+  const reply = readFeedReply(new JuteReader(frame.subarray(HEAD_BYTES)));
+  frame.fill(0);
+  expect(reply).toEqual({ feed: 7, outcome });
+});
