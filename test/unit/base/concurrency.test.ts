@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { inParallel } from "../../../src/base/concurrency.ts";
+import { inParallel, inParallelBySize, readAhead } from "../../../src/base/concurrency.ts";
+import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
 
 it("respects the limit, and returns the results in the order of the items", async () => {
   let running = 0;
@@ -33,4 +34,34 @@ it("starts no task after one has thrown synchronously", async () => {
   };
   await expect(inParallel([1, 2, 3, 4], task)).rejects.toThrow("failed");
   expect(started).toEqual([1, 2]);
+});
+
+it.each([
+  [0, 1000],
+  [2 ** 20, 8],
+  [2 ** 23, 4],
+])("with items of %i bytes, keeps %i in flight", async (bytes, count) => {
+  const calls = new HeldCalls();
+  const items = Array.from({ length: count + 1 }, (_, n) => n);
+  await hasSettled(inParallelBySize(items, () => bytes, calls.call));
+  expect(calls.count).toBe(count);
+  expect(
+    await inParallelBySize(
+      items,
+      () => bytes,
+      async (item) => item,
+    ),
+  ).toEqual(items);
+});
+
+it("reads one item ahead, and reports its failure only when the consumer gets there", async () => {
+  const reads = new HeldCalls();
+  async function* source() {
+    yield "first";
+    for (;;) yield await reads.call();
+  }
+  const items = readAhead(source());
+  expect([(await items.next()).value, reads.count]).toEqual(["first", 1]);
+  await reads.reject(0, new Error("failed"));
+  await expect(items.next()).rejects.toThrow("failed");
 });
