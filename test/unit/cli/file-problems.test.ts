@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
@@ -100,4 +100,10 @@ test.each([
   expect(err).toBe(
     `${config} line 1: Malformed \\uxxxx encoding. A backslash begins an escape in this file: write / or \\\\ in a path\n`,
   );
+});
+
+test("purge skips a listed file that no longer exists", async () => {
+  mkdirSync(join(dataDir, "version-2"), { recursive: true });
+  symlinkSync("gone", join(dataDir, "version-2/currentEpoch.tmp"));
+  expect(await outcome(purge, ["-n", "3"])).toMatchObject({ code: 0, out: "" });
 });

@@ -118,7 +118,13 @@ function modificationTimes(directories: readonly string[]): Map<string, Date> {
   const paths = [...new Set(directories)]
     .filter(existsSync)
     .flatMap((directory) => readdirSync(directory).map((name) => `${directory}/${name}`));
-  return new Map(paths.map((path) => [path, statSync(path).mtime]));
+  const times = new Map<string, Date>();
+  for (const path of paths) {
+    // A running server may have renamed or deleted the file since the listing.
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats !== undefined) times.set(path, stats.mtime);
+  }
+  return times;
 }
 
 /** `Nov 21, 2026, 7:26:24 AM`, as Java prints a date in its medium form. */
