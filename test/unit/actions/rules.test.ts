@@ -6,6 +6,7 @@ import {
   mergeReports,
   readWriters,
   removeRules,
+  ruleWarnings,
   suggestRules,
 } from "../../../src/actions/rules.ts";
 import { CREATOR_ACL, KeeperError, parseAcl, READ_ACL } from "../../../src/client/index.ts";
@@ -158,5 +159,32 @@ test("a rule is suggested for each subtree that has none, unless it has too many
     },
     { subtree: "/b", rule: "subtree /b write=sasl:b", note: null },
     { subtree: "/c", rule: null, note: "too many clients write in it" },
+  ]);
+});
+
+const reportOf = (rules: object[], warnings: string[] = []) =>
+  ({ authorities: [], rules, warnings }) as never;
+
+test.each([
+  [true, true],
+  [true, false],
+  [false, true],
+])("a rule is unmatched only if it is on every member: %s, %s", (first, second) => {
+  const reports = [first, second].map((selectsNothing) =>
+    reportOf([stored(1, { selectsNothing, clients: [] }), stored(2, { clients: [] })]),
+  );
+  expect(ruleWarnings(reports, "1")).toHaveLength(first && second ? 1 : 0);
+  expect(mergeReports(reports)[0]!.selectsNothing ?? false).toBe(first && second);
+});
+
+test("the warnings are those of all members, and name the restrictions above and below a rule", () => {
+  const rules = ["/a/b", "/a", "/a/bc", "/a/b/c/d"].map((path, id) =>
+    stored(id, { effect: "restrict", rule: `subtree ${path} write=sasl:ann` }),
+  );
+  expect(ruleWarnings([reportOf(rules, ["x"]), reportOf(rules, ["x", "y"])], "0")).toEqual([
+    "x",
+    "y",
+    expect.stringContaining("Rule 1 "),
+    expect.stringContaining("Rule 3 "),
   ]);
 });

@@ -1,0 +1,33 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { measureUsage } from "../../../src/actions/usage.ts";
+import { TreeScan } from "../../../src/actions/walk/tree-scan.ts";
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** A page with children that need their own scan, and a number of summed leaves. Each znode has two bytes. */
+function step(parent: string, names: string[], leaves: number, isLast = true) {
+  const entries = names.map((name) => ({ name, znodes: 1, bytes: 2, children: 1, isPartial: true }));
+  return { parent, isLast, page: { entries, rest: { znodes: leaves, bytes: 2 * leaves } } };
+}
+
+const [FIRST, LAST] = [step("/", ["a"], 1, false), step("/", [], 2)];
+const [CHILD, GRANDCHILD] = [step("/a", ["b"], 4), step("/a/b", [], 8)];
+
+test.each([
+  ["the deepest znode is read last", [FIRST, LAST, CHILD, GRANDCHILD]],
+  ["a child is complete between its parent's pages", [FIRST, CHILD, GRANDCHILD, LAST]],
+  ["a recreated child is listed and read twice", [FIRST, step("/", ["a"], 2), CHILD, CHILD, GRANDCHILD]],
+])("each znode counts once if %s", async (_, steps) => {
+  vi.spyOn(TreeScan.prototype, "steps").mockImplementation(async function* () {
+    yield* steps as never[];
+  });
+  const client = { get: async () => ({ stat: { dataLength: 2, numChildren: 4 } }) };
+  const { subtrees } = await measureUsage(client as never, "/", {
+    levels: 1,
+    signal: new AbortController().signal,
+  });
+  expect(subtrees).toMatchObject([
+    { path: "/", znodes: 18, bytes: 36, others: { znodes: 3, bytes: 6 } },
+    { path: "/a", znodes: 14, bytes: 28 },
+  ]);
+});
