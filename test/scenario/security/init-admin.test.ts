@@ -60,3 +60,24 @@ test.each([1, 2])("a change of the ACL before write %i is never overwritten", as
   await expect(initAdmin(calls, "root", new Secret("s3cr3t"))).rejects.toMatchObject({ code: "BADVERSION" });
   expect(formatAcl((await other.getAcl("/")).acl)).toBe(theirs);
 });
+
+test("a repeated attempt replaces the user's old hash, keeps other entries, and adds no other identity", async () => {
+  const { client } = await start();
+  const own = await client({ auth: [{ scheme: "digest", auth: "bob:s3cr3t" }] });
+  const similar = digestAcl("root2", "s3cr3t");
+  await own.setAcl("/", [...digestAcl("root", "old"), ...similar, ...parseAcl("world:anyone:ra")]);
+  await initAdmin(own, "root", new Secret("s3cr3t"));
+  expect((await own.getAcl("/")).acl).toEqual([
+    ...digestAcl("root", "s3cr3t"),
+    ...similar,
+    ...parseAcl("world:anyone:r"),
+  ]);
+});
+
+test("nobody loses a permission if the server has not added the user", async () => {
+  const { client } = await start();
+  const own = await client({ auth: [{ scheme: "digest", auth: "bob:s3cr3t" }] });
+  const calls = { addAuth: async () => {}, getAcl: own.getAcl.bind(own), setAcl: own.setAcl.bind(own) };
+  await expect(initAdmin(calls, "root", new Secret("s3cr3t"))).rejects.toThrow("still open");
+  expect(formatAcl((await own.getAcl("/")).acl)).toContain("world:anyone:cdrwa");
+});
