@@ -92,3 +92,14 @@ test.each([
 ])("%j grants more than %j: %s", (acl, other, expected) => {
   expect(grantsMore(acl, other)).toBe(expected);
 });
+
+test.each([
+  [["/app", "/app2", "/zookeeper2"], "/", ["/app", "/app2", "/zookeeper2"]],
+  [["/app/child", "/app"], "/app", ["", "/child"]],
+])("the foreign paths %j have the root %s", (paths, root, relative) => {
+  const text = JSON.stringify(Object.fromEntries(paths.map((path) => [path, { content: "" }])));
+  expect(readExport(Buffer.from(text), "f")).toMatchObject({
+    root,
+    znodes: relative.map((path) => ({ path })),
+  });
+});
