@@ -54,7 +54,7 @@ export async function passwd(
     const password = await readSecret(`New password of ${user}`);
     if (password === undefined) return rejected(`No password: ${file} stays as it is`, ExitCode.unexpected);
     const secret = hashed(user, password.reveal());
-    replace(file, withPassword(old ?? "", { user, realm: CLIENT_REALM, secret }));
+    replace(file, withPassword(read(file) ?? "", { user, realm: CLIENT_REALM, secret }));
     output.out(isKnown ? `${user} has a new password in ${file}\n` : `${user} is in ${file} now\n`);
     return ExitCode.ok;
   } catch (error) {
