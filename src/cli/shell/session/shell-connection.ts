@@ -10,7 +10,7 @@ import { WatchLedger } from "./watch-ledger.ts";
 export class ShellConnection extends CommandConnection {
   readonly #print: (event: ShellEvent) => void;
   readonly #ledger = new WatchLedger();
-  readonly #watches = new Map<string, Watch[]>();
+  readonly #watches = new Map<Watch, { readonly path: string; readonly mode: WatchMode }>();
   #lastEvent: object | undefined;
 
   /** @throws MisuseError if the connect string is invalid */
@@ -49,7 +49,7 @@ export class ShellConnection extends CommandConnection {
       if (event.type !== "gap") this.#watcher(event);
     });
     this.#ledger.set(mode, path);
-    this.#watches.set(path, [...(this.#watches.get(path) ?? []), watch]);
+    this.#watches.set(watch, { path, mode });
   }
 
   /** Removes what `-w` and `addWatch` have set, and prints it. @throws CallFailure if there is no such watch */
@@ -57,9 +57,10 @@ export class ShellConnection extends CommandConnection {
     if (!this.#ledger.has(kind, path)) throw new CallFailure("NOWATCHER", path);
     if (this.isConnected || !isLocalAllowed) await this.client.removeWatches(path, kind);
     const removed = this.#ledger.remove(kind, path);
-    if (removed.includes("PersistentWatchRemoved")) {
-      for (const watch of this.#watches.get(path) ?? []) await watch.close();
-      this.#watches.delete(path);
+    for (const [watch, target] of this.#watches) {
+      if (this.#ledger.has(target.mode, target.path)) continue;
+      this.#watches.delete(watch);
+      await watch.close();
     }
     for (const type of removed) this.#print({ state: "SyncConnected", type, path });
   }

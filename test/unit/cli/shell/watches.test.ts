@@ -41,3 +41,11 @@ test("removing a data watch leaves the persistent watch of the same znode", asyn
   await connection.removeWatches(root, "data", false);
   expect(await change()).toEqual(["DataWatchRemoved", "NodeDataChanged"]);
 });
+
+test("removing a persistent watch leaves the recursive watch of the same znode", async () => {
+  const { root, connection, change } = await shell();
+  await connection.addWatch(root, "persistent");
+  await connection.addWatch(root, "persistent-recursive");
+  await connection.removeWatches(root, "persistent", false);
+  expect(await change()).toEqual(["PersistentWatchRemoved", "NodeDataChanged"]);
+});
