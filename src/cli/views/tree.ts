@@ -23,7 +23,7 @@ export async function showTree(
     await inParallel(
       visited.keys(),
       async (path) => {
-        const found = await context.client.exists(path);
+        const found = denied.has(path) ? null : await context.client.exists(path);
         if (found === null) return;
         const owner = found.ephemeralOwner.isZero() ? "" : ", ephemeral";
         notes.set(path, `(${byteCount(found.dataLength)}, version ${found.version}${owner})`);

@@ -64,3 +64,10 @@ test("import --prune --yes deletes nothing below a folder that has only empty fo
   );
   expect(await world.size(root)).toBe(3);
 });
+
+test("tree --stat marks a znode that may not be read", async () => {
+  const root = await world.plant("/a", "/b");
+  await world.protect(`${root}/a`, "c");
+  const { out, err } = await menagerie("tree", root, "--stat");
+  expect(out + err).toContain("a [not readable]");
+});
