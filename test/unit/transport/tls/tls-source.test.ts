@@ -5,12 +5,6 @@ import type { TlsConnectionOptions } from "../../../../src/transport/dialling/di
 import { clientTlsOf } from "../../../../src/transport/dialling/tls-source.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
 
-// A connection would otherwise stop waiting for the read on a busy machine.
-vi.mock("../../../../src/base/real-time.ts", async (original) => ({
-  ...(await original<object>()),
-  setTimeout: () => undefined,
-}));
-
 const authority = new TestCa("renewals");
 const ca = authority.pem;
 
