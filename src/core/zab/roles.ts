@@ -361,6 +361,8 @@ export class Roles {
     context.event({ kind: "roleChanged", state, leader, reason: "", election, zxid, epoch });
     this.#takeover?.roleBegins();
     this.#joinMonitor.roleBegins(isNamed);
+    // The winner's quorum may have formed long after its own vote.
+    if (!isNamed) this.#statusSender.pauseFor(leader);
     const role = this.#makeRole(state, leader);
     // A role that ended inside its constructor never becomes the current one.
     this.#current = this.#between.isNow ? null : role;

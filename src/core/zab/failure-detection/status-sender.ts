@@ -8,12 +8,11 @@ const QUIET_MS = 3 * FINALIZE_WAIT_MS;
 
 /**
  * Sends status messages without stalling an election. Apache restarts its wait for a better vote at every notification,
- * even one that it ignores. So a server that has just voted gets only one message, unless it replies.
+ * even one that it ignores. So a server that has just voted or won gets only one message, unless it replies.
  */
 export class StatusSender {
   readonly #context: PeerContext;
-  /** The servers whose last message was a vote in an election. */
-  readonly #voting = new Map<number, { readonly untilMs: number; hasSent: boolean }>();
+  readonly #paused = new Map<number, { readonly untilMs: number; hasSent: boolean }>();
 
   constructor(context: PeerContext) {
     this.#context = context;
@@ -21,19 +20,24 @@ export class StatusSender {
 
   /** Takes every message from the election port, before any reply to it is sent. */
   received(from: number, payload: Uint8Array): void {
+    if (stateIn(payload) === "looking") this.pauseFor(from);
+    else this.#paused.delete(from);
+  }
+
+  /** Call it when `sid` may begin to wait for a better vote. */
+  pauseFor(sid: number): void {
     const { nowMs } = this.#context;
-    for (const [sid, { untilMs }] of this.#voting) if (untilMs <= nowMs) this.#voting.delete(sid);
-    if (stateIn(payload) === "looking") this.#voting.set(from, { untilMs: nowMs + QUIET_MS, hasSent: false });
-    else this.#voting.delete(from);
+    for (const [other, { untilMs }] of this.#paused) if (untilMs <= nowMs) this.#paused.delete(other);
+    this.#paused.set(sid, { untilMs: nowMs + QUIET_MS, hasSent: false });
   }
 
   send(members: Iterable<number>, message: StatusMessage): void {
     const { nowMs, peerOutbox, sid } = this.#context;
     const payload = encodeStatus(sid, message);
     for (const to of members) {
-      const voting = this.#voting.get(to);
-      if (voting?.hasSent && nowMs < voting.untilMs) continue;
-      if (voting !== undefined) voting.hasSent = true;
+      const pause = this.#paused.get(to);
+      if (pause?.hasSent && nowMs < pause.untilMs) continue;
+      if (pause !== undefined) pause.hasSent = true;
       peerOutbox.notify([{ to, payload }]);
     }
   }

@@ -50,3 +50,13 @@ test("reports of a silent leader pause only for the server that is in an electio
   const sent = recipients(cluster, 550, VOTE);
   expect([2, 3].map((sid) => sent.filter((to) => to === sid).length)).toEqual([1, 3]);
 });
+
+test("a winner gets that silence too if its quorum forms long after its vote", () => {
+  const cluster = servingCluster(5, 0, { server: { tickTimeMs: 500 } });
+  cluster.connect(1);
+  for (const sid of [2, 3, 4]) cluster.mute(sid);
+  cluster.kill(5);
+  recipients(cluster, 500, VOTE);
+  for (const from of [3, 4]) cluster.step(1, { kind: "notification", from, payload: VOTE });
+  expect(recipients(cluster, 550)).toEqual([2]);
+});
