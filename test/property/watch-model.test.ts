@@ -160,7 +160,7 @@ function perform(kind: string, id: number, at: string, watches: WatchManager, mo
 describe("WatchManager and the naive model", () => {
   it("agree on every event, in trigger order, and on the remaining watches", () => {
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
+      fc.property(fc.array(step, { maxLength: 120, size: "max" }), (steps) => {
         let received: string[] = [];
         const watches = new WatchManager((id, type, at) => received.push(`${id} ${type} ${at}`));
         const model = new WatchModel();
@@ -168,6 +168,8 @@ describe("WatchManager and the naive model", () => {
           received = [];
           model.received.length = 0;
           perform(kind, id, at, watches, model);
+          // The first count is a walk, and later ones follow the changes.
+          if (kind === "close") watches.bySubtree.count("/a");
           expect(inOrderOfTriggers(received)).toEqual(inOrderOfTriggers(model.received));
         }
         expect(watches.watchCount).toBe(model.data.size + model.child.size);
@@ -184,8 +186,13 @@ describe("WatchManager and the naive model", () => {
           .flatMap(([id, all]) => all.map((at) => `${id} ${at}`))
           .sort();
         expect(byConnection).toEqual(keys);
+        const pairs = [...new Set([...model.data.keys(), ...model.child.keys()])];
+        expect([watches.pathCountOf(1), watches.bySubtree.count("/a")]).toEqual([
+          pairs.filter((key) => key.startsWith("1 ")).length,
+          pairs.filter((key) => `${key}/`.includes(" /a/")).length,
+        ]);
       }),
-      { numRuns: 500 },
+      { numRuns: 200 },
     );
   });
 });

@@ -128,3 +128,22 @@ it("only a list of just world:anyone with all permissions becomes the open ACL",
   expect(ca.fixUp(acl, [])).toEqual({ acl });
   expect(ca.fixUp([entry(Perms.ALL, "world", "bob")], [])).toEqual({ err: ErrorCode.INVALIDACL });
 });
+
+it("a later entry can name a later identity of the same scheme, and grants only its own permissions", () => {
+  const ids = [{ scheme: "digest", id: "ann:hash" }, BOB];
+  const acl = [
+    entry(Perms.ALL, "digest", "eve:hash"),
+    entry(Perms.READ, "digest", BOB.id),
+    entry(Perms.WRITE, "digest", BOB.id),
+  ];
+  expect([Perms.READ, Perms.WRITE, Perms.ADMIN].map((perms) => ca.allows(acl, perms, ids))).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});
+
+it("auth without an identity is invalid behind a valid entry too", () => {
+  const acl = [entry(Perms.READ, "world", "anyone"), entry(Perms.ALL, "auth", "")];
+  expect(ca.fixUp(acl, [IP])).toEqual({ err: ErrorCode.INVALIDACL });
+});

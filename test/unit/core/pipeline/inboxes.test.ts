@@ -73,3 +73,12 @@ it.each([
   turn.elapsedMs += roomMs;
   expect(inboxes.overflowMs(add(100 * KIB, connection))).toBe(overflowMs);
 });
+
+it("exemptions from a limit or a stop, and the decoded request, do not pass to later frames", () => {
+  const inbox = new Inbox("limited", 0);
+  for (const nowMs of [1, 2, 3]) inbox.push(new Uint8Array(8), nowMs);
+  Object.assign(inbox, { urgent: 1, accepted: 2, firstRequest: {} });
+  for (const nowMs of [10, 20]) inbox.shift(nowMs);
+  expect(inbox).toMatchObject({ urgent: 0, accepted: 0, firstRequest: undefined });
+  expect([inbox.firstArrivedMs, inbox.firstSinceMs]).toEqual([3, 20]);
+});

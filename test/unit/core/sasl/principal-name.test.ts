@@ -44,6 +44,7 @@ describe("names for ACLs", () => {
 
   it.each([
     ["RULE:[1:$1]", "bob@OTHER", "bob"],
+    ["RULE:[1:$1](ann) RULE:[1:$1]s/b/B/ DEFAULT", "bob@ZOO", "Bob"],
     ["RULE:[2:$1-$2]\nDEFAULT", "bob/host@OTHER", "bob-host"],
     ["RULE:[2:$1-$2]\nDEFAULT", "bob@ZOO", "bob"],
     ["RULE:[1:$1@$0](.*@OTHER)s/@.*//", "bob@OTHER", "bob"],

@@ -1,0 +1,67 @@
+import { expect, test } from "vitest";
+import { COUNTED_DESCENDANTS_MIN } from "../../../../src/core/tree/descendant-counts.ts";
+import { BULK_DELETION_MIN } from "../../../../src/core/tree/observed-rows.ts";
+import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
+import type { TxnBody } from "../../../../src/protocol/txn.ts";
+import { apply, createBody, newTree, session } from "../../../support/data/tree.ts";
+
+function start(paths: readonly string[], parents: readonly string[]) {
+  const tree = newTree();
+  const notified: number[] = [];
+  const watches = new WatchManager((id) => void notified.push(id));
+  const sink = Object.assign(watches, { watched: watches });
+  const commit = (body: TxnBody) =>
+    apply(tree, tree.lastProcessedZxid + 1, body, { sink, session: session(1) });
+  for (const path of parents) commit(createBody(path));
+  for (const path of paths) commit(createBody(path, null, { ephemeral: true }));
+  const close = (paths2Delete: string[] | null = null) => commit({ type: OpCode.closeSession, paths2Delete });
+  return { tree, watches, notified, commit, close };
+}
+
+const below = (parent: string, length = BULK_DELETION_MIN) =>
+  Array.from({ length }, (_, at) => `${parent}/n${at}`);
+
+test.each(["/", "/a"])(
+  "a recursive watch on the ancestor %s sees every ephemeral of a large session go",
+  (top) => {
+    const { watches, notified, close } = start(below("/a/b/c"), ["/a", "/a/b", "/a/b/c"]);
+    watches.addRecursive(1, top);
+    close();
+    expect(notified).toHaveLength(BULK_DELETION_MIN);
+  },
+);
+
+test("a listed path is deleted although the list is as long as the session's own", () => {
+  const paths = below("/a");
+  const { tree, close } = start(paths, ["/a", "/a/other"]);
+  close(paths.with(-1, "/a/other"));
+  expect(tree.childNames(tree.lookup("/a"))).toEqual([]);
+});
+
+test("a quota and a counter on one ephemeral follow the end of its large session", () => {
+  const quota = "/zookeeper/quota/n7";
+  const { tree, close } = start(below(""), [quota, `${quota}/zookeeper_limits`, `${quota}/zookeeper_stats`]);
+  expect(tree.ephemeralsBySubtree.count("/n9")).toBe(1);
+  close();
+  expect(tree.ephemeralsBySubtree.count("/n9")).toBe(0);
+  expect(Buffer.from(tree.data(tree.lookup(`${quota}/zookeeper_stats`))!).toString()).toBe("count=0,bytes=0");
+});
+
+test("an ephemeral that a lookup has passed through is not found after its session", () => {
+  const { tree, close } = start(below("/a"), ["/a"]);
+  tree.lookup("/a/n7/missing");
+  close();
+  expect(tree.lookup("/a/n7")).toBe(-1);
+});
+
+test("the counts of nested large subtrees all follow a change", () => {
+  const count = COUNTED_DESCENDANTS_MIN;
+  const { tree, commit, close } = start(below("/a/b", count), ["/a", "/a/b"]);
+  const counts = () => ["/a", "/a/b"].map((path) => tree.countDescendants(tree.lookup(path)));
+  counts();
+  commit(createBody("/a/b/new"));
+  expect(counts()).toEqual([count + 2, count + 1]);
+  close();
+  expect(counts()).toEqual([2, 1]);
+});
