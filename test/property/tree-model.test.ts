@@ -106,7 +106,7 @@ const txn = fc.record({
 describe("DataTree and the naive model", () => {
   it("agree after any txns", () => {
     fc.assert(
-      fc.property(fc.array(txn, { maxLength: 60 }), (txns) => {
+      fc.property(fc.array(txn, { maxLength: 60, size: "max" }), (txns) => {
         const tree = newTree();
         const model = new ReferenceTree();
         const events: string[] = [];

@@ -15,7 +15,7 @@ describe("PayloadArena", () => {
     );
     fc.assert(
       fc.property(
-        fc.array(fc.record({ length, free: fc.nat(2), at: fc.nat() }), { maxLength: 300 }),
+        fc.array(fc.record({ length, free: fc.nat(2), at: fc.nat() }), { maxLength: 300, size: "max" }),
         (steps) => {
           const arena = new PayloadArena();
           const kept: { ref: PayloadRef; length: number; value: number }[] = [];
