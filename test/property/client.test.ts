@@ -30,15 +30,15 @@ describe("connect strings", () => {
 
 /** Random bytes that are biased towards starting like a reply. */
 const garbage = fc.oneof(
-  fc.uint8Array({ maxLength: 200 }),
+  fc.uint8Array({ maxLength: 200, size: "max" }),
   fc
-    .tuple(fc.integer({ min: 0, max: 64 }), fc.uint8Array({ maxLength: 64 }))
+    .tuple(fc.integer({ min: 0, max: 64 }), fc.uint8Array({ maxLength: 64, size: "max" }))
     .map(([length, bytes]) => Uint8Array.of(0, 0, 0, length, ...bytes)),
   fc
     .tuple(
       fc.integer({ min: -8, max: 5 }),
       fc.integer({ min: -130, max: 1 }),
-      fc.uint8Array({ maxLength: 90 }),
+      fc.uint8Array({ maxLength: 90, size: "max" }),
     )
     .map(([xid, err, body]) =>
       new MachineClient().replyFrame(xid, 7, err, (writer) => writer.writeRaw(body)),

@@ -45,7 +45,7 @@ test("escaped text survives a round trip, with any separator, indentation, comme
 
 test("arbitrary bytes are either parsed or rejected with a line number", () => {
   fc.assert(
-    fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
+    fc.property(fc.uint8Array({ maxLength: 300, size: "max" }), (bytes) => {
       try {
         for (const { line } of parseProperties(decodeText(bytes))) expect(line).toBeGreaterThan(0);
       } catch (error) {

@@ -105,14 +105,14 @@ test("a notification survives encoding and decoding", () => {
 
 test("arbitrary bytes never make the machine throw, or send more than one reply per input", () => {
   const payload = fc.oneof(
-    fc.uint8Array({ maxLength: 80 }),
+    fc.uint8Array({ maxLength: 80, size: "max" }),
     fc
-      .tuple(fc.integer({ min: 0, max: 3 }), fc.uint8Array({ minLength: 40, maxLength: 80 }))
+      .tuple(fc.integer({ min: 0, max: 3 }), fc.uint8Array({ minLength: 40, maxLength: 80, size: "max" }))
       .map(([state, rest]) => Buffer.from([0, 0, 0, state, ...rest])),
   );
   fc.assert(
     fc.property(
-      fc.array(fc.tuple(fc.integer({ min: 0, max: 7 }), payload), { maxLength: 50 }),
+      fc.array(fc.tuple(fc.integer({ min: 0, max: 7 }), payload), { maxLength: 50, size: "max" }),
       (messages) => {
         const machine = new FastLeaderElection({
           sid: 3,
@@ -144,12 +144,12 @@ test("arbitrary bytes never make the machine throw, or send more than one reply 
 
 test("arbitrary bytes on an election connection, in any chunks, are parsed or rejected", () => {
   const start = fc.oneof(
-    fc.uint8Array({ maxLength: 60 }),
+    fc.uint8Array({ maxLength: 60, size: "max" }),
     fc
       .tuple(
         fc.constantFrom(0, 1),
         fc.integer({ min: 0, max: 300 }),
-        fc.string({ unit: fc.constantFrom("h", ":", "1", "|", "[", "]"), maxLength: 30 }),
+        fc.string({ unit: fc.constantFrom("h", ":", "1", "|", "[", "]"), maxLength: 30, size: "max" }),
       )
       .map(([version, sid, text]) => {
         const message = Buffer.from(encodeInitialMessage(sid, [{ host: text, port: 1 }], 1));
@@ -160,7 +160,7 @@ test("arbitrary bytes on an election connection, in any chunks, are parsed or re
   fc.assert(
     fc.property(
       start,
-      fc.uint8Array({ maxLength: 60 }),
+      fc.uint8Array({ maxLength: 60, size: "max" }),
       fc.integer({ min: 1, max: 9 }),
       (head, rest, size) => {
         const reader = new ElectionWireReader(true);

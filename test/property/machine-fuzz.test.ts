@@ -30,15 +30,19 @@ const RECORDED: readonly Buffer[] = clientExchanges().flatMap((exchange) =>
 const header = (xid: number, type: number): Uint8Array => encode(int, xid, int, type);
 const joined = (...parts: Uint8Array[]): Uint8Array => Buffer.concat(parts);
 
-const rawFrame = fc.uint8Array({ maxLength: 200 });
+const rawFrame = fc.uint8Array({ maxLength: 200, size: "max" });
 const knownOpcode = fc
-  .tuple(fc.integer(), fc.constantFrom(...OPCODES), fc.uint8Array({ maxLength: 120 }))
+  .tuple(fc.integer(), fc.constantFrom(...OPCODES), fc.uint8Array({ maxLength: 120, size: "max" }))
   .map(([xid, type, body]) => joined(header(xid, type), body));
 const someOpcode = fc
-  .tuple(fc.integer(), fc.integer({ min: -20, max: 120 }), fc.uint8Array({ maxLength: 60 }))
+  .tuple(fc.integer(), fc.integer({ min: -20, max: 120 }), fc.uint8Array({ maxLength: 60, size: "max" }))
   .map(([xid, type, body]) => joined(header(xid, type), body));
 const withPath = fc
-  .tuple(fc.constantFrom(...OPCODES), fc.string({ maxLength: 12 }), fc.uint8Array({ maxLength: 60 }))
+  .tuple(
+    fc.constantFrom(...OPCODES),
+    fc.string({ maxLength: 12 }),
+    fc.uint8Array({ maxLength: 60, size: "max" }),
+  )
   .map(([type, path, rest]) => joined(header(1, type), encode(ustring, `/${path}`), rest));
 const corrupted = fc
   .tuple(fc.constantFrom(...RECORDED), fc.nat(), fc.integer({ min: 0, max: 255 }), fc.nat())
@@ -202,7 +206,7 @@ class Attack {
 
 test("arbitrary frames do not affect other sessions", () => {
   fc.assert(
-    fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {
+    fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: "max" }), (steps) => {
       const attack = new Attack();
       for (let i = 0; i < 3; i++) attack.run({ kind: "open", from: i, connects: true });
       attack.harness.persist();

@@ -409,7 +409,7 @@ function multiOpOf(write: ModelWrite): MultiOp {
 
 test("pipelined operations of several sessions are equivalent to sequential writes", () => {
   fc.assert(
-    fc.property(fc.array(command, { minLength: 1, maxLength: 60 }), (commands) => {
+    fc.property(fc.array(command, { minLength: 1, maxLength: 60, size: "max" }), (commands) => {
       const comparison = new Comparison();
       for (const each of commands) comparison.run(each);
       comparison.finish();

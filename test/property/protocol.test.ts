@@ -49,13 +49,13 @@ const juteLike = fc
         return bytes;
       }),
     ),
-    { maxLength: 40 },
+    { maxLength: 40, size: "max" },
   )
   .map((parts) => Buffer.concat(parts));
 
 const anyBytes = fc.oneof(
   juteLike,
-  fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)),
+  fc.uint8Array({ maxLength: 300, size: "max" }).map((bytes) => Buffer.from(bytes)),
 );
 
 /** Counts the values in a decoded value: its fields, its elements, and itself. */
@@ -181,7 +181,7 @@ describe("primitives", () => {
 
 describe("frames, handshakes, multis, txns", () => {
   it("frames are reassembled however the stream is split", () => {
-    const payloads = fc.array(fc.uint8Array({ maxLength: 70 }), { maxLength: 12 });
+    const payloads = fc.array(fc.uint8Array({ maxLength: 70, size: "max" }), { maxLength: 12 });
     const cuts = fc.infiniteStream(fc.integer({ min: 1, max: 90 }));
     fc.assert(
       fc.property(payloads, cuts, (frames, sizes) => {

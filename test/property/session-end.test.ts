@@ -71,7 +71,7 @@ it("writes that are prepared while sessions end have the same txns as if each ha
   fc.assert(
     fc.property(
       owners,
-      fc.array(step, { minLength: 4, maxLength: 24 }),
+      fc.array(step, { minLength: 4, maxLength: 24, size: "max" }),
       fc.boolean(),
       (owners, steps, isListed) => {
         expect(run(owners, steps, isListed, true)).toEqual(run(owners, steps, isListed, false));

@@ -76,7 +76,7 @@ describe("the log", () => {
     const intact = scanLog(whole).records.map(({ bytes }) => bytes.toString("hex"));
     const edit = fc.record({
       at: fc.integer({ min: 0, max: whole.length + 2000 }),
-      bytes: fc.uint8Array({ minLength: 1, maxLength: 40 }),
+      bytes: fc.uint8Array({ minLength: 1, maxLength: 40, size: "max" }),
     });
     fc.assert(
       fc.property(
@@ -98,7 +98,7 @@ describe("the log", () => {
 
   it("of arbitrary bytes is read without an exception", () => {
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 3000 }), fc.boolean(), (bytes, hasHeader) => {
+      fc.property(fc.uint8Array({ maxLength: 3000, size: "max" }), fc.boolean(), (bytes, hasHeader) => {
         const file = hasHeader ? Buffer.concat([logBytes([]), bytes]) : Buffer.from(bytes);
         const { records, end } = scanLog(file, 700);
         expect(records).toEqual([]);
@@ -128,7 +128,7 @@ describe("a snapshot", () => {
   it("survives a round trip with any slice and chunk sizes", () => {
     fc.assert(
       fc.property(
-        fc.array(fc.integer({ min: 0, max: 6000 }), { maxLength: 40 }),
+        fc.array(fc.integer({ min: 0, max: 6000 }), { maxLength: 40, size: "max" }),
         fc.integer({ min: 1, max: 9000 }),
         fc.integer({ min: 1, max: 9000 }),
         (lengths, sliceBytes, chunk) => {
@@ -151,7 +151,7 @@ describe("a snapshot", () => {
     fc.assert(
       fc.property(
         fc.oneof(
-          fc.uint8Array({ maxLength: 400 }),
+          fc.uint8Array({ maxLength: 400, size: "max" }),
           fc
             .tuple(fc.nat(intact.length - 1), fc.uint8Array({ minLength: 1, maxLength: 8 }))
             .map(([at, patch]) => {

@@ -32,7 +32,7 @@ const anyPath = fc.oneof(
 );
 const data = fc.oneof(
   fc.constant(null),
-  fc.uint8Array({ maxLength: 20 }),
+  fc.uint8Array({ maxLength: 20, size: "max" }),
   fc.tuple(fc.nat(20_000), fc.nat(255)).map(([length, value]) => new Uint8Array(length).fill(value)),
 );
 const acl: fc.Arbitrary<ACL[] | null> = fc.option(

@@ -260,7 +260,7 @@ describe("arbitrary znodes", () => {
       unit: fc.integer({ min: 0x30, max: 0xd7ff }).map((unit) => String.fromCharCode(unit)),
       maxLength: 30,
     }),
-    data: fc.option(fc.uint8Array({ maxLength: 300 })),
+    data: fc.option(fc.uint8Array({ maxLength: 300, size: "max" })),
     aclId: fc.constantFrom(-1, 3, 4, 9),
     stat,
   });

@@ -130,7 +130,7 @@ describe("removeRecursive", () => {
     const step = fc.record({ path, type: fc.constantFrom(502, 502, 502, 503, 505) });
     const request = fc.record({ steps: fc.array(step, { maxLength: 5 }), persists: fc.boolean() });
     fc.assert(
-      fc.property(fc.array(request, { minLength: 5, maxLength: 25 }), (requests) => {
+      fc.property(fc.array(request, { minLength: 5, maxLength: 25, size: "max" }), (requests) => {
         const { server, client } = start(["/a", "/a/a", "/b"]);
         let model = new Set(["/a", "/a/a", "/b"]);
         server.autoPersist = false;

@@ -201,7 +201,7 @@ describe("DIGEST-MD5 as the server", () => {
 
   it("never accepts random input, and never throws", () => {
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 300 }), (noise) => {
+      fc.property(fc.uint8Array({ maxLength: 300, size: "max" }), (noise) => {
         const server = acceptor({ "": "", bob: "secret" });
         server.respond(noise);
         expect(server.respond(noise).kind).toBe("rejected");
