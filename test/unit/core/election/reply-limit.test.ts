@@ -2,7 +2,14 @@ import { expect, test } from "vitest";
 import { ElectionReplyLimit } from "../../../../src/core/election/reply-limit.ts";
 import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 
-const VOTE = { state: "looking", leader: 1, zxid: ZXID_ZERO, electionEpoch: 1, peerEpoch: 1 } as const;
+const VOTE = {
+  state: "looking",
+  leader: 1,
+  zxid: ZXID_ZERO,
+  electionEpoch: 1,
+  peerEpoch: 1,
+  version: 0,
+} as const;
 const REPLY = { to: 2, query: VOTE, vote: VOTE };
 
 test("each server gets a repeated reply once per interval, however often it asks", () => {
