@@ -25,7 +25,7 @@ async function startAndWrite(build: Build, ...variables: string[]): Promise<void
     500,
   );
   expect(status).toContain("Mode: standalone");
-  expect((await container.exec("menagerie ls -1 /")).split("\n")).toEqual([...written, "zookeeper"]);
+  expect((await container.exec("menagerie ls -1 /")).split("\n")).toEqual([...written, "zookeeper"].sort());
   await container.exec(`zkCli.sh create /${written.length}`);
   written.push(String(written.length));
 }

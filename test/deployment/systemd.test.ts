@@ -48,7 +48,7 @@ const asAdmin = () => session(TLS_PORT, { tls: certificateOf("admin") });
 async function verifyAndWrite(opening: Promise<Client>): Promise<void> {
   await using zk = await opening;
   if (written.length === 0) await zk.create("/writes");
-  expect((await zk.children("/writes")).children.toSorted()).toEqual(written);
+  expect((await zk.children("/writes")).children.toSorted()).toEqual(written.toSorted());
   await zk.create(`/writes/${written.length}`);
   written.push(String(written.length));
 }
