@@ -214,3 +214,29 @@ scenario("size counts the item that a rejected take puts back", async (a) => {
   expect(await resultOf(queue.take({ deadlineMs: 500 }))).toBe("DeadlineError unknown");
   expect(await queue.size()).toBe(1);
 });
+
+for (const [earlier, delayed] of [
+  ["vote", "decide"],
+  ["vote", "forget"],
+  ["decide", "forget"],
+  ["outcome", "forget"],
+] as const)
+  scenario(
+    `after its own ${earlier}, a delayed ${delayed} leaves the next transaction alone`,
+    async (a, b) => {
+      const first = new a.recipes.TwoPhaseCommit(a.zk, P);
+      const standby = new b.recipes.TwoPhaseCommit(b.zk, P);
+      await first.begin(["s"], "first");
+      await first.vote("s", "commit");
+      await standby.decide();
+      if (earlier !== "vote") await first[earlier]();
+      await offline(a, 2000);
+      const settled = Promise.allSettled([first[delayed]()]);
+      await standby.forget();
+      await standby.begin(["s"], "second");
+      await standby.vote("s", "commit");
+      const before = await treeOf(b.zk, P);
+      await settled;
+      expect(await treeOf(b.zk, P)).toEqual(before);
+    },
+  );

@@ -1,5 +1,7 @@
 import { expect, test, vi } from "vitest";
+import { addRule } from "../../../src/actions/rules.ts";
 import { checkParents } from "../../../src/actions/undo/check-parents.ts";
+import { checkUndo } from "../../../src/actions/undo/check-undo.ts";
 import { lastDeletion } from "../../../src/actions/undo/last-deletion.ts";
 import { scheduleUndo } from "../../../src/actions/undo/undo-schedule.ts";
 import { UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
@@ -139,4 +141,25 @@ test("authors are named after their present and former registrations", async () 
   expect(sendQuery.mock.calls).toEqual([
     [{ queryType: "changes", path: `${root}/brokers/ids`, depth: 1, dataBytesMax: 0, last: 500 }],
   ]);
+});
+
+test.each([
+  ["/a/new", "/closed/new"],
+  ["/a/b/c/new", "/closed/new"],
+  ["/closed/new", "/a/b/c/new"],
+  ["/a/b/c/new", "/closed/d/e/new"],
+])("an undo of %s and %s is rejected beforehand if a rule restricts one of them", async (one, other) => {
+  const root = await world.plant("/a", "/a/b", "/a/b/c", "/closed", "/closed/d", "/closed/d/e");
+  await world.protect("/", "cdrw");
+  await addRule(world.ann, { rule: `subtree ${root}/closed write=nobody` });
+  const txns = [one, other].map(
+    (path) => scheduleUndo([step("create", root + path)] as never, new Map()).early,
+  );
+  await expect(checkUndo(world.zk, txns, NEVER_ABORTED)).rejects.toMatchObject({
+    code: "NOAUTH",
+    op: "undo",
+    path: expect.stringContaining("/closed/"),
+  });
+  const open = txns[one.startsWith("/closed") ? 1 : 0]!;
+  expect(await checkUndo(world.zk, [open], NEVER_ABORTED)).toEqual([]);
 });

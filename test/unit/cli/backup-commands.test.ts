@@ -79,6 +79,16 @@ describe("with a server", () => {
   });
   afterAll(() => server.close());
 
+  test.each<{ json?: boolean; dryRun?: boolean }>([{ json: true }, { dryRun: true }])(
+    "a restore with %j lists more than 20 changes",
+    async (flags) => {
+      for (let at = 0; at < 21; at++) await server.zk.createAll(`/many/item-${at}`);
+      const printed = await run("restore", flags, "no");
+      await server.zk.deleteAll("/many");
+      expect(new Set(printed.match(/item-\d+/g)).size).toBe(21);
+    },
+  );
+
   test("a restore lists 20 changes in full, warns before it asks, and needs a yes", async () => {
     for (let at = 0; at < 20; at++) await server.zk.create(`/n${at}`);
     const declined = await run("restore", {}, "no");

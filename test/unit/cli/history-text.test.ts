@@ -1,3 +1,4 @@
+import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { printLine } from "../../../src/cli/commands/history/line-text.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
@@ -124,4 +125,28 @@ describe("a difference", () => {
       difference(lineWith("a"), lineWith("b")).map((line) => line.replace(/([ab])\1\1+.*/, "$1")),
     ).toEqual([`  - ${start}a`, `  + ${start}b`]);
   });
+});
+
+test("applying the printed difference to the old lines gives the new lines", () => {
+  const lines = fc.array(fc.constantFrom("a", "b", "c", "-d", "+e"), { maxLength: 8 });
+  fc.assert(
+    fc.property(lines, lines, lines, lines, (start, removed, added, end) => {
+      const old: string[] = [...start, ...removed, ...end];
+      const fresh: string[] = [...start, ...added, ...end];
+      fc.pre(old.length > 0 && fresh.length > 0 && old.join() !== fresh.join());
+      const patched: string[] = [];
+      let at = 0;
+      for (const line of difference(znode(old.join("\n")), znode(fresh.join("\n")))) {
+        const [mark, text] = [line[2], line.slice(4)];
+        if (mark === "@") {
+          while (at < Number(text.replace("line ", "")) - 1) patched.push(old[at++]!);
+          continue;
+        }
+        if (mark !== "+") expect(text).toBe(old[at++]);
+        if (mark !== "-") patched.push(text);
+      }
+      expect([...patched, ...old.slice(at)]).toEqual(fresh);
+    }),
+    { seed: 1, numRuns: 300 },
+  );
 });

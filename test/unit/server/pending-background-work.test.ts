@@ -87,3 +87,20 @@ test.each([1, 2])("an install makes its own room after %i pending checks that ne
   for (let check = 0; check < runs.count; check++) await runs.resolve(check);
   expect(await purgesBeforeInstall).toBe(1);
 });
+
+test.each<[string, () => Promise<void>]>([
+  ["successful", () => Promise.resolve()],
+  ["failed", () => Promise.reject(new Error("no room"))],
+])("a %s backup ends only when its crash marker is gone", async (_name, backup) => {
+  const [disk, removals] = [newDisk(), new HeldCalls()];
+  disk.put("/data/myid", Buffer.from("1"));
+  const remove = disk.remove.bind(disk);
+  vi.spyOn(disk, "remove").mockImplementation((path) => removals.call().then(() => remove(path)));
+  const marker = new CrashMarker(disk, "/data");
+
+  const ended = marker.during(backup);
+
+  expect([await hasSettled(ended), await marker.crashes()]).toEqual([false, 1]);
+  await removals.resolve(0);
+  expect([await hasSettled(ended), await marker.crashes()]).toEqual([true, 0]);
+});

@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
+import { CACHED_CHILDREN_MIN } from "../../../../src/core/tree/child-lists.ts";
 import { COUNTED_DESCENDANTS_MIN } from "../../../../src/core/tree/descendant-counts.ts";
 import { BULK_DELETION_MIN } from "../../../../src/core/tree/observed-rows.ts";
 import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
+import { JuteReader } from "../../../../src/protocol/jute-reader.ts";
+import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import { apply, createBody, newTree, session } from "../../../support/data/tree.ts";
@@ -65,3 +68,24 @@ test("the counts of nested large subtrees all follow a change", () => {
   close();
   expect(counts()).toEqual([2, 1]);
 });
+
+test.each([1, BULK_DELETION_MIN, CACHED_CHILDREN_MIN])(
+  "a large list of children that was read before loses the %i ephemerals of a session",
+  (count) => {
+    const paths = below("/a", 2 * CACHED_CHILDREN_MIN);
+    // The list is cached in parts, so the ephemerals are spread over all of it.
+    const isEphemeral = (at: number): boolean => at % (paths.length / count) === 0;
+    const kept = paths.filter((_, at) => !isEphemeral(at));
+    const { tree, commit, close } = start([], ["/a"]);
+    for (const [at, path] of paths.entries()) commit(createBody(path, null, { ephemeral: isEphemeral(at) }));
+    const listed = (): string[] => {
+      const writer = new JuteWriter(64);
+      tree.writeChildNames(tree.lookup("/a"), writer);
+      const reader = new JuteReader(writer.bytes());
+      return Array.from({ length: reader.readInt() }, () => `/a/${reader.readString()}`).sort();
+    };
+    expect(listed()).toEqual(paths.toSorted());
+    close();
+    expect(listed()).toEqual(kept.toSorted());
+  },
+);
