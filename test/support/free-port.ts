@@ -10,7 +10,7 @@ import { createServer } from "node:net";
 
 /** Both ranges lie outside the ephemeral ports, so no outgoing connection takes a port while its server is down. */
 const LOW = { first: 10_100, last: 32_767 };
-/** Preferred where the system leaves it free, because `startTestEnsemble` picks from the low range with another lock. */
+/** Preferred where the system leaves it free, because other programs rarely listen there. */
 const HIGH = { first: 61_000, last: 65_500 };
 const EPHEMERAL_RANGE = "/proc/sys/net/ipv4/ip_local_port_range";
 const HIGH_ATTEMPTS = 200;
@@ -59,8 +59,8 @@ function lock(port: number): Promise<Socket | undefined> {
       if (error.code === "EADDRINUSE") resolve(undefined);
       else reject(error);
     });
-    // Not the port's own number, because a KDC listens on UDP too.
-    socket.bind(port ^ 0x8000, "127.0.0.1", () => resolve(socket));
+    // The same lock as `startTestEnsemble` takes for a low port, and as the tests of earlier releases take for a high one.
+    socket.bind(port % 0x8000, "127.0.0.1", () => resolve(socket));
   });
 }
 

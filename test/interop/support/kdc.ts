@@ -144,7 +144,8 @@ function configText(realm: string, port: number, directory: string, encryptionTy
 [realms]
   ${realm} = {
     kdc = 127.0.0.1:${port}
-    kdc_listen = 127.0.0.1:${port}
+    # No UDP, because that port may be the lock of freePort.
+    kdc_listen = ""
     kdc_tcp_listen = 127.0.0.1:${port}
     database_name = ${directory}/principals
     key_stash_file = ${directory}/stash
