@@ -172,3 +172,15 @@ test("a session cannot move once a rule has withheld one of its events", () => {
   server.advance(1000);
   expect(kindsOf(client)).toEqual([stay]);
 });
+
+test("a member that is cut off gives a lease only to a client that is not waiting yet", () => {
+  const server = new MoveHarness({ quorum: { hasContactSince: () => false, whenContactSince() {} } });
+  const client = server.handshake();
+  client.flush();
+  server.autoPersist = false;
+  for (const kinds of [[position], []]) {
+    submit(client, setData("/"));
+    expect(kindsOf(client)).toEqual(kinds);
+    server.drift(1000);
+  }
+});

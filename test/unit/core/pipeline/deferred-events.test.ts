@@ -14,6 +14,7 @@ import {
   named,
   storeRule,
 } from "../../../support/core/rule-fixture.ts";
+import { repliedXids } from "../../../support/core/scripted-follower.ts";
 import { setData } from "../../../support/wire/requests.ts";
 
 function start() {
@@ -134,4 +135,25 @@ it("notifies everybody before the clients pass to another role", () => {
   harness.machine.detachClients();
   harness.collect();
   expect(notified()).toBe(CROWD_MIN);
+});
+
+it("sends the event of a second change before a reply when the first change is complete", () => {
+  const { harness, admin } = start();
+  const others = Array.from({ length: CROWD_MIN }, () => harness.connect());
+  const last = others.at(-1)!;
+  for (const watcher of others) zk.getData(watcher, "/b", true);
+  for (const path of ["/a", "/b"]) zk.setData(admin, path, null);
+  while (harness.machine.stats.summaries.node_changed_watch_count.count === 0) harness.step({ kind: "tick" });
+  last.request(OpCode.ping, undefined, Xid.ping);
+  expect(repliedXids(last)).toEqual([Xid.notification, Xid.ping]);
+});
+
+it("tells only the owner in a crowd that its hidden ephemeral is gone", () => {
+  const { harness, admin, watchers, last, notified } = start();
+  zk.created(last, "/b/lock", { flags: 1 });
+  for (const watcher of watchers) zk.exists(watcher, "/b/lock", true);
+  storeRule(admin, "subtree /b block");
+  zk.delete(admin, "/b/lock");
+  harness.advance(0);
+  expect([notified(), last.event().path]).toEqual([1, "/b/lock"]);
 });

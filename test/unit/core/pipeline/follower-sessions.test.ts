@@ -7,6 +7,7 @@ import { MoveIntent } from "../../../../src/protocol/move-wire.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
 import { submit } from "../../../support/core/random-writes.ts";
 import { becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
@@ -190,4 +191,71 @@ test("a learner checks every operation of a multi against the rules before it fo
   const server = new ScriptedFollower({ database: leader.machine.database });
   submit(server.resume(), multi(create("/a"), create("/b"), create("/c")), multi(create("/a"), create("/c")));
   expect(server.forwardedXids).toEqual([2]);
+});
+
+test("an operator ends a local session on the learner, and a global one through the leader", () => {
+  const server = new ScriptedFollower({}, { hasLocalSessions: true });
+  server.commit(0, { type: OpCode.createSession, timeOut: 12_000 });
+  const [local, global] = [server.connect(), server.resume()];
+  for (const session of [local.sessionId, SESSION]) server.step({ kind: "endSession", session });
+  expect([local.isClosed, global.isClosed, server.forwardedXids]).toEqual([true, false, [0]]);
+});
+
+test("the close of an unknown session does not affect the session of the previous txn", () => {
+  const server = new ScriptedFollower();
+  const client = server.resume();
+  server.commit(99);
+  const [txn, entry] = server.nextTxn(0, { type: OpCode.closeSession, paths2Delete: [] });
+  server.machine.committed({ ...txn, header: { ...txn.header, clientId: OTHER } }, entry);
+  server.settle();
+  expect(client.isClosed).toBe(false);
+});
+
+test("throttled requests behind one of a closed connection pass to the next role", () => {
+  const server = new ScriptedFollower({}, { limits: { throttleMax: 1 } });
+  const [client, gone] = [server.resume(), server.resume(OTHER)];
+  for (const each of [client, client, gone, client]) sendWrite(each);
+  server.drop(gone.id);
+  expect(server.machine.detachClients().connections.map(({ inbox }) => inbox?.length)).toEqual([2]);
+});
+
+test("a handshake drops the writes that still wait on the session's previous connection", () => {
+  const server = new ScriptedFollower({}, { limits: { outstandingMax: 1 } });
+  const client = server.resume();
+  for (let count = 0; count < 4; count++) sendWrite(client);
+  server.reconnect();
+  server.commit(1);
+  expect([client.isClosed, server.forwardedXids]).toEqual([true, [1, 2]]);
+});
+
+test("a learner that is cut off closes a handshake without calling the session expired", () => {
+  const leader = {
+    forward() {},
+    revalidateSession() {},
+    confirmSessions() {},
+    isCutOffFor: (ms: number) => ms <= 8000,
+  };
+  const server = new ScriptedFollower({ leader });
+  expect([8000, 9000].map((ms) => server.reconnect(SESSION, ms).isClosed)).toEqual([true, false]);
+  expect(server.eventsOf("sessionRejected")).toEqual([]);
+});
+
+test("a rejected create neither upgrades its session nor affects the next request", () => {
+  const server = new ScriptedFollower({}, { hasLocalSessions: true, upgradesLocalSessions: true });
+  const client = server.connect();
+  expect(zk.create(client, "/a", { flags: 1, opcode: OpCode.createIfNotExists })).toBe(
+    ErrorCode.UNIMPLEMENTED,
+  );
+  expect([zk.exists(client, "/"), server.forwardedXids]).toEqual([ErrorCode.OK, []]);
+});
+
+test("the queue of a closed connection is forgotten with its last sync", () => {
+  const server = new ScriptedFollower();
+  const queueOf = ({ id }: HarnessClient) => server.machine.connections.get(id)!.queue;
+  const client = server.resume();
+  const queue = queueOf(client);
+  sendSync(client);
+  server.drop(client.id);
+  server.machine.syncReplyReceived();
+  expect(queueOf(server.resume())).not.toBe(queue);
 });

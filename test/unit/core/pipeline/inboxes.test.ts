@@ -82,3 +82,33 @@ it("exemptions from a limit or a stop, and the decoded request, do not pass to l
   expect(inbox).toMatchObject({ urgent: 0, accepted: 0, firstRequest: undefined });
   expect([inbox.firstArrivedMs, inbox.firstSinceMs]).toEqual([3, 20]);
 });
+
+it("iteration skips the frames that have run", () => {
+  const inbox = new Inbox("ordinary", 0);
+  for (const byte of [1, 2, 3]) inbox.push(Uint8Array.of(byte), 0);
+  inbox.shift(0);
+  expect([...inbox].map((frame) => frame[0])).toEqual([2, 3]);
+});
+
+it("a repeated stop accepts no further frames, and a stop ignores a closed socket", () => {
+  const { inboxes, add } = start();
+  const connection = add(20);
+  inboxes.setLeaving(connection, true);
+  inboxes.setLeaving(add(20, connection), true);
+  expect(connection.inbox!.accepted).toBe(1);
+  inboxes.setLeaving(connection, false);
+  expect([connection.inbox!.accepted, connection.flow.service]).toEqual([0, "serving"]);
+  connection.flow.socketClosed();
+  inboxes.setLeaving(connection, true);
+  expect(connection.flow.service).toBe("ended");
+});
+
+it("the next role counts all inboxes, and forgets their limits", () => {
+  const { inboxes } = start();
+  for (const connection of [start().add(KIB), start().add(2 * KIB)]) {
+    Object.assign(connection.inbox!, { kind: "limited", firstRequest: {} });
+    inboxes.adopt(connection);
+    expect(connection.inbox).toMatchObject({ kind: "ordinary", firstRequest: undefined });
+  }
+  expect(inboxes.bytes).toBe(3 * KIB);
+});

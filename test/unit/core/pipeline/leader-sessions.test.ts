@@ -3,9 +3,13 @@ import type { MachineOptions } from "../../../../src/core/pipeline/machine-optio
 import { sessionPassword } from "../../../../src/core/session/session-password.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { int } from "../../../../src/protocol/record.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { CoreHarness } from "../../../support/core/core-harness.ts";
-import { repliedXids, SESSION, sendWrite } from "../../../support/core/scripted-follower.ts";
+import { CoreHarness, encode } from "../../../support/core/core-harness.ts";
+import { requestOf } from "../../../support/core/pipeline-parts.ts";
+import { repliedXids, SESSION, sendSync, sendWrite } from "../../../support/core/scripted-follower.ts";
+import { apply, createBody, newDatabase, session } from "../../../support/data/tree.ts";
+import { setData } from "../../../support/wire/requests.ts";
 
 function start(options: Partial<MachineOptions> = {}) {
   const server = new CoreHarness({ machine: { role: "leader", ...options } });
@@ -119,3 +123,83 @@ test.each([
     expect(server.machine.sessions.get(peer.sessionId) !== undefined).toBe(isKept);
   },
 );
+
+test("a local session resumes without the quorum, with its new timeout", () => {
+  const machine = {
+    role: "leader",
+    quorum: { hasContactSince: () => false, whenContactSince() {} },
+  } as const;
+  const server = new CoreHarness({ machine, server: { hasLocalSessions: true } });
+  const { sessionId, password } = server.connect();
+  const client = server.open();
+  client.connect(12_000, sessionId, password);
+  expect(client.timeoutMs).toBe(12_000);
+});
+
+test.each([1, 127, 128, 254])(
+  "leader %i accepts an unknown session only if it may be local to another server",
+  (serverId) => {
+    const server = new CoreHarness({
+      machine: { role: "leader" },
+      server: { hasLocalSessions: true, serverId },
+    });
+    for (const origin of [serverId, 200])
+      server.machine.learnerClients.request(
+        2,
+        Buffer.concat([encode(int, origin << 24, int, 1), requestOf(setData("/")).frame]),
+        null,
+      );
+    server.settle();
+    expect(server.txns().map(({ body }) => body.type)).toEqual([OpCode.error, OpCode.setData]);
+  },
+);
+
+test("a new leader closes each dead session that owns ephemerals with a txn", () => {
+  const database = newDatabase();
+  for (const n of [1, 2])
+    apply(database.tree, n, createBody(`/e${n}`, null, { ephemeral: true }), { session: session(n) });
+  const server = new CoreHarness({ database, machine: { role: "leader" } });
+  expect(server.txns().map(({ header }) => header.clientId.key)).toEqual([session(1).key, session(2).key]);
+  expect(database.tree.ephemeralCount).toBe(0);
+});
+
+test("a session whose close is proposed cannot resume, and does not expire again", () => {
+  const { server, learnerClients, forward } = start();
+  server.settle();
+  server.autoPersist = false;
+  forward(2, OpCode.closeSession);
+  learnerClients.touch(SESSION);
+  const client = server.open();
+  client.connect(12_000, SESSION, sessionPassword(SESSION));
+  expect([client.timeoutMs, client.isClosed]).toEqual([0, true]);
+  server.advance(10_000);
+  expect(server.eventsOf("sessionExpired")).toEqual([]);
+});
+
+test("a session that an operator ends during an epoch change gets one close and no further txn", () => {
+  let isChanging = false;
+  const { server } = start({ epochs: { mustWait: () => isChanging } });
+  const client = server.connect();
+  isChanging = true;
+  for (let count = 0; count < 2; count++) server.step({ kind: "endSession", session: client.sessionId });
+  sendWrite(client);
+  isChanging = false;
+  server.machine.epochBegun();
+  server.settle();
+  expect(
+    server
+      .txns()
+      .slice(2)
+      .map(({ body }) => body.type),
+  ).toEqual([OpCode.closeSession]);
+});
+
+test("a forwarded write does not join the queue of the session's connection to the leader", () => {
+  const { server, forward } = start({ confirmSync() {} });
+  const client = server.open();
+  client.connect(4000, SESSION, sessionPassword(SESSION));
+  sendSync(client);
+  forward(2, OpCode.create, zk.createBody("/a"));
+  server.settle();
+  expect([server.lastZxid, client.frames]).toEqual([2, []]);
+});

@@ -4,6 +4,7 @@ import { Int64 } from "../../../../src/protocol/int64.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { apply, createBody, newTree, session } from "../../../support/data/tree.ts";
 
 function setup() {
   const harness = new CoreHarness();
@@ -104,4 +105,50 @@ describe("outstanding changes", () => {
     }
     expect([...changes.ephemeralsOf(session)].sort()).toEqual(["/a/e", "/mine"]);
   });
+});
+
+it("the pending ends of several sessions each count once, until their own release", () => {
+  const tree = newTree();
+  apply(tree, 1, createBody("/a"));
+  for (const n of [1, 2])
+    for (const path of [`/a/x${n}`, `/y${n}`, `/a/z${n}`])
+      apply(tree, 2, createBody(path, null, { ephemeral: true }), { session: session(n) });
+  const changes = new OutstandingChanges(tree, true);
+  const losses = (n: number) =>
+    Object.fromEntries(
+      [...changes.removeUnrecordedEphemerals(session(n))].map(([row, count]) => [tree.pathOf(row), count]),
+    );
+  expect([1, 2, 1].map(losses)).toEqual([{ "/": 1, "/a": 2 }, { "/": 1, "/a": 2 }, {}]);
+  changes.release(1);
+  expect([changes.exists("/y2"), [...changes.ephemeralsOf(session(2))]]).toEqual([false, []]);
+});
+
+it.each([31, 32, 33, 100])("a rollback of %i changes restores the pending state", (count) => {
+  const { changes } = setup();
+  const write = () => {
+    const node = changes.find("/a")!;
+    changes.change(node);
+    node.version++;
+    changes.changed(node);
+  };
+  write();
+  const before = { ...changes.find("/a") };
+  changes.begin();
+  for (let at = 0; at < count; at++) write();
+  changes.rollback();
+  expect({ ...changes.find("/a") }).toEqual(before);
+});
+
+it("the additions to a subtree exclude changed znodes and similar names", () => {
+  const { changes } = setup();
+  for (const path of ["/a/e", "/a/f", "/a/f", "/a/g", "/a/g/h", "/ab"]) {
+    const node = changes.find(path) ?? changes.missing(path);
+    changes.change(node);
+    node.exists = true;
+    changes.changed(node);
+  }
+  expect([...changes.additionsBelow("/a").values()].map((nodes) => nodes.map(({ path }) => path))).toEqual([
+    ["/a/f", "/a/g"],
+    ["/a/g/h"],
+  ]);
 });

@@ -5,7 +5,8 @@ import { GetDataRequest } from "../../../../src/protocol/records/proto.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { submit } from "../../../support/core/random-writes.ts";
-import { create, multi, remove } from "../../../support/wire/requests.ts";
+import { becomeAdministrator, reportOf, storeRule } from "../../../support/core/rule-fixture.ts";
+import { create, exists, multi, remove, removeWatches } from "../../../support/wire/requests.ts";
 
 function limit(server: CoreHarness, rules: string): void {
   server.machine.stats.limitRules = parseLimitRules(rules);
@@ -50,4 +51,36 @@ test.each([
   zk.exists(client, "/");
   submit(client, multi(...paths.map((path) => remove(path))));
   expect(client.frames.length > 0).toBe(passes);
+});
+
+test.each(["/", "/a/b"])(
+  "an administrator is exempt from a stored limit on %s, but not from the server's own",
+  (top) => {
+    const server = new CoreHarness();
+    const admin = becomeAdministrator(server.connect());
+    storeRule(admin, `subtree ${top} requests=1`);
+    limit(server, "subtree /a requests=3");
+    submit(admin, ...Array(9).fill(exists("/a/b")));
+    expect(admin.frames).toHaveLength(3);
+  },
+);
+
+test("a block that only reports delays nothing, and counts each request once", () => {
+  const server = new CoreHarness();
+  const admin = becomeAdministrator(server.connect());
+  storeRule(admin, "address 192.0.2.1 block", { reportOnly: true });
+  const client = server.connect(30_000, { peerAddress: "192.0.2.1" });
+  submit(client, ...Array(300).fill(exists("/")));
+  expect(client.frames).toHaveLength(300);
+  expect(reportOf(admin).rules).toMatchObject([{ count: 300 }]);
+});
+
+test("a limit that only reports counts every watch above it", () => {
+  const server = new CoreHarness();
+  const admin = becomeAdministrator(server.connect());
+  storeRule(admin, "subtree /a watches=1", { reportOnly: true });
+  const client = server.connect();
+  submit(client, exists("/a/kept", true));
+  for (let round = 0; round < 3; round++) submit(client, exists("/a/b", true), removeWatches("/a/b", 3));
+  expect(reportOf(admin).rules).toMatchObject([{ count: 3 }]);
 });

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, test } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { type PathEntry, PathTable } from "../../../../src/core/pipeline/txns/path-table.ts";
 
@@ -17,4 +17,17 @@ it.each([
     else if (model.delete(n)) table.remove(known);
   }
   expect(table.size).toBe(model.size);
+});
+
+test("a large table keeps every entry until it is removed, and can be filled again", () => {
+  const table = new PathTable();
+  const entries = Array.from({ length: 9000 }, (_, at) => ({
+    path: `/${at}`,
+    hash: Math.imul(at, 0x9e3779b1),
+  }));
+  for (let round = 0; round < 2; round++) {
+    for (const entry of entries) table.add(entry);
+    for (const entry of entries) if (table.get(entry.path, entry.hash) === entry) table.remove(entry);
+    expect(table.size).toBe(0);
+  }
 });

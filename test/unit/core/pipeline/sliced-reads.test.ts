@@ -1,16 +1,20 @@
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import {
   PATHS_PER_TURN,
   SLICED_READS_MAX,
   SLICING_MAX_MS,
+  SlicedReads,
 } from "../../../../src/core/pipeline/fairness/sliced-reads.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import { GetDataRequest, SetDataRequest, SetWatches2 } from "../../../../src/protocol/records/proto.ts";
+import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import { bulkMulti, createOp } from "../../../support/core/bulk-requests.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
+import { newContext, openConnection, requestOf } from "../../../support/core/pipeline-parts.ts";
+import { apply, createBody, deleteBody, logged, session, setDataBody } from "../../../support/data/tree.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 
 const SLICES = 4;
@@ -248,4 +252,41 @@ test.each([0, 2])("survives an election after %i slices, and its watches fire on
   untilServing(cluster, 1, 2);
   turns(SLICES + 2);
   expect(reader.frames.map((frame) => frame.readInt32BE(0)).sort()).toEqual([Xid.notification, xid]);
+});
+
+test.each<[string, TxnBody, boolean]>([
+  ["/", createBody("/b"), true],
+  ["/", setDataBody("/", null, 1), true],
+  ["/a", createBody("/a/b/c"), true],
+  ["/a", createBody("/ab"), false],
+  ["/a", { type: OpCode.multi, txns: [createBody("/b"), deleteBody("/a"), createBody("/c")] }, true],
+  ["/a", { type: OpCode.multi, txns: [createBody("/b")] }, false],
+  ["/a", { type: OpCode.closeSession, paths2Delete: null }, true],
+  ["/zookeeper/quota", createBody("/b"), true],
+])(
+  "a read that has passed %s completes before txn %# only if that could change it",
+  (path, body, isCompleted) => {
+    const context = newContext();
+    const connection = openConnection(context);
+    apply(context.database.tree, 1, createBody("/a", null, { ephemeral: true }), { session: session(1) });
+    const complete = vi.fn();
+    const reads = new SlicedReads(context, complete);
+    reads.advance(
+      requestOf({ op: OpCode.multiRead, body: multiRead([path, ...PATHS]) }, connection),
+      connection,
+    );
+    reads.beforeTxn(logged(2, body, session(1)));
+    expect(complete).toHaveBeenCalledTimes(Number(isCompleted));
+  },
+);
+
+test("completing the read of a closed connection sets no watch", () => {
+  const context = newContext();
+  const connection = openConnection(context);
+  const reads = new SlicedReads(context, () => {});
+  const read = requestOf({ op: OpCode.setWatches2, body: setWatches("existWatches") }, connection);
+  reads.advance(read, connection);
+  context.connections.close(connection);
+  reads.complete(read);
+  expect(context.watchEvents.watches.watchCount).toBe(0);
 });

@@ -1,4 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, it, test } from "vitest";
+import { fixedBudget } from "../../../../src/core/memory/memory-budget.ts";
+import { TREE_FULL } from "../../../../src/core/memory/txn-growth.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { zk } from "../../../support/core/core-client.ts";
@@ -6,6 +8,7 @@ import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { submit } from "../../../support/core/random-writes.ts";
 import { becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
 import { repliedXids } from "../../../support/core/scripted-follower.ts";
+import { newDatabase } from "../../../support/data/tree.ts";
 import { create } from "../../../support/wire/requests.ts";
 
 test("a rejection by a rule does not pass to another client's next request", () => {
@@ -60,4 +63,13 @@ test("the lowest limit of several voters applies, and the next one after it has 
   expect(memory.read().capacityBytes).toBe(2e6);
   memory.memberReported(2, 4e6);
   expect(memory.read().capacityBytes).toBe(3e6);
+});
+
+it("a pending write that was rejected for its size reserves no memory", () => {
+  const server = new CoreHarness({ database: newDatabase({ budget: fixedBudget(500_000) }) });
+  const client = server.connect();
+  server.autoPersist = false;
+  submit(client, create("/large", { data: "x".repeat(900_000) }), create("/small"));
+  server.persist();
+  expect([client.reply().err, client.reply().err]).toEqual([TREE_FULL, ErrorCode.OK]);
 });

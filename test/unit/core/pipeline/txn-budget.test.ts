@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { REMOVALS_MAX, TxnBudget } from "../../../../src/core/pipeline/txns/txn-budget.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { writeMultiRequest } from "../../../../src/protocol/multi.ts";
@@ -68,4 +69,14 @@ describe("no txn is too large to be read back (ZOOKEEPER-4306)", () => {
     expect(core.machine.database.tree.ephemeralCount).toBe(0);
     expect(core.digestMismatches).toEqual([]);
   });
+});
+
+it("each txn has a new budget, in which paths count in bytes", () => {
+  const budget = new TxnBudget(FIELD_BYTES_MAX);
+  for (const path of ["a".repeat(900), "語".repeat(300)]) {
+    budget.start(10);
+    expect(budget.removalsLeft).toBe(REMOVALS_MAX);
+    expect([path, path, path].map((each) => budget.hasRoomForRemoval(each))).toEqual([true, true, false]);
+    expect([199_999, 1, 1].map((count) => budget.hasRoomForScan(count))).toEqual([true, true, false]);
+  }
 });

@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
 import { Connection } from "../../../../src/core/pipeline/connections/connection.ts";
 import { Outbox } from "../../../../src/core/pipeline/replies/outbox.ts";
+import { OPEN_ACL_ID } from "../../../../src/core/tree/acl-cache.ts";
+import { CROWD_MIN } from "../../../../src/core/watch/watch-table.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
+import { newContext, openConnection } from "../../../support/core/pipeline-parts.ts";
 
 const open = (connection: number) =>
   new Connection(
@@ -56,4 +59,26 @@ test("the effects of txns are reported only by the release of their own hold", (
     outbox[end]();
     expect(outbox.take().events).toEqual(end === "release" ? [event] : []);
   }
+});
+
+test("a release keeps the events that did not have to wait", () => {
+  const outbox = new Outbox();
+  outbox.withhold();
+  for (const kind of ["sessionUpgraded", "sessionClosed"] as const)
+    outbox.event({ kind, session: Int64.ZERO });
+  outbox.release();
+  expect(outbox.take().events.map(({ kind }) => kind)).toEqual(["sessionUpgraded", "sessionClosed"]);
+});
+
+test("the events of a crowd belong to the side of the hold on which their change was applied", () => {
+  const context = newContext();
+  const { outbox, watchEvents } = context;
+  for (let count = 0; count < CROWD_MIN; count++)
+    watchEvents.watches.addPersistent(openConnection(context).id, "/");
+  watchEvents.dataChanged("/", OPEN_ACL_ID);
+  outbox.withhold();
+  watchEvents.dataChanged("/", OPEN_ACL_ID);
+  expect(outbox.take().output.length).toBe(CROWD_MIN);
+  outbox.discard();
+  expect(outbox.take().output.filter(({ isClosing }) => isClosing).length).toBe(CROWD_MIN);
 });
