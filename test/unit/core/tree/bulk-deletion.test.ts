@@ -7,7 +7,8 @@ import { JuteReader } from "../../../../src/protocol/jute-reader.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { TxnBody } from "../../../../src/protocol/txn.ts";
-import { apply, createBody, newTree, session } from "../../../support/data/tree.ts";
+import { streamOf } from "../../../support/data/snapshot-stream.ts";
+import { apply, createBody, digestFromScratch, newTree, session } from "../../../support/data/tree.ts";
 
 function start(paths: readonly string[], parents: readonly string[]) {
   const tree = newTree();
@@ -89,3 +90,47 @@ test.each([1, BULK_DELETION_MIN, CACHED_CHILDREN_MIN])(
     expect(listed()).toEqual(kept.toSorted());
   },
 );
+
+test.each(["/a", "/zookeeper/quota"])(
+  "counts follow a session whose ephemerals alternate between %s and another parent",
+  (top) => {
+    const paths = ["/single", ...below(top).flatMap((path, at) => [path, `/b/n${at}`])];
+    const { tree, close } = start(paths, ["/a", "/b"]);
+    const counts = () => ["/", top, "/b"].map((path) => tree.ephemeralsBySubtree.count(path));
+    expect(counts()).toEqual([paths.length, BULK_DELETION_MIN, BULK_DELETION_MIN]);
+    close();
+    expect([counts(), tree.treeDigest().key]).toEqual([[0, 0, 0], digestFromScratch(tree).key]);
+  },
+);
+
+test("counts follow a session that returns to an earlier parent", () => {
+  const { tree, close } = start(below("/a").toSpliced(100, 0, "/other"), ["/a"]);
+  tree.ephemeralsBySubtree.count("/a");
+  close();
+  expect(tree.ephemeralsBySubtree.count("/a")).toBe(0);
+});
+
+test("an ephemeral quota ends with its large session", () => {
+  const quota = "/zookeeper/quota/a";
+  const { tree, close } = start([...below(quota), `${quota}/zookeeper_limits`], [quota]);
+  close();
+  expect([...tree.quota.prefixes]).toEqual([]);
+});
+
+test("all snapshots in progress pass the deleted ephemerals, also after one was abandoned", () => {
+  const { tree, commit, close } = start(below("/a"), ["/a", "/b"]);
+  commit(createBody("/a/kept"));
+  const walks = [2000, 4000, 6000].map((size) => {
+    const [source, out] = [tree.snapshotSource([]), new JuteWriter()];
+    source.writeNext(out, size);
+    return source;
+  });
+  walks.shift()!.abandon();
+  close();
+  for (const source of walks)
+    expect(
+      Buffer.from(streamOf(source))
+        .toString("latin1")
+        .match(/\/[ab][/\w]*/g),
+    ).toEqual(["/a/kept", "/b"]);
+});

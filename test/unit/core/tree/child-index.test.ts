@@ -1,9 +1,10 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { ChildIndex } from "../../../../src/core/tree/child-index.ts";
 import { nameBytes, writeName } from "../../../../src/core/tree/node-name.ts";
 import { IntField, NodeRows } from "../../../../src/core/tree/node-rows.ts";
 import { PayloadArena } from "../../../../src/core/tree/payload-arena.ts";
 import { NO_NODE, type NodeRef } from "../../../../src/core/tree/tree-types.ts";
+import { ZnodeStore } from "../../../../src/core/tree/znode-store.ts";
 
 /** An index with the rows of one directory. */
 class Children {
@@ -132,4 +133,20 @@ it("finds a child whose name is empty", () => {
   rows.setInt(row, IntField.nameLength, 0);
   index.insert(row, parent, "", 0, 0);
   expect(index.find(parent, "", 0, 0)).toBe(row);
+});
+
+it("a segment that splits long after the others keeps all its rows, and frees its old slots", () => {
+  const { index, blocks } = new ZnodeStore();
+  const [allocate, free] = [vi.spyOn(blocks, "allocate"), vi.spyOn(blocks, "free")];
+  const initialBytes = index.bytes;
+  // Bit 11 selects the half of the directory.
+  const hashes = Array.from(
+    { length: 12_000 },
+    (_, at) => (Math.imul(at, 0x9e3779b1) & ~0x800) | (at < 9000 ? 0 : 0x800),
+  );
+  for (const [row, hash] of hashes.entries()) index.insertHashed(row, hash);
+  expect(hashes.every((hash) => index.hasHash(hash))).toBe(true);
+  for (const [row, hash] of hashes.entries()) index.removeHashed(row, hash);
+  const allocated = allocate.mock.calls.reduce((sum, [size]) => sum + size, initialBytes);
+  expect(free.mock.calls.reduce((sum, [block]) => sum - block.bytes, allocated)).toBe(index.bytes);
 });

@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { DoubleField } from "../../../../src/core/tree/node-rows.ts";
 import { ZnodeStore } from "../../../../src/core/tree/znode-store.ts";
+import { apply, createBody, deleteBody, newTree } from "../../../support/data/tree.ts";
 
 /** The children of a store's root, with a model of their czxids. */
 class Family {
@@ -77,4 +78,32 @@ test("a sort in steps misses no child while others come and go", () => {
   expect(steps).toBeGreaterThan(10);
   const expected = [...czxids].sort((a, b) => a[1] - b[1]).map(([row]) => row);
   expect(family.page(0, Number.POSITIVE_INFINITY).join()).toBe(expected.join());
+});
+
+test("a child that a fuzzy snapshot holds twice is visited at its later age", () => {
+  const family = new Family();
+  for (const czxid of [1, 2, 3]) family.add(czxid);
+  const [first, ...others] = family.czxids.keys();
+  family.store.setCzxid(first!, 4);
+  expect(family.page(0, 9)).toEqual([...others, first]);
+});
+
+test("a tree visits the children that were created during a sort", () => {
+  const tree = newTree({ hasDigest: false });
+  const root = tree.lookup("/");
+  for (let zxid = 33_000; zxid > 0; zxid--) apply(tree, zxid, createBody(`/n${zxid}`, null));
+  expect(tree.sortChildrenStep(root)).toBe(false);
+  apply(tree, 33_001, deleteBody("/n1"));
+  for (const path of ["/a", "/b"]) apply(tree, 33_002, createBody(path));
+  const names: string[] = [];
+  tree.visitChildrenByAge(root, 33_000, (row) => names.push(tree.nameOf(row)) > 0);
+  expect(names).toEqual(["n33000", "a", "b"]);
+});
+
+test("a znode that has become empty needs no sort", () => {
+  const family = new Family();
+  for (const czxid of [9, 8]) family.add(czxid);
+  for (const row of [...family.czxids.keys()]) family.remove(row);
+  for (let czxid = 10; czxid < 5000; czxid++) family.add(czxid);
+  expect(family.store.order.sortStep(family.store.root, family.store.czxidMax)).toBe(true);
 });

@@ -179,3 +179,33 @@ describe("ContainerReaper", () => {
     expect(reaper.step(at(120_000, 5_001_001))).toEqual(["/t"]);
   });
 });
+
+describe("a reaper with expired znodes", () => {
+  const instant = (elapsedMs: number) => ({ elapsedMs, wallMs: 2_000_000 });
+  function reaperOf(count: number, maxPerMinute: number) {
+    const tree = newTree();
+    for (let n = 0; n < count; n++) apply(tree, 1, ttlBody(`/n${n}`, 1));
+    return new ContainerReaper(
+      tree,
+      { containerCheckIntervalMs: 1000, maxPerMinute, maxNeverUsedIntervalMs: 0 },
+      instant(0),
+    );
+  }
+
+  it("keeps its pace from one round to the next", () => {
+    const reaper = reaperOf(1, 10);
+    expect([1000, 2000, 6999, 7000].map((ms) => reaper.step(instant(ms)).length)).toEqual([1, 0, 0, 1]);
+  });
+
+  it("measures each round from its own start", () => {
+    const reaper = reaperOf(2, 60);
+    for (const ms of [1000, 2000, 50_000]) reaper.step(instant(ms));
+    expect([59_000, 59_001].map((ms) => reaper.overdue(ms))).toEqual([0, 1]);
+  });
+
+  it("includes the znodes that it has not examined in the overdue ones", () => {
+    const reaper = reaperOf(2500, 60);
+    reaper.step(instant(1000));
+    expect(reaper.overdue(1000)).toBe(2500);
+  });
+});

@@ -13,7 +13,17 @@ import type { DigestMismatch, TreeReport } from "../../../../src/core/tree/tree-
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import type { StatPersisted } from "../../../../src/protocol/records/data.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
-import { apply, bytes, createBody, newTree, setDataBody, TREE_OPTIONS } from "../../../support/data/tree.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
+import {
+  apply,
+  bytes,
+  createBody,
+  deleteBody,
+  digestFromScratch,
+  newTree,
+  setDataBody,
+  TREE_OPTIONS,
+} from "../../../support/data/tree.ts";
 
 const finish = (state: number) => ~state >>> 0;
 
@@ -231,4 +241,32 @@ describe("DigestTracker (quorum-protocol 7, storage-formats 3.4)", () => {
     expect(log.at(-1)!.zxid).toBe(128 * 1500);
     expect(log.every(({ zxid: z }, i) => i === 0 || z === log[i - 1]!.zxid + 128)).toBe(true);
   });
+});
+
+it("the log of digests stays in order when it wraps repeatedly", () => {
+  const { digests } = newTree();
+  for (let at = 1; at <= 2500; at++) digests.applied((128 * at) as Zxid);
+  expect(digests.log().map(({ zxid }) => zxid / 128)).toEqual(
+    Array.from({ length: 1024 }, (_, at) => 1477 + at),
+  );
+});
+
+it("/zookeeper keeps a digest when its children change", () => {
+  const tree = newTree();
+  for (const body of [createBody("/zookeeper/a"), deleteBody("/zookeeper/a")]) {
+    apply(tree, tree.lastProcessedZxid + 1, body);
+    expect(tree.treeDigest().key).toBe(digestFromScratch(tree).key);
+  }
+});
+
+it("a new epoch searches for a charset again, and follows it in a tree with deleted rows", () => {
+  const tree = newTree();
+  for (let at = 0; at < 20; at++) apply(tree, 1, createBody(`/é${at}`));
+  for (let at = 0; at < 18; at++) apply(tree, 2, deleteBody(`/é${at}`));
+  for (let count = 0; count < 3; count++) expect(tree.digests.agrees(makeZxid(1, 1), Int64.ZERO)).toBe(false);
+  expect(tree.digests.agrees(makeZxid(2, 1), tree.digests.inAllCharsets()[1]!)).toBe(true);
+  apply(tree, 3, deleteBody("/é19"));
+  expect(tree.digests.inCharset!.sum.equals(tree.digests.inAllCharsets()[1]!)).toBe(true);
+  apply(tree, 4, deleteBody("/é18"));
+  expect(tree.digests.inAllCharsets()).toHaveLength(1);
 });

@@ -237,3 +237,25 @@ describe("after a load (storage-formats 3.6)", () => {
     expect(text(loaded.tree.data(loaded.tree.lookup(`${QUOTA}/a/zookeeper_stats`)))).toBe("count=2,bytes=6");
   });
 });
+
+describe("a quota on /a that is exceeded", () => {
+  function exceeded(limits: string, name = "zookeeper_limits") {
+    const tree = newTree();
+    const top = "/zookeeper/quota/a";
+    for (const path of ["/a", top, `${top}/${name}`, `${top}/zookeeper_stats`])
+      apply(tree, 1, createBody(path, bytes(limits)));
+    return tree;
+  }
+
+  it.each([
+    ["countHardLimit", [true, false]],
+    ["byteHardLimit", [false, true]],
+  ])("in its %s rejects only the writes that change that measure", (limit, rejected) => {
+    const { quota } = exceeded(`count=-1,bytes=-1=;${limit}=0`);
+    expect([quota.wouldExceed("/a/b", 1, 0), quota.wouldExceed("/a", 0, 1)]).toEqual(rejected);
+  });
+
+  it("does not exist if its znode only ends with the name of the limits", () => {
+    expect([...exceeded("count=0,bytes=0", "my_zookeeper_limits").quota.prefixes]).toEqual([]);
+  });
+});
