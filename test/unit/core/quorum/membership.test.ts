@@ -1,10 +1,18 @@
 import { describe, expect, it } from "vitest";
-import { MembershipError, parseVersion, sameMembers } from "../../../../src/core/quorum/membership.ts";
+import {
+  MembershipError,
+  parseVersion,
+  sameMembers,
+  sameQuorumAddresses,
+} from "../../../../src/core/quorum/membership.ts";
 import {
   formatMembership,
   memberLines,
   parseMembershipText,
+  parseValidatedMembership,
 } from "../../../../src/core/quorum/membership-text.ts";
+import { quorumSystemOf } from "../../../../src/core/quorum/quorum-system.ts";
+import { formatServerLine, parseServerLine } from "../../../../src/core/quorum/server-line.ts";
 import { membershipOf, PLAIN_RULES } from "../../../support/core/membership.ts";
 
 const parse = (text: string) => parseMembershipText(text, PLAIN_RULES);
@@ -122,4 +130,53 @@ it("a version is hex, not negative, and exact", () => {
   expect(["", "-1", "x", "20000000000000", "ffffffffffffffff"].map(parseVersion)).toEqual(
     Array(5).fill(undefined),
   );
+});
+
+describe("a server with several addresses and client ports", () => {
+  const single = (line: string) => parseValidatedMembership(`server.1=${line}`);
+
+  it.each([
+    ["b:3:4|a:1:2;c:5;d:6", true, true],
+    ["a:9:2|b:3:4;c:5;d:6", false, false],
+    ["a:1:2|x:3:4;c:5;d:6", false, false],
+    ["a:1:2|b:3:9;c:5;d:6", false, true],
+    ["a:1:2|b:3:4;x:5;d:6", false, true],
+    ["a:1:2|b:3:4;c:9;d:6", false, true],
+    ["a:1:2|b:3:4;c:5;x:6", false, true],
+    ["a:1:2|b:3:4;c:5;d:65535", false, true],
+  ])("as %s is the same member: %s, and keeps its learners: %s", (line, isSame, keepsLearners) => {
+    const [a, b] = [single("a:1:2|b:3:4;c:5;d:6"), single(line)];
+    expect([sameMembers(a, b), sameQuorumAddresses(a.servers[0]!, b.servers[0]!)]).toEqual([
+      isSame,
+      keepsLearners,
+    ]);
+  });
+
+  it.each(["b:1:2:observer|a:1:2", "b:1:2|a:1:2:observer"])(
+    "as %s has the role of any address, and keeps their order when printed",
+    (line) => {
+      const server = parseServerLine(1, line, true);
+      expect(formatServerLine(server)).toBe("a:1:2|b:1:2:observer");
+      expect(server.addresses.map(({ host }) => host)).toEqual(["b", "a"]);
+    },
+  );
+});
+
+it("a group is printed in numeric order, and may name a server that has only a weight", () => {
+  expect(memberLines(membershipOf([2, 10], 0, "group.1=10:3:2", "weight.3=0")).slice(2)).toEqual([
+    "group.1=2:3:10",
+    "weight.2=1",
+    "weight.3=0",
+    "weight.10=1",
+  ]);
+});
+
+it("an observer in a group adds nothing to a quorum", () => {
+  const system = quorumSystemOf(membershipOf([1, 2, -3], 0, "group.1=1:2:3", "weight.3=1"));
+  expect(
+    [
+      [1, 2],
+      [1, 3],
+    ].map((ids) => system.containsQuorum(new Set(ids))),
+  ).toEqual([true, false]);
 });

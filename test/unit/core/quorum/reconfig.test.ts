@@ -140,3 +140,12 @@ describe("the checks run in Apache's order", () => {
     expect(decide({ leaving: "1" }, { connected: new Set([1, 2, 4]) })).toBe(ErrorCode.NEWCONFIGNOQUORUM);
   });
 });
+
+it.each([0, -2])("version %i does not stand for any version", (curConfigId) => {
+  expect(decide({ leaving: "4", curConfigId })).toBe(ErrorCode.BADVERSION);
+});
+
+it("a server with only a TLS port can join", () => {
+  const joining = "server.5=h5:2888:3888:participant;;h5:2281";
+  expect(decide({ joining })).toContain(joining);
+});

@@ -75,3 +75,12 @@ describe("names for ACLs", () => {
     expect(() => new PrincipalRules(rules)).toThrow();
   });
 });
+
+it.each([
+  ["RULE:[1:one] RULE:[2:two]", "two"],
+  ["RULE:[2:$1-$2-$0]", "bob-host-ZOO"],
+  ["RULE:[2:$1/$2] DEFAULT", "bob/host@ZOO"],
+  ["RULE:[2:$1@$0] DEFAULT", "bob/host@ZOO"],
+])("%s maps a principal with a host to %s", (rules, name) => {
+  expect(named("bob/host@ZOO", { rules, removesHost: true, removesRealm: true })).toBe(name);
+});

@@ -63,3 +63,10 @@ describe("a Kerberos ticket", () => {
     },
   );
 });
+
+it("a connection that stays open after a rejected ticket gets no second attempt", () => {
+  const { harness, client, checked } = presented({ keepsSaslFailedClients: true });
+  checked(INVALID);
+  client.request(OpCode.sasl, TOKEN);
+  expect(harness.eventsOf("ticketPresented")).toHaveLength(1);
+});

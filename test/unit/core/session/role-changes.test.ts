@@ -42,3 +42,18 @@ test("consent covers only the sessions that had timed out by then, and an older 
   tracker.allowExpiry(500);
   expect(tracker.takeExpired(5000)).toEqual([early, local]);
 });
+
+test("an adopted session does not wait for a confirmation that the previous role has asked for", () => {
+  const session = trackerOf().create(1000, false, 0);
+  session.isAwaitingBatch = true;
+  trackerOf().adopt(session, 0);
+  expect(session.isAwaitingBatch).toBe(false);
+});
+
+test("a new session skips all recovered ids, and is listed with them in the order of expiry", () => {
+  const [previous, next] = [trackerOf(), trackerOf()];
+  for (const ms of [1000, 200, 10_000]) next.trackRecovered(previous.create(ms, false, 0).id, ms, 0);
+  next.create(800, false, 0);
+  expect(next.globalCount).toBe(4);
+  expect(next.global.list().map(({ expiresAtMs }) => expiresAtMs)).toEqual([300, 900, 1100, 10_100]);
+});
