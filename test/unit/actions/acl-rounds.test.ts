@@ -1,7 +1,8 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { AclRounds } from "../../../src/actions/acl-rounds.ts";
+import { planAclChange, writeAcls } from "../../../src/actions/set-acl.ts";
 import { op, parseAcl } from "../../../src/client/index.ts";
-import { actionWorld, intercept, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+import { actionWorld, intercept, LOST, lose, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
 
@@ -59,6 +60,48 @@ test("a child that replaces another just before its parent is hidden is reported
   const root = await world.plant("/old");
   const client = intercept(world.zk, "setAcl", () =>
     world.zk.multi([op.delete(`${root}/old`), op.create(`${root}/new`)]),
+  );
+  const rounds = await written(root, "c", [""], client);
+  await rounds.findRemaining();
+  expect(rounds.rejected.get(root)?.reason).toContain("new children");
+});
+
+test("a failure that is no rejection stops the writes that have not begun", async () => {
+  const setAcl = vi.fn(lose);
+  const targets = Array.from({ length: 2500 }, (_, at) => ({ path: `/${at}`, aversion: 0, isLeaf: true }));
+  await expect(
+    new AclRounds({ setAcl } as never, "/", [], NEVER_ABORTED).write(targets, () => {}),
+  ).rejects.toBe(LOST);
+  expect(setAcl.mock.calls.length).toBeLessThan(targets.length);
+});
+
+test("a change counts the znodes of all rounds, and reports those that keep appearing", async () => {
+  const root = await world.plant();
+  const options = { signal: NEVER_ABORTED, onProgress: vi.fn() };
+  const client = intercept(world.zk, "setAcl", (path) => world.zk.create(`${path}/x`));
+  expect(
+    await writeAcls(client, await planAclChange(client, root, options), parseAcl("world:anyone:r"), options),
+  ).toMatchObject({
+    changed: 5,
+    rejected: [{ path: root + "/x".repeat(5), reason: expect.stringContaining("keep creating") }],
+  });
+  expect(options.onProgress).toHaveBeenLastCalledWith(5, 5);
+});
+
+test("a root that anchors the markers gets its ACL last", async () => {
+  const paths: string[] = [];
+  const client = intercept(world.zk.namespace(await world.plant("/a", "/a/b")), "setAcl", (path) =>
+    paths.push(path),
+  );
+  const options = { signal: NEVER_ABORTED };
+  await writeAcls(client, await planAclChange(client, "/", options), parseAcl("world:anyone:r"), options);
+  expect(paths).toEqual(["/a/b", "/a", "/"]);
+});
+
+test("a parent that is replaced just before it is hidden is reported, although its counter is the same", async () => {
+  const root = await world.plant("/old");
+  const client = intercept(world.zk, "setAcl", () =>
+    world.zk.multi([op.delete(`${root}/old`), op.delete(root), op.create(root), op.create(`${root}/new`)]),
   );
   const rounds = await written(root, "c", [""], client);
   await rounds.findRemaining();

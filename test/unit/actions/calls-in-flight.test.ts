@@ -56,3 +56,29 @@ test("an interrupted repair counts the dead letters that were in flight", async 
   for (let call = 0; call < calls.count; call++) await calls.resolve(call);
   expect(await report).toEqual({ error: FAILURE, done: inFlight, missing: 0 });
 });
+
+test.each(Object.entries(WORK))("%s reports the first of several failures", async (_, start) => {
+  const calls = new HeldCalls();
+  const work = start(calls);
+  await hasSettled(work);
+  for (let call = 0; call < calls.count; call++)
+    await calls.reject(call, call === 0 ? FAILURE : new Error("later"));
+  await expect(work).rejects.toBe(FAILURE);
+});
+
+test.each([false, true])(
+  "a repair continues after a denial, which yields to another failure (%s)",
+  async (fails) => {
+    const denial = { code: "NOAUTH" };
+    const counts = { done: 0, missing: 0 };
+    vi.spyOn(DeadLetters.prototype, "remove").mockImplementation(async (id) => {
+      if (id === IDS[0]) throw denial;
+      if (fails && id === IDS.at(-1)) throw FAILURE;
+      return true;
+    });
+    await expect(
+      repairDeadLetters({} as never, { queue: "/queue", action: "discard", ids: IDS }, counts),
+    ).rejects.toBe(fails ? FAILURE : denial);
+    expect(counts.done).toBe(fails ? 98 : 99);
+  },
+);

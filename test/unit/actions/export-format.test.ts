@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { grantsMore } from "../../../src/actions/acl-entry.ts";
 import { exportLines, readExport } from "../../../src/actions/export/export-file.ts";
 import { EXPORT_FORMAT, parseExport, relativePath } from "../../../src/actions/export/export-format.ts";
-import { aclFromEntries, dataOf } from "../../../src/actions/znode-values.ts";
+import { aclFromEntries, dataOf, isParent } from "../../../src/actions/znode-values.ts";
 
 const fileOf = (...znodes: unknown[]) => ({ format: EXPORT_FORMAT, root: "/r", znodes });
 const parse = (value: unknown) => parseExport(JSON.stringify(value), "f");
@@ -103,3 +103,46 @@ test.each([
     znodes: relative.map((path) => ({ path })),
   });
 });
+
+test.each([
+  { data: "\ufeff😀\n" },
+  { data: "" },
+  { data: null, counter: 2 ** 31 - 1 },
+  { dataBase64: "AAAA\r\nAAAA\r\n/w==\n" },
+  { dataBase64: "" },
+  { dataBase64: "-_8" },
+])("a file keeps %j, and a root with special characters", (fields) => {
+  const file = { root: '/a"\\é', unreadable: 2, znodes: [{ path: "", ...fields }] };
+  expect(readExport(Buffer.from(exportLines(file).join("")), "f")).toEqual({ ...file, isGuessed: false });
+});
+
+test.each([
+  [["/a", "/ab"], "/", ["/a", "/ab"]],
+  [["/a/b", "/a"], "/a", ["", "/b"]],
+  [["/zookeeper", "/zookeeper/quota"], "/zookeeper", ["", "/quota"]],
+  [["/", "/zookeeper/quota", "/zookeepers"], "/", ["", "/zookeepers"]],
+])("a foreign export of %j has the root %s, and keeps empty data", (paths, root, relative) => {
+  expect(parse(Object.fromEntries(paths.map((path) => [path, { content: "" }])))).toEqual({
+    root,
+    isForeign: true,
+    znodes: relative.map((path) => ({ path, dataBase64: "" })),
+  });
+});
+
+test("a user has both the permissions of its entry and those of everybody", () => {
+  expect(
+    ["rw", "rwd"].map((perms) => grantsMore([`sasl:ann:${perms}`], ["sasl:ann:w", "world:anyone:r"])),
+  ).toEqual([false, true]);
+});
+
+test.each([
+  [0, 4, false],
+  [0, 5, false],
+  [0, 6, true],
+  [1, 4, true],
+])(
+  "a znode written at 5, with %i children that changed at %i, is a parent: %s",
+  (numChildren, pzxid, expected) => {
+    expect(isParent({ numChildren, pzxid, mzxid: 5 } as never)).toBe(expected);
+  },
+);

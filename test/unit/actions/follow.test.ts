@@ -216,3 +216,14 @@ test("a watch that could not be added is added by the next start, and only once"
   await watch.start();
   expect(hook).toHaveBeenCalledTimes(2);
 });
+
+test("a mirror keeps null data, and notes a new child in the Stat of its parent", async () => {
+  const root = await world.plant("/a");
+  const { mirror } = await refreshed(root);
+  const { path, stat } = await world.zk.create(`${root}/a/b`, { data: null });
+  await mirror.refresh();
+  expect([mirror.znodes.get(path)!.data, mirror.znodes.get(`${root}/a`)!.stat.pzxid]).toEqual([
+    null,
+    stat.czxid,
+  ]);
+});

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { ExportedZnode } from "../../../src/actions/export/export-format.ts";
 import { fitsOneMulti } from "../../../src/actions/import/atomic-import.ts";
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
@@ -83,4 +83,33 @@ test("the final check covers every batch, and tolerates consumed jobs unless all
   expect(await check("abde")).toEqual([expect.stringContaining(paths.join(", "))]);
   await expect(check("abde", true)).rejects.toMatchObject({ paths });
   await expect(check("ae")).rejects.toMatchObject({ paths });
+});
+
+test("an atomic import of one value writes nothing if another has changed during the prompt", async () => {
+  const root = await world.plant("/same", "/updated");
+  const onPlanned = async () => void (await world.zk.set(`${root}/same`, "theirs"));
+  await expect(run(root, { prefersAtomic: true, onPlanned }, ZNODES.slice(0, 2))).rejects.toMatchObject({
+    paths: [`${root}/same`],
+  });
+  expect((await world.zk.exists(`${root}/updated`))!.version).toBe(0);
+});
+
+test("a pruning import always requires all znodes of its source", async () => {
+  const root = await world.plant("/same");
+  const onPlanned = async () => void (await world.zk.delete(`${root}/same`));
+  await expect(run(root, { prunes: true, requiresAll: false, onPlanned })).rejects.toMatchObject({
+    cause: { paths: [`${root}/same`] },
+  });
+});
+
+test("an inspection shows the ACL that belongs to the data", async () => {
+  const path = await world.plant();
+  const client = intercept(world.zk, "get", () => world.zk.setAcl(path, parseAcl("world:anyone:r")));
+  expect(await clientTarget(client).inspect([{ path }])).toMatchObject([{ acl: ["world:anyone:r"] }]);
+});
+
+test("the undo of an import covers the ancestors that it has created", async () => {
+  const [root, onApplied] = [await world.plant(), vi.fn()];
+  await run(`${root}/a/b/c`, { onApplied }, [{ path: "", data: "" }]);
+  expect(onApplied.mock.calls).toEqual([[{ path: `${root}/a`, zxid: expect.any(String) }]]);
 });

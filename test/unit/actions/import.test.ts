@@ -266,3 +266,95 @@ describe("a sequence counter", () => {
     await expect(clientTarget(world.zk).write([{ path, counter: 10 }], ABORTED)).rejects.toBe(ABORTED.reason);
   });
 });
+
+test("an import stays atomic without the checks that would make its request too large", async () => {
+  const root = await world.plant("/same");
+  const client = intercept(
+    world.zk,
+    "multi",
+    (all) => all.some(({ path }) => path.endsWith("/same")) && lose(),
+  );
+  const onPlanned = vi.fn();
+  await run(client, root, [...znodesOf("/a", "/b"), { path: "/same", data: "/same" }], {
+    existing: "overwrite",
+    prefersAtomic: true,
+    onPlanned,
+  });
+  expect(onPlanned.mock.calls).toMatchObject([[{ isAtomic: true, checks: [] }]]);
+});
+
+test("one znode and its counter are marked as one operation", async () => {
+  let markers = 0;
+  const client = intercept(
+    world.zk,
+    "multi",
+    (all) => all.every(({ type }) => type === "check") && markers++,
+  );
+  await run(client, await world.plant(), [{ path: "/a", data: "", counter: 9 }]);
+  expect(markers).toBeGreaterThanOrEqual(2);
+});
+
+test.each([
+  ["keep", 0],
+  ["overwrite", 1],
+] as const)(
+  "with %s, a file that replaces a pruned folder is written %i times",
+  async (existing, version) => {
+    const root = await world.plant("/a", "/a/old");
+    await run(world.zk, root, [{ path: "/a", data: "/a" }], {
+      existing,
+      prunes: true,
+      files: new Set([`${root}/a`]),
+    });
+    expect(await world.zk.exists(`${root}/a`)).toMatchObject({ version, numChildren: 0 });
+  },
+);
+
+test("a masked ACL does not prevent an overwrite, which keeps the stored one", async () => {
+  const root = await world.plant();
+  await world.protect(root, "rw");
+  expect(
+    await run(world.zk, root, [{ path: "", data: "new", acl: ["digest:ann:x:cdrwa", "world:anyone:rw"] }], {
+      existing: "overwrite",
+    }),
+  ).toMatchObject({ updated: 1, warnings: [] });
+});
+
+describe.each([true, false])("an import (atomic: %s)", (prefersAtomic) => {
+  test("neither counts nor offers to undo a deletion that it has skipped", async () => {
+    const [root, onApplied] = [await world.plant("/a", "/old"), vi.fn()];
+    const onPlanned = async () => void (await world.zk.delete(`${root}/old`));
+    expect(
+      await run(world.zk, root, znodesOf("/a"), { prefersAtomic, prunes: true, onPlanned, onApplied }),
+    ).toMatchObject({ kept: 1, deleted: 0, warnings: [expect.stringContaining("skipped 1 znode")] });
+    expect(onApplied).not.toHaveBeenCalled();
+  });
+
+  test("writes nothing after an interruption during its prompt", async () => {
+    const [root, stop] = [await world.plant(), new AbortController()];
+    await expect(
+      run(world.zk, root, many(2), {
+        prefersAtomic,
+        signal: stop.signal,
+        onPlanned: async () => stop.abort(),
+      }),
+    ).rejects.toThrow();
+    expect(await world.size(root)).toBe(1);
+  });
+});
+
+test("an import may use the caller's identities on a server that does not tell them", async () => {
+  expect(
+    await run(intercept(world.ann, "whoAmI", lose), await world.plant(), many(1), {
+      defaultAcl: ["auth::cdrwa"],
+    }),
+  ).toMatchObject({ created: 1 });
+});
+
+test("a write counts only towards the deepest quota", async () => {
+  const inspect = async (znodes: readonly ExportedZnode[]) =>
+    znodes.map(({ path }) => ({ quotaText: `count=1;countHardLimit=${path.includes("/a/b") ? 2 : 1}` }));
+  expect(
+    await quotaExcess({ inspect } as never, [{ path: "/a/b", count: 1, bytes: 0 }], signal),
+  ).toBeUndefined();
+});

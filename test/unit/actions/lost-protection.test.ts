@@ -105,3 +105,26 @@ test.each([
     expect.stringContaining(`ACL for ${paths}.`),
   ]);
 });
+
+test("a default ACL is compared by the caller's identities, or else by its public entries", () => {
+  const acl = ["auth::cdrwa"];
+  const below = (identity: string) =>
+    accessWarnings([{ path: "/a/b", acl }], new Map([["/a", ANN]]), acl, [identity]).length;
+  expect(["digest:ann:x", "digest:bob:x"].map(below)).toEqual([0, 1]);
+  const existing = (entry: string) =>
+    accessWarnings([{ path: "/a" }], new Map([["/a", [entry]]]), acl, undefined).length;
+  expect(["world:anyone:r", "ip:192.0.2.1:r", "sasl:bob:r"].map(existing)).toEqual([1, 1, 0]);
+});
+
+test.each([
+  ["/app", null],
+  ["", { numChildren: 1 }],
+])(
+  "with the chroot %j and the rules %j, an older server cannot tell what a move loses",
+  async (chroot, rules) => {
+    const client = { chroot, get: () => world.zk.get("/missing"), exists: async () => rules };
+    expect(await lostPolicies(client as never, "/a", "/b")).toEqual([
+      { warning: expect.stringContaining("cannot report"), exposes: false },
+    ]);
+  },
+);

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { type MoveOptions, moveSubtree } from "../../../src/actions/move.ts";
 import { createQuota } from "../../../src/actions/quota.ts";
 import type { Client } from "../../../src/client/index.ts";
-import { parseAcl } from "../../../src/client/index.ts";
+import { op, parseAcl } from "../../../src/client/index.ts";
 import {
   ABORTED,
   actionWorld,
@@ -217,4 +217,90 @@ test("the undo of an incomplete move covers both its source and its destination"
   await expect(
     move(beforeDeleting(`${root}/a/x`, lose), `${root}/a/x`, `${root}/ab/x`),
   ).rejects.toMatchObject({ undo: { path: root, zxid: expect.any(String) } });
+});
+
+test("a parent with a used counter keeps a value that is written just before its deletion", async () => {
+  const root = await world.plant("/a");
+  await world.zk.delete(`${root}/a`);
+  const client = intercept(
+    world.zk,
+    "multi",
+    ([, second]) => second?.type === "set" && world.zk.set(root, "new"),
+  );
+  expect((await move(client, root, `${root}-new`)).kept).toMatchObject([{ path: root }]);
+  expect((await world.zk.get(root)).stat).toMatchObject({ version: 1, dataLength: 3 });
+});
+
+test("the copy of an empty container gets its counter only after the original is gone", async () => {
+  const root = await world.plant("/a");
+  await world.zk.multi([op.delete(`${root}/a`), op.create(`${root}/b`), op.delete(`${root}/b`)]);
+  // The server could reap a real container at any time.
+  const container = { stat: { czxid: 0 }, data: Buffer.from('{"mode":"container"}') };
+  const view = Object.assign(world.zk.namespace("/"), {
+    get: async (path: string) => (path.endsWith("-inspect-znode") ? container : world.zk.get(path)),
+    create: (path: string) => world.zk.create(path),
+  });
+  const cversion = async () => (await world.zk.exists(`${root}-new`))!.cversion;
+  await move(
+    intercept(
+      view,
+      "multi",
+      async ([, second]) => second?.type === "set" && expect(await cversion()).toBe(0),
+    ),
+    root,
+    `${root}-new`,
+  );
+  expect(await cversion()).toBe(4);
+});
+
+test("a failed move counts the other deletions of its batch", async () => {
+  const root = await world.plant("/a", "/b", "/c");
+  await expect(move(beforeDeleting(`${root}/a`, lose), root, `${root}-new`)).rejects.toThrow(
+    "At least 2 of 4",
+  );
+});
+
+test.each([
+  [{ keepsSource: true }, 4],
+  [{ skipsEphemerals: true }, 2],
+])("with %j, all levels are counted and an ephemeral is left behind", async (options, left) => {
+  const root = await world.plant("/a", "/a/b");
+  await world.zk.create(`${root}/lock`, { mode: "ephemeral" });
+  expect(await move(world.zk, root, `${root}-new`, options)).toMatchObject({
+    total: 3,
+    bytes: 12,
+    ephemerals: 1,
+    copied: 3,
+  });
+  expect([await world.size(root), await world.size(`${root}-new`)]).toEqual([left, 3]);
+});
+
+test("a move warns if its copy cannot follow a number that was drawn meanwhile", async () => {
+  const root = await world.plant();
+  const client = intercept(world.zk, "sync", async (path) => {
+    if (path !== root) return;
+    await world.zk.multi([op.create(`${root}/n`), op.delete(`${root}/n`)]);
+    await world.protect(`${root}-new`, "r");
+  });
+  expect((await move(client, root, `${root}-new`)).warnings).toEqual([
+    expect.stringContaining(`${root}-new could not be raised`),
+  ]);
+});
+
+test("an interrupted move stops after its current batch of deletions", async () => {
+  const [root, stop] = [await world.plant("/a", "/b"), new AbortController()];
+  await expect(
+    move(world.zk, root, `${root}-new`, {
+      batchSize: 1,
+      signal: stop.signal,
+      onProgress: ({ deleted }) => deleted > 0 && stop.abort(),
+    }),
+  ).rejects.toThrow("1 of 3");
+  expect(await world.size(root)).toBe(2);
+});
+
+test("a copy does not warn of the quota that its source keeps", async () => {
+  const root = await world.plant();
+  await createQuota(world.zk, root, { count: 9, bytes: -1, countHardLimit: -1, byteHardLimit: -1 });
+  expect((await move(world.zk, root, `${root}-new`, { keepsSource: true })).warnings).toEqual([]);
 });

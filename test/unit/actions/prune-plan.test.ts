@@ -65,3 +65,12 @@ test("each file that replaces a folder is marked, without overwriting a newer va
     { version: 1 },
   ]);
 });
+
+test("the root of a chroot may be pruned, but neither that of the server nor for an empty source", async () => {
+  const client = world.zk.namespace(await world.plant("/kept", "/old"));
+  const plan = (zk: typeof client, path: string) =>
+    planPruning(zk, { root: "/", znodes: [{ path }] }, "/", NEVER_ABORTED);
+  expect((await plan(client, "/kept"))!.levels.flat()).toMatchObject([{ path: "/old" }]);
+  await expect(plan(world.zk, "/kept")).rejects.toThrow("every other application");
+  await expect(plan(client, "")).rejects.toThrow("source is empty");
+});

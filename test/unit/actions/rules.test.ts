@@ -188,3 +188,48 @@ test("the warnings are those of all members, and name the restrictions above and
     expect.stringContaining("Rule 3 "),
   ]);
 });
+
+test.each([
+  ["restrict", "/a", 0],
+  ["restrict", "/ab", 1],
+  ["restrict", "/a/b", 1],
+  ["limit", "/a", 1],
+])("a rule to %s %s leaves %i suggestions for /a", (effect, top, count) => {
+  expect(
+    suggestRules([{ subtree: "/a", writers: ["sasl:a"] }], [
+      { effect, rule: `subtree ${top} write=x` },
+    ] as never),
+  ).toHaveLength(count);
+});
+
+test("each member of an older release is named in a warning", () => {
+  expect(ruleWarnings([reportOf([]), { serverId: 2, rules: [], warnings: [] } as never])).toEqual([
+    expect.stringContaining("Server 2 runs an older release"),
+  ]);
+});
+
+test("the identities at one address are counted separately", () => {
+  const clients = ["ann", "bob"].map((identity) => ({ address: "a", identity, count: 1, time: 1 }));
+  expect(mergeReports([reportOf([stored(1, { clients })])])[0]!.clients).toEqual(clients);
+});
+
+test("restrictions overlap however their paths are escaped", () => {
+  const rules = ["/a%3Bb", "/a%3bb/c"].map((path, id) =>
+    stored(id, { effect: "restrict", rule: `subtree ${path} write=x` }),
+  );
+  expect(ruleWarnings([reportOf(rules)], "0")).toEqual([expect.stringContaining("restricts /a;b/c.")]);
+});
+
+test("logins are preferred both as a rule's author and in its ACL", async () => {
+  const server = serverWith([], {
+    whoAmI: async () => [
+      { scheme: "super", user: "" },
+      { scheme: "sasl", user: "ann" },
+    ],
+    getAcl: async () => ({ acl: [...parseAcl("ip:192.0.2.1:cdrwa"), ...ANN] }),
+  });
+  await add(server);
+  expect(server.multi.mock.lastCall).toMatchObject([
+    [{ acl: ANN, data: new TextEncoder().encode('{"rule":"block","by":"sasl:ann"}') }],
+  ]);
+});

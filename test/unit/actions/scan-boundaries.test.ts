@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { findZnodes } from "../../../src/actions/find.ts";
 import { statOf } from "../../../src/actions/sequence-counter.ts";
 import { measureUsage } from "../../../src/actions/usage.ts";
@@ -53,3 +53,36 @@ test.each([true, false])("an unreadable parent is reported (server has scans: %s
 test("a stat is read through getAcl only after NOAUTH", async () => {
   await expect(statOf(intercept(world.zk, "exists", lose), "/")).rejects.toBe(LOST);
 });
+
+test("a scan stops at its depth, and adds up the progress and denials of all pages", async () => {
+  const page = {
+    entries: [{ name: "a", znodes: 1, children: 1, isPartial: true }],
+    rest: { znodes: 10 },
+    denied: { count: 30, paths: Array(15).fill("/x") },
+  };
+  const onProgress = vi.fn();
+  const client = { [SCAN_CHILDREN]: ({ path }: { path: string }) => (path.length < 9 ? page : emptyPage()) };
+  const scan = new TreeScan(client as never, 0, { signal, onProgress });
+  expect((await collect(scan.steps("/", 3))).map(({ parent }) => parent)).toEqual(["/", "/a", "/a/a"]);
+  expect([scan.denied.count, scan.denied.paths.length, onProgress.mock.lastCall]).toEqual([90, 20, [33, 0]]);
+});
+
+test("a scan does not begin again if its session moves to a server without scans", async () => {
+  const client = { [SCAN_CHILDREN]: vi.fn().mockResolvedValueOnce({ ...emptyPage(), next: [1, 1] }) };
+  await expect(collect(new TreeScan(client as never, 0, { signal }).steps("/"))).rejects.toThrow(
+    "moved to another server",
+  );
+});
+
+test.each([true, false])(
+  "the admin permission alone does not make a child readable (server has scans: %s)",
+  async (hasScans) => {
+    const root = await world.plant("/a", "/b");
+    await world.protect(`${root}/a`, "a");
+    const scan = new TreeScan(world.zk, 0, { signal });
+    scan.hasScans = hasScans;
+    expect(await collect(scan.steps(root))).toMatchObject([
+      { page: { entries: [{ name: "b" }], denied: { paths: [`${root}/a`] } } },
+    ]);
+  },
+);

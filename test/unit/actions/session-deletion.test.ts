@@ -100,6 +100,7 @@ describe("a subtree that has lost two ancestors", () => {
 
   test.each([
     [-1, -1],
+    [0, 2],
     [1, 3],
   ])("gets them back without their other children (depth %i)", async (depth, widened) => {
     const { lines, query } = await plan({ from: "0x5", to: "0x7", depth });
@@ -113,4 +114,10 @@ describe("a subtree that has lost two ancestors", () => {
   test("stays a conflict in the undo of one txn", async () => {
     expect((await plan({ zxid: "0x7" })).lines).toMatchObject([{ type: "conflict" }]);
   });
+});
+
+test("a session's deletion passes on the notes of the server", async () => {
+  expect(
+    (await find({ type: "note", text: "a" }, deleted(3, "/p/r"), { type: "note", text: "b" })).notes,
+  ).toEqual(["a", "b"]);
 });

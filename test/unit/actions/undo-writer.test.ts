@@ -1,13 +1,21 @@
 import { Readable } from "node:stream";
 import { describe, expect, test, vi } from "vitest";
+import { createQuota } from "../../../src/actions/quota.ts";
+import { checkParents } from "../../../src/actions/undo/check-parents.ts";
 import { checkUndo } from "../../../src/actions/undo/check-undo.ts";
-import { applyUndo, planUndo } from "../../../src/actions/undo/undo.ts";
+import { applyUndo, dryRunUndo, planUndo } from "../../../src/actions/undo/undo.ts";
 import { scheduleUndo, type Write } from "../../../src/actions/undo/undo-schedule.ts";
 import { batchesOf, StalePlanError, txnsOf, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
 import { aclToEntries } from "../../../src/actions/znode-values.ts";
 import { op, parseAcl } from "../../../src/client/index.ts";
 import type { StepLine } from "../../../src/protocol/history.ts";
-import { ABORTED, actionWorld, intercept, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+import {
+  ABORTED,
+  actionWorld,
+  collect,
+  intercept,
+  NEVER_ABORTED,
+} from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
 const OPEN = ["world:anyone:cdrwa"];
@@ -250,4 +258,72 @@ test.each(["rwa", "cra"])("an ACL with only %s is temporary if both data and a c
   const after = stateOf({ acl: [`digest:ann:hash:${perms}`] });
   const steps = ["setACL", "setData"].map((kind) => stepOf(kind, "/a", stateOf(), after));
   expect(scheduleUndo([...steps, creating("/a/b")], new Map()).finalAcls).toHaveLength(1);
+});
+
+test("a deep old ACL is probed below the nearest existing znode if the root is closed", async () => {
+  const root = await world.plant("/p");
+  await world.protect(root, "r");
+  const client = world.zk.namespace(root);
+  const steps = [
+    creating("/p/a"),
+    creating("/p/a/b", { acl: ["digest:bob:hash:cdrwa"] }),
+    ...["/c", "/c/d", "/c/d/e"].map((name) => creating(`/p/a/b${name}`)),
+  ];
+  const lines = await collect(checkParents(Readable.from(steps), client));
+  expect(lines.map(({ type }) => type)).toEqual(["step", "step", "conflict", "conflict", "conflict"]);
+  await expect(checkUndo(client, [scheduleUndo(steps, new Map()).early], NEVER_ABORTED)).rejects.toThrow(
+    "would not let you create /p/a/b/c",
+  );
+});
+
+test("the check lets deletions make room in a quota, and tolerates a forbidden marker", async () => {
+  const [root, closed] = [await world.plant("/a"), await world.plant()];
+  await world.protect(closed, "r");
+  await createQuota(world.zk, root, { count: -1, bytes: -1, countHardLimit: 2, byteHardLimit: 3 });
+  const check = (...steps: StepLine[]) =>
+    checkUndo(world.zk, [scheduleUndo(steps, new Map([[closed, 9]])).early], NEVER_ABORTED);
+  expect(await check(await changing("delete", `${root}/a`, null), creating(`${root}/b`))).toEqual([]);
+  expect(await check(creating(`${root}/b`))).toEqual([expect.stringContaining("from 2 to 3 znodes")]);
+});
+
+test("a temporary ACL that gains readers is guarded, and the emptied znode's version may wrap", () => {
+  const before = stateOf({ acl: ["sasl:a:cdrwa"], stat: { dataLength: 3, version: 2 ** 31 - 1 } });
+  const steps = ["setACL", "setData"].map((kind) =>
+    stepOf(kind, "/p", before, stateOf({ acl: ["sasl:b:ra"] })),
+  );
+  expect(scheduleUndo(steps, new Map())).toMatchObject({
+    acls: [{ opens: true }],
+    late: [{ operation: { version: -(2 ** 31) } }],
+    finalAcls: [{ opens: false }],
+  });
+});
+
+test("a dry run notices new data in a znode that is also the parent of a later step", async () => {
+  const root = await world.plant();
+  const steps = [
+    await changing("setData", root, stateOf()),
+    { ...creating(`${root}/a`), parent: await world.zk.exists(root) },
+  ];
+  const plan = await planUndo(world.zk, Readable.from(steps), () => {});
+  expect(await dryRunUndo(world.zk, plan, NEVER_ABORTED)).toEqual({ warnings: [] });
+  await world.zk.set(root, "theirs");
+  expect(await dryRunUndo(world.zk, plan, NEVER_ABORTED)).toMatchObject({ rejection: "CONFLICT" });
+});
+
+test.each([
+  ["persistent", { cause: { code: "CONFLICT" } }],
+  ["container", { applied: 2, consumed: [] }],
+])("the final check catches up with the deletion of a restored %s znode: %j", async (mode, outcome) => {
+  const root = await world.plant();
+  const steps = [creating(`${root}/a`, { mode }), await changing("setACL", root, stateOf())];
+  const onProgress = vi.fn();
+  const client = intercept(
+    world.zk,
+    "sync",
+    () => onProgress.mock.lastCall?.[0] === 2 && world.zk.delete(`${root}/a`),
+  );
+  const plan = await planUndo(client, Readable.from(steps), () => {});
+  expect(
+    await applyUndo(client, root, plan, { signal: NEVER_ABORTED, onProgress }).catch((error) => error),
+  ).toMatchObject(outcome);
 });

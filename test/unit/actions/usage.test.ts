@@ -31,3 +31,33 @@ test.each([
     { path: "/a", znodes: 14, bytes: 28 },
   ]);
 });
+
+function measure(steps: object[], options: object = {}) {
+  vi.spyOn(TreeScan.prototype, "steps").mockImplementation(async function* () {
+    yield* steps as never[];
+  });
+  const client = { get: async () => ({ stat: { dataLength: 0, numChildren: 3 } }) };
+  return measureUsage(client as never, "/", { signal: new AbortController().signal, ...options });
+}
+
+test.each([
+  [{}, 3],
+  [{ top: 4 }, 4],
+  [{ levels: 2 }, 5],
+])("with %j, %i small children of a large subtree are listed", async (options, count) => {
+  const leaves = step("/a", [..."vwxyz"], 100_000);
+  for (const entry of leaves.page.entries) Object.assign(entry, { children: 0, isPartial: false });
+  const { subtrees } = await measure([step("/", ["a"], 0), leaves], options);
+  expect(subtrees.filter(({ depth }) => depth === 2)).toHaveLength(count);
+});
+
+test.each([
+  [[999, 5, 5], undefined],
+  [[1000, 5, 5], { path: "/a", children: 1000 }],
+  [[1000, 3000, 2000], { path: "/b", children: 3000 }],
+])("of znodes with %j children, the report names %j as the widest", async (widths, widest) => {
+  const top = step("/", [..."abc"], 0);
+  for (const [at, entry] of top.page.entries.entries()) entry.children = widths[at]!;
+  const steps = [top, ...top.page.entries.map(({ name, children }) => step(`/${name}`, [], children))];
+  expect((await measure(steps, { levels: 1 })).widest).toEqual(widest);
+});

@@ -1,9 +1,11 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { readInSteps, readSubtree } from "../../../src/actions/export/export.ts";
 import { listChildren } from "../../../src/actions/walk/list-children.ts";
 import { pacedWalk, withData } from "../../../src/actions/walk/paced-walk.ts";
 import { byCodeUnit, levelOrder, Traversal, walk } from "../../../src/actions/walk/walk.ts";
 import type { Client } from "../../../src/client/index.ts";
+import { nameOf } from "../../../src/protocol/path.ts";
+import { RULES_PATH } from "../../../src/protocol/rules.ts";
 import {
   ABORTED,
   actionWorld,
@@ -166,4 +168,58 @@ describe("an export", () => {
       ["/locks/a"],
     ]);
   });
+});
+
+test("a list continues over any number of pages, including empty ones", async () => {
+  const pages = [{ children: ["a"], cursor: "1" }, { children: [], cursor: "2" }, { children: ["b"] }];
+  const childrenPage = async (_path: string, { cursor = "0" }) => pages[Number(cursor)];
+  expect((await listChildren({ childrenPage } as never, "/")).children).toEqual(["a", "b"]);
+});
+
+test("a walk of depth 0 visits only its root", async () => {
+  const root = await world.plant("/a");
+  expect([...(await walk(world.zk, root, { depthMax: 0 })).keys()]).toEqual([root]);
+});
+
+test("a znode that is too wide is reported after the deeper levels of its siblings", async () => {
+  const root = await world.plant("/a", "/a/1", "/a/2", "/a/3", "/b", "/b/1");
+  const onExceeded = vi.fn();
+  expect((await collect(pacedWalk(world.zk, root, { childrenMax: 2, onExceeded }))).at(-1)!.visited).toBe(4);
+  expect(onExceeded.mock.calls).toMatchObject([[{ path: `${root}/a` }]]);
+});
+
+test("wide parents that are listed in separate turns keep their own children and denials", async () => {
+  const root = await world.plant("/a", "/a/1", "/b", "/c", "/c/2");
+  await world.protect(`${root}/b`, "a");
+  const client = Object.assign(world.zk.namespace("/"), {
+    getAcl: async () => ({ stat: { numChildren: 9000 } }),
+  });
+  const onDenied = vi.fn();
+  const steps = await collect(pacedWalk(client, root, { onDenied }));
+  expect(
+    below(
+      root,
+      steps.at(-1)!.found.map(({ path }) => path),
+    ).sort(),
+  ).toEqual(["/a/1", "/c/2"]);
+  expect(onDenied.mock.calls).toEqual([[`${root}/b`]]);
+});
+
+test("a leaf that is hidden during its export still counts in a last step without znodes", async () => {
+  const root = await world.plant("/a", "/b");
+  await world.zk.create(`${root}/b/lock`, { mode: "ephemeral" });
+  const perms = ["r", "c"];
+  const client = intercept(
+    world.zk,
+    "get",
+    (path) => path === `${root}/a` && world.protect(path, perms.shift()!),
+  );
+  expect((await collect(readInSteps(client, root, {}))).at(-1)).toMatchObject({ found: [], denied: 1 });
+});
+
+test("a traversal skips the znode of the rules, and no other of that name", () => {
+  const [traversal, name] = [new Traversal("/"), nameOf(RULES_PATH)];
+  traversal.descend("/zookeeper/config", [name, "other"]);
+  traversal.descend("/a", [name]);
+  expect([...traversal.batches()].flat()).toEqual(["/", "/zookeeper/config/other", `/a/${name}`]);
 });
