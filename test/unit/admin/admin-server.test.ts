@@ -1,6 +1,6 @@
 import { connect, createServer, type Socket } from "node:net";
 import { text as textOf } from "node:stream/consumers";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { type AdminAppOptions, createAdminApp } from "../../../src/admin/http/admin-app.ts";
 import { ADMIN_COMMANDS } from "../../../src/admin/http/command-table.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../../../src/admin/http/limits.ts";
@@ -352,4 +352,91 @@ it("an authorised restore may take longer to upload than any other request", asy
   expect(await exchange(port, `${head}\r\na`)).toContain("401");
   socket.write("b");
   expect([await textOf(socket), uploaded]).toEqual([expect.stringContaining("200 OK"), "ab"]);
+});
+
+describe("mounted applications", () => {
+  /** Responds to every request with the caller's address if its host knows one, and otherwise with "mounted". */
+  function mountable(onClose = () => {}) {
+    const plugin = async (
+      app: Awaited<ReturnType<typeof makeApp>>,
+      { host }: { host: { callerOf?(request: unknown): { address: string } } },
+    ) => {
+      app.all("/*", async ({ raw }) => host.callerOf?.(raw).address ?? "mounted");
+      app.addHook("onClose", async () => onClose());
+    };
+    return { load: async () => plugin, access: {}, readersMax: 1 } as never;
+  }
+
+  it.each(["api", "dashboard"])(
+    "the %s leaves the commands alone, and closes with the server",
+    async (name) => {
+      const onClose = vi.fn();
+      const app = await makeApp({ commandUrl: "/v1/commands", [name]: mountable(onClose) });
+      expect((await app.inject({ method: "PUT", url: "/v1/commands/ruok" })).statusCode).toBe(405);
+      expect((await app.inject({ method: "PUT", url: "/v1/commands2" })).statusCode).toBe(200);
+      await app.close();
+      expect(onClose).toHaveBeenCalledOnce();
+    },
+  );
+
+  it.each([
+    [true, "192.0.2.2"],
+    [false, "127.0.0.1"],
+  ])("with trust in a proxy %s, the dashboard sees the caller %s", async (trustsForwardedFor, address) => {
+    const app = await makeApp({ trustsForwardedFor, dashboard: mountable() });
+    expect(
+      (await app.inject({ url: "/", headers: { "x-forwarded-for": "192.0.2.1, ::ffff:192.0.2.2" } })).body,
+    ).toBe(address);
+  });
+});
+
+it("commands at /metrics take the place of the metrics page", async () => {
+  const app = await makeApp({ commandUrl: "/metrics/", metricsPage: vi.fn() });
+  expect((await app.inject("/metrics")).body).toContain('href="/metrics/ruok"');
+});
+
+it.each(["restore", "rest"])("%s takes a body beyond the usual limits", async (name) => {
+  const restore = async (_: unknown, stream: AsyncIterable<Uint8Array>) => ({
+    snapshotZxid: (await textOf(stream)).length,
+    zxid: 1,
+    warnings: [],
+  });
+  const app = await makeApp({ backups: { rejection() {}, restore } as never });
+  const response = await app.inject({
+    method: "POST",
+    url: `/commands/${name}`,
+    headers: { authorization: "ip" },
+    payload: Buffer.alloc(70_000),
+  });
+  expect(response.json().last_zxid).toBe(70_000);
+  expect(app.server.requestTimeout).toBe(ADMIN_LIMITS_DEFAULT.uploadTimeoutMs);
+});
+
+it.each([false, true])(
+  "a connection has no idle timeout while its command runs (fails: %s)",
+  async (fails) => {
+    const app = await makeApp();
+    const steps: unknown[] = [];
+    app.addHook(
+      "onRequest",
+      async ({ raw }) => void Object.assign(raw.socket, { setTimeout: (ms: number) => steps.push(ms) }),
+    );
+    view.directorySizes = async () => {
+      await nextTurn();
+      steps.push("run");
+      if (fails) throw new Error("failed");
+      return { dataDirBytes: 0, dataLogDirBytes: 0 };
+    };
+    await app.inject("/commands/dirs");
+    expect(steps).toEqual([0, "run", 30_000]);
+  },
+);
+
+it("logs the port that the system has chosen", async () => {
+  const info = vi.spyOn(log, "info");
+  const { port } = await start();
+  expect(info).toHaveBeenCalledWith(
+    expect.objectContaining({ port }),
+    expect.stringContaining(`port ${port} `),
+  );
 });

@@ -1,3 +1,4 @@
+import { createRequire, syncBuiltinESMExports } from "node:module";
 import { describe, expect, it, vi } from "vitest";
 import { nodeEnvironment } from "../../../src/admin/environment.ts";
 
@@ -23,4 +24,20 @@ it("still names the start directory after it has been deleted", () => {
   const directory = process.cwd();
   using _deleted = vi.spyOn(process, "cwd").mockImplementation(() => expect.unreachable("ENOENT"));
   expect(new Map(nodeEnvironment("1")).get("user.dir")).toBe(directory);
+});
+
+it.each([
+  ["userInfo", "user.name"],
+  ["homedir", "user.home"],
+])("works without an account, for which %s fails", (call, key) => {
+  const spy = vi
+    .spyOn(createRequire(import.meta.url)("node:os"), call)
+    .mockImplementation(() => expect.unreachable("ENOENT"));
+  syncBuiltinESMExports();
+  try {
+    expect(new Map(nodeEnvironment("1")).get(key)).toBe("<NA>");
+  } finally {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  }
 });

@@ -1,15 +1,16 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   argumentBytesOf,
   runFourLetterWord,
 } from "../../../src/admin/four-letter-words/run-four-letter-word.ts";
+import { stmk } from "../../../src/admin/four-letter-words/trace-mask.ts";
 import { whitelistOf } from "../../../src/admin/four-letter-words/whitelist.ts";
 import {
   FOUR_LETTER_WORDS,
   fourLetterWordOf,
   TELNET_CLOSE,
 } from "../../../src/admin/four-letter-words/word-table.ts";
-import { FakeAdminView, nextTurn } from "./fake-admin-view.ts";
+import { CONNECTION_A, FakeAdminView, nextTurn, quorumView } from "./fake-admin-view.ts";
 
 const WORDS =
   "conf cons crst dirs dump envi gtmk hash isro mntr ruok srst srvr stat stmk wchc wchp wchs".split(" ");
@@ -138,4 +139,47 @@ describe("long responses", () => {
     await expect(runFourLetterWord("wchp", new Uint8Array(), view, options, write)).rejects.toBe(full);
     expect(made).toBeLessThan(120);
   });
+});
+
+const member = (fields: object) => ({ quorumView: { ...quorumView([]), ...fields } });
+const connected = (fields: object) => ({ clients: [{ ...CONNECTION_A, ...fields }] });
+const NO_SESSIONS = { bucketCount: 0, elementCount: 0, buckets: [] };
+
+it.each<[string, string, object]>([
+  ["conf", "quorumPort=1|2\n", member({ quorumAddress: { all: ["[::1]:1", "b:2"] } })],
+  ["conf", "peerType=1\n", member({ isObserver: true })],
+  ["mntr", "zk_observer_master_id\t0\n", member({ observerMasterId: 0 })],
+  ["srvr", "Set aside doubtful: 1\n", member({ doubtfulSets: 1 })],
+  ["stat", "Set aside doubtful: 2\n", { ...member({ doubtfulSets: 2 }), serving: false }],
+  ["cons", ",lcxid=0x0,", connected({ lastCxid: 0 })],
+  ["cons", ",lcxid=0x1a,", connected({ lastCxid: 26 })],
+  [
+    "cons",
+    ') tls=p cipher=c x509="CN=\\"a\\"\\n"\n',
+    connected({ tls: { protocol: "p", cipher: "c", identity: 'CN="a"\n' } }),
+  ],
+  [
+    "dump",
+    "Local Session Sets (0)/(0):\nGlobal Session Sets",
+    { sessions: () => ({ local: NO_SESSIONS, global: NO_SESSIONS }) },
+  ],
+])("%s can report %j", async (word, text, state) => {
+  expect(await run(word, new Set(WORDS), Object.assign(new FakeAdminView(), state))).toContain(text);
+});
+
+it.each([
+  ["dump", "ephemerals"],
+  ["wchc", "watchesBySession"],
+  ["wchp", "watchesByPath"],
+] as const)("%s treats an unknown caller as anonymous, and not as a member", async (word, method) => {
+  const view = new FakeAdminView();
+  const read = vi.spyOn(view, method);
+  await run(word, new Set(WORDS), view);
+  expect(read).toHaveBeenCalledWith([]);
+});
+
+it("stmk reads its argument from the middle of a buffer", () => {
+  expect(stmk(new FakeAdminView(), Uint8Array.of(9, 0, 0, 0, 1, 128, 0, 0, 0, 9).subarray(1, 9))).toEqual([
+    String(0x1_8000_0000),
+  ]);
 });

@@ -2,8 +2,11 @@ import { EventEmitter } from "node:events";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { expect, test, vi } from "vitest";
-import { uploadOf } from "../../../src/admin/http/request-body.ts";
+import { inChunks } from "../../../src/admin/chunks.ts";
+import { JsonList, JsonMap, jsonPieces } from "../../../src/admin/http/json.ts";
+import { limitBodyTime, uploadOf } from "../../../src/admin/http/request-body.ts";
 import { responseBody } from "../../../src/admin/http/response-body.ts";
+import { sleep } from "../../../src/base/real-time.ts";
 import { ZERO_STAT } from "../../../src/core/tree/system-znodes.ts";
 import { EventFormatter } from "../../../src/http-api/event-formatter.ts";
 import { parseBody } from "../../../src/http-api/request-bodies.ts";
@@ -84,3 +87,42 @@ test.each([true, false])("an evicted response is cut off only if it has begun (%
   evict();
   expect(raw.destroy).toHaveBeenCalledTimes(Number(headersSent));
 });
+
+test("a chunk ends as soon as it is full", () => {
+  expect([...inChunks(["a", "b", "cde", "", "f"], 2)]).toEqual(["ab", "cde", "f"]);
+});
+
+test("JSON escapes both keys and values", () => {
+  const value = { '/a"\\\n': ['"\\\n', 0, false, null, {}, []] };
+  expect(JSON.parse([...jsonPieces(value)].join(""))).toEqual(value);
+});
+
+test.each([JsonList, JsonMap])("a lazy collection is read only as far as it is written (%#)", (Lazy) => {
+  function* entries() {
+    yield ["a", 1] as const;
+    expect.unreachable();
+  }
+  const [first] = jsonPieces(new Lazy(entries()));
+  expect(first).toMatch(/^[[{]/);
+});
+
+test.each([
+  ["content-length", false, false, 1, 1],
+  ["transfer-encoding", false, false, 1, 1],
+  ["content-length", false, true, 0, 1],
+  ["content-length", true, false, 0, 0],
+  ["host", false, false, 0, 0],
+])(
+  "at its deadline, a request with %s (complete: %s, answered: %s) gets %i errors and %i closes",
+  async (header, complete, headersSent, ...counts) => {
+    const socket = { write: vi.fn(), destroy: vi.fn() };
+    limitBodyTime(
+      { headers: { [header]: "1" }, complete, socket, once() {} } as never,
+      { headersSent } as never,
+      1,
+    );
+    // Timers of equal length fire in the order in which they were set.
+    await sleep(1);
+    expect([socket.write.mock.calls.length, socket.destroy.mock.calls.length]).toEqual(counts);
+  },
+);

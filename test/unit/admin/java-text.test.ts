@@ -148,3 +148,12 @@ describe("names of last operations", () => {
     expect(lastOperationName(OpCode.getChildren2)).toBe("GETC");
   });
 });
+
+it.each([
+  ["Australia/Lord_Howe", ["2020-01-15", "2020-07-15"], ["LHDT", "LHST"]],
+  ["Asia/Pyongyang", ["2016-07-15", "2020-07-15"], ["KST", "KST"]],
+  ["NZ", ["2022-01-15", "2022-07-15"], ["NZDT", "NZST"]],
+])("the zone %s is named anew for each of %j", (zone, days, names) => {
+  const print = javaDates(zone);
+  expect(days.map((day) => print(Date.parse(day)).split(" ")[4])).toEqual(names);
+});

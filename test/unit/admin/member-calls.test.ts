@@ -1,7 +1,8 @@
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { Agent, createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { PassThrough } from "node:stream";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { MemberCalls } from "../../../src/admin/http/member-calls.ts";
 
 /** Member 1, whose calls to the others the test answers. */
@@ -61,3 +62,50 @@ test("a long response keeps the characters that span its chunks", async () => {
   response.end(text);
   expect((await result) === text).toBe(true);
 });
+
+const callsTo = (urls: (string | null)[], tls?: object) =>
+  new MemberCalls(
+    () => urls.map((admin_url, server_id) => ({ admin_url, server_id, is_self: server_id === 1 })) as never,
+    tls as never,
+    200_000,
+  );
+
+test("the other members are those with a known AdminServer", () => {
+  expect(callsTo(["a", "own", null, "b"]).others()).toEqual([0, 3]);
+});
+
+test("the deadline of a call grows with the tick, and is named when it passes", async () => {
+  const { begin } = await start();
+  const deadline = new AbortController();
+  using _timeout = vi.spyOn(AbortSignal, "timeout").mockReturnValue(deadline.signal);
+  const { result } = await begin();
+  deadline.abort();
+  expect(await result).toContain("no answer within 500000 ms");
+});
+
+test.each([302, 500])("a response with status %i is closed without waiting for its body", async (status) => {
+  const { response, result } = await (await start()).begin();
+  response.writeHead(status).write("start");
+  await once(response, "close");
+  expect(await result).toContain(`status ${status}`);
+});
+
+test.each([
+  ["[::1]:8443", "::1", 8443],
+  ["localhost", "localhost", 443],
+])(
+  "HTTPS to %s connects to %s at %i, and closes the socket after a failed handshake",
+  async (authority, host, port) => {
+    const socket = new PassThrough();
+    using open = vi.spyOn(Agent.prototype, "createConnection").mockReturnValue(socket);
+    const connect = vi.fn().mockRejectedValue(new Error("untrusted"));
+    const result = callsTo([`https://${authority}`], { connect }).query(0, "ruok", new URLSearchParams());
+    socket.emit("connect");
+    await expect(result).rejects.toThrow("untrusted");
+    expect([open.mock.lastCall![0], connect.mock.lastCall![1], socket.destroyed]).toMatchObject([
+      { host, port },
+      host,
+      true,
+    ]);
+  },
+);
