@@ -110,3 +110,15 @@ describe("a repair", () => {
     expect(acls.map(({ acl }) => acl)).toEqual(["world:anyone:r", "world:anyone:cdrwa"].map(parseAcl));
   });
 });
+
+describe("a path without dead letters", () => {
+  const { world, store } = storedApplications();
+
+  test("has one empty page if it is a queue, and is rejected otherwise", async () => {
+    const root = await store({ "queue/entries": "" });
+    const read = (name: string) => readDeadLetters(world.zk, root + name, { page: 1, pageSize: 5 });
+    expect(await read("/queue")).toMatchObject({ total: 0, pages: 1, letters: [] });
+    await expect(read("")).rejects.toThrow("not a worker queue");
+    await expect(read("/missing")).rejects.toMatchObject({ code: "NONODE" });
+  });
+});

@@ -83,3 +83,33 @@ test("all pages of workers are counted, even behind more abandoned lists than ar
   expect(applications).toMatchObject([{ workers: 450, isComplete: false }]);
   expect(coverage.cutShort.paths).toEqual([`${root}/workers`]);
 });
+
+test("a worker that may not be read is not reported as missing", async () => {
+  const root = await store({ assignments: "", "workers/1": ["a"], "workers/1/w": {}, "owners/a": "" });
+  await world.protect(`${root}/workers/1/w`, "c");
+  expect((await detail(root)).application).toMatchObject({ problems: [], isComplete: false });
+});
+
+test.each(["null", "5", "[]", "damaged"])(
+  "a failing partition with blanks in its name is found beside the assignment %s",
+  async (assignment) => {
+    const root = await store({
+      "assignments/w": assignment,
+      "workers/1": ["a", "a b"],
+      "workers/1/w": { notices: [null, failure("a b")] },
+    });
+    expect((await detail(root)).partitions!.map(({ isFailing }) => isFailing)).toEqual([false, true]);
+  },
+);
+
+test("an owner's token and age are those of its lock's creation", async () => {
+  const root = await store({ assignments: "", "workers/1": ["a"], owners: "" });
+  const { path, stat } = await world.zk.create(`${root}/owners/a`, { mode: "ephemeral" });
+  await world.zk.set(path, "later");
+  expect((await detail(root)).partitions![0]!.owner).toEqual({
+    path,
+    session: String(world.zk.session!.id),
+    fencingToken: stat.czxid,
+    sinceMs: stat.ctime,
+  });
+});

@@ -1,4 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { lockingQueue } from "../../../src/applications/queues.ts";
+import { Source } from "../../../src/applications/source.ts";
 import { OPEN_ACL } from "../../../src/client/index.ts";
 import { entry, many, SERVER_KINDS, storedApplications } from "../../support/stored-applications.ts";
 
@@ -87,5 +89,43 @@ describe.each(SERVER_KINDS)("a queue on a server %s", (kind) => {
     const { applications, coverage } = await search(root);
     expect(applications.map(({ isComplete }) => isComplete)).toEqual([true, false, true]);
     expect(coverage).toMatchObject({ isComplete: false, denied: { count: 1, paths: [`${root}/q1/dead`] } });
+  });
+});
+
+describe("the reading of a queue", () => {
+  const { world, store, search } = storedApplications();
+
+  test.each([
+    ["a job's name far behind other children", { ...many(450, (n) => `a${n}`), "qn-0000000000": "" }, []],
+    ["many entries that are no jobs", many(105, (n) => `entries/a${n}`), []],
+    ["empty entries among other children", { entries: "", other: "" }, []],
+    ["only empty entries", { entries: "" }, ["queue "]],
+    ["empty entries and locks among other children", { entries: "", taken: "", other: "" }, ["queue "]],
+  ])("judges a znode with %s", async (_, znodes, found) => {
+    expect((await search(await store(znodes))).found).toEqual(found);
+  });
+
+  test("omits a job that looks interrupted, and is finished before the second look", async () => {
+    const root = await store({ taken: "", ...many(2, (n) => `entries/${entry(n)}`) });
+    const job = `${root}/entries/${entry(0)}`;
+    await world.zk.set(job, "");
+    const source = Source.of(world.zk);
+    const stats = source.stats.bind(source);
+    source.stats = async (parent, names) => {
+      if (parent?.name === "taken" && names.length > 0) await world.zk.delete(job);
+      return stats(parent, names);
+    };
+    const queue = await lockingQueue(source, await source.firstPlace((await source.znode(root))!));
+    expect(queue!.application).toMatchObject({ waiting: 1, retrying: 0, taken: 0 });
+  });
+
+  test("limits the table, although every locked job is counted", async () => {
+    const root = await store({ entries: "", taken: "" });
+    const source = Source.of(world.zk);
+    source.names = async () => Object.keys(many(10_001, entry));
+    source.stats = async (_, names) =>
+      new Map(names.map((name) => [name, { name, version: 0, bytes: 1e6 } as never]));
+    const queue = (await lockingQueue(source, await source.firstPlace((await source.znode(root))!)))!;
+    expect([queue.application, (await queue.rows()).jobs!.length]).toMatchObject([{ taken: 10_001 }, 10_000]);
   });
 });

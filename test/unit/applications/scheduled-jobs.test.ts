@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { formatGauges } from "../../../src/applications/gauges.ts";
 import { beforeCall } from "../../support/clients/before-call.ts";
 import { storedApplications } from "../../support/stored-applications.ts";
 
@@ -45,4 +46,17 @@ test("a job is recognised before its first claim, with its last overlap", async 
     lastOverlapMs: 7,
     problems: [],
   });
+});
+
+test("a late run has its session, and its age counts from its start", async () => {
+  const stored = record("first", "running");
+  const root = await store({ "last-run": { ...stored, run: { ...stored.run, startedAtMs: 3000 } } });
+  await world.zk.create(`${root}/running`, { mode: "ephemeral" });
+  const { application } = await detail(root);
+  expect(application).toMatchObject({
+    lastRun: { dueMs: 1, startedAtMs: 3000, endedAtMs: null, session: String(world.zk.session!.id) },
+  });
+  expect(formatGauges({ root, timeMs: 10_000, isComplete: true, applications: [application] })).toMatch(
+    /last_run_age_seconds\{.*\} 7\n/,
+  );
 });

@@ -78,3 +78,24 @@ describe.each(SERVER_KINDS)("a search on a server %s", (kind) => {
     expect((await search(root)).coverage.denied.count).toBe(240);
   });
 });
+
+describe("the limit of a search", () => {
+  const { store, search } = storedApplications();
+
+  test("also ends it after costly applications", async () => {
+    const root = await store({ ...many(60, (n) => `entries/${entry(n)}`), "other/last-run": "" });
+    expect(await search(root, { searchedMax: 3 })).toMatchObject({
+      found: ["queue "],
+      coverage: { cutShort: { paths: [`${root}/other`] } },
+    });
+  });
+
+  test("is not used up by a deep subtree before its sibling is searched", async () => {
+    const root = await store({
+      ...many(64, (n) => `deep/${[...n.toString(2).padStart(6, "0")].join("/")}`),
+      ...many(8, (n) => `job/${n}`),
+      "job/last-run": "",
+    });
+    expect((await search(root, { searchedMax: 60 })).found).toEqual(["job /job"]);
+  });
+});

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { formatGauges } from "../../../src/applications/gauges.ts";
 import type { QueueApplication } from "../../../src/applications/types.ts";
-import { gapsOf, problemsFirst, verdictOf } from "../../../src/applications/wording.ts";
+import { activityOf, gapsOf, problemsFirst, verdictOf } from "../../../src/applications/wording.ts";
 
 const PROBLEM = { code: "dead-letters", message: "" } as const;
 const NONE = { count: 0, paths: [] };
@@ -63,4 +63,24 @@ test("both kinds of gaps are described, with the number of paths that are not sh
     "The search was cut short below /a, /b, /c.",
     "Permission to read was denied for /a, /b, /c and 6 more.",
   ]);
+});
+
+test.each([
+  [{ kind: "partitions", workers: 0, partitions: 0 }, "0 workers"],
+  [{ kind: "partitions", workers: 0, partitions: 1 }, "0 workers, 1 partition"],
+  [{ kind: "partitions", workers: 1, partitions: 0 }, "1 worker, 0 partitions"],
+  [{ kind: "job", lastRun: null, isComplete: true }, "No run yet"],
+  [{ kind: "job", lastRun: null, isComplete: false }, ""],
+  [{ kind: "service", instances: 1000, disabled: 1 }, "1,000 instances, 1 disabled"],
+  [{ kind: "service", instances: 1, disabled: 0 }, "1 instance"],
+  [queue({ taken: 1, waiting: 2, delayed: 3 }), "1 taken, 2 waiting, 3 delayed"],
+])("the activity of %j is %j", (application, text) => {
+  expect(activityOf(application as never, 0)).toBe(text);
+});
+
+test("each count of a queue has its own gauge", () => {
+  const counted = queue({ taken: 1, waiting: 2, retrying: 3, delayed: 4, deadLetters: 5 });
+  expect(
+    ["taken", "waiting", "retrying", "delayed", "dead"].flatMap((name) => samples(name, counted)),
+  ).toEqual([1, 2, 3, 4, 5]);
 });
