@@ -1,8 +1,10 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { runChecks } from "../../../src/monitor/health/check.ts";
 import { RESOURCE_CHECKS } from "../../../src/monitor/health/resource-checks.ts";
 import { DAY_MS, HOUR_MS } from "../../../src/monitor/health/units.ts";
 import { ResourceWatch } from "../../../src/server/observability/resource-watch.ts";
+import { ServerMetrics } from "../../../src/server/observability/server-metrics.ts";
 import type { Expiry } from "../../../src/transport/tls/expiries.ts";
 
 function watched() {
@@ -91,3 +93,54 @@ test.each([
     1,
   ]);
 });
+
+test("a condition that recurs is logged after an hour, and each end once", () => {
+  const { descriptors, loggedAfter } = watched();
+  for (let round = 0; round < 2; round++) {
+    descriptors.open = 900;
+    expect(loggedAfter(HOUR_MS)).toContain("900 of 1000");
+    descriptors.open = 10;
+    expect([loggedAfter(5000), loggedAfter(5000)]).toEqual([expect.stringContaining("cleared"), ""]);
+  }
+});
+
+test.each(["certificate", "authority", "revocation_list", "client_certificate"] as const)(
+  "the %s that expires first comes first, and sets the time of the warning",
+  (kind) => {
+    const { expiries, gauges, loggedAfter } = watched();
+    for (const days of [20, 10])
+      expiries.push({ kind, name: `CN=${days}`, startMs: -400 * DAY_MS, endMs: days * DAY_MS });
+    expect(loggedAfter(5000)).toMatch(/CN=10.*CN=20/);
+    expect(gauges[`${kind}_warning_time`]!()).toBe((-20 * DAY_MS) / 1000);
+  },
+);
+
+test.each([true, false])(
+  "a caller (authenticated: %s) sees no private path, and many descriptors only near their limit",
+  (isAuthenticated) => {
+    const tree = {
+      quota: { prefixes: [] },
+      largestChildLists: () => [[1, 99]],
+      highCounters: () => [],
+      pathOf: () => "/app/private",
+    };
+    const [gateway, count] = [{ size: 2000 }, vi.fn(() => ({ open: 2000, max: 10_000 }))];
+    const watch = new ResourceWatch({
+      config: { requests: { juteMaxBufferBytes: 100 } },
+      gateway,
+      machine: () => ({ database: { tree } }),
+      metrics: new ServerMetrics(),
+      ports: { clock: new VirtualClock(), fileDescriptors: count },
+      publicPath: () => "/app",
+    } as never);
+    for (const [size, counts] of [
+      [2000, 1],
+      [7499, 1],
+      [7500, 2],
+    ] as const) {
+      gateway.size = size;
+      expect(JSON.stringify(watch.problems(isAuthenticated))).toContain("a znode below /app");
+      expect(count).toHaveBeenCalledTimes(counts);
+    }
+  },
+);
