@@ -2,7 +2,9 @@ import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { DataRepair } from "../../../src/server/ensemble/repair/data-repair.ts";
+import { recoverMember } from "../../../src/server/ensemble/repair/recover-member.ts";
 import { SafetyFiles } from "../../../src/server/ensemble/safety/safety-files.ts";
+import { Timeline } from "../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { EpochFiles } from "../../../src/storage/directory/epoch-files.ts";
 import { encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
@@ -92,3 +94,51 @@ test("the decision to resume does not apply to damage that is found afterwards",
   expect((await repair.reload()).repairedEpoch).toBeUndefined();
   expect([repair.isDamaged, repair.isReady, await epochs.isFenced()]).toEqual([true, false, true]);
 });
+
+test.each([
+  [5, true],
+  [6, false],
+])("five intact txns, with %i committed, are known to be the whole log: %s", async (committed, isExact) => {
+  const { repair, disk } = await damaged(5, committed);
+  const found = vi.fn();
+  repair.observe(new Timeline(new VirtualClock()), found);
+  disk.put(LOG, logBytes(range(1, 5).map(txn)));
+  await repair.begin({ finding: "a snapshot is lost" });
+  expect(repair.extent).toEqual({ lastZxid: txn(5), isExact });
+  expect(found).toHaveBeenCalledOnce();
+});
+
+test.each([
+  [2, false],
+  [3, true],
+])("a wrong digest after txn 2 is tolerated; one after txn %i remains damage: %s", async (after, remains) => {
+  const { repair, disk, epochs, factory, recover } = await damaged(5, 5);
+  disk.put(LOG, logBytes(range(1, 5).map(txn)));
+  await repair.begin({ finding: "the digest differs", suspectAfter: txn(2) });
+  expect(repair.suspectedLoss).toBe("digest");
+  factory.recover.mockImplementation(async () => ({
+    ...(await recover()),
+    epochGap: { path: LOG, after: txn(after) },
+  }));
+  repair.isResuming = true;
+  await repair.reload();
+  expect([repair.isDamaged, await epochs.isFenced()]).toEqual([remains, remains]);
+});
+
+test.each([
+  [1, 1, [1, 2], true],
+  [0, 1, [1, 2], false],
+  [2, 1, [1, 2], false],
+  [1, 1, [1, -2], false],
+])(
+  "with the epochs %i and %i and the servers %j, peers can repair a member: %s",
+  async (current, accepted, ids, canRepair) => {
+    const disk = newDisk();
+    disk.put(`${DIRECTORY}/currentEpoch`, Buffer.from(`${current}`));
+    disk.put(`${DIRECTORY}/acceptedEpoch`, Buffer.from(`${accepted}`));
+    const recover = vi.fn(async () => ({ skippedSnapshots: [] }));
+    const config = { ensemble: { membership: membershipOf(ids) }, files: { serverId: 1 } };
+    await recoverMember(config as never, { disk } as never, { recover } as never, await openDirectory(disk));
+    expect(recover).toHaveBeenCalledWith(expect.anything(), { canRepair });
+  },
+);

@@ -92,3 +92,17 @@ test("each outage of the peer is logged once", () => {
     connect().handler.closed("reset");
   }
 });
+
+test("a link that never drained does not hold back the notifications of its successor", () => {
+  const { peer, connect } = dialing();
+  const stalled = () => {
+    const link = Object.assign(connect(), { takesAtOnce: false });
+    link.write(new Uint8Array(100_000));
+    peer.send(VOTE);
+    return link;
+  };
+  stalled().handler.closed("reset");
+  const link = stalled();
+  link.take();
+  expect(link.bufferedBytes).toBe(framed(VOTE).length);
+});

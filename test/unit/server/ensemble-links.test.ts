@@ -12,7 +12,9 @@ import {
 import type { PeerInput } from "../../../src/core/zab/peer-io.ts";
 import type { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { QuorumStream, SNAPSHOT_END } from "../../../src/protocol/quorum-stream.ts";
+import { LearnerLink } from "../../../src/server/ensemble/learner-link.ts";
 import { LearnerLinks } from "../../../src/server/ensemble/learner-links.ts";
+import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import type { LogRecord } from "../../../src/storage/log/log-format.ts";
 import { FakeNetLink } from "../../support/core/fake-net-link.ts";
 import { zx } from "../../support/data/storage.ts";
@@ -434,3 +436,39 @@ describe("sent data", () => {
     expect([net.isDestroyed, walk.isAbandoned]).toEqual([true, true]);
   });
 });
+
+it("a slow snapshot reports its progress, but not after its link has ended", async () => {
+  const { handler } = dial();
+  handler.received(encodeBare(PacketType.SNAP, zx(7)));
+  for (let part = 0; part < 3; part++) {
+    await clock.advance(1000);
+    handler.received(Buffer.of(0));
+  }
+  handler.closed("reset");
+  await clock.advance(1);
+  expect(inputs.slice(2).map(({ kind }) => kind)).toEqual(["linkProgress", "linkProgress", "linkDown"]);
+});
+
+it.each([
+  [0, false],
+  [1, true],
+])(
+  "a field of a snapshot that is %i bytes above a very large limit ends the link: %s",
+  (excess, isClosed) => {
+    const [net, fieldBytesMax] = [new FakeNetLink(), 129 * 1024 * 1024];
+    const link = new LearnerLink(-1, net, {
+      clock,
+      timer: clock,
+      log: SILENT_LOG,
+      fieldBytesMax,
+      createDatabase: newDatabase,
+      step() {},
+      ended() {},
+    } as never);
+    // No sessions, no ACLs, the empty path of the root, and the length of its data.
+    const start = Buffer.alloc(16);
+    start.writeInt32BE(fieldBytesMax + excess, 12);
+    link.received(Buffer.concat([encodeBare(PacketType.SNAP, zx(1)), start]));
+    expect(net.isClosed).toBe(isClosed);
+  },
+);

@@ -1,17 +1,21 @@
 // Several readers share the turns, the walks and the recording of one server.
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
+import { MemoryShortageError } from "../../../src/base/working-memory.ts";
+import { ReadPolicy } from "../../../src/core/access/read-policy.ts";
+import { FeedEndedError } from "../../../src/protocol/feed.ts";
 import { CHANGES_MAX, RecentChanges } from "../../../src/server/admin/change-feed.ts";
 import { HoldGate } from "../../../src/server/clients/hold-gate.ts";
 import { FeedHub } from "../../../src/server/feed/feed-hub.ts";
 import type { FeedReader, Subscriber } from "../../../src/server/feed/feed-reader.ts";
-import { FEED_LIMITS, type FeedLimits } from "../../../src/server/feed/limits.ts";
+import { FEED_LIMITS, type FeedLimits, feedLimitsFor } from "../../../src/server/feed/limits.ts";
 import { ReaderTurns } from "../../../src/server/feed/reader-turns.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { zk } from "../../support/core/core-client.ts";
 import { CoreHarness } from "../../support/core/core-harness.ts";
 import { range, zx } from "../../support/data/storage.ts";
 import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
+import { ManualTimer } from "../../support/manual-timer.ts";
 
 function serving(limits: Partial<FeedLimits> = {}) {
   const [clock, reads] = [new VirtualClock(), new HeldCalls()];
@@ -154,4 +158,53 @@ test("the dashboard's list passes over hidden changes, and has a gap only beyond
   });
   zk.setData(client, "/hidden", null);
   expect(recent.read([], cursor)).toMatchObject({ hasGap: true, changes: [{ path: "/last" }] });
+});
+
+test("a reader keeps the first reason for its end", async () => {
+  const { open, next } = serving();
+  const reader = open("now");
+  reader.close(new FeedEndedError("TOOSLOW", "too slow"));
+  reader.close();
+  expect(await next(reader)).toBe("TOOSLOW");
+});
+
+test("a shortage of memory ends a reader as busy, and no logs are read for one that has left", async () => {
+  const { open, next, reads } = serving();
+  const [first, second] = [open({ zxid: zx(1) }), open({ zxid: zx(1) })];
+  for (const reader of [first, second]) await next(reader);
+  second.close();
+  await reads.reject(0, new MemoryShortageError("no memory"));
+  expect([await next(first), reads.count]).toEqual(["BUSY", 1]);
+});
+
+test("the state begins again whenever the rules hide other subtrees", async () => {
+  const { open, next } = serving({ pageBytesMax: 1 });
+  const hidden = vi.spyOn(ReadPolicy.prototype, "hiddenBelow");
+  onTestFinished(() => hidden.mockRestore());
+  const reader = open("state");
+  for (const paths of [[], ["/top/x"], ["/top/y"], []]) {
+    hidden.mockReturnValue(paths);
+    expect([await next(reader), await next(reader)]).toEqual(["reset,znode", "znode"]);
+  }
+});
+
+test("many changes share one delayed wake", () => {
+  const timer = new ManualTimer();
+  const turns = new ReaderTurns(timer);
+  for (let reader = 0; reader < 40; reader++) void turns.sleep();
+  turns.wake();
+  turns.wake();
+  expect(timer.count).toBe(1);
+});
+
+test("a small machine has smaller limits on memory, and a large one no larger ones", () => {
+  const mib = 2 ** 20;
+  expect(feedLimitsFor(8 * mib)).toEqual({
+    ...FEED_LIMITS,
+    recentBytesMax: 8 * mib,
+    historicalReadBytesMax: 4 * mib,
+    historicalBytesMax: 16 * mib,
+    walkBytesMax: 16 * mib,
+  });
+  expect(feedLimitsFor(64 * mib)).toEqual(FEED_LIMITS);
 });

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { HistoricalSpans } from "../../../src/server/feed/historical-spans.ts";
 import { zx } from "../../support/data/storage.ts";
 
@@ -38,4 +38,15 @@ test("a new span displaces the least recently used one", async () => {
   const { load, serves } = create();
   for (const scope of ["/a", "/b", "/a", "/c"]) await load(scope);
   expect(["/a", "/b", "/c"].filter((scope) => serves(scope))).toEqual(["/a", "/c"]);
+});
+
+test("a span that can no longer catch up frees its room", async () => {
+  const catchUp = vi.fn(() => true).mockReturnValueOnce(false);
+  const spans = new HistoricalSpans(
+    async () => ({ after: 5, through: 9, bytes: 1, catchUp }) as never,
+    { historicalBytesMax: 2 } as never,
+    vi.fn(),
+  );
+  for (const path of ["/a", "/a", "/b"]) await spans.load(scopeOf(path), zx(5), zx(9), () => true);
+  expect(spans.find(scopeOf("/a"), zx(5))).toBeDefined();
 });

@@ -1,5 +1,5 @@
 // Joining and `menagerie member`, against an ensemble that loses replies and is changed by others.
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { KeeperError, SessionExpiredError } from "../../../src/client/errors.ts";
@@ -9,6 +9,8 @@ import { formatMembership } from "../../../src/core/quorum/membership-text.ts";
 import { parseServerLine } from "../../../src/core/quorum/server-line.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { awaitMembership } from "../../../src/server/joining/await-membership.ts";
+import { submitEdit } from "../../../src/server/joining/ensemble-session.ts";
+import { JoinContext } from "../../../src/server/joining/join-context.ts";
 import { JoinFiles } from "../../../src/server/joining/join-files.ts";
 import { MemberEditor } from "../../../src/server/joining/member-editor.ts";
 import { completeJoin } from "../../../src/server/joining/promotion.ts";
@@ -18,7 +20,8 @@ import { AWAITING_LEADER } from "../../../src/storage/directory/file-names.ts";
 import { encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { membershipOf } from "../../support/core/membership.ts";
 import { newDisk, openDirectory, zx } from "../../support/data/storage.ts";
-import { hasSettled } from "../../support/held-calls.ts";
+import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
 
 const ZXID = makeZxid(3, 5);
 const serving = (zxid: number = ZXID) => `Zxid: 0x${zxid.toString(16)}\nMode: follower\n`;
@@ -228,4 +231,101 @@ test.each([
       encodeSafetyRecord((writer) => writer.writeZxid(zx(5))),
     );
   expect(await new JoinFiles(configOf(1), disk, directory).contents()).toBe(expected);
+});
+
+describe("the files of a server that joins", () => {
+  test("keep a proposed configuration when the members move out of the settings", async () => {
+    const { disk, ports } = ensembleOf([1]);
+    disk.put("/data/version-2/install.snapshot.1", Buffer.of(1));
+    const base = configOf(1);
+    const members = { membership: membershipOf([1, 2], 1), lastSeenMembership: membershipOf([1, 2, 3], 2) };
+    const config = {
+      ...base,
+      joining: { ...base.joining, membersFrom: "zoo.cfg" },
+      ensemble: { ...base.ensemble, ...members },
+    };
+    expect((await awaitMembership(config as never, ports)).ensemble).toMatchObject(members);
+  });
+
+  test("do not count as empty if only the log is lost", async () => {
+    const { disk, ports, clock } = ensembleOf([1, 2, 3]);
+    for (const name of ["snapshot.1", "safety.committed"])
+      disk.put(
+        `/data/version-2/${name}`,
+        encodeSafetyRecord((writer) => writer.writeZxid(zx(5))),
+      );
+    await clock.runUntil(awaitMembership(configOf(3), ports));
+    expect(await disk.list("/data/version-2")).not.toContain(AWAITING_LEADER);
+  });
+
+  test.each([
+    ["awaitLeader", serving()],
+    ["writeInitializeMarker", NEW],
+  ] as const)("list no members before %s has ended", async (method, response) => {
+    const { disk, ports, seeds } = ensembleOf([1, 2, 3]);
+    const writes = new HeldCalls();
+    const spy = vi.spyOn(JoinFiles.prototype, method).mockImplementation(writes.call);
+    onTestFinished(() => spy.mockRestore());
+    seeds.status.mockResolvedValue(response);
+    const admitted = awaitMembership(configOf(1), ports);
+    await nextTurn();
+    expect(disk.paths()).not.toContain("/data/members.cfg");
+    await writes.resolve(0);
+    await admitted;
+    expect(disk.paths()).toContain("/data/members.cfg");
+  });
+});
+
+test("each reconfig names the version before it, even 0", async () => {
+  const { editor, client } = ensembleOf([1, -2]);
+  await editor.change(() => ({ kind: "promote", id: 2 }));
+  await expect(
+    submitEdit(client as never, membershipOf([1]), { joining: [], leaving: [2] }),
+  ).rejects.toThrow();
+  expect(client.reconfig.mock.calls.map(([{ fromConfig }]) => fromConfig)).toEqual([1, 2, 0]);
+});
+
+test("an attempt can be aborted, and lasts until its session is closed", async () => {
+  const { ports, client, seeds } = ensembleOf([1]);
+  const [{ signal }, closes] = [new AbortController(), new HeldCalls()];
+  client.close.mockImplementation(closes.call);
+  const result = new JoinContext(configOf(2), ports, signal).attempt(["h1:2181"], async () => 7);
+  expect(await hasSettled(result)).toBe(false);
+  await closes.resolve(0);
+  expect([await result, seeds.connect.mock.calls]).toEqual([7, [[["h1:2181"], 10_000, signal]]]);
+});
+
+test.each([
+  ["NOAUTH", "member.authFile"],
+  ["RECONFIGDISABLED", "reconfigEnabled"],
+  ["NEWCONFIGNOQUORUM", "too few voters"],
+  ["BADARGUMENTS", "member.address"],
+])("%s is explained once a minute", async (code, advice) => {
+  const [{ clock, seeds }, log] = [ensembleOf([1]), new RecordedLog()];
+  const context = new JoinContext(configOf(2), { clock, seeds, log } as never, undefined);
+  for (const count of [1, 1, 2]) {
+    for (const each of [code, "BADVERSION"]) await context.attempt([], () => Promise.reject(rejection(each)));
+    expect(log.messages("warn")).toEqual(Array(count).fill(expect.stringContaining(advice)));
+    await clock.advance(30_000);
+  }
+});
+
+test.each([
+  ["serves but lags", true, 60_000],
+  ["stops during its attempt", false, 21_000],
+])("an unlisted server that %s does not add itself", async (_name, serves, endMs) => {
+  const { ports, clock, text, client } = ensembleOf([1, 3, 4]);
+  const view = {
+    isServing: () => serves,
+    serverState: () => "observer",
+    statistics: () => ({ lastProcessedZxid: 0 }),
+    quorum: () => ({ membership: text().split("\n") }),
+  };
+  await clock.runUntil(
+    completeJoin(configOf(2), ports, {
+      view: view as never,
+      ended: new Promise<void>((end) => clock.after(endMs, end)),
+    }),
+  );
+  expect(client.reconfig).not.toHaveBeenCalled();
 });

@@ -49,3 +49,23 @@ test("a closed link abandons queued snapshots and those that are added later", (
   outbox.stream({ kind: "snapshot", link: 1, walk });
   expect(walk.abandon).toHaveBeenCalledTimes(2);
 });
+
+test("packets behind a stream count as queued only until they are sent", async () => {
+  const { net, outbox } = slowLink();
+  net.takesAtOnce = true;
+  outbox.stream(WHOLE_LOG);
+  outbox.send(new Uint8Array(7));
+  expect(outbox.traffic).toEqual({ packetsSent: 2, queuedPackets: 1, queuedBytes: 7 });
+  await someTurns();
+  expect(outbox.traffic).toEqual({ packetsSent: 2, queuedPackets: 0, queuedBytes: 0 });
+});
+
+test("the limit applies to the sum of the queue and the network's buffer", () => {
+  const { outbox } = slowLink();
+  outbox.send(new Uint8Array(512 * KIB));
+  outbox.stream(WHOLE_LOG);
+  outbox.send(new Uint8Array(512 * KIB));
+  expect(outbox.traffic.queuedPackets).toBe(1);
+  outbox.send(new Uint8Array(1));
+  expect(outbox.traffic.queuedPackets).toBe(0);
+});

@@ -3,6 +3,7 @@ import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { createLogWorker } from "../../../src/server/disk/connect-storage.ts";
 import { LogWorker, type LogWorkerOptions } from "../../../src/server/disk/log-worker.ts";
+import { zx } from "../../support/data/storage.ts";
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -212,4 +213,13 @@ describe("LogWorker", () => {
     await log.written(2);
     expect(flushes).toEqual([[2, 4, 3]]);
   });
+});
+
+it("delayed records are not committed after an append has failed", async () => {
+  const { worker, log } = create({ flushDelayMs: 100, idleFlushMs: 100 });
+  worker.append([{ zxid: zx(1), bytes: Buffer.of(1) }]);
+  await log.fails(new Error("failed"));
+  worker.append([{ zxid: zx(2), bytes: Buffer.of(2) }]);
+  await worker.close();
+  expect(log.done).toEqual(["append 1", "close"]);
 });

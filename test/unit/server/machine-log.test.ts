@@ -4,6 +4,7 @@ import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { AuditLog } from "../../../src/server/logging/audit-log.ts";
 import { formatLine, RecordLog } from "../../../src/server/logging/line-log.ts";
 import { reportEvent } from "../../../src/server/logging/machine-log.ts";
+import { RecordedLog } from "../../support/servers/test-server.ts";
 
 function lineOf(event: MachineEvent): string {
   let line = "";
@@ -30,4 +31,44 @@ it("a role change is logged with the leader, the last zxid and the epoch", () =>
 it("only read-only mode begins with Apache's line for it", () => {
   expect(lineOf({ kind: "serving", state: "read-only", epoch: 2 })).toContain("Read-only server started");
   expect(lineOf({ kind: "serving", state: "following", epoch: 2 })).not.toContain("Read-only");
+});
+
+const CLIENT = { session: "0x1", connection: 2 };
+const PEER = { connection: 2, peer: "host" };
+
+it.each<[string, object, string, string, object]>([
+  ["sessionCreated", {}, "debug", "created", CLIENT],
+  ["sessionRenewed", {}, "debug", "renewed", CLIENT],
+  ["sessionRejected", {}, "info", "why", CLIENT],
+  ["sessionExpired", { timeoutMs: 5 }, "info", "expired", { session: "0x1", timeoutMs: 5 }],
+  ["sessionMoved", {}, "debug", "moved here", CLIENT],
+  ["sessionMoved", { obstacle: "lags" }, "info", "server lags", CLIENT],
+  ["initialAdministrator", { isValid: true }, "info", "adding", {}],
+  ["initialAdministrator", { isValid: false }, "warn", "stays open", {}],
+  ["orphanedEphemeralsRemoved", { paths: ["/a", "/b"] }, "warn", "removed", { count: 2, first: "/a" }],
+  ["malformedFrame", {}, "warn", "why", PEER],
+  ["connectionRejected", {}, "info", "why", PEER],
+  ["connectionExpired", {}, "warn", "why", PEER],
+  ["authFailed", {}, "warn", "why", PEER],
+  ["unknownRequest", { type: 9 }, "warn", "may not send", { ...CLIENT, type: 9 }],
+  ["largeRequestRejected", {}, "warn", "why", { connection: 2 }],
+  ["staleRequestDropped", {}, "warn", "why", { connection: 2 }],
+  ["limitExceeded", { resource: "watches" }, "warn", "watches", { peer: "host" }],
+  ["quotaExceeded", { path: "/a" }, "warn", "quota", { path: "/a" }],
+  ["ruleMatched", { hit: { address: "a" }, isReportOnly: true }, "info", "report-only", { peer: "a" }],
+  ["ruleMatched", { hit: { identity: "a" } }, "warn", "rejected", { identity: "a" }],
+  ["ruleChanged", { change: "added", by: "a" }, "info", "in effect", { by: "a" }],
+  ["ruleChanged", { change: "ended", detail: "a" }, "info", "ended", { rule: "a" }],
+  ["ruleChanged", { change: "damaged", id: "a" }, "warn", "no effect", { id: "a" }],
+  ["transferEnded", { result: { outcome: "failed", message: "late" } }, "warn", "late", {}],
+  ["transferEnded", { result: { outcome: "rejected", message: "busy" } }, "info", "busy", {}],
+  ["peerNotice", { level: "error", message: "lost" }, "error", "lost", {}],
+])("%s with %j is one line at the level %s", (kind, details, level, text, fields) => {
+  const log = new RecordedLog();
+  reportEvent(
+    { kind, ...CLIENT, peerAddress: "host", reason: "why", ...details } as never,
+    log,
+    new AuditLog(log),
+  );
+  expect(log.lines).toMatchObject([{ level, fields, message: expect.stringContaining(text) }]);
 });

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { virtualConfig } from "../../../sim/virtual/virtual-config.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { ensembleOptionsOf } from "../../../src/server/ensemble/member-options.ts";
 import { nodeTimer } from "../../../src/server/node-ports.ts";
@@ -16,4 +17,10 @@ test("a lower maximum of the zxid counter reaches Zab, so that simulations run t
   expect(ensembleOptionsOf({ ...config, ensemble: { ...config.ensemble, counterMax: 9 } }).counterMax).toBe(
     9,
   );
+});
+
+test("Apache's timing turns off both holds and early detection", () => {
+  const config = virtualConfig({ dataDir: "/data", clientPort: "0" });
+  const ensemble = { ...config.ensemble, hasApacheTiming: true, holdTimeMs: 5, detectionTimeMs: 5 };
+  expect(ensembleOptionsOf({ ...config, ensemble })).toMatchObject({ holdTimeMs: 0, detectionTimeMs: 0 });
 });

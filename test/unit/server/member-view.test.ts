@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { runFourLetterWord } from "../../../src/admin/four-letter-words/run-four-letter-word.ts";
+import { parseValidatedMembership } from "../../../src/core/quorum/membership-text.ts";
 import { bindPeerStats } from "../../../src/metrics/machine-metrics.ts";
 import { MetricsRegistry } from "../../../src/metrics/metrics-registry.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
-import { memberGauges } from "../../../src/server/ensemble/member-gauges.ts";
+import { memberGauges, syncedLearners } from "../../../src/server/ensemble/member-gauges.ts";
 import { MemberView } from "../../../src/server/ensemble/member-view.ts";
 import { bytes, zk } from "../../support/core/core-client.ts";
 import { servingCluster, untilServing } from "../../support/zab/cluster-fixtures.ts";
@@ -243,4 +244,44 @@ describe("the metrics of a member", () => {
     expect(leader.max_election_time).toBeGreaterThanOrEqual(1000);
     expect(leader.max_unavailable_time).toBeGreaterThanOrEqual(leader.max_election_time!);
   });
+});
+
+it.each([
+  ["participant", "participant", false],
+  ["participant", "observer", false],
+  ["observer", "participant", true],
+  ["observer", "observer", false],
+])("a committed %s that wants to be %s is joining: %s", (role, wantedRole, isJoining) => {
+  const committed = parseValidatedMembership(
+    `server.0=zero:1:2\nserver.1=own:1:2:${role};own:3\nserver.2=two:1:2`,
+  );
+  const peer = { sid: 1, leaderSid: 0, view: { committed, lastSeen: membershipOf(3) } };
+  const view = new MemberView({
+    peer,
+    wantedRole,
+    config: { membership: membershipOf(3) },
+    clientAddress: { host: "other", port: 4 },
+  } as never);
+  expect([view.isJoining, view.leaderId, view.leaderHost, view.clientAddress]).toEqual([
+    isJoining,
+    0,
+    "zero",
+    "own:3",
+  ]);
+});
+
+it("a leader counts learners that are still syncing, but only once it serves", () => {
+  const peer = started(3).peer(3);
+  Object.assign(syncedLearners(peer)[0]!, { phase: "syncing" });
+  const counts = (isServing: boolean) => {
+    const gauges = memberGauges(
+      { role: peer.role, view: peer.view, peerStats: peer.peerStats, isServing },
+      () => 0,
+    );
+    return [gauges.learners(), gauges.synced_followers()];
+  };
+  expect([counts(true), counts(false)]).toEqual([
+    [2, 1],
+    [null, null],
+  ]);
 });

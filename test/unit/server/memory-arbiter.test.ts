@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { BackgroundWork } from "../../../src/base/working-memory.ts";
 import { MemoryArbiter } from "../../../src/server/memory/memory-arbiter.ts";
 
@@ -130,4 +130,73 @@ it("collects the garbage of finished work before it rejects the next", () => {
   backup.release();
   Object.assign(used, { backup: 0, garbage: 90 });
   expect(() => work("history query", 50)).not.toThrow();
+});
+
+it("takes no watches in the middle of a turn", () => {
+  const { arbiter, used, actions } = start(700);
+  used.watches = 250;
+  arbiter.clientsGrew(10 * MIB);
+  expect(actions()).toEqual([]);
+});
+
+it("does not shed again for memory that it has just made garbage", () => {
+  const { arbiter, used, actions } = start(650);
+  used.replies = 300;
+  arbiter.check();
+  used.garbage = 100;
+  arbiter.check();
+  expect(actions()).toEqual(["shed 100 of replies"]);
+});
+
+it.each([
+  [
+    "a little growth",
+    [
+      [950, 0, 0],
+      [960, 5, 5000],
+    ],
+    1,
+  ],
+  [
+    "growth of the heap alone",
+    [
+      [950, 0, 0],
+      [950, 10, 0],
+    ],
+    2,
+  ],
+  [
+    "five critical seconds",
+    [
+      [950, 0, 0],
+      [950, 0, 5001],
+    ],
+    2,
+  ],
+  [
+    "five seconds that are not critical",
+    [
+      [900, 0, 0],
+      [900, 0, 5001],
+    ],
+    1,
+  ],
+  [
+    "a fall and a rise",
+    [
+      [950, 0, 0],
+      [500, 0, 0],
+      [950, 0, 0],
+    ],
+    2,
+  ],
+] as const)("decides whether to collect again after %s", (_name, samples, collections) => {
+  const meter = { measure: vi.fn(), nowMs: vi.fn(), collect: vi.fn(), collectYoung() {} };
+  const arbiter = new MemoryArbiter({ bytes: 1000 * MIB, heapBytes: 400 * MIB }, meter);
+  for (const [total, heap, ms] of samples) {
+    meter.measure.mockReturnValue({ bytes: total * MIB, heapBytes: heap * MIB });
+    meter.nowMs.mockReturnValue(ms);
+    arbiter.check();
+  }
+  expect(meter.collect).toHaveBeenCalledTimes(collections);
 });

@@ -1,10 +1,11 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { certificateMatchesHost } from "../../../src/base/certificate-hosts.ts";
 import type { NetLink } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { Secret } from "../../../src/base/secret.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
+import { parseValidatedMembership } from "../../../src/core/quorum/membership-text.ts";
 import { encodeInitialMessage } from "../../../src/protocol/election-wire.ts";
 import { AuthStatus, encodeAuthStep } from "../../../src/protocol/quorum-auth.ts";
 import { openInitiators, type SaslAcceptors } from "../../../src/server/clients/section-login.ts";
@@ -16,9 +17,13 @@ import {
   servicePrincipalAt,
 } from "../../../src/server/ensemble/security/peer-identity.ts";
 import { RejectionLog } from "../../../src/server/ensemble/security/rejection-log.ts";
-import { logIn } from "../../../src/server/ensemble/security/sasl-dialogue.ts";
+import { acceptLogin, logIn } from "../../../src/server/ensemble/security/sasl-dialogue.ts";
 import { MemoryNetwork } from "../../../src/testing/memory-network.ts";
+import { combinations } from "../../support/combinations.ts";
+import { FakeNetLink } from "../../support/core/fake-net-link.ts";
+import { range } from "../../support/data/storage.ts";
 import { SASL_REQUIRED, SASL_STEPS } from "../../support/ensemble/quorum-secrets.ts";
+import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
 import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
 
@@ -249,4 +254,143 @@ it("a login that takes too long is logged", async () => {
   await send();
   await clock.advance(TIMEOUT_MS + 1);
   expect(log.messages("warn")).toEqual([expect.stringContaining(`did not finish within ${TIMEOUT_MS} ms`)]);
+});
+
+function holding(...parts: Uint8Array[]) {
+  const link = Object.assign(new FakeNetLink(), {
+    certificate: { subject: "CN=other", alternativeNames: [] },
+  });
+  const held = new HeldLink(link);
+  for (const part of parts) held.received(part);
+  return { link, held };
+}
+
+function authorizing(options: object) {
+  const timer = new VirtualClock();
+  return {
+    timer,
+    authorizer: new PeerAuthorizer({
+      ensemble: { sasl: {} },
+      timer,
+      view: () => viewOf(3),
+      ...options,
+    } as never),
+  };
+}
+
+it("the limit before an admission applies to the sum of the packets", () => {
+  const half = new Uint8Array(320 * 1024);
+  expect(
+    [holding(half, half), holding(half, half, Buffer.of(1))].map(({ link }) => link.isDestroyed),
+  ).toEqual([false, true]);
+});
+
+it.each([
+  ["is required", true, 0],
+  ["has begun", false, 3],
+])("a slow login is awaited if it %s", async (_name, serverRequires, sent) => {
+  const { timer, authorizer } = authorizing({ acceptors, ensemble: { sasl: { serverRequires } } });
+  const token = login("zk/s2@R");
+  const { held } = holding(initialMessage(2), token.subarray(0, sent));
+  const admitted = authorizer.admitVoter(held);
+  await hasSettled(admitted);
+  await timer.advance(3000);
+  expect(await hasSettled(admitted)).toBe(false);
+  held.received(token.subarray(sent));
+  await admitted;
+});
+
+it("each joining server is checked once, when a reconfig gives it a host", async () => {
+  let size = 3;
+  const { authorizer } = authorizing({
+    ensemble: { allowsReconfig: true },
+    view: () => viewOf(size),
+    certifies: async () => false,
+  });
+  for (const sid of [6, 4, 5]) await authorizer.admitVoter(holding(initialMessage(sid)).held);
+  for (size of [4, 5, 6]) {
+    const rejected = vi.fn();
+    authorizer.review(rejected);
+    await nextTurn();
+    expect(rejected.mock.calls.map(([, reason]) => reason)).toEqual([
+      expect.stringContaining(`server ${size}`),
+    ]);
+  }
+});
+
+it("a member with a wildcard address needs no certificate for a host", async () => {
+  const view = () => ({ committed: parseValidatedMembership("server.2=0.0.0.0:1:2"), lastSeen: null });
+  const { authorizer } = authorizing({ view, certifies: async () => false });
+  await authorizer.admitVoter(holding(initialMessage(2)).held);
+  await expect(authorizer.admitVoter(holding(initialMessage(3)).held)).rejects.toThrow(
+    "not in the configuration",
+  );
+});
+
+it("canonical names are awaited before the login and before the check of the id", async () => {
+  const lookups = new HeldCalls();
+  const { authorizer } = authorizing({
+    acceptors,
+    principalHosts: { refresh: lookups.call, nameOf: (host: string) => `${host}.real` },
+  });
+  const admitted = authorizer.admitVoter(holding(initialMessage(2), login("zk/s2.real@R")).held);
+  for (const lookup of [0, 1]) {
+    expect([await hasSettled(admitted), lookups.count]).toEqual([false, lookup + 1]);
+    await lookups.resolve(lookup);
+  }
+  await admitted;
+});
+
+it.each(combinations([0, 1], [0, 1]))(
+  "the canonical principal of server %i acts as server %i only if they are the same",
+  (owner, sid) => {
+    const view = { committed: parseValidatedMembership("server.0=s0:1:2\nserver.1=s1:1:2"), lastSeen: null };
+    expect(
+      principalRejection(`zk/s${owner}.real@R`, sid, view, "zk/_HOST", (host) => `${host}.real`) ===
+        undefined,
+    ).toBe(owner === sid);
+  },
+);
+
+it("a login may take five challenges", async () => {
+  const { held } = holding(...Array(5).fill(login("")), login("user"));
+  expect(await acceptLogin(held, acceptors.begin(), () => undefined)).toBe("user");
+});
+
+it("a rejected login is sent the mechanism's explanation", async () => {
+  const { held, link } = holding(login("user"));
+  const token = Buffer.from("clock skew");
+  await expect(
+    acceptLogin(
+      held,
+      { respond: async () => ({ kind: "rejected", reason: "late", token }) },
+      () => undefined,
+    ),
+  ).rejects.toThrow("late");
+  expect(link.sent).toEqual(Buffer.from(encodeAuthStep({ status: AuthStatus.error, token })));
+});
+
+it.each([
+  ["without proving", [encodeAuthStep({ status: AuthStatus.success, token: null })]],
+  ["quorum.auth.enableSasl", [followerInfo(1)]],
+  ["after 5 challenges", Array(6).fill(login("more"))],
+])("a dialer that still has a token to send reports: %s", async (message, replies) => {
+  const initiator = {
+    isComplete: false,
+    start: async () => Buffer.of(1),
+    async respond() {
+      initiator.isComplete = true;
+      return Buffer.of(2);
+    },
+  };
+  await expect(logIn(holding(...replies).held, initiator as never)).rejects.toThrow(message);
+});
+
+it("a full log of rejections still counts the interruptions of a known IPv6 host", () => {
+  const log = new RecordedLog();
+  const rejections = new RejectionLog(log, new VirtualClock());
+  rejections.interrupted("[::1]:1", "reset");
+  for (const host of range(1, 300)) rejections.rejected(`h${host}:1`, "unknown");
+  for (const port of range(2, 5)) rejections.interrupted(`[::1]:${port}`, "reset");
+  expect(log.messages("warn").slice(255)).toEqual(["refused a server connection from [::1]: reset"]);
 });

@@ -8,11 +8,13 @@ import { SnapshotAbandonedError } from "../../../src/server/disk/served-snapshot
 import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
 import { SpaceKeeper } from "../../../src/server/disk/space-keeper.ts";
 import { DurableQueue } from "../../../src/server/ensemble/durable-queue.ts";
+import { EpochStore } from "../../../src/server/ensemble/epoch-store.ts";
 import { CommitRecorder } from "../../../src/server/ensemble/safety/commit-recorder.ts";
+import { SafetyFiles } from "../../../src/server/ensemble/safety/safety-files.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { COMMITTED, decodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { newDisk, zx } from "../../support/data/storage.ts";
-import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
+import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
 
 describe("DirectoryOwner", () => {
   test("starts a job only when the previous one has ended, even with a failure", async () => {
@@ -241,5 +243,51 @@ describe("DurableQueue", () => {
     expect(sent()).toEqual([]);
     queue.persisted(zx(5));
     expect(sent()).toEqual(["ack"]);
+  });
+});
+
+test("EpochStore writes no lineage before the record of standalone use is gone", async () => {
+  const [disk, removals] = [newDisk(), new HeldCalls()];
+  await disk.makeDirectory("/data");
+  const files = {
+    removeStandaloneRecord: removals.call,
+    lineageFile: () => ({ name: "lineage", bytes: Buffer.of(1) }),
+  };
+  const store = new EpochStore(
+    disk,
+    "/data",
+    files as never,
+    { acceptedEpoch: 1, view: {}, promises: {} } as never,
+  );
+  const stored = store.store({ lineage: {} } as never);
+  await nextTurn();
+  expect(disk.get("/data/lineage")).toBeUndefined();
+  await removals.resolve(0);
+  await stored;
+  expect(disk.get("/data/lineage")).toBeDefined();
+});
+
+test("EpochStore prepares the epoch after that of a candidate", async () => {
+  const disk = newDisk();
+  await disk.makeDirectory("/data");
+  const store = new EpochStore(disk, "/data", {} as never, { acceptedEpoch: 1 } as never);
+  store.candidateSeen(5);
+  await store.settled();
+  expect(disk.paths().map((path) => Number(Buffer.from(disk.get(path)!).toString()))).toEqual([6]);
+});
+
+test("CommitRecorder records a change that becomes known without a further commit", async () => {
+  const disk = newDisk();
+  await disk.makeDirectory("/data");
+  const recorder = new CommitRecorder({ disk, timer: new VirtualClock() } as never, "/data", {
+    committed: zx(9),
+    committedChange: undefined,
+  });
+  const committedChange = { min: zx(3), max: zx(4) };
+  recorder.record({ committed: zx(9), committedChange });
+  await recorder.stop();
+  expect(await new SafetyFiles(disk, "/data", SILENT_LOG).read({ current: 1, accepted: 1 })).toMatchObject({
+    committed: 9,
+    committedChange,
   });
 });

@@ -158,3 +158,18 @@ describe("a feed reader that waits for another one's read of the logs", () => {
     expect(reads.count).toBe(1);
   });
 });
+
+test("the unread rest of a finished query is dropped too", async () => {
+  const timer = new VirtualClock();
+  async function* lines() {
+    yield { data: "€".repeat(60_000) };
+  }
+  const pages = new QueryPages(
+    { machine() {}, view: { isServing: () => true }, ports: { timer } } as never,
+    { phase: "open" } as never,
+    lines(),
+  );
+  expect((await pages.next())?.length).toBe(128 * 1024);
+  await timer.advance(60_000);
+  expect(await pages.next()).toBeNull();
+});

@@ -6,10 +6,12 @@ import { SetAsideWatch } from "../../../src/server/disk/set-aside-watch.ts";
 import { watchHistoryStart } from "../../../src/server/history/history-start.ts";
 import { startHistoryMaintenance } from "../../../src/server/history/maintenance-schedule.ts";
 import { WorkShare } from "../../../src/server/history/work-share.ts";
+import { ServerMetrics } from "../../../src/server/observability/server-metrics.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { setName } from "../../../src/storage/set-aside/set-names.ts";
-import { newDisk, openDirectory } from "../../support/data/storage.ts";
-import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
+import { combinations } from "../../support/combinations.ts";
+import { logBytes, newDisk, openDirectory, recoverZxids } from "../../support/data/storage.ts";
+import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
 
 test("the watch of set-aside files stops after its pending check, and schedules no other", async () => {
   const [clock, disk, lists] = [new VirtualClock(), newDisk(), new HeldCalls()];
@@ -65,5 +67,58 @@ test("the start of history is read once at a time, and again after a failure", a
     await clock.advance(30_000);
     expect(lists.count).toBe(read + 1);
     await lists.reject(read, new Error("failed"));
+  }
+});
+
+test.each(combinations(["isEnabled", "recordsClients"], [0, 3]))(
+  "with %s, writers are saved each second and at a stop after %i s, and a failure is logged once",
+  async (setting, seconds) => {
+    const [clock, warn] = [new VirtualClock(), vi.fn()];
+    const maintenance = { saveWriters: vi.fn().mockRejectedValue(new Error("full")), stop: vi.fn() };
+    const stop = startHistoryMaintenance(
+      { config: { audit: { [setting]: true } }, ports: { clock, timer: clock, log: { warn } } } as never,
+      { load: async () => ({ maintenance }) } as never,
+    );
+    await clock.advance(seconds * 1000);
+    await stop();
+    expect([maintenance.saveWriters, maintenance.stop, warn].map(({ mock }) => mock.calls.length)).toEqual([
+      seconds,
+      1,
+      Math.min(1, seconds),
+    ]);
+    expect(clock.nextDeadlineMs).toBe(Infinity);
+  },
+);
+
+test("the pauses of indexing follow the recent load, and a reset of the counter is no lull", async () => {
+  let [elapsedMs, requests] = [0, 0];
+  const after = vi.fn((_ms: number, resume: () => void) => resume());
+  const share = new WorkShare(
+    { clock: { now: () => ({ elapsedMs }) }, timer: { after } } as never,
+    () => requests,
+  );
+  for (requests of [5000, 5001, 9000, 300, 301]) {
+    elapsedMs += 1000;
+    await share.run(() => elapsedMs++);
+  }
+  expect(after.mock.calls.map(([ms]) => ms)).toEqual([66, 1, 66, 66, 1]);
+});
+
+test("the start of history is read again within a second of a purge", async () => {
+  const [clock, disk, owner] = [new VirtualClock(), newDisk(), new DirectoryOwner()];
+  const { directory } = await recoverZxids(disk);
+  disk.put(`${directory.logDir}/log.1`, logBytes([1, 2]));
+  watchHistoryStart({
+    ports: { clock, timer: clock, disk },
+    storage: { directory, owner },
+    metrics: new ServerMetrics(),
+  } as never);
+  await nextTurn();
+  const list = vi.spyOn(disk, "list");
+  for (const isPurged of [false, true, false]) {
+    list.mockClear();
+    if (isPurged) await owner.replace(async () => {});
+    await clock.advance(1000);
+    expect(list.mock.calls.length > 0).toBe(isPurged);
   }
 });

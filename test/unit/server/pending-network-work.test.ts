@@ -9,6 +9,8 @@ import { PortListener } from "../../../src/server/ensemble/port-listener.ts";
 import { GuardedNetwork } from "../../../src/server/ensemble/security/guarded-network.ts";
 import { PrincipalHosts } from "../../../src/server/ensemble/security/principal-hosts.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { FakeNetLink } from "../../support/core/fake-net-link.ts";
+import { range } from "../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
 
 const at = (port: number) => ({ host: "127.0.0.1", port });
@@ -201,4 +203,48 @@ test("PrincipalHosts lets a second handshake wait for the lookup of the first", 
   expect([await hasSettled(name), lookups.count]).toEqual([false, 1]);
   await lookups.resolve(0);
   expect(await name).toBe("canonical");
+});
+
+test("a further notification does not shorten the head start of an address", () => {
+  const { dials, dial } = heldDials();
+  const race = new AddressRace({ network: { dial }, timer: new VirtualClock() } as never);
+  for (let run = 0; run < 2; run++) race.run([at(1), at(2)]);
+  expect(dials).toHaveLength(1);
+});
+
+test("a port is not given up while the last try of one address is pending", async () => {
+  const { binds, listen } = heldListeners();
+  const [timer, failed] = [new VirtualClock(), vi.fn()];
+  const listener = new PortListener({
+    network: { listen },
+    timer,
+    log: SILENT_LOG,
+    giveUp: { tries: 2, failed },
+  } as never);
+  await hasSettled(listener.listen([at(1), at(2)]));
+  for (const bind of [0, 1]) await binds.reject(bind, new Error("in use"));
+  await timer.advance(1000);
+  await binds.reject(2, new Error("in use"));
+  await binds.resolve(3);
+  expect([listener.ports, failed.mock.calls]).toEqual([[2], []]);
+});
+
+test("a failed handshake sends its last packet, and frees its place", async () => {
+  const [listen, handshakes] = [vi.fn(), new HeldCalls()];
+  await new GuardedNetwork({
+    network: { listen },
+    timer: new VirtualClock(),
+    timeoutMs: 1000,
+    rejections: { rejected() {} },
+    admit: handshakes.call,
+  } as never).listen(at(1), vi.fn());
+  const links = range(0, 257).map(() => new FakeNetLink());
+  listen.mock.lastCall![1](links[0]);
+  await handshakes.reject(0, new Error("rejected"));
+  for (const link of links.slice(1)) listen.mock.lastCall![1](link);
+  expect(links.slice(0, 3)).toMatchObject([
+    { isClosed: true, isDestroyed: false },
+    { isDestroyed: true },
+    { isClosed: false },
+  ]);
 });

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { oldGenerationOf } from "../../../src/server/memory/heap-size.ts";
 import { hardLimitBytes } from "../../../src/server/memory/machine-memory.ts";
 import { defaultTreeBytes, ProcessBudget, processMemory } from "../../../src/server/memory/process-budget.ts";
@@ -72,4 +72,34 @@ it("servers in one process share the default until they stop", () => {
   first!.release();
   expect(second!.treeBytesMax()).toBe(608 * MIB);
   for (const each of [second, own]) each!.release();
+});
+
+it("ignores the soft limit of a nested cgroup too", () => {
+  const files: Record<string, string> = {
+    "/proc/self/cgroup": "4:memory:/a/b\n",
+    "/sys/fs/cgroup/memory/a/b/memory.soft_limit_in_bytes": "256\n",
+  };
+  expect(hardLimitBytes((path) => files[path], 256)).toBe(Infinity);
+});
+
+it.each([
+  [null, 544 * MIB],
+  [0, Infinity],
+  [5, 5],
+])("with two I/O threads, a treeMemoryLimit of %s allows %d bytes", (limit, expected) => {
+  const budget = new ProcessBudget(limit, { ...processMemory(), bytes: 1024 * MIB, servers: new Set() });
+  onTestFinished(() => budget.release());
+  budget.ioThreads = 2;
+  expect(budget.treeBytesMax()).toBe(expected);
+});
+
+it.each([
+  [null, true],
+  [0, false],
+])("with a maxClientBacklogBytes of %s, a huge backlog is a shortage: %s", (limit, isShort) => {
+  const budget = new ProcessBudget(null, { ...processMemory(), bytes: 1024 * MIB, servers: new Set() });
+  const backlogs = budget.backlogs(limit);
+  budget.release();
+  vi.spyOn(backlogs, "bytes", "get").mockReturnValue(1024 * MIB);
+  expect(backlogs.isShort).toBe(isShort);
 });

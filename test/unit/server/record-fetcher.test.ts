@@ -172,3 +172,18 @@ test("a vote that the machine has withdrawn is not repeated", () => {
   tick(5);
   expect(requests).toEqual(["server 3, from byte 0"]);
 });
+
+test("a damaged source is queried again when it has progressed or after syncLimit, but not for a sign of life", () => {
+  const { receive, requests, tick, repair } = fetching();
+  for (const [after, count] of [
+    [3, 1],
+    [-1, 1],
+    [3, 1],
+    [4, 2],
+  ] as const) {
+    receive(1, { kind: "damaged", after: zx(after), skip: 0, bytes: new Uint8Array(0) });
+    expect(requests).toHaveLength(count);
+  }
+  tick(5);
+  expect(repair.filling.donors.rewind.mock.calls).toEqual([[1]]);
+});

@@ -76,3 +76,10 @@ test.each([
     expect(await complete(lines)).toEqual(full);
   }
 });
+
+test("an empty list of addresses is completed, and the server's own changes are not", async () => {
+  expect(await members().complete([{ ...change(2), addresses: [] }, change(0)])).toEqual([
+    withAuthor(change(2)),
+    change(0),
+  ]);
+});

@@ -4,6 +4,7 @@ import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { DiskError } from "../../../src/base/ports.ts";
 import { DirectoryOwner } from "../../../src/server/disk/directory-owner.ts";
 import { DiskWatch } from "../../../src/server/disk/disk-watch.ts";
+import { SnapshotInterval } from "../../../src/server/disk/snapshot-interval.ts";
 import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
 import { SpaceKeeper } from "../../../src/server/disk/space-keeper.ts";
 import { Timeline } from "../../../src/server/observability/timeline.ts";
@@ -104,4 +105,69 @@ test("early snapshots pause whenever one does not fit, until a regular one has b
     expect(write).toHaveBeenCalledTimes(writes);
   }
   expect(failed).not.toHaveBeenCalled();
+});
+
+test.each([
+  ["is due after the interval", 1],
+  ["follows one that an operator has requested", 0],
+])("a snapshot that %s and does not fit causes %i failures", async (_name, failures) => {
+  const [clock, failed] = [new VirtualClock(), vi.fn()];
+  const write = vi.fn(async () => ({ zxid: zx(1), bytes: 100, path: "" }));
+  const worker = new SnapshotWorker({
+    store: { write },
+    source: () => ({}),
+    clock,
+    timer: clock,
+    log: SILENT_LOG,
+    minIntervalMs: 5000,
+    failed,
+    observe() {},
+  } as never);
+  await worker.onRequest(write);
+  worker.due(1);
+  if (failures === 0) await worker.onRequest(write);
+  write.mockRejectedValue(new DiskError("ENOSPC", "write", "/data"));
+  await clock.advance(5000);
+  worker.startEarly();
+  await worker.idle();
+  expect(failed).toHaveBeenCalledTimes(failures);
+});
+
+test("the retry of an abandoned snapshot does not wait for a deferred one", async () => {
+  const [clock, tryStart] = [new VirtualClock(), vi.fn(() => true)];
+  const interval = new SnapshotInterval({ clock, timer: clock, minIntervalMs: 60_000, tryStart });
+  interval.began();
+  interval.wrote(100);
+  expect(interval.defers(1)).toBe(true);
+  interval.retry();
+  await clock.advance(1000);
+  expect(tryStart).toHaveBeenCalledOnce();
+});
+
+test("only the log since the last snapshot makes another one early", async () => {
+  const [disk, clock, startSnapshot] = [newDisk(), new VirtualClock(), vi.fn()];
+  await disk.makeDirectory("/data");
+  const measureDisk = async () => ({ freeBytes: 20_000, totalBytes: 100_000 });
+  const keeper = new SpaceKeeper(
+    { purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null } as never,
+    { disk, clock, timer: clock, log: SILENT_LOG, measureDisk } as never,
+    { snapDir: "/data", logDir: "/data" } as never,
+    new DirectoryOwner(),
+  );
+  keeper.start({ snapshotBytes: () => 1000, startSnapshot, warned() {} });
+  const [log, snapshot] = [
+    await keeper.logDisk.create("/data/a"),
+    await keeper.snapshotDisk.create("/data/b"),
+  ];
+  for (const [file, size, starts] of [
+    [log, 3999, false],
+    [log, 1, true],
+    [snapshot, 1, false],
+    [log, 4000, true],
+  ] as const) {
+    startSnapshot.mockClear();
+    await file.write(new Uint8Array(size), 0);
+    await keeper.makeRoom();
+    expect(startSnapshot.mock.calls.length > 0).toBe(starts);
+  }
 });

@@ -97,3 +97,14 @@ test("each loss of the oracle's file ends the grant with a warning", async () =>
     expect(warn).toHaveBeenCalledTimes(losses);
   }
 });
+
+test("only the first election is put down to the start, and events keep their order within a millisecond", () => {
+  const timeline = new Timeline(new VirtualClock());
+  for (const state of ["looking", "following", "looking"])
+    timeline.observe({ kind: "roleChanged", state, leader: 0, reason: "" } as never);
+  expect(timeline.events().map(({ text }) => text)).toEqual([
+    "Looking for a leader: this server has just started",
+    "Server 0 is the leader; this server is following",
+    "Looking for a leader",
+  ]);
+});

@@ -91,3 +91,18 @@ test("a replaced entry of a bounded map takes no further place", () => {
   const map = new BoundedMap<string, number>(2);
   expect([..."aabcd"].map((key, at) => map.set(key, at))).toEqual([undefined, 0, undefined, 1, 2]);
 });
+
+test("later requests do not displace a slow one from the times by stage", () => {
+  let nowMs = 0;
+  const [times, connection] = [new StageTimes(() => nowMs), { phase: "open" }];
+  for (const [point, xid] of [
+    ["receive", 1],
+    ["receive", 2],
+    ["reply", 1],
+  ] as const) {
+    times.sampleNext();
+    times.reached(point, { connection, xid, operation: { kind: "read" } } as never);
+    nowMs++;
+  }
+  expect([...times.series()].map(([, { mean }]) => mean)).toEqual([2000]);
+});

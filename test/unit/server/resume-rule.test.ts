@@ -62,3 +62,18 @@ test("of members with equal logs, exactly one goes first", () => {
   const equal = { kind: "doubtful", lastZxid: zx(5) } as const;
   expect(SIDS.filter((sid) => verdictOf(sid, "torn", [equal, equal]) !== "no")).toHaveLength(1);
 });
+
+test("a member is not needed if an intact quorum has exactly its committed txns", () => {
+  const facts = {
+    sid: 1,
+    suspectedLoss: "torn",
+    lastZxid: zx(5),
+    view: { committed: membershipOf(3), lastSeen: null },
+    voters: new Map([2, 3].map((sid) => [sid, STATES.lagging])),
+  } as const;
+  expect([3, 4].map((zxid) => mayResume({ ...facts, committed: zx(zxid) }))).toEqual(["no", "soon"]);
+});
+
+test("a voter that abstains has no more to offer than an empty one", () => {
+  expect(verdictOf(1, "zeroed", [STATES.empty, STATES.abstaining])).toBe("soon");
+});

@@ -125,3 +125,11 @@ test("an objector reports a halt, also in reply to votes, only while its current
   tick(1);
   expect(reports()).toEqual([false, false]);
 });
+
+test("a halted objector keeps naming the voter that has halted it", () => {
+  const { objectTo, receive, lineage } = member();
+  objectTo(PROPOSED);
+  receive(3, "objection", CURRENT);
+  receive(1, "halted", PROPOSED);
+  expect(lineage.halt).toMatchObject({ server: 3 });
+});

@@ -78,3 +78,18 @@ test("a check that hangs delays neither writes nor an install for ever", async (
   const install = keeper.replacing(1, async () => {});
   expect(await endsWithin(30_000, install)).toBe(true);
 });
+
+test.each([
+  [0, 9, false],
+  [9, 0, true],
+])(
+  "with %i MB free on its disk and %i on the log's, a snapshot continues: %s",
+  async (own, other, continues) => {
+    const { keeper } = await stuck(
+      { freeBytes: own * MB, totalBytes: 10 * MB },
+      { freeBytes: other * MB, totalBytes: 11 * MB },
+    );
+    const file = await keeper.snapshotDisk.create("/snapshots/snapshot.1");
+    expect(await endsWithin(0, file.write(new Uint8Array(10), 0))).toBe(continues);
+  },
+);

@@ -75,3 +75,16 @@ test("the quotas of a namespace are summed without their unset limits, and liste
   expect([...gauges.quota_bytes_limit_per_namespace()]).toEqual([["app", 100]]);
   expect(quotaUsages(tree).map(({ limit }) => limit)).toEqual([5, 7, 100]);
 });
+
+test("a hard limit of 0 is shown, but has no percentage", () => {
+  const harness = new CoreHarness();
+  const client = harness.connect();
+  zk.create(client, "/zookeeper/quota/app");
+  zk.create(client, "/zookeeper/quota/app/zookeeper_limits", {
+    data: bytes("count=5,bytes=5=;byteHardLimit=0;countHardLimit=0"),
+  });
+  zk.create(client, "/zookeeper/quota/app/zookeeper_stats", { data: bytes("count=0,bytes=0") });
+  const { tree } = harness.machine.database;
+  for (const gauge of Object.values(quotaGauges(() => tree))) expect([...gauge()]).toEqual([["app", 0]]);
+  expect(quotaUsages(tree)).toEqual([]);
+});

@@ -55,6 +55,9 @@ function electing(history: History, role: object | null = null) {
   } as const;
   const payload = encodeNotification(vote, new Uint8Array(0));
   return {
+    screen,
+    machine,
+    payload,
     lineage,
     step,
     votesTo: (to: number) => decodeNotification(screen.outgoing(to, payload, undefined)).zxid > 0,
@@ -109,4 +112,54 @@ test("an empty leader steps down three times for a voter with data, however many
     admits(2, OURS, { zxid: -1 });
   }
   expect(step.mock.calls.filter(([{ kind }]) => kind === "halt")).toHaveLength(3);
+});
+
+test("a held vote is a copy, and is dropped if its sender turns out to be behind", () => {
+  const { admits, screen, step, payload } = electing(BEHIND);
+  const sent = Buffer.from(payload);
+  admits(3, BEHIND);
+  admits(2, OURS);
+  payload.fill(0);
+  step.mockClear();
+  screen.release();
+  expect(step.mock.calls).toEqual([[{ kind: "notification", from: 2, payload: sent }]]);
+});
+
+test.each(["unreachable", "silent"])(
+  "a member stops yielding to a voter that is %s, whatever observers have",
+  (how) => {
+    const { admits, screen } = electing(BEHIND);
+    admits(2, OURS);
+    screen.tick();
+    expect(admits(3, BEHIND)).toBe(false);
+    if (how === "silent") screen.tick();
+    else screen.unreachable(2);
+    admits(4, OURS);
+    expect(admits(3, BEHIND)).toBe(true);
+  },
+);
+
+test("a damaged member expects nobody to yield, and requests no records of foreign data", () => {
+  const { admits, screen, machine, payload } = electing(OURS);
+  Object.assign(machine, { isDamaged: true });
+  expect([admits(2, BEHIND), admits(3, FOREIGN)]).toEqual([true, false]);
+  const request = Buffer.of(1);
+  expect([2, 3].map((to) => screen.outgoing(to, payload, request) === request)).toEqual([true, false]);
+});
+
+test("a member that stays out stops serving read-only", () => {
+  const { admits, machine, step } = electing(OURS);
+  Object.assign(machine, { server: {} });
+  admits(2, FOREIGN, { state: "leading" });
+  expect(step).toHaveBeenCalledWith({ kind: "revote" });
+});
+
+test.each([
+  [1, []],
+  [2, [{ kind: "revote", ifSupporting: 1 }]],
+])("an empty supporter that changes its vote in round %i causes %j", (electionEpoch, expected) => {
+  const { admits, step } = electing(OURS);
+  admits(2, UNUSED, { leader: 1 });
+  admits(2, UNUSED, { electionEpoch });
+  expect(step.mock.calls.flat().filter(({ ifSupporting }) => ifSupporting === 1)).toEqual(expected);
 });

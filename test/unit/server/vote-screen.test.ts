@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { beats, type Candidate } from "../../../src/core/election/vote.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO } from "../../../src/protocol/zxid.ts";
 import { Claim, type RepairMessage } from "../../../src/server/ensemble/repair/repair-wire.ts";
@@ -88,3 +88,22 @@ test.each([true, false])(
     expect(counted()).toBe(Number(isReachable));
   },
 );
+
+test.each([
+  [2, [{ kind: "candidateRequired", zxid: 5 }]],
+  [4, []],
+])("only the first claim of a voter restricts the candidates (server %i)", (from, expected) => {
+  const step = vi.fn();
+  const machine = {
+    view: { committed: membershipOf(3, 1), lastSeen: null },
+    lineage: { announcedRoots: new Map() },
+  };
+  const screen = new VoteScreen(
+    { machine, step, config: { ensemble: ENSEMBLE_OPTIONS } } as never,
+    () => undefined,
+  );
+  const claim = { kind: "damaged", bytes: Claim.encode({ readable: 6, committed: 5 }) };
+  for (const message of [undefined, claim, claim])
+    screen.admits({ from, payload: new Uint8Array(0) } as never, EMPTY as never, message as never);
+  expect(step.mock.calls.flat()).toEqual(expected);
+});

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { parseValidatedMembership } from "../../../src/core/quorum/membership-text.ts";
 import type { QuorumView } from "../../../src/core/quorum/quorum-view.ts";
 import { WildcardHosts } from "../../../src/server/ensemble/wildcard-hosts.ts";
 import { membershipOf } from "../../support/zab/ensemble-defaults.ts";
@@ -30,4 +31,10 @@ it("does not guess for an unknown server, or between two servers", () => {
   expect(hosts.resolve(unknown)).toEqual(unknown);
   expect(hosts.hostToDial(target, unknown)).toBe("127.0.0.1");
   expect(hosts.hostToDial(target, viewOf("s1", "0.0.0.0", "0.0.0.0"))).toBe("127.0.0.1");
+});
+
+it("server 0 is found like any other", () => {
+  const committed = parseValidatedMembership("server.0=0.0.0.0:1:2");
+  const hosts = new WildcardHosts(1, parseValidatedMembership("server.0=zero:1:2"));
+  expect(hosts.hostToDial({ host: "0.0.0.0", port: 1 }, { committed, lastSeen: null })).toBe("zero");
 });

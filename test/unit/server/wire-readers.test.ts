@@ -2,12 +2,16 @@
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { FeedEndedError } from "../../../src/protocol/feed.ts";
-import { FeedRequest } from "../../../src/protocol/feed-wire.ts";
+import { FeedRequest, QUERY_PREFIX } from "../../../src/protocol/feed-wire.ts";
 import { HistoryAction, HistoryRequest } from "../../../src/protocol/history-wire.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
+import { startFeed } from "../../../src/server/feed/start-feed.ts";
 import { WireFeeds } from "../../../src/server/feed/wire-feeds.ts";
 import { QueryPages } from "../../../src/server/history/query-pages.ts";
 import { WireQueries } from "../../../src/server/history/wire-queries.ts";
+import { CoreHarness } from "../../support/core/core-harness.ts";
+import { becomeAdministrator, storeRule } from "../../support/core/rule-fixture.ts";
+import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
 
 function serving(kind: string) {
   const connections = new Map([1, 2].map((id) => [id, { phase: "open" }]));
@@ -94,3 +98,56 @@ test.each([
     expect(freed).toHaveBeenCalledTimes(survives ? 0 : 1);
   },
 );
+
+test("a query cannot be opened twice under one number", async () => {
+  const { send } = serving("query");
+  await send(1, 1, "open");
+  await expect(send(1, 1, "open")).rejects.toThrow("already open");
+});
+
+test("an older client's query ends with its feed", async () => {
+  const [connections, close] = [new Map([[1, {}]]), vi.fn()];
+  const wire = new WireFeeds(
+    {} as never,
+    {
+      machine: () => ({ connections }),
+      gateway: new Map(),
+      history: { open: () => ({ next() {}, close }) },
+    } as never,
+  );
+  for (const isClosing of [false, true])
+    await wire.serve(
+      1,
+      FeedRequest.encode({ feed: 1, isClosing, path: "/", isRecursive: true, from: `${QUERY_PREFIX}{}` }),
+    );
+  expect(close).toHaveBeenCalledOnce();
+});
+
+test("a feed waits for consecutive holds, and is subject to the rules for its session", async () => {
+  const [harness, clock, holds] = [new CoreHarness(), new VirtualClock(), new HeldCalls()];
+  storeRule(becomeAdministrator(harness.connect()), "subtree /other block");
+  const { machine } = harness;
+  const [connection] = machine.connections.values();
+  const access = vi.spyOn(machine.rules, "accessOf");
+  const hold = { isHolding: true, passed: holds.call };
+  const { wire, hub } = startFeed({
+    config: { admin: { feedReadersMax: 1 } },
+    ports: { clock, timer: clock },
+    machine: () => machine,
+    history: {},
+    hold,
+    gateway: new Map(),
+  } as never);
+  const served = wire.serve(
+    connection!.id,
+    FeedRequest.encode({ feed: 1, isClosing: false, path: "/", isRecursive: true, from: "now" }),
+  );
+  await clock.advance(1);
+  await holds.resolve(0);
+  expect(await hasSettled(served)).toBe(false);
+  hold.isHolding = false;
+  await holds.resolve(1);
+  await served;
+  hub.close();
+  expect(access.mock.lastCall![2]).toEqual(connection!.sessionId);
+});
