@@ -26,3 +26,13 @@ it.each([
 ])("without alternative names, the subject %s matches zk1: %s", (subject, expected) => {
   expect(certificateMatchesHost({ subject, alternativeNames: [] }, "zk1")).toBe(expected);
 });
+
+it.each([
+  [1, "a@example.test", "zk1", true],
+  [7, "fe80::1", "zk1", false],
+  [7, "fe80::1", "[FE80:0::1%eth0]", true],
+])("with CN=zk1 and a name of kind %i, %s, the host %s matches: %s", (kind, text, host, expected) => {
+  expect(certificateMatchesHost({ subject: "CN=zk1", alternativeNames: [{ kind, text }] }, host)).toBe(
+    expected,
+  );
+});

@@ -97,3 +97,21 @@ describe("lines of a stream", () => {
     expect(reader.end()).toEqual([]);
   });
 });
+
+test.each(["utf8", "utf16le"] as const)("lines in %s lose the marks of concatenated files", (encoding) => {
+  const lines = new TextLines();
+  expect(lines.push(Buffer.from("\ufeffé\n\ufeffb\nc\n", encoding))).toEqual(["é", "b", "c"]);
+  expect(lines).toMatchObject({ hasUtf8: encoding === "utf8", isGuessed: false });
+});
+
+test("a line is guessed only if the other decoder rejects it", () => {
+  const lines = new TextLines(([first]) => (first === 0x82 ? "é" : undefined));
+  expect(
+    [0x41, 0x82, 0x80, 0x41].map((byte) => `${lines.push(Buffer.of(byte, 10))} ${lines.isGuessed}`),
+  ).toEqual(["A false", "é false", "€ true", "A true"]);
+});
+
+test("UTF-16 is recognized if half of it is Latin, and its bytes stay unchanged", () => {
+  const bytes = utf16be("aя");
+  expect([decodeText(bytes), bytes]).toEqual(["aя", utf16be("aя")]);
+});

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { seconds } from "../../../reliability/reports/command.ts";
 import { parseWholeUnits } from "../../../src/base/duration.ts";
+import { scaleTimeout } from "../../../src/base/scale-timeout.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import { keepLimits } from "../../../src/config/schema/history-options.ts";
 import { parsePointInTime } from "../../../src/history/point-in-time.ts";
@@ -62,5 +63,15 @@ it("a flag in seconds accepts any duration of whole seconds", () => {
     90,
     undefined,
     undefined,
+  ]);
+});
+
+it("a rounding error does not make whole seconds a fraction", () => {
+  expect(parseWholeUnits("1.1h", 1000)).toBe(3960);
+});
+
+it("a timeout grows in proportion to a longer tick, and never shrinks", () => {
+  expect([undefined, 100, 2001, 3000].map((tickMs) => scaleTimeout(100, tickMs))).toEqual([
+    100, 100, 101, 150,
   ]);
 });

@@ -67,3 +67,9 @@ describe("histogram", () => {
     expect(histogram.quantiles([0.5])).toEqual([7]);
   });
 });
+
+it("quantiles outside the ranks are the extremes, and close ones share their neighbours", () => {
+  const histogram = new Histogram();
+  for (const value of [10, 20, 40]) histogram.add(value);
+  expect(histogram.quantiles([0, 0.25, 0.375, 0.5, 0.625, 1])).toEqual([10, 10, 15, 20, 30, 40]);
+});

@@ -14,6 +14,8 @@ it.each([
   "{} ^{}",
   '{"a": [^',
   "^// c",
+  '[[[1]], {"a": [2]}, ^]',
+  "[1]^, 2",
 ])("locates the error in %j", (marked) =>
   expect(jsonErrorPlace(marked.replace("^", "")).position).toBe(marked.indexOf("^")),
 );

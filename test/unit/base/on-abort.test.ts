@@ -23,3 +23,13 @@ test("after any five subscriptions and cancellations, one listener calls exactly
     expect(called).toEqual([...remaining]);
   }
 });
+
+test("a callback that an earlier one cancels is not called", () => {
+  const controller = new AbortController();
+  const called: string[] = [];
+  onAbort(controller.signal, () => cancel());
+  const cancel = onAbort(controller.signal, () => called.push("cancelled"));
+  onAbort(controller.signal, () => called.push("kept"));
+  controller.abort();
+  expect(called).toEqual(["kept"]);
+});

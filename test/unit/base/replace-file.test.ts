@@ -1,7 +1,12 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { type ReplaceOptions, replaceFile, replaceFileSync } from "../../../src/base/replace-file.ts";
+import {
+  copyPermissions,
+  type ReplaceOptions,
+  replaceFile,
+  replaceFileSync,
+} from "../../../src/base/replace-file.ts";
 import { directoryWith, filesIn } from "../../support/cli/directories.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -44,4 +49,22 @@ describe.each([replaceFile, replaceFileSync])("%o", (replace) => {
       files: { a: "old" },
     });
   });
+});
+
+test("a folder that cannot be read does not fail a replacement", async () => {
+  fail("fsync", "EACCES");
+  await expect(replaceFile(join(directoryWith(), "a"), "new")).resolves.toBeUndefined();
+});
+
+test.each([
+  [true, 0o640, 1],
+  [false, 0o600, 0],
+])("if only the group differs, and can be kept: %s, its rights follow", (isKept, mode, acls) => {
+  const own = { uid: 1, gid: 1, mode: 0o640 };
+  vi.spyOn(fs, "fstatSync").mockReturnValue(own as never);
+  if (isKept) vi.spyOn(fs, "fchownSync").mockReturnValue();
+  else fail("fchown", "EPERM");
+  const [chmod, copyAcl] = [vi.spyOn(fs, "fchmodSync").mockReturnValue(), vi.fn()];
+  copyPermissions(-1, { ...own, gid: 2, copyAcl });
+  expect([chmod.mock.calls, copyAcl.mock.calls.length]).toEqual([[[-1, mode]], acls]);
 });

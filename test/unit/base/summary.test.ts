@@ -36,3 +36,13 @@ it.each([
   for (const value of [1, 1, 9.5, 9.5, 9.5]) summary.add(value);
   expect(summary[figure]).toBe(expected);
 });
+
+it("a period from before a reset does not distort later quantiles, which stay within the values", () => {
+  const summary = new Summary();
+  summary.add(5);
+  summary.rotate();
+  summary.reset();
+  summary.add(100_000);
+  summary.rotate();
+  expect(summary.recentQuantiles([0, 1])).toEqual([100_000, 100_000]);
+});
