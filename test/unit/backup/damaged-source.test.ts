@@ -1,11 +1,17 @@
 import { describe, expect, test, vi } from "vitest";
+import { directorySource } from "../../../src/backup/directory-source.ts";
+import { markRestore } from "../../../src/backup/restore-marker.ts";
+import { DiskError } from "../../../src/base/ports.ts";
+import { createPrng } from "../../../src/base/prng.ts";
 import type { BackupFlags } from "../../../src/cli/commands/backup/backup-context.ts";
 import type { BackupVerb } from "../../../src/cli/commands/backup/run-backup-command.ts";
+import { runBackupCommand } from "../../../src/cli/commands/backup/run-backup-command.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
+import { nodeClock } from "../../../src/server/node-ports.ts";
 import { COMMITTED, encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
 import { commandsOf } from "../../support/clients/backup-commands.ts";
 import { LoggedHistory } from "../../support/data/logged-history.ts";
-import { newDisk, scanLog } from "../../support/data/storage.ts";
+import { logBytes, newDisk, payloadOf, scanLog } from "../../support/data/storage.ts";
 
 const FIRST = "log.100000001";
 const MIDDLE = "log.200000001";
@@ -228,3 +234,95 @@ test.each([LAST, "snapshot.0"])(
     expect(await backup()).toMatch(/^exit 0.*holds 65 znodes/s);
   },
 );
+
+describe("with a separate dataLogDir", () => {
+  const directories = { dataDir: "/data", dataLogDir: "/logs" };
+
+  async function moveLogs({ disk }: Directory) {
+    for (const path of disk.paths().filter((each) => each.includes("/log."))) {
+      disk.put(path.replace("/data", "/logs"), disk.get(path)!);
+      await disk.remove(path);
+    }
+    return async () => (await directorySource({ disk, clock: nodeClock }, directories)).checkpoint();
+  }
+
+  test.each(DAMAGE)("%s is found", async (_, finding, cause) => {
+    const files = await directory();
+    await cause(files);
+    const load = await moveLogs(files);
+    expect((await load()).damage).toContain(finding);
+  });
+
+  test("the last restore is found, and an empty next log is no damage", async () => {
+    const files = await directory();
+    files.change("log.300000015", () => Buffer.alloc(0));
+    await markRestore(files.disk, "/data", 0);
+    const load = await moveLogs(files);
+    const { restoreId, damage } = await load();
+    expect([restoreId, damage]).toEqual([expect.any(String), undefined]);
+  });
+
+  test("the newest of two unreadable snapshots shows that txns are missing", async () => {
+    const files = await directory();
+    for (const name of ["snapshot.100000005", "snapshot.400000001"])
+      files.change(name, () => Buffer.alloc(99, 1));
+    const load = await moveLogs(files);
+    expect((await load()).damage).toContain("snapshot.400000001 cannot be read");
+  });
+
+  test("the load is repeated if the newest log disappears meanwhile", async () => {
+    const files = await directory();
+    const load = await moveLogs(files);
+    const { disk } = files;
+    const openRead = disk.openRead.bind(disk);
+    disk.openRead = async (path) => {
+      if (!path.endsWith(LAST)) return openRead(path);
+      await disk.remove(path);
+      throw new DiskError("ENOENT", "open", path);
+    };
+    expect((await load()).zxid).toBe(0x2_0000_0014);
+  });
+
+  test("a backup does not fill the disk of the logs", async () => {
+    const files = await directory();
+    await moveLogs(files);
+    const space = {
+      measure: async () => ({ totalBytes: 1e6, freeBytes: 1000 }),
+      isSameDisk: async (path: string) => path.startsWith("/logs"),
+      async awaitRoom() {},
+    };
+    const output = { out: vi.fn(), err: vi.fn() };
+    await runBackupCommand("backup", { ...directories, location: "/backups" }, output, {
+      disk: files.disk,
+      clock: nodeClock,
+      rng: createPrng(1),
+      space,
+      prompt: undefined,
+    });
+    expect([output.err.mock.lastCall, files.stored()]).toEqual([[expect.stringContaining("no room")], []]);
+  });
+});
+
+test("a hole in an older log is damage, even if a second read finds records there", async () => {
+  const { backup, change, history, disk, path } = await directory();
+  change(MIDDLE, flipBit);
+  const openRead = disk.openRead.bind(disk);
+  disk.openRead = async (name) => {
+    const reader = await openRead(name);
+    if (name === path(MIDDLE)) history.store(disk);
+    return reader;
+  };
+  expect(await backup()).toMatch(/^exit 1.*is damaged/s);
+});
+
+test("a record with a correct checksum that is no txn is damage", async () => {
+  const { backup, change } = await directory();
+  change("log.300000015", () => logBytes([0x3_0000_0015], (zxid) => payloadOf(zxid).subarray(0, 40)));
+  expect(await backup()).toMatch(/^exit 1.*is damaged/s);
+});
+
+test("a backup does not report a part that it has pruned at once", async () => {
+  const { backup, stored } = await directory({ hasBackup: true });
+  const printed = await backup({ full: true, keep: 1 });
+  expect([printed.match(/Wrote the \w+/g), stored().length]).toEqual([["Wrote the full"], 1]);
+});

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { keepRules } from "../../../src/backup/keep-rules.ts";
+import { previewRules } from "../../../src/cli/commands/backup/restored-rules.ts";
 import { readStoredRules } from "../../../src/core/access/rules/stored-rules.ts";
 import { NO_CHANGE_SINK } from "../../../src/core/tree/tree-types.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
@@ -10,6 +11,7 @@ import type { TxnBody } from "../../../src/protocol/txn.ts";
 import { CoreHarness } from "../../support/core/core-harness.ts";
 import { ADMIN_ACL, ruleData } from "../../support/core/rule-fixture.ts";
 import { zx } from "../../support/data/storage.ts";
+import { apply as applyAt, OPEN, setAclBody } from "../../support/data/tree.ts";
 
 const pathOf = (id: number) => childOf(RULES_PATH, RULE_PREFIX + sequenceSuffix(id));
 const blockOf = (name: string) => `subtree /${name} block`;
@@ -57,3 +59,26 @@ test.each([
     expect(readStoredRules(restored).map(({ stored }) => stored?.rule)).toEqual(expected.map(blockOf));
   }
 });
+
+test.each([
+  [[], ADMIN_ACL, 7, 0],
+  [[0], OPEN, 0, 1],
+])(
+  "after the removal of %j, the administrator stays only with a present rule",
+  (removedIds, acl, aversion, warningCount) => {
+    const [current, restored] = [treeWithRules(2000, ["a"], removedIds), treeWithRules(1000, ["x"])];
+    applyAt(current, 9, setAclBody("/", ADMIN_ACL, 7));
+    const warnings: string[] = [];
+    previewRules(
+      { tree: current } as never,
+      { tree: restored } as never,
+      { print() {}, warn: (text: string) => warnings.push(text) } as never,
+    );
+    const root = restored.lookup("/");
+    expect([restored.acl(root), restored.aversion(root), warnings.length]).toEqual([
+      acl,
+      aversion,
+      warningCount,
+    ]);
+  },
+);

@@ -4,6 +4,7 @@ import { mayBeSuccessor, zxidAboveClients } from "../../../src/backup/end-sessio
 import { lastRestore, markRestore } from "../../../src/backup/restore-marker.ts";
 import { compareTrees } from "../../../src/backup/tree-difference.ts";
 import { writeDataDirectory } from "../../../src/backup/write-data-directory.ts";
+import { DiskError } from "../../../src/base/ports.ts";
 import { CONFIG_PATH } from "../../../src/protocol/path.ts";
 import { RULES_PATH } from "../../../src/protocol/rules.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
@@ -100,4 +101,23 @@ test("each restore gives the directory another id", async () => {
     await markRestore(disk, "/", timeMs);
   }
   expect(ids.size).toBe(3);
+});
+
+test("the oldest znode is the first one, even if the clock has gone back", () => {
+  const database = newDatabase();
+  for (const zxid of [1, 2]) apply(database.tree, zxid, createBody(`/${zxid}`), { time: 10 - zxid });
+  expect(checkpointOf(database, 0).oldest).toEqual({ czxid: 1, ctime: 9 });
+});
+
+test("a record of a restore that cannot be read is ignored", async () => {
+  const disk = newDisk();
+  disk.readFile = (path) => Promise.reject(new DiskError("EACCES", "read", path));
+  expect(await lastRestore(disk, "/")).toEqual({});
+});
+
+test("a restored directory does not name the members of the old ensemble", async () => {
+  const database = databaseOf([setDataBody(CONFIG_PATH, bytes("server.1=old:1:2"), 1)]);
+  const disk = newDisk();
+  await writeDataDirectory(disk, { dataDir: "/data" }, { ...restored(), database });
+  expect(Buffer.from(disk.get("/data/version-2/snapshot.600000007")!).includes("server.1")).toBe(false);
 });

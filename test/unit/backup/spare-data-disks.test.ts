@@ -38,3 +38,16 @@ test.each([
     expect(freeBytesMin).toBeGreaterThan(0.19 * TOTAL_BYTES);
   },
 );
+
+test("one large write is refused before it takes the room", async () => {
+  const disk = newDisk();
+  const spared = sparingDataDisks(disk, () => ({
+    directory: { snapDir: "/", logDir: "/" },
+    measure: async () => ({ totalBytes: TOTAL_BYTES, freeBytes: TOTAL_BYTES }),
+    isSameDisk: async () => true,
+    async awaitRoom() {},
+  }));
+  await expect((await spared.create("/a")).write(new Uint8Array(900_000), 0)).rejects.toMatchObject({
+    kind: "disk",
+  });
+});

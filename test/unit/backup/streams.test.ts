@@ -6,9 +6,10 @@ import { type Chunks, inPieces } from "../../../src/backup/format/byte-stream.ts
 import { decodeTxns, encodeTxns, encodeTxnsOrGap } from "../../../src/backup/format/txn-stream.ts";
 import { directoryStore } from "../../../src/backup/locations/directory-store.ts";
 import { FileStore } from "../../../src/backup/locations/file-store.ts";
+import { loggedTxns } from "../../../src/backup/source.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { Bucket, md5, s3Error } from "../../support/data/bucket.ts";
-import { newDisk, range } from "../../support/data/storage.ts";
+import { newDisk, range, zx } from "../../support/data/storage.ts";
 
 const PIECE_BYTES = 8 * 2 ** 20;
 
@@ -91,3 +92,9 @@ test.each(["source", "uploadPart", "completeMultipartUpload"] as const)(
     ]);
   },
 );
+
+test("a failure of the disk is not reported as a gap in the log", async () => {
+  const error = new Error("EIO");
+  const txns = loggedTxns({ txns: () => streamOf([], error) } as never, zx(1), zx(2));
+  await expect(collect(encodeTxnsOrGap(txns))).rejects.toBe(error);
+});

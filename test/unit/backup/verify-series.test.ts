@@ -13,6 +13,8 @@ import { verifySeries } from "../../../src/backup/verify/verify-series.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import { MemoryShortageError, UNLIMITED_MEMORY } from "../../../src/base/working-memory.ts";
 import type { Database } from "../../../src/core/tree/database.ts";
+import { DigestSum, nodeDigest } from "../../../src/core/tree/digest.ts";
+import { PathCharacters } from "../../../src/core/tree/path-charsets.ts";
 import { ZERO_STAT } from "../../../src/core/tree/system-znodes.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
@@ -20,6 +22,7 @@ import { StatPersisted } from "../../../src/protocol/records/data.ts";
 import { decodeTxn, encodeTxn } from "../../../src/protocol/txn.ts";
 import { checkedSnapshot } from "../../../src/server/backup/checked-snapshot.ts";
 import { ExactSnapshot } from "../../../src/server/backup/exact-snapshot.ts";
+import { SnapshotDecoder } from "../../../src/storage/snapshot/snapshot-decoder.ts";
 import { zk } from "../../support/core/core-client.ts";
 import { CoreHarness, OPEN_ACL } from "../../support/core/core-harness.ts";
 import { newDisk } from "../../support/data/storage.ts";
@@ -266,4 +269,98 @@ test("a verification returns its memory, whether it succeeds or fails", async ()
   await verifySeries(limited, [full]);
   await archive.store.remove([full.name]);
   expect([await verdictOf(verifySeries(limited, [full])), releases]).toEqual(["missing", 2]);
+});
+
+test.each([0, -1])("new txns may have their digests in another charset (candidate %i)", async (candidate) => {
+  const { clients, database, txns, take } = randomServer(1);
+  for (const path of ["/é", "/éé"]) zk.create(clients[0]!, path);
+  const [full] = (await take()).added;
+  const characters = new PathCharacters();
+  characters.add("é");
+  const charset = [...characters.charsets()].at(candidate);
+  for (const write of [() => zk.setData(clients[0]!, "/é", null), () => zk.create(clients[0]!, "/aé")]) {
+    write();
+    const sum = new DigestSum();
+    const decoder = new SnapshotDecoder(
+      {
+        session() {},
+        acl() {},
+        digest() {},
+        node: (path, data, _, stat) => sum.add(nodeDigest(path, data, stat, charset)),
+      },
+      { fieldBytesMax: 1000 },
+    );
+    for await (const chunk of encodeSnapshot(database)) decoder.push(chunk);
+    const txn = decodeTxn(txns.pop()!);
+    txns.push(encodeTxn({ ...txn, digest: { ...txn.digest!, treeDigest: sum.toInt64() } }));
+  }
+  expect(await take()).toMatchObject({ added: [{ parent: full!.name }], warnings: [] });
+});
+
+test("a source whose first new txn was made for other data has diverged", async () => {
+  const { clients, log, take } = randomServer(1);
+  await take();
+  for (const path of ["/a", "/b"]) zk.create(clients[0]!, path);
+  log.edit = (all) => all.slice(1);
+  await expect(take()).rejects.toThrow("was made for other data");
+});
+
+test("a snapshot that lacks its last byte is neither verified nor restored", async () => {
+  const { database, archive, take } = randomServer(1);
+  const [full] = (await take()).added as [Part];
+  async function* cut() {
+    for await (const chunk of encodeSnapshot(database)) yield chunk.subarray(0, -1);
+  }
+  const part = await archive.add(full, cut(), async () => {});
+  expect([await verdictOf(verifySeries(archive, [part])), await verdictOf(restoreBackup(archive))]).toEqual([
+    "broken",
+    "broken",
+  ]);
+});
+
+test("a verification claims memory for the most sessions at one time, and not for a wrong header", async () => {
+  const claimedFor = async (sessions: number, rounds: number, wrong = {}) => {
+    const { harness, archive, take } = randomServer(1);
+    const [full] = (await take()).added as [Part];
+    for (let round = 0; round < rounds; round++)
+      for (const client of Array.from({ length: sessions }, () => harness.connect()))
+        client.call(OpCode.closeSession);
+    let claimed = 0;
+    const memory = {
+      ...UNLIMITED_MEMORY,
+      claim: () => ({ grow: (bytes: number) => void (claimed += bytes), release() {} }),
+    };
+    const chain = [{ ...full, to: { ...full.to, ...wrong } }, ...(await take()).added];
+    await verdictOf(verifySeries(new BackupArchive(archive.store, undefined, undefined, memory), chain));
+    return claimed;
+  };
+  const forOne = await claimedFor(1, 1);
+  expect(await claimedFor(1, 3)).toBe(forOne);
+  expect(await claimedFor(3, 1)).toBeGreaterThan(forOne);
+  expect(await claimedFor(1, 1, { znodes: 1e6 })).toBeLessThan(1e6);
+});
+
+test("a difference after a txn without a digest does not prove that the source has diverged", async () => {
+  const { clients, log, take } = randomServer(1);
+  await take();
+  for (const path of ["/a", "/b"]) zk.create(clients[0]!, path);
+  log.edit = (all) => {
+    const [first, second] = all.map((bytes) => decodeTxn(bytes));
+    return [encodeTxn({ ...first!, digest: undefined }), encodeTxn({ ...second!, digest: first!.digest })];
+  };
+  expect((await take()).added).toHaveLength(1);
+});
+
+test("a verification divides its tables until they fit into the free memory", async () => {
+  const { archive, take } = randomServer(1);
+  const [full] = (await take()).added as [Part];
+  let freeBytes = 5e6;
+  const memory = {
+    ...UNLIMITED_MEMORY,
+    freeBytes: () => freeBytes,
+    claim: () => ({ grow: (bytes: number) => void (freeBytes -= bytes), release() {} }),
+  };
+  const large = { ...full, bytes: 1e6, to: { ...full.to, znodes: 1e6 } };
+  await verdictOf(verifySeries(new BackupArchive(archive.store, undefined, undefined, memory), [large]));
+  expect(freeBytes).toBeGreaterThan(2e6);
 });
