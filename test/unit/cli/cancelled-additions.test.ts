@@ -33,6 +33,7 @@ async function secureAddress(): Promise<string> {
 
 test.each<[string, string, string[]]>([
   ["remove 2", "Cancelled the addition of zk2", ["zk3"]],
+  ["remove 9", "Nothing to do", ["zk2", "zk3"]],
   ["remove 2 3", "Cancelled the addition of zk3", []],
   ["remove 2 --dry-run", "Would cancel the addition of zk2", ["zk2", "zk3"]],
 ])("%s says '%s', and leaves %j to join", async (line, text, joining) => {

@@ -16,3 +16,8 @@ test("a forbidden znode does not hide its siblings", async () => {
   await world.protect(`${root}/a`, "c");
   expect(await complete(`${root}/`)).toEqual([`${root}/a`, `${root}/b`, `${root}/b/`]);
 });
+
+test("the last path is kept however many are cut", async () => {
+  const root = await world.plant("/z", ...Array.from({ length: 1002 }, (_, at) => `/a${at}`));
+  expect((await complete(`${root}/`)).at(-1)).toBe(`${root}/z`);
+});

@@ -47,3 +47,19 @@ test("a dataLogDir that links to the dataDir is not mistaken for one in use", as
   expect(await run("--force", "--myid=2")).toBe(0);
   expect(filesIn(join(root, "data"))).toEqual({ initialize: "", myid: "2\n", "version-2": null });
 });
+
+test.each([
+  ["--myid=", undefined],
+  ["--myid", undefined],
+  ["--myid=0", "0\n"],
+  ["--myid=a=b", "a=b\n"],
+])("%s writes the id %j, and only into the dataDir", async (flag, myid) => {
+  const { root, run } = installation({});
+  expect(await run(flag)).toBe(0);
+  expect(filesIn(root)).toEqual({
+    "data/initialize": "",
+    "data/myid": myid,
+    "data/version-2": null,
+    "log/version-2": null,
+  });
+});

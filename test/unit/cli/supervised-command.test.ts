@@ -3,6 +3,7 @@ import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { afterEach, describe, expect, test, vi } from "vitest";
+import { hasOurOutput } from "../../../src/cli/commands/coordination/process-traits.ts";
 import { HoldExit, runHolding } from "../../../src/cli/commands/coordination/run-holding.ts";
 import { SupervisedCommand } from "../../../src/cli/commands/coordination/supervised-command.ts";
 import { hasProcFiles, type RunningProcess } from "../../../src/tools/process-tree.ts";
@@ -117,4 +118,32 @@ describe.skipIf(!hasProcFiles())("a supervised command", () => {
       await expect(result).rejects.toMatchObject({ exitCode: HoldExit.lost });
     },
   );
+});
+
+test.skipIf(!hasProcFiles()).each(["its supervisor", "somebody else"])(
+  "a command that %s has interrupted may leave nothing in the background",
+  async (sender) => {
+    const { exit } = fakeHost();
+    const command = new SupervisedCommand(["job"], {}, { allowsBackground: true });
+    if (sender === "its supervisor") command.signal("SIGINT");
+    else vi.mocked(childProcess.spawn).mock.results[0]!.value.signalCode = "SIGKILL";
+    host.list.mockReturnValue([running(JOB)]);
+    exit();
+    expect(await hasSettled(command.exitCode)).toBe(false);
+    expect(host.signal).toHaveBeenCalledWith(-JOB, "SIGTERM");
+  },
+);
+
+test.skipIf(!hasProcFiles()).each([
+  ["pipe:[1]", "pipe:[1]", true],
+  ["pipe:[1]", "pipe:[2]", false],
+  ["/dev/null", "/dev/null", false],
+])("if we write to %s and a job to %s, it shares our output: %s", (ours, theirs, expected) => {
+  const { readlinkSync } = fs;
+  const outputs = { [`/proc/${process.pid}/fd/1`]: ours, [`/proc/${JOB}/fd/1`]: theirs };
+  vi.spyOn(fs, "readlinkSync").mockImplementation(
+    (path) => (outputs[String(path)] ?? readlinkSync(path)) as never,
+  );
+  syncBuiltinESMExports();
+  expect(hasOurOutput(JOB)).toBe(expected);
 });
