@@ -1,0 +1,121 @@
+import { onTestFinished, vi } from "vitest";
+import { createPrng } from "../../../src/base/prng.ts";
+import type { ClientPorts } from "../../../src/client/client-ports.ts";
+import { type Client, KeeperError } from "../../../src/client/index.ts";
+import { CollisionBackoff } from "../../../src/recipes/shared/collision-backoff.ts";
+import { SimulatedServer } from "../core/simulated-server.ts";
+import { nextTurn } from "../held-calls.ts";
+
+export const START_MS = 1_700_000_000_000;
+/** Long enough for the session of a disconnected client to expire. */
+export const EXPIRY_MS = 34_000;
+/** A busy loop would otherwise never return to the event loop, where the test times out. */
+const CALLBACKS_MAX = 100_000;
+
+type Method = "get" | "set" | "create" | "delete" | "multi" | "exists" | "children";
+
+/** Follows the fake timers. Callbacks without a delay run before the next turn, with all microtasks between them. */
+function instantClock() {
+  let last = Promise.resolve();
+  let count = 0;
+  const soon = (callback: () => void): void => {
+    if (++count > CALLBACKS_MAX) return;
+    last = last.then(() => new Promise((resolve) => process.nextTick(resolve))).then(callback);
+  };
+  return {
+    now: () => ({ elapsedMs: Date.now() - START_MS, wallMs: Date.now() }),
+    runUntil: (work: Promise<unknown>) => work,
+    soon,
+    after(delayMs: number, callback: () => void) {
+      let isCancelled = false;
+      const timer = delayMs > 0 ? setTimeout(callback, delayMs) : void soon(() => isCancelled || callback());
+      return () => {
+        isCancelled = true;
+        clearTimeout(timer);
+      };
+    },
+  };
+}
+
+/** Lets all requests finish, and then advances the time of the server, the clients and the recipes. */
+export async function advance(ms = 0): Promise<void> {
+  await nextTurn();
+  await vi.advanceTimersByTimeAsync(ms);
+  await nextTurn();
+}
+
+/** Runs `action` just before the client's next call of `method`. */
+export function before(client: Client, method: Method, action: () => unknown): void {
+  const spy = vi.spyOn(client, method).mockImplementation((async (...args: unknown[]) => {
+    spy.mockRestore();
+    await action();
+    return Reflect.apply(client[method], client, args);
+  }) as never);
+}
+
+/** Resolves with the result or the error, so that a call may reject before the test looks at it. */
+export const resultOf = (call: Promise<unknown>): Promise<unknown> => call.catch((error) => error);
+
+export const keeperError = (code: string, path = "/"): KeeperError =>
+  new KeeperError({ code, codeNumber: -1, path, op: "get", zxid: 0 } as never);
+
+/** Starts a server without latency or sockets, on fake timers, for one test. `link` breaks `zk`, but not `other`. */
+export async function instantServer() {
+  vi.useFakeTimers({ now: START_MS, toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
+  // This delay uses real time.
+  vi.spyOn(CollisionBackoff.prototype, "wait").mockResolvedValue();
+  const clients: Client[] = [];
+  onTestFinished(async () => {
+    for (const client of clients) void client.close();
+    await advance();
+    vi.restoreAllMocks();
+    vi.useRealTimers();
+  });
+  const [clock, rng] = [instantClock(), createPrng(1)];
+  const server = new SimulatedServer(clock as never, {
+    uint32: () => rng.uint32(),
+    bytes: (length) => rng.bytes(length),
+    below: () => 0,
+  });
+  await server.start();
+  let state: "up" | "losing" | "down" = "up";
+  let breakConnection = (): void => {};
+  const link = {
+    cut(): void {
+      state = "down";
+      breakConnection();
+    },
+    /** The next call of `method` is applied, and the link is cut instead of its reply. */
+    loseReplyOf: (method: Method): void => before(zk, method, () => (state = "losing")),
+    heal(): Promise<void> {
+      state = "up";
+      return advance(1500);
+    },
+  };
+  const faulty = (ports: ClientPorts): ClientPorts => ({
+    ...ports,
+    rng,
+    dial(address, handler) {
+      if (state === "down")
+        return {
+          write() {},
+          close: clock.after(0, () => handler.closed({ kind: "refused", message: "is down" })),
+        };
+      const socket = ports.dial(address, {
+        opened: () => handler.opened(),
+        received: (bytes) => (state === "losing" ? link.cut() : handler.received(bytes)),
+        closed: (cause) => handler.closed(cause),
+      });
+      breakConnection = () => {
+        socket.close();
+        handler.closed({ kind: "lost", message: "broke" });
+      };
+      return socket;
+    },
+  });
+  const options = { sessionTimeoutMs: 30_000, backoff: { initialMs: 400, maxMs: 400 } };
+  const [zk, other] = [server.client(options, faulty), server.client(options)];
+  clients.push(zk, other);
+  await Promise.all(clients.map((client) => client.when("connected")));
+  return { zk, other, link };
+}
