@@ -68,3 +68,29 @@ test("a fuzzy snapshot gives warnings, and a znode without its ACL is closed", a
   ]);
   expect(database.tree.acl(database.tree.lookup("/a"))).toMatchObject([{ perms: 0 }]);
 });
+
+test("a snapshot in many chunks may fill its limit, and claims the tree's memory once", async () => {
+  const [bytes, database] = [snapshot(), newDatabase()];
+  let claimed = 0;
+  const claim = { grow: (more: number) => (claimed += more) } as never;
+  const chunks = () => Readable.from([...bytes].map((byte) => Uint8Array.of(byte)));
+  await readBackup(chunks(), database, { fieldBytesMax: 1024, bytesMax: bytes.length, claim });
+  expect(claimed).toBe(database.tree.memory().reservedBytes);
+  await expect(
+    readBackup(chunks(), newDatabase(), { fieldBytesMax: 1024, bytesMax: bytes.length - 1 }),
+  ).rejects.toThrow("admin.restore.maxBytes");
+});
+
+test.each(["czxid", "mzxid", "pzxid"])(
+  "the zxid of a restored snapshot covers the %s of its znodes",
+  async (field) => {
+    const [source, restored, out] = [newDatabase(), newDatabase(), new JuteWriter()];
+    const node = source.node.bind(source);
+    source.node = (path, data, aclId, stat) => node(path, data, aclId, { ...stat, [field]: 99 });
+    await read(snapshot(), source);
+    const encoder = new SnapshotEncoder(source.snapshotSource(), { isLastZxidWritten: true });
+    while (!encoder.step(out, 1024));
+    await read(out.bytes(), restored);
+    expect(restored.lastProcessedZxid).toBe(99);
+  },
+);

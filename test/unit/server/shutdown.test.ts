@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Timer } from "../../../src/base/ports.ts";
 import { finishClients } from "../../../src/server/shutdown.ts";
 
@@ -98,4 +99,36 @@ it.each([false, true])("a member without a quorum stops within 300 ms (holding: 
   });
   await vi.advanceTimersByTimeAsync(300);
   expect([...steps.keys()]).toEqual(["resign", "release 0", "close"]);
+});
+
+it("held clients are released only at the limit", async () => {
+  const steps = stop("follower", [{ queue: [] }], 0, { holdsClients: () => true });
+  await vi.advanceTimersByTimeAsync(LIMIT_MS - 1);
+  expect([...steps.keys()]).toEqual(["resign"]);
+  await vi.advanceTimersByTimeAsync(20);
+  expect([...steps.keys()]).toEqual(["resign", "release 0", "close"]);
+});
+
+it("a connection without requests is not released before its output has left", async () => {
+  const steps = stop("follower", [{ queue: [], isOutputFull: true }]);
+  await vi.advanceTimersByTimeAsync(900);
+  expect([...steps.keys()]).toEqual(["resign"]);
+});
+
+it("a client that has caught up gets a new second to read, and one that does not close is dropped", async () => {
+  const time = new VirtualClock();
+  const socket = { id: 0, isOpen: true, outputBytes: 0, release() {}, destroy: vi.fn() };
+  const gateway = { connections: () => [socket], closeAll: () => new Promise(() => {}), destroyAll: vi.fn() };
+  const machine = () => ({
+    connections: new Map([[0, { queue: [1], silenceLimitMs: 6000 }]]),
+    graceOf: () => 0,
+  });
+  void finishClients({ gateway, machine } as never, { clock: time, timer: time }, LIMIT_MS);
+  for (const outputBytes of [1, 0, 1, 0]) {
+    socket.outputBytes = outputBytes;
+    await time.advance(900);
+  }
+  expect([socket.destroy.mock.calls, gateway.destroyAll.mock.calls]).toEqual([[], []]);
+  await time.advance(500);
+  expect(gateway.destroyAll).toHaveBeenCalledOnce();
 });
