@@ -165,3 +165,26 @@ test("a run names each file that no host gets", async () => {
   const { code, out } = await apply("--dry-run", "--skip", "2");
   expect([code, out.match(/(?<=no host gets files\/)\S+(?=\. )/g)?.sort()]).toEqual([0, unused]);
 });
+
+test("a value from before the last merge is outdated only in the shared zoo.cfg", () => {
+  const filesWith = (text: string) => ({ "zoo.cfg": text, "files/zoo.cfg": text });
+  const change = { timeMs: 2, files: filesWith("a=2") };
+  const directory = directoryWith();
+  mkdirSync(join(directory, "files"));
+  const deployment = {
+    plan: { directory },
+    hosts: [{ id: 1, name: "zk1", change }],
+    files: { all: filesWith("a=1") },
+    seen: { ...change, beforeMerge: "a=1" },
+  };
+  expect(unseenChanges(deployment as never)).toMatchObject([
+    { path: "zoo.cfg", value: "2", isConflict: false },
+  ]);
+});
+
+test("a change is dated after one from a clock that is ahead, even if only one host has that", async () => {
+  const { apply, hosts } = await installedHosts();
+  hosts[1].change = JSON.stringify({ ...JSON.parse(hosts[1].change!), timeMs: 9e12 });
+  await apply();
+  expect(hosts.map(({ change }) => JSON.parse(change!).timeMs)).toEqual(Array(3).fill(9e12 + 1));
+});

@@ -19,3 +19,18 @@ test("under nohup, a shared connection leaves the process group even if a hangup
   // A process group has the shell's id only if that shell leads it.
   expect(await session.run("kill -s 0 -- -$$", 60_000)).toMatchObject({ code: 0 });
 });
+
+test("each command has its own result, and the loss of the shell quotes no earlier output", async () => {
+  const session = new ShellSession("localhost", { PATH: process.env.PATH });
+  onTestFinished(() => session.close());
+  expect(await session.run("printf é; echo first >&2; (exit 42)", 300_000)).toEqual({
+    code: 42,
+    out: "\né",
+    err: "first",
+  });
+  expect(await session.run("cat", 300_000)).toEqual({ code: 0, out: "\n", err: "" });
+  await expect(session.run("echo last >&2; exit", 300_000)).rejects.toThrow(
+    "localhost cannot be reached: last",
+  );
+  expect(session.isOpen).toBe(false);
+});

@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { CertificateFolders } from "../../../../src/tools/certs/certificate-folders.ts";
+import { fakeHosts, installedHosts } from "../../../support/cli/fake-hosts.ts";
+
+test("an edit needs a confirmation, and so does an unfinished host whose files are current", async () => {
+  const { hosts, menagerie, apply, steps, read } = await installedHosts();
+  hosts[0].old = hosts[0].live;
+  expect([(await menagerie("apply")).code, steps]).toEqual([1, []]);
+  await apply();
+  expect(steps).toEqual(["1 install", "wait", "1 commit"]);
+  for (const { live } of hosts) live["zoo.cfg"] += "snapCount=7\n";
+  expect((await menagerie("apply", "--edits", "keep")).code).toBe(1);
+  expect(read("zoo.cfg")).not.toContain("snapCount");
+});
+
+test("a dry run only warns of another run, and creates no CAs", async () => {
+  const { hosts, apply, read } = await installedHosts();
+  const before = read("certs/admin/truststore.pem");
+  hosts[2].output.show = ["locked: a colleague"];
+  expect(await apply("--dry-run", "--replace-cas")).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/Warning: Another run.*will be replaced/s),
+  });
+  expect(read("certs/admin/truststore.pem")).toBe(before);
+});
+
+test("one host with another backup stops a restore", async () => {
+  const { hosts, expectStop } = await fakeHosts();
+  for (const { id, output } of hosts) output.check = [`restored: ${id === 3 ? "new" : "old"}`];
+  await expectStop("different backups", "--recreate", "backup");
+});
+
+test("neither an empty dataLogDir nor an unknown key that a host has already stops a run", async () => {
+  const { hosts, apply, write } = await installedHosts();
+  write("files/zoo.cfg", "dataLogDir=\nsnapcount=7\n");
+  expect((await apply()).code).toBe(0);
+  hosts[0].output.check = [
+    "warn: snapcount is not an option of this server; did you mean snapCount?",
+    "warn: Non-optimal configuration",
+  ];
+  const { code, out } = await apply();
+  expect([code, out.match(/Warning: \S+/g)]).toEqual([0, ["Warning: snapcount"]]);
+});
+
+test("a revoked administrator is told how to get a new key", async () => {
+  const { directory, expectStop } = await fakeHosts();
+  new CertificateFolders(`${directory}/certs`, Date.now()).revoke(["admin"]);
+  await expectStop("administrator's certificate is revoked");
+});
