@@ -1,9 +1,10 @@
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { DAY_MS } from "../../../src/monitor/health/units.ts";
 import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import { examineConfig } from "../../../src/tools/doctor/config/examine-config.ts";
+import { SERVER_ADDRESSES } from "../../../src/transport/sockets/address-cache.ts";
 import { range } from "../../support/data/storage.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 import {
@@ -18,6 +19,12 @@ import { TestCa, validDays } from "../../support/security/test-ca.ts";
 import { directories, expectedBy, idsOf, machineWith, untested } from "./helpers.ts";
 
 type Entries = Record<string, string | number | boolean | undefined>;
+
+// The trial start resolves the host of its server line, for which a real resolver can take seconds.
+beforeEach(() => {
+  const resolve = vi.spyOn(SERVER_ADDRESSES, "resolve").mockResolvedValue(["192.0.2.1"]);
+  return () => resolve.mockRestore();
+});
 
 const newDirectory = directories();
 const ca = new TestCa();
@@ -256,5 +263,74 @@ it("ignores the dynamic files that earlier reconfigs have left", async () => {
   fixture.write("zoo.cfg.dynamic.next", textOf({ ...voters(5), version: "ff" }));
   expect(idsOf(await fixture.examine(fixture.dynamic()), "data-in-tmp", "quorum-unauthenticated")).toEqual(
     [],
+  );
+});
+
+it.each<[string, boolean, Entries]>([
+  ["data-in-tmp", true, { dataLogDir: "/var/tmp/zookeeper-logs" }],
+  ["data-in-tmp", false, { dataLogDir: "/srv/tmp/logs" }],
+  ["secrets-readable", false, { "ssl.keyStore.password": "" }],
+  ["secrets-readable", true, { "ssl.keyStore.password": "x" }],
+])("reports %s (%s) for a public file with %j", async (id, isReported, entries) => {
+  const fixture = Object.assign(new ConfigFixture(), { mode: 0o644 });
+  expect(
+    idsOf(await fixture.examine({ ...NO_SERVERS, dataDir: "/tmpfiles/zookeeper", ...entries })).includes(id),
+  ).toBe(isReported);
+});
+
+it.each(["ssl", "ssl.quorum", "ssl.quorum.client"])(
+  "reports a public key store or password of %s",
+  async (prefix) => {
+    for (const suffix of ["location", "passwordPath"]) {
+      const fixture = new ConfigFixture();
+      expect(
+        idsOf(
+          await fixture.examine({
+            [`${prefix}.keyStore.${suffix}`]: fixture.write("secret.pem", "x", 0o604),
+          }),
+        ),
+      ).toContain("secrets-readable");
+    }
+  },
+);
+
+it.each([true, false])("examines the clients' key store only if a port uses it (%s)", async (isUnified) => {
+  const fixture = new ConfigFixture();
+  const entries = { ...fixture.tls(validDays(...EXPIRED), ca, "ssl"), "client.portUnification": isUnified };
+  expect(idsOf(await fixture.examine(entries)).includes("certificate-expired")).toBe(isUnified);
+});
+
+it.each<Entries>([
+  { "ssl.quorum.allowReverseDnsLookup": true },
+  { "ssl.quorum.hostnameVerification": false },
+])("accepts a certificate for another name with %j", async (entries) => {
+  const fixture = new ConfigFixture();
+  expect(idsOf(await fixture.examine({ ...fixture.tls({ hosts: ["other"] }), ...entries }))).not.toContain(
+    "certificate-wrong-host",
+  );
+});
+
+it("accepts an expired CA beside its renewal, even with constraints", async () => {
+  const fixture = new ConfigFixture();
+  const extensions = [EXTENSIONS.onlyExampleNames];
+  const old = buildCa("Root", { days: EXPIRED, extensions });
+  const renewed = buildCa("Root", { keyOf: old, extensions });
+  const entries = fixture.tlsWith(build("zk1", { issuer: old, host: "zk1.example.test" }), {
+    ...old,
+    pem: old.pem + renewed.pem,
+  });
+  const idsWith = async (isAllowed: boolean) =>
+    idsOf(await fixture.examine({ ...entries, "ssl.quorum.allowWeakCertificates": isAllowed })).filter((id) =>
+      id.startsWith("authority"),
+    );
+  expect([await idsWith(false), await idsWith(true)]).toEqual([[], ["authority-constrained"]]);
+});
+
+it("reports a key that is too small even for allowWeakCertificates", async () => {
+  const fixture = new ConfigFixture();
+  const issuer = buildCa("Root");
+  const entries = fixture.tlsWith(build("zk1", { issuer, host: "zk1", rsaBits: 512 }), issuer);
+  expect(idsOf(await fixture.examine({ ...entries, "ssl.quorum.allowWeakCertificates": true }))).toContain(
+    "certificate-weak",
   );
 });

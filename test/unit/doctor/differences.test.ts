@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { doctor } from "../../../src/cli/commands/monitor/doctor.ts";
 import { check } from "../../../src/cli/commands/servers/check.ts";
 import { applyAssignments, UNKNOWN } from "../../../src/config/environment/assignments.ts";
@@ -10,6 +10,7 @@ import { DIFFERENCE_IDS, findDifferences } from "../../../src/tools/differences/
 import { readSetup } from "../../../src/tools/differences/read-setup.ts";
 import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
+import { SERVER_ADDRESSES } from "../../../src/transport/sockets/address-cache.ts";
 import { invocationOf } from "../../support/cli/run-menagerie.ts";
 import {
   build,
@@ -25,6 +26,12 @@ import { ModelEnsemble, TEMPLATES } from "./model-ensemble.ts";
 
 /** File contents by name. `DIR` is replaced by their directory, and `cfg` is appended to a working zoo.cfg. */
 type Files = Readonly<Record<string, string>>;
+
+// The trial start resolves the host of its server line, for which a real resolver can take seconds.
+beforeEach(() => {
+  const resolve = vi.spyOn(SERVER_ADDRESSES, "resolve").mockResolvedValue(["192.0.2.1"]);
+  return () => resolve.mockRestore();
+});
 
 const newDirectory = directories();
 const ca = new TestCa();
@@ -303,4 +310,72 @@ it("examines the quorum's stores although those of the clients are on another ma
 it("finds nothing in a certificate with both a name and an address", async () => {
   for (const host of ["zk", "192.0.2."])
     expect(findDifferences(await setupIn(write(quorumTls(["192.0.2.1", "zk1"], members(host)))))).toEqual([]);
+});
+
+describe("the impact depends on the rest of the set-up:", () => {
+  const withTls = (cfg: string, hosts = ["192.0.2.1"]) => quorumTls(hosts, members("zk") + cfg);
+  const learner = (cfg: string) => ({
+    ...jaas("", cfg),
+    "jaas.conf": "QuorumLearner { com.example.Login required; };",
+  });
+
+  it.each<[string, Impact[], Files]>([
+    ["jmx-port", ["breaks"], { "java.env": "JMXPORT=9999\nJMXDISABLE=false" }],
+    ["jmx-port", ["breaks"], flags("-Dcom.sun.management.jmxremote.port=$(cat port)")],
+    ["jmx-exporter", ["breaks"], flags("-javaagent:$(pwd)/Jolokia.jar")],
+    ["jvm-lookups", ["breaks", "breaks"], flags("-Djdk.net.hosts.file=/a -Djava.security.krb5.kdc=b")],
+    ["java-class", [], { cfg: "audit.impl.class=\nauthProvider.1=SASLAuthenticationProvider" }],
+    ["java-provider", [], { ...flags("-Dzookeeper.ssl.authProvider=own"), cfg: "ssl.authProvider=x509" }],
+    [
+      "login-module",
+      ["note"],
+      jaas('com.example.Login required; DigestLoginModule required username="a" password="b"'),
+    ],
+    ["login-module", ["note"], jaas('com.example.Login required user_a="b"')],
+    ["login-module", ["note"], jaas(`com.example.Login required; ${KERBEROS}`)],
+    ["login-module", ["breaks"], learner("quorum.auth.enableSasl=true")],
+    ["login-module", [], learner("")],
+    [
+      "quorum-login-missing",
+      [],
+      jaas(KERBEROS, "quorum.auth.enableSasl=true\nquorum.auth.server.saslLoginContext=Server"),
+    ],
+    ["quorum-login-optional", [], { cfg: "quorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=TRUE" }],
+    ["jaas-url", [], flags("-Djava.security.auth.login.config==file:/jaas.conf")],
+    ["jaas-url", [], flags("-Djava.security.auth.login.config=C:/jaas.conf")],
+    ["fips-mode", ["note"], jaas(KERBEROS, "fips-mode=true")],
+    ["small-buffer", [], flags("-Djute.maxbuffer=0xfffff")],
+    ["small-buffer", ["note"], flags("-Djute.maxbuffer=0xffffe")],
+    ["admin-server-off", [], { cfg: "admin.enableServer=false\nadmin.restore.enabled=true" }],
+    ["admin-callers", [], { cfg: BACKUP_JOB.replace("true", "FALSE") }],
+    ["admin-callers", ["note"], { cfg: `${BACKUP_JOB}X509AuthenticationProvider.superUser=CN=a` }],
+    ["admin-callers", ["note"], { cfg: `${BACKUP_JOB}DigestAuthenticationProvider.superDigest=a:b` }],
+    ["admin-callers", ["breaks"], { cfg: "admin.restore.enabled=true\nsuperUser.ops=ops" }],
+    [
+      "admin-callers",
+      ["breaks"],
+      jaas('DigestLoginModule required user_super="a"', "admin.restore.enabled=true"),
+    ],
+    ["admin-restore", [], { cfg: BACKUP_JOB }],
+    [
+      "online-revocation",
+      [],
+      { ...withTls("ssl.quorum.crl=true\nssl.quorum.crl.location=DIR/crl.pem"), "crl.pem": "" },
+    ],
+    ["online-revocation", [], withTls("ssl.quorum.crl=true\nssl.quorum.trustStore.location=DIR/absent.pem")],
+    ["certificate-without-name", [], withTls("", ["192.0.2.1", "zk1"])],
+    ["certificate-without-name", [], withTls("ssl.quorum.allowReverseDnsLookup=true")],
+    ["certificate-without-name", [], withTls("ssl.quorum.hostnameVerification=false")],
+    ["certificate-without-name", [], withTls("server.1=192.0.2.1:2888:3888")],
+    ["certificate-without-name", [], withTls("sslQuorum=false\nadmin.forceHttps=true")],
+    ["certificate-without-name", ["breaks"], withTls("server.1=0.0.0.0:2888:3888")],
+    ["certificate-without-address", [], withTls("server.2=192.0.2.2:2888:3888", ["zk1"])],
+    ["peer-identity", [], withTls("", ["zk3"])],
+  ])("%s is %j (%#)", async (id, impacts, files) => {
+    expect(
+      findDifferences(await setupIn(write(files)))
+        .filter((each) => each.id === id)
+        .map(({ impact }) => impact),
+    ).toEqual(impacts);
+  });
 });

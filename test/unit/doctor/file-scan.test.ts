@@ -5,7 +5,7 @@ import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { scanFiles } from "../../../src/tools/doctor/data/scan-files.ts";
 import { Traffic } from "../../../src/tools/doctor/data/scan-log.ts";
-import { createBody, logged, session } from "../../support/data/tree.ts";
+import { apply, createBody, logged, session } from "../../support/data/tree.ts";
 import { DataFixture } from "./data-fixture.ts";
 import { directories, idsOf } from "./helpers.ts";
 
@@ -69,4 +69,22 @@ test("the traffic counts each recent txn once, and keeps the largest txn and ste
     largest: { zxid: makeZxid(2, 2) },
     recent: { txns: 4, elections: 1, stepBackMs: 8100 },
   });
+});
+
+test("the first txn of the logs is no election", () => {
+  const traffic = new Traffic(0);
+  const zxid = makeZxid(3, 1);
+  traffic.add({ zxid, bytes: encodeTxn(logged(zxid, createBody("/a"))) } as never);
+  expect(traffic.recent).toMatchObject({ txns: 1, elections: 0 });
+});
+
+test("the first of several digest mismatches is reported", async () => {
+  const data = new DataFixture(newDirectory());
+  for (const name of ["/a", "/b"]) {
+    apply(data.database.tree, data.zxid - 1, createBody(`${name}-unlogged`));
+    data.log(createBody(name));
+  }
+  expect((await data.examine()).findings.flatMap(({ problems }) => problems)).toContain(
+    "The digest first differs at 0xa.",
+  );
 });

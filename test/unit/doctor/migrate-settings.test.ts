@@ -2,7 +2,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readSetup } from "../../../src/tools/differences/read-setup.ts";
-import { type EffectiveSettings, plannedSettings } from "../../../src/tools/migrate/effective-settings.ts";
+import {
+  type EffectiveSettings,
+  plannedSettings,
+  readEffectiveSettings,
+} from "../../../src/tools/migrate/effective-settings.ts";
 import { settingsVerdict } from "../../../src/tools/migrate/settings-verdict.ts";
 import { directories } from "./helpers.ts";
 import { ModelEnsemble } from "./model-ensemble.ts";
@@ -112,4 +116,91 @@ describe("a run", () => {
     expect(await model.run()).toBe(0);
     expect(model.written.filter((line) => line.includes("not compared"))).toHaveLength(4);
   });
+});
+
+it.each<[Values, string, number]>([
+  [{ "ssl.keyStore.location": "/a" }, "ssl.keyStore.location=", 1],
+  [{ "ssl.keyStore.location": "/a" }, "ssl.keyStore.location=/b", 0],
+  [{ maxSessionTimeout: "10000" }, "tickTime=500\nmaxSessionTimeout=-1", 0],
+  [{ clientPort: "2182", secureClientPort: "2282" }, "dynamicConfigFile=/absent", 0],
+  [{ clientPort: "2182" }, "server.1=a:1:2;2182", 0],
+  [{ clientPort: "2182" }, "server.1=a:1:2", 1],
+  [{ clientPort: "2182" }, "clientPort=2183\nserver.1=a:1:2;2183", 1],
+  [{ maxClientCnxns: "0" }, "", 1],
+  [{ maxClientCnxns: null }, "maxClientCnxns=0", 0],
+])("%j and the file %j have %i blockers", async (values, cfg, count) => {
+  expect(settingsVerdict([apache(values)], [await planned(cfg)], []).blockers).toHaveLength(count);
+});
+
+it("finds the file of each member in any order, and notices two copies of one", async () => {
+  const members = [
+    apache({ snapCount: "500", skipACL: null }),
+    apache({ snapCount: "500", skipACL: "yes" }, "zk2"),
+  ];
+  const files = [await planned("snapCount=500\nskipACL=yes"), await planned("snapCount=500")];
+  expect(settingsVerdict(members, files, [])).toEqual({ blockers: [], notes: [] });
+  expect(
+    settingsVerdict([members[0]!, apache({ snapCount: "600" }, "zk2")], [files[1]!, files[1]!], []).blockers,
+  ).toEqual([expect.stringContaining("zk2: snapCount")]);
+});
+
+it("reads Apache's options from its configuration, and the rest from its system properties", async () => {
+  const properties = {
+    "zookeeper.clientPort": "1",
+    "jute.maxbuffer": "4096",
+    "zookeeper.superUser.1": "ops",
+    "zookeeper.authProvider.x509": "implicit",
+    "superUser.2": "unread",
+  };
+  const { values, hasProperties } = await readEffectiveSettings({
+    name: "zk1",
+    address: "",
+    serverId: 1,
+    word: async () => "clientPort=2181\ntickTime=500\nmaxClientCnxns=0\nclientPortListenBacklog=-1\n",
+    command: async (name) =>
+      JSON.stringify({
+        error: name === "settings" ? "unknown" : null,
+        ...(name === "system_properties"
+          ? properties
+          : { version: "3.9.6", server_stats: { server_state: "follower", last_processed_zxid: 1 } }),
+      }),
+  });
+  expect(hasProperties).toBe(true);
+  expect(values).toMatchObject({
+    clientPort: "2181",
+    tickTime: "500",
+    maxClientCnxns: "0",
+    clientPortListenBacklog: null,
+    snapCount: null,
+    "jute.maxbuffer": "4096",
+    "superUser.1": "ops",
+  });
+  expect([values["authProvider.x509"], values["superUser.2"], values.initLimit]).toEqual([
+    undefined,
+    undefined,
+    undefined,
+  ]);
+});
+
+it("prefers what Menagerie has read from zoo.cfg to its system properties", async () => {
+  const inFile = { "multiAddress.enabled": "true", "jute.maxbuffer": "8192" };
+  const replies: Record<string, object> = {
+    settings: {
+      settings: Object.entries(inFile).map(([key, value]) => ({ key, value, source: "file" })),
+      notices: [],
+    },
+    system_properties: { "zookeeper.multiAddress.enabled": "false", "jute.maxbuffer": "4096" },
+  };
+  const status = {
+    version: "3.9.4-menagerie-0.1.0",
+    server_stats: { server_state: "follower", last_processed_zxid: 1 },
+  };
+  const { values } = await readEffectiveSettings({
+    name: "zk1",
+    address: "",
+    serverId: 1,
+    word: async () => "",
+    command: async (name) => JSON.stringify({ error: null, ...(replies[name] ?? status) }),
+  });
+  expect(values).toMatchObject(inFile);
 });

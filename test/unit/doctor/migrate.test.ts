@@ -6,8 +6,10 @@ import { hasDigestMismatch, withDigestCharsets } from "../../../src/monitor/heal
 import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
 import { setupOf } from "../../../src/tools/differences/setup.ts";
 import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
+import { Migration } from "../../../src/tools/migrate/migration.ts";
 import { commandProblems } from "../../../src/tools/migrate/plan.ts";
 import { PlanDirectory } from "../../../src/tools/migrate/plan-directory.ts";
+import { planLines } from "../../../src/tools/migrate/plan-text.ts";
 import { RolloutStoppedError } from "../../../src/tools/rollout/rolling-change.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
 import { directories } from "./helpers.ts";
@@ -291,4 +293,117 @@ it("stops no server if the check of the last one fails, which does not block the
   await expect(model.run()).rejects.toThrow("check of server 2");
   expect(model.commands).toEqual([]);
   expect(await model.run({ target: "Apache" })).toBe(0);
+});
+
+it.each([
+  [0, "AAAA"],
+  [1, "AAAM"],
+  [2, "MAAM"],
+])("counts a resumed step towards a limit of %i", async (stepsMax, programs) => {
+  const model = new ModelEnsemble();
+  model.broken.set("stop Apache 4", "failed");
+  await expect(model.run()).rejects.toThrow("failed");
+  model.broken.clear();
+  expect([await model.run({ stepsMax }), programsOf(model)]).toEqual([4 - stepsMax, programs]);
+});
+
+it("does not guess where to roll back if two servers are down", async () => {
+  const model = new ModelEnsemble();
+  await model.run();
+  for (const id of [1, 4]) model.programs.delete(id);
+  await expect(model.run({ target: "Apache" })).rejects.toThrow("all servers are healthy");
+});
+
+it("does not start the old program again while the others have a leader", async () => {
+  const model = new ModelEnsemble();
+  model.distort = ({ serverId }) => serverId === 1 && !model.programs.has(4) && { role: "looking" };
+  await expect(model.run()).rejects.toThrow("the others serve without it");
+  expect(model.commands).toEqual(["stop Apache 4"]);
+});
+
+it("stops if the start command brings back Apache", async () => {
+  const model = new ModelEnsemble();
+  model.distort = () => ({ version: "3.9.3-abc" });
+  await expect(model.run({ stepsMax: 2 })).rejects.toThrow("Server 4 runs Apache again");
+});
+
+it("takes a blank command for a missing one", () => {
+  const { plan } = new ModelEnsemble().assess({ ...TEMPLATES, startApache: " " });
+  expect(commandProblems(plan)).toEqual([expect.stringContaining("startApache is missing")]);
+});
+
+it("reads back an open step of server 0, and rejects a malformed one", async () => {
+  const path = newDirectory();
+  const directory = new PlanDirectory(path);
+  const step = {
+    id: 0,
+    program: "Apache",
+    rejected: [],
+    settings: { values: {}, hasProperties: false },
+  } as const;
+  for (const each of [step, null]) {
+    await directory.writeStep(each);
+    expect(await directory.readStep()).toEqual(each);
+  }
+  for (const damage of [
+    { id: "1" },
+    { program: "apache" },
+    { rejected: "" },
+    { settings: null },
+    { settings: {} },
+  ]) {
+    writeFileSync(join(path, "step.json"), JSON.stringify({ ...step, ...damage }));
+    await expect(directory.readStep()).rejects.toThrow("is not a step");
+  }
+});
+
+it.each([{ admin: 1 }, { membership: null }, { accepted: "a" }, { servers: [] }, { servers: [null] }])(
+  "rejects a plan with %j",
+  async (damage) => {
+    const path = newDirectory();
+    writeFileSync(join(path, "plan.json"), JSON.stringify({ ...new ModelEnsemble().plan, ...damage }));
+    await expect(new PlanDirectory(path).readPlan()).rejects.toThrow(`plan.json: ${Object.keys(damage)}`);
+  },
+);
+
+it("lists the remaining steps in their order, each with the commands of its server", () => {
+  const model = new ModelEnsemble();
+  model.programs.set(1, "Menagerie");
+  const text = planLines(model.assess(), model.states()).join("\n");
+  expect(text.match(/Step \d: server \d|(?<=: )(check|stop|start) .*/g)).toEqual(
+    [4, 3, 2].flatMap((id, at) =>
+      [
+        `Step ${at + 1}: server`,
+        "check Menagerie",
+        "stop Apache",
+        "start Menagerie",
+        "stop Menagerie",
+        "start Apache",
+      ].map((line) => `${line} ${id}`),
+    ),
+  );
+});
+
+it("pauses after a resumed step", async () => {
+  const model = new ModelEnsemble();
+  model.programs.set(4, "Menagerie");
+  const pauses: number[] = [];
+  await new Migration(
+    model.plan,
+    { target: "Menagerie", stepsMax: 1, timeoutMs: 0, settleMs: 7000 },
+    {
+      read: async () => model.states(),
+      readStep: async () => ({ id: 4, program: "Menagerie" }),
+      writeStep: async () => {},
+      execute: async () => undefined,
+      probe: model.probe,
+      lock: model.lock,
+      rejectedClients: async () => [],
+      readSettings: async () => model.settings.Apache,
+      elapsedMs: () => 0,
+      sleep: async (ms) => void pauses.push(ms),
+      print: () => {},
+    },
+  ).run();
+  expect(pauses).toEqual([7000]);
 });
