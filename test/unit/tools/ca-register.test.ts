@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { CaRegister } from "../../../src/tools/certs/ca-register.ts";
@@ -12,7 +12,7 @@ import { CertificateFolders } from "../../../src/tools/certs/certificate-folders
 import { CertsError } from "../../../src/tools/certs/certs-error.ts";
 import { CA_FOLDER, KEY_FILE } from "../../../src/tools/certs/file-names.ts";
 import { makeFolder, replaceFiles } from "../../../src/tools/certs/private-files.ts";
-import { revokedSerialNumbers } from "../../../src/tools/certs/revocation-list.ts";
+import { revokedSerialNumbers, usableToMs } from "../../../src/tools/certs/revocation-list.ts";
 import { directories } from "../doctor/helpers.ts";
 
 const newDirectory = directories();
@@ -90,4 +90,54 @@ test("no key stays behind after a failed folder, or after the replacement that f
   writeFileSync(join(folder, "key.new"), "left by a crash");
   replaceFiles(folder, { key: "new" });
   expect(readdirSync(folder)).toEqual(["key"]);
+});
+
+test.each(["a b c", "a%20b", "100%", "é"])("the certificates of %j are found under that name", (name) => {
+  const register = new CaRegister(newDirectory());
+  register.reserveSerialNumbers([name, `${name}2`]);
+  expect(register.issuedTo(name)).toHaveLength(1);
+});
+
+test("a serial number may be written in lower case", () => {
+  const folder = newDirectory();
+  writeFileSync(join(folder, "revoked"), " 4a \n\n4A\n");
+  expect(new CaRegister(folder).revoked()).toEqual(["4A"]);
+});
+
+test("a name that is taken gets no further record", () => {
+  const folders = foldersWith("app");
+  const before = folders.register.issued();
+  expect(() => folders.make("app", "client", [], 10)).toThrow("already exists");
+  expect(folders.register.issued()).toEqual(before);
+});
+
+test("a new CA keeps a server's names and lifetime, and has its own alias in the trust store", () => {
+  const folders = foldersWith();
+  const { validTo } = folders.make("zk1", "server", ["zk1", "192.0.2.1"], 7).certificate;
+  replaceCa(folders);
+  const { use, hosts, certificate } = folders.find("zk1");
+  expect([use, hosts, certificate.validTo]).toEqual(["server", ["zk1", "192.0.2.1"], validTo]);
+  expect(
+    readFileSync(join(folders.directory, "zk1/truststore.jks"), "latin1").match(/authority\d*/g),
+  ).toEqual(["authority", "authority1"]);
+});
+
+test("the key of only one of the previous CAs is not kept", () => {
+  const folders = foldersWith();
+  setPrevious(folders, { certificates: `${foldersWith().currentCa()}${folders.currentCa()}`, lists: "" });
+  expect([folders.previous()?.hasKey, folders.usableCa()]).toEqual([false, undefined]);
+});
+
+test("the list lasts as long as a renewed CA, also in a copy that adopts it", () => {
+  const folders = foldersWith();
+  folders.revoke([], ["4A"]);
+  const copy = new CertificateFolders(newDirectory(), folders.nowMs);
+  cpSync(folders.directory, copy.directory, { recursive: true });
+  const { certificate } = folders.renew(CA_FOLDER, 500);
+  copy.adopt(CA_FOLDER, `${certificate}`);
+  for (const { lists } of [folders.trustFiles(), copy.trustFiles()])
+    expect([usableToMs(lists, folders.nowMs), revokedSerialNumbers(lists)]).toEqual([
+      Date.parse(certificate.validTo),
+      ["4A"],
+    ]);
 });

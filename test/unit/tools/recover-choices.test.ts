@@ -13,7 +13,12 @@ import {
   withHistory,
 } from "../../../src/tools/recover/member-report.ts";
 import { planDiscard, planKeep, planSeed, type RecoveryInput } from "../../../src/tools/recover/plan.ts";
-import { lossLines } from "../../../src/tools/recover/report-text.ts";
+import {
+  lossLines,
+  memberLines,
+  missingIds,
+  setChoiceLines,
+} from "../../../src/tools/recover/report-text.ts";
 import { makeSeed } from "../../../src/tools/recover/seed.ts";
 import { TxnRanges } from "../../../src/tools/recover/txn-ranges.ts";
 import { range } from "../../support/data/storage.ts";
@@ -158,4 +163,100 @@ test("a file of reports is rejected if any range of any member is incomplete", (
   const bad = { ...good, txns: [good.txns[0]!, { ...good.txns[1]!, fingerprints: "" }] };
   expect(parseReports(formatReports([good], []), "file")).toEqual([good]);
   expect(() => parseReports(formatReports([good, bad], []), "file")).toThrow("not a complete report");
+});
+
+test.each([
+  [0, 5, false],
+  [5, 0, false],
+  [5, 5, false],
+  [5, 6, true],
+])("epochs with the ids %i and %i have diverged: %s", (one, other, isDiverged) => {
+  const withId = (id: number) => report(1, epoch(1, 1, 2), { lineage: [{ epoch: 1, base: 0, id }] });
+  expect(lossOf(withId(one), withId(other)).isDiverged).toBe(isDiverged);
+});
+
+test.each([
+  [2, null],
+  [4, null],
+  [5, 6],
+])("beside a log up to 3, a log from %i leaves the snapshot %s uncounted", (first, snapshotZxid) => {
+  expect(lossOf(report(1, [1, 2, 3]), report(2, range(first, 6), {}, 6)).snapshotZxid).toBe(snapshotZxid);
+});
+
+test.each([0, 1, 2])("a log from the start of epoch %i is complete only if that is the first", (number) => {
+  const holder = report(2, epoch(number, 1, 2), {}, makeZxid(number, 2));
+  const kept = report(1, epoch(5, 1, 1), { lineage: [{ epoch: 5, base: 0, id: 1 }] });
+  expect(lossOf(kept, holder)).toMatchObject({ txns: 2, snapshotZxid: number === 2 ? makeZxid(2, 2) : null });
+});
+
+test("a discard promises nothing about txns that cannot be compared", () => {
+  expect(planDiscard(inputOf(report(1, [1, 2]), report(2, [5], {}, 4)), [1]).lines).toContain(
+    "Following server 2 MAY LOSE txns:",
+  );
+});
+
+test("a discard counts the txns of a member without a tree", () => {
+  expect(planDiscard(inputOf(report(1, [2, 3], { tree: null }), report(2, [1, 2])), [1]).lines).toContain(
+    "  1 txn that server 1 can read: 0x3",
+  );
+});
+
+test("a seed supersedes the epochs of its set, but not a later promise", () => {
+  const set = { ...report(1, epoch(7, 1, 1)), name: "set" };
+  const { database } = planKeep(inputOf(report(1, [1], { setAside: [set] })), newDatabase(), {
+    keep: 1,
+    from: "set",
+  }).seed!;
+  expect(epochOf(database.lastProcessedZxid)).toBe(1007);
+  const seed = (highestEpoch: number) => planSeed(inputOf(report(2, [1], { highestEpoch })), database);
+  expect(seed(1007).seed?.members).toEqual([{ id: 2 }]);
+  expect(() => seed(1008)).toThrow("has been in epoch 1008");
+  expect(() => makeSeed(database, [report(1, [1], { highestEpoch: 2_096_151 })])).toThrow("No epoch is left");
+});
+
+test("missing members are listed once, in the order of their ids", () => {
+  expect(
+    missingIds([report(1, [], { serverIds: [1, 10, 2] }), report(2, [], { serverIds: [9, 10, 0] })]),
+  ).toEqual([0, 9, 10]);
+});
+
+test.each([
+  [1, ", txns 0x2, 0x4 to 0x5"],
+  [2, ", txns 0x4 to 0x5"],
+  [5, ""],
+])("a set lists only its txns after %i", (after, text) => {
+  const set = { ...report(1, [1, 2, 4, 5]), name: "set", state: null, after };
+  expect(memberLines(report(1, [1], { setAside: [set] })).at(-1)).toBe(`    1 znodes at 0x5${text}`);
+});
+
+test.each([
+  ["doubtful", 2, true],
+  ["unknown", 2, true],
+  ["unknown", 1, false],
+  ["acknowledged", 2, false],
+  ["uncommitted", 2, false],
+  [null, 2, false],
+])("a set in the state %s with %i txns is offered instead of one txn: %s", (state, last, isOffered) => {
+  const set = { ...report(1, range(1, last)), name: "set", state };
+  expect(
+    setChoiceLines([report(1, [1], { setAside: [set] })])
+      .join()
+      .includes("--from set"),
+  ).toBe(isOffered);
+});
+
+test.each([
+  [8, /0x11$/],
+  [10, /0x11 and 2 more ranges$/],
+])("eight of %i lost ranges are shown", (count, ending) => {
+  const holder = report(
+    2,
+    range(1, count).map((at) => 2 * at + 1),
+  );
+  expect(lossLines("It", [lossOf(report(1, [1]), holder)])[1]).toMatch(ending);
+});
+
+test("the report of an empty member is read back", () => {
+  const empty = report(0, [], { tree: null, acceptedEpoch: null, currentEpoch: null, highestEpoch: 0 });
+  expect(parseReports(formatReports([empty], []), "file")).toEqual([empty]);
 });

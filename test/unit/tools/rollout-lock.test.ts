@@ -75,3 +75,13 @@ test("takes the lock after a repair that could not connect", async () => {
   await lock.release();
   expect(await other.exists(LOCK_PATH)).toBeNull();
 });
+
+test("notices a loss that its server shows only after a sync", async () => {
+  const { other, acquire } = await start();
+  await acquire(false);
+  vi.spyOn(Object.getPrototypeOf(other) as Client, "sync").mockImplementationOnce(async () => {
+    await other.delete(LOCK_PATH);
+    await other.create(LOCK_PATH, { data: "the successor", mode: "ephemeral" });
+  });
+  expect(await acquire(false)).toEqual(expect.stringContaining("the successor"));
+});

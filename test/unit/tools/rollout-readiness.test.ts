@@ -117,3 +117,36 @@ test("a member must reach what the leader has committed while that member was aw
   await expect(model.rollout().run()).rejects.toThrow("has not reached 0x100000020");
   expect(model.commands).toEqual([]);
 });
+
+test.each(["leader", "standalone"] as const)(
+  "a single server (%s) is probed and holds the lock",
+  async (role) => {
+    const ports = {
+      read: async () => [{ ...statesOf([1], 0)[0]!, role }],
+      probe: vi.fn(async () => {}),
+      lock: vi.fn(async () => undefined),
+      elapsedMs: () => 0,
+      sleep: async () => {},
+      print: () => {},
+    };
+    await new RollingChange(() => [], { timeoutMs: 0, settleMs: 0 }, ports).awaitHealthy();
+    expect([ports.probe.mock.calls, ports.lock.mock.calls]).toEqual([[["zk1"]], [[["zk1"], false]]]);
+  },
+);
+
+test("a plan follows the leader's members, and leaves out a former one that still serves", async () => {
+  const model = new ModelEnsemble();
+  const states = [...statesOf([6], 0), ...model.states()];
+  model.states = () => states;
+  expect((await model.rollout().plan()).steps.map(({ id }) => id)).toEqual([4, 1, 3, 2]);
+});
+
+test.each<[Partial<ServerReport>, string]>([
+  [{ role: "standalone" }, "Run the command yourself"],
+  [{ membership: undefined }, "does not report its state"],
+  [{ role: "looking" }, "is not serving (looking)"],
+])("there is no plan for servers with %o", async (distortion, message) => {
+  const model = new ModelEnsemble();
+  model.distort = () => distortion;
+  await expect(model.rollout().plan()).rejects.toThrow(message);
+});

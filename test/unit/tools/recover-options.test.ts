@@ -1,0 +1,135 @@
+import { chmodSync, readdirSync, rmSync, statSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { makeZxid } from "../../../src/protocol/zxid.ts";
+import { COMMITTED, encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
+import { type RecoverCommandOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
+import { resolveSources } from "../../../src/tools/recover/sources.ts";
+import { runTool } from "../../support/clients/tool-run.ts";
+import { DataFixture } from "../doctor/data-fixture.ts";
+import { directories } from "../doctor/helpers.ts";
+
+const newDirectory = directories();
+const SERVERS =
+  "server.1=127.0.0.1:1888:1999\nserver.2=127.0.0.1:2888:2999\nserver.3=127.0.0.1:3888:3999:observer\n";
+
+function member(id: number, settings = SERVERS) {
+  const data = new DataFixture(newDirectory(), 1_000_000).write("../myid", String(id)).epochs(0);
+  data.write("../zoo.cfg", `dataDir=${data.dataDir}\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n${settings}`);
+  return Object.assign(data, { config: data.path("../zoo.cfg") });
+}
+
+const recover = (paths: string[], options: RecoverCommandOptions) =>
+  runTool((terminal) => runRecover(paths, options, [], terminal), []);
+const reportOf = async (path: string) =>
+  JSON.parse((await recover([path], { json: true })).stdout).members[0];
+
+test.each<[RecoverCommandOptions, string]>([
+  [{ keep: 0, discard: [1] }, "only one of"],
+  [{ acknowledge: true, dryRun: true }, "cannot be combined"],
+  [{ acknowledge: true, json: true }, "cannot be combined"],
+  [{ acknowledge: true, keep: 1 }, "cannot be combined"],
+  [{ acknowledge: true, yes: true }, "needs the zoo.cfg"],
+  [{ from: "a", seed: "b" }, "--from needs"],
+  [{ without: [1] }, "need --keep"],
+  [{ forceNewCluster: true, discard: [1] }, "need --keep"],
+  [{ yes: true }, "need --keep"],
+  [{ dryRun: true }, "need --keep"],
+  [{ keep: 1, json: true }, "only reports"],
+])("%j is rejected", async (options, message) => {
+  await expect(runRecover([], options, [], undefined as never)).rejects.toThrow(message);
+});
+
+test("--keep 0 leaves a standalone server with only its seed", async () => {
+  const data = member(0, "");
+  await recover([data.dataDir], { keep: 0, yes: true });
+  expect(readdirSync(data.path("")).filter((name) => !name.startsWith("replaced."))).toEqual([
+    expect.stringMatching(/^snapshot\.3e8/),
+  ]);
+});
+
+test("--force-new-cluster promotes an observer, discards the others, and keeps the old zoo.cfg private", async () => {
+  const [kept, other] = [member(3, `${SERVERS}peerType=observer`), member(1)];
+  chmodSync(kept.config, 0o640);
+  await recover([other.config, kept.config], { keep: 3, forceNewCluster: true, yes: true });
+  expect(`${kept.read("../zoo.cfg")}`.match(/^(server|peerType).*/gm)).toEqual([
+    expect.stringContaining("server.3=127.0.0.1:3888:3999:participant"),
+  ]);
+  const modes = readdirSync(kept.dataDir)
+    .filter((name) => name.endsWith("zoo.cfg"))
+    .map((name) => statSync(join(kept.dataDir, name)).mode);
+  expect(modes).toEqual([modes[0], modes[0]]);
+  expect(await reportOf(other.config)).toMatchObject({ tree: null, txns: [] });
+});
+
+test("--json counts the epoch of a proposed configuration, and reports epochs in the wrong order", async () => {
+  const data = member(1, "").epochs(3, 2);
+  data
+    .write("../zoo.cfg.dynamic.100000000", SERVERS)
+    .write("../zoo.cfg.dynamic.next", `${SERVERS}version=900000001`);
+  data.write(
+    "../zoo.cfg",
+    `${data.read("../zoo.cfg")}reconfigEnabled=true\ndynamicConfigFile=${data.config}.dynamic.100000000`,
+  );
+  expect(await reportOf(data.config)).toMatchObject({
+    highestEpoch: 9,
+    damage: ["currentEpoch is higher than acceptedEpoch."],
+  });
+});
+
+test("--json reports an unusable snapshot only if the logs do not make up for it", async () => {
+  const data = member(1).snapshot().flip("snapshot.9", 10);
+  expect((await reportOf(data.config)).damage).toEqual([]);
+  expect((await reportOf(data.remove("log.7").config)).damage.join()).toContain("snapshot.9");
+});
+
+test("--data-log-dir applies to one data directory, and may be a link to it", () => {
+  const { dataDir, config } = member(1);
+  const link = join(newDirectory(), "link");
+  expect(() => resolveSources([dataDir], link, [])).toThrow("does not exist");
+  symlinkSync(dataDir, link);
+  expect(resolveSources([dataDir], link, []).local[0]!.directory.dataLogDir).toBe(dataDir);
+  for (const paths of [[config], [dataDir, member(2).dataDir]])
+    expect(() => resolveSources(paths, link, [])).toThrow("a single data directory");
+});
+
+test("two reports of one member, a data file and an unrelated directory are rejected", async () => {
+  const data = member(1);
+  const report = data
+    .write("../report", (await recover([data.config], { json: true })).stdout)
+    .path("../report");
+  expect(() => resolveSources([report, report], undefined, [])).toThrow("named twice");
+  expect(() => resolveSources([data.path("log.1")], undefined, [])).toThrow("is a data file");
+  expect(() => resolveSources([newDirectory()], undefined, [])).toThrow("neither myid nor");
+});
+
+test("--json counts the epoch of a committed txn that no log has", async () => {
+  const data = member(1)
+    .epochs(1)
+    .write(
+      COMMITTED,
+      encodeSafetyRecord((writer) => writer.writeZxid(makeZxid(4, 1))),
+    );
+  expect((await reportOf(data.config)).highestEpoch).toBe(4);
+});
+
+test("--dry-run creates no directory", async () => {
+  const data = member(1);
+  rmSync(data.path(""), { recursive: true });
+  const before = readdirSync(data.dataDir);
+  expect((await recover([data.config], { discard: [1], dryRun: true })).code).toBe(0);
+  expect(readdirSync(data.dataDir)).toEqual(before);
+});
+
+test("--seed sets aside a snapshot that has its name", async () => {
+  const kept = member(1);
+  await recover([kept.dataDir], { keep: 1, yes: true });
+  const name = readdirSync(kept.path("")).find((each) => each.startsWith("snapshot."))!;
+  const other = member(2).write(name, "partial");
+  await recover([other.config], { seed: kept.path(name), yes: true });
+  expect(
+    readdirSync(other.path(""))
+      .filter((each) => each.endsWith(`.${name}`))
+      .map((each) => `${other.read(each)}`),
+  ).toEqual(["partial"]);
+});
