@@ -188,3 +188,15 @@ test("a change is dated after one from a clock that is ahead, even if only one h
   await apply();
   expect(hosts.map(({ change }) => JSON.parse(change!).timeMs)).toEqual(Array(3).fill(9e12 + 1));
 });
+
+test("a copy without its record, or without the folder files, undoes nothing", async () => {
+  const { apply, directory, read, write } = await installedHosts();
+  write("files/key", "secret");
+  await apply();
+  rmSync(join(directory, "files"), { recursive: true });
+  expect((await apply("--edits", "keep")).out).toContain("files/key was added; to be kept");
+  rmSync(join(directory, "change.json"));
+  write("files/key", "outdated");
+  await apply("--edits", "keep");
+  expect(read("files/key")).toBe("secret");
+});

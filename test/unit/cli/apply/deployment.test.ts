@@ -1,4 +1,6 @@
-import { expect, test, vi } from "vitest";
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { performance } from "../../../../src/base/real-time.ts";
 import { membershipIn } from "../../../../src/monitor/server-state.ts";
 import { clientsOfPreviousCa } from "../../../../src/tools/apply/ca-review.ts";
@@ -192,4 +194,29 @@ test("the clients of the previous CA are named once, and so are the hosts that c
       expect.stringMatching(pattern),
     ),
   );
+});
+
+test("an admin command goes to the port in the host's present settings", async () => {
+  const deployment = deploymentOf(await FakeSite.start());
+  vi.mocked(deployment.adminCommand).mockRestore();
+  const accept = vi.fn((socket: Socket) => void socket.destroy());
+  const server = createServer(accept).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const live = { "zoo.cfg": `admin.serverPort=${(server.address() as AddressInfo).port}` };
+  await expect(deployment.adminCommand({ name: "127.0.0.1", live } as never, "ruok")).rejects.toThrow();
+  expect(accept).toHaveBeenCalled();
+});
+
+test("a host loses the files of an abandoned attempt, and a list of members that lacks it", async () => {
+  const deployment = deploymentOf(await installedSite());
+  await deployment.survey();
+  const host = deployment.hosts[0]!;
+  expect(
+    deployment.changesOf({ ...host, live: { ...host.live, a: "", own: "" }, attempted: { a: "" } }),
+  ).toEqual(["a: removed"]);
+  const { mock } = vi.mocked(HostShell.prototype.run).mockClear();
+  for (const id of [1, 2])
+    await deployment.send({ ...host, membership: membershipIn(`server.${id}=a:1:2`) }, "check");
+  expect(mock.calls.map(([, , args]) => args.includes("--new-members"))).toEqual([false, true]);
 });

@@ -18,12 +18,16 @@ import {
   hostFolder,
   recordPlan,
   rewriteHostFolder,
+  updateHostFolders,
 } from "../../../../src/tools/apply/directory/host-folders.ts";
 import { issuedIds } from "../../../../src/tools/apply/directory/saved-plan.ts";
 import { firstMembers } from "../../../../src/tools/apply/directory/server-files.ts";
 import { serverUnit } from "../../../../src/tools/apply/directory/systemd-units.ts";
 import { accessWarnings, passwordWarnings } from "../../../../src/tools/apply/plan-warnings.ts";
 import { serviceVariables } from "../../../../src/tools/apply/service-variables.ts";
+import { setPrevious } from "../../../../src/tools/certs/ca-replacement.ts";
+import { CertificateFolders } from "../../../../src/tools/certs/certificate-folders.ts";
+import { fakeHosts } from "../../../support/cli/fake-hosts.ts";
 import { directories } from "../../doctor/helpers.ts";
 
 const newDirectory = directories();
@@ -152,4 +156,36 @@ test("a unit waits for both data directories, and may write to one in /home", ()
     "ProtectHome=read-only",
     "ReadWritePaths=/conf /data /home/log",
   ]);
+});
+
+test("an empty backup.passwordFile is the same as none", () => {
+  expect(
+    passwordWarnings(
+      { "zoo.cfg": "backup.to=/a" },
+      { "zoo.cfg": "backup.to=/a\nbackup.passwordFile=" },
+      "/etc",
+    ),
+  ).toEqual([]);
+});
+
+test("every escape in the variables of a unit is resolved", () => {
+  const unit = `[Service]\nEnvironment = A=%%a%% "B=\\"b\\" c" C='d e' 1=x D=`;
+  expect(serviceVariables({ "zookeeper.service": unit }, "/etc")[".variables"]).toBe(
+    'A=%a%\nB="b" c\nC=d e\nD=\n',
+  );
+});
+
+test("a host's folder gets no certificates while it trusts another CA, or a CA is being replaced", async () => {
+  const { directory, plan, read, write } = await fakeHosts();
+  write("zk1.invalid/tls/crl.pem", "old");
+  write(
+    "zk1.invalid/quorum-tls/truststore.pem",
+    read("zk1.invalid/quorum-tls/truststore.pem") + read("zk1.invalid/tls/truststore.pem"),
+  );
+  expect(updateHostFolders(plan(), Date.now())[0]).toContain("zk1.invalid trusts another CA");
+  write("zk2.invalid/tls/crl.pem", "old");
+  const folders = new CertificateFolders(join(directory, "certs"), Date.now());
+  setPrevious(folders, folders.trustFiles());
+  updateHostFolders(plan(), Date.now());
+  expect([read("zk1.invalid/tls/crl.pem"), read("zk2.invalid/tls/crl.pem")]).toEqual(["old", "old"]);
 });
