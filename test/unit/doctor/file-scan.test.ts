@@ -3,6 +3,8 @@ import { expect, test } from "vitest";
 import { encodeTxn } from "../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import { examineData } from "../../../src/tools/doctor/data/examine-data.ts";
+import { frozenDisk } from "../../../src/tools/doctor/data/frozen-disk.ts";
 import { scanFiles } from "../../../src/tools/doctor/data/scan-files.ts";
 import { Traffic } from "../../../src/tools/doctor/data/scan-log.ts";
 import { apply, createBody, logged, session } from "../../support/data/tree.ts";
@@ -87,4 +89,36 @@ test("the first of several digest mismatches is reported", async () => {
   expect((await data.examine()).findings.flatMap(({ problems }) => problems)).toContain(
     "The digest first differs at 0xa.",
   );
+});
+
+test("a frozen file ends at its scanned length", async () => {
+  const path = new DataFixture(newDirectory()).path("log.1");
+  const reader = await frozenDisk(createNodeDisk(), new Map([[path, 10]])).openRead(path);
+  const reads = [0, 7, 10, 11].map((position) => reader.read(new Uint8Array(20), position));
+  expect(await Promise.all(reads).finally(() => reader.close())).toEqual([10, 3, 0, 0]);
+});
+
+test.each([
+  [59_000, 1],
+  [-59_000, 1],
+  [61_000, 0],
+  [-61_000, 0],
+])("an incomplete snapshot that is %i ms old leaves %i gaps", async (ageMs, count) => {
+  const data = new DataFixture(newDirectory());
+  data.write("snapshot.6", data.read("snapshot.6").subarray(0, 100));
+  data.machine.nowMs = () => data.machine.stat(data.path("snapshot.6"))!.mtimeMs + ageMs;
+  expect((await data.examine()).gaps).toHaveLength(count);
+});
+
+test("a log beside version-2 does not hide that the logs are missing", async () => {
+  const { dataDir, machine } = new DataFixture(newDirectory()).remove("log").write("../log.1", "");
+  expect((await examineData({ dataDir, dataLogDir: dataDir, config: undefined }, machine)).gaps).toEqual([
+    expect.stringContaining("--data-log-dir"),
+  ]);
+});
+
+test("the trial start of a standalone server follows snapshot.trust.empty, and compares no epochs", async () => {
+  const data = new DataFixture(newDirectory()).remove("snapshot").epochs(5, 2);
+  data.settings = { "snapshot.trust.empty": "true" };
+  expect(idsOf(await data.examine())).toEqual(["member-data-standalone"]);
 });

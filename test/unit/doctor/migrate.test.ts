@@ -6,6 +6,7 @@ import { hasDigestMismatch, withDigestCharsets } from "../../../src/monitor/heal
 import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
 import { setupOf } from "../../../src/tools/differences/setup.ts";
 import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
+import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import { Migration } from "../../../src/tools/migrate/migration.ts";
 import { commandProblems } from "../../../src/tools/migrate/plan.ts";
 import { PlanDirectory } from "../../../src/tools/migrate/plan-directory.ts";
@@ -406,4 +407,27 @@ it("pauses after a resumed step", async () => {
     },
   ).run();
   expect(pauses).toEqual([7000]);
+});
+
+it("saves the accepted settings in the plan", () => {
+  const sources = {
+    states: new ModelEnsemble().states(),
+    observed: [],
+    settings: [],
+    files: [],
+    templates: TEMPLATES,
+  };
+  expect(makePlan({ ...sources, accepted: ["jmx-port", "skipACL", "superUser.1"] }).plan.accepted).toEqual([
+    "skipACL",
+    "superUser.1",
+  ]);
+});
+
+it.each([
+  [{ epoch: 2_097_151 }, "[epoch-limit]"],
+  [{ numbers: { watch_count: 0 } }, "does not report its state"],
+])("is blocked by a leader with %j", (distortion, message) => {
+  const model = new ModelEnsemble();
+  model.distort = ({ role }) => role === "leader" && distortion;
+  expect(model.assess().blockers).toEqual([expect.stringContaining(message)]);
 });
