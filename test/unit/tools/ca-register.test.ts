@@ -141,3 +141,9 @@ test("the list lasts as long as a renewed CA, also in a copy that adopts it", ()
       ["4A"],
     ]);
 });
+
+test("a CA with the key of another cannot be used", () => {
+  const folders = foldersWith();
+  cpSync(join(foldersWith().directory, CA_FOLDER, KEY_FILE), join(folders.directory, CA_FOLDER, KEY_FILE));
+  expect(() => folders.find(CA_FOLDER)).toThrow("does not match");
+});

@@ -133,3 +133,22 @@ test("--seed sets aside a snapshot that has its name", async () => {
       .map((each) => `${other.read(each)}`),
   ).toEqual(["partial"]);
 });
+
+test("--force-new-cluster, confirmed in capitals, removes groups and weights from a linked zoo.cfg", async () => {
+  const data = member(1, `${SERVERS}group.1=1:2\nweight.1=1\nweight.2=2\n`);
+  const link = join(newDirectory(), "zoo.cfg");
+  symlinkSync(data.config, link);
+  await runTool((terminal) => runRecover([link], { keep: 1, forceNewCluster: true }, [], terminal), ["YES "]);
+  expect(`${data.read("../zoo.cfg")}`.match(/^(server|group|weight)\.\d/gm)).toEqual(["server.1"]);
+});
+
+test.each([true, false])(
+  "--json notes other members in the tree only with reconfig (%s)",
+  async (isEnabled) => {
+    const data = member(1, `${SERVERS}reconfigEnabled=${isEnabled}`);
+    data.database.tree.setConfiguration(Buffer.from("server.7=a:1:2\nversion=1"), makeZxid(0, 1), 0);
+    expect((await reportOf(data.snapshot().config)).notes.join().includes("lists other servers")).toBe(
+      isEnabled,
+    );
+  },
+);

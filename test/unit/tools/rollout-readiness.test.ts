@@ -150,3 +150,25 @@ test.each<[Partial<ServerReport>, string]>([
   model.distort = () => distortion;
   await expect(model.rollout().plan()).rejects.toThrow(message);
 });
+
+test("a wait repeats its reason every 15 seconds, also after a slow reading", async () => {
+  let nowMs = 0;
+  const printedAtMs: number[] = [];
+  const rolling = new RollingChange(
+    () => [],
+    { timeoutMs: 70_000, settleMs: 0 },
+    {
+      read: async () => {
+        nowMs ||= 40_000;
+        return [];
+      },
+      probe: async () => {},
+      lock: async () => undefined,
+      elapsedMs: () => nowMs,
+      sleep: async (ms) => void (nowMs += ms),
+      print: () => void printedAtMs.push(nowMs),
+    },
+  );
+  await expect(rolling.until("it serves", () => ["One.", "Two."])).rejects.toThrow("within 70 s. One. Two.");
+  expect([printedAtMs, nowMs]).toEqual([[40_000, 55_000], 70_000]);
+});
