@@ -85,3 +85,60 @@ test("repeated releases do not prolong a promise, and do not shorten one of a si
   promises.follow(release);
   expect([promises.endFor(2), promises.endFor(3)]).toEqual([1160, 1310]);
 });
+
+test("an absent member is released by the time since the term began, and a former voter by its report", () => {
+  const { join, next, promises, rounds, state } = leading();
+  rounds.joined();
+  const observer = join(4, { isObserver: true });
+  state.nowMs += promises.lengthMs;
+  promises.assume([4, 5]);
+  rounds.joined();
+  expect(next().released.filter((sid) => sid > 3)).toEqual([5]);
+  observer.reportedBeforeMs = state.nowMs;
+  rounds.joined();
+  expect(next().released.filter((sid) => sid > 3)).toEqual([4, 5]);
+});
+
+test("each wait for consent is counted once", () => {
+  const { next, state } = leading();
+  next();
+  for (const isWaiting of [true, true, false, true, true]) {
+    Object.assign(state.server.sessions.global, {
+      nextDeadline: 0,
+      expiringBefore: () => (isWaiting ? [{}] : []),
+    });
+    next();
+  }
+  expect(state.peerStats.expiryWaits.member).toBe(2);
+});
+
+test.each([
+  [300, 500],
+  [900, 900],
+])("beside a syncLimit of %i ms, one of %i ms is stored", (syncLimitMs, storedMs) => {
+  const { promises } = leading();
+  promises.noteTiming({ tickMs: 100, syncLimitMs });
+  expect(promises.timingToStore.syncLimitMs).toBe(storedMs);
+});
+
+test("a member's failed attempts to join do not prolong its promises", () => {
+  const { next, promises, rounds, state } = leading();
+  rounds.joined();
+  state.nowMs += promises.lengthMs;
+  promises.assume([4, 5]);
+  rounds.left({ sid: 4, phase: "serving" } as never);
+  rounds.left({ sid: 5, phase: "syncing" } as never);
+  rounds.joined();
+  expect(next().released).toEqual([1, 5]);
+});
+
+test("nobody is a holder beside an oracle", () => {
+  const { next, rounds, state } = leading();
+  Object.assign(state, { oracle: {} });
+  rounds.joined();
+  expect(next().holders).toEqual([]);
+});
+
+test("the same syncLimit from another tickTime is another timing", () => {
+  expect(leading().promises.agreesWith({ tickMs: 50, syncLimitMs: 500 })).toBe(false);
+});

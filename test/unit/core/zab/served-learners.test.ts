@@ -33,3 +33,22 @@ test("the successor after a reconfig is a new voter that has acknowledged it", (
   const reconfig = { ...membershipOf(5), servers: membershipOf(5).servers.slice(2) };
   expect(new Reconfiguration(context, learners).designate({ reconfig, entry: { zxid } } as never)).toBe(4);
 });
+
+test("a link that has not introduced itself is not taken for server 0", () => {
+  const { learners, join, closed } = leaderParts({ isQuorum: (sids: ReadonlySet<number>) => sids.has(0) });
+  learners.accepted({ link: 1, remote: "" } as never);
+  expect(learners.formQuorum(() => true)).toBe(false);
+  join(2, { sid: 0 });
+  learners.closeOthersOf(join(3, { sid: 0 }));
+  expect(closed).toEqual([2]);
+});
+
+test("an observer's link counts only while a reconfig promotes it", () => {
+  const { join } = leaderParts({});
+  const view = { committed: membershipOf(3, 2), lastSeen: membershipOf(4, 1) };
+  expect([3, 4, 5].map((sid) => join(sid, { isObserver: true }).countsIn(view))).toEqual([
+    false,
+    true,
+    false,
+  ]);
+});
