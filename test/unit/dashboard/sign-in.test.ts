@@ -100,3 +100,57 @@ test("visitors and operators have separate limits, beyond which no session stays
   await visitors.close();
   expect(open.size).toBe(0);
 });
+
+test("the super identity of a certificate confirms no password", async () => {
+  const client = { whoAmI: async () => [{ scheme: "super", user: "CN=dashboard" }] };
+  expect(await proveDigest(client as never, { user: "super", password: "x" }, [], async () => false)).toBe(
+    "unknown",
+  );
+});
+
+test.each([
+  ["connected", 1],
+  ["authFailed", 0],
+  ["closed", 0],
+])("using a session that is %s postpones its end %i times", (state, times) => {
+  const visitors = new Visitors();
+  onTestFinished(() => visitors.close());
+  const client = { state: "connected", close() {} };
+  const caller = { key: "a", connect: () => client } as never;
+  const token = visitors.admit(caller, { user: "ann", isVerified: true }, client as never);
+  const use = () => [visitors.anonymous(caller), visitors.signedIn(caller, token)];
+  const refreshes = use().map((visit) => vi.spyOn(visit!.idleTimer, "refresh"));
+  client.state = state;
+  use();
+  expect(refreshes.map(({ mock }) => mock.calls.length)).toEqual([times, times]);
+});
+
+test.each([
+  ["ann", own("sha1"), "0x1"],
+  ["ann", "digest:ann:x:r", "UNPROVEN"],
+  ["a:b", own("sha1"), "BADARGUMENTS"],
+  ["", own("sha1"), "BADARGUMENTS"],
+])("without anonymous sessions, user %j and the root's ACL %s give %s", async (user, acl, result) => {
+  const visitors = new Visitors();
+  onTestFinished(() => visitors.close());
+  const connect = ({ auth }: { auth?: unknown }) => ({
+    session: { id: "0x1" },
+    when() {},
+    close() {},
+    async getAcl(path: string) {
+      if (!auth) throw new Error("not admitted");
+      return { acl: path === "/" ? parseAcl(acl) : [] };
+    },
+  });
+  const attempt = new SignIn(visitors).attempt(
+    { connect } as never,
+    { scheme: "digest", user, password: "secret", path: "/a" },
+    false,
+  );
+  expect(
+    await attempt.then(
+      () => [...visitors.sessionIds()].join(),
+      ({ code }) => code,
+    ),
+  ).toBe(result);
+});

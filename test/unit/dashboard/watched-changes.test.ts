@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { LIMITS } from "../../../src/dashboard/limits.ts";
 import { WatchedChanges } from "../../../src/dashboard/tree/watched-changes.ts";
 
@@ -39,4 +39,14 @@ test("a gap of the watch is reported once, and only for its own client", async (
   expect(page).toMatchObject({ changes: ["/a"], hasGap: true });
   for (const quiet of [await since(page.cursor), await other.since(other.start)])
     expect(quiet).toMatchObject({ changes: [], hasGap: false });
+});
+
+test("a poll postpones the end of the watch", async () => {
+  const { since } = await recording();
+  const timer = setTimeout(() => {});
+  clearTimeout(timer);
+  const refresh = vi.spyOn(Object.getPrototypeOf(timer), "refresh");
+  onTestFinished(() => refresh.mockRestore());
+  await since();
+  expect(refresh).toHaveBeenCalled();
 });
