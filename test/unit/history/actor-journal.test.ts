@@ -76,3 +76,19 @@ test("a deleted file gets every session again, not only the first that writes", 
   await append(3, "b");
   expect(await usersAt(3)).toEqual(["a", "b"]);
 });
+
+test("files are ordered by their zxids, and lines may be JSON with either name for the message", async () => {
+  const disk = newDisk();
+  for (const [zxid, field] of [
+    ["10", "message"],
+    ["9", "msg"],
+    ["100", "msg"],
+  ])
+    disk.put(
+      `/d/history/sessions.${zxid}`,
+      Buffer.from(JSON.stringify({ [field!]: `session=0x1\tuser=u${zxid}\toperation=create` })),
+    );
+  const find = await new ActorJournal(disk, "/d").finder();
+  for (const zxid of [0x9, 0x10, 0x100])
+    expect((await find("0x1", zx(zxid)))?.users).toEqual([`u${zxid.toString(16)}`]);
+});
