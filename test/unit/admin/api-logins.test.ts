@@ -1,8 +1,10 @@
 import { connect } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Client } from "../../../src/client/client.ts";
+import { SessionExpiredError } from "../../../src/client/errors.ts";
 import { Leases } from "../../../src/http-api/leases.ts";
 import { SharedSessions } from "../../../src/http-api/sessions.ts";
+import { HeldCalls } from "../../support/held-calls.ts";
 import { ManualTimer } from "../../support/manual-timer.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 
@@ -84,4 +86,37 @@ test("a revocation that does not reach the server is reported as unknown", async
     return close.call(this, { session: "keep" });
   });
   await expect(leases.revoke(CALLER, lease)).rejects.toMatchObject({ status: 504 });
+});
+
+test("a lease that ends during a write does not hide an unknown outcome", async () => {
+  const { leases } = await start();
+  const { lease } = await leases.grant(CALLER, 600_000);
+  const lost = new SessionExpiredError("expired", "unknown");
+  await expect(leases.use(CALLER, lease, () => Promise.reject(lost))).rejects.toBe(lost);
+});
+
+test("a user's name ends at the first colon", async () => {
+  const { clientOf } = await start();
+  await expect(clientOf({ authorization: "digest :a:b" })).rejects.toMatchObject({ status: 401 });
+});
+
+test("a slow request of a rejected session does not end its successor", async () => {
+  const { clientOf, sessions } = await start();
+  vi.spyOn(await clientOf(), "state", "get").mockReturnValue("authFailed");
+  const work = new HeldCalls();
+  const slow = sessions.use(CALLER, () => work.call());
+  await clientOf();
+  const successor = await clientOf();
+  await work.resolve(0);
+  await slow;
+  expect((await clientOf()) === successor).toBe(true);
+});
+
+test.each([
+  ["Basic", "base64"],
+  ["digest", "latin1"],
+] as const)("%s credentials are UTF-8", async (scheme, encoding) => {
+  const { clientOf } = await start();
+  const client = await clientOf({ authorization: `${scheme} ${Buffer.from("jörg:x").toString(encoding)}` });
+  expect(await client.whoAmI()).toContainEqual({ scheme: "digest", user: "jörg" });
 });
