@@ -54,3 +54,28 @@ test("those users are no finding of doctor, because another program may share th
   expect(notices).toHaveLength(1);
   expect(LOAD_CHECKS.flatMap(({ find }) => find({ rejections: [], notices }))).toEqual([]);
 });
+
+test("a name is looked up in --config-dir, whose java.env applies", async () => {
+  const directory = join(configWith(""), "..");
+  const run = () => runMenagerie(["check", "zoo.cfg", "--config-dir", directory]);
+  expect((await run()).code).toBe(0);
+  writeFileSync(
+    join(directory, "java.env"),
+    `SERVER_JVMFLAGS=-Dzookeeper.sasl.passwordFile=${directory}/users\n`,
+  );
+  expect((await run()).out).toContain("ann cannot log in");
+});
+
+test("the summary names the address and the port", async () => {
+  expect((await check("clientPortAddress=127.0.0.1")).out).toContain(
+    "one server, clients on 127.0.0.1, port 2181, data in",
+  );
+});
+
+test("a missing data directory has the server's exit code", async () => {
+  const variables = { ZOO_DATADIR_AUTOCREATE_DISABLE: "1" };
+  const { code, out } = await runMenagerie(["check", configWith("dataDir=DIR/myid/data"), "--json"], {
+    variables,
+  });
+  expect([code, JSON.parse(out).valid]).toEqual([3, false]);
+});

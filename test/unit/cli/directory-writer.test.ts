@@ -1,9 +1,9 @@
-import { writeFileSync } from "node:fs";
+import { chmodSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { DirectoryWriter } from "../../../src/cli/directory/directory-writer.ts";
-import type { FileLayout } from "../../../src/cli/directory/file-layout.ts";
-import { isNewTree, withLostFiles } from "../../../src/cli/directory/lost-tree.ts";
+import { type FileLayout, fileLayout } from "../../../src/cli/directory/file-layout.ts";
+import { isNewTree, treeIdentity, withLostFiles } from "../../../src/cli/directory/lost-tree.ts";
 import { StateFolder } from "../../../src/cli/directory/state-folder.ts";
 import { directoryWith, type Files, filesIn } from "../../support/cli/directories.ts";
 
@@ -106,4 +106,105 @@ test("a tree is new only if none of its znodes has a recorded zxid and time", ()
     expect([isNewTree(manifest, [recreated, old]), isNewTree(manifest, [recreated])]).toEqual([false, true]);
   }
   expect(isNewTree({ tree: [] } as never, [old])).toBe(false);
+});
+
+test("an ephemeral that replaces a folder is recorded as one", async () => {
+  const { writer, manifest } = await exported({ a: null, "a/b": "1" });
+  await writer.update(layoutOf({ a: "2" }, true), false);
+  expect((await manifest()).ephemerals).toEqual(new Set(["/a"]));
+});
+
+test("a folder whose creation was interrupted is not obsolete", async () => {
+  const { writer, state, restart } = await exported({});
+  const write = state.writeManifest.bind(state);
+  vi.spyOn(state, "writeManifest").mockImplementationOnce(write).mockRejectedValueOnce(new Error("full"));
+  const layout = layoutOf({ a: null, "a/b": "1" });
+  await expect(writer.update(layout, false)).rejects.toThrow("full");
+  expect((await restart()).obsoletePaths(layout)).toEqual([]);
+});
+
+test("a folder is filled after its change into a file was interrupted", async () => {
+  const { writer, state, directory } = await exported({ a: null });
+  vi.spyOn(state, "writeManifest").mockRejectedValueOnce(new Error("full"));
+  await expect(writer.update(layoutOf({ a: "1" }), false)).rejects.toThrow("full");
+  await writer.update(layoutOf({ a: null, "a/b": "2" }), true);
+  expect(filesIn(directory)).toEqual({ "a/b": "2" });
+});
+
+test.each([
+  [0o1755, 0o1700],
+  [0o750, 0o750],
+])("a folder that becomes private goes from mode %i to %i", async (before, after) => {
+  const { writer, directory } = await exported({ a: null });
+  chmodSync(join(directory, "a"), before);
+  const layout = layoutOf({ a: null });
+  await writer.update(
+    { ...layout, entries: new Map([["/a", { ...layout.entries.get("/a")!, isPublic: false }]]) },
+    false,
+  );
+  expect(statSync(join(directory, "a")).mode & 0o7777).toBe(after);
+});
+
+test("the state folder drops only temporary files, and counts its path in bytes", async () => {
+  const root = directoryWith({
+    "e/.menagerie-export/tmp-a\u00e9": null,
+    "e/.menagerie-export/lock": "",
+    "€/.menagerie-export": null,
+  });
+  const [plain, wide] = await Promise.all(
+    ["e", "€"].map((name) => new StateFolder(join(root, name), "/").prepare()),
+  );
+  expect([plain!.pathBytesMax - wide!.pathBytesMax, readdirSync(`${root}/e/.menagerie-export`)]).toEqual([
+    2,
+    ["lock"],
+  ]);
+});
+
+/** The first znode is the server's root, and `/e` is ephemeral. */
+const mirrored = (...paths: string[]) =>
+  new Map(
+    paths.map((path, at) => [
+      path,
+      {
+        data: Buffer.from("x"),
+        stat: { czxid: at, ctime: at, ephemeralOwner: { isZero: () => path !== "/e" } },
+      } as never,
+    ]),
+  );
+
+test("only persistent children identify the server's root", () => {
+  expect(treeIdentity("/", mirrored("/", "/a", "/a/b", "/e", "/f"))).toEqual([
+    [1, 1],
+    [4, 4],
+  ]);
+});
+
+test.each([
+  [13, []],
+  [14, ["/a", "/a/zknode.data", "/a/b"]],
+])("with paths of %i bytes, a parent needs room for its data file", (pathBytesMax, paths) => {
+  const { entries } = fileLayout(
+    "/",
+    { znodes: mirrored("/", "/a", "/a/b"), unreadable: new Set() },
+    { pathBytesMax } as never,
+    () => false,
+    () => undefined,
+  );
+  expect([...entries.keys()]).toEqual(["/zknode.data", ...paths]);
+});
+
+test("a file's mode follows its data into a folder and back", async () => {
+  const { writer, directory } = await exported({ a: "1" });
+  chmodSync(join(directory, "a"), 0o750);
+  for (const files of [{ a: null, "a/zknode.data": "1" }, { a: "2" }] as Files[]) {
+    await writer.update(layoutOf(files), false);
+    expect(statSync(join(directory, Object.keys(files).at(-1)!)).mode & 0o777).toBe(0o750);
+  }
+});
+
+test("the temporary file of a killed process does not keep an obsolete folder", async () => {
+  const { writer, directory } = await exported({ a: null });
+  writeFileSync(join(directory, "a", `.menagerie-export-${"0".repeat(36)}`), "");
+  await writer.update(layoutOf({}), true);
+  expect(filesIn(directory)).toEqual({});
 });

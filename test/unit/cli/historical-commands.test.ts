@@ -9,8 +9,9 @@ import type {
 import { runHistorical } from "../../../src/cli/commands/history/run-historical.ts";
 import { menagerieError } from "../../../src/cli/frame/wording.ts";
 import { painter } from "../../../src/cli/print/painter.ts";
+import { statJson } from "../../../src/cli/print/stat-text.ts";
 import type { Client } from "../../../src/client/index.ts";
-import { HistoryError } from "../../../src/protocol/history.ts";
+import { HistoryError, PARENT_GONE } from "../../../src/protocol/history.ts";
 import { ABORTED, actionWorld, intercept, lose, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
@@ -291,4 +292,188 @@ describe("an undo", () => {
       message: expect.stringMatching(/^The undo made 1 change, but/),
     });
   });
+});
+
+test("a past Stat keeps its two times apart", async () => {
+  const { context } = scripted([{ ...znode("/a"), stat: { ...STAT, ctime: new Date(5).toISOString() } }]);
+  const client = await historicalClient({ queryType: "state", path: "/a" }, context);
+  expect(await client.exists("/a")).toMatchObject({ ctime: 5, mtime: Date.parse(TIME) });
+});
+
+test("a long preview shows its deletions first, and how to restore its first orphan", async () => {
+  const { out, err } = await run("undo 0x5", {}, [
+    ...Array.from({ length: 101 }, (_, at) => creating(`/n${at}`)),
+    { type: "step", op: "delete", path: "/last", before: STATE, after: null },
+    ...["/a b/c", "/d/e"].map((path) => ({ type: "conflict", path, reason: PARENT_GONE })),
+  ]);
+  expect(out.flatMap((line) => line.match(/^(create|delete)/g) ?? [])).toEqual([
+    "delete",
+    ...Array(10).fill("create"),
+  ]);
+  expect(err.join()).toContain("`menagerie undo '/a b/c'`");
+});
+
+test("a child that appears under a znode to delete is a conflict", async () => {
+  const path = await world.plant();
+  const stat = statJson((await world.zk.exists(path))!);
+  const client = intercept(
+    world.zk,
+    "multi",
+    (operations) => operations.length > 0 && world.zk.put(`${path}/late`, ""),
+  );
+  const { error } = await run(
+    "undo 0x5",
+    { yes: true },
+    [{ type: "step", op: "delete", path, before: { ...STATE, data: "", stat }, after: null }],
+    { client },
+  );
+  expect(error).toMatchObject({ code: "CONFLICT", message: expect.stringContaining("Run undo again") });
+});
+
+describe("undo --deleted-by", () => {
+  const SESSION = "0x100007a3c2e0001";
+  const deletion = (path: string, session = SESSION) => ({
+    type: "change",
+    kind: "delete",
+    path,
+    session,
+    zxid: "0x8",
+    time: TIME,
+    before: STATE,
+    after: null,
+  });
+
+  test("ignores the conflicts of a neighbouring session, and resumes with the same command", async () => {
+    const root = await world.plant();
+    async function* sendQuery({ queryType }: { queryType: string }) {
+      if (queryType === "changes") yield* [deletion(`${root}/a`), deletion(`${root}/b`, "0x100007a3c2e0000")];
+      else yield* [creating(`${root}/a`), { type: "conflict", path: `${root}/b`, reason: "changed" }, RANGE];
+    }
+    const undo = (client: Client) =>
+      run(`undo ${root}`, { from: "0x1", deletedBy: SESSION, yes: true }, [], {
+        sendQuery: sendQuery as never,
+        client,
+      });
+    expect((await undo(intercept(world.zk, "multi", lose))).error.message).toContain(
+      "Run the same command again to continue",
+    );
+    expect((await undo(world.zk)).out.at(-1)).toBe("Undone with 1 change.");
+  });
+
+  test.each([
+    { deletedBy: SESSION },
+    { deletedBy: "17", from: "0x1" },
+    { deletedBy: SESSION, from: "0x1", txn: true },
+  ])("rejects %j", async (options) => {
+    expect((await run("undo /a", options, [])).error.message).toContain("--deleted-by needs");
+  });
+});
+
+test("undo of a path does not drop --to", async () => {
+  const lines = [
+    {
+      type: "change",
+      kind: "delete",
+      path: "/a",
+      session: "0x1",
+      zxid: "0x8",
+      time: TIME,
+      before: STATE,
+      after: null,
+    },
+  ];
+  expect((await run("undo /a", { to: "0x9" }, lines)).queries.at(-1)).toMatchObject({
+    queryType: "undo",
+    to: "0x9",
+  });
+});
+
+test("every time is sent in UTC, and --last 0 is kept", async () => {
+  const local = "2030-01-31T05:00:00+01:00";
+  expect((await run("get /a", { at: local }, [])).queries).toMatchObject([{ at: TIME }]);
+  expect((await run("history /a", { to: local, last: 0 }, [])).queries).toMatchObject([
+    { to: TIME, last: 0 },
+  ]);
+});
+
+test.each([
+  { type: "note", text: "There is a gap" },
+  { type: "hidden", path: "/a" },
+])("after %j, nobody is told that nothing has changed", async (line) => {
+  expect((await run("history /a", {}, [line, RANGE])).out).toEqual([]);
+});
+
+test("a dry undo writes nothing even with --yes, and its JSON names a rejection", async () => {
+  const root = await world.plant();
+  const undo = async () =>
+    JSON.parse(
+      (
+        await run("undo 0x5", { dryRun: true, yes: true }, [creating(`${root}/a`)], {
+          client: world.zk,
+          isJson: true,
+        })
+      ).out.at(-1)!,
+    );
+  expect([await undo(), await world.size(root)]).toMatchObject([{ applied: 0 }, 1]);
+  await world.zk.create(`${root}/a`);
+  expect((await undo()).rejection).toBe("CONFLICT");
+});
+
+test("a parent that vanishes during an undo is a conflict", async () => {
+  const root = await world.plant();
+  const client = intercept(world.zk, "multi", () => world.zk.delete(root).catch(() => {}));
+  expect((await run("undo 0x5", { yes: true }, [creating(`${root}/a`)], { client })).error.code).toBe(
+    "CONFLICT",
+  );
+});
+
+test.each([0, 1])("an undo fails if counter %i of two is essential and stays too low", async (at) => {
+  const roots = [await world.plant(), await world.plant()];
+  for (const root of roots) await world.protect(root, "cr");
+  const { error } = await run(
+    "undo 0x5",
+    { yes: true },
+    [creating(`${roots[at]}/0000000003`), ...roots.map((root) => counterOf(root, 9))],
+    { client: world.zk },
+  );
+  expect(error.message).toContain(`children of ${roots[at]} may`);
+});
+
+test("the notes of the search for a deletion are shown with its plan", async () => {
+  async function* sendQuery({ queryType }: { queryType: string }) {
+    if (queryType === "changes") yield { type: "note", text: "There is a gap" };
+  }
+  expect(
+    (await run("undo /a", { from: "0x1", deletedBy: "0x1" }, [], { sendQuery: sendQuery as never })).err,
+  ).toContain("Note: There is a gap.");
+});
+
+test("history works although the members of the application cannot be listed", async () => {
+  const client = intercept(world.zk, "children", () => world.zk.get("/missing"));
+  expect(
+    (await run(`history ${await world.plant("/live_nodes")}`, {}, [RANGE], { client })).error,
+  ).toBeUndefined();
+});
+
+test.each([
+  ["job-0000000001", /^Note: Another client has already deleted/m],
+  ["config", /^2 of 2 changes were made/m],
+])("an undo reports that the restored %s was deleted again", async (name, text) => {
+  const root = await world.plant();
+  const hooked = intercept(
+    world.zk,
+    "multi",
+    ([first]) => first?.path === `${root}/z` && world.zk.delete(`${root}/${name}`),
+  );
+  const batches = (operations: unknown[]) => [operations.slice(0, 1)];
+  const client = new Proxy(hooked, {
+    get: (target, key) => (key === "batches" ? batches : target[key as keyof Client]),
+  });
+  const { err, error } = await run(
+    "undo 0x5",
+    { yes: true },
+    [creating(`${root}/${name}`), creating(`${root}/z`)],
+    { client },
+  );
+  expect(error?.message ?? err.join("\n")).toMatch(text);
 });

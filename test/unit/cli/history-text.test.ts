@@ -150,3 +150,41 @@ test("applying the printed difference to the old lines gives the new lines", () 
     { seed: 1, numRuns: 300 },
   );
 });
+
+test.each([
+  ["expiry", "it expired"],
+  ["sessionEnd", "its session ended"],
+  ["reconfig", "reconfig"],
+])("the cause %s reads %j, and a client's name is quoted", (cause, text) => {
+  expect(
+    printed({ ...CHANGE, cause, clientName: 'a", user root', before: znode("", { mode: "ttl", ttlMs: 5 }) }),
+  ).toEqual([
+    `${TIME}  0x5  delete /a (${text})`,
+    '  by session 0x9, client "a\\", user root"',
+    "  type: TTL of 5 ms",
+    "",
+  ]);
+});
+
+test.each([
+  ["created", null, znode("")],
+  ["deleted", znode(""), null],
+  ["changed", znode(""), znode(null)],
+])("a difference says %s", (verb, before, after) => {
+  expect(printed({ type: "difference", before, after })[0]).toBe(`${verb} /a`);
+});
+
+test("a common start is skipped if either line is too long", () => {
+  const [short, long] = [znode("a".repeat(1990)), znode("a".repeat(1990) + "b".repeat(50))];
+  expect([...difference(short, long), ...difference(long, short)]).toEqual(
+    Array(4).fill(expect.stringContaining("(after 1950 equal characters)")),
+  );
+});
+
+test("HBase's values are compared by field", () => {
+  const value = (last: string) => znode(null, { data: undefined, dataBase64: btoa(`PBUF\x08${last}`) });
+  expect(difference(value("\x01"), value("\x02"))).toEqual([
+    expect.stringMatching(/- .*: 1$/),
+    expect.stringMatching(/\+ .*: 2$/),
+  ]);
+});

@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { withOrigins } from "../../../src/cli/commands/history/other-members.ts";
 import { Client } from "../../../src/client/client.ts";
-import { parseAcl } from "../../../src/client/index.ts";
+import { connect, parseAcl } from "../../../src/client/index.ts";
 import type { ChangeLine } from "../../../src/protocol/history.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
+import { fakeWords, systemError } from "../../support/cli/fake-system.ts";
 import { startStandalone } from "../../support/cli/flag-servers.ts";
 import { collect, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
@@ -69,6 +70,18 @@ describe("with another server that has served the author", () => {
     const lines = [{ ...change, addresses: ["192.0.2.1"] }, { ...change, session: "0x0" }, { type: "note" }];
     expect(await completed(lines)).toMatchObject({ result: lines, queries: [] });
     expect(await completed([change], servers.slice(1))).toMatchObject({ result: [change], queries: [] });
+  });
+
+  test("the name of the client comes with its origin", async () => {
+    await using zk = await connect(servers[1]!.address, { name: "billing" });
+    await zk.create("/app/named");
+    const { result } = await completed([{ ...change, path: "/named", zxid: zxidText(zk.lastZxid) }]);
+    expect(result).toMatchObject([{ clientName: "billing" }]);
+  });
+
+  test("servers that are down cost only the origin", async () => {
+    fakeWords(() => systemError("ECONNREFUSED"));
+    expect(await completed([change])).toEqual({ result: [change], queries: [] });
   });
 
   test("the search ends after ten sessions in a row that no server knows", async () => {
