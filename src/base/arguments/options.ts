@@ -119,7 +119,8 @@ export class Options<F extends Fields> extends Schema<Provided<F>> {
     if (isOwnResult(value)) return unknown;
     for (const name of Object.keys(value)) {
       if (this.#schemas.has(name) || Reflect.get(value, name) === undefined) continue;
-      const issue = unknownNameIssue(name, this.fields, this.#rejected);
+      const isSynonym = SYNONYMS.some(([other, { option }]) => other === name && this.#schemas.has(option));
+      const issue = isSynonym ? undefined : unknownNameIssue(name, this.fields, this.#rejected);
       if (issue !== undefined) throw misuse(call, "", issue);
       if (Reflect.get(value, name) !== null)
         unknown.set(name, `its options are ${this.#names.join(", ") || "none"}`);

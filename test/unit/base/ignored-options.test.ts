@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Fields, Options } from "../../../src/base/arguments/index.ts";
 import { options } from "../../../src/base/arguments/index.ts";
+import { SYNONYMS } from "../../../src/base/arguments/synonyms.ts";
 import { IF_ABSENT } from "../../../src/client/bulk/bulk-options.ts";
 import { ACL_VERSION, CREATE, VERSION, WATCH } from "../../../src/client/call-options.ts";
 import { CONNECT, resolveOptions } from "../../../src/client/options.ts";
@@ -38,6 +39,7 @@ it.each<[string, Options<Fields>, object, object]>([
     { mode: "persistent-recursive", deadlineMs: 5 },
   ],
   ["ioredis", CONNECT, { connectionName: "a", retries: 2 }, { name: "a", retry: { attemptsMax: 3 } }],
+  ["kazoo's client", CONNECT, { read_only: true }, { readOnly: "allowed" }],
   ["stat", VERSION, { czxid: 1, mzxid: 1, version: 3, aversion: 0 }, { version: 3 }],
 ])("honours the names of %s without a warning", (call, description, provided, expected) => {
   expect([description.validate(provided, call), warnings]).toEqual([expected, []]);
@@ -73,4 +75,9 @@ it("warns of an unknown name in nested options", () => {
   expect(warnings).toEqual([
     'nested (tls) ignores the option "rejectUnauthorized": use the TLS option server',
   ]);
+});
+
+it.each(SYNONYMS)("%s is not rejected as a misspelling of its option", (name, { option }) => {
+  const description = options({ [option]: VERSION.fields.version });
+  expect(() => description.validate({ [name]: true }, name)).not.toThrow();
 });
