@@ -251,3 +251,7 @@ test("init-admin ignores the credentials of the environment", async () => {
   }).catch(() => {});
   expect(addAuth.mock.calls).toEqual([["digest", "root:s3cr3t"]]);
 });
+
+test("a dry deletion accepts version -1, as a real one does", async () => {
+  expect(await run(`delete ${await world.plant()} --dry-run -v -1`)).toMatchObject({ code: 0, err: "" });
+});

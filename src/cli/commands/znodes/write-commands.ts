@@ -6,6 +6,7 @@ import { aclToEntries } from "../../../actions/znode-values.ts";
 import { counted } from "../../../base/text.ts";
 import { OPEN_ACL, parseAcl } from "../../../client/acl.ts";
 import type { CreateMode } from "../../../client/call-options.ts";
+import { ANY_VERSION } from "../../../protocol/any-version.ts";
 import { isCode } from "../../../protocol/is-code.ts";
 import { CliError, CliExit } from "../../frame/cli-error.ts";
 import type { Invocation, ProgramContext } from "../../frame/definition.ts";
@@ -140,14 +141,14 @@ function modeOf({ container, sequential, ttl }: CreateFlags): CreateMode {
 
 /** `menagerie delete`. */
 export function remove(invocation: Invocation<DeleteFlags>): Promise<number> {
-  const { recursive, dryRun, ifVersion: version } = invocation.flags;
+  const { recursive, dryRun, ifVersion: version = ANY_VERSION } = invocation.flags;
   return withSession(invocation, async ({ client, out, signal, isJson, deferTermination }) => {
     const path = checkPath(invocation.args[0]!);
     if (recursive || path === "/") checkDeletable(client, path);
     if (!recursive && !dryRun) return client.delete(path, { version }).then(() => ({ path, deleted: 1 }));
     if (!recursive) {
       const { children, stat } = await client.childrenPage(path, { pageSize: 1 });
-      if (version !== undefined && version !== stat.version) throw new CallFailure("BADVERSION", path);
+      if (version !== ANY_VERSION && version !== stat.version) throw new CallFailure("BADVERSION", path);
       if (children.length > 0) throw new CallFailure("NOTEMPTY", path);
     }
     if (!dryRun) deferTermination();
