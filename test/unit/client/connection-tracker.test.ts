@@ -4,10 +4,11 @@ import { FrameRelay } from "../../../src/client/move/frame-relay.ts";
 import { RequestGate } from "../../../src/client/move/request-gate.ts";
 import { requestKindOf } from "../../../src/client/move/request-kind.ts";
 import { SessionLogin } from "../../../src/client/move/session-login.ts";
-import { readerAt } from "../../../src/client/move/watch-effects.ts";
+import { applyWatchEffects, readerAt } from "../../../src/client/move/watch-effects.ts";
+import { OFFER_PATH_PREFIX } from "../../../src/protocol/bulk-discovery.ts";
 import { ErrorCode } from "../../../src/protocol/error-code.ts";
 import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
-import { intAt, MOVE_XID, MoveRequest } from "../../../src/protocol/move-wire.ts";
+import { intAt, MOVE_XID, MoveRequest, Resume } from "../../../src/protocol/move-wire.ts";
 import { OpCode, Xid } from "../../../src/protocol/opcode.ts";
 import { LAST_PAGE } from "../../../src/protocol/operations/bulk/reads.ts";
 import { WatchBit } from "../../../src/protocol/watch-set.ts";
@@ -259,4 +260,125 @@ test("a session moves only while its latest login is one that the host can repea
     connection.reply(1);
     expect(login.allowsMove).toBe(user === "ann");
   }
+});
+
+test.each([
+  [0, "delete", 8, "blocking"],
+  [1, "delete", 1000, "write"],
+  [1, "delete", 1001, "blocking"],
+  [0, "getData", 8, "read"],
+  [1, "sasl", 1001, "login"],
+  [1, "check", 8, "pinning"],
+  [1, "deleteContainer", 8, "pinning"],
+  [1, "getData", 7, "pinning"],
+] as const)("request %i, a %s of %i bytes, is of the kind %s", (xid, name, bytes, kind) => {
+  expect(kindOf(Buffer.concat([encode(xid, OpCode[name])], bytes))).toBe(kind);
+});
+
+test("a login step prevents a move until its reply", () => {
+  const connection = new Connection();
+  connection.request(1, OpCode.sasl, "");
+  expect(connection.canMove).toBe(false);
+  connection.reply(1);
+  expect(connection.canMove).toBe(true);
+});
+
+test.each([
+  [Xid.auth, ErrorCode.AUTHFAILED],
+  [Xid.auth, ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH],
+  [7, 0],
+])(
+  "the reply %i with error %i to credentials pins the connection, which then holds nothing back",
+  (xid, err) => {
+    const connection = new Connection();
+    connection.request(Xid.auth, OpCode.auth);
+    connection.request(1, OpCode.getACL, "/a");
+    connection.reply(xid, err);
+    expect([connection.canMove, connection.admits("write"), connection.admits("auth")]).toEqual([
+      false,
+      true,
+      true,
+    ]);
+  },
+);
+
+test.each(["watches", "credentials"])("too many %s pin the connection", (kind) => {
+  const connection = new Connection();
+  for (let at = 0; at < 400; at++) {
+    connection.request(1, kind === "watches" ? OpCode.exists : OpCode.auth, `/${at}`.padEnd(800, "a"), true);
+    connection.reply(1);
+  }
+  expect([connection.isPinned, connection.watchBytes]).toEqual([true, 0]);
+});
+
+test("the next server learns the latest discovery, which a real znode of that name is not", () => {
+  const connection = new Connection();
+  for (const [path, czxid, isKeeperDialect, replyBytesMax] of [
+    [`${OFFER_PATH_PREFIX}5000`, 0, false, 5000],
+    ["/keeper/api_version", 3, false, 5000],
+    ["/keeper/api_version", 0, true, 0],
+  ] as const) {
+    connection.request(1, OpCode.getData, path, false);
+    connection.reply(1, 0, "", 0, czxid, ...Array(15).fill(0));
+    expect(Resume.read(readerAt(framesOf(connection.encodeResume(1000)).at(-1)!, 12))).toMatchObject({
+      isKeeperDialect,
+      replyBytesMax,
+    });
+  }
+});
+
+test.each([true, false])(
+  "the parts of a multiRead set watches only in Keeper's dialect: %s",
+  (isKeeperDialect) => {
+    const parts = [
+      [OpCode.getChildren, "/a", true, 0, [1, "child"]],
+      [OpCode.getData, "/b", true, ErrorCode.NONODE, []],
+      [OpCode.getChildren, "/c", false, 0, [0]],
+      [OpCode.exists, "/d", true, ErrorCode.NONODE, []],
+    ] as const;
+    const request = encode(
+      1,
+      OpCode.multiRead,
+      ...parts.flatMap(([type, path, watch]) => [type, false, -1, path, watch]),
+      -1,
+      true,
+      -1,
+    );
+    const reply = encode(
+      1,
+      0,
+      1,
+      0,
+      ...parts.flatMap(([type, , , err, body]) => [type, false, err, ...body]),
+    );
+    const added: unknown[] = [];
+    applyWatchEffects(
+      { add: (...watch) => added.push(watch), remove() {} },
+      OpCode.multiRead,
+      request,
+      reply,
+      0,
+      isKeeperDialect,
+    );
+    expect(added).toEqual(
+      isKeeperDialect
+        ? [
+            ["/a", WatchBit.children],
+            ["/d", WatchBit.data],
+          ]
+        : [],
+    );
+  },
+);
+
+test.each(["adds a frame", "restarts"])("a chunk is not relayed as a whole if its filter %s", (action) => {
+  const relay = new FrameRelay(100);
+  relay.filter(encode("a", "b"), () => {
+    if (action === "restarts") relay.restart();
+    else relay.addFrame(Buffer.from("+"));
+    return true;
+  });
+  expect(Buffer.concat(relay.take())).toEqual(
+    action === "restarts" ? encode("a") : encode("+", "a", "+", "b"),
+  );
 });

@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import { expect, test, vi } from "vitest";
 import { ClientFeeds } from "../../../src/client/feed/client-feeds.ts";
 import { feedPages } from "../../../src/client/feed/feed-pages.ts";
@@ -102,4 +103,50 @@ test("the lines of a history result may be split anywhere, and only the closing 
   );
   expect(await query(bytes)).toEqual([{ path: "/語" }, { path: "/" }]);
   await expect(query(bytes.slice(0, -5))).rejects.toMatchObject({ code: "UNAVAILABLE" });
+});
+
+test.each([
+  [0, "now"],
+  [5, "5"],
+])("a feed that begins at zxid %i and cannot sync starts from %s, and cleans up", async (lastZxid, from) => {
+  const machine = { lastZxid, servers: [] };
+  const sendRequest = vi.fn(async () => ({ from: "9", events: [{ path: "/a" }] }));
+  const connection = { sendRequest, forget: vi.fn(), client: { close() {} } };
+  const feeds = new ClientFeeds(
+    machine as never,
+    { submit: () => Promise.reject(new Error("lost")) } as never,
+    () => connection as never,
+  );
+  const { signal } = new AbortController();
+  const events = feeds.follow(SCOPE, "", "now", signal);
+  machine.lastZxid = 8;
+  await events.next();
+  await events.return!();
+  expect(sendRequest).toHaveBeenCalledWith(expect.objectContaining({ from }), expect.anything());
+  expect([connection.forget.mock.calls, getEventListeners(signal, "abort")]).toEqual([[[1]], []]);
+});
+
+test("a result that has begun does not start again when another query falls back to a feed", async () => {
+  const [page, history] = [Uint8Array.of(1), new HistoryPages(() => 1)];
+  const replies = [page, "unimplemented", null];
+  const connection = {
+    requestHistory: async () => replies.shift(),
+    sendRequest: vi.fn().mockResolvedValueOnce({ from: "?", events: [{ data: page }, { data: null }] }),
+  };
+  const read = (id: number) => history.read(connection as never, id, "{}", NEVER_ABORTED);
+  const first = read(1);
+  await first.next();
+  expect([await collect(read(2)), await collect(first)]).toEqual([[page], []]);
+});
+
+test("a finished query stops listening to its client", async () => {
+  const stop = vi.fn();
+  const client = {
+    state: "connected",
+    chroot: "",
+    on: () => stop,
+    [HISTORY_PAGES]: () => [Buffer.from('{"type":"end"}\n')],
+  };
+  await collect(sendHistoryQuery(client as never, { path: "/" } as never));
+  expect(stop).toHaveBeenCalledOnce();
 });

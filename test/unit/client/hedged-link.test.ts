@@ -51,3 +51,15 @@ it("leaves no connection or timer when it is closed", () => {
   link.close();
   expect([open(), ports.timers.size]).toEqual([[], 0]);
 });
+
+it.each([true, false])(
+  "reports the winner's failure or else the first, and dials no more (has a winner: %s)",
+  (hasWinner) => {
+    const { ports, handler } = hedged();
+    const later = { ...CLOSED, message: "was reset" };
+    ports.dialed[0]!.handler.closed(CLOSED);
+    if (hasWinner) ports.dialed[1]!.handler.received(REPLY);
+    ports.dialed[1]!.handler.closed(later);
+    expect([handler.closed.mock.calls, ports.timers.size]).toEqual([[[hasWinner ? later : CLOSED]], 0]);
+  },
+);

@@ -3,7 +3,7 @@ import { ConnectionTracker } from "../../../src/client/move/connection-tracker.t
 import { MoveDeadlines } from "../../../src/client/move/move-deadlines.ts";
 import { ReturnSchedule } from "../../../src/client/move/return-schedule.ts";
 import { ServerRotation } from "../../../src/client/move/server-rotation.ts";
-import { Move } from "../../../src/client/move/server-search.ts";
+import { FirstSearch, Move } from "../../../src/client/move/server-search.ts";
 import { SilenceDetector } from "../../../src/client/move/silence-detector.ts";
 import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
 
@@ -101,3 +101,53 @@ test("a lease counts from its request, and a later notice does not shorten it", 
   lease.leased(0, 200_000, 0);
   expect(lease.leaseEndsMs).toBe(105_000);
 });
+
+test.each([
+  [false, false, 7],
+  [true, false, 3],
+  [true, true, 20],
+])(
+  "of 20 rounds for the last server (others declined: %s, patient: %s), %i begin",
+  (haveDeclined, isPatient, count) => {
+    const rotation = new ServerRotation(() => (haveDeclined ? ALL : [A]), A);
+    if (haveDeclined) for (const server of [B, C]) rotation.rejectedBy(server);
+    expect(Array.from({ length: 20 }, () => rotation.nextRound(isPatient)).filter(Boolean)).toHaveLength(
+      count,
+    );
+  },
+);
+
+test.each([
+  [1000, 6000],
+  [19_000, 20_000],
+])("a move whose previous connection closes at %i ms ends at %i ms", (nowMs, endsMs) => {
+  const start = { cause: { kind: "lost", message: "" }, startedMs: 0, isPreviousOpen: true } as const;
+  const move = new Move(start, new ServerRotation(() => ALL, A), deadlines(27_000), 0);
+  move.previousLost(nowMs);
+  expect(move.endsMs).toBe(endsMs);
+});
+
+test("only a timeout gives the next server more time to resume a proxied session", () => {
+  const search = new FirstSearch(new ServerRotation(() => ALL, A), {
+    request: { timeOut: 6000 },
+    restart() {},
+  } as never);
+  for (const [kind, attemptMs] of [
+    ["lost", 1000],
+    ["timeout", 2000],
+    ["timeout", 4000],
+  ] as const) {
+    search.attemptFailed(A, { kind, message: "" });
+    expect(search.attemptMs).toBe(attemptMs);
+  }
+});
+
+test.each([true, false])(
+  "after the lease, a silent server is left only without pending requests: %s",
+  (isQuiet) => {
+    const detector = new SilenceDetector({ isQuiet, watchBytes: 0, position: 0 } as never, deadlines(1000));
+    detector.probeAccepted(B, ZXID_ZERO, 2000);
+    expect(detector.tick(A, ALL, 2500)).toMatchObject(isQuiet ? [B] : { servers: [] });
+    expect(detector.tick(A, ALL, 3000)).toMatchObject({ servers: isQuiet ? [B, C] : [] });
+  },
+);

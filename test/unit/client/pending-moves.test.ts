@@ -77,3 +77,10 @@ test("an application that closes the link at a reply hears nothing more from it"
   expect(handler.received).toHaveBeenCalledOnce();
   expect(handler.closed).not.toHaveBeenCalled();
 });
+
+test("replies that a write from a callback causes follow those that came first", () => {
+  const { decide, handler } = start();
+  handler.received.mockImplementationOnce(() => decide({ toApplication: [Buffer.of(3)] }));
+  decide({ toApplication: [Buffer.of(1), Buffer.of(2)] });
+  expect(handler.received.mock.calls.map(([bytes]) => bytes[0])).toEqual([1, 2, 3]);
+});

@@ -77,3 +77,40 @@ describe("the server list", () => {
     expect(servers.next().host).toBe("a");
   });
 });
+
+describe("a list that changes", () => {
+  const [a, b, c] = named("abc") as [ServerAddress, ServerAddress, ServerAddress];
+
+  it.each(["a connection", "an update"])(
+    "drops its queued server after %s, and continues behind the current one",
+    (event) => {
+      const servers = list("abc");
+      servers.next();
+      servers.prefer(c);
+      if (event === "a connection") servers.succeeded();
+      else servers.update([a, b, c], a);
+      expect(servers.next()).toEqual(b);
+    },
+  );
+
+  it("forgets the addresses of a removed name", () => {
+    const servers = list("ab");
+    for (const host of "ab") servers.resolved(host, 3);
+    for (const names of ["b", "ab"]) servers.update(named(names), undefined);
+    expect(servers.size).toBe(4);
+  });
+
+  it("does not try further addresses of a removed port", () => {
+    const servers = list("a");
+    servers.resolved("a", 2);
+    servers.continueAfter({ host: "a", port: 1 });
+    expect(servers.next()).toEqual(a);
+  });
+
+  it("adds the preferred servers only after the first lookup", () => {
+    const servers = new ServerList([], createPrng(1), false, [b]);
+    expect(servers.size).toBe(0);
+    servers.update([a], undefined);
+    expect(servers.targets()).toEqual([b, a]);
+  });
+});

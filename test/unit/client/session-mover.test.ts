@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { MoverOptions } from "../../../src/client/move/mover-io.ts";
 import { ServerProbes } from "../../../src/client/move/server-probes.ts";
 import { SessionMover } from "../../../src/client/move/session-mover.ts";
@@ -15,7 +15,7 @@ import {
 } from "../../../src/protocol/move-wire.ts";
 import { OpCode, Xid } from "../../../src/protocol/opcode.ts";
 import { NO_SESSION } from "../../../src/protocol/session-id.ts";
-import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
+import { ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 
 const [A, B, C] = [
@@ -61,7 +61,9 @@ function dialled(options: Partial<MoverOptions> = {}) {
     };
   };
   const link = {
+    mover,
     nowMs: 0,
+    tick: () => step(() => mover.tick((link.nowMs = mover.nextDeadline))),
     send: (...frames: Uint8Array[]) => step(() => mover.fromApplication(Buffer.concat(frames), link.nowMs)),
     receive: (...frames: Uint8Array[]) => step(() => mover.fromServer(Buffer.concat(frames), link.nowMs)),
     open: () => step(() => mover.opened(link.nowMs)),
@@ -206,4 +208,175 @@ test("a probe's connection is handed over if its own server has accepted, even i
   ports.dialed[2]!.handler.received(grant());
   expect(handler.received).toHaveBeenCalledWith(grant());
   expect([0, 2].map((at) => ports.dialed[at]!.isClosed)).toEqual([true, false]);
+});
+
+describe("a return to a preferred server", () => {
+  function away(leaseMs: number) {
+    const link = connected({
+      preference: { includes: (server) => server === C, rng: { below: () => 0 } as never },
+      watchBytesMax: 2 ** 24,
+    });
+    link.receive(notice("position", leaseMs));
+    return {
+      link,
+      accept: (journalStart = 0) => link.mover.probeAccepted(C, journalStart as Zxid, link.nowMs),
+    };
+  }
+
+  test("follows a probe of a server that can replay, and the last reply", () => {
+    const { link, accept } = away(60_000);
+    expect(accept()).toBe(false);
+    expect(link.tick().probes).toEqual({ servers: [C], endsMs: 14_000 });
+    link.send(write(1));
+    expect([accept(1), accept(0)]).toEqual([false, true]);
+    link.nowMs += 30;
+    expect(link.receive(reply(1)).dial).toBe(C);
+    expect(link.accept(notice("resumed")).moved).toEqual({ server: C, pauseMs: 30 });
+    expect(link.mover.nextDeadline).toBe(Infinity);
+  });
+
+  test.each([11_000, 11_500])("is tried again soon if the lease ends at %i ms", (leaseMs) => {
+    const { link, accept } = away(leaseMs);
+    if (link.tick().probes !== undefined) link.nowMs++;
+    accept();
+    expect(link.mover).toMatchObject({ isMoving: false, nextDeadline: link.nowMs + 500 });
+  });
+
+  test("is not tried with very many watches, and a silent server is not left either", () => {
+    const { link } = away(60_000);
+    for (let xid = 1; xid < 1300; xid++) {
+      link.send(
+        framed((writer) => {
+          writer.writeInt(xid);
+          writer.writeInt(OpCode.exists);
+          writer.writeString(`/${xid}`.padEnd(900, "a"));
+          writer.writeBoolean(true);
+        }),
+      );
+      link.receive(reply(xid));
+    }
+    expect(link.tick().probes).toBeUndefined();
+    link.send(write(1), write(2));
+    link.receive(reply(1));
+    expect([link.tick().probes, link.mover.isMovable]).toEqual([undefined, true]);
+  });
+});
+
+test("during a move all requests count as buffered, and pings go first afterwards", () => {
+  const [link, ping] = [connected(), ints(Xid.ping, OpCode.ping)];
+  link.send(write(1));
+  link.lose();
+  link.send(write(2), ping, write(3).subarray(0, 3));
+  expect(link.mover.bufferedBytes).toBe(27);
+  link.accept(notice("leave"));
+  expect(link.receive(notice("resumed")).toServer).toEqual(Buffer.concat([ping, write(1), write(2)]));
+});
+
+test("a session with one address stays until its server closes", () => {
+  expect(connected({ servers: () => [A] }).receive(notice("leave")).dial).toBeUndefined();
+});
+
+test("a move passes over another service, and ends at a server that closes on purpose", () => {
+  const link = connected();
+  link.lose();
+  link.open();
+  expect(link.receive(Buffer.from("HTTP")).dial).toBe(C);
+  expect(link.accept(notice("stay")).ended?.message).toContain("on purpose");
+});
+
+test.each(["timeout", "retry", "failed", "declined"] as const)(
+  "a server is asked again after a transient failure only: %s",
+  (kind) => {
+    const link = connected({ login: { kind: "repeated" } });
+    link.lose();
+    if (kind === "timeout") link.tick();
+    else if (kind === "declined") expect(link.accept(notice("declined")).login).toBeUndefined();
+    else {
+      link.accept();
+      link.mover.loginStepped({ kind, message: "" }, link.nowMs);
+    }
+    for (const _ of [C, A]) link.lose();
+    expect(link.tick().dial).toBe(kind === "timeout" || kind === "retry" ? B : C);
+  },
+);
+
+test("a move that times out names the last rejection and the last silent server", () => {
+  const link = connected();
+  link.lose();
+  link.accept(notice("declined", 2));
+  link.tick();
+  expect(link.tick().ended).toMatchObject({
+    silentServer: A,
+    message: expect.stringContaining("b:1 no longer has"),
+  });
+});
+
+test("a request that closes one connection after another ends the moves", () => {
+  const link = connected();
+  link.send(write(1));
+  for (const _ of [1, 2, 3]) {
+    expect(link.lose().ended).toBeUndefined();
+    link.accept(notice("resumed"));
+  }
+  expect(link.lose().ended).toBeDefined();
+});
+
+test("a lease counts from the pending request, however late its notice is read", () => {
+  const link = connected();
+  link.send(write(1));
+  link.nowMs = 20_000;
+  link.receive(notice("position", 11_000));
+  expect(link.lose().ended).toBeDefined();
+});
+
+test("the read timeout of a proxied application counts from its last reply, and ends a move", () => {
+  const link = connected({ isProxied: true });
+  link.send(write(1));
+  link.nowMs = 1000;
+  link.receive(reply(1));
+  link.nowMs = 8999;
+  expect(link.lose().dial).toBe(B);
+  link.nowMs++;
+  expect(link.open().ended).toBeDefined();
+});
+
+test("a move beyond the lease ends as soon as the previous connection closes", () => {
+  const link = connected();
+  link.send(write(1));
+  link.nowMs = 9000;
+  link.receive(reply(1), notice("leave"));
+  link.mover.previousLost(11_000);
+  expect(link.mover.takeReady().ended).toBeDefined();
+});
+
+test("the heartbeats of one server are not expected from the next", () => {
+  const link = connected();
+  link.receive(notice("heartbeat", 200), notice("leave"));
+  link.accept(notice("resumed"));
+  expect(link.mover.nextDeadline).toBe(Infinity);
+});
+
+test("a new session inherits nothing from one that was lost during its login", () => {
+  const link = connected({ isProxied: true, login: { kind: "lent" } });
+  link.lose();
+  expect(link.mover).toMatchObject({ sessionId: undefined, nextDeadline: 12_000 });
+  link.accept();
+  link.finishLogin();
+  expect(link.mover.isMovable).toBe(false);
+});
+
+test("a probe ends at its deadline, or if it is not taken, and a taken one reports its close", () => {
+  const ports = new ManualPorts();
+  const probes = new ServerProbes(ports.dial.bind(ports), { isUseful: () => true, settled() {} });
+  probes.send({ servers: [A, B, C, { host: "d", port: 1 }], endsMs: 1000 }, 0);
+  for (const { handler } of ports.dialed) handler.opened();
+  for (const at of [0, 1, 2]) ports.dialed[at]!.handler.received(notice("ready", at && PROBE_STAYS_OPEN));
+  const handler = { opened() {}, received() {}, closed: vi.fn() };
+  expect([A, B].filter((server) => probes.take(server, handler))).toEqual([B]);
+  for (const nowMs of [999, 1000]) {
+    probes.send({ servers: [], endsMs: 2000 }, nowMs);
+    expect(ports.dialed.map(({ isClosed }) => isClosed)).toEqual([true, false, true, nowMs === 1000]);
+  }
+  ports.dialed[1]!.handler.closed({ kind: "lost", message: "" });
+  expect(handler.closed).toHaveBeenCalledOnce();
 });
