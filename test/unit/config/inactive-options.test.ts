@@ -58,3 +58,15 @@ test.each([
   );
   expect(notices.filter(({ message }) => message.includes("no effect without"))).toEqual([]);
 });
+
+test.each<[Record<string, string>, string[]]>([
+  [{ "ssl.keyStore.location": "" }, []],
+  [{ "admin.enableServer": "true", "admin.portUnification": "true", "admin.needClientAuth": "true" }, []],
+  [{ "autopurge.snapRetainCount": "5", "history.keep": "1d" }, []],
+  [
+    { "admin.forceHttps": "true", "ssl.quorum.clientAuth": "want" },
+    ["admin.forceHttps", "ssl.quorum.clientAuth"],
+  ],
+])("of %j, %j have no effect", (entries, keys) => {
+  expect(noticesOf(entries).map(({ key }) => key)).toEqual(keys);
+});

@@ -2,6 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { fullPath } from "../../../src/config/full-path.ts";
 import { configFromArguments, configFromEntries, loadConfig } from "../../../src/config/load.ts";
 
 let directory: string;
@@ -184,4 +185,23 @@ test("the defaults", () => {
     allowsReconfig: false,
     electionAlgorithm: 3,
   });
+});
+
+test("a garbled dataLogDir of Apache's is found, and a relative dataDir hides no notice", () => {
+  const garbled = join(directory, Buffer.from("é").toString("latin1"));
+  mkdirSync(garbled);
+  const config = loadConfig(write("garbled.cfg", `dataDir=relative\ndataLogDir=${directory}/é\ntickTme=1`));
+  expect(config.files.dataLogDir).toBe(garbled);
+  expect(config.notices.flatMap(({ code }) => code ?? [])).toEqual(["path-relative", "key-misspelled"]);
+});
+
+test("flags apply without a file too, and lists are frozen", () => {
+  const { admin } = configFromArguments({ port: "0", dataDir: directory }, [
+    "-Dzookeeper.4lw.commands.whitelist=ruok",
+  ]);
+  expect([admin.fourLetterWords, Object.isFrozen(admin.fourLetterWords)]).toEqual([["ruok", "srvr"], true]);
+});
+
+test("an absolute path replaces its base", () => {
+  expect([fullPath("/a", "b"), fullPath("/a", "/b")]).toEqual(["/a/b", "/b"]);
 });
