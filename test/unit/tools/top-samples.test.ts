@@ -65,3 +65,15 @@ test("a name whose ephemeral returns is checked again", async () => {
   expect(await named(other)).toEqual([other]);
   expect(await named(path, other)).toEqual([other]);
 });
+
+test("only a server that serves is reported for not listing its clients", async () => {
+  const members = [{ name: "down" }, { name: "up", zxid: "0x0" }];
+  const monitors = members.map(({ name }) => ({
+    status: {},
+    either: async () => undefined,
+    member: { name, word: () => lose(), command: () => lose() },
+  }));
+  vi.spyOn(EnsembleMonitor.prototype, "monitors").mockResolvedValue(monitors as never);
+  vi.spyOn(EnsembleMonitor.prototype, "overview").mockResolvedValue({ time: 0, members } as never);
+  expect((await createSampler(async () => [])()).unlisted).toEqual(["up"]);
+});
