@@ -75,3 +75,20 @@ test.each([[ca + ca.slice(0, 200)], [[ca, ca.slice(0, 200)]]])(
       await expect(clientTlsOf(options)).rejects.toThrow("ca is incomplete");
   },
 );
+
+test.each([
+  [{}, "ca is missing"],
+  [{ ca: "-----BEG" }, "ca is incomplete"],
+  [{ trustStore: Buffer.from(ca + ca) }, undefined],
+])("a renewal of a trust store warns the process only if it is unusable (%#)", async (next, problem) => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  try {
+    const results: TlsConnectionOptions[] = [{ trustStore: Buffer.from(ca) }, next];
+    const options = { load: async () => results.shift()! };
+    await clientTlsOf(options);
+    await clientTlsOf(options);
+    expect(warn.mock.calls).toEqual(problem ? [[expect.stringContaining(problem)]] : []);
+  } finally {
+    warn.mockRestore();
+  }
+});
