@@ -82,3 +82,17 @@ test("services with the same files share a process until the last is closed", as
   await expect(helper.call("load")).rejects.toThrow("closed");
   for (const other of others) other.close();
 });
+
+test("the process inherits unset variables, and finished calls leave the limit of waiting bytes", async () => {
+  const helper = GssHelper.acquire({ KRB5CCNAME: "limit", PATH: undefined });
+  const token = "x".repeat(1024 * 1024);
+  for (let at = 0; at < 66; at++) {
+    const reply = helper.call("accept", token);
+    expect(children[0]!.keepsParentAlive).toBe(true);
+    children[0]!.reply(at, "done");
+    expect(await reply).toBe("done");
+  }
+  helper.release();
+  const { PATH, NODE_OPTIONS } = vi.mocked(childProcess.spawn).mock.lastCall![2].env!;
+  expect([PATH, NODE_OPTIONS]).toEqual([process.env.PATH, ""]);
+});

@@ -140,3 +140,21 @@ describe.skipIf(process.platform === "win32" || usesPlainStreams())("a lean sock
     expect(String(await once(next.client, "data"))).toBe("new");
   });
 });
+
+describe.skipIf(process.platform === "win32" || usesPlainStreams())("a lean socket without output", () => {
+  it("closes at once when asked to close soon", async () => {
+    const { socket, closed } = await connection();
+    socket.destroySoon();
+    expect(socket.destroyed).toBe(true);
+    await closed;
+  });
+
+  it("reports when its FIN is under way, and when it has been sent", async () => {
+    const { socket, client } = await connection();
+    socket.end();
+    expect([socket.writableEnded, socket.writableFinished]).toEqual([true, false]);
+    client.resume();
+    await once(socket, "end");
+    expect(socket.writableFinished).toBe(true);
+  });
+});
