@@ -1,8 +1,11 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { Client } from "../../../src/client/client.ts";
 import { Int64 } from "../../../src/client/index.ts";
+import { machineOptionsOf } from "../../../src/client/machine-options-of.ts";
+import { openClient } from "../../../src/client/open-client.ts";
 import { resolveOptions } from "../../../src/client/options.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
+import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
 
 it("a closed client leaves no timer or link, even if it was looking for another server", async () => {
   const ports = new ManualPorts();
@@ -64,4 +67,101 @@ it("sends the first calls after a single reply from a microtask, and all later o
   }
   ports.turn();
   expect(ports.sentBytes - before).toBe(3 * deleteBytes);
+});
+
+function dialing(provided: Parameters<typeof resolveOptions>[0], extraPorts = {}) {
+  const ports = Object.assign(new ManualPorts(), extraPorts);
+  const options = resolveOptions({ serverOrder: "asListed", ...provided });
+  const zk = new Client(
+    { servers: ["a", "b"].map((host) => ({ host, port: 1 })), chroot: "" },
+    options,
+    ports,
+  );
+  ports.turn();
+  return { ports, zk, options };
+}
+
+it.each([
+  [["rw"], true],
+  [["r", "w"], true],
+  [["ro"], false],
+  [["null"], false],
+  [[], false],
+])("after the answer %j to isro, a client leaves its read-only server: %s", async (pieces, leaves) => {
+  const { ports, zk, options } = dialing({ readOnly: "allowed" });
+  ports.accept({ readOnly: true });
+  expect(await hasSettled(openClient(zk, options))).toBe(true);
+  ports.tick();
+  const probe = ports.dialed[1]!;
+  const before = ports.sentBytes;
+  probe.handler.opened();
+  expect(ports.sentBytes - before).toBe("isro".length);
+  for (const piece of pieces) probe.handler.received(Buffer.from(piece));
+  if (!leaves) probe.handler.closed({ kind: "lost", message: "gone" });
+  expect([probe.isClosed, ports.dialed[0]!.isClosed]).toEqual([true, leaves]);
+});
+
+it("ignores the login of an earlier connection, and closes the login with the client", async () => {
+  const steps = new HeldCalls();
+  const login = { step: () => steps.call().then(() => ({ kind: "failed", message: "no" })), close: vi.fn() };
+  const { ports, zk } = dialing({ sasl: { mechanism: "GSSAPI" } }, { login });
+  ports.accept();
+  ports.dialed[0]!.handler.closed({ kind: "lost", message: "gone" });
+  while (ports.dialed.length < 2) ports.tick();
+  ports.accept();
+  await steps.resolve(0);
+  expect(zk.state).not.toBe("authFailed");
+  expect(login.close).not.toHaveBeenCalled();
+  await steps.resolve(1);
+  expect(zk.state).toBe("authFailed");
+  expect(login.close).toHaveBeenCalled();
+});
+
+it("a view does not send the credentials again", () => {
+  const { ports, zk } = dialing({ auth: [{ scheme: "digest", auth: "ann:pw" }] });
+  ports.accept();
+  const before = ports.sentBytes;
+  zk.namespace("/v");
+  ports.turn();
+  expect(ports.sentBytes).toBe(before);
+});
+
+it("a watch is closed if its client ends together with its reply", async () => {
+  const { ports, zk } = dialing({});
+  ports.accept();
+  const watch = zk.watch("/", { mode: "persistent" });
+  ports.turn();
+  const reply = Buffer.alloc(24);
+  reply.writeInt32BE(20);
+  reply.writeInt32BE(1, 4);
+  ports.dialed[0]!.handler.received(reply);
+  void zk.close({ session: "keep" });
+  ports.turn();
+  expect((await watch).isClosed).toBe(true);
+});
+
+it("a probe that gets no answer is closed when the next one begins", () => {
+  const { ports } = dialing({ readOnly: "allowed" });
+  ports.accept({ readOnly: true });
+  while (ports.dialed.length < 3) ports.tick();
+  expect(ports.dialed.map(({ isClosed }) => isClosed)).toEqual([false, true, false]);
+});
+
+it.each([true, false])("a resumed session may move unless its ports prevent it: %s", (preventsMoves) => {
+  const session = { id: new Int64(1, 0), password: new Uint8Array(16) };
+  const { ports, options } = dialing({ session }, { preventsMoves });
+  expect(machineOptionsOf({ servers: [], chroot: "" }, options, ports)).toMatchObject({
+    session,
+    movesSession: !preventsMoves,
+  });
+});
+
+it("a connect that fails leaves no link or timer", async () => {
+  const { ports, zk, options } = dialing({ connectDeadlineMs: 5 });
+  const opening = openClient(zk, options);
+  ports.tick();
+  await hasSettled(opening);
+  ports.turn();
+  await expect(opening).rejects.toMatchObject({ kind: "timeout" });
+  expect([ports.timers.size, ports.dialed[0]!.isClosed]).toEqual([0, true]);
 });

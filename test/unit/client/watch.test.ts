@@ -79,3 +79,34 @@ describe("Watch", () => {
     expect(times).toBe(2);
   });
 });
+
+describe("a watch with several consumers", () => {
+  it("keeps every event for its iterator, while callbacks come and go", async () => {
+    const watch = new Watch("/");
+    const iterator = watch[Symbol.asyncIterator]();
+    const called: string[] = [];
+    watch.deliver(event(1));
+    const remove = watch.on(({ path }) => called.push(`a${path}`));
+    watch.on(({ path }) => called.push(`b${path}`));
+    watch.deliver(event(2));
+    remove();
+    watch.deliver(event(3));
+    await watch.close();
+    watch.deliver(event(4));
+    expect(called).toEqual(["a/2", "b/2", "b/3"]);
+    for (const next of [event(1), event(2), event(3), undefined])
+      expect((await iterator.next()).value).toEqual(next);
+  });
+
+  it("ends every pending read", async () => {
+    const watch = new Watch("/");
+    const ends: unknown[] = [];
+    for (const _ of [1, 2])
+      void watch[Symbol.asyncIterator]()
+        .next()
+        .then(({ done }) => ends.push(done));
+    await watch.close();
+    await new Promise(setImmediate);
+    expect(ends).toEqual([true, true]);
+  });
+});
