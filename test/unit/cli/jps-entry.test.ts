@@ -15,3 +15,18 @@ test("on Linux, the entry for jps fills whole pages and is removed at the exit",
   );
   expect(existsSync(file)).toBe(false);
 });
+
+test.runIf(process.platform === "linux")(
+  "an entry in any script replaces that of a killed process with the same id",
+  () => {
+    const once = vi.spyOn(process, "once").mockReturnValue(process);
+    onTestFinished(() => {
+      for (const [, onExit] of once.mock.calls) onExit();
+      once.mockRestore();
+    });
+    for (const command of ["Old", "Main 設定ファイル.cfg"]) listInJps(command);
+    expect(
+      readFileSync(`/tmp/hsperfdata_${userInfo().username}/${process.pid}`).includes("設定ファイル.cfg\0"),
+    ).toBe(true);
+  },
+);

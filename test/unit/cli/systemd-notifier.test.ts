@@ -49,3 +49,18 @@ test("each change of the status is repeated until it has been sent, with one war
   expect(sent).toEqual([true, false, true]);
   expect(log.messages("warn")).toHaveLength(1);
 });
+
+test.each([
+  ["ENOENT", 0],
+  ["EAGAIN", 1],
+  [1, 1],
+])("the failure %s leaves %d retries pending", async (code, retries) => {
+  const timer = new ManualTimer();
+  const system = {
+    run: () => Promise.reject(Object.assign(new Error("failed"), { code })),
+    after: timer.after,
+  };
+  new SystemdNotifier({ NOTIFY_SOCKET: "@test" }, new RecordedLog(), () => true, system).start();
+  await timer.fire();
+  expect(timer.count).toBe(retries);
+});

@@ -1,4 +1,5 @@
 // The views that `menagerie` and the shell share, on a client that answers from a script.
+
 import { gzipSync } from "node:zlib";
 import { describe, expect, test, vi } from "vitest";
 import { painter } from "../../../src/cli/print/painter.ts";
@@ -6,8 +7,10 @@ import { showChanges } from "../../../src/cli/views/changes.ts";
 import { showChildren } from "../../../src/cli/views/children.ts";
 import { showData, showStat } from "../../../src/cli/views/data.ts";
 import { decodeExport, readExport } from "../../../src/cli/views/export-input.ts";
+import { READS } from "../../../src/cli/views/reads.ts";
 import { showTree } from "../../../src/cli/views/tree.ts";
 import type { ViewContext } from "../../../src/cli/views/view-context.ts";
+import { KeeperError } from "../../../src/client/index.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { ABORTED, lose, NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
@@ -121,4 +124,30 @@ test("an export file may be UTF-16 without a warning, and a damaged or missing o
   expect(() => decodeExport(gzipSync(text).subarray(0, 20), "f")).toThrow(/^f is a damaged gzip file/);
   await expect(readExport(import.meta.dirname)).rejects.toThrow(`cannot read ${import.meta.dirname}`);
   await expect(readExport(import.meta.filename)).rejects.toThrow(`${import.meta.filename} is not JSON`);
+});
+
+test("watch warns of an unreadable root, and reports null data below it", async () => {
+  const { seen, context } = viewOn({
+    exists: () => Promise.reject(new KeeperError({ code: "NOAUTH", op: "exists" } as never)),
+    watch: async () => Object.assign([{ type: "created", path: "/a" }], { close() {} }),
+    get: async () => ({ data: null }),
+  });
+  const err = vi.fn();
+  await showChanges("/", { data: true, count: 1 }, { ...context, err });
+  expect(err).toHaveBeenCalledWith(expect.stringContaining("may not read /"));
+  expect(seen.emitted).toMatchObject([{ path: "/a", data: null }]);
+});
+
+test.each([
+  [{ raw: true }, new Uint8Array(0)],
+  [{ base64: true }, btoa("null")],
+  [{}, "null"],
+])("get %j prints null data", async (options, printed) => {
+  const { seen, context } = viewOn({ get: async () => ({ data: null, stat }) });
+  await showData("/a", options, context);
+  expect(seen.out).toEqual([printed]);
+});
+
+test("an earlier tree is read only as deep as it is shown", () => {
+  expect([undefined, "0", "2"].map((levels) => READS.tree.depth({ levels }))).toEqual([-1, 0, 2]);
 });

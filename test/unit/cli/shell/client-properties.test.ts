@@ -1,12 +1,15 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { CliError, CliExit } from "../../../../src/cli/frame/cli-error.ts";
 import { clientProperties } from "../../../../src/cli/session/client-properties.ts";
 import { isKnownProperty, meantProperty } from "../../../../src/cli/session/property-schemas.ts";
+import { readArguments } from "../../../../src/cli/shell/parsing/program-arguments.ts";
+import { clientSettings } from "../../../../src/cli/shell/session/client-settings.ts";
 import { noEffectOptions } from "../../../../src/config/schema/no-effect-options.ts";
 import { allOptions } from "../../../../src/config/schema.ts";
+import { KerberosUser } from "../../../../src/transport/kerberos/kerberos-user.ts";
 import { SAVED } from "../../../support/repository/saved-text.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "client-properties-"));
@@ -210,4 +213,73 @@ describe("a mistake in the properties is reported with its location", () => {
     const keys = names.filter((name) => !/^(java|jute)\./.test(name)).map((name) => `zookeeper.${name}`);
     expect(keys.filter((key) => !isKnownProperty(key) && meantProperty(key) !== undefined)).toEqual([]);
   });
+});
+
+it("without hostname verification, the CA and its revocations are still checked", () => {
+  const flags = [
+    "hostnameVerification=FALSE",
+    "allowReverseDnsLookup=true",
+    `crl.location=${file("a.crl", "list")}`,
+  ];
+  expect(tlsOf(...flags)).toEqual({ server: "anyName", crl: Buffer.from("list") });
+});
+
+it.each([
+  [1024, 2 ** 24],
+  [2 ** 25, 2 ** 25],
+])("jute.maxbuffer=%d allows replies of %d bytes", (requestBytesMax, replyBytesMax) => {
+  expect(clientProperties(undefined, `-Djute.maxbuffer=${requestBytesMax}`)).toEqual({
+    requestBytesMax,
+    replyBytesMax,
+  });
+});
+
+it.each([
+  ["", { hostName: "canonical", serverPrincipal: "zookeeper/_HOST" }],
+  ["-Dzookeeper.sasl.client.canonicalize.hostname=False", { hostName: "asListed" }],
+  ["-Dzookeeper.sasl.client.username=zk", { serverPrincipal: "zk/_HOST" }],
+  ["-Dzookeeper.sasl.client.username=zk -Dzookeeper.server.principal=a/b", { serverPrincipal: "a/b" }],
+  ["-Djava.security.krb5.conf=own.conf", { configFile: "own.conf" }],
+])("a Kerberos login takes the flags %j", (flags, sasl) => {
+  const jaas = file(
+    "krb5.jaas",
+    "Client { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true; };",
+  );
+  expect(clientProperties(undefined, `-Djava.security.auth.login.config=${jaas} ${flags}`)).toMatchObject({
+    sasl,
+  });
+});
+
+it("the client's own key store comes first, unless its location is empty", () => {
+  const [shared, own] = ["shared", "own"].map((name) => file(`${name}.v2.jks`, name));
+  const stores = [own, ""].map(
+    (path) => `${tlsOf(`keyStore.location=${shared}`, `client.keyStore.location=${path}`)!.keyStore}`,
+  );
+  expect(stores).toEqual(["own", "shared"]);
+});
+
+it("a list of protocols may have old versions and spaces", () => {
+  const bytes = Buffer.from("zookeeper.client.secure=true\nzookeeper.ssl.enabledProtocols=TLSv1.1, TLSv1.2");
+  expect(clientProperties({ name: "file", bytes }, "").tls).toMatchObject({ maxVersion: "TLSv1.2" });
+});
+
+it("the shell keeps a usable Kerberos login, and does not skip an invalid one", async () => {
+  const check = vi.spyOn(KerberosUser.prototype, "checkSetup").mockResolvedValue(undefined as never);
+  onTestFinished(() => check.mockRestore());
+  const jaas = file(
+    "keytab.jaas",
+    'Client { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="a.keytab" principal="ann"; };',
+  );
+  const args = readArguments(["-server", "dns-srv://unused.invalid"]);
+  const settings = (JVMFLAGS: string) =>
+    clientSettings(
+      args,
+      { CLIENT_JVMFLAGS: `-Djava.security.auth.login.config=${jaas}`, JVMFLAGS },
+      undefined,
+      () => {},
+    );
+  expect((await settings("")).options.sasl).toMatchObject({ mechanism: "GSSAPI", principal: "ann" });
+  await expect(settings("-Dzookeeper.server.principal=zk")).rejects.toThrow(
+    "zookeeper.server.principal must",
+  );
 });
