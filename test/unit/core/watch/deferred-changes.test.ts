@@ -81,3 +81,22 @@ it("defers nothing more for one-shot watches that have fired, or for watches of 
   for (let number = 0; number < 5; number++) watches.childrenChanged("/a", number);
   expect([changes.deferred, watches.watchCount]).toEqual([1, CONNECTIONS]);
 });
+
+it("a redirection completes the pending changes, and ends the old role's deferral", () => {
+  const { watches, changes } = recorded(true);
+  for (let id = 0; id < CONNECTIONS; id++) watches.addPersistent(id, "/a");
+  watches.dataChanged("/a", 0);
+  watches.redirect(() => {});
+  watches.dataChanged("/a", 1);
+  expect(changes).toMatchObject({ deferred: 1, pending: 0 });
+});
+
+it("a recursive watcher keeps its order after the whole crowd has caught up", () => {
+  const { watches, changes, events } = recorded(true);
+  watches.addRecursive(0, "/");
+  for (let id = 1; id < CONNECTIONS; id++) watches.addDataWatch(id, "/a");
+  watches.dataChanged("/a", 0);
+  for (let id = 1; id < CONNECTIONS; id++) expect(watches.pathCountOf(id)).toBe(0);
+  watches.dataChanged("/c", 1);
+  expect([changes.deferred, events[0]]).toEqual([1, "0 3 /a;1 3 /c;"]);
+});

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, test, vi } from "vitest";
 import { restoreWatches, type WatchPaths } from "../../../../src/core/watch/set-watches.ts";
 import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
 import { WatchEventCode, WatcherType } from "../../../../src/core/watch/watch-types.ts";
@@ -91,3 +91,21 @@ describe("setWatches (client-protocol 5.8)", () => {
     expect(watches.watchCount).toBe(0);
   });
 });
+
+test.each([
+  [5, 0, 2],
+  [5, 4, 2],
+  [5, 5, 0],
+  [4, 9, 2],
+  [5, undefined, 0],
+])(
+  "a client that has seen txn %i, with events hidden since %s, gets %i events of txn 5",
+  (seen, hidden, count) => {
+    const tree = { lookup: () => 0, mzxid: () => 5, pzxid: () => 5 };
+    const paths = { data: ["/a"], exist: [], child: ["/a"], persistent: [], persistentRecursive: [] };
+    const emit = vi.fn();
+    const watches = new WatchManager(() => {});
+    Array.from(restoreWatches(tree as never, watches, 1, seen as Zxid, paths, emit, () => hidden as Zxid));
+    expect([emit.mock.calls.length, watches.watchCount]).toEqual([count, 2 - count]);
+  },
+);

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, test } from "vitest";
 import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
 import { isWatcherType, WatchEventCode, WatcherType } from "../../../../src/core/watch/watch-types.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
@@ -419,4 +419,20 @@ describe("WatchManager", () => {
     expect(events).toEqual(["1 /a", "2 /a"]);
     expect(manager.watchCount).toBe(2);
   });
+});
+
+test("the watchers of a znode are listed by kind, and a failed removal keeps a connection listed", () => {
+  const watches = new WatchManager(() => {});
+  watches.addDataWatch(1, "/a");
+  watches.addChildWatch(2, "/a");
+  watches.addPersistent(3, "/a");
+  watches.addRecursive(4, "/a");
+  watches.addRecursive(5, "/");
+  expect(watches.watchersOf("/a")).toEqual({
+    data: new Set([1, 3]),
+    children: new Set([2, 3]),
+    subtree: new Set([4, 5]),
+  });
+  watches.dataChanged("/a", 0);
+  expect([watches.remove(1, "/a", WatcherType.any), watches.summary().connections]).toEqual([false, 4]);
 });

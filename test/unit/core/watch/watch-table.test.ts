@@ -1,5 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { CHILD_MODES, DATA_MODES, WatchMode, WatchTable } from "../../../../src/core/watch/watch-table.ts";
+import {
+  CHILD_MODES,
+  CROWD_MIN,
+  DATA_MODES,
+  WatchMode,
+  WatchTable,
+} from "../../../../src/core/watch/watch-table.ts";
 
 const { dataOnce, dataPersistent, recursive, childOnce } = WatchMode;
 
@@ -116,4 +122,45 @@ describe("WatchTable", () => {
     expect([...table.byConnection(CHILD_MODES)]).toEqual([[3, ["/a"]]]);
     expect([...table.byPath(DATA_MODES)]).toEqual([["/a", [1]]]);
   });
+});
+
+describe.each([2, 20_000])("a crowd on a path of %i characters", (length) => {
+  const path = "/".padEnd(length, "x");
+  function crowded(modes: number): WatchTable {
+    const table = new WatchTable();
+    for (let id = 0; id < CROWD_MIN; id++) table.setModes(id, path, modes);
+    return table;
+  }
+
+  it("is counted under its path, and leaves nothing behind", () => {
+    const table = crowded(dataOnce);
+    expect([[...table.paths()], table.bySubtree.count(path)]).toEqual([[path], CROWD_MIN]);
+    table.clearMode(path, dataOnce);
+    expect([table.entryCount, table.bySubtree.count(path)]).toEqual([0, 0]);
+  });
+
+  it.each(["disarm", "clearMode"] as const)("has only the watches that can still fire after %s", (fire) => {
+    const table = crowded(dataOnce | childOnce);
+    table[fire](path, dataOnce);
+    table.setModes(0, path, recursive, DATA_MODES | CHILD_MODES);
+    for (const id of [1000, 1001]) table.setModes(id, path, dataOnce);
+    table.removeConnection(1000);
+    expect([dataOnce, recursive, childOnce].map((mode) => table.crowdOf(path, mode))).toEqual([
+      1,
+      1,
+      CROWD_MIN,
+    ]);
+  });
+});
+
+it.each([[[1]], [[1, 2, 3]]])("a walk over the watchers %j ends although they watch again", (ids) => {
+  const table = new WatchTable();
+  for (const id of ids) table.setModes(id, "/a", dataOnce);
+  const visited: number[] = [];
+  for (const id of table.watchersOf("/a", DATA_MODES)) {
+    if (visited.push(id) > 10) break;
+    table.consume(id, "/a", DATA_MODES);
+    table.setModes(id, "/a", dataOnce);
+  }
+  expect(visited).toEqual(ids);
 });
