@@ -1,4 +1,8 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { BatchPacer } from "../../../../src/core/zab/leader/batch-pacer.ts";
+import { FlushTime } from "../../../../src/core/zab/leader/flush-time.ts";
+import { Int64 } from "../../../../src/protocol/int64.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { type ModelOptions, PacingModel } from "../../../support/zab/pacing-model.ts";
 
 type Load = ModelOptions["load"];
@@ -71,4 +75,30 @@ describe.each([2.3, 8, 50])("pacing with flushes of %d ms", (ms) => {
 
 it.each([0.2, 1, 200, 4000])("does not pace flushes of %d ms", (ms) => {
   expect(latencyRatio({ flushMs: [ms, ms, ms], load: closedLoop(12) })).toBe(1);
+});
+
+/** Two clients have written after each of 100 commits, which take 10 ms. */
+function afterPromptWrites() {
+  const pacer = new BatchPacer();
+  let last = 0;
+  const write = (id: number, nowMs = 1000) => pacer.proposed(new Int64(0, id), makeZxid(1, ++last), nowMs);
+  for (let nowMs = 0; nowMs < 1000; nowMs += 10) {
+    for (const id of [1, 2]) write(id, nowMs);
+    pacer.sent(makeZxid(1, last), nowMs);
+    pacer.persisted(makeZxid(1, last), nowMs + 10);
+    for (const id of [1, 2]) pacer.committed(new Int64(0, id), makeZxid(1, last - 2 + id), nowMs, nowMs + 10);
+  }
+  return (id: number) => {
+    write(id);
+    return pacer.sendAtMs;
+  };
+}
+
+it("does not take one client's second write for the return of another", () => {
+  expect([1, 1, 2].map(afterPromptWrites())).toEqual([1008, 1008, -Infinity]);
+});
+
+it("does not pace by a flush time that is not representative", () => {
+  using _slowDisk = vi.spyOn(FlushTime.prototype, "isRepresentative", "get").mockReturnValue(false);
+  expect(afterPromptWrites()(1)).toBe(-Infinity);
 });

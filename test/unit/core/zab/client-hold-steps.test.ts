@@ -1,7 +1,9 @@
 // The steps of a hold, on a server that the test drives directly.
+
 import { expect, test, vi } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import type { KeptClients } from "../../../../src/core/pipeline/hold/client-state.ts";
+import { HeldClients } from "../../../../src/core/pipeline/hold/held-clients.ts";
 import { Outbox } from "../../../../src/core/pipeline/replies/outbox.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
 import { ClientHold } from "../../../../src/core/zab/client-hold.ts";
@@ -148,4 +150,26 @@ test("a hold tells the next role that a client has consumed its output", () => {
   hold.step(taken);
   hold.resume({ adopt } as never, { ...TERM, epoch: 2 });
   expect(adopt.mock.calls[0]![0].inputs).toEqual([taken]);
+});
+
+test("a renewal neither extends the leases nor shortens the recorded duration, and writes add up", () => {
+  const { harness, hold, member } = begun();
+  using renew = vi.spyOn(HeldClients.prototype, "renew");
+  const beganMs = member.now.elapsedMs;
+  member.peerStats.holds.resubmittedWrites = 5;
+  hold.settle();
+  harness.drift(600);
+  Object.assign(member, { now: harness.now, roundTrips: { typicalMs: 10 } });
+  hold.renew();
+  expect(renew.mock.calls).toEqual([[beganMs + 1090]]);
+  hold.resume({ adopt: () => 2 } as never, { ...TERM, epoch: 2 });
+  expect(member.peerStats.holds).toMatchObject({ resubmittedWrites: 7, durationMs: { sum: 600 } });
+});
+
+test("an abandoned hold drops the output that it has withheld", () => {
+  const { hold, member } = begun();
+  hold.settle();
+  member.outbox.writer({ id: 99, output: null, sharedOutput: null, activity: {} } as never).writeInt(1);
+  hold.release("a test");
+  expect(member.outbox.take().output.filter(({ bytes }) => bytes.length > 0)).toEqual([]);
 });

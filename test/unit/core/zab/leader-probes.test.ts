@@ -1,10 +1,11 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { LeaderProbes } from "../../../../src/core/zab/failure-detection/leader-probes.ts";
 import { RoundTrips } from "../../../../src/core/zab/failure-detection/round-trips.ts";
-import { tokenOfProbe } from "../../../../src/core/zab/session-probe.ts";
+import { encodeProbe, tokenOfProbe } from "../../../../src/core/zab/session-probe.ts";
 import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
 import { leaderParts } from "../../../support/zab/leader-parts.ts";
+import { loneContext } from "../../../support/zab/lone-learner.ts";
 
 test.each([0, 0x7ffffffd, 0xfffffffd])(
   "replies and query results confirm each probe once and in order, from token %i",
@@ -74,3 +75,11 @@ function probing(firstToken = 0) {
     probes: new LeaderProbes(context, { send, hasStatusMessages: true, leaderSid: 2 } as never),
   };
 }
+
+test("a leader without status messages gets neither tokens nor queries", () => {
+  const { context } = loneContext();
+  const send = vi.fn();
+  const probes = new LeaderProbes(context, { send, hasStatusMessages: false } as never);
+  probes.send(() => {});
+  expect([send.mock.calls, probes.nextDeadline]).toEqual([[[encodeProbe(1)]], Infinity]);
+});

@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { LearnerRequests } from "../../../../src/core/zab/leader/learner-requests.ts";
 import { encodeProbe } from "../../../../src/core/zab/session-probe.ts";
+import { JuteError } from "../../../../src/protocol/jute-reader.ts";
 import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
 import { int } from "../../../support/zab/foreign-messages.ts";
 import { leaderParts } from "../../../support/zab/leader-parts.ts";
@@ -70,4 +71,26 @@ test("a learner's further reports count from the next regular PING", () => {
   const data = Uint8Array.of(...sessionData(7, 4000), ...sessionData(8, 4000));
   for (const nextPingMs of [1030, 1030, 1080]) requests.touched(learner, data, nextPingMs);
   expect(touch.mock.calls.map((call) => call[2])).toEqual([0, 0, 30, 30, 0, 0]);
+});
+
+test("held requests keep their identities, and a malformed one closes only its own link", () => {
+  const { closed, join, requests, state } = leading();
+  using request = vi.spyOn(state.server.learnerClients, "request").mockImplementationOnce(() => {
+    throw new JuteError("too short");
+  });
+  const identities = [{ scheme: "digest", id: "user:hash" }];
+  state.isHolding = true;
+  for (const sid of [2, 3]) requests.request(join(sid), Uint8Array.of(sid), identities);
+  state.isHolding = false;
+  requests.resume();
+  expect([closed, request.mock.lastCall]).toEqual([[2], [3, Uint8Array.of(3), identities]]);
+});
+
+test("the probe of a learner with an id beyond 32 bits is its own", () => {
+  const { contact, join, requests, state } = leading();
+  const learner = join(2, { sid: 2 ** 40 + 2 });
+  state.isHolding = true;
+  requests.revalidate(learner, QuorumPacket.decode(encodeProbe(learner.sid, 55)).data!);
+  contact();
+  expect(learner.confirmedProbe).toBe(55);
 });

@@ -4,6 +4,7 @@ import type { ElectionVote } from "../../../../src/core/election/vote.ts";
 import { afterReconfig } from "../../../../src/core/zab/next-role.ts";
 import type { PeerOptions } from "../../../../src/core/zab/peer-options.ts";
 import { SearchDelay } from "../../../../src/core/zab/search-delay.ts";
+import { makeZxid, ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 
 test.each([
@@ -31,4 +32,21 @@ test("a configuration from NEWLEADER needs an election only if the leader has le
     (now) => afterReconfig(1, { leader: 3 } as ElectionVote, before, now, undefined).kind,
   );
   expect(outcomes).toEqual(["continue", "elect", "elect"]);
+});
+
+test("a reconfig can name server 0, and a leader that is new to the configuration is kept", () => {
+  const elected = {
+    version: 2,
+    state: "following",
+    leader: 4,
+    zxid: ZXID_ZERO,
+    electionEpoch: 1,
+    peerEpoch: 1,
+  } as const;
+  const now = { ...membershipOf(4), version: makeZxid(1, 5) };
+  expect(afterReconfig(1, elected, membershipOf(3), now, undefined)).toEqual({ kind: "continue" });
+  expect(afterReconfig(1, elected, membershipOf(4), now, 0)).toEqual({
+    kind: "change",
+    next: { state: "following", vote: { ...elected, leader: 0, zxid: now.version } },
+  });
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { quorumSystemOf } from "../../../../src/core/quorum/quorum-system.ts";
 import { quorumSystemsOf } from "../../../../src/core/quorum/quorum-view.ts";
 import { Oracle } from "../../../../src/core/zab/oracle.ts";
-import { makeZxid } from "../../../../src/protocol/zxid.ts";
+import { EPOCH_MAX, makeZxid } from "../../../../src/protocol/zxid.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 
 const ALONE = new Set([1]);
@@ -64,4 +64,21 @@ test("the partner gets a tick after each departure, but not after a failed attem
   oracle.followerJoined(2);
   oracle.leadershipEnded();
   expect(oracle.isSubstituting).toBe(true);
+});
+
+test("a follower that is not the partner does not interrupt the grant", () => {
+  const { oracle } = querying();
+  oracle.checked(true);
+  oracle.followerJoined(3);
+  oracle.followerLeft(3);
+  expect(oracle.isSubstituting).toBe(true);
+});
+
+test.each([
+  [1, [3, 5]],
+  [2, [4, 4]],
+])("server %i takes its own epochs, but none beyond the last", (sid, epochs) => {
+  const { member, oracle } = querying();
+  member.sid = sid;
+  expect([3, 4, EPOCH_MAX].map((epoch) => oracle.ownEpochFrom(epoch))).toEqual([...epochs, EPOCH_MAX]);
 });

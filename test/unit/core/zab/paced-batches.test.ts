@@ -1,5 +1,8 @@
 import { describe, expect, it } from "vitest";
+import type { Leader } from "../../../../src/core/zab/leader/leader.ts";
+import { encodeAck } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
+import { QuorumPacket } from "../../../../src/protocol/records/quorum.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { expectAgreement, hasNode, logOf } from "../../../support/zab/findings.ts";
@@ -82,4 +85,12 @@ describe("a proposal that waits for its batch", () => {
     untilServing(cluster, ...SIDS);
     expect(SIDS.filter((sid) => hasNode(cluster, sid, "/waiting"))).toEqual([]);
   });
+});
+
+it("a follower that acknowledges a proposal which still waits for its batch is disconnected", () => {
+  const { cluster } = withWaitingProposal();
+  const { learners, lastProposed } = cluster.peer(LEADER).role as Leader;
+  const link = [...learners.keys()][0]!;
+  cluster.step(LEADER, { kind: "packet", link, packet: QuorumPacket.decode(encodeAck(lastProposed)) });
+  expect(learners.has(link)).toBe(false);
 });

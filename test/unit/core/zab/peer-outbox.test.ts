@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, test } from "vitest";
 import { Outbox } from "../../../../src/core/pipeline/replies/outbox.ts";
 import { encodeAck, encodeAckEpoch } from "../../../../src/core/zab/packets.ts";
 import { PeerOutbox } from "../../../../src/core/zab/peer-outbox.ts";
@@ -21,4 +21,20 @@ it("of a turn's cumulative ACKs only the last is sent, in its position", () => {
     { link: -2, bytes: encodeAck(zxid(4)) },
   ]);
   expect(out.take(ready()).sendAfterPersist).toEqual([]);
+});
+
+test("a turn ends all its election links, and sends only the notifications after the forgotten ones", () => {
+  const outbox = new PeerOutbox();
+  const idle = outbox.take({} as never);
+  for (const to of [2, 3]) {
+    outbox.forgetNotifications();
+    outbox.notify([{ to, payload: new Uint8Array(0) }]);
+    outbox.endElectionLink(to, "a test");
+  }
+  expect(outbox.take({} as never)).toMatchObject({
+    notify: [{ to: 3 }],
+    forgetsNotifications: true,
+    endElectionLinks: [{ peer: 2 }, { peer: 3 }],
+  });
+  expect(outbox.take({} as never)).toEqual(idle);
 });

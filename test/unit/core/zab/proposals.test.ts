@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { BatchPacer } from "../../../../src/core/zab/leader/batch-pacer.ts";
 import { Proposals } from "../../../../src/core/zab/leader/proposals.ts";
 import { encodeBare, PacketType } from "../../../../src/core/zab/packets.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
@@ -75,4 +76,50 @@ test("nothing is committed behind a reconfig that names another leader", () => {
   propose(1);
   expect([ack(2, 2), ack(2, 3)]).toEqual([0, 1]);
   expect([proposals.takeActivation()?.leader, proposals.takeActivation()]).toEqual([2, undefined]);
+});
+
+test.each([
+  [false, 0],
+  [true, 1],
+])(
+  "with apacheTiming (%s), %i proposals go out ahead of their batch, and latencies count from then",
+  (hasApacheTiming, count) => {
+    using _pacing = vi.spyOn(BatchPacer.prototype, "sendAtMs", "get").mockReturnValue(1010);
+    const { ack, proposals, propose, state } = leading();
+    Object.assign(state, { outbox: {}, ensemble: { hasApacheTiming } });
+    propose(1);
+    expect([proposals.sent, proposals.entries().length]).toEqual([z(count), count]);
+    state.nowMs = 1010;
+    propose(1);
+    state.nowMs = 1013;
+    proposals.countAck(2, z(2));
+    ack(1, 2, 3);
+    expect([proposals.commitTimeMs, ...state.peerStats.ackLatencies()]).toMatchObject([
+      hasApacheTiming ? 13 : 3,
+      [2, { sum: 3 }],
+    ]);
+  },
+);
+
+test("the ACK of a voter that is connected as an observer does not count", () => {
+  const { ack, join, propose } = leading();
+  join(2, { isObserver: true });
+  propose(1);
+  expect([ack(1, 2, 3), ack(1, 4)]).toEqual([0, 1]);
+});
+
+test("an activation of leader 0 is held for a syncing follower, and skips a learner without the history", () => {
+  const { ack, join, proposeThreeVoters, sent } = leading(0);
+  const { heldCommits } = join(4, { heldCommits: [] });
+  join(5, { isForwarding: false });
+  join(6, { isObserver: true });
+  proposeThreeVoters();
+  sent.length = 0;
+  ack(1, 2, 3);
+  expect(sent.map(({ link, type }) => [link, type])).toEqual([
+    [2, PacketType.COMMITANDACTIVATE],
+    [3, PacketType.COMMITANDACTIVATE],
+    [6, PacketType.INFORMANDACTIVATE],
+  ]);
+  expect(heldCommits).toHaveLength(1);
 });

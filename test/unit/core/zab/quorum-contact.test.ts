@@ -58,3 +58,9 @@ test.each([{ isObserver: true }, { isForwarding: false }])("a voter with %j is n
   Object.assign(second, fields);
   expect(contact.hasContactSince(0, second)).toBe(false);
 });
+
+test("with apacheTiming, a connected follower is a contact however long it has been silent", () => {
+  const { contact, second, state } = leading();
+  Object.assign(state, { hasLeases: false, ensemble: { detectionTimeMs: 0 } });
+  expect([contact.hasContactSince(1000), contact.mayHaveLeft(second)]).toEqual([true, false]);
+});

@@ -1,8 +1,10 @@
 import { expect, test, vi } from "vitest";
 import { encodeNotification } from "../../../../src/core/election/notification.ts";
 import { encodeStatus, statusIn } from "../../../../src/core/zab/failure-detection/status-message.ts";
+import { StatusSender } from "../../../../src/core/zab/failure-detection/status-sender.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
+import { loneContext } from "../../../support/zab/lone-learner.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 
 const VOTE = encodeNotification(
@@ -59,4 +61,18 @@ test("a winner gets that silence too if its quorum forms long after its vote", (
   recipients(cluster, 500, VOTE);
   for (const from of [3, 4]) cluster.step(1, { kind: "notification", from, payload: VOTE });
   expect(recipients(cluster, 550)).toEqual([2]);
+});
+
+test("the pauses of two voters run independently", () => {
+  const { advance, context, take } = loneContext();
+  const sender = new StatusSender(context);
+  function sendAfter(ms: number): number[] {
+    advance(ms);
+    sender.send([2, 3, 4], statusIn(REPLY)!);
+    return take().notify.map(({ to }) => to);
+  }
+  sender.received(2, VOTE);
+  expect(sendAfter(100)).toEqual([2, 3, 4]);
+  sender.received(3, VOTE);
+  expect([0, 499, 1, 100].map(sendAfter)).toEqual([[3, 4], [4], [2, 4], [2, 3, 4]]);
 });

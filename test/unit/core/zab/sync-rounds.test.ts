@@ -1,11 +1,14 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
+import { SyncRounds } from "../../../../src/core/zab/leader/sync-rounds.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { ExistsRequest } from "../../../../src/protocol/records/proto.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import type { HarnessClient } from "../../../support/core/core-harness.ts";
 import { servingCluster, untilServing, write } from "../../../support/zab/cluster-fixtures.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../support/zab/ensemble-defaults.ts";
+import { leaderParts } from "../../../support/zab/leader-parts.ts";
 import type { PeerCluster } from "../../../support/zab/peer-cluster.ts";
 import { RECONFIG_OPEN, reconfig } from "../../../support/zab/reconfiguring.ts";
 
@@ -157,4 +160,26 @@ describe("a sync", () => {
     cluster.oracle = () => false;
     expect(sync(client).frames).toEqual([]);
   });
+});
+
+test.each([
+  [false, 1],
+  [true, 0],
+])("only pinged followers confirm a round, unless the leader has stopped (%s)", (isStopped, count) => {
+  const { context, join, learners } = leaderParts({});
+  const token = makeZxid(0, 7);
+  const rounds = new SyncRounds(
+    context,
+    { lastProposed: 0, proposals: { committed: 0 }, nextPingToken: () => token } as never,
+    learners,
+  );
+  const [last, ...others] = [join(2), join(3), join(4, { isObserver: true })];
+  const confirmed = vi.fn();
+  rounds.request(confirmed);
+  for (const each of others) rounds.pingReplyReceived(each, token);
+  expect(rounds.advance()).toBe(false);
+  if (isStopped) rounds.stop();
+  rounds.pingReplyReceived(last, token);
+  rounds.advance();
+  expect(confirmed).toHaveBeenCalledTimes(count);
 });

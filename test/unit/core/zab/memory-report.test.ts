@@ -1,0 +1,22 @@
+import { expect, test, vi } from "vitest";
+import { readMemoryReport, writeMemoryReport } from "../../../../src/core/zab/memory-report.ts";
+import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+
+test.each([
+  [2, 5000, [[2, 4096]], []],
+  [2, 0, [[2, 1024]], []],
+  [2, 2 ** 50, [[2, 2 ** 41 - 1024]], []],
+  [2, Infinity, [], []],
+  [4, 5000, [], [[4]]],
+  [9, 5000, [], [[9]]],
+])("the capacity of server %i, %d bytes, counts as %j", (sid, capacityBytes, reported, left) => {
+  const memory = { memberReported: vi.fn(), memberLeft: vi.fn() };
+  const body = new JuteWriter();
+  writeMemoryReport(body, { check: () => ({ capacityBytes }) } as never);
+  readMemoryReport(body.bytes(), sid, {
+    server: { memory },
+    view: { committed: membershipOf(3, 1) },
+  } as never);
+  expect([memory.memberReported.mock.calls, memory.memberLeft.mock.calls]).toEqual([reported, left]);
+});
