@@ -7,6 +7,7 @@ import { DigestMd5Acceptor } from "../../../../src/protocol/sasl/digest-md5-acce
 import { createDigestMd5Initiator } from "../../../../src/protocol/sasl/digest-md5-initiator.ts";
 import { parseDirectives } from "../../../../src/protocol/sasl/directives.ts";
 import type { SaslStep } from "../../../../src/protocol/sasl/mechanism.ts";
+import { ownLoginOf } from "../../../../src/proxy/own-login.ts";
 
 const md5 = (bytes: Uint8Array): Uint8Array => createHash("md5").update(bytes).digest();
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -222,5 +223,84 @@ describe("directives", () => {
 
   it.each(["a", "a=", "=b", 'a="b', 'a="b"c', "a=b c"])("%j has none", (message) => {
     expect(parseDirectives(bytes(message))).toBeTypeOf("string");
+  });
+});
+
+describe("other implementations", () => {
+  const [username, realm, password] = ["zoë", 'ré"alm', "ÿ"];
+  const digestUri = "zookeeper/realm";
+  const hash = (value: string, encoding: "hex" | "latin1" = "hex") =>
+    Buffer.from(md5(Buffer.from(value, "latin1"))).toString(encoding);
+
+  /** The formula of RFC 2831, 2.1.2.1. */
+  function proofOf(nonce: string, uri: string, authzid?: string): string {
+    const a1 = [hash(`${username}:${realm}:${password}`, "latin1"), nonce, CNONCE]
+      .concat(authzid ?? [])
+      .join(":");
+    return hash(`${hash(a1)}:${nonce}:00000001:${CNONCE}:auth:${hash(`AUTHENTICATE:${uri}`)}`);
+  }
+
+  it.each([
+    ["utf8", undefined],
+    ["utf8", "admin"],
+    ["latin1", ""],
+  ] as const)("can send a response of 4096 bytes in %s with the authzid %j", (encoding, authzid) => {
+    const server = new DigestMd5Acceptor({
+      service: "zookeeper",
+      realm,
+      secretOf: (user) => digestSecret(md5, user, realm, password),
+      md5,
+      rng: createPrng(1),
+    });
+    const nonce = /nonce="(.*?)"/.exec(text((server.respond(bytes("")) as { token: Uint8Array }).token))![1]!;
+    const uri = `zookeeper/${realm}`;
+    const response = proofOf(nonce, Buffer.from(uri, encoding).toString("latin1"), authzid);
+    const fields = {
+      username,
+      realm,
+      nonce,
+      cnonce: CNONCE,
+      "digest-uri": uri,
+      response,
+      authzid,
+      charset: encoding === "utf8" ? "UTF-8" : undefined,
+    };
+    const token = Buffer.alloc(4096, " ");
+    token.write(
+      Object.entries(fields)
+        .flatMap(([key, value]) => (value === undefined ? [] : `${key}=${JSON.stringify(value)}`))
+        .join(),
+      encoding,
+    );
+    expect(server.respond(token)).toMatchObject({ kind: "accepted", user: username });
+    const proxyMatches = (password: string, user = username) =>
+      ownLoginOf({ sasl: { mechanism: "DIGEST-MD5", username, password } }, createPrng(1)).matches(
+        user,
+        token,
+      );
+    expect([proxyMatches(password), proxyMatches("newer"), proxyMatches(password, "bob")]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it.each([
+    ["utf8", ",charset=utf-8"],
+    ["latin1", ""],
+  ] as const)("can send a challenge in %s without an algorithm", (encoding, charset) => {
+    const client = createDigestMd5Initiator({
+      digestUri,
+      username,
+      password,
+      md5,
+      rng: createPrng(1),
+      cnonce: CNONCE,
+    });
+    const field = `realm=${JSON.stringify(realm)}`;
+    const response = text(client.respond(Buffer.from(`${field},nonce="n"${charset}`, encoding)));
+    expect(response.split(",")).toEqual(
+      expect.arrayContaining([field, `response=${proofOf("n", digestUri)}`]),
+    );
   });
 });
