@@ -55,3 +55,11 @@ test("filters the read behind one whose reply has no data", () => {
   expect(filter.filtered(header)).toBe(header);
   expect(answer(2)).toBe(FILTERED);
 });
+
+test("keeps the bytes of a host name beyond ASCII", () => {
+  const { filter, read } = create();
+  const reply = replyTo(1);
+  reply.write("server.1=é", DATA_AT);
+  read(1);
+  expect(String(filter.filtered(reply).subarray(DATA_AT, -Stat.bytesMin))).toBe(FILTERED.replace("a:", "é"));
+});

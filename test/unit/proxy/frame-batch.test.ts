@@ -45,3 +45,19 @@ test("does not give a connection the frames that another adds while it is flushe
   batch.flush();
   expect([writes, other.writes]).toEqual([[framed("a"), framed("b")], [framed("c")]]);
 });
+
+test.each([-5, -4, -3, -1, 0, 1])(
+  "frames arrive whole if a payload ends %i bytes from the end of a batch",
+  (offset) => {
+    for (const sizes of [[128 * 1024 + offset], [96, 128 * 1024 - 100 + offset]]) {
+      const [batch, written] = [new FrameBatch(), [] as Buffer[]];
+      const sink = (frames: Buffer) => written.push(Buffer.from(frames)) > 0;
+      const payloads = sizes.map((size) => Buffer.alloc(size, 7));
+      for (const payload of payloads) batch.add(sink, payload);
+      batch.flush();
+      expect(Buffer.concat(written).equals(Buffer.concat(payloads.map((payload) => frame(payload))))).toBe(
+        true,
+      );
+    }
+  },
+);

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { SlowClient } from "../../../src/proxy/slow-client.ts";
-import { HeldCalls } from "../../support/held-calls.ts";
+import { HeldCalls, nextTurn } from "../../support/held-calls.ts";
 
 /** A client that is behind, on a server that acknowledges nothing. */
 async function start() {
@@ -34,4 +34,48 @@ test.each([
   if (moved === "during the check") move();
   await checks.resolve(1);
   expect(expire).toHaveBeenCalledTimes(ends);
+});
+
+async function probing() {
+  const [whenTaken, expire] = [vi.fn(), vi.fn()];
+  const server = { endpoints: [], receivedBytes: 0, pause: vi.fn(), resume: vi.fn() };
+  const output = { isMoving: true, pendingBytes: 2 ** 30 + 1000 };
+  const slow = new SlowClient({
+    client: {
+      outputBytes: 2 ** 30,
+      isBehind: true,
+      whenTaken,
+      checkOutput: (report: (status: object) => void) => report(output),
+    },
+    kernelQueues: async () => ({ unacknowledgedBytes: 1000, unreadBytes: 0 }),
+    server: () => server,
+    hasPendingRequests: () => false,
+    isMemoryShort: () => false,
+    ping() {},
+    expire,
+  } as never);
+  slow.timeoutMs = 1000;
+  slow.sent(1);
+  const tick = (nowMs: number) => {
+    slow.tick(nowMs);
+    return nextTurn();
+  };
+  for (const nowMs of [0, 200]) await tick(nowMs);
+  return { slow, server, output, whenTaken, expire, tick };
+}
+
+test("a server in doubt is still checked after the client has caught up", async () => {
+  const { whenTaken, expire, tick } = await probing();
+  whenTaken.mock.lastCall![0]();
+  await tick(400);
+  expect(expire).toHaveBeenCalledWith("its server has become unreachable");
+});
+
+test("what a probe reads does not use up the client's credit", async () => {
+  const { slow, server, output, tick } = await probing();
+  slow.sent(5000);
+  server.receivedBytes = 5000;
+  output.pendingBytes--;
+  await tick(210);
+  expect([server.pause.mock.calls.length, server.resume.mock.calls.length]).toEqual([1, 1]);
 });

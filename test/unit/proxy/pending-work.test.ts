@@ -9,6 +9,7 @@ import { SessionProxy } from "../../../src/proxy/proxy.ts";
 import { nodeRng } from "../../../src/server/node-ports.ts";
 import { startFaultProxy } from "../../../src/testing/index.ts";
 import type { LinkHandler } from "../../../src/transport/dialling/socket-link.ts";
+import { replacePauses } from "../../support/cli/directories.ts";
 import { HeldCalls, nextTurn } from "../../support/held-calls.ts";
 import { ManualTimer } from "../../support/manual-timer.ts";
 import { RecordedLog, startInProcessServer } from "../../support/servers/test-server.ts";
@@ -165,4 +166,59 @@ test("every change of the members is reported, including a return to an earlier 
     await nextTurn();
   }
   expect(counts).toEqual([1, 2, 1, 0, 1]);
+});
+
+test("a connection without a greeting ends at its deadline, or at the stop", async () => {
+  const { proxy, timer, handler } = await start();
+  const [early, late] = [{ destroy: vi.fn(), close() {} }, { close: vi.fn() }];
+  handler.opened(early);
+  await timer.fire();
+  handler.opened(late);
+  await proxy.stop(0);
+  expect([early.destroy.mock.calls.length, late.close.mock.calls.length]).toEqual([1, 1]);
+});
+
+test("the session that follows the members can use them too, and its close ends their confirmation", async () => {
+  const { port } = await startInProcessServer({});
+  const clientAddress = await aliasOf(port);
+  vi.spyOn(Client.prototype, "config").mockResolvedValue({ members: [{ clientAddress }] } as never);
+  const [changed, update] = [
+    vi.fn(),
+    vi.spyOn(Client.prototype, "updateServerList").mockImplementation((() => {}) as never),
+  ];
+  await using client = followMembership([at(port)], {}, new RecordedLog(), changed);
+  await new Promise((resolve) =>
+    changed.mockImplementation((members) => members.includes(clientAddress) && resolve(members)),
+  );
+  expect(update).toHaveBeenLastCalledWith([clientAddress, at(port)]);
+  const close = vi.spyOn(ConfirmedMembers.prototype, "close");
+  const closed = new Promise((resolve) =>
+    client.on("state", (state) => state === "closed" && resolve(state)),
+  );
+  await Promise.all([client.close(), closed]);
+  expect(close).toHaveBeenCalled();
+});
+
+test("a stranger that refuses srvr is tried with growing pauses, and reported once", async () => {
+  const { port } = await startInProcessServer({});
+  const stranger = createServer((socket) =>
+    socket.on("error", () => {}).once("data", () => socket.end("srvr is not in the whitelist.\n")),
+  );
+  onTestFinished(() => void stranger.close());
+  await once(stranger.listen(at(0)), "listening");
+  const { close } = Client.prototype;
+  vi.spyOn(Client.prototype, "close").mockImplementation(async function (this: Client) {
+    await close.call(this);
+    throw new Error("no handover");
+  });
+  const [log, pauses] = [new RecordedLog(), [] as number[]];
+  const members = new ConfirmedMembers([at(port)], {}, log, () => {});
+  await new Promise<void>((resolve) => {
+    replacePauses((ms) => pauses.push(ms) === 6 && resolve(members.close()));
+    members.list([at((stranger.address() as AddressInfo).port)]);
+  });
+  expect([pauses, log.messages("warn")]).toEqual([
+    [2000, 4000, 8000, 16_000, 32_000, 60_000],
+    [expect.stringContaining("no handover")],
+  ]);
 });

@@ -246,3 +246,86 @@ test("rejected connections use up no slot", async () => {
   sockets.release();
   expect(admitted()).toBe(1);
 });
+
+test("a stop waits for a request with the xid 0", async () => {
+  const { proxy, connect } = await start();
+  const { client, request, reply } = connect();
+  request(0);
+  await hasSettled(proxy.stop(1000));
+  expect(client.release).not.toHaveBeenCalled();
+  reply(0);
+  expect(client.release).toHaveBeenCalledOnce();
+});
+
+test("the client's ping gets the first reply, not that of the proxy's own", async () => {
+  const { request, reply, replies } = (await start()).connect();
+  for (const xid of [1, Xid.ping]) request(xid);
+  for (const xid of [1, Xid.ping]) reply(xid);
+  expect(replies()).toEqual([1, Xid.ping]);
+});
+
+test("requests that wait for a connection are not overwritten by later ones", async () => {
+  const { ports, connect } = await start();
+  const { request, forwarded } = connect(false);
+  for (const xid of [1, 2, 3]) {
+    request(xid);
+    ports.turn();
+  }
+  ports.accept();
+  expect(forwarded()).toEqual([1, 2, 3]);
+});
+
+test("the early requests of a client that has gone are dropped", async () => {
+  const { ports, connect } = await start({ credentials: loginsOf("a") });
+  const { client, request, forwarded } = connect(false);
+  request(1);
+  client.isOpen = false;
+  ports.accept();
+  expect(forwarded()).toEqual([Xid.auth]);
+});
+
+test("a handshake may keep the buffer full for half a second, from when it first was", async () => {
+  const { ports, connect } = await start({ credentials: loginsOf("a") });
+  const { client, request } = connect(false);
+  request(1, REQUEST_BYTES_TO_PAUSE);
+  while (client.release.mock.calls.length === 0) {
+    request(2);
+    ports.tick();
+  }
+  expect(ports.nowMs).toBe(750);
+});
+
+test.each([false, true])(
+  "a waiting client blames its server unless the proxy has closed it (%s)",
+  async (wasClosedHere) => {
+    const { proxy, connect } = await start();
+    const { client, request } = connect();
+    request(1);
+    Object.assign(client, { wasClosedHere }).destroy();
+    expect(proxy.status().servers[1]!.failure === "").toBe(wasClosedHere);
+  },
+);
+
+test("the advice on Kerberos is logged once", async () => {
+  const { ports, connect } = await start();
+  const warn = vi.spyOn(ports.log, "warn");
+  for (const _ of [1, 2]) connect().client.destroy();
+  expect(warn).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ["refused", false],
+  ["timeout", true],
+  ["unreachable", true],
+] as const)("after the failure %s, a preferred server is avoided: %s", async (kind, isAvoided) => {
+  const { proxy, connect } = await start({ preferred: [{ host: "b", port: 1 }] });
+  connect(false).server.handler.closed({ kind, message: "failed" });
+  expect(proxy.status().servers[1]!.rankAt(0) > 0).toBe(isAvoided);
+});
+
+test("a request for the status has a serving server checked again", async () => {
+  const { proxy, ports } = await start();
+  proxy.status();
+  while (ports.nowMs <= 1000) ports.tick();
+  expect(ports.dialed.filter(({ host }) => host === "b")).toHaveLength(2);
+});

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ServerDialer } from "../../../src/proxy/server-dialer.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 
@@ -27,4 +27,14 @@ test.each([
   for (const character of reply) handler.received(Buffer.from(character));
   handler.closed({ kind: "lost", message: "" });
   expect([(await result).health, ports.timers.size]).toEqual([health, 0]);
+});
+
+test("a health check waits neither behind other dials nor for an endless reply", async () => {
+  const ports = new ManualPorts();
+  const dial = vi.spyOn(ports, "dial");
+  const result = new ServerDialer(ports as never, () => {}).check({ host: "a", port: 2181 });
+  expect(dial.mock.lastCall![0]).toMatchObject({ admission: undefined });
+  ports.dialed[0]!.handler.received(Buffer.alloc(4097, "x"));
+  expect(ports.dialed[0]!.isClosed).toBe(true);
+  expect((await result).health).toBe("down");
 });

@@ -210,3 +210,58 @@ describe("after earlier changes", () => {
       expect(pool.rotation(20_000, session).map(({ host }) => host)).toEqual(["a", "c", "b"]);
   });
 });
+
+describe("with the preferred server a", () => {
+  function preferring() {
+    const pool = new ServerPool(addresses("a,b,c"), createPrng(1), () => {}, addresses("a"));
+    for (const server of pool.servers) {
+      pool.checked(server, "serving", "", 0);
+      pool.dialled(server.target, {});
+    }
+    return {
+      pool,
+      order: () =>
+        pool
+          .rotation(0, 1n)
+          .map(({ host }) => host)
+          .join(""),
+    };
+  }
+
+  test("it comes first even if the members do not include its name", () => {
+    const { pool, order } = preferring();
+    pool.setMembers(addresses("c"));
+    expect(order()).toBe("acb");
+  });
+
+  test.each([
+    [0, true, "abc", "abc"],
+    [0, false, "bca", "abc"],
+    [1, true, "acb", "acb"],
+  ])(
+    "a failure of server %i (prompt: %s) gives the order %s, and its recovery %s",
+    (at, isPrompt, failed, recovered) => {
+      const { pool, order } = preferring();
+      pool.failed(pool.servers[at], "broke", 0, 1n, isPrompt);
+      expect(order()).toBe(failed);
+      for (const health of ["down", "serving"] as const) pool.checked(pool.servers[at]!, health, "", 0);
+      expect(order()).toBe(recovered);
+    },
+  );
+});
+
+test("an accepted session causes a check only if it contradicts the last one", () => {
+  const { pool, set, due } = poolOf();
+  set("a", "serving");
+  set("b", "readOnly");
+  set("c", "down");
+  for (const server of pool.servers) pool.accepted(server);
+  expect(due(1)).toEqual(["c"]);
+});
+
+test("one given loopback address is enough to accept such members", () => {
+  const [clientAddress] = addresses("127.0.0.1:2");
+  expect(memberAddresses({ members: [{ clientAddress }] } as never, addresses("a,127.0.0.1"), false)).toEqual(
+    [clientAddress],
+  );
+});

@@ -33,3 +33,14 @@ it("each stall of a server is timed from its own start", () => {
   }
   expect(check(2000, 12_000)).toEqual([false, true]);
 });
+
+it("input counts as new once it exceeds what was waiting at the start of the probe", () => {
+  const server = { isPaused: true, receivedBytes: 0 };
+  const reachability = new ServerReachability(server as never);
+  for (let nowMs = 0; nowMs < TIMEOUT_MS; nowMs += 250) {
+    expect(reachability.check({ unacknowledgedBytes: 1000, unreadBytes: 1000 }, nowMs, TIMEOUT_MS)).toBe(
+      true,
+    );
+    server.receivedBytes += 100_000;
+  }
+});

@@ -82,3 +82,55 @@ test("a client that has closed its session has a whole timeout after each sign o
   slow.tickWhileClosing(17_000);
   expect(expire).toHaveBeenCalledOnce();
 });
+
+test("output that has not been offered to the kernel yet pauses nothing", () => {
+  const { slow, state, client } = start();
+  client.isBehind = false;
+  slow.sent(1);
+  expect(state.server.isPaused).toBe(false);
+});
+
+test("a request renews the grace before the next tick", () => {
+  const { slow } = start();
+  slow.tick(0);
+  expect([slow.graceMs(4000), slow.graceMs(6000)]).toEqual([1000, 0]);
+  slow.heard(false);
+  expect(slow.graceMs(6000)).toBe(5000);
+});
+
+test("neither a paused server nor a paused client is blamed for its silence", () => {
+  const { slow, client, expire } = start(true);
+  slow.sent(1);
+  slow.heard(true);
+  client.isReading = false;
+  for (const nowMs of [0, 5000, 10_000]) slow.tick(nowMs);
+  expect(expire).not.toHaveBeenCalled();
+});
+
+test.each([
+  [false, 1],
+  [true, 0],
+])("a backlog of events keeps a client alive only with a reply behind it (%s)", (hasReply, ends) => {
+  const { slow, expire } = start();
+  slow.sent(1);
+  slow.notified(2 * BACKLOG_BYTES);
+  if (hasReply) slow.replied();
+  for (const nowMs of [0, 5000]) slow.tick(nowMs);
+  expect(expire).toHaveBeenCalledTimes(ends);
+});
+
+test.each([
+  [10, false, 1],
+  [10_000, true, 0],
+])(
+  "a waiting client with %i unread bytes (moving: %s) on a server that replies during the check ends %i times",
+  (pendingBytes, isMoving, ends) => {
+    const { slow, client, expire } = start(true);
+    client.checkOutput = (report) => {
+      slow.serverSent();
+      report({ pendingBytes, isMoving });
+    };
+    for (const nowMs of [0, 5000]) slow.tick(nowMs);
+    expect(expire).toHaveBeenCalledTimes(ends);
+  },
+);

@@ -1,0 +1,45 @@
+import { expect, test, vi } from "vitest";
+import { respondToWord, WORDS } from "../../../src/proxy/four-letter-words.ts";
+import { type ServerHealth, ServerPool } from "../../../src/proxy/server-pool.ts";
+import { ManualPorts } from "../../support/core/manual-ports.ts";
+
+function ask(word: string, health: ServerHealth) {
+  const ports = new ManualPorts();
+  const pool = new ServerPool([{ host: "a", port: 1 }], ports.rng, () => {});
+  pool.checked(pool.servers[0]!, health, "", 0);
+  const parts: Buffer[] = [];
+  const sendPart = (part: Buffer) => void parts.push(part);
+  const client = { sendPart, send: vi.fn(sendPart) };
+  respondToWord(
+    { ...ports, pool, dialer: ports } as never,
+    client as never,
+    word,
+    Buffer.alloc(WORDS.argumentBytesOf(word)),
+  );
+  return { ports, client, reply: () => parts.join("") };
+}
+
+test.each([
+  ["isro", "serving", /^rw$/],
+  ["isro", "readOnly", /^ro$/],
+  ["isro", "down", /^null$/],
+  ["mntr", "proxy", /not currently serving/],
+] as const)("%s with a server that is %s", (word, health, expected) => {
+  expect(ask(word, health).reply()).toMatch(expected);
+});
+
+test("only small letters make a word", () => {
+  expect(
+    ["aaaa", "zzzz", "ruoK", "GET "].map((text) => WORDS.wordOf(Buffer.from(text).readInt32BE())),
+  ).toEqual(["aaaa", "zzzz", undefined, undefined]);
+});
+
+test("a word is passed on with its argument, and an unfinished reply ends after 30 s", () => {
+  const { ports, client, reply } = ask("stmk", "serving");
+  const [link, input] = [ports.dialed[0]!, Buffer.alloc(1)];
+  link.handler.opened();
+  for (const digit of "306") link.handler.received(input.fill(digit));
+  ports.tick();
+  expect([ports.sentBytes, ports.nowMs, link.isClosed, reply()]).toEqual([12, 30_000, true, "306"]);
+  expect(client.send.mock.calls).toEqual([[Buffer.alloc(0), true]]);
+});
