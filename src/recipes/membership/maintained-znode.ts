@@ -98,7 +98,9 @@ export class MaintainedZnode implements ZnodeUser {
         this.#leftover = owner;
         // Once the start has succeeded, only `close` may delete a persistent znode. That call reports its own error.
         const { state } = lifecycle;
-        if (state !== "failed" || !this.hasExisted || options.mode === "ephemeral")
+        // An error of this loop has not reached the lifecycle yet.
+        const hasFailed = state === "failed" || !signal.aborted;
+        if (!hasFailed || !this.hasExisted || options.mode === "ephemeral")
           this.remove().catch((error) => state === "closed" || lifecycle.report(error));
       }
     }

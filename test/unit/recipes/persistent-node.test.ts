@@ -352,3 +352,15 @@ test("a late update that finds the previous znode gone does not cast doubt on th
   await update;
   expect(await stored()).toBe("a");
 });
+
+test("a failure after the start leaves the deletion of a persistent znode to close", async () => {
+  const { zk, other, node, stored, reports } = await start();
+  const persistent = node({ mode: "persistent" });
+  await persistent.start();
+  await advance();
+  vi.spyOn(zk, "exists").mockRejectedValueOnce(new Error("broken"));
+  await other.set("/n", "kept");
+  expect([await stored(), reports.onError.mock.calls.length]).toEqual(["kept", 1]);
+  await persistent.close();
+  expect(await other.exists("/n")).toBeNull();
+});
