@@ -53,6 +53,8 @@ async function scriptedEnsemble() {
   onTestFinished(() => clock.mockRestore());
   return {
     state,
+    adminPort,
+    ports,
     advance: (ms: number) => (nowMs += ms),
     from: (ids: number[], search: Partial<MemberSearch> = {}) =>
       new EnsembleMembers(
@@ -168,4 +170,32 @@ describe("the cache of members", () => {
       expect(rememberedMembers(a!, variables)).toEqual([]);
     }
   });
+});
+
+test("the cache ignores empty variables and the spelling of a host", () => {
+  const variables = { ...newHome(), XDG_CACHE_HOME: "", LOCALAPPDATA: "" };
+  const members = [1, 2].map((port) => ({ host, port }));
+  rememberMembers(members, variables);
+  expect(rememberedMembers({ host: "LocalHost", port: 2 }, variables)).toMatchObject(members);
+});
+
+test("concurrent commands wait for one lookup, which a port cannot replace on a shared host", async () => {
+  const { from, state, adminPort } = await scriptedEnsemble();
+  const other = (await from([1], { admin: String(adminPort) }).all())[1]!;
+  state.questions = 0;
+  expect(await Promise.all([other.command("a"), other.command("b")])).toEqual(["/commands/a", "/commands/b"]);
+  expect(state.questions).toBe(2);
+});
+
+test("only the first search warns of a named server that has been removed", async () => {
+  const { from, idsOf, state, advance, ports } = await scriptedEnsemble();
+  ports[3] = await listening(createServer((socket) => socket.once("data", () => socket.resetAndDestroy())));
+  const warn = vi.fn();
+  const members = from([1, 3], { warn });
+  state.listed = [1];
+  expect(await Promise.all([idsOf(members), idsOf(members)])).toEqual([[1], [1]]);
+  state.listed = [1, 2];
+  advance(10_000);
+  await expect.poll(() => idsOf(members), { timeout: 120_000, interval: 5 }).toEqual([1, 2]);
+  expect(warn).toHaveBeenCalledOnce();
 });

@@ -203,3 +203,97 @@ test("traffic is summed as rates over each member's own window, and names the si
     missing: ["zk0"],
   });
 });
+
+test("a disconnected holder keeps its address and identity, and is listed first", async () => {
+  const member: Responses = {
+    connections: connections([1, 2, 3, 4, 5]),
+    dump: dump({ 2: ["/e/n_0000000001"], 3: ["/l/lock-0000000002"], 4: ["/a"], 5: ["/l/lock-0000000001"] }),
+    top_traffic: traffic({
+      sessions: [
+        { ...USAGE, session: "0x5", identity: "ann", private_paths: ["/l"] },
+        { ...USAGE, session: "0x1", identity: "bob" },
+      ],
+    }),
+  };
+  const { directory, list } = ensembleOf(member);
+  await list();
+  Object.assign(member, { connections: connections([1, 2, 3]), top_traffic: undefined });
+  expect((await list()).map(({ id }) => Number(id))).toEqual([5, 4, 3, 2, 1]);
+  const view = async () => ({ showsIdentity: () => true }) as never;
+  expect((await directory.list("host5", ALL, "state", true, view)).sessions).toMatchObject([{ name: "ann" }]);
+  expect((await directory.detail("0x3", ALL))!.waitsFor).toEqual([
+    { path: "/l", session: "0x5", address: "host5" },
+  ]);
+});
+
+test("a session is in each election once, and its details omit what the viewer may not list", async () => {
+  const { directory } = ensembleOf({
+    connections: connections([1, 2]),
+    dump: dump({
+      1: [
+        "/r/read-0000000002",
+        "/e/n_0000000003",
+        "/e/n_0000000002",
+        "/hidden/latch-0000000001",
+        "/m/n_0000000002",
+      ],
+      2: ["/r/read-0000000001", "/e/n_0000000001", "/m/lock-0000000001"],
+    }),
+    wchc: watches({ 1: ["/z", "/hidden/a", "/hidden"] }),
+  });
+  expect(
+    await directory.detail("0x1", (paths) => ALL(paths.filter((path) => path !== "/hidden"))),
+  ).toMatchObject({
+    summary: { leads: 1, standsBy: 1, waitsFor: 1 },
+    elections: [{ path: "/e", isLeader: false }],
+    waitsFor: [{ path: "/m" }],
+    watches: ["/hidden", "/z"],
+  });
+});
+
+test.each([
+  ["ephemerals", [2, 3, 1]],
+  ["watches", [3, 1, 2]],
+  ["server", [1, 3, 2]],
+  ["connected", [2, 1, 3]],
+  ["idle", [1, 3, 2]],
+  ["rate", [1, 2, 3]],
+] as const)("sessions are sorted by %s, with ties by id", async (column, ids) => {
+  const { directory } = ensembleOf(
+    {
+      connections: connections([3, 1], { last_cxid: 5 }),
+      dump: dump({ 1: ["/a", "/b"], 3: ["/c"] }),
+      wchc: watches({ 1: ["/a"] }),
+    },
+    { connections: connections([2], { established: 1e9 }) },
+  );
+  expect((await directory.list("", ALL, column, false)).sessions.map(({ id }) => Number(id))).toEqual(ids);
+});
+
+test("a label prefers the client's own name, and outlives a connection that no inventory has seen", async () => {
+  const member: Responses = { connections: connections([]), dump: dump({ 1: ["/brokers/ids/1"] }) };
+  const { directory } = ensembleOf(member);
+  await directory.names(["0x1"], ALL);
+  for (const ids of [[1], []]) {
+    member.connections = connections(ids, { client_name: "own" });
+    vi.mocked(performance.now).mockReturnValue(performance.now() + 2000);
+    expect(await directory.addresses(["0x1", "0x2"], ALL)).toEqual({ "0x1": "own (host1)" });
+  }
+});
+
+test("the total counts the watchers that are not shown", async () => {
+  const total = MONITOR_LIMITS.watchersMax + 1;
+  const watchers = Object.fromEntries(Array.from({ length: total }, (_, id) => [id + 1, ["data"]]));
+  const list = await ensembleOf({ watch_summary: { watchers } }).directory.watchers("/a", ALL);
+  expect([list!.total, list!.watchers.length]).toEqual([total, total - 1]);
+});
+
+test.each(["clients", "sessions", "paths", "errors", "error_paths", "error_clients", "limited"] as const)(
+  "every measure in the list of %s is a rate",
+  async (list) => {
+    const { monitors } = ensembleOf({ top_traffic: traffic({ [list]: [USAGE] }) });
+    expect((await readTraffic(monitors as never))[list]).toMatchObject([
+      { requests: 1, bytes: 10, time_ms: 0.1 },
+    ]);
+  },
+);

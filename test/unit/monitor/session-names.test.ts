@@ -14,3 +14,16 @@ test("a name is visible only if its znode and the parent are known to be readabl
   expect([...(await visibleNames(names, readable))]).toEqual([["c", "c"]]);
   expect([...(await visibleNames(names, () => Promise.reject(new Error("lost"))))]).toEqual([]);
 });
+
+test.each([
+  ["/hbase/backup-masters/h,1,2", "HBase backup master h:1"],
+  ["/hbase-secure/master", "HBase master"],
+  ["/live_nodes/h:1", "Solr node h:1"],
+  ["/t/replicas/r/active", "ClickHouse replica r"],
+  ["/d/consumers/consumer%3A%2F%2Fh-1.a%2Fx", "Dubbo consumer h-1.a"],
+  ["/discovery/web/1", "web instance"],
+  [`/service/${"x".repeat(90)}/1`, "x".repeat(80)],
+  ["/brokers/ids/7/a", undefined],
+])("the owner of %s is named %s", (path, name) => {
+  expect(nameFromEphemerals([`/${"x".repeat(8192)}/brokers/ids/1`, path])?.name).toBe(name);
+});
