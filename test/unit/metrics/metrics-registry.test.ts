@@ -263,3 +263,30 @@ sync_processor_queue_flush_time_ms quorum_ack_latency request_throttle_queue_tim
 
 write_per_namespace read_per_namespace learner_handler_qp_size learner_handler_qp_time_ms ack_latency
 `;
+
+it("the end of a role leaves the gauges that its successor has registered", () => {
+  const metrics = new MetricsRegistry();
+  const end = metrics.registerGauges({ znode_count: () => 1, watch_count: () => 1 });
+  metrics.registerGauges({ znode_count: () => 2 });
+  end();
+  expect(metrics.gaugeValues(/count/)).toEqual({ znode_count: 2 });
+});
+
+it("gauges are selected by name, and those of a set keep their keys and fractions", () => {
+  const metrics = new MetricsRegistry();
+  metrics.registerGauges({ znode_count: () => 2.9, watch_count: () => null, uptime: () => 1 });
+  metrics.registerGaugeSets({
+    io_thread_load: () => [
+      ["0", 0.5],
+      ["1", 0],
+    ],
+    round_trip_ms: () => [["2", 3]],
+  });
+  expect(metrics.gaugeValues(/count|load/)).toEqual({
+    znode_count: 2,
+    watch_count: 0,
+    "0_io_thread_load": 0.5,
+    "1_io_thread_load": 0,
+  });
+  expect([...metrics.values()]).toContainEqual({ name: "0_io_thread_load", value: 0.5, isDecimal: true });
+});
