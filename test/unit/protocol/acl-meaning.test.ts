@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { exposes, writableByAdmins } from "../../../src/protocol/acl-exposure.ts";
-import { ruleAuthoritiesOf } from "../../../src/protocol/rule-authorities.ts";
+import { isOpenAcl } from "../../../src/protocol/open-acl.ts";
+import { grantsAll, ruleAuthoritiesOf } from "../../../src/protocol/rule-authorities.ts";
 
 const acl = (text: string) =>
   [...text.matchAll(/(\w+):(\S+):(\w+)/g)].map(([, scheme, id, letters]) => ({
@@ -38,4 +39,27 @@ test.each([
   ["ip:192.0.2.1:rwcda world:anyone:rwcda", [], ["ip:192.0.2.1", "world:anyone"]],
 ])("the root ACL %j exempts %j from the rules, and lets %j change them", (text, exempt, managers) => {
   expect(ruleAuthoritiesOf(acl(text))).toEqual({ exempt, managers });
+});
+
+const OPEN = { perms: 31, id: { scheme: "world", id: "anyone" } };
+
+test("only the single entry world:anyone:cdrwa is the open ACL", () => {
+  const others = [
+    null,
+    [],
+    [OPEN, OPEN],
+    [{ ...OPEN, perms: 63 }],
+    [{ ...OPEN, id: { scheme: "sasl", id: "anyone" } }],
+    [{ ...OPEN, id: { scheme: "world", id: "a" } }],
+  ];
+  expect([[OPEN], ...others].filter(isOpenAcl)).toEqual([[OPEN]]);
+});
+
+test.each([
+  [[31, 1], true],
+  [[17, 15], true],
+  [[15, 15, 1], false],
+  [[], false],
+])("the permissions %j grant all: %s", (all, expected) => {
+  expect(grantsAll(all.map((perms) => ({ ...OPEN, perms })))).toBe(expected);
 });

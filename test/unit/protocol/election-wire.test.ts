@@ -116,3 +116,27 @@ describe("the input of an election connection", () => {
     expect(() => reader.next()).toThrow(ElectionWireError);
   });
 });
+
+it.each([0, 2 ** 31, 2 ** 40])("server %d is recognized with and without addresses", (sid) => {
+  const addresses = [{ host: "h".repeat(ADDRESS_BYTES_MAX - ":65535".length), port: 65_535 }];
+  const message = encodeInitialMessage(sid, addresses, 1);
+  expect(decodeInitialMessage(message)).toEqual([{ sid, addresses }, message.length]);
+  expect(decodeInitialMessage(message.subarray(8, 16))).toEqual([{ sid, addresses: [] }, 8]);
+});
+
+it("port 0 and Java's spelling of the IPv6 wildcard cannot be dialed", () => {
+  const addresses = [
+    { host: "a", port: 0 },
+    { host: "0:0:0:0:0:0:0:0", port: 1 },
+    { host: "::1", port: 1 },
+  ];
+  expect(decodeInitialMessage(encodeInitialMessage(1, addresses, 2))![0].addresses).toEqual(
+    addresses.slice(2),
+  );
+});
+
+it("a TLS alert is explained by the peer's setting", () => {
+  const reader = new ElectionWireReader(false);
+  reader.push(Buffer.from("1503030002020a", "hex"));
+  expect(() => reader.next()).toThrow("sslQuorum=true");
+});

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { feedStartText, parseFeedStart } from "../../../src/protocol/feed.ts";
 import { encodeFeedReply, readFeedReply } from "../../../src/protocol/feed-wire.ts";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
 
@@ -15,4 +16,19 @@ test("the events of a page keep their data when the next read overwrites its fra
   const reply = readFeedReply(new JuteReader(frame.subarray(HEAD_BYTES)));
   frame.fill(0);
   expect(reply).toEqual({ feed: 7, outcome });
+});
+
+test.each([
+  ["0", "0x0"],
+  ["31", "0x1f"],
+  ["0X1F.10", "0x1f.10"],
+  ["0x1fffffffffffff.999999999", "0x1fffffffffffff.999999999"],
+  ["now", "now"],
+  ["state", "state"],
+])("the start %s means %s", (text, canonical) => {
+  expect(feedStartText(parseFeedStart(text)!)).toBe(canonical);
+});
+
+test.each(["", "-1", "1e3", "31.2", "0x0.1", "0x1.0", "0x20000000000000"])("%j is no start", (text) => {
+  expect(parseFeedStart(text)).toBeUndefined();
 });

@@ -101,3 +101,22 @@ describe("FrameReader", () => {
     expect(reader.pendingBytes).toBe(0);
   });
 });
+
+it("payloads and the rest stay intact for every size of chunks that share one array", () => {
+  const stream = Uint8Array.of(0, 0, 0, 2, 1, 2, 0, 0, 0, 0, 0, 0, 0, 2, 3, 4, 0, 0, 0, 9, 5);
+  const reader = new FrameReader();
+  for (let size = 1; size <= stream.length; size++) {
+    const payloads: Buffer[] = [];
+    for (let at = 0; at < stream.length; at += size) {
+      reader.push(stream.subarray(at, at + size));
+      for (let payload = reader.next(); payload; payload = reader.next()) payloads.push(payload);
+    }
+    expect([reader.peekInt(), reader.pendingBytes]).toEqual([9, 5]);
+    expect([...payloads, reader.takeRest()].map((bytes) => bytes.toString("hex"))).toEqual([
+      "0102",
+      "",
+      "0304",
+      "0000000905",
+    ]);
+  }
+});

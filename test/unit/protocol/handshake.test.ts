@@ -82,3 +82,15 @@ describe("handshake", () => {
     expect(() => decodeConnectResponse(header)).toThrow(JuteError);
   });
 });
+
+it("a request may name any zxid, but its password is subject to the limit", () => {
+  const bytes = encodeConnectRequest({ ...refusedConnectResponse(false), lastZxidSeen: 2 ** 62 });
+  expect(decodeConnectRequest(bytes, PASSWORD_BYTES).record.lastZxidSeen).toBe(2 ** 62);
+  expect(() => decodeConnectRequest(bytes, PASSWORD_BYTES - 1)).toThrow(JuteError);
+});
+
+it("a refusal keeps the read-only flag, and is understood with an empty password", () => {
+  const writer = new JuteWriter();
+  writeConnectResponse(writer, { ...refusedConnectResponse(true), passwd: new Uint8Array() }, true);
+  expect(decodeConnectResponse(writer.bytes()).record).toMatchObject({ timeOut: 0, readOnly: true });
+});

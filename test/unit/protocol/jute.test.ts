@@ -3,8 +3,9 @@ import { SHORT_STRING_BYTES_MAX } from "../../../src/protocol/decode-string.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { FIELD_BYTES_MAX, JuteError, JuteReader } from "../../../src/protocol/jute-reader.ts";
 import { JuteWriter, setLong } from "../../../src/protocol/jute-writer.ts";
-import { buffer, int, ustring, vector } from "../../../src/protocol/record.ts";
+import { boolean, buffer, int, record, ustring, vector } from "../../../src/protocol/record.ts";
 import { ACL, Stat, StatPersisted } from "../../../src/protocol/records/data.ts";
+import { readStat } from "../../../src/protocol/stat-reader.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO, type Zxid } from "../../../src/protocol/zxid.ts";
 
 const reader = (hex: string, limit?: number) =>
@@ -239,4 +240,68 @@ describe("reading in place", () => {
     expect(outer.readNested(() => outer.remaining)).toBe(0);
     expect(outer.readInt()).toBe(9);
   });
+});
+
+it("a byte beyond ASCII is noticed at every position of short and long strings", () => {
+  for (const length of [1, 2, SHORT_STRING_BYTES_MAX, SHORT_STRING_BYTES_MAX + 1])
+    for (let at = 0; at < length; at++) {
+      const bytes = Buffer.alloc(length, "a").fill(0x80, at, at + 1);
+      const writer = new JuteWriter();
+      writer.writeBuffer(bytes);
+      expect(new JuteReader(writer.bytes()).readString()).toBe(bytes.toString());
+    }
+});
+
+it.each([0x7f, 0x80, 0x7ff, 0x800, 0xffff])(
+  "a long string of the code unit %d is written as UTF-8, and outlives further writes",
+  (unit) => {
+    const text = String.fromCharCode(unit).repeat(1000);
+    const writer = new JuteWriter();
+    writer.writeString(text);
+    const taken = writer.take(0);
+    writer.writeString("next");
+    expect(new JuteReader(taken).readBuffer()).toEqual(Buffer.from(text));
+  },
+);
+
+it.each(["world", "World", "worlD", "worlds", "worl", "", null])(
+  "%j is not mistaken for a common string",
+  (text) => {
+    const writer = new JuteWriter();
+    writer.writeString(text);
+    writer.writeByte(0x64);
+    const reader = new JuteReader(writer.bytes());
+    expect([reader.readCommonString(["ip", "world"]), reader.remaining]).toEqual([text, 1]);
+  },
+);
+
+it("a nested read restores the bounds of the enclosing one", () => {
+  const reader = new JuteReader(Buffer.from("0000000600000001aabbccdd", "hex"));
+  expect(reader.readNested(() => [reader.readNested(() => reader.remaining), reader.remaining])).toEqual([
+    1, 1,
+  ]);
+  expect(reader.remaining).toBe(2);
+});
+
+it("a vector may consist of one-byte records, and any byte but 0 is true", () => {
+  const flags = vector(record("Flag", { on: boolean })).read(
+    new JuteReader(Buffer.from("000000030002ff", "hex")),
+  );
+  expect(flags).toEqual([{ on: false }, { on: true }, { on: true }]);
+});
+
+it.each([-1, -(2 ** 32) - 1, 2 ** 31, Number.MAX_SAFE_INTEGER])(
+  "%d keeps its value as a long and as an Int64",
+  (value) => {
+    const view = new DataView(new ArrayBuffer(8));
+    setLong(view, 0, value);
+    expect(view.getBigInt64(0)).toBe(BigInt(value));
+    expect(new JuteReader(new Uint8Array(view.buffer)).readInt64().toNumber()).toBe(value);
+  },
+);
+
+it("the fast reader of a Stat keeps the sign of every field", () => {
+  const bytes = Buffer.alloc(Stat.bytesMin, 0xff);
+  for (let at = 3; at < bytes.length; at += 4) bytes[at] = at;
+  expect(readStat(new JuteReader(bytes))).toEqual(Stat.decode(bytes));
 });

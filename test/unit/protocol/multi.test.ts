@@ -7,8 +7,10 @@ import {
   readMultiResponse,
   writeMultiRequest,
   writeMultiResponse,
+  writePartHeader,
 } from "../../../src/protocol/multi.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
+import { Stat } from "../../../src/protocol/records/data.ts";
 
 const acl = [{ perms: 31, id: { scheme: "world", id: "anyone" } }];
 const data = Buffer.from("d");
@@ -92,4 +94,16 @@ describe("multi response", () => {
     writeMultiResponse(writer, [{ type: OpCode.error, err: -2 }]);
     expect(writer.bytes().toString("hex")).toBe(`${header(-1, 0, -2)}fffffffe${header(-1, 1)}`);
   });
+});
+
+it("results distinguish null from empty, and that of checkStat is read as a check", () => {
+  const stat = Stat.decode(Buffer.alloc(Stat.bytesMin));
+  const results = [
+    ...[null, Buffer.alloc(0)].map((data) => ({ type: OpCode.getData, data, stat })),
+    ...[null, []].map((children) => ({ type: OpCode.getChildren, children })),
+  ];
+  const writer = new JuteWriter();
+  writePartHeader(writer, OpCode.checkStat, 0);
+  writeMultiResponse(writer, results);
+  expect(readMultiResponse(new JuteReader(writer.bytes()))).toEqual([{ type: OpCode.check }, ...results]);
 });

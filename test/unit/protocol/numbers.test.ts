@@ -103,3 +103,15 @@ describe("names", () => {
 it("reads hexadecimal with a capital prefix", () => {
   expect(Int64.fromHex("0XAB").toNumber()).toBe(0xab);
 });
+
+it.each([
+  [2, 6, true],
+  [2, 5, false],
+  [2, 1, false],
+  [4, 1, true],
+  [3, 0, false],
+  [3, 2, false],
+  [1, 1, false],
+])("epoch %d, counter %d may follow epoch 2, counter 5: %s", (epoch, counter, expected) => {
+  expect(zxids.follows(zxids.makeZxid(2, 5), zxids.makeZxid(epoch, counter))).toBe(expected);
+});

@@ -103,3 +103,15 @@ describe("txn codec", () => {
     expect(() => encodeTxn(txn)).toThrow("txn header of type 2 on a body of type 1");
   });
 });
+
+it("an encoded null list of paths is empty, and a partial digest is ignored", () => {
+  const head = TxnHeader.encode({
+    ...TxnHeader.decode(Buffer.alloc(TxnHeader.bytesMin)),
+    type: OpCode.closeSession,
+  });
+  for (let extra = 0; extra < 12; extra++)
+    expect(decodeTxn(Buffer.concat([head, Buffer.alloc(4 + extra, 0xff)]))).toMatchObject({
+      body: { paths2Delete: [] },
+      digest: undefined,
+    });
+});
