@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { LostEphemerals } from "../../../../src/core/access/rules/own-ephemerals.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { submit } from "../../../support/core/random-writes.ts";
 import { create, multi, remove, setData } from "../../../support/wire/requests.ts";
@@ -34,4 +35,17 @@ test("no loss is missed when there are too many to remember", () => {
   submit(first, multi(...paths.map(ephemeral)));
   submit(second, multi(...paths.map((path) => remove(path))));
   expect(paths.filter((path) => !lost.mayInclude(first.sessionId, path))).toEqual([]);
+});
+
+test("a session that begins while a fuzzy snapshot is replayed may have lost any path", () => {
+  const {
+    lost,
+    first: { harness },
+  } = recording();
+  const fuzzy = vi
+    .spyOn(harness.machine.database.tree.digests, "fuzzyUntil", "get")
+    .mockReturnValue(100 as Zxid);
+  const { sessionId } = harness.connect();
+  fuzzy.mockRestore();
+  expect(lost.mayInclude(sessionId, "/a")).toBe(true);
 });
