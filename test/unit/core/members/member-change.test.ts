@@ -1,7 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { bootstrapBlocker, joinStep } from "../../../../src/core/members/join-rules.ts";
 import type { MemberRequest } from "../../../../src/core/members/member-change.ts";
+import { isInSync, planMemberChange } from "../../../../src/core/members/member-change.ts";
 import { type MemberProbe, parseProbe } from "../../../../src/core/members/member-status.ts";
+import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { outcome, server, statesOf } from "../../../support/core/member-states.ts";
 
 describe("a membership change", () => {
@@ -88,5 +90,48 @@ describe("a joining server", () => {
 
   it("does not undo its removal", () => {
     expect(step("VVV", { isCaughtUp: true, wasListed: true }).kind).toBe("removed");
+  });
+});
+
+describe("a plan", () => {
+  it("does not move a server that runs without serving", () => {
+    const states = statesOf("VVV");
+    const probes = new Map(states.probes).set(3, { state: "not serving" });
+    expect(
+      planMemberChange(
+        { ...states, probes },
+        { kind: "move", server: server(3, "participant", "new") },
+        true,
+      ),
+    ).toEqual({ rejection: expect.stringContaining("still running") });
+  });
+
+  it("removes only members, each once", () => {
+    expect(planMemberChange(statesOf("VVVO"), { kind: "remove", ids: [9, 4, 4] }).edits).toEqual([
+      { joining: [], leaving: [4] },
+    ]);
+  });
+
+  it("promotes a second voter in two steps, however many observers there are", () => {
+    expect(outcome("VOO", { kind: "promote", id: 2 })).toBe("2 edits: 1 2 3o");
+  });
+
+  it("accepts a server with only a secure client port", () => {
+    expect(
+      outcome("VVV", { kind: "add", server: { ...server(4), client: null, secureClient: server(4).client } }),
+    ).toBe("1 edits: 1 2 3 4o");
+  });
+
+  it("counts a member of an ensemble without txns as caught up", () => {
+    expect(
+      isInSync(
+        {
+          ...statesOf("V"),
+          zxid: ZXID_ZERO,
+          probes: new Map([[1, parseProbe("Zxid: 0x0\nMode: leader\n")]]),
+        },
+        1,
+      ),
+    ).toBe(true);
   });
 });
