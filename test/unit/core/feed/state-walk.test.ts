@@ -1,11 +1,15 @@
 import { expect, test } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
+import { markerOf, REDACTIONS_PATH } from "../../../../src/core/access/redactions.ts";
 import { ReadAccess } from "../../../../src/core/feed/read-access.ts";
 import { StateWalk } from "../../../../src/core/feed/state-walk.ts";
+import { NO_CHANGE_SINK } from "../../../../src/core/tree/tree-types.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { text, zk } from "../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { FEW_PATHS, randomWrite, submit } from "../../../support/core/random-writes.ts";
-import { acl, closeSession, create, setAcl } from "../../../support/wire/requests.ts";
+import { acl, closeSession, create, multi, setAcl, setData } from "../../../support/wire/requests.ts";
 
 function walkOf({ machine }: CoreHarness, path: string, isRecursive = true) {
   const walk = new StateWalk(machine.database, { path, isRecursive }, 0, "start");
@@ -63,4 +67,59 @@ test("a walk copies nothing outside its subtree, or after it has stopped", () =>
   walk.stop();
   submit(server.connect(), create("/a"));
   expect(walk.savedBytes).toBe(0);
+});
+
+test("a walk omits a znode that was created and changed later, and data that was redacted later", () => {
+  const server = new CoreHarness();
+  const client = server.connect();
+  submit(client, create("/a"), create("/a/b"), create(REDACTIONS_PATH, { data: null }));
+  const { read } = walkOf(server, "/a");
+  submit(
+    client,
+    create("/a/new"),
+    multi(setData("/a/new"), setData("/a/b")),
+    create(markerOf("/a/b"), { data: null }),
+  );
+  expect(
+    read(1 << 20)
+      .slice(1, -1)
+      .map(({ path, data }) => [path, text(data)]),
+  ).toEqual([
+    ["/a", "x"],
+    ["/a/b", null],
+  ]);
+});
+
+test("a walk keeps the ephemerals of a session whose end does not list them", () => {
+  const server = new CoreHarness();
+  submit(server.connect(), create("/e", { flags: 1 }));
+  const { read } = walkOf(server, "/e");
+  const header = {
+    ...server.txns().at(-1)!.header,
+    zxid: (server.lastZxid + 1) as Zxid,
+    type: OpCode.closeSession,
+  };
+  server.machine.database.applyTxn(
+    { header, body: { type: header.type, paths2Delete: null }, digest: undefined },
+    NO_CHANGE_SINK,
+  );
+  expect(read(1 << 20).map(({ kind }) => kind)).toEqual(["reset", "znode", "ready"]);
+});
+
+test("a walk fails if there is no memory for a long list of children", () => {
+  const server = new CoreHarness();
+  submit(server.connect(), multi(...Array(10_000).fill(create("/n", { flags: 2 }))));
+  const claim = {
+    grow() {
+      throw new Error("no memory");
+    },
+  };
+  const walk = new StateWalk(
+    server.machine.database,
+    { path: "/", isRecursive: true },
+    0,
+    "start",
+    claim as never,
+  );
+  expect(() => walk.read(new ReadAccess(server.machine, [], "/"), 1)).toThrow("no memory");
 });

@@ -1,14 +1,22 @@
 import { expect, test } from "vitest";
 import { createPrng } from "../../../../src/base/prng.ts";
+import { ReadPolicy } from "../../../../src/core/access/read-policy.ts";
 import { markerOf, REDACTIONS_PATH } from "../../../../src/core/access/redactions.ts";
+import type { Journal } from "../../../../src/core/move/journal.ts";
+import { JournalIndex } from "../../../../src/core/move/journal-index.ts";
+import { Declined, Replay } from "../../../../src/core/move/replay.ts";
+import { scanPath } from "../../../../src/protocol/children-scan.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { JuteReader } from "../../../../src/protocol/jute-reader.ts";
 import { DeclineReason, intAt, MoveNotice } from "../../../../src/protocol/move-wire.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
-import { WatchBit } from "../../../../src/protocol/watch-set.ts";
+import { WatchBit, WatchSet } from "../../../../src/protocol/watch-set.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { FEW_PATHS, pick, randomWrite, submit } from "../../../support/core/random-writes.ts";
+import { becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
 import { MoveHarness, takeNotices, takeOrdinaryFrames } from "../../../support/move/move-harness.ts";
+import { Packer } from "../../../support/wire/jute.ts";
 import {
   acl,
   addWatch,
@@ -218,4 +226,114 @@ test.each<[string, WireRequest[]]>([
   const recent = { position: server.lastZxid, watches: { "/new": WatchBit.data } };
   submit(server.connect(), create("/new"));
   expect(server.move(client, recent).event().path).toBe("/new");
+});
+
+/** Replays for a client without identities. Returns the reason if that is declined, or whether the frames are the lost ones. */
+function replayed(
+  missed: Missed & { xid?: number; rule?: string; outputBytesMax?: number },
+): DeclineReason | boolean {
+  const {
+    before = [],
+    sent = [],
+    reported = sent,
+    later = [],
+    watches = {},
+    xid,
+    rule,
+    outputBytesMax = 1 << 20,
+  } = missed;
+  const server = new MoveHarness();
+  const client = server.handshake();
+  const other = becomeAdministrator(server.connect());
+  submit(other, ...FEW_PATHS.map((path) => create(path)), ...before);
+  const watchSet = new WatchSet();
+  for (const [path, bits] of Object.entries(watches)) {
+    watchSet.add(path, bits as never);
+    submit(client, addWatch(path, Number(bits === WatchBit.recursive)));
+  }
+  client.flush();
+  other.flush();
+  const position = server.lastZxid as Zxid;
+  const frameOf = ({ op, body }: WireRequest, at: number) =>
+    new Packer()
+      .int(xid ?? at + 100)
+      .int(op)
+      .raw(body)
+      .done();
+  for (const frame of sent.map(frameOf)) client.send(frame);
+  if (rule !== undefined) storeRule(other, rule);
+  submit(other, ...later);
+  const { database } = server.machine;
+  const index = new JournalIndex(database.journal as Journal, database.tree, position);
+  index.update();
+  const policy = new ReadPolicy(() => server.machine, []);
+  const lost = Buffer.concat(takeOrdinaryFrames(client).map((frame) => new Packer().buffer(frame).done()));
+  try {
+    return lost.equals(
+      new Replay(index, database.tree, {
+        session: client.sessionId,
+        position,
+        requests: reported.map(frameOf),
+        watches: watchSet,
+        policy,
+        outputBytesMax,
+      }).run(),
+    );
+  } catch (error) {
+    if (error instanceof Declined) return error.reason;
+    throw error;
+  }
+}
+const only = (perms: number) => [acl(perms, "world", "anyone")];
+
+test.each<[string, true | DeclineReason, Parameters<typeof replayed>[0]]>([
+  ["a failed multi", true, { sent: [multi(WRITE, remove("/missing"))] }],
+  ["a setACL with only ADMIN", true, { sent: [setAcl("/a", only(16))] }],
+  ["a setData with only WRITE", true, { before: [setAcl("/ab", only(2))], sent: [WRITE] }],
+  ["a create with only CREATE", true, { before: [setAcl("/a", only(4))], sent: [create("/a/n")] }],
+  ["a delete with only DELETE", true, { before: [setAcl("/a", only(8))], sent: [remove("/a/c")] }],
+  [
+    "a read of null",
+    true,
+    { before: [setData("/a/c", null)], sent: READ_AND_WRITE, later: [setData("/a/c")] },
+  ],
+  [
+    "a value from after a redaction",
+    true,
+    {
+      before: [
+        create(REDACTIONS_PATH, { data: null }),
+        create(markerOf("/a/c"), { data: null }),
+        setData("/a/c"),
+      ],
+      sent: READ_AND_WRITE,
+      later: [setData("/a/c")],
+    },
+  ],
+  [
+    "a multi under several watches",
+    true,
+    {
+      watches: { "/ab": WatchBit.recursive, "/a/b": WatchBit.recursive, "/a": WatchBit.persistent },
+      later: [multi(...FEW_PATHS.toReversed().map((path) => setData(path)))],
+    },
+  ],
+  ["two writes with one xid", mismatch, { xid: 5, sent: [WRITE], reported: [WRITE, WRITE] }],
+  ["a write with xid 0", mismatch, { xid: 0, sent: [WRITE] }],
+  ["a read of the empty path", mismatch, { sent: [getData(""), WRITE] }],
+  ["a read of a path with NUL", mismatch, { sent: [exists("/\0"), WRITE] }],
+  ["a scan", journal, { sent: [getData(scanPath({ path: "/a", top: 0, from: [0, 0] })), WRITE] }],
+  [
+    "a missing znode that a rule now hides",
+    access,
+    { sent: [exists("/x"), WRITE], rule: "subtree /x block" },
+  ],
+  ["too many replies", DeclineReason.size, { sent: [WRITE, WRITE], outputBytesMax: 100 }],
+  [
+    "too many events",
+    DeclineReason.size,
+    { watches: { "/ab": WatchBit.persistent }, later: [WRITE, WRITE], outputBytesMax: 50 },
+  ],
+])("the replay of %s is exact or declined (%s)", (_, expected, missed) => {
+  expect(replayed(missed)).toBe(expected);
 });
