@@ -160,3 +160,17 @@ describe("the reserve", () => {
     expect([lowerClass("parent", "bulk"), lowerClass("bulk", "parent")]).toEqual(["bulk", "bulk"]);
   });
 });
+
+it("members exchange capacities without their free slots", () => {
+  const { guard, memory } = start(40 * MIB);
+  memory.reservedBytes = 54 * MIB;
+  expect(guard.read()).toMatchObject({ bytes: 45 * MIB, capacityBytes: 95 * MIB });
+  guard.memberReported(2, 60 * MIB);
+  expect(guard.read()).toMatchObject({ limitBytes: 65 * MIB, capacityBytes: 60 * MIB });
+});
+
+it("a tree that prepared txns have filled stays full while they are pending", () => {
+  const { guard } = start(90 * MIB);
+  guard.prepared(1 as Zxid, 9 * MIB);
+  expect([guard.admits(2 * MIB, BULK), guard.admits(1, BULK)]).toEqual([false, false]);
+});
