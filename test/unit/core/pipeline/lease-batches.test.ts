@@ -95,3 +95,11 @@ test("a session that resumes after its lease has ended gets a new deadline", () 
   at(60_000);
   expect(closedAt).toEqual({ 1: 10_000, 2: 18_000 });
 });
+
+test("neither an older contact nor a later check changes when a lease ends", () => {
+  const { first, closedAt, at } = leased(12_000);
+  at(100).resumed(first, -3000);
+  at(200).checkAt(15_000);
+  at(20_000);
+  expect(closedAt).toEqual({ 1: 10_000 });
+});
