@@ -1,4 +1,5 @@
 import { onTestFinished, vi } from "vitest";
+import { loadedModules } from "../../../sim/virtual/loaded-modules.ts";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { virtualConfig } from "../../../sim/virtual/virtual-config.ts";
 import { createPrng } from "../../../src/base/prng.ts";
@@ -35,6 +36,7 @@ export async function assembleServer(entries = {}, ports = {}) {
     rng: createPrng(1),
     log,
     listen,
+    modules: loadedModules(),
     assembled,
     ...ports,
   };

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { completeLine } from "../../../src/cli/commands/completion/complete-line.ts";
 import { splitLine } from "../../../src/cli/commands/completion/split-line.ts";
 import { PROGRAM } from "../../../src/cli/definitions/index.ts";
+import { liftCompletionDeadlines } from "../../support/cli/completion-deadlines.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
@@ -77,6 +78,7 @@ test.each([
 });
 
 test("znodes are listed with the login on the line", async () => {
+  liftCompletionDeadlines();
   const root = await world.plant("/a");
   await world.protect(root, "c");
   const complete = (rest: string) =>

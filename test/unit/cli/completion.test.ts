@@ -1,8 +1,10 @@
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { znodePaths } from "../../../src/cli/commands/completion/znode-paths.ts";
+import { liftCompletionDeadlines } from "../../support/cli/completion-deadlines.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
 
 const world = actionWorld();
+beforeEach(liftCompletionDeadlines);
 const complete = (prefix: string) => znodePaths(prefix, { server: world.server.connectString }, {});
 
 test("a list that is cut keeps its last path, so that the common prefix does not grow", async () => {

@@ -1,7 +1,7 @@
 import childProcess from "node:child_process";
 import { EventEmitter } from "node:events";
 import { syncBuiltinESMExports } from "node:module";
-import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { type HoldFlags, runHolding } from "../../../src/cli/commands/coordination/run-holding.ts";
 import {
   forwardedSignals,
@@ -9,11 +9,6 @@ import {
 } from "../../../src/cli/commands/coordination/supervised-command.ts";
 import { HANGUP_VARIABLE } from "../../../src/cli/process/end-on-signal.ts";
 import { hasSettled, nextTurn } from "../../support/held-calls.ts";
-
-afterEach(() => {
-  vi.restoreAllMocks();
-  syncBuiltinESMExports();
-});
 
 /** Holds a lock for a command that is never really started. The session leaves one second to stop it. */
 async function start(flags: Partial<HoldFlags>, trailing = ["job"], loss = new AbortController()) {
@@ -44,7 +39,12 @@ async function start(flags: Partial<HoldFlags>, trailing = ["job"], loss = new A
     loss.abort({ reason: "expired" });
     return result;
   };
-  onTestFinished(() => void lose());
+  onTestFinished(async () => {
+    // The real `stop` would outlast the test, so the mocks stay until the hold has ended.
+    await lose();
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+  });
   await nextTurn();
   const terminate = () => on.mock.calls.find(([name]) => name === "SIGTERM")![1]("SIGTERM");
   return { result, lose, terminate, hold, output, spawn, stop };

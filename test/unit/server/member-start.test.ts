@@ -1,4 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
+import { loadedModules } from "../../../sim/virtual/loaded-modules.ts";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { virtualConfig } from "../../../sim/virtual/virtual-config.ts";
 import type { Network } from "../../../src/base/ports.ts";
@@ -46,6 +47,7 @@ async function start(settings = {}) {
     rng: createPrng(1),
     log: SILENT_LOG,
     listen,
+    modules: loadedModules(),
     network: { listen, dial },
     prepareMember,
     assembled: vi.fn(),

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { optionalDisksOf } from "../../../src/server/disk/optional-disks.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
 
@@ -7,6 +7,10 @@ const BYTES = Uint8Array.of(1);
 /** Each call on this disk and its files is recorded, and stays pending. */
 function slowDisk() {
   const held = new HeldCalls();
+  // The process keeps one list of all running calls, which later tests would see.
+  onTestFinished(async () => {
+    for (let call = 0; call < held.count; call++) await held.resolve(call);
+  });
   const calls: unknown[][] = [];
   const method =
     (name: unknown) =>
