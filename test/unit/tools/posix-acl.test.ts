@@ -1,7 +1,7 @@
-import { writeFileSync } from "node:fs";
+import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { involvesAcl } from "../../../src/tools/posix-acl.ts";
+import { involvesAcl, permissionsOf } from "../../../src/tools/posix-acl.ts";
 import { directoryWith } from "../../support/cli/directories.ts";
 
 test.skipIf(process.platform !== "linux")("an ACL is found on any of many files, or on its folder", () => {
@@ -17,4 +17,24 @@ test.skipIf(process.platform !== "linux")("an ACL is found on any of many files,
     true,
     true,
   ]);
+});
+
+test.skipIf(process.platform !== "linux").each([
+  [0o600, false],
+  [0o640, true],
+  [0o620, true],
+  [0o610, true],
+])("a replacement keeps the ACL behind a link only if its mask grants something (%#)", (mode, keepsAcl) => {
+  const directory = directoryWith();
+  const file = join(directory, "key");
+  writeFileSync(
+    join(directory, "ls"),
+    "#!/bin/sh\ncase $1 in *L*) echo -rw-r-----+;; *) echo lrwxrwxrwx;; esac\n",
+    { mode: 0o700 },
+  );
+  writeFileSync(file, "");
+  chmodSync(file, mode);
+  vi.stubEnv("PATH", directory);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect("copyAcl" in permissionsOf(file)!).toBe(keepsAcl);
 });

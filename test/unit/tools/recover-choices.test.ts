@@ -12,8 +12,15 @@ import {
   parseReports,
   withHistory,
 } from "../../../src/tools/recover/member-report.ts";
-import { planDiscard, planKeep, planSeed, type RecoveryInput } from "../../../src/tools/recover/plan.ts";
 import {
+  isMember,
+  planDiscard,
+  planKeep,
+  planSeed,
+  type RecoveryInput,
+} from "../../../src/tools/recover/plan.ts";
+import {
+  choicesOf,
   lossLines,
   memberLines,
   missingIds,
@@ -259,4 +266,59 @@ test.each([
 test("the report of an empty member is read back", () => {
   const empty = report(0, [], { tree: null, acceptedEpoch: null, currentEpoch: null, highestEpoch: 0 });
   expect(parseReports(formatReports([empty], []), "file")).toEqual([empty]);
+});
+
+test("equal snapshots without logs lose nothing, unless different leaders have used their epoch", () => {
+  const zxid = makeZxid(1, 5);
+  const withId = (id: number) => report(id, [], { lineage: [{ epoch: 1, base: 0, id }] }, zxid);
+  expect(lossOf(withId(1), withId(1))).toMatchObject({ snapshotZxid: null, isUncertain: false });
+  expect(lossOf(withId(1), withId(2)).snapshotZxid).toBe(zxid);
+});
+
+test.each([
+  { highestEpoch: 2 ** 21 },
+  { id: -1 },
+  { isRunning: "no" },
+  { serverIds: undefined },
+  { notes: [1] },
+  { lineage: [{}] },
+  { tree: {} },
+])("a report with %o is rejected", (fields) => {
+  expect(() => parseReports(formatReports([report(1, [1], fields)], []), "file")).toThrow(
+    "not a complete report",
+  );
+});
+
+test("a member that has every committed txn loses none, and lost members need the seed too", () => {
+  const member = report(1, [1], { committedZxid: 1, acceptedEpoch: 0, currentEpoch: 0, serverIds: [1, 2] });
+  const database = newDatabase();
+  database.applyTxn(logged(1, createBody("/a")), NO_CHANGE_SINK);
+  const text = [
+    ...memberLines(member),
+    ...planKeep(inputOf(member), database, { keep: 1, without: [2] }).lines,
+  ].join();
+  expect(text).not.toContain("committed");
+  expect(text).toMatch(/accepted 0, current 0.*run --seed on server 2/);
+});
+
+test("a member without a tree is compared, but is no choice", () => {
+  expect(choicesOf([report(1, [2], { tree: null }), report(2, [1])])).toMatchObject([
+    { keep: 2, losses: [{ txns: 1 }, { txns: 0 }] },
+  ]);
+});
+
+test.each([
+  [0, true],
+  [1, false],
+])("the configuration decides whether server %i is a member: %s", (id, isDistributed) => {
+  expect(isMember({ id, config: { ensemble: { isDistributed } } } as InspectedMember)).toBe(isDistributed);
+});
+
+test("a fingerprint depends on each byte of a txn's header, and on nothing after it", () => {
+  const changedAt = (at: number) => {
+    const ranges = new TxnRanges();
+    ranges.add({ zxid: 1, bytes: new Uint8Array(40).fill(1, at, at + 1) } as never);
+    return ranges.result()[0]!.fingerprints;
+  };
+  expect(range(0, 39).filter((at) => changedAt(at) !== changedAt(40))).toEqual(range(0, 31));
 });

@@ -1,11 +1,15 @@
 import { chmodSync, readdirSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { COMMITTED, encodeSafetyRecord } from "../../../src/storage/directory/safety-record.ts";
+import { createNodeDisk } from "../../../src/storage/node-disk.ts";
+import { inspectMember, loadSet } from "../../../src/tools/recover/inspect-member.ts";
+import { MemberFiles } from "../../../src/tools/recover/member-files.ts";
 import { type RecoverCommandOptions, runRecover } from "../../../src/tools/recover/run-recover.ts";
 import { resolveSources } from "../../../src/tools/recover/sources.ts";
 import { runTool } from "../../support/clients/tool-run.ts";
+import { apply, createBody } from "../../support/data/tree.ts";
 import { DataFixture } from "../doctor/data-fixture.ts";
 import { directories } from "../doctor/helpers.ts";
 
@@ -152,3 +156,129 @@ test.each([true, false])(
     );
   },
 );
+
+const SETS = ["dropped.20260101T000000000Z", "dropped.20260102T000000000Z"];
+const directoryOf = ({ dataDir }: DataFixture) =>
+  resolveSources([dataDir], undefined, []).local[0]!.directory;
+
+test.each([
+  ["acceptedEpoch", "7"],
+  ["currentEpoch", "7"],
+  ["log.700000001", ""],
+  ["snapshot.700000001", ""],
+])("--json counts the epoch of %s, even beside a snapshot that waits to be installed", async (name, text) => {
+  const data = member(1).write(name, text);
+  data.write("install.snapshot.6", data.read("snapshot.6"));
+  expect(await reportOf(data.config)).toMatchObject({ highestEpoch: 7, tree: { lastZxid: 6 }, txns: [] });
+});
+
+test.each<[string, (data: DataFixture) => unknown]>([
+  ["marked the data as damaged", (data) => data.epochs("1 damaged", 1)],
+  [
+    "txns seem to be missing",
+    (data) => data.logEpoch(1).log(createBody("/lost")).logEpoch(2).remove("log.100000002").epochs(2),
+  ],
+  [
+    "needs the log up to 0xa",
+    (data) => {
+      const begun = data.database.snapshotSource();
+      data.log(createBody("/a")).snapshot(begun).remove("log.a");
+    },
+  ],
+  [
+    "does not have the digest",
+    (data) => {
+      apply(data.database.tree, 9, createBody("/unlogged"));
+      data.log(createBody("/a"));
+    },
+  ],
+])("--json has the single finding: %s", async (text, harm) => {
+  const data = member(1);
+  harm(data);
+  const { damage, notes } = await reportOf(data.config);
+  expect([...damage, ...notes]).toEqual([expect.stringContaining(text)]);
+});
+
+test("the tree ends at damage that the next epoch cannot bridge", async () => {
+  const data = member(1).logEpoch(1).epochs(1).flip("log.7", 50);
+  expect((await reportOf(data.config)).tree.lastZxid).toBe(6);
+});
+
+test("all doubtful sets are reported and acknowledged, even without data", async () => {
+  const data = member(1);
+  for (const set of SETS) data.write(`${set}.doubtful`, "");
+  expect((await reportOf(data.config)).setAside).toMatchObject(SETS.map((name) => ({ name, tree: null })));
+  await recover([data.config], { acknowledge: true });
+  expect((await reportOf(data.config)).setAside).toEqual([]);
+});
+
+test("each set has its own tree", async () => {
+  const data = member(1);
+  data
+    .write(`${SETS[0]}.snapshot.3`, data.read("snapshot.3"))
+    .write(`${SETS[1]}.snapshot.6`, data.read("snapshot.6"));
+  const trees = await Promise.all(
+    SETS.map((set) => loadSet({ disk: createNodeDisk(), directory: directoryOf(data) }, set)),
+  );
+  expect(trees.map((tree) => tree?.lastProcessedZxid)).toEqual([3, 6]);
+});
+
+test("--json lists the members in the order of their ids", async () => {
+  const { stdout } = await recover(
+    [255, 10, 9].map((id) => member(id).dataDir),
+    { json: true },
+  );
+  expect(JSON.parse(stdout).members).toMatchObject([{ id: 9 }, { id: 10 }, { id: 255 }]);
+});
+
+test("--discard keeps only a voter's promise, and releases every directory", async () => {
+  const paths = [1, 3].map((id) => member(id).epochs(4).config);
+  await recover(paths, { discard: [1, 3], yes: true });
+  expect(await Promise.all(paths.map(reportOf))).toMatchObject([
+    { acceptedEpoch: 4, isRunning: false },
+    { acceptedEpoch: null, isRunning: false },
+  ]);
+});
+
+test("a discarded member waits only until it has data again", async () => {
+  const data = member(1);
+  const snapshot = data.read("snapshot.6");
+  await recover([data.config], { discard: [1], yes: true });
+  expect((await reportOf(data.config)).notes).toEqual([expect.stringContaining("waits for a leader")]);
+  expect((await reportOf(data.write("snapshot.6", snapshot).config)).notes).toEqual([
+    expect.stringContaining("no log"),
+  ]);
+});
+
+test("a discard moves the oldest snapshot first and the logs last, so that a crash exposes no earlier tree", async () => {
+  const disk = createNodeDisk();
+  const rename = vi.spyOn(disk, "rename");
+  await new MemberFiles(disk, directoryOf(member(1)), SETS[0]!).discard(true);
+  expect(rename.mock.calls.flatMap(([from]) => from.match(/(snapshot|log)\.\d$/g) ?? [])).toEqual([
+    "snapshot.0",
+    "snapshot.3",
+    "snapshot.6",
+    "log.1",
+    "log.4",
+    "log.7",
+  ]);
+});
+
+test("a standalone server without logs needs --data-log-dir only once, and gets no epoch files", async () => {
+  const data = member(0, "").remove("log", "accepted", "current");
+  for (const options of [{ dataLogDir: data.dataDir }, {}])
+    expect((await recover([data.dataDir], { keep: 0, yes: true, ...options })).code).toBe(0);
+  expect(readdirSync(data.path("")).join()).not.toContain("Epoch");
+});
+
+test("a snapshot that cannot be opened stops the inspection, because it may be intact", async () => {
+  const data = member(1);
+  const disk = createNodeDisk();
+  const openRead = disk.openRead.bind(disk);
+  vi.spyOn(disk, "openRead").mockImplementation((path) =>
+    openRead(path.endsWith("snapshot.6") ? join(path, "inaccessible") : path),
+  );
+  await expect(
+    inspectMember(disk, resolveSources([data.config], undefined, []).local[0]!, false),
+  ).rejects.toThrow("snapshot.6");
+});

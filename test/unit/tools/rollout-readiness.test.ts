@@ -172,3 +172,48 @@ test("a wait repeats its reason every 15 seconds, also after a slow reading", as
   await expect(rolling.until("it serves", () => ["One.", "Two."])).rejects.toThrow("within 70 s. One. Two.");
   expect([printedAtMs, nowMs]).toEqual([[40_000, 55_000], 70_000]);
 });
+
+test("a rollout needs no counters, but each member only once", async () => {
+  const model = new ModelEnsemble();
+  model.distort = () => ({ numbers: {} });
+  expect((await model.rollout().plan()).steps).toHaveLength(4);
+  const states = model.states();
+  model.states = () => [...states, { ...states[0]!, address: "alias:2181" }];
+  await expect(model.rollout({ template: ["{host}"] }).plan()).rejects.toThrow("Server 1 is named 2 times");
+  model.states = () => states.slice(1);
+  await expect(model.rollout().plan()).rejects.toThrow("address of server 1 is not known");
+});
+
+test("a command that is the same for just two members is rejected at once", async () => {
+  const model = new ModelEnsemble();
+  model.distort = ({ serverId }) => serverId === 3 && { address: "zk1:2182" };
+  const read = vi.spyOn(model, "states");
+  await expect(model.rollout({ template: ["{host}"] }).plan()).rejects.toThrow("same for several");
+  expect(read).toHaveBeenCalledOnce();
+});
+
+test("a voter that fails while the lock is acquired prevents the next command", async () => {
+  const model = new ModelEnsemble();
+  model.lock = async () => void model.programs.delete(3);
+  await expect(model.rollout().run()).rejects.toThrow("zk3:2181 is not serving");
+  expect(model.commands).toEqual([]);
+});
+
+test("a skipped observer that loses its leader midway is neither probed nor awaited", async () => {
+  const model = new ModelEnsemble();
+  const hasBegun = () => model.commands.length > 0;
+  model.distort = ({ serverId }) => serverId === 4 && hasBegun() && { role: "looking" };
+  model.probe = async (address) => {
+    if (address === "zk4:2181" && hasBegun()) throw new Error("closed");
+  };
+  const rollout = model.rollout({ skippedIds: [4] });
+  await rollout.run();
+  expect(rollout.doneIds).toEqual([1, 3, 2]);
+});
+
+test("each uptime is compared with the duration of its own step", async () => {
+  const model = new ModelEnsemble();
+  model.distort = ({ numbers }) => ({ numbers: { ...numbers, uptime: 5000 } });
+  await model.rollout({ settleMs: 10_000 }).run();
+  expect(model.written.join().match(/has not restarted/g)).toHaveLength(4);
+});
