@@ -1,9 +1,11 @@
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import { loadConfig } from "../../../src/config/load.ts";
 import { DAY_MS } from "../../../src/monitor/health/units.ts";
 import { CATALOGUE } from "../../../src/tools/doctor/catalogue.ts";
 import { examineConfig } from "../../../src/tools/doctor/config/examine-config.ts";
+import { readCertificates } from "../../../src/tools/doctor/config/read-certificates.ts";
 import { SERVER_ADDRESSES } from "../../../src/transport/sockets/address-cache.ts";
 import { range } from "../../support/data/storage.ts";
 import { SAVED } from "../../support/repository/saved-text.ts";
@@ -333,4 +335,51 @@ it("reports a key that is too small even for allowWeakCertificates", async () =>
   expect(idsOf(await fixture.examine({ ...entries, "ssl.quorum.allowWeakCertificates": true }))).toContain(
     "certificate-weak",
   );
+});
+
+it("lets the group read and write a file with secrets", async () => {
+  const fixture = new ConfigFixture();
+  const entries = { "ssl.keyStore.password": "secret" };
+  const before = await fixture.examine(entries);
+  fixture.mode = 0o660;
+  expect(await fixture.examine(entries)).toEqual(before);
+});
+
+it("resolves every address of a member", async () => {
+  expect(
+    idsOf(
+      await new ConfigFixture().examine({
+        "multiAddress.enabled": true,
+        "server.3": `${line("zk3")}|${line("zk3.invalid")}`,
+      }),
+    ),
+  ).toContain("host-unresolved");
+});
+
+it("accepts two voters with an oracle", async () => {
+  const fixture = new ConfigFixture();
+  expect(
+    idsOf(await fixture.examine({ "server.3": undefined, oraclePath: fixture.write("oracle", "1") })),
+  ).toEqual(idsOf(await fixture.examine()));
+});
+
+it("counts SASL as authentication between members", async () => {
+  const result = await new ConfigFixture().examine({ "quorum.auth.enableSasl": true });
+  expect(result.gaps).toEqual([]);
+  expect(idsOf(result)).not.toContain("quorum-unauthenticated");
+});
+
+it("says that a new server has no data to examine", async () => {
+  const fixture = new ConfigFixture();
+  await fixture.examine({ "admin.initialAdministrator": "CN=admin" });
+  expect(
+    await examineConfig(join(fixture.directory, "zoo.cfg"), { flags: [], withData: true }, fixture.machine),
+  ).toMatchObject({ isNew: true, gaps: [expect.stringContaining("would start empty")] });
+});
+
+it("does not limit a single quorum key store to one direction", async () => {
+  const fixture = new ConfigFixture();
+  await fixture.examine(fixture.tls());
+  const stores = await readCertificates(loadConfig(join(fixture.directory, "zoo.cfg"), []), Date.now());
+  expect(stores.map(({ usage, hosts }) => [usage, hosts])).toEqual([[undefined, ["zk1"]]]);
 });

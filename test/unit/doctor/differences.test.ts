@@ -4,11 +4,18 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 import { doctor } from "../../../src/cli/commands/monitor/doctor.ts";
 import { check } from "../../../src/cli/commands/servers/check.ts";
 import { applyAssignments, UNKNOWN } from "../../../src/config/environment/assignments.ts";
+import { runChecks } from "../../../src/monitor/health/check.ts";
 import { readDetails } from "../../../src/monitor/health/read-server.ts";
 import type { Impact } from "../../../src/tools/differences/difference.ts";
-import { DIFFERENCE_IDS, findDifferences } from "../../../src/tools/differences/find-differences.ts";
+import {
+  acceptError,
+  DIFFERENCE_IDS,
+  findDifferences,
+} from "../../../src/tools/differences/find-differences.ts";
 import { readSetup } from "../../../src/tools/differences/read-setup.ts";
 import { HOST_CHECKS } from "../../../src/tools/doctor/config/host-checks.ts";
+import { MIGRATION_CHECKS } from "../../../src/tools/doctor/migration-checks.ts";
+import { compatibilityOf } from "../../../src/tools/migrate/compatibility.ts";
 import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import { SERVER_ADDRESSES } from "../../../src/transport/sockets/address-cache.ts";
 import { invocationOf } from "../../support/cli/run-menagerie.ts";
@@ -378,4 +385,70 @@ describe("the impact depends on the rest of the set-up:", () => {
         .map(({ impact }) => impact),
     ).toEqual(impacts);
   });
+});
+
+it.each<[string, number, Files]>([
+  ...[
+    "serverPort=8081",
+    "serverAddress=127.0.0.1",
+    "commandURL=/c",
+    "forceHttps=true",
+    "portUnification=true",
+  ].map((line): [string, number, Files] => ["admin-server-off", 1, { cfg: `admin.${line}` }]),
+  ["jvm-options", 1, flags("-agentpath:/profiler.so")],
+  ["jvm-options", 0, { "java.env": "ZK_SERVER_HEAP=100\nSERVER_JVMFLAGS=-Xmx100m" }],
+  ["ticket-cache", 0, jaas(KERBEROS)],
+  ["jaas-url", 1, flags("-Djava.security.auth.login.config==custom:jaas")],
+  [
+    "peer-identity",
+    0,
+    {
+      ...quorumTls(["zk1"], `${members("zk")}ssl.quorum.client.keyStore.location=DIR/client.pem`),
+      "client.pem": ca.issue("other", { hosts: ["other"] }),
+    },
+  ],
+])("%s is reported %i times (%#)", async (wanted, count, files) => {
+  expect(findDifferences(await setupIn(write(files))).filter(({ id }) => id === wanted)).toHaveLength(count);
+});
+
+it("a copy without its myid has the hosts of its server lines, and is not refused", async () => {
+  const setup = await setupIn(write({ cfg: `${members("zk")}server.4=[::1]:1:2\nserver.5=0.0.0.0:1:2` }));
+  expect(setup.memberHosts).toEqual(["zk1", "zk2", "zk3", "[::1]"]);
+  expect(compatibilityOf(setup).blockers).toEqual([]);
+});
+
+it("knows every address of a member", async () => {
+  const cfg = `${members("zk")}multiAddress.enabled=true\nserver.4=a:1:2|b:1:2`;
+  expect((await setupIn(write({ myid: "1", cfg }))).memberHosts).toEqual(["zk1", "zk2", "zk3", "a", "b"]);
+});
+
+it.each(["key.pem", "trust.pem"])("judges the TLS settings of a copy that lacks %s", async (name) => {
+  const { [name]: _, ...files } = quorumTls(["zk1"], `${members("zk")}ssl.quorum.ocsp=true`);
+  const setup = await setupIn(write(files));
+  expect(setup.gaps).toEqual([expect.stringContaining(`${name}, which is not on this machine`)]);
+  expect(compatibilityOf(setup).blockers).toEqual([expect.stringContaining("[online-revocation]")]);
+});
+
+it("a failed environment file blocks a migration, and a notice does not", async () => {
+  const environment = { variables: {}, gaps: [], failures: ["java.env has failed."] } as never;
+  const setup = await readSetup(write({}), { variables: {}, nowMs: 0, environment });
+  expect(compatibilityOf({ ...setup, notices: [{ message: "Corrected." } as never] })).toEqual({
+    blockers: ["java.env has failed. [ignored-flags]"],
+    notes: expect.arrayContaining(["Corrected."]),
+  });
+});
+
+it("scripts may still accept former differences", () => {
+  expect(acceptError(["directional-stores", "metrics-port-shared", ...DIFFERENCE_IDS])).toBeUndefined();
+  expect(acceptError(["jmx-port", "jmx"])).toContain('"jmx"');
+});
+
+it.each([
+  ["refused", "warning"],
+  ["breaks", "warning"],
+  ["note", "advice"],
+] as const)("the doctor reports the impact %s as %s", (impact, level) => {
+  expect(runChecks(MIGRATION_CHECKS, [{ id: "a", impact, text: "Text." }])).toMatchObject([
+    { level, problems: ["Text."] },
+  ]);
 });

@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync } from "node:fs";
+import { appendFileSync, existsSync, symlinkSync } from "node:fs";
 import { expect, test } from "vitest";
 import { encodeTxn } from "../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
@@ -121,4 +121,20 @@ test("the trial start of a standalone server follows snapshot.trust.empty, and c
   const data = new DataFixture(newDirectory()).remove("snapshot").epochs(5, 2);
   data.settings = { "snapshot.trust.empty": "true" };
   expect(idsOf(await data.examine())).toEqual(["member-data-standalone"]);
+});
+
+test("an unreadable log is not also reported as a gap", async () => {
+  const data = new DataFixture(newDirectory()).log(createBody("/a")).remove("log.7");
+  symlinkSync("unmounted", data.path("log.7"));
+  expect(idsOf(await data.examine())).toEqual(["file-unreadable"]);
+});
+
+test("the mark of a repair is found beside the snapshots if the logs are elsewhere", async () => {
+  const data = new DataFixture(newDirectory()).epochs("1 damaged", 1).remove("log");
+  data.settings.dataLogDir = newDirectory();
+  expect(idsOf(await data.examine())).toContain("repair-pending");
+});
+
+test("a hole in a log is not described as a harmless incomplete write", async () => {
+  expect(idsOf(await new DataFixture(newDirectory()).logWithHole().examine())).toEqual(["log-zeroed"]);
 });

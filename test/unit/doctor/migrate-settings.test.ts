@@ -2,11 +2,14 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readSetup } from "../../../src/tools/differences/read-setup.ts";
+import { compareSettings } from "../../../src/tools/migrate/compare-settings.ts";
 import {
   type EffectiveSettings,
   plannedSettings,
   readEffectiveSettings,
+  withoutSecrets,
 } from "../../../src/tools/migrate/effective-settings.ts";
+import { makePlan } from "../../../src/tools/migrate/make-plan.ts";
 import { settingsVerdict } from "../../../src/tools/migrate/settings-verdict.ts";
 import { directories } from "./helpers.ts";
 import { ModelEnsemble } from "./model-ensemble.ts";
@@ -203,4 +206,44 @@ it("prefers what Menagerie has read from zoo.cfg to its system properties", asyn
     command: async (name) => JSON.stringify({ error: null, ...(replies[name] ?? status) }),
   });
   expect(values).toMatchObject(inFile);
+});
+
+it.each([
+  ["secret", null, [true]],
+  [null, "secret", [false]],
+  [null, null, []],
+  ["secret", "secret", []],
+])("saved secrets %s and %s have the losses %j", (before, after, losses) => {
+  const saved = (value: string | null) => withoutSecrets(apache({ [SUPER]: value }));
+  expect(compareSettings(saved(before), saved(after)).changes.map(({ isLoss }) => isLoss)).toEqual(losses);
+});
+
+it("computed flags leave only the properties that Apache has set unverified", async () => {
+  const member = apache({ "superUser.1": "ops", skipACL: "yes", snapCount: null, maxClientCnxns: "7" });
+  expect(compareSettings(member, await planned("", "JVMFLAGS=$(cat flags)"))).toMatchObject({
+    unverified: ["superUser.1", "skipACL"],
+    changes: [{ key: "maxClientCnxns", isLoss: true }],
+  });
+});
+
+it("a plan names all members with a loss in one line, until that is accepted", async () => {
+  const file = join(newDirectory(), "zoo.cfg");
+  writeFileSync(file, "");
+  const sources = {
+    states: new ModelEnsemble().states(),
+    observed: [],
+    templates: {},
+    settings: ["zk1", "zk2"].map((name) => apache({ skipACL: "yes" }, name)),
+    files: [await readSetup(file, { variables: {}, nowMs: 0 })],
+  };
+  expect(makePlan(sources).blockers).toEqual([expect.stringMatching(/^zk1, zk2: skipACL/)]);
+  expect(makePlan({ ...sources, accepted: ["skipACL"] }).blockers).toEqual([]);
+});
+
+it("a replaced member that reports nothing does not take the file of an Apache member", async () => {
+  const members = [{ ...apache({}, "zk2"), isApache: false }, apache({ skipACL: "yes" })];
+  expect(settingsVerdict(members, [await planned("skipACL=yes"), await planned("")], [])).toEqual({
+    blockers: [],
+    notes: [],
+  });
 });

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readSettings } from "../../../src/config/settings.ts";
+import { readDetails } from "../../../src/monitor/health/read-server.ts";
 import { hasDigestMismatch, withDigestCharsets } from "../../../src/monitor/health-rules.ts";
 import { membershipIn, type ServerReport } from "../../../src/monitor/server-state.ts";
 import { setupOf } from "../../../src/tools/differences/setup.ts";
@@ -430,4 +431,45 @@ it.each([
   const model = new ModelEnsemble();
   model.distort = ({ role }) => role === "leader" && distortion;
   expect(model.assess().blockers).toEqual([expect.stringContaining(message)]);
+});
+
+it("allows one run at a time in a plan's directory", async () => {
+  const path = newDirectory();
+  const lock = await new PlanDirectory(path).lock();
+  await expect(new PlanDirectory(path).lock().finally(() => lock.release())).rejects.toThrow("Another run");
+  await (await new PlanDirectory(path).lock()).release();
+});
+
+it("shows the servers and notes of a blocked plan, but no steps", () => {
+  const model = new ModelEnsemble();
+  expect(
+    planLines({ plan: model.plan, notes: ["a"], blockers: ["b"] }, model.states()).filter((line) =>
+      /^\w/.test(line),
+    ),
+  ).toEqual(["Servers", "Notes", "The ensemble cannot be migrated yet"]);
+});
+
+it("can migrate from 3.5.0", () => {
+  const model = new ModelEnsemble();
+  model.distort = () => ({ version: "3.5.0-abc" });
+  expect(model.assess().blockers).toEqual([]);
+});
+
+it("is blocked by an error that the doctor finds", async () => {
+  const details = await readDetails({
+    name: "zk1",
+    address: "",
+    serverId: 1,
+    word: async () => "Zookeeper version: 3.9.4-abc\nMode: follower\n",
+    command: () => Promise.reject(new Error("closed")),
+  });
+  const observed = [{ ...details, numbers: { digest_mismatches_count: 1 }, before: details, seconds: 1 }];
+  const { blockers } = makePlan({
+    states: new ModelEnsemble().states(),
+    observed,
+    settings: [],
+    files: [],
+    templates: TEMPLATES,
+  });
+  expect(blockers.join()).toContain("The doctor reports digest-mismatch");
 });

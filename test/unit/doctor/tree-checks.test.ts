@@ -81,3 +81,17 @@ test.each([
     ]),
   ).toEqual(ids);
 });
+
+test("without a zoo.cfg, reconfig may be on", () => {
+  const database = newDatabase();
+  apply(
+    database.tree,
+    1,
+    setAclBody("/zookeeper/config", [{ perms: 31, id: { scheme: "world", id: "anyone" } }], 1),
+  );
+  expect(runChecks(TREE_CHECKS, treeFacts(database, undefined))).toMatchObject([{ id: "reconfig-open" }]);
+});
+
+test("an empty ACL needs no scheme", () => {
+  expect(examine([createBody("/a", null, { acl: [] })])).toEqual([]);
+});
