@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
@@ -6,6 +6,7 @@ import {
   FILE_BYTES_MAX,
   settingsIn,
 } from "../../../../src/tools/apply/directory/ensemble-files.ts";
+import { unitLines } from "../../../../src/tools/apply/host-changes.ts";
 import { HOSTS, plans } from "./plans.ts";
 
 const planWith = plans();
@@ -119,4 +120,34 @@ test.each([
     "zookeeper.service"
   ]!;
   expect(new RegExp(`^${key}=(.*)`, "m").exec(unit)?.[1]).toBe(value);
+});
+
+test("a file in an unknown folder reaches no host", () => {
+  const unused = ["files/tls/other.pem", "files/zk9.invalid/key"];
+  const plan = planWith(Object.fromEntries([...unused, "files/tls/crl.pem"].map((path) => [path, ""])));
+  expect(new EnsembleFiles(plan).unusedBy(HOSTS).sort()).toEqual(unused);
+});
+
+test("additions to the unit get their own lines in its service section", () => {
+  const files = new EnsembleFiles(planWith({ "files/zookeeper.service": "Nice=1" }));
+  files.append("files/zookeeper.service", "UMask=077\n");
+  expect(unitLines(files.of(HOST, [])["zookeeper.service"]).slice(-2)).toEqual(
+    ["Nice=1", "UMask=077"].map((line) => ({ section: "[Service]", line })),
+  );
+});
+
+test("keys and paths beyond ASCII reach a host", () => {
+  const files = new EnsembleFiles(planWith({ "zoo.cfg": "superUser.\\u20ac=a" }, { dataDir: "/é" }));
+  expect(Object.fromEntries(settingsIn(files.of(HOST, [])["zoo.cfg"]))).toMatchObject({
+    "superUser.€": "a",
+    dataDir: "/é",
+  });
+});
+
+test("a secret is saved in a private folder", () => {
+  const plan = planWith();
+  const files = new EnsembleFiles(plan);
+  expect(files.set("ssl.keyStore.password", "a")).toBe("files/zoo.cfg");
+  files.save();
+  expect(statSync(join(plan.directory, "files")).mode & 0o077).toBe(0);
 });

@@ -101,3 +101,14 @@ test("a host keeps its old key until it has the new CA's list, and never gets a 
   for (let round = 0; round < 3; round++) Object.assign(host.live, next());
   expect(next(false)[TRUST]).toBe(folders.trustFiles().certificates);
 });
+
+test("a host gets no new list while another member still has a revoked key", () => {
+  const { certificates, folders, files, host } = installed();
+  const { certificate } = folders.make("other", "server", ["other"], 10);
+  folders.revoke(["other"]);
+  const other = { ...host, live: { ...host.live, [KEYS]: `${certificate}` } };
+  expect([[host, other], [host]].map((hosts) => certificates.next(host, hosts, files, true)[LISTS])).toEqual([
+    host.live[LISTS],
+    folders.trustFiles().lists,
+  ]);
+});

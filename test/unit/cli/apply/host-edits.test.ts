@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { EnsembleFiles, type HostFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
-import { unitLines, withoutSecret } from "../../../../src/tools/apply/host-changes.ts";
+import { describeChanges, unitLines, withoutSecret } from "../../../../src/tools/apply/host-changes.ts";
 import { editsOf, keepEdits } from "../../../../src/tools/apply/host-edits.ts";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { HOSTS, plans } from "./plans.ts";
@@ -84,4 +84,27 @@ test("a unit may continue several lines, and have spaces around the equals sign"
       withoutSecret(line),
     ),
   ).toEqual(["After=a b c", "Environment =***"]);
+});
+
+test("a command that all hosts have added replaces the unit's own, once", () => {
+  const added = { "zookeeper.service": "[Service]\nExecStart=/own\n" };
+  const { files, keep } = edited(added, added);
+  keep();
+  expect(files.all["files/zookeeper.service"]).toBe("[Service]\nExecStart=\nExecStart=/own\n");
+});
+
+test("an edited key store, or a file that a host has its own version of, is kept for that host", () => {
+  const { files, host, keep } = edited({ "keystore.pem": "new", "java.env": "new" });
+  Object.assign(host.applied, { "keystore.pem": "old" });
+  files.put("files/zk1.invalid/java.env", "old");
+  expect(keep()).toEqual(["files/zk1.invalid/keystore.pem", "files/zk1.invalid/java.env"]);
+});
+
+test("a default of init is an edit on a host that never got it", () => {
+  expect(edited({ "zoo.cfg": "request_throttler.shutdownTimeout=30000\n" }).edits()).toHaveLength(1);
+});
+
+test("an empty file exists, and a quoted tag is no file", () => {
+  const { live } = parseHostState(HOSTS[0], ["file: live/empty", "warn: live/other file: x"]);
+  expect(describeChanges({}, live, ["empty", "other"])).toEqual(["empty: new"]);
 });

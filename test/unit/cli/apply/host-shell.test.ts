@@ -61,3 +61,20 @@ test("no password is requested if sudo needs none, or is missing", async () => {
   await expect(run("b.invalid", "", 127)).rejects.toThrow("no sudo");
   expect(asked).toEqual([]);
 });
+
+test("a lost connection is opened again for the next step", async () => {
+  const shell = new HostShell({ PATH: process.env.PATH }, 300_000, async () => undefined);
+  const run = vi.spyOn(ShellSession.prototype, "run").mockResolvedValue({ code: 0, out: "", err: "" });
+  onTestFinished(() => {
+    run.mockRestore();
+    return shell.close();
+  });
+  const sessionOfStep = async () => {
+    await shell.run("localhost", {}, ["show"]);
+    return run.mock.contexts.at(-1) as ShellSession;
+  };
+  const first = await sessionOfStep();
+  expect(await sessionOfStep()).toBe(first);
+  await first.close();
+  expect((await sessionOfStep()).isOpen).toBe(true);
+});

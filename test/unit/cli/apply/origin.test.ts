@@ -3,7 +3,7 @@ import type { Deployment } from "../../../../src/tools/apply/deployment.ts";
 import { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import type { EnsemblePlan } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
-import { chooseOrigin, type OriginRequest } from "../../../../src/tools/apply/origin.ts";
+import { chooseOrigin, type OriginRequest, showsEnsemble } from "../../../../src/tools/apply/origin.ts";
 import { plans } from "./plans.ts";
 
 const planWith = plans();
@@ -66,4 +66,17 @@ test("the first run warns if zoo.cfg overrides --backup-to", () => {
     [],
     [expect.stringContaining("overrides the flag")],
   ]);
+});
+
+test("an interrupted creation continues although a host has data", () => {
+  expect(choose("d--", { origin: "empty" }, { recreate: "empty" }).origin).toBe("empty");
+});
+
+test.each([
+  [{ zxid: "0x0" }, true],
+  [{ numbers: { cnt_fsynctime: 1 } }, true],
+  [{ safety: "halted" }, true],
+  [{ numbers: { cnt_fsynctime: 0 } }, false],
+])("a server with %j shows an ensemble: %s", (status, shows) => {
+  expect(showsEnsemble(status as never)).toBe(shows);
 });

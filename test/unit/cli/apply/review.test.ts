@@ -1,3 +1,4 @@
+import { existsSync, rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { CertificateFolders } from "../../../../src/tools/certs/certificate-folders.ts";
 import { fakeHosts, installedHosts } from "../../../support/cli/fake-hosts.ts";
@@ -46,4 +47,39 @@ test("a revoked administrator is told how to get a new key", async () => {
   const { directory, expectStop } = await fakeHosts();
   new CertificateFolders(`${directory}/certs`, Date.now()).revoke(["admin"]);
   await expectStop("administrator's certificate is revoked");
+});
+
+test("even a dry run protects the keys from Git", async () => {
+  const { directory, apply, read } = await fakeHosts();
+  rmSync(`${directory}/.gitignore`);
+  await apply("--dry-run");
+  expect(read(".gitignore")).toContain("/*");
+});
+
+test("a run restores the folder of an updated host, and refreshes that of a skipped one", async () => {
+  const { directory, apply, read, write } = await installedHosts();
+  for (const id of [1, 2]) rmSync(`${directory}/zk${id}.invalid`, { recursive: true });
+  write("files/key", "new");
+  await apply("--skip", "2", "--skip", "3");
+  expect([read("zk1.invalid/key"), existsSync(`${directory}/zk2.invalid`), read("zk3.invalid/key")]).toEqual([
+    "new",
+    false,
+    "new",
+  ]);
+});
+
+test("no CA is replaced unless all hosts are locked", async () => {
+  const { directory, hosts, expectStop } = await installedHosts();
+  hosts[2].failingStep = "lock";
+  await expectStop("lock failed", "--replace-cas");
+  expect(new CertificateFolders(`${directory}/quorum-certs`, 0).previous()).toBeUndefined();
+});
+
+test("--replace-cas does not let an outdated copy catch up unasked", async () => {
+  const { apply, copy, expectStop, write } = await installedHosts();
+  const useOlder = copy();
+  write("files/key", "new");
+  await apply();
+  useOlder();
+  await expectStop("would undo them", "--replace-cas");
 });

@@ -34,3 +34,13 @@ test("each command has its own result, and the loss of the shell quotes no earli
   );
   expect(session.isOpen).toBe(false);
 });
+
+test.each([
+  [126, "cannot be run"],
+  [127, "cannot be run"],
+  [255, "cannot be reached"],
+])("a shell that has ended with %i %s, also after it was closed", async (code, reason) => {
+  const session = new ShellSession("localhost", { PATH: process.env.PATH });
+  await expect(session.run(`exit ${code}`, 300_000).finally(() => session.close())).rejects.toThrow(reason);
+  await expect(session.run("true", 300_000)).rejects.toThrow(reason);
+});
