@@ -7,6 +7,7 @@ import { applyAssignments, UNKNOWN } from "../../../src/config/environment/assig
 import { runChecks } from "../../../src/monitor/health/check.ts";
 import { readDetails } from "../../../src/monitor/health/read-server.ts";
 import type { Impact } from "../../../src/tools/differences/difference.ts";
+import { whenSet } from "../../../src/tools/differences/difference.ts";
 import {
   acceptError,
   DIFFERENCE_IDS,
@@ -451,4 +452,9 @@ it.each([
   expect(runChecks(MIGRATION_CHECKS, [{ id: "a", impact, text: "Text." }])).toMatchObject([
     { level, problems: ["Text."] },
   ]);
+});
+
+it("notes a family of settings only once", async () => {
+  const setup = await setupIn(write({ cfg: "superUser.1=a\nsuperUser.2=b" }));
+  expect(whenSet("id", /^superUser/).find(setup)).toEqual([{ impact: "note", text: "superUser.1=a" }]);
 });

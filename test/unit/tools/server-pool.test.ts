@@ -32,3 +32,23 @@ test.each([
     ]);
   },
 );
+
+test("a reading marks the digests of an Apache follower that may use another charset", async () => {
+  const server = await startTestServer();
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  const member = (role: string, version: string, counter: string) => ({
+    name: role,
+    address: server.connectString,
+    serverId: undefined,
+    word: async (word: string) =>
+      word === "mntr"
+        ? `zk_version\t${version}\nzk_server_state\t${role}\nzk_${counter}\t1\n`
+        : `Zookeeper version: ${version}\nZxid: 0x1\nMode: ${role}\n`,
+    command: () => Promise.reject(new Error("no AdminServer")),
+  });
+  const members = [
+    member("leader", "3.9.4-menagerie-0.3.0", "has_non_ascii_paths"),
+    member("follower", "3.9.6", "digest_mismatches_count"),
+  ];
+  expect((await serverPoolOf(members, {}).read())[1]).toMatchObject({ hasIncomparableDigests: true });
+});

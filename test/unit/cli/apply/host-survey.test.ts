@@ -1,4 +1,6 @@
-import { expect, test } from "vitest";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
 import { membershipIn } from "../../../../src/monitor/server-state.ts";
 import { formatChange } from "../../../../src/tools/apply/change-record.ts";
 import { Deployment } from "../../../../src/tools/apply/deployment.ts";
@@ -48,4 +50,19 @@ test("the newest membership counts, whichever server reports it", async () => {
   await deployment.survey();
   expect(deployment.hosts).toMatchObject([{ id: 3 }]);
   expect(() => chooseOrigin(deployment, {}, () => {})).not.toThrow();
+});
+
+test("a server that does not answer has the id of its host", async () => {
+  const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const plan = planWith();
+  const ports = { ...plan.ports, client: (server.address() as AddressInfo).port };
+  const deployment = new Deployment({ ...plan, ports }, undefined as never, {
+    skippedIds: [],
+    retiresCas: false,
+    timeoutSeconds: 1,
+    author: "me",
+  });
+  expect(await deployment.poolOf([{ id: 7, name: "127.0.0.1" }]).read()).toMatchObject([{ serverId: 7 }]);
 });

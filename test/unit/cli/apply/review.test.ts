@@ -1,5 +1,6 @@
 import { existsSync, rmSync } from "node:fs";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { CertificateFolders } from "../../../../src/tools/certs/certificate-folders.ts";
 import { fakeHosts, installedHosts } from "../../../support/cli/fake-hosts.ts";
 
@@ -82,4 +83,15 @@ test("--replace-cas does not let an outdated copy catch up unasked", async () =>
   await apply();
   useOlder();
   await expectStop("would undo them", "--replace-cas");
+});
+
+test("--replace-cas starts over if another copy has overtaken its replacement", async () => {
+  const { apply } = await installedHosts();
+  vi.spyOn(CertificateFolders.prototype, "previous").mockReturnValue({
+    certificates: "",
+    lists: "",
+    hasKey: false,
+  });
+  vi.spyOn(HostCertificates.prototype, "isOutdated").mockReturnValue(true);
+  expect((await apply("--replace-cas", "--dry-run")).out).toContain("will be replaced");
 });
