@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { DirectoryWriter } from "../../../src/cli/directory/directory-writer.ts";
 import { nameIssue } from "../../../src/cli/directory/file-names.ts";
 import { StateFolder } from "../../../src/cli/directory/state-folder.ts";
-import { directoryWith } from "../../support/cli/directories.ts";
+import { directoryWith, replacePauses } from "../../support/cli/directories.ts";
 import { fakeChildren, replace } from "../../support/cli/fake-system.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
@@ -38,6 +38,7 @@ test("one unreadable znode fails an export, which keeps its parent a folder and 
 });
 
 test("files that were edited or removed do not count as deleted", async () => {
+  replacePauses();
   const root = await world.plant(...[..."abcdefghijkl"].map((name) => `/${name}`));
   const dir = directoryWith();
   await run("export", root, "--dir", dir);
