@@ -9,6 +9,7 @@ let directory: string;
 
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), "menagerie-load-"));
+  mkdirSync(join(directory, "data"));
 });
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -20,7 +21,6 @@ function write(name: string, text: string | Uint8Array): string {
 
 describe("loadConfig", () => {
   test("reads the file and myid, and freezes all of it", () => {
-    mkdirSync(join(directory, "data"), { recursive: true });
     write("data/myid", "7");
     const file = write("zoo.cfg", `dataDir=${directory}/data\nclientPort=2181\nserver.7=h:1:2\n`);
     const config = loadConfig(file, ["-Dzookeeper.snapCount=500"]);

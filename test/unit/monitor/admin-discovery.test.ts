@@ -2,11 +2,20 @@ import { once } from "node:events";
 import { createServer as createHttpsServer } from "node:https";
 import type { AddressInfo, Server } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
-import { expect, onTestFinished, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { TIMEOUT_MS_MAX } from "../../../src/base/real-time.ts";
 import { adminUrlOf, discoverAdmin } from "../../../src/monitor/admin-discovery.ts";
+import { MONITOR_LIMITS } from "../../../src/monitor/limits.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { replacePauses } from "../../support/cli/directories.ts";
 import { build, buildCa } from "../../support/security/certificate-builder.ts";
+
+// Discovery gives each TLS exchange a few seconds of real time, which no test here is about.
+beforeEach(() => {
+  vi.spyOn(MONITOR_LIMITS, "memberTimeoutMs", "get").mockReturnValue(TIMEOUT_MS_MAX as never);
+  vi.spyOn(AbortSignal, "timeout").mockImplementation(() => new AbortController().signal);
+});
+afterEach(() => void vi.restoreAllMocks());
 
 const host = "127.0.0.1";
 const LOCATION = {

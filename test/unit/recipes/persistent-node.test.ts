@@ -80,10 +80,11 @@ test("a successor that starts during the close keeps its znode, without a warnin
 test("a znode that was left accepts updates, and the close waits for a pending one", async () => {
   const { zk, node, stored } = await start();
   const left = await node(LASTING).start();
-  const proceed = delayNext(zk, "set");
+  const set = vi.spyOn(zk, "set");
   const update = left.setData("a");
-  expect(await hasSettled(left.close())).toBe(false);
-  await proceed();
+  // The write is not held for a turn, because the close limits its wait in real time.
+  await left.close();
+  expect(set).toHaveResolvedTimes(1);
   await Promise.all([update, left.created(), left.setData("b")]);
   expect(await stored()).toBe("b");
 });

@@ -121,8 +121,9 @@ test.each([
   [false, "abort"],
   [true, "none"],
 ])("a deadline in an outage (forgotten meanwhile: %s) stores %s later", async (isForgotten, expected) => {
-  const { link, own, rival, decision } = await start();
-  const warned = vi.spyOn(process, "emitWarning").mockReturnValue();
+  const { zk, link, own, rival, decision } = await start();
+  const warned = vi.fn();
+  vi.spyOn(zk, "recipeLog", "get").mockReturnValue({ debug() {}, info() {}, warn: warned });
   link.cut();
   const decided = resultOf(own.decide({ deadlineMs: 10 }));
   await advance(10);
@@ -148,7 +149,8 @@ test.each([
     await advance();
     await step();
   }
-  await advance(5000);
+  // All timers of the deadline fire in one turn, because the grace period after it runs in real time.
+  vi.advanceTimersByTime(5000);
   await decided;
   expect(await decision()).toBe(expected);
 });
