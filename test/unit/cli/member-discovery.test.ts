@@ -13,6 +13,7 @@ import { replacePauses } from "../../support/cli/directories.ts";
 import { fakeSignals, fakeWords, replace, systemError } from "../../support/cli/fake-system.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
+import { liftQueryDeadlines } from "./query-deadlines.ts";
 
 const world = actionWorld();
 const SERVING = "Zookeeper version: 3.9.3-menagerie\nZxid: 0x1\nMode: leader\nNode count: 5\n";
@@ -23,6 +24,7 @@ const run = (line: string, variables = {}, context = {}) =>
     ...context,
   });
 beforeEach(() => replacePauses());
+beforeEach(liftQueryDeadlines);
 
 /** Gives the named server these replies, and adds members that are down. */
 function answering(replies: Record<string, string>, others: (typeof OTHER)[] = []) {

@@ -9,23 +9,30 @@ import { RULES_REPORT_PATH } from "../../../src/protocol/rules.ts";
 import { replace } from "../../support/cli/fake-system.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
+import { liftQueryDeadlines } from "./query-deadlines.ts";
 
 const world = actionWorld();
 const rule = (...args: string[]) =>
   runMenagerie(["rule", ...args, "--server", `${world.server.connectString}/`, "--auth", "ann:s3cr3t"]);
+beforeEach(liftQueryDeadlines);
 beforeEach(async () => void (await world.protect("/", "cdrw")));
 
 /** Two of three members answer, and the second reports no rules. */
 function twoOfThree() {
   const address = world.server.connectString;
   replace(EnsembleMembers.prototype, "all", async () => [{ address }, { address }]);
-  const { get } = Client.prototype;
+  const { get, when } = Client.prototype;
+  // One session reads the configuration, and then one is opened for each member. Their replies come in any order.
   const sessions = new Set<Client>();
+  replace(Client.prototype, "when", function (this: Client, ...args: Parameters<Client["when"]>) {
+    sessions.add(this);
+    return when.apply(this, args);
+  });
   replace(Client.prototype, "get", async function (this: Client, path: string) {
     if (path === CONFIG_PATH)
       return { data: Buffer.from([1, 2, 3].map((id) => `server.${id}=host${id}.invalid:1:2`).join("\n")) };
     const result = await get.call(this, path);
-    if (path !== RULES_REPORT_PATH || [...sessions.add(this)][0] === this) return result;
+    if (path !== RULES_REPORT_PATH || [...sessions][2] !== this) return result;
     return {
       data: Buffer.from(
         JSON.stringify({ ...JSON.parse(Buffer.from(result.data!).toString()), serverId: 2, rules: [] }),

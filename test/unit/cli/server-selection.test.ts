@@ -2,12 +2,15 @@
 
 import http from "node:http";
 import type { AddressInfo } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { adminAccessOf } from "../../../src/cli/frame/admin-access.ts";
 import { callAdmin } from "../../../src/cli/frame/admin-call.ts";
 import { connectOptionsOf, credentialsOf, pemOf, serverOf } from "../../../src/cli/frame/connection.ts";
 import { adminListOf, remoteServers } from "../../../src/cli/frame/members.ts";
 import { fakeWords, systemError } from "../../support/cli/fake-system.ts";
+import { liftQueryDeadlines } from "./query-deadlines.ts";
+
+beforeEach(liftQueryDeadlines);
 
 test.each(["SERVER", "CLIENT_CONFIGURATION", "CA", "CERT", "KEY", "TLS", "AUTH", "AUTH_FILE"])(
   "an empty MENAGERIE_%s counts as unset",

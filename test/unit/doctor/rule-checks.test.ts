@@ -2,8 +2,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { parseAcl } from "../../../src/client/index.ts";
 import { startTestServer } from "../../../src/testing/index.ts";
 import { examineRules } from "../../../src/tools/doctor/rule-checks.ts";
+import { liftQueryDeadlines } from "../cli/query-deadlines.ts";
 
 test("the exemptions are read from a server that has rules, with the operator's login", async () => {
+  liftQueryDeadlines();
   const server = await startTestServer();
   onTestFinished(() => server[Symbol.asyncDispose]());
   const login = { auth: [{ scheme: "digest", auth: "ops:secret" }] };

@@ -14,6 +14,7 @@ import { RolloutStoppedError } from "../../../../src/tools/rollout/rolling-chang
 import { RolloutLock } from "../../../../src/tools/rollout/rollout-lock.ts";
 import { FakeSite } from "../../../support/cli/fake-site.ts";
 import { buildCa } from "../../../support/security/certificate-builder.ts";
+import { liftQueryDeadlines } from "../query-deadlines.ts";
 
 function deploymentOf(site: FakeSite, skippedIds: number[] = [], changes: Partial<EnsemblePlan> = {}) {
   return new Deployment(
@@ -197,6 +198,7 @@ test("the clients of the previous CA are named once, and so are the hosts that c
 });
 
 test("an admin command goes to the port in the host's present settings", async () => {
+  liftQueryDeadlines();
   const deployment = deploymentOf(await FakeSite.start());
   vi.mocked(deployment.adminCommand).mockRestore();
   const accept = vi.fn((socket: Socket) => void socket.destroy());
