@@ -35,10 +35,8 @@ async function later<T>(
 ): Promise<T> {
   const update = exporter.update.bind(exporter);
   vi.spyOn(exporter, "update").mockImplementationOnce(() => {
-    const clock = vi.spyOn(performance, "now").mockImplementationOnce(() => sinceMs + FULL_CHECK_MS);
-    const result = update();
-    clock.mockRestore();
-    return result;
+    vi.mocked(performance.now).mockReturnValueOnce(sinceMs + FULL_CHECK_MS);
+    return update();
   });
   return work();
 }
@@ -46,7 +44,11 @@ async function later<T>(
 // Time stands still, so that no held deletion is released on a slow machine.
 beforeEach(() => {
   const nowMs = performance.now();
-  replace(performance, "now", () => nowMs);
+  replace(
+    performance,
+    "now",
+    vi.fn(() => nowMs),
+  );
   const umask = process.umask(0o022);
   return () => void process.umask(umask);
 });
@@ -203,7 +205,7 @@ test("frequent changes do not postpone the periodic check", async () => {
   const { directory, exporter, update, files } = await exported(root);
   const startMs = performance.now();
   fs.rmSync(`${directory}/a`);
-  replace(performance, "now", () => startMs + 1);
+  vi.mocked(performance.now).mockReturnValue(startMs + 1);
   await world.zk.set(`${root}/b`, "new").then(update);
   await later(exporter, update, startMs);
   expect(files()).toEqual({ a: "/a", b: "new" });
