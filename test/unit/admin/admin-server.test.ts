@@ -367,6 +367,14 @@ describe("mounted applications", () => {
     return { load: async () => plugin, access: {}, readersMax: 1 } as never;
   }
 
+  it.each(["api", "dashboard"])("overlapping first requests load the %s once", async (name) => {
+    const mounted: { load(): unknown } = mountable();
+    const load = vi.spyOn(mounted, "load");
+    const app = await makeApp({ [name]: mounted });
+    await Promise.all([app.inject("/v1/a"), app.inject("/v1/b")]);
+    expect(load).toHaveBeenCalledOnce();
+  });
+
   it.each(["api", "dashboard"])(
     "the %s leaves the commands alone, and closes with the server",
     async (name) => {

@@ -1,3 +1,4 @@
+import { trace } from "@opentelemetry/api";
 import { expect, test } from "vitest";
 import { childOf } from "../../../src/base/open-telemetry.ts";
 
@@ -16,4 +17,10 @@ test("a context is immutable, as OpenTelemetry requires", () => {
     1,
     undefined,
   ]);
+});
+
+test("a context keeps its parent span when other values change", () => {
+  const parent = { traceId: "t", spanId: "s", traceFlags: 1 };
+  const context = (childOf(parent) as Context).setValue(Symbol(), 1).deleteValue(Symbol());
+  expect(trace.getSpanContext(context)).toBe(parent);
 });

@@ -105,9 +105,10 @@ test("a session keeps its latest connection for as long as it has ephemerals", a
 test("a session is disconnected only if the next list lacks it too, and covers all serving members", async () => {
   const a: Responses = { connections: connections([1]) };
   const { directory, monitors, expire } = ensembleOf(a, {});
+  let pauses = 0;
   replacePauses(() => {
     a.connections = connections([1, 2]);
-    expire();
+    if (++pauses >= 3) expire();
   });
   expect(await directory.disconnected(["0x3"])).toEqual([]);
   monitors[1]!.status.role = "unreachable";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { breakOff, Leg } from "../../../src/testing/fault-leg.ts";
-import { startFaultProxy } from "../../../src/testing/fault-proxy.ts";
+import { startFaultProxy, startTestServer } from "../../../src/testing/index.ts";
 
 test("a proxy does not count a refused connection, and healing delivers a held reply", async () => {
   const server = createServer((socket) => socket.on("error", () => {}).write("x")).listen(0, "127.0.0.1");
@@ -28,6 +28,19 @@ test("a proxy does not count a refused connection, and healing delivers a held r
   await isHeld;
   proxy.heal();
   expect([String(await reply), proxy.acceptedCount]).toEqual(["x", 1]);
+});
+
+test("healing removes every fault in both directions", async () => {
+  await using zk = await startTestServer();
+  await using proxy = await startFaultProxy({ target: zk.connectString });
+  proxy.refuse();
+  proxy.drop("both");
+  proxy.hold("both");
+  proxy.delay("1h");
+  proxy.heal();
+  const socket = connect(proxy.port, "127.0.0.1").on("error", () => {});
+  socket.write("ruok");
+  expect(String(await once(socket, "data"))).toBe("imok");
 });
 
 test("a connection whose end has been sent is reset", () => {
