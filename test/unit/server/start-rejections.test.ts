@@ -25,11 +25,11 @@ test.each([
   ["misplaced-log", 1, "files-misplaced"],
   ["misplaced-snapshot", 1, "files-misplaced"],
 ])("%s exits with %i", (reason, exitCode, code) => {
-  const cause = new StartRejectedError(reason, "Wrong.", { fixes: "Mend it." });
+  const cause = new StartRejectedError(reason, "Wrong.", { fixes: "Fix it." });
   expect(startFailure(cause, configOf())).toMatchObject({
     exitCode,
     code,
-    message: "Wrong. Mend it.",
+    message: "Wrong. Fix it.",
     cause: { finding: "Wrong." },
   });
 });

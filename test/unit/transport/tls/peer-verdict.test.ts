@@ -123,7 +123,7 @@ test.each<[string, Built | undefined, string, Partial<PeerRules>, string?]>([
   expect(verified).toHaveBeenCalledTimes(code ? 0 : 1);
 });
 
-test("a valid rest does not mend a broken first link", () => {
+test("valid later links do not make up for a broken first link", () => {
   const lower = buildCa("lower", { issuer: middle });
   const chain = [build("forged", { issuer: buildCa("lower") }), lower, middle].map(
     ({ certificate }) => certificate,
