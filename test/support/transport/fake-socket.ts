@@ -1,31 +1,35 @@
-import { EventEmitter } from "node:events";
+import { Socket } from "node:net";
 import { vi } from "vitest";
 
 /** A socket whose state and events the test sets. It records writes without copying them. */
-export class FakeSocket extends EventEmitter {
-  writableLength = 0;
-  writableEnded = false;
+export class FakeSocket extends Socket {
+  override writableLength = 0;
+  override writableEnded = false;
   heldBytes = 0;
-  destroyed = false;
+  override destroyed = false;
   isReading = true;
-  errored: Error | null = null;
+  override errored: Error | null = null;
   /** The names of the calls that close it. */
   readonly closes: string[] = [];
-  readonly write = vi.fn((_bytes: Uint8Array, _done?: () => void) => this.writableLength === 0);
+  override readonly write = vi.fn((_bytes: Uint8Array, ..._rest: unknown[]) => this.writableLength === 0);
   arrive: (bytes: Buffer) => void = () => {};
   heldChanged: () => void = () => {};
+
+  constructor() {
+    super({ allowHalfOpen: true });
+  }
 
   deliverTo(arrive: (bytes: Buffer) => void, heldChanged = () => {}): this {
     return Object.assign(this, { arrive, heldChanged });
   }
 
-  readonly pause = (): this => Object.assign(this, { isReading: false });
-  readonly resume = (): this => Object.assign(this, { isReading: true });
-  readonly unref = (): this => this;
-  readonly end = () => this.#close("end", "writableEnded");
-  readonly destroySoon = () => this.#close("destroySoon", "writableEnded");
-  readonly destroy = () => this.#close("destroy", "destroyed");
-  readonly resetAndDestroy = () => this.#close("reset", "destroyed");
+  override readonly pause = (): this => Object.assign(this, { isReading: false });
+  override readonly resume = (): this => Object.assign(this, { isReading: true });
+  override readonly unref = (): this => this;
+  override readonly end = () => this.#close("end", "writableEnded");
+  override readonly destroySoon = () => this.#close("destroySoon", "writableEnded");
+  override readonly destroy = () => this.#close("destroy", "destroyed");
+  override readonly resetAndDestroy = () => this.#close("reset", "destroyed");
 
   #close(name: string, flag: "writableEnded" | "destroyed"): this {
     this.closes.push(name);

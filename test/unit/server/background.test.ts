@@ -6,7 +6,7 @@ import { startPurgeSchedule } from "../../../src/server/disk/purge-schedule.ts";
 import { SnapshotAbandonedError } from "../../../src/server/disk/served-snapshot.ts";
 import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
 import { startStallMonitor } from "../../../src/server/observability/stall-monitor.ts";
-import type { SnapshotSource } from "../../../src/storage/snapshot/snapshot-port.ts";
+import { newSnapshotSource } from "../../support/servers/server-parts.ts";
 import { RecordedLog } from "../../support/servers/test-server.ts";
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -29,7 +29,7 @@ describe("SnapshotWorker", () => {
             });
           }),
       },
-      source: () => (tree.isServed ? ({} as SnapshotSource) : undefined),
+      source: () => (tree.isServed ? newSnapshotSource() : undefined),
       clock,
       timer: clock,
       log,

@@ -1,10 +1,18 @@
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { OUTPUT_BYTES_LARGE } from "../../../src/core/pipeline/replies/outbox.ts";
-import { HoldGate } from "../../../src/server/clients/hold-gate.ts";
+import type { Gateway } from "../../../src/server/clients/gateway.ts";
 import { createReplica } from "../../../src/server/create-replica.ts";
+import { startFeed } from "../../../src/server/feed/start-feed.ts";
 import { Lazy } from "../../../src/server/lazy.ts";
-import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { type Overrides, override } from "../../support/override.ts";
+import {
+  holdGate,
+  newMachine,
+  newStorageManager,
+  partsWithHistory,
+  serverParts,
+} from "../../support/servers/server-parts.ts";
 
 const NOTHING = { append: [], output: [], pauseReading: [], resumeReading: [], reportTaken: [], events: [] };
 
@@ -23,24 +31,21 @@ function start() {
     reportTaken: vi.fn(),
     checkOutput: vi.fn(),
     extendOutput: vi.fn(),
-  };
-  const service = new Lazy(async () => ({ wire: { serve } }));
-  const stats = { processor: { share: 1 } };
+  } satisfies Overrides<Gateway>;
+  const { stats } = newMachine({ stats: { processor: { share: 1 } } });
   const processorMs = vi.fn(() => 0);
   const takeReady = vi.fn();
-  const services = {
-    ports: { clock, timer: clock, log: SILENT_LOG, processorMs },
-    machine: () => ({ stats }),
-    metrics: { turn() {} },
-    timeline: { observe() {} },
-    hold: new HoldGate({ isHolding } as never, clock),
-    feed: service,
-    history: service,
+  const services = serverParts({
+    ports: { clock, timer: clock, processorMs },
+    machine: () => newMachine({ stats }),
+    hold: holdGate(isHolding, clock),
+    feed: new Lazy(async () => override(startFeed(partsWithHistory()), { wire: { serve } })),
+    history: new Lazy(async () => partsWithHistory({ history: { wire: { serve } } }).history),
     tickets: { check },
     gateway,
     failed,
-  };
-  const replica = createReplica(services as never, {} as never, {
+  });
+  const replica = createReplica(services, newStorageManager(), {
     machine: { step() {}, reuse() {}, takeReady, nextDeadline: Number.POSITIVE_INFINITY },
   });
   const turn = (ready: object) => {

@@ -1,4 +1,5 @@
 // A stop or a further request arrives while a backup, a purge or a check for space is still running.
+
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { startBackupSchedule } from "../../../src/server/backup/backup-schedule.ts";
@@ -9,6 +10,12 @@ import { SpaceKeeper } from "../../../src/server/disk/space-keeper.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { newDisk } from "../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
+import {
+  dataDirectory,
+  newPorts,
+  partsWithHistory,
+  storageConfig,
+} from "../../support/servers/server-parts.ts";
 
 const INTERVAL_MS = 1000;
 
@@ -19,9 +26,9 @@ function keeperOf(clock: VirtualClock, runs: HeldCalls, owner = new DirectoryOwn
   const disk = newDisk();
   disk.put("/data/log.1", Buffer.of(1));
   return new SpaceKeeper(
-    { purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null } as never,
-    { disk, clock, timer: clock, log: SILENT_LOG, measureDisk } as never,
-    { snapDir: "/data", logDir: "/data" } as never,
+    storageConfig({ purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null }),
+    newPorts({ disk, clock, timer: clock, log: SILENT_LOG, measureDisk }),
+    dataDirectory(),
     owner,
   );
 }
@@ -30,13 +37,15 @@ function keeperOf(clock: VirtualClock, runs: HeldCalls, owner = new DirectoryOwn
 const SCHEDULES: Record<string, (clock: VirtualClock, runs: HeldCalls) => () => Promise<void>> = {
   backups(clock, runs) {
     vi.spyOn(CrashMarker.prototype, "during").mockImplementation(() => runs.call().then(() => INTERVAL_MS));
-    return startBackupSchedule({
-      config: { backup: { location: "/backups", intervalMs: INTERVAL_MS }, files: { dataDir: "/data" } },
-      ports: { clock, timer: clock, disk: newDisk() },
-      metrics: { registry: { registerGauges() {} } },
-      view: { isServing: () => true, serverState: () => "leader" },
-      waits: { isOverloaded: false },
-    } as never);
+    return startBackupSchedule(
+      partsWithHistory({
+        config: { backup: { location: "/backups", intervalMs: INTERVAL_MS }, files: { dataDir: "/data" } },
+        ports: { clock, timer: clock, disk: newDisk() },
+        metrics: { registry: { registerGauges() {} } },
+        view: { isServing: () => true, serverState: () => "leader" },
+        waits: { isOverloaded: false },
+      }),
+    );
   },
   purges: (timer, runs) =>
     startPurgeSchedule({

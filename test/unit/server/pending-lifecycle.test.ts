@@ -1,54 +1,31 @@
 // A stop or a client arrives while a whole server, on a virtual disk and without sockets, has unfinished work.
+
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
-import { virtualConfig } from "../../../sim/virtual/virtual-config.ts";
-import { createPrng } from "../../../src/base/prng.ts";
-import type { AssembledServer } from "../../../src/server/assembled-server.ts";
 import { BackgroundServices } from "../../../src/server/background-services.ts";
 import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
 import { SpaceKeeper } from "../../../src/server/disk/space-keeper.ts";
 import { StorageManager } from "../../../src/server/disk/storage-manager.ts";
 import { DurableQueue } from "../../../src/server/ensemble/durable-queue.ts";
 import { EpochStore } from "../../../src/server/ensemble/epoch-store.ts";
-import { prepareMember } from "../../../src/server/ensemble/member-start.ts";
 import { CommitRecorder } from "../../../src/server/ensemble/safety/commit-recorder.ts";
 import { Replica } from "../../../src/server/replica.ts";
-import { ServerRun } from "../../../src/server/server-run.ts";
-import { SILENT_LOG } from "../../../src/server/start-server.ts";
-import { newDisk } from "../../support/data/storage.ts";
+import { newDisk, zx } from "../../support/data/storage.ts";
 import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
+import { configOf, runServer } from "../../support/servers/server-parts.ts";
 
 const MEMBER = { initLimit: "10", syncLimit: "5", standaloneEnabled: "false", "server.1": "127.0.0.1:1:2" };
 
 afterEach(() => void vi.restoreAllMocks());
 
 async function start(entries = {}) {
-  const [clock, disk] = [new VirtualClock(), newDisk()];
-  const listen = async () => ({ host: "127.0.0.1", port: 0, async stop() {}, async close() {} });
-  const config = virtualConfig(
-    { dataDir: "/data", tickTime: "2000", clientPort: "0", "admin.enableServer": "false", ...entries },
-    1,
-  );
-  const assembled = vi.fn<(server: AssembledServer) => void>();
-  const system = {
-    disk,
-    clock,
-    timer: clock,
-    rng: createPrng(1),
-    log: SILENT_LOG,
-    listen,
-    network: { listen },
-    prepareMember,
-    assembled,
-  };
-  const server = await clock.runUntil(ServerRun.recover(config, system as never));
-  await clock.runUntil(server.listen());
+  const disk = newDisk();
+  const { server, parts, clock } = await runServer(configOf(entries), { disk });
   const isLocked = () =>
     disk.lock("/data").then(
       (lock) => lock.release().then(() => false),
       () => true,
     );
-  return { server, parts: assembled.mock.calls[0]![0], clock, isLocked };
+  return { server, parts, clock, isLocked };
 }
 
 /** Delays every call of an asynchronous method until the returned function is called. */
@@ -125,7 +102,7 @@ test.each(["abandon", "failure"])(
     });
     const record = vi.spyOn(CommitRecorder.prototype, "record");
     await clock.advance(3000);
-    (record.mock.contexts[0] as CommitRecorder).record({ committed: 7 as never });
+    (record.mock.contexts[0] as CommitRecorder).record({ committed: zx(7) });
     void server.close();
     await clock.advance(1000);
     expect([held.count, await isLocked()]).toEqual([1, true]);

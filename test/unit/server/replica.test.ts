@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Instant } from "../../../src/base/ports.ts";
 import type { Input, Ready } from "../../../src/core/ready.ts";
+import type { PeerInput } from "../../../src/core/zab/peer-io.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { type Machine, Replica } from "../../../src/server/replica.ts";
 
@@ -16,15 +17,15 @@ const NOTHING: Ready = {
   events: [],
 };
 
-class ScriptedMachine implements Machine {
-  readonly inputs: { input: Input; now: Instant }[] = [];
+class ScriptedMachine implements Machine<PeerInput> {
+  readonly inputs: { input: PeerInput; now: Instant }[] = [];
   nextDeadline = Number.POSITIVE_INFINITY;
   next: Partial<Ready> = {};
   failure: Error | undefined;
   taken = 0;
   readonly reused: number[] = [];
 
-  step(input: Input, now: Instant): void {
+  step(input: PeerInput, now: Instant): void {
     if (this.failure !== undefined) throw this.failure;
     this.inputs.push({ input: { ...input }, now });
   }
@@ -111,7 +112,7 @@ describe("Replica", () => {
     const { machine, time, replica } = create();
     let readings = 0;
     time.now = () => ({ elapsedMs: ++readings, wallMs: readings });
-    const packet = (link: number) => ({ kind: "packet", link }) as never;
+    const packet = (link: number): PeerInput => ({ kind: "linkProgress", link });
     for (const input of [packet(1), packet(1), packet(2), closed(2)]) replica.step(input);
     expect(machine.inputs.map(({ now }) => now.wallMs)).toEqual([1, 1, 2, 3]);
   });

@@ -4,13 +4,17 @@ import { Database } from "../../../src/core/tree/database.ts";
 import { BackgroundServices } from "../../../src/server/background-services.ts";
 import { AdminEndpoint } from "../../../src/server/clients/admin-endpoint.ts";
 import { SnapshotWorker } from "../../../src/server/disk/snapshot-worker.ts";
+import type { ServerFeed } from "../../../src/server/feed/start-feed.ts";
+import { Lazy } from "../../../src/server/lazy.ts";
 import { ProcessBudget } from "../../../src/server/memory/process-budget.ts";
 import { serverOptionsOf } from "../../../src/server/server-options.ts";
 import { ServerRun } from "../../../src/server/server-run.ts";
 import { startServer } from "../../../src/server/start-server.ts";
 import { newDisk } from "../../support/data/storage.ts";
 import { nextTurn } from "../../support/held-calls.ts";
-import { assembleServer, configOf } from "../../support/servers/assembled-server.ts";
+import { override } from "../../support/override.ts";
+import { assembleServer, configOf } from "../../support/servers/server-parts.ts";
+import { newConnection } from "../../support/transport/transport-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -45,11 +49,16 @@ describe("the life cycle", () => {
     [undefined, 1],
     [{}, 0],
   ])("reports a failed AdminServer as off, which only a member survives (%#)", async (ensemble, failures) => {
-    const { contextWith } = await assembleServer();
+    const { parts } = await assembleServer();
     const config = configOf({ "admin.enableServer": "true" });
     const [adminEndpoint, failed] = [new AdminEndpoint(config.admin), vi.fn()];
-    const feed = { load: () => Promise.reject(new Error("missing")) };
-    const services = new BackgroundServices(contextWith({ config, adminEndpoint, ensemble, failed, feed }));
+    const feed = new Lazy<ServerFeed>(() => Promise.reject(new Error("missing")));
+    const services = new BackgroundServices(
+      override(
+        { ...parts, config, adminEndpoint, failed, feed, metricsPage: vi.fn() },
+        ensemble ? { ensemble } : {},
+      ),
+    );
     await services.start();
     void services.stop();
     expect([adminEndpoint.location, failed.mock.calls.length]).toEqual([{ state: "off" }, failures]);
@@ -100,7 +109,8 @@ test("a failed start rejects only after it has released its directory and its bu
 });
 
 test("a drain and the wait for the last replies share the shutdown timeout", async () => {
-  const clients = Array.from({ length: 2500 }, (_, id) => ({ id, isOpen: true, release() {} }));
+  const idle = newConnection({ release() {} });
+  const clients = Array.from({ length: 2500 }, () => idle);
   const { server, clock, gateway, config, parts } = await assembleServer();
   const ensemble = {
     lacksQuorum() {},
@@ -110,7 +120,7 @@ test("a drain and the wait for the last replies share the shutdown timeout", asy
     resign: () => new Promise(() => {}),
   };
   Object.assign(parts, { ensemble });
-  vi.spyOn(gateway, "connections").mockReturnValue(clients as never);
+  vi.spyOn(gateway, "connections").mockReturnValue(clients);
   vi.spyOn(gateway, "size", "get").mockReturnValue(clients.length);
   const closeAll = vi.spyOn(gateway, "closeAll");
   void server.close();

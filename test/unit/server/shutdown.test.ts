@@ -1,7 +1,11 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Timer } from "../../../src/base/ports.ts";
+import type { ServerMachine } from "../../../src/core/pipeline/server-machine.ts";
 import { finishClients } from "../../../src/server/shutdown.ts";
+import { override } from "../../support/override.ts";
+import { coreConnection, newMachine, serverParts } from "../../support/servers/server-parts.ts";
+import { newConnection } from "../../support/transport/transport-parts.ts";
 
 const LIMIT_MS = 10_000;
 
@@ -21,36 +25,43 @@ interface Client {
 }
 
 /** Stops a server with these clients, whose sessions have a timeout of 6 s. `steps` records what happens when. */
-function stop(role: string, clients: Client[], resignMs = 0, links = {}) {
+function stop(role: ServerMachine["role"], clients: Client[], resignMs = 0, links = {}) {
   vi.useFakeTimers({ now: 0 });
   onTestFinished(() => void vi.useRealTimers());
   const steps = new Map<string, number>();
   const step = (name: string) => () => void (steps.has(name) || steps.set(name, Date.now()));
-  const idle = { outstanding: 0, silenceLimitMs: 6000 };
+
   const connections = new Map(
-    clients.map((client, id) => [id, { ...idle, ...client, flow: { awaitsHost: client.isOutputFull } }]),
+    clients.map(({ queue, isOutputFull = false }, id) => {
+      const connection = coreConnection({ flow: { awaitsHost: isOutputFull } });
+      vi.spyOn(connection.queue, "length", "get").mockImplementation(() => queue.length);
+      return [id, connection];
+    }),
   );
-  const sockets = clients.map(({ isOutputFull }, id) => ({
-    id,
-    isOpen: true,
-    outputBytes: isOutputFull ? 1e6 : 0,
-    release: step(`release ${id}`),
-    destroy: step(`destroy ${id}`),
-  }));
+  const sockets = clients.map(({ isOutputFull }, id) =>
+    newConnection({
+      id,
+      isOpen: true,
+      outputBytes: isOutputFull ? 1e6 : 0,
+      release: step(`release ${id}`),
+      destroy: step(`destroy ${id}`),
+    }),
+  );
   const resign = async () => {
     step("resign")();
     await new Promise<void>((resolve) => timer.after(resignMs, resolve));
   };
-  const context = {
-    machine: () => ({ role, connections, graceOf: () => 0 }),
+  const machine = newMachine({ role, connections, graceOf: () => 0 });
+  const context = serverParts({
+    machine: () => machine,
     ensemble: { beginStop() {}, holdsClients: () => false, lacksQuorum: () => false, resign, ...links },
     gateway: { connections: () => sockets, closeAll: async () => step("close")() },
-  } as unknown as Parameters<typeof finishClients>[0];
+  });
   void finishClients(context, { clock, timer }, LIMIT_MS);
   return steps;
 }
 
-it.each(["leader", "follower"])(
+it.each(["leader", "follower"] as const)(
   "a client that does not read delays neither a %s's hand-over nor other clients",
   async (role) => {
     const steps = stop(role, [{ queue: [1, 2], isOutputFull: true }, { queue: [] }]);
@@ -117,18 +128,21 @@ it("a connection without requests is not released before its output has left", a
 
 it("a client that has caught up gets a new second to read, and one that does not close is dropped", async () => {
   const time = new VirtualClock();
-  const socket = { id: 0, isOpen: true, outputBytes: 0, release() {}, destroy: vi.fn() };
-  const gateway = { connections: () => [socket], closeAll: () => new Promise(() => {}), destroyAll: vi.fn() };
-  const machine = () => ({
-    connections: new Map([[0, { queue: [1], silenceLimitMs: 6000 }]]),
+  const socket = newConnection({ id: 0, isOpen: true, outputBytes: 0, release() {}, destroy: vi.fn() });
+  const { gateway, machine } = serverParts({
+    gateway: { connections: () => [socket], closeAll: () => new Promise(() => {}), destroyAll: vi.fn() },
+  });
+  override(machine(), {
+    connections: new Map([[0, coreConnection({ queue: { length: 1 } })]]),
     graceOf: () => 0,
   });
-  void finishClients({ gateway, machine } as never, { clock: time, timer: time }, LIMIT_MS);
+  void finishClients({ gateway, machine }, { clock: time, timer: time }, LIMIT_MS);
   for (const outputBytes of [1, 0, 1, 0]) {
-    socket.outputBytes = outputBytes;
+    override(socket, { outputBytes });
     await time.advance(900);
   }
-  expect([socket.destroy.mock.calls, gateway.destroyAll.mock.calls]).toEqual([[], []]);
+  expect(socket.destroy).not.toHaveBeenCalled();
+  expect(gateway.destroyAll).not.toHaveBeenCalled();
   await time.advance(500);
   expect(gateway.destroyAll).toHaveBeenCalledOnce();
 });

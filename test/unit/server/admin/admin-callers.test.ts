@@ -10,45 +10,59 @@ import { localAccess } from "../../../../src/server/admin/local-access.ts";
 import { ServerView } from "../../../../src/server/admin/server-view.ts";
 import { settingsInEffect } from "../../../../src/server/admin/settings-in-effect.ts";
 import { topTrafficFor } from "../../../../src/server/admin/visible-traffic.ts";
-import { BackupService } from "../../../../src/server/backup/backup-service.ts";
+import { MemberView } from "../../../../src/server/ensemble/member-view.ts";
 import { LocalConnections } from "../../../../src/transport/client-port/local-connections.ts";
-import { assembleServer, CALLER, configOf, LOGIN } from "../../../support/servers/assembled-server.ts";
+import { type Overrides, override } from "../../../support/override.ts";
+import {
+  adminContext,
+  assembleServer,
+  CALLER,
+  configOf,
+  coreConnection,
+  LOGIN,
+  memberConfig,
+  newConfig,
+  newMachine,
+  newPeer,
+  serverParts,
+} from "../../../support/servers/server-parts.ts";
+import { ENCRYPTION, newConnection } from "../../../support/transport/transport-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
+const memberView = () =>
+  new MemberView({ peer: newPeer(), config: memberConfig().ensemble, clientAddress: null, traffic: vi.fn() });
+
 describe("the view", () => {
   test("shows the configuration of a standalone server without secrets", async () => {
-    const { contextWith } = await assembleServer();
-    const textOn = (quorum: object | null) =>
+    const textOn = (quorum: MemberView | null) =>
       new ServerView(
-        contextWith({ quorum, configText: "tickTime=7\nssl.keyStore.password=hunter2\n" }),
+        serverParts({ quorum, configText: "tickTime=7\nssl.keyStore.password=hunter2\n" }),
       ).initialConfiguration();
-    expect([textOn(null), textOn({})]).toEqual([expect.stringContaining("tickTime=7"), null]);
+    expect(textOn(null)).toContain("tickTime=7");
+    expect(textOn(memberView())).toBeNull();
     expect(textOn(null)).not.toContain("hunter2");
   });
 
   test.each([0, 1, 50, 100])("sheds %i percent of the connections", async (percentage) => {
-    const { contextWith, ports } = await assembleServer();
     let drawn = 0;
-    const gateway = { connections: () => Array(100).fill({}), closeConnection: vi.fn() };
-    const view = new ServerView(contextWith({ gateway, ports: { ...ports, rng: { below: () => drawn++ } } }));
-    expect([view.shedConnections(percentage), gateway.closeConnection.mock.calls.length]).toEqual([
-      percentage,
-      percentage,
-    ]);
+    const [connections, closeConnection] = [() => Array(100).fill(newConnection()), vi.fn()];
+    const view = new ServerView(
+      serverParts({ gateway: { connections, closeConnection }, ports: { rng: { below: () => drawn++ } } }),
+    );
+    expect(view.shedConnections(percentage)).toBe(percentage);
+    expect(closeConnection).toHaveBeenCalledTimes(percentage);
   });
 
   test("resets slow syncs and proposal sizes", async () => {
-    const { contextWith, metrics } = await assembleServer();
-    const quorum = { resetProposalSizes: vi.fn() };
-    const view = new ServerView(contextWith({ quorum }));
-    metrics.slowSyncs = 3;
+    const resetProposalSizes = vi.fn();
+    const parts = serverParts({ quorum: override(memberView(), { resetProposalSizes }) });
+    const view = new ServerView(parts);
+    parts.metrics.slowSyncs = 3;
     view.resetServerStatistics();
-    expect([
-      view.statistics().fsyncThresholdExceededCount,
-      view.statisticsResets,
-      quorum.resetProposalSizes.mock.calls,
-    ]).toEqual([0, 1, [[]]]);
+    expect(view.statistics().fsyncThresholdExceededCount).toBe(0);
+    expect(view.statisticsResets).toBe(1);
+    expect(resetProposalSizes.mock.calls).toEqual([[]]);
   });
 
   test.each([
@@ -60,7 +74,7 @@ describe("the view", () => {
     "shows a connection (throttled: %s, output: %i) with the interest %i",
     async (isDelayed, outputBytes, interestOps) => {
       const { gateway, machine, view } = await assembleServer();
-      const connection = { id: 1, peerAddress: "127.0.0.1", isReading: true, outputBytes } as never;
+      const connection = newConnection({ id: 1, peerAddress: "127.0.0.1", isReading: true, outputBytes });
       gateway.opened(connection);
       vi.spyOn(machine(), "delays").mockReturnValue(isDelayed);
       const listed = [...view.connections()];
@@ -81,7 +95,7 @@ describe("the view", () => {
   test("audits whether a call was encrypted", async () => {
     const { view, audit } = await assembleServer({ "audit.enable": "true" });
     const operator = vi.spyOn(audit, "operator");
-    view.audit("endSession", { ...CALLER, encryption: {} } as never, LOGIN, false, "0x1");
+    view.audit("endSession", { ...CALLER, encryption: ENCRYPTION }, LOGIN, false, "0x1");
     expect(operator.mock.calls).toEqual([
       [
         {
@@ -111,28 +125,29 @@ describe("callers of the AdminServer", () => {
   });
 
   test("cannot prove to be administrators with skipACL", async () => {
-    const { contextWith } = await assembleServer({ skipACL: "yes" });
-    expect(new BackupService(contextWith()).rejection(LOGIN, false)).toContain("skipACL");
+    expect(adminContext({}, serverParts({}, { skipACL: "yes" })).backups.rejection(LOGIN, false)).toContain(
+      "skipACL",
+    );
   });
 
   test("see sessions of other members, with the password, and are not served without a quorum", async () => {
-    const { contextWith, machine } = await assembleServer({ "jute.maxbuffer": "1000" });
+    const context = adminContext({}, serverParts({}, { "jute.maxbuffer": "1000" }));
     const id = new Int64(7, 7);
-    machine().database.session(id, 6000);
-    const access = apiAccess(contextWith(), () => []);
+    context.machine().database.session(id, 6000);
+    const access = apiAccess(context, () => []);
     expect(
       [sessionPassword(id), new Uint8Array(16)].map((password) => access.sessionState(id, password)),
     ).toEqual([{ timeoutMs: 6000, ephemerals: [] }, undefined]);
     expect(access.requestBytesMax).toBe(1024);
     expect(
-      ["observer", "read-only"].map((role) =>
-        apiAccess(contextWith({ machine: () => ({ role }) }), () => []).isServing(),
+      (["observer", "read-only"] as const).map((role) =>
+        apiAccess({ ...context, machine: () => newMachine({ role }) }, () => []).isServing(),
       ),
     ).toEqual([true, false]);
   });
 
   test("keep their cursor of changes during an election", () => {
-    expect(new RecentChanges({ committed() {} } as never).read([], 7)).toEqual({
+    expect(new RecentChanges(adminContext({ hub: { committed() {} } }).hub).read([], 7)).toEqual({
       changes: [],
       cursor: 7,
       hasGap: false,
@@ -140,44 +155,47 @@ describe("callers of the AdminServer", () => {
   });
 
   test("see the value in effect, even if it is 0", () => {
-    const config = configOf();
-    const admin = {
-      ...config.admin,
-      givenSettings: { maxClientCnxns: { text: "16", origin: { kind: "entry" } } },
-    };
-    const settings = settingsInEffect({
-      ...config,
-      admin,
-      clients: { ...config.clients, cnxnsPerAddressMax: 0 },
-    } as never);
+    const settings = settingsInEffect(
+      newConfig({
+        admin: { givenSettings: { maxClientCnxns: { text: "16", origin: { kind: "entry" } } } },
+        clients: { cnxnsPerAddressMax: 0 },
+      }),
+    );
     expect(settings.find(({ key }) => key === "maxClientCnxns")?.value).toBe("0");
   });
 
   test("do not see the watchers of a path that a rule hides", async () => {
-    const { contextWith } = await assembleServer();
-    const machine = () => ({
+    const sessionId = new Int64(0, 7);
+    const machine = newMachine({
       watches: { watchersOf: () => ({ data: [1] }) },
-      connections: new Map([[1, { sessionId: 7 }]]),
+      connections: new Map([[1, coreConnection({ sessionId })]]),
     });
     vi.spyOn(ReadPolicy.prototype, "rulesAllow").mockImplementation((path) => path === "/open");
-    const view = new ServerView(contextWith({ machine }));
-    expect(["/open", "/hidden"].map((path) => [...view.watchersOf(path, [])])).toEqual([[[7, ["data"]]], []]);
+    const view = new ServerView(serverParts({ machine: () => machine }));
+    expect(["/open", "/hidden"].map((path) => [...view.watchersOf(path, [])])).toEqual([
+      [[sessionId, ["data"]]],
+      [],
+    ]);
   });
 
   test("see the sum of all traffic but no path if no port admits them, even with skipACL", async () => {
-    const { contextWith, traffic } = await assembleServer({ skipACL: "yes" });
+    const parts = serverParts({}, { skipACL: "yes" });
+    const idle = parts.traffic.top(1);
     const paths = ["/zookeeper", "/zookeeper/quota"].map((path) => ({
       path,
       requests: 1,
       bytes: 1,
       time_ms: 1,
     }));
-    const top = (limit: number) => ({ ...traffic.top(limit), paths: paths.slice(0, limit) });
-    const context = contextWith({
-      traffic: { top },
-      endpoints: () => [{ host: "127.0.0.1", isSecure: true }],
-    });
-    expect(topTrafficFor(context, { caller: CALLER, credential: LOGIN } as never, 1).paths).toEqual([
+    const top = (limit: number) => ({ ...idle, paths: paths.slice(0, limit) });
+    const context = adminContext(
+      {
+        traffic: { top },
+        endpoints: () => [{ host: "127.0.0.1", isSecure: true }],
+      },
+      parts,
+    );
+    expect(topTrafficFor(context, { caller: CALLER, credential: LOGIN }, 1).paths).toEqual([
       { path: "/", requests: 2, bytes: 2, time_ms: 2 },
     ]);
   });
@@ -187,16 +205,16 @@ describe("callers of the AdminServer", () => {
     ["failed", false],
     ["rejected", false],
   ])("have a transfer that ends as %s audited as a success: %s", async (outcome, isSuccess) => {
-    const { contextWith, machine } = await assembleServer();
-    const { accessControl, database } = machine();
     vi.spyOn(LocalConnections.prototype, "ids", "get").mockReturnValue(new Set([1]));
-    const connections = new Map([[1, { phase: "open", sessionId: "0x1", ids: [] }]]);
-    const view = { transferLeadership: async () => ({ outcome }), auditAs: vi.fn() };
-    const access = localAccess(
-      contextWith({ view, machine: () => ({ accessControl, database, connections }) }),
-      {} as never,
-    );
-    await access.transferLeadership(CALLER as never, "0x1", 0, true);
+    const connections = new Map([[1, coreConnection({ sessionId: new Int64(0, 1), ids: [] })]]);
+    const view = {
+      transferLeadership: async () => ({ outcome }),
+      auditAs: vi.fn(),
+    } satisfies Overrides<ServerView>;
+    const context = adminContext({ view });
+    override(context.machine(), { connections });
+    const access = localAccess(context, new RecentChanges(context.hub));
+    await access.transferLeadership(CALLER, "0x1", 0, true);
     expect(view.auditAs.mock.calls).toEqual([["transferLeadership", CALLER, [], isSuccess]]);
   });
 
@@ -204,10 +222,10 @@ describe("callers of the AdminServer", () => {
     const config = configOf({ maxClientCnxns: "16" });
     const givenSettings = {
       maxClientCnxns: { key: "maxClientCnxns", text: "0x10", origin: { kind: "flag" } },
-    };
-    expect(
-      settingsInEffect({ ...config, admin: { ...config.admin, givenSettings } } as never),
-    ).toContainEqual(expect.objectContaining({ value: "0x10", origin: "-DmaxClientCnxns" }));
+    } as const;
+    expect(settingsInEffect(override({ ...config }, { admin: { givenSettings } }))).toContainEqual(
+      expect.objectContaining({ value: "0x10", origin: "-DmaxClientCnxns" }),
+    );
   });
 });
 
@@ -220,6 +238,8 @@ test("the recent changes show a value for a write, but not for a new ACL", async
   };
   const changes = ["created", "aclChanged"].map((kind) => ({ kind, path: "/a", after, ancestorAcls: [] }));
   const recorder = { count: 2, span: { txns: [{ zxid: 1, changes }], lastAcls: new LastAcls() } };
-  const feed = new RecentChanges({ committed: () => ({ machine: machine(), recorder }) } as never);
+  const feed = new RecentChanges(
+    adminContext({ hub: { committed: () => ({ machine: machine(), recorder }) } }).hub,
+  );
   expect(feed.read([], undefined, true).changes.map((change) => "value" in change)).toEqual([true, false]);
 });

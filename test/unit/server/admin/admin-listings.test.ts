@@ -11,9 +11,10 @@ import {
   watchesByPathOf,
   watchesBySessionOf,
 } from "../../../../src/server/admin/listings.ts";
-import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { override } from "../../../support/override.ts";
+import { adminContext, CALLER, newMachine } from "../../../support/servers/server-parts.ts";
 
 test("listings continue after a hidden path and after a connection that has closed meanwhile", () => {
   const harness = new CoreHarness();
@@ -39,26 +40,28 @@ test("listings continue after a hidden path and after a connection that has clos
 test("a follower lists global sessions in the order of their whole ids", () => {
   const ids = [new Int64(1, 5), new Int64(1, -1), new Int64(2, 0)];
   const sessions = () => [{ id: new Int64(1, 6), isLocal: true }, ...ids.toReversed().map((id) => ({ id }))];
-  expect(sessionsOf({ sessions } as never, "follower", false).global).toMatchObject({
-    sessions: ids.map((id) => ({ id })),
-  });
+  expect(sessionsOf(newMachine({ sessions: { sessions } }).sessions, "follower", false).global).toMatchObject(
+    {
+      sessions: ids.map((id) => ({ id })),
+    },
+  );
 });
 
 test.each([
   [true, "ended"],
   [false, "unconfirmed"],
 ])("the end of a session (committed: %s) is reported as %s", async (isCommitted, outcome) => {
-  const [clock, id] = [new VirtualClock(), new Int64(1, 1)];
-  const machine = { sessions: new Map([[id, {}]]), database: { sessions: new Set([id.key]) } };
-  if (isCommitted) clock.after(1000, () => machine.database.sessions.clear());
-  const context = {
-    config: { sessions: { tickTimeMs: 2000 } },
-    ports: { clock, timer: clock, log: SILENT_LOG },
-    gateway: { endSession: () => machine.sessions.clear() },
+  const [clock, harness] = [new VirtualClock(), new CoreHarness()];
+  harness.connect();
+  const { machine } = harness;
+  const id = [...machine.connections.values()][0]!.sessionId;
+  if (isCommitted) clock.after(1000, () => override(machine.database, { sessions: { has: () => false } }));
+  const context = adminContext({
+    ports: { clock, timer: clock },
+    gateway: { endSession: () => override(machine.sessions, { get: () => undefined }) },
     machine: () => machine,
-    isRunning: () => true,
-  };
-  expect(await clock.runUntil(endSession(context as never, id, {} as never))).toBe(outcome);
+  });
+  expect(await clock.runUntil(endSession(context, id, CALLER))).toBe(outcome);
 });
 
 test.each([1, 2, 4, 8, 16])("a caller that lacks only the permission %i does not have all", (missing) => {

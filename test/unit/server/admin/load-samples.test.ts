@@ -3,21 +3,24 @@ import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { Summary } from "../../../../src/base/summary.ts";
 import { ServerStats } from "../../../../src/core/pipeline/accounting/server-stats.ts";
 import { LoadSamples } from "../../../../src/server/admin/load-samples.ts";
+import { Timeline } from "../../../../src/server/observability/timeline.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
+import { override } from "../../../support/override.ts";
 
 test("probes and pauses count in their own interval, and a storm is noticed after a reset", async () => {
   const [clock, timer, stats, add] = [new VirtualClock(), new ManualTimer(), new ServerStats(), vi.fn()];
   let [probes, resets] = [0, 0];
   const load = new LoadSamples({
+    slowSyncMs: 1000,
     clock,
     timer,
     stats,
-    timeline: { add },
+    timeline: override(new Timeline(clock), { add }),
     syncs: new Summary(),
     probes: () => probes,
     resets: () => resets,
-    gauges: () => ({ connections: 0 }),
-  } as never);
+    gauges: () => ({ connections: 0, outstanding_requests: 0, znodes: 0, data_bytes: 0, watches: 0 }),
+  });
   const interval = async (seconds: number) => {
     for (let count = 0; count < 3 * seconds; count++) stats.readLatency.add(1);
     probes += seconds;

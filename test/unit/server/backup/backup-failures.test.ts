@@ -2,7 +2,9 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { BackupArchive } from "../../../../src/backup/backup-archive.ts";
 import { BackupRun } from "../../../../src/backup/backup-run.ts";
+import type { Disk } from "../../../../src/base/ports.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
+import { UNLIMITED_MEMORY, type WorkingMemory } from "../../../../src/base/working-memory.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { startBackupSchedule } from "../../../../src/server/backup/backup-schedule.ts";
@@ -12,9 +14,15 @@ import { ExactSnapshot } from "../../../../src/server/backup/exact-snapshot.ts";
 import { serverSource } from "../../../../src/server/backup/server-source.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
-import { newDisk } from "../../../support/data/storage.ts";
+import { newDisk, zx } from "../../../support/data/storage.ts";
 import { nextTurn } from "../../../support/held-calls.ts";
-import { assembleServer, CALLER } from "../../../support/servers/assembled-server.ts";
+import { type Overrides, override } from "../../../support/override.ts";
+import {
+  assembleServer,
+  CALLER,
+  newMachine,
+  partsWithHistory,
+} from "../../../support/servers/server-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -23,7 +31,7 @@ describe("a snapshot for a backup", () => {
     [-1, 507],
     [0, 500],
   ])("with %i bytes to spare ends with %i if its write fails, and keeps no memory", async (spare, status) => {
-    const { contextWith, config, ports, machine, storage } = await assembleServer();
+    const { parts, config, machine, storage } = await assembleServer();
     const freeBytes = machine().database.tree.approximateDataBytes + config.storage.preallocateBytes + spare;
     let claims = 0;
     const workingMemory = {
@@ -31,22 +39,23 @@ describe("a snapshot for a backup", () => {
         claims++;
         return { grow() {}, release: () => claims-- };
       },
-    };
+    } satisfies Overrides<WorkingMemory>;
     vi.spyOn(storage.snapshots, "write").mockRejectedValueOnce(new Error("I/O error"));
     const backups = new BackupService(
-      contextWith({ ports: { ...ports, workingMemory, measureDisk: async () => ({ freeBytes }) } }),
+      partsWithHistory({ ports: { workingMemory, measureDisk: async () => ({ freeBytes }) } }, parts),
     );
-    await expect(backups.snapshot(CALLER as never)).rejects.toMatchObject({ status });
+    await expect(backups.snapshot(CALLER)).rejects.toMatchObject({ status });
     expect(claims).toBe(0);
   });
 
   test("closes its file when the download ends early", async () => {
-    const { contextWith, ports } = await assembleServer();
     const close = vi.fn();
-    const disk = { openRead: async () => ({ size: 2, read: async () => 1, close }) };
+    const disk = {
+      openRead: async () => ({ size: 2, read: async () => 1, close }),
+    } satisfies Overrides<Disk>;
     const taken = await new BackupService(
-      contextWith({ ports: { ...ports, disk }, snapshots: { onRequest: async () => ({}) } }),
-    ).snapshot(CALLER as never);
+      partsWithHistory({ ports: { disk }, snapshots: { onRequest: async () => ({}) } }),
+    ).snapshot(CALLER);
     for await (const _chunk of taken.read()) break;
     expect(close).toHaveBeenCalledOnce();
   });
@@ -55,7 +64,7 @@ describe("a snapshot for a backup", () => {
     const { machine, ports } = await assembleServer();
     const snapshot = new ExactSnapshot(machine, ports);
     vi.spyOn(snapshot, "digest").mockReturnValue(
-      what === "digest" ? ({ treeDigest: new Int64(1, 1) } as never) : undefined,
+      what === "digest" ? { zxid: zx(0), version: 2, treeDigest: new Int64(1, 1) } : undefined,
     );
     const source = checkedSnapshot(snapshot, {
       znodes: machine().database.tree.nodeCount + Number(what === "count"),
@@ -68,18 +77,21 @@ describe("a snapshot for a backup", () => {
   test("fails with the reason for which its memory was revoked", async () => {
     const { machine, clock } = await assembleServer();
     const claim = vi.fn().mockReturnValue({ grow() {}, release() {} });
-    const snapshot = new ExactSnapshot(machine, { timer: clock, workingMemory: { claim } as never });
+    const snapshot = new ExactSnapshot(machine, {
+      timer: clock,
+      workingMemory: override({ ...UNLIMITED_MEMORY }, { claim }),
+    });
     claim.mock.lastCall![1](new Error("revoked"));
     snapshot.close();
     expect(() => snapshot.writeNext(new JuteWriter(), 1)).toThrow("revoked");
   });
 
   test("is unavailable after a change of role, and on a read-only server", async () => {
-    const { contextWith, machine, view } = await assembleServer();
+    const { parts, machine, view } = await assembleServer();
     const current = vi.fn(machine);
-    const source = serverSource(contextWith({ machine: current }));
+    const source = serverSource(partsWithHistory({ machine: current }, parts));
     const { chunks } = await source.snapshot();
-    current.mockReturnValue({} as never);
+    current.mockReturnValue(newMachine());
     const read = async () => {
       for await (const _chunk of chunks);
     };
@@ -89,8 +101,9 @@ describe("a snapshot for a backup", () => {
   });
 
   test("names its server by the end of a long data directory", async () => {
-    const { contextWith } = await assembleServer();
-    const source = serverSource(contextWith({ config: { files: { dataDir: `/${"d".repeat(300)}é"1` } } }));
+    const source = serverSource(
+      partsWithHistory({ config: { files: { dataDir: `/${"d".repeat(300)}é"1` } } }),
+    );
     expect((await source.checkpoint()).servers).toEqual([`${"d".repeat(257)}__1`]);
   });
 });
@@ -102,11 +115,13 @@ test.each([
 ])("%i crashes during backups count as failures, and delay the next by %i ms", async (crashes, delayMs) => {
   const [registerGauges, after] = [vi.fn(), vi.fn(() => () => {})];
   onTestFinished(
-    startBackupSchedule({
-      config: { backup: { location: "/backups", intervalMs: 3_600_000 }, files: { dataDir: "/data" } },
-      ports: { disk: { size: async () => crashes }, timer: { after }, log: SILENT_LOG },
-      metrics: { registry: { registerGauges } },
-    } as never),
+    startBackupSchedule(
+      partsWithHistory({
+        config: { backup: { location: "/backups", intervalMs: 3_600_000 }, files: { dataDir: "/data" } },
+        ports: { disk: { size: async () => crashes }, timer: { after }, log: SILENT_LOG },
+        metrics: { registry: { registerGauges } },
+      }),
+    ),
   );
   await nextTurn();
   expect([registerGauges.mock.lastCall![0].backup_failures(), after.mock.calls]).toEqual([
@@ -122,14 +137,15 @@ test("a first scheduled backup may not begin a branch, and logs its warnings", a
   const take = vi.spyOn(BackupRun.prototype, "take");
   await new Promise((ended) =>
     onTestFinished(
-      startBackupSchedule({
-        config: { backup: { location: "/backups", intervalMs: 3_600_000 }, files: { dataDir: "/data" } },
-        ports: { clock, timer: clock, disk, rng: createPrng(1), log: { warn, info: ended, error: ended } },
-        metrics: { registry: { registerGauges() {} } },
-        view: { isServing: () => true, serverState: () => "leader", quorum: () => null },
-        waits: {},
-        machine: () => machine,
-      } as never),
+      startBackupSchedule(
+        partsWithHistory({
+          config: { backup: { location: "/backups", intervalMs: 3_600_000 }, files: { dataDir: "/data" } },
+          ports: { clock, timer: clock, disk, rng: createPrng(1), log: { warn, info: ended, error: ended } },
+          metrics: { registry: { registerGauges() {} } },
+          view: { isServing: () => true, serverState: () => "leader", quorum: () => null },
+          machine: () => machine,
+        }),
+      ),
     ),
   );
   expect(warn.mock.calls).toEqual(["first", "second"].map((text) => [{ location: "/backups" }, text]));

@@ -1,25 +1,28 @@
 // An election, a stop or another command arrives during an operator's snapshot or restore.
+
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { memberRestorer } from "../../../../src/server/backup/member-restorer.ts";
 import { SpaceKeeper } from "../../../../src/server/disk/space-keeper.ts";
 import { newDisk } from "../../../support/data/storage.ts";
+import { newDatabase } from "../../../support/data/tree.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
 import { AS_SUPER, startWithAdmin } from "../../../support/servers/admin-server.ts";
+import { memberContext, newPeer } from "../../../support/servers/server-parts.ts";
 
 describe("a restore through the leader", () => {
   function offered(isTaken = true) {
     const clock = new VirtualClock();
-    const database = { lastProcessedZxid: 7, tree: { memory: () => ({ usedBytes: 0 }) } };
-    const peer = { database: isTaken ? database : {}, isServing: false, role: null };
+    const database = override(newDatabase(), { lastProcessedZxid: 7 });
+    const peer = newPeer({ database: isTaken ? database : newDatabase() });
     const isRunning = vi.fn(() => true);
-    const config = { ensemble: { initLimitTicks: 10 }, sessions: { tickTimeMs: 2000 } };
     const restorer = memberRestorer(
-      { config, ports: { clock, timer: clock }, isRunning } as never,
-      peer as never,
+      memberContext({ ports: { clock, timer: clock }, isRunning }),
+      peer,
       () => {},
     );
-    const result = restorer.restore(database as never).catch((error) => error.message);
+    const result = restorer.restore(database).catch((error) => error.message);
     const soon = () =>
       clock.advance(1000).then(async () => ((await hasSettled(result)) ? result : "pending"));
     return { peer, isRunning, soon };
@@ -28,13 +31,13 @@ describe("a restore through the leader", () => {
   test("succeeds only when the member serves again", async () => {
     const { peer, soon } = offered();
     expect(await soon()).toBe("pending");
-    peer.isServing = true;
+    override(peer, { isServing: true });
     expect(await soon()).toBe(7);
   });
 
   test("fails if another leader has replaced the data meanwhile", async () => {
     const { peer, soon } = offered();
-    Object.assign(peer, { database: {}, isServing: true });
+    override(peer, { database: newDatabase(), isServing: true });
     expect(await soon()).toMatch("Another server became the leader");
   });
 

@@ -72,7 +72,7 @@ test("a fuzzy snapshot gives warnings, and a znode without its ACL is closed", a
 test("a snapshot in many chunks may fill its limit, and claims the tree's memory once", async () => {
   const [bytes, database] = [snapshot(), newDatabase()];
   let claimed = 0;
-  const claim = { grow: (more: number) => (claimed += more) } as never;
+  const claim = { release() {}, grow: (more: number) => (claimed += more) };
   const chunks = () => Readable.from([...bytes].map((byte) => Uint8Array.of(byte)));
   await readBackup(chunks(), database, { fieldBytesMax: 1024, bytesMax: bytes.length, claim });
   expect(claimed).toBe(database.tree.memory().reservedBytes);

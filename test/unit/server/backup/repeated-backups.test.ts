@@ -1,5 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import { directoryStore } from "../../../../src/backup/locations/directory-store.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { MetricsRegistry } from "../../../../src/metrics/metrics-registry.ts";
 import { startBackupSchedule } from "../../../../src/server/backup/backup-schedule.ts";
@@ -8,6 +9,8 @@ import { LastBackup } from "../../../../src/server/backup/last-backup.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { newDisk } from "../../../support/data/storage.ts";
+import { override } from "../../../support/override.ts";
+import { CALLER, partsWithHistory } from "../../../support/servers/server-parts.ts";
 
 const INTERVAL_MS = 3_600_000;
 const RETRY_MS = 300_000;
@@ -28,14 +31,16 @@ test("each outage of the location is retried and counted anew, and a follower re
       return () => {};
     },
   };
-  const stop = startBackupSchedule({
-    config: { backup: { location: "/backups", intervalMs: INTERVAL_MS }, files: { dataDir: "/data" } },
-    ports: { clock, timer, disk, rng: createPrng(1), log: SILENT_LOG },
-    metrics: { registry: { registerGauges: (added: object) => Object.assign(gauges, added) } },
-    view: { isServing: () => true, serverState, quorum: () => null },
-    waits: { isOverloaded: false },
-    machine: () => machine,
-  } as never);
+  const stop = startBackupSchedule(
+    partsWithHistory({
+      config: { backup: { location: "/backups", intervalMs: INTERVAL_MS }, files: { dataDir: "/data" } },
+      ports: { clock, timer, disk, rng: createPrng(1), log: SILENT_LOG },
+      metrics: { registry: { registerGauges: (added: object) => Object.assign(gauges, added) } },
+      view: { isServing: () => true, serverState, quorum: () => null },
+      waits: { isOverloaded: false },
+      machine: () => machine,
+    }),
+  );
   onTestFinished(stop);
   /** The time until the next attempt, and the failures and the overdue time just before it. */
   const attempt = async () => {
@@ -64,7 +69,10 @@ test.each([
 ])("after backup 2, a location with %j has lost files: %s", async (names, expected) => {
   const disk = newDisk();
   await disk.makeDirectory("/data");
-  const store = { location: "/my backups", list: async () => names.map((name) => ({ name })) } as never;
+  const store = override(directoryStore(disk, "/my backups"), {
+    location: "/my backups",
+    list: async () => names.map((name) => ({ name })),
+  });
   const last = new LastBackup(disk, "/data");
   await last.record(store, "2");
   expect(await last.hasVanished(store)).toBe(expected);
@@ -75,25 +83,27 @@ describe("the commands for backups", () => {
     const [clock, disk, { machine }] = [new VirtualClock(), newDisk(), new CoreHarness()];
     disk.put("/data/snapshot.1", bytes);
     const release = vi.fn();
-    const backups = new BackupService({
-      config: {
-        admin: { allowsSnapshot: true, allowsRestore: true, rateLimiterIntervalMs: 10_000 },
-        storage: { writesLastProcessedZxid: true },
-        files: {},
-      },
-      ports: { clock, disk, log: SILENT_LOG, workingMemory: { claim: () => ({ release }) } },
-      storage: { space: { makeRoom() {} }, storageFactory: { createDatabase: () => machine.database } },
-      metrics: { registry: new MetricsRegistry() },
-      snapshots: { onRequest: async () => ({ path: "/data/snapshot.1" }) },
-      view: { isServing: () => true },
-      restorer: { blocker() {} },
-      machine: () => machine,
-    } as never);
+    const backups = new BackupService(
+      partsWithHistory({
+        config: {
+          admin: { allowsSnapshot: true, allowsRestore: true, rateLimiterIntervalMs: 10_000 },
+          storage: { writesLastProcessedZxid: true },
+          files: {},
+        },
+        ports: { clock, disk, log: SILENT_LOG, workingMemory: { claim: () => ({ release }) } },
+        storage: { space: { makeRoom() {} }, storageFactory: { createDatabase: () => machine.database } },
+        metrics: { registry: new MetricsRegistry() },
+        snapshots: { onRequest: async () => ({ path: "/data/snapshot.1" }) },
+        view: { isServing: () => true },
+        restorer: { blocker() {} },
+        machine: () => machine,
+      }),
+    );
     return {
       clock,
       release,
-      snapshot: () => backups.snapshot({} as never),
-      restoreNothing: () => backups.restore({} as never, (async function* () {})()),
+      snapshot: () => backups.snapshot(CALLER),
+      restoreNothing: () => backups.restore(CALLER, (async function* () {})()),
     };
   }
 

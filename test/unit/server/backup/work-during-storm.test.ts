@@ -4,12 +4,15 @@ import { startBackupSchedule } from "../../../../src/server/backup/backup-schedu
 import { CrashMarker } from "../../../../src/server/backup/crash-marker.ts";
 import { optionalDisksOf } from "../../../../src/server/disk/optional-disks.ts";
 import { ReadRound } from "../../../../src/transport/admission/read-round.ts";
+import { newDisk } from "../../../support/data/storage.ts";
+import { override } from "../../../support/override.ts";
+import { partsWithHistory, serverParts } from "../../../support/servers/server-parts.ts";
 
 it("a call of an optional disk waits for one round, although another follows", async () => {
   const size = vi.fn(async () => 7);
   const round = new ReadRound(0);
   const admission = { round };
-  const result = optionalDisksOf({ size } as never, admission).history.size("file");
+  const result = optionalDisksOf(override(newDisk(), { size }), admission).history.size("file");
   await new Promise(setImmediate);
   expect(size).not.toHaveBeenCalled();
   admission.round = new ReadRound(0);
@@ -22,7 +25,7 @@ it.each([
   [100_000, 60_000],
 ])("a storm of %i ms delays a scheduled backup by %i ms", async (stormMs, delayMs) => {
   const clock = new VirtualClock();
-  const waits = { isOverloaded: true };
+  const { waits } = serverParts({ waits: { isOverloaded: true } });
   const startsMs = [] as number[];
   const backup = { location: "backups", intervalMs: 3_600_000 };
   const during = vi.spyOn(CrashMarker.prototype, "during").mockImplementation(async () => {
@@ -30,15 +33,17 @@ it.each([
     return backup.intervalMs;
   });
   onTestFinished(() => during.mockRestore());
-  const stop = startBackupSchedule({
-    config: { backup, files: { dataDir: "data" } },
-    ports: { clock, timer: clock, disk: { size: async () => 0 } },
-    metrics: { registry: { registerGauges() {} } },
-    view: { isServing: () => true, serverState: () => "leader" },
-    waits,
-  } as never);
+  const stop = startBackupSchedule(
+    partsWithHistory({
+      config: { backup, files: { dataDir: "data" } },
+      ports: { clock, timer: clock, disk: { size: async () => 0 } },
+      metrics: { registry: { registerGauges() {} } },
+      view: { isServing: () => true, serverState: () => "leader" },
+      waits,
+    }),
+  );
   await new Promise(setImmediate);
-  clock.after(stormMs, () => (waits.isOverloaded = false));
+  clock.after(stormMs, () => override(waits, { isOverloaded: false }));
   await clock.advance(120_000);
   await stop();
   expect(startsMs).toEqual([delayMs]);

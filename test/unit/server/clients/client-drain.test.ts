@@ -2,41 +2,43 @@ import { expect, it } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { drainClients, needsDrain, REPLIES_MS_MAX } from "../../../../src/server/clients/client-drain.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import { ClientConnection } from "../../../../src/transport/client-port/client-connection.ts";
+import { override } from "../../../support/override.ts";
+import { coreConnection, newMachine, serverParts } from "../../../support/servers/server-parts.ts";
+import { FakeSocket } from "../../../support/transport/fake-socket.ts";
+import { ENCRYPTION, listenerContext } from "../../../support/transport/transport-parts.ts";
 
 function member(count: number, hasTls = true) {
   const clock = new VirtualClock();
-  const clients = Array.from({ length: count }, (_, id) => ({
-    id,
-    encryption: hasTls ? {} : undefined,
-    isOpen: true,
-    isLeaving: false,
-    outstanding: 0,
-    queue: [],
-    move: { isMovable: false },
-    release() {
-      this.isOpen = false;
-    },
-  }));
+  // One socket serves all, because there are thousands.
+  const [socket, listener] = [override(new FakeSocket(), { on() {} }), listenerContext()];
+  const clients = Array.from({ length: count }, (_, id) => {
+    const client = new ClientConnection(id, socket, "127.0.0.1", listener, hasTls ? ENCRYPTION : undefined);
+    return Object.assign(client, {
+      isLeaving: false,
+      state: coreConnection(),
+      release: () => client.destroy(),
+    });
+  });
   const told: number[] = [];
-  const connections = new Map(clients.entries());
-  const ensemble = { lacksQuorum: () => false, holdsClients: () => false };
-  const gateway = {
-    size: count,
-    connections: () => clients,
-    announceStop: (id: number) => told.push(id),
-    setLeaving: (id: number, isLeaving: boolean) => Object.assign(clients[id]!, { isLeaving }),
-  };
-  const config = { ensemble: { hasApacheTiming: false } };
-  const context = {
-    config,
-    ensemble,
-    gateway,
-    machine: () => ({ connections, graceOf: () => 0 }),
-  } as unknown as Parameters<typeof needsDrain>[0];
+  const machine = newMachine({
+    connections: new Map(clients.map(({ id, state }) => [id, state])),
+    graceOf: () => 0,
+  });
+  const context = serverParts({
+    machine: () => machine,
+    ensemble: { lacksQuorum: () => false, holdsClients: () => false },
+    gateway: {
+      size: count,
+      connections: () => clients,
+      announceStop: (id) => told.push(id!),
+      setLeaving: (id: number, isLeaving: boolean) => Object.assign(clients[id]!, { isLeaving }),
+    },
+  });
   const drain = (timeoutMs = 10_000) =>
     drainClients(context, { clock, timer: clock, log: SILENT_LOG }, timeoutMs);
   const released = () => clients.filter(({ isOpen }) => !isOpen).length;
-  return { clock, clients, told, config, ensemble, context, drain, released };
+  return { clock, clients, told, ensemble: context.ensemble!, context, drain, released };
 }
 
 it("drains only a member with many clients", () => {
@@ -47,8 +49,8 @@ it("drains only a member with many clients", () => {
 });
 
 it("drains no member with apacheTiming", () => {
-  const { config, context } = member(1000);
-  config.ensemble.hasApacheTiming = true;
+  const { context } = member(1000);
+  override(context, { config: { ensemble: { hasApacheTiming: true } } });
   expect(needsDrain(context)).toBe(false);
 });
 
@@ -85,28 +87,28 @@ it.each([
 
 it("releases a client after its replies, and serves it again if they take long", async () => {
   const { clock, clients, drain } = member(1000);
-  for (const client of clients) client.outstanding = 1;
+  for (const client of clients) client.state.outstanding = 1;
   void drain();
   await clock.advance(100);
   const [quick, slow] = clients.filter(({ isLeaving }) => isLeaving);
   expect([quick, slow]).toMatchObject(Array(2).fill({ isOpen: true, isLeaving: true }));
-  quick!.outstanding = 0;
+  quick!.state.outstanding = 0;
   await clock.advance(REPLIES_MS_MAX);
   expect([quick, slow]).toMatchObject([{ isOpen: false }, { isOpen: true, isLeaving: false }]);
 });
 
 it("asks a movable session to leave, instead of closing its connection", async () => {
   const { clock, clients, told, drain } = member(100);
-  clients[90]!.move.isMovable = true;
+  override(clients[90]!.state, { move: { isMovable: true } });
   await clock.runUntil(drain());
   expect([told, clients[90]]).toMatchObject([[90], { isOpen: true, isLeaving: false }]);
 });
 
-it.each([{ queue: [1] }, { outstanding: 1 }, { inbox: { accepted: 1 } }])(
+it.each([{ queue: { length: 1 } }, { outstanding: 1 }, { inbox: { accepted: 1 } }])(
   "keeps a client whose request waits: %j",
   async (waiting) => {
     const { clock, clients, drain } = member(100);
-    Object.assign(clients[99]!, waiting);
+    override(clients[99]!.state, waiting);
     await clock.runUntil(drain());
     expect(clients.slice(-2).map(({ isOpen }) => isOpen)).toEqual([false, true]);
   },
@@ -115,7 +117,7 @@ it.each([{ queue: [1] }, { outstanding: 1 }, { inbox: { accepted: 1 } }])(
 it("spends no time on clients that have left", async () => {
   const { clock, clients, drain } = member(1000);
   const drained = drain();
-  for (const client of clients) client.isOpen = false;
+  for (const client of clients) client.destroy();
   expect(await clock.runUntil(drained)).toBe(10);
 });
 

@@ -3,31 +3,25 @@ import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { ClientPort } from "../../../../src/server/clients/client-port.ts";
 import { Gateway } from "../../../../src/server/clients/gateway.ts";
 import { LOGINS_RUNNING_MAX, LoginQueue } from "../../../../src/server/clients/login-queue.ts";
-import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import type { ClientListenerOptions } from "../../../../src/transport/client-port/client-listener.ts";
 import { range } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
+import { serverParts } from "../../../support/servers/server-parts.ts";
+import { newConnection, newEndpoint } from "../../../support/transport/transport-parts.ts";
 
 test("a client port returns to its latest address after each failed move, and keeps its TLS", async () => {
   const taken = new Set([3]);
-  const [tls, failed] = [{}, vi.fn()];
-  const listen = vi.fn(async ({ port }: { port: number; tls?: { acceptor: object } }) => {
+  const [tls, failed] = [newEndpoint(), vi.fn()];
+  const listen = vi.fn(async ({ port }: ClientListenerOptions) => {
     if (taken.has(port)) throw new Error("in use");
     return { host: "h1", port, async stop() {} };
   });
-  const port = new ClientPort(
-    {
-      config: { clients: {}, requests: {} },
-      ports: { listen, log: SILENT_LOG },
-      metrics: {},
-      failed,
-    } as never,
-    true,
-  );
+  const port = new ClientPort(serverParts({ ports: { listen }, failed }), true);
   const move = (to: number) => {
     port.move({ host: "h1", port: to });
     return nextTurn().then(() => port.bound?.port);
   };
-  await port.open({ host: "h1", port: 1 }, tls as never);
+  await port.open({ host: "h1", port: 1 }, tls);
   expect([await move(2), await move(3), await move(3)]).toEqual([2, 2, 2]);
   taken.clear();
   expect([await move(3), await move(1)]).toEqual([3, 1]);
@@ -38,8 +32,8 @@ test("a client port returns to its latest address after each failed move, and ke
 });
 
 test("closing all connections waits for the last of them", async () => {
-  const gateway = new Gateway({ step() {}, dropped() {} } as never);
-  const connections = [1, 2, 3].map((id) => ({ id, close() {} }) as never);
+  const gateway = new Gateway({ isPausing: () => false, respondToCommand: vi.fn(), step() {}, dropped() {} });
+  const connections = [1, 2, 3].map((id) => newConnection({ id, close() {} }));
   for (const connection of connections) gateway.opened(connection);
   const closed = gateway.closeAll();
   for (const connection of connections) {

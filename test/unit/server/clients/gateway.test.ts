@@ -1,33 +1,39 @@
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { MetricsRegistry } from "../../../../src/metrics/metrics-registry.ts";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { OUTPUT_BYTES_FULL } from "../../../../src/protocol/flow-control.ts";
+import { Int64 } from "../../../../src/protocol/int64.ts";
 import { createClientServices } from "../../../../src/server/clients/client-services.ts";
 import { Gateway } from "../../../../src/server/clients/gateway.ts";
 import { LoginQueue } from "../../../../src/server/clients/login-queue.ts";
-import { assembleServer } from "../../../support/servers/assembled-server.ts";
+import { ServerMetrics } from "../../../../src/server/observability/server-metrics.ts";
+import { serverParts } from "../../../support/servers/server-parts.ts";
+import { ENCRYPTION, newConnection } from "../../../support/transport/transport-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
 describe("the gateway", () => {
   test("counts plain connections by their origin, and reports output beyond a connection's room", () => {
     const step = vi.fn();
-    const gateway = new Gateway({ step } as never);
+    const gateway = new Gateway({ isPausing: () => false, respondToCommand: vi.fn(), dropped() {}, step });
     const connections = [
-      { encryption: {} },
+      { encryption: ENCRYPTION },
       { hasExtendedRoom: true },
       { outputBytes: OUTPUT_BYTES_FULL },
       { peerAddress: "192.0.2.1" },
     ];
     for (const [id, own] of connections.entries())
-      gateway.opened({
-        id,
-        peerAddress: "127.0.0.1",
-        outputBytes: OUTPUT_BYTES_FULL + 1,
-        send() {},
-        ...own,
-      } as never);
+      gateway.opened(
+        newConnection({
+          id,
+          peerAddress: "127.0.0.1",
+          outputBytes: OUTPUT_BYTES_FULL + 1,
+          send() {},
+          ...own,
+        }),
+      );
     step.mockClear();
-    for (const connection of connections.keys()) gateway.send({ connection } as never);
+    for (const connection of connections.keys())
+      gateway.send({ connection, bytes: Buffer.of(1), isClosing: false });
     expect(step.mock.calls.flat()).toEqual(
       [0, 3].map((connection) => ({ kind: "outputBlocked", connection })),
     );
@@ -35,13 +41,23 @@ describe("the gateway", () => {
   });
 
   test("gives up on a closing connection by the monotonic clock, and cancels its login", async () => {
-    const { contextWith, clock, metrics } = await assembleServer();
-    const { gateway } = createClientServices(
-      contextWith({ step() {}, metrics: { ...metrics, bind() {}, registry: new MetricsRegistry() } }),
-    );
-    const [connection, cancel] = [{ id: 1, send() {} } as never, vi.spyOn(LoginQueue.prototype, "cancel")];
+    const clock = new VirtualClock();
+    const { hold: _, ...parts } = serverParts({
+      ports: { clock, timer: clock },
+      metrics: new ServerMetrics(),
+    });
+    const { gateway } = createClientServices({ ...parts, step() {} });
+    const [connection, cancel] = [
+      newConnection({ id: 1, send() {} }),
+      vi.spyOn(LoginQueue.prototype, "cancel"),
+    ];
     gateway.opened(connection);
-    gateway.send({ connection: 1, client: { closeByMs: clock.now().elapsedMs + 1 } } as never);
+    gateway.send({
+      connection: 1,
+      bytes: Buffer.of(1),
+      isClosing: false,
+      client: { sessionId: new Int64(0, 1), aliveMs: 0, closeByMs: clock.now().elapsedMs + 1 },
+    });
     expect(gateway.unread(connection, 0)).toBe(false);
     await clock.advance(1);
     expect(gateway.unread(connection, 0)).toBe(true);

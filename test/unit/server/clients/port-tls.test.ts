@@ -10,7 +10,14 @@ import { newDisk } from "../../../support/data/storage.ts";
 import { nextTurn } from "../../../support/held-calls.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
 import { startWithAdmin } from "../../../support/servers/admin-server.ts";
-import { assembleServer, configOf } from "../../../support/servers/assembled-server.ts";
+import {
+  assembleServer,
+  configOf,
+  holdGate,
+  newPorts,
+  serverParts,
+} from "../../../support/servers/server-parts.ts";
+import { newConnection, newEndpoint } from "../../../support/transport/transport-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -49,16 +56,17 @@ describe("TLS", () => {
   test.each([true, false])(
     "on a moved port drops handshakes without a quorum, unless it holds clients (%s)",
     async (isHolding) => {
-      const { contextWith, config, listen } = await assembleServer();
+      const listen = vi.fn(newPorts().listen);
       const port = new ClientPort(
-        contextWith({
-          config: { ...config, clients: { dropsHandshakesWhileNotServing: true } },
+        serverParts({
+          ports: { listen },
+          config: { clients: { dropsHandshakesWhileNotServing: true } },
           view: { isServing: () => false },
-          hold: { isHolding },
+          hold: holdGate(() => isHolding),
         }),
         true,
       );
-      await port.open({ host: "127.0.0.1", port: 1 }, {} as never);
+      await port.open({ host: "127.0.0.1", port: 1 }, newEndpoint());
       port.move({ host: "127.0.0.2", port: 1 });
       await nextTurn();
       const [{ host, tls }] = listen.mock.lastCall!;
@@ -70,12 +78,17 @@ describe("TLS", () => {
     [{}, false],
     [{ certificate: {} }, true],
   ])("with %j shows the details of problems: %s", async (encryption, isTrusted) => {
-    const { contextWith } = await assembleServer({ "4lw.commands.whitelist": "mntr" });
     const problems = vi.fn();
-    await fourLetterWords(contextWith({ resources: { problems } })).respond(ADMIN_WORD, new Uint8Array(0), {
-      encryption,
-      sendPart() {},
-    } as never);
+    await fourLetterWords(
+      serverParts({ resources: { problems } }, { "4lw.commands.whitelist": "mntr" }),
+    ).respond(
+      ADMIN_WORD,
+      new Uint8Array(0),
+      newConnection({
+        encryption,
+        sendPart() {},
+      }),
+    );
     expect(problems.mock.calls).toEqual([[isTrusted]]);
   });
 });

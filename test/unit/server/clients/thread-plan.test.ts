@@ -2,11 +2,12 @@ import { expect, test } from "vitest";
 import { AUTOMATIC } from "../../../../src/config/value-type.ts";
 import { planThreads } from "../../../../src/server/clients/thread-plan.ts";
 import { IO_THREAD_BYTES } from "../../../../src/server/memory/process-budget.ts";
+import { newProcessMemory } from "../../../support/servers/server-parts.ts";
 
 const planWith = (freeBytes: number) =>
   planThreads(
     AUTOMATIC,
-    { bytes: 32 * IO_THREAD_BYTES, arbiter: { freeBytes: () => freeBytes } } as never,
+    newProcessMemory({ bytes: 32 * IO_THREAD_BYTES, arbiter: { freeBytes: () => freeBytes } }),
     () => 3,
   );
 

@@ -1,22 +1,26 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { virtualConfig } from "../../../../sim/virtual/virtual-config.ts";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
+import { Secret } from "../../../../src/base/secret.ts";
 import { TOKEN_BYTES_MAX } from "../../../../src/protocol/sasl/mechanism.ts";
 import { ClientLogin } from "../../../../src/server/clients/client-login.ts";
+import { LoginQueue } from "../../../../src/server/clients/login-queue.ts";
 import { checkKerberosSetup, TicketChecker } from "../../../../src/server/clients/ticket-checker.ts";
 import { KerberosService } from "../../../../src/transport/kerberos/kerberos-service.ts";
+import { override } from "../../../support/override.ts";
+import { newConfig } from "../../../support/servers/server-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
 function authOf(...users: string[]) {
-  const { auth } = virtualConfig({ dataDir: "/data", clientPort: "0" });
-  return {
-    ...auth,
-    saslLogin: {
-      kerberos: { principal: "zookeeper/localhost@TEST", keyTab: "/unused.keytab" },
-      digestUsers: new Map(users.map((user) => [user, {}])),
+  return newConfig({
+    auth: {
+      saslLogin: {
+        kerberos: { principal: "zookeeper/localhost@TEST", keyTab: "/unused.keytab" },
+        digestUsers: new Map(users.map((user) => [user, new Secret("s3cr3t")])),
+      },
     },
-  } as never;
+  }).auth;
 }
 
 test.each([
@@ -33,9 +37,17 @@ test("one service checks all tickets, and only an oversize one skips the queue",
   const checkTicket = vi.spyOn(KerberosService.prototype, "checkTicket").mockRejectedValue(new Error("bad"));
   const close = vi.spyOn(KerberosService.prototype, "close");
   const [step, add] = [vi.fn(), vi.fn()];
-  const checker = new TicketChecker(authOf(), step, { add } as never);
+  const checker = new TicketChecker(
+    authOf(),
+    step,
+    override(new LoginQueue(new VirtualClock(), () => {}), { add }),
+  );
   for (const connection of [1, 0])
-    checker.check({ connection, token: new Uint8Array(TOKEN_BYTES_MAX + connection) } as never);
+    checker.check({
+      kind: "ticketPresented",
+      connection,
+      token: new Uint8Array(TOKEN_BYTES_MAX + connection),
+    });
   expect(add.mock.calls).toEqual([[0, expect.any(Function)]]);
   await add.mock.lastCall![1]();
   await checker.close();

@@ -1,7 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { virtualConfig } from "../../../../sim/virtual/virtual-config.ts";
-import { createPrng } from "../../../../src/base/prng.ts";
 import type { StorageConfig } from "../../../../src/config/config.ts";
 import type { StorageJob } from "../../../../src/core/zab/peer-io.ts";
 import { JuteReader } from "../../../../src/protocol/jute-reader.ts";
@@ -16,6 +15,7 @@ import { Timeline } from "../../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { newDisk, range, zx } from "../../../support/data/storage.ts";
 import { createBody, logged } from "../../../support/data/tree.ts";
+import { newPorts } from "../../../support/servers/server-parts.ts";
 
 const txn = (zxid: number, time = 1) =>
   encodeTxn(
@@ -33,10 +33,10 @@ async function open(settings: Partial<StorageConfig> = {}, disk = newDisk(), ent
   const [clock, metrics, persisted] = [new VirtualClock(), new ServerMetrics(), vi.fn()];
   const base = virtualConfig({ dataDir: "/data", clientPort: "0", preAllocSize: "1", ...entries });
   const config = { ...base, storage: { ...base.storage, ...settings } };
-  const ports = { disk, clock, timer: clock, rng: createPrng(1), log: SILENT_LOG };
+  const ports = newPorts({ disk, clock, timer: clock });
   const storage = await openStorage(config, ports, metrics.storage);
   const context = { config, ports, storage, metrics, timeline: new Timeline(clock), failed: vi.fn() };
-  const { snapshots, storageManager } = connectStorage(context as never, () => undefined, persisted);
+  const { snapshots, storageManager } = connectStorage(context, () => undefined, persisted);
   return {
     disk,
     clock,

@@ -4,6 +4,7 @@ import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { createLogWorker } from "../../../../src/server/disk/connect-storage.ts";
 import { LogWorker, type LogWorkerOptions } from "../../../../src/server/disk/log-worker.ts";
 import { zx } from "../../../support/data/storage.ts";
+import { serverParts } from "../../../support/servers/server-parts.ts";
 
 const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -93,15 +94,11 @@ describe("LogWorker", () => {
 
   it("tells a server's memory budget of those bytes, so that it can collect their buffers", () => {
     const sizes: number[] = [];
-    const time = new VirtualClock({ elapsedMs: 0 });
-    const context = {
-      config: { storage: { flushDelayMs: 0 } },
-      ports: { clock: time, timer: time, workingMemory: { streamed: (bytes: number) => sizes.push(bytes) } },
-      metrics: { log: { appended() {} } },
-    };
-    const storage = { log: new SlowLog(), policy: { appended: () => false } };
-    const snapshots = { logStarted() {}, useLog() {} };
-    createLogWorker(context as never, storage as never, snapshots as never, () => {}).append(entries(1, 2));
+    const parts = serverParts({
+      ports: { workingMemory: { streamed: (bytes) => sizes.push(bytes) } },
+      storage: { log: new SlowLog() },
+    });
+    createLogWorker(parts, parts.storage, parts.snapshots, () => {}).append(entries(1, 2));
     expect(sizes).toEqual([20]);
   });
 

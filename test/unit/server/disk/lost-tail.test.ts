@@ -3,6 +3,7 @@ import { lacksCommittedWrite } from "../../../../src/server/disk/lost-tail.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
 import { logBytes, newDisk, range, zx } from "../../../support/data/storage.ts";
+import { dataDirectory } from "../../../support/servers/server-parts.ts";
 
 import { create, multi } from "../../../support/wire/requests.ts";
 
@@ -38,8 +39,6 @@ test.each([
     "/data/log.1",
     logBytes(range(1, lastZxid), (zxid) => log[zxid - 1]!.bytes),
   );
-  const files = { disk, directory: { logDir: "/data" } };
-  expect(await lacksCommittedWrite(files as never, zx(lastZxid), after(leaders).machine.database.tree)).toBe(
-    isLost,
-  );
+  const files = { disk, directory: dataDirectory() };
+  expect(await lacksCommittedWrite(files, zx(lastZxid), after(leaders).machine.database.tree)).toBe(isLost);
 });

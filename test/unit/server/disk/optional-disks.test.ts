@@ -1,5 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
+import type { Disk } from "../../../../src/base/ports.ts";
 import { optionalDisksOf } from "../../../../src/server/disk/optional-disks.ts";
+import { newDisk } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
 
 const BYTES = Uint8Array.of(1);
@@ -18,8 +20,10 @@ function slowDisk() {
       calls.push([name, ...args]);
       return held.call().then(() => target);
     };
-  const target: object = new Proxy({}, { get: (_, name) => (name === "then" ? undefined : method(name)) });
-  return { held, calls, disks: optionalDisksOf(target as never) };
+  const target: Disk = new Proxy(newDisk(), {
+    get: (_, name) => (name === "then" ? undefined : method(name)),
+  });
+  return { held, calls, disks: optionalDisksOf(target) };
 }
 
 const invoke = (target: object, name: string, args: unknown[]): Promise<object> =>

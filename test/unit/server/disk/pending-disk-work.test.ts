@@ -1,6 +1,10 @@
 // A job, a write or a stop arrives while other work on the data directory is still running.
+
 import { describe, expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import { NO_LINEAGE } from "../../../../src/core/zab/lineage/lineage.ts";
+import { encodeAck } from "../../../../src/core/zab/packets.ts";
+import type { PeerReady, StorageJob } from "../../../../src/core/zab/peer-io.ts";
 import { DirectoryOwner } from "../../../../src/server/disk/directory-owner.ts";
 import { DiskWatch } from "../../../../src/server/disk/disk-watch.ts";
 import { NeededLogs } from "../../../../src/server/disk/needed-logs.ts";
@@ -11,10 +15,20 @@ import { DurableQueue } from "../../../../src/server/ensemble/durable-queue.ts";
 import { EpochStore } from "../../../../src/server/ensemble/epoch-store.ts";
 import { CommitRecorder } from "../../../../src/server/ensemble/safety/commit-recorder.ts";
 import { SafetyFiles } from "../../../../src/server/ensemble/safety/safety-files.ts";
+import { Timeline } from "../../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { COMMITTED, decodeSafetyRecord } from "../../../../src/storage/directory/safety-record.ts";
-import { newDisk, zx } from "../../../support/data/storage.ts";
+import { newDisk, payloadOf, zx } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
+import {
+  dataDirectory,
+  newPeer,
+  newPorts,
+  newSnapshotSource,
+  peerReady,
+  storageConfig,
+} from "../../../support/servers/server-parts.ts";
 
 describe("DirectoryOwner", () => {
   test("starts a job only when the previous one has ended, even with a failure", async () => {
@@ -50,7 +64,7 @@ describe("SnapshotWorker", () => {
     const [clock, writes, jobs] = [new VirtualClock(), new HeldCalls(), new HeldCalls()];
     const worker = new SnapshotWorker({
       store: { write: () => writes.call().then(() => ({ path: "snapshot.9", zxid: zx(9), bytes: 1 })) },
-      source: () => ({}) as never,
+      source: () => newSnapshotSource(),
       clock,
       timer: clock,
       log: SILENT_LOG,
@@ -101,7 +115,11 @@ describe("SnapshotWorker", () => {
 test("DiskWatch measures a hanging disk only once at a time", async () => {
   const [clock, calls] = [new VirtualClock(), new HeldCalls()];
   const measure = () => calls.call().then(() => null);
-  const watch = new DiskWatch(["/data"], measure, {} as never, { clock, timer: clock, log: SILENT_LOG });
+  const watch = new DiskWatch(["/data"], measure, new Timeline(clock), {
+    clock,
+    timer: clock,
+    log: SILENT_LOG,
+  });
   await clock.advance(60_000);
   expect(calls.count).toBe(1);
   await calls.resolve(0);
@@ -116,9 +134,9 @@ describe("SpaceKeeper", () => {
     await disk.makeDirectory("/data");
     const measureDisk = () => checks.call().then(() => ({ freeBytes: 9000, totalBytes: 10_000 }));
     const keeper = new SpaceKeeper(
-      { purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null } as never,
-      { disk, clock, timer: clock, log: SILENT_LOG, measureDisk } as never,
-      { snapDir: "/data", logDir: "/data" } as never,
+      storageConfig({ purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null }),
+      newPorts({ disk, clock, timer: clock, log: SILENT_LOG, measureDisk }),
+      dataDirectory(),
       new DirectoryOwner(),
     );
     await hasSettled(keeper.makeRoom());
@@ -168,7 +186,7 @@ describe("CommitRecorder", () => {
     });
     disk.put("/data/myid", Buffer.from("1"));
     const at = (zxid: number) => ({ committed: zx(zxid), committedChange: undefined });
-    const recorder = new CommitRecorder({ disk, timer: clock, log: SILENT_LOG } as never, "/data", at(0));
+    const recorder = new CommitRecorder(newPorts({ disk, timer: clock, log: SILENT_LOG }), "/data", at(0));
     for (const zxid of [1, 2]) {
       recorder.record(at(zxid));
       await clock.advance(1000);
@@ -200,6 +218,10 @@ describe("CommitRecorder", () => {
 });
 
 describe("DurableQueue", () => {
+  const ACK = { link: 1, bytes: encodeAck(zx(5)) };
+  const RELOAD: StorageJob = { kind: "reload" };
+  const TRUNCATE: StorageJob = { kind: "truncate", zxid: zx(4) };
+
   function create() {
     const [writes, send, step] = [new HeldCalls(), vi.fn(), vi.fn()];
     const { call } = writes;
@@ -208,16 +230,16 @@ describe("DurableQueue", () => {
       step,
       storeEpochs: call,
       storeMemberships: call,
-      perform: call as never,
+      perform: () => call().then(() => ({ kind: "snapshotInstalled", zxid: zx(0) })),
       failed() {},
     });
-    const add = (work: object) => queue.add({ append: [], sendAfterPersist: [], jobs: [], ...work } as never);
+    const add = (work: Partial<PeerReady>) => queue.add(peerReady(work));
     return { queue, add, writes, step, sent: () => send.mock.calls.flat(2) };
   }
 
   test.each([
-    ["epochs", { epochs: { accepted: 1 }, sendAfterPersist: ["ack"], jobs: ["reload"] }],
-    ["a job", { jobs: ["truncate", "reload"] }],
+    ["epochs", { epochs: { accepted: 1 }, sendAfterPersist: [ACK], jobs: [RELOAD] }],
+    ["a job", { jobs: [TRUNCATE, RELOAD] }],
   ])("does nothing more after a stop during the write of %s", async (_name, work) => {
     const { queue, add, writes, step, sent } = create();
     add(work);
@@ -236,30 +258,25 @@ describe("DurableQueue", () => {
 
   test("does not count a late flush of the old log for the truncated one", async () => {
     const { queue, add, writes, sent } = create();
-    add({ jobs: ["truncate"] });
+    add({ jobs: [TRUNCATE] });
     queue.persisted(zx(9));
-    add({ append: [{ zxid: 5 }], sendAfterPersist: ["ack"] });
+    add({ append: [{ zxid: zx(5), bytes: payloadOf(5) }], sendAfterPersist: [ACK] });
     await writes.resolve(0);
     expect(sent()).toEqual([]);
     queue.persisted(zx(5));
-    expect(sent()).toEqual(["ack"]);
+    expect(sent()).toEqual([ACK]);
   });
 });
 
 test("EpochStore writes no lineage before the record of standalone use is gone", async () => {
   const [disk, removals] = [newDisk(), new HeldCalls()];
   await disk.makeDirectory("/data");
-  const files = {
+  const files = override(new SafetyFiles(disk, "/data", SILENT_LOG), {
     removeStandaloneRecord: removals.call,
     lineageFile: () => ({ name: "lineage", bytes: Buffer.of(1) }),
-  };
-  const store = new EpochStore(
-    disk,
-    "/data",
-    files as never,
-    { acceptedEpoch: 1, view: {}, promises: {} } as never,
-  );
-  const stored = store.store({ lineage: {} } as never);
+  });
+  const store = new EpochStore(disk, "/data", files, newPeer());
+  const stored = store.store({ lineage: NO_LINEAGE });
   await nextTurn();
   expect(disk.get("/data/lineage")).toBeUndefined();
   await removals.resolve(0);
@@ -270,7 +287,12 @@ test("EpochStore writes no lineage before the record of standalone use is gone",
 test("EpochStore prepares the epoch after that of a candidate", async () => {
   const disk = newDisk();
   await disk.makeDirectory("/data");
-  const store = new EpochStore(disk, "/data", {} as never, { acceptedEpoch: 1 } as never);
+  const store = new EpochStore(
+    disk,
+    "/data",
+    new SafetyFiles(disk, "/data", SILENT_LOG),
+    newPeer({ acceptedEpoch: 1 }),
+  );
   store.candidateSeen(5);
   await store.settled();
   expect(disk.paths().map((path) => Number(Buffer.from(disk.get(path)!).toString()))).toEqual([6]);
@@ -279,7 +301,7 @@ test("EpochStore prepares the epoch after that of a candidate", async () => {
 test("CommitRecorder records a change that becomes known without a further commit", async () => {
   const disk = newDisk();
   await disk.makeDirectory("/data");
-  const recorder = new CommitRecorder({ disk, timer: new VirtualClock() } as never, "/data", {
+  const recorder = new CommitRecorder(newPorts({ disk, timer: new VirtualClock() }), "/data", {
     committed: zx(9),
     committedChange: undefined,
   });

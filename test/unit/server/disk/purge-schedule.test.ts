@@ -4,8 +4,9 @@ import { HOUR_MS } from "../../../../src/monitor/health/units.ts";
 import { DirectoryOwner } from "../../../../src/server/disk/directory-owner.ts";
 import { purgeIfNearlyFull, startPurges } from "../../../../src/server/disk/purge-schedule.ts";
 import { nextTurn } from "../../../support/held-calls.ts";
+import { dataDirectory, newPorts, storageConfig } from "../../../support/servers/server-parts.ts";
 
-const DIRECTORY = { snapDir: "/snapshots", logDir: "/logs" } as never;
+const DIRECTORY = dataDirectory("/snapshots", "/logs");
 const spyOnPurges = () =>
   vi.spyOn(DirectoryOwner.prototype, "cleanUp").mockResolvedValue({ removed: [], damaged: [] });
 
@@ -21,8 +22,8 @@ test.each([
   async (hours, historyKeep, count) => {
     const [clock, purge] = [new VirtualClock(), spyOnPurges()];
     const stop = startPurges(
-      { purgeIntervalMs: hours * HOUR_MS, historyKeep } as never,
-      { clock, timer: clock } as never,
+      storageConfig({ purgeIntervalMs: hours * HOUR_MS, historyKeep }),
+      newPorts({ clock, timer: clock }),
       DIRECTORY,
       new DirectoryOwner(),
     );
@@ -42,8 +43,8 @@ test.each([
   const purge = spyOnPurges();
   const measureDisk = async (folder: string) => ({ freeBytes: folder === full ? 1 : 1e9, totalBytes: 1e9 });
   await purgeIfNearlyFull(
-    { purgeIntervalMs, historyKeep: null } as never,
-    { measureDisk } as never,
+    storageConfig({ purgeIntervalMs, historyKeep: null }),
+    newPorts({ measureDisk }),
     DIRECTORY,
   );
   expect(purge).toHaveBeenCalledTimes(count);

@@ -1,4 +1,5 @@
 // A disk is full or slow for the second time, or more than one disk is.
+
 import { describe, expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { DiskError } from "../../../../src/base/ports.ts";
@@ -11,6 +12,12 @@ import { Timeline } from "../../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { newDisk, zx } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
+import {
+  dataDirectory,
+  newPorts,
+  newSnapshotSource,
+  storageConfig,
+} from "../../../support/servers/server-parts.ts";
 
 const FULL = { freeBytes: 100, totalBytes: 1_000_000 };
 
@@ -23,9 +30,9 @@ describe("the keeper of a full disk", () => {
       disk.put("/data/dropped.20200101T000000000Z.uncommitted", Buffer.from('{"after":9,"last":9}'));
     const [measureDisk, warn] = [vi.fn(async () => FULL), vi.fn()];
     const keeper = new SpaceKeeper(
-      { purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null } as never,
-      { disk, clock, timer: clock, log: { warn }, measureDisk } as never,
-      { snapDir: "/data", logDir: "/data" } as never,
+      storageConfig({ purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null }),
+      newPorts({ disk, clock, timer: clock, log: { warn }, measureDisk }),
+      dataDirectory(),
       owner,
     );
     return { keeper, disk, clock, purge, measureDisk, warn, putSpareSet };
@@ -109,15 +116,16 @@ test("early snapshots pause whenever one does not fit, until a regular one has b
   const [clock, failed] = [new VirtualClock(), vi.fn()];
   const write = vi.fn(async () => ({ zxid: zx(1), bytes: 1, path: "" }));
   const worker = new SnapshotWorker({
+    newest: undefined,
     store: { write },
-    source: () => ({}),
+    source: newSnapshotSource,
     clock,
     timer: clock,
     log: SILENT_LOG,
     minIntervalMs: 0,
     failed,
     observe() {},
-  } as never);
+  });
   for (const writes of [2, 4]) {
     write.mockRejectedValueOnce(new DiskError("ENOSPC", "write", "/data"));
     for (const start of ["startEarly", "startEarly", "start"] as const) {
@@ -136,15 +144,16 @@ test.each([
   const [clock, failed] = [new VirtualClock(), vi.fn()];
   const write = vi.fn(async () => ({ zxid: zx(1), bytes: 100, path: "" }));
   const worker = new SnapshotWorker({
+    newest: undefined,
     store: { write },
-    source: () => ({}),
+    source: newSnapshotSource,
     clock,
     timer: clock,
     log: SILENT_LOG,
     minIntervalMs: 5000,
     failed,
     observe() {},
-  } as never);
+  });
   await worker.onRequest(write);
   worker.due(1);
   if (failures === 0) await worker.onRequest(write);
@@ -171,9 +180,9 @@ test("only the log since the last snapshot makes another one early", async () =>
   await disk.makeDirectory("/data");
   const measureDisk = async () => ({ freeBytes: 20_000, totalBytes: 100_000 });
   const keeper = new SpaceKeeper(
-    { purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null } as never,
-    { disk, clock, timer: clock, log: SILENT_LOG, measureDisk } as never,
-    { snapDir: "/data", logDir: "/data" } as never,
+    storageConfig({ purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null }),
+    newPorts({ disk, clock, timer: clock, log: SILENT_LOG, measureDisk }),
+    dataDirectory(),
     new DirectoryOwner(),
   );
   keeper.start({ snapshotBytes: () => 1000, startSnapshot, warned() {} });

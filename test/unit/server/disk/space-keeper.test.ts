@@ -1,13 +1,12 @@
 // When writes and installs wait for a purge, and what ends that wait.
+
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
-import type { StorageConfig } from "../../../../src/config/config.ts";
 import { DirectoryOwner } from "../../../../src/server/disk/directory-owner.ts";
 import { SpaceKeeper } from "../../../../src/server/disk/space-keeper.ts";
-import type { HostPorts } from "../../../../src/server/host-ports.ts";
-import type { DataDirectory } from "../../../../src/storage/directory/data-directory.ts";
 import type { DiskSize } from "../../../../src/storage/disk-room.ts";
+import { dataDirectory, newPorts, storageConfig } from "../../../support/servers/server-parts.ts";
 
 const MB = 1_000_000;
 
@@ -20,7 +19,7 @@ async function stuck(snapshots: DiskSize, logs: DiskSize) {
   for (const folder of ["/snapshots", "/logs"]) await disk.makeDirectory(folder);
   const warnings: string[] = [];
   let hangs = false;
-  const ports = {
+  const ports = newPorts({
     disk,
     measureDisk: async (folder: string) =>
       hangs ? new Promise(() => {}) : folder === "/logs" ? logs : snapshots,
@@ -32,9 +31,9 @@ async function stuck(snapshots: DiskSize, logs: DiskSize) {
       },
     },
     log: { warn: (_: object, text: string) => warnings.push(text) },
-  } as unknown as HostPorts;
-  const config = { purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null } as StorageConfig;
-  const directory = { snapDir: "/snapshots", logDir: "/logs" } as DataDirectory;
+  });
+  const config = storageConfig({ purgeIntervalMs: 1, purgeRetainCount: 3, historyKeep: null });
+  const directory = dataDirectory("/snapshots", "/logs");
   const keeper = new SpaceKeeper(config, ports, directory, new DirectoryOwner());
   await keeper.makeRoom();
   hangs = true;

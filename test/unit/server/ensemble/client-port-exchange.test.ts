@@ -3,10 +3,11 @@ import { parseMembershipText } from "../../../../src/core/quorum/membership-text
 import { clientPortsIn, encodeClientPorts } from "../../../../src/server/ensemble/client-port-exchange.ts";
 import { combinations } from "../../../support/combinations.ts";
 import { PLAIN_RULES } from "../../../support/core/membership.ts";
+import { newConfig } from "../../../support/servers/server-parts.ts";
 
 function announced(lines: string, clients: object) {
   const membership = parseMembershipText(lines, PLAIN_RULES);
-  const payload = encodeClientPorts({ clients, files: { serverId: 1 }, ensemble: { membership } } as never);
+  const payload = encodeClientPorts(newConfig({ clients, files: { serverId: 1 }, ensemble: { membership } }));
   return payload && clientPortsIn(payload);
 }
 

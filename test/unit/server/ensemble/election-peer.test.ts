@@ -1,4 +1,5 @@
 // What one election link leaves to the next.
+
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import type { Network } from "../../../../src/base/ports.ts";
@@ -6,6 +7,7 @@ import { encodeElectionFrame } from "../../../../src/protocol/election-wire.ts";
 import { ElectionPeer } from "../../../../src/server/ensemble/election-peer.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { FakeNetLink } from "../../../support/core/fake-net-link.ts";
+import { newNetwork } from "../../../support/servers/server-parts.ts";
 
 const VOTE = Buffer.alloc(40, 1);
 const ANNOUNCEMENT = Buffer.alloc(40, 2);
@@ -15,8 +17,10 @@ const framed = (...payloads: Uint8Array[]) =>
 function dialing() {
   const [dial, received, warn] = [vi.fn<Network["dial"]>(() => () => {}), vi.fn(), vi.fn()];
   const peer = new ElectionPeer(1, {
+    connectTimeoutMs: 5000,
+    hasTcpKeepAlive: false,
     sid: 2,
-    network: { dial },
+    network: newNetwork({ dial }),
     timer: new VirtualClock(),
     log: { ...SILENT_LOG, warn },
     announcement: ANNOUNCEMENT,
@@ -24,7 +28,7 @@ function dialing() {
     received,
     introduce() {},
     unreachable() {},
-  } as never);
+  });
   const connect = () => {
     const link = new FakeNetLink();
     link.handler = dial.mock.lastCall![1](link);

@@ -2,6 +2,7 @@ import { beforeEach, expect, it } from "vitest";
 import { encodeAck } from "../../../../src/core/zab/packets.ts";
 import type { DurableSend, PeerReady, StorageJob } from "../../../../src/core/zab/peer-io.ts";
 import { DurableQueue, type DurableWork } from "../../../../src/server/ensemble/durable-queue.ts";
+import { membershipOf } from "../../../support/core/membership.ts";
 import { zx } from "../../../support/data/storage.ts";
 
 const NOTHING: DurableWork = {
@@ -85,7 +86,7 @@ it("the order is log, configurations, epochs, packets, jobs, without overtaking 
   queue.add({
     ...append(5),
     epochs: { accepted: 2, current: 2 },
-    memberships: {} as NonNullable<PeerReady["memberships"]>,
+    memberships: { committed: membershipOf([1]), lastSeen: null },
     ...acks(5),
     jobs: [RELOAD],
   });
@@ -144,7 +145,7 @@ it("retains no memory for completed entries while others wait", () => {
 });
 
 it("stores a membership that arrives on its own", () => {
-  queue.add({ ...NOTHING, memberships: {} as NonNullable<PeerReady["memberships"]> });
+  queue.add({ ...NOTHING, memberships: { committed: membershipOf([1]), lastSeen: null } });
   expect(events).toEqual(["memberships begun"]);
 });
 

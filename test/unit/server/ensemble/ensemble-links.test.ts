@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import type { NetLink, NetLinkHandler, Network } from "../../../../src/base/ports.ts";
 import { Database } from "../../../../src/core/tree/database.ts";
@@ -14,6 +14,7 @@ import type { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { QuorumStream, SNAPSHOT_END } from "../../../../src/protocol/quorum-stream.ts";
 import { LearnerLink } from "../../../../src/server/ensemble/learner-link.ts";
 import { LearnerLinks } from "../../../../src/server/ensemble/learner-links.ts";
+import { linkLimitsFor } from "../../../../src/server/ensemble/link-limits.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import type { LogRecord } from "../../../../src/storage/log/log-format.ts";
 import { FakeNetLink } from "../../../support/core/fake-net-link.ts";
@@ -459,6 +460,10 @@ it.each([
   (excess, isClosed) => {
     const [net, fieldBytesMax] = [new FakeNetLink(), 129 * 1024 * 1024];
     const link = new LearnerLink(-1, net, {
+      limits: linkLimitsFor(),
+      readLog: vi.fn(),
+      logFailed() {},
+      uncommittedBytes: () => 0,
       clock,
       timer: clock,
       log: SILENT_LOG,
@@ -466,7 +471,7 @@ it.each([
       createDatabase: newDatabase,
       step() {},
       ended() {},
-    } as never);
+    });
     // No sessions, no ACLs, the empty path of the root, and the length of its data.
     const start = Buffer.alloc(16);
     start.writeInt32BE(fieldBytesMax + excess, 12);

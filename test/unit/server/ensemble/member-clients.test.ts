@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { parseMembershipText } from "../../../../src/core/quorum/membership-text.ts";
 import { moveClientPort } from "../../../../src/server/ensemble/member-clients.ts";
-import type { ServerContext } from "../../../../src/server/server-context.ts";
+import { serverContext } from "../../../support/servers/server-parts.ts";
 import { ENSEMBLE_OPTIONS } from "../../../support/zab/ensemble-defaults.ts";
 
 const membershipWith = (line: string) =>
@@ -15,7 +15,7 @@ test.each([
   ["server.3=c:1:2;2183", []],
 ])("a reconfig to %s moves the client port of server 1 from 2181 to %j", (line, moves) => {
   const clientsMoved = vi.fn();
-  const context = { config: { files: { serverId: 1 } }, clientsMoved } as unknown as ServerContext;
+  const context = serverContext({ config: { files: { serverId: 1 } }, clientsMoved });
   moveClientPort(context, membershipWith("server.1=a:1:2;2181"), membershipWith(line));
   expect(clientsMoved.mock.calls.flat()).toEqual(moves);
 });

@@ -7,10 +7,13 @@ import { encodeAck } from "../../../../src/core/zab/packets.ts";
 import type { PeerReady } from "../../../../src/core/zab/peer-io.ts";
 import { encodeElectionFrame, encodeInitialMessage } from "../../../../src/protocol/election-wire.ts";
 import { MemberNetwork } from "../../../../src/server/ensemble/member-network.ts";
+import type { QuorumSecurity } from "../../../../src/server/ensemble/security/quorum-security.ts";
 import { FakeNetLink } from "../../../support/core/fake-net-link.ts";
 import { PLAIN_RULES } from "../../../support/core/membership.ts";
 import { range, zx } from "../../../support/data/storage.ts";
 import { nextTurn } from "../../../support/held-calls.ts";
+import type { Overrides } from "../../../support/override.ts";
+import { memberContext, newStorageManager, peerReady } from "../../../support/servers/server-parts.ts";
 import { RecordedLog } from "../../../support/servers/test-server.ts";
 
 const VOTE = Buffer.alloc(40, 1);
@@ -35,7 +38,7 @@ async function member(settings = {}, view = viewWith("h1:1:2")) {
     electionNetwork: () => wires,
     setView: vi.fn(),
     close: vi.fn(),
-  };
+  } satisfies Overrides<QuorumSecurity>;
   const base = virtualConfig({ dataDir: "/data", clientPort: "0", tickTime: "2000" });
   const ensemble = {
     ...base.ensemble,
@@ -46,14 +49,14 @@ async function member(settings = {}, view = viewWith("h1:1:2")) {
     ...settings,
   };
   const network = new MemberNetwork(
-    {
-      config: { ...base, files: { serverId: 2 }, ensemble },
+    memberContext({
+      config: { files: { serverId: 2 }, ensemble },
       ports: { clock, timer: clock, log, network: wires },
       start: { view, security },
       storage: { storageFactory: { fieldBytesMax: 1000 } },
       step,
-    } as never,
-    {} as never,
+    }),
+    newStorageManager(),
   );
   await network.open();
   return {
@@ -66,8 +69,7 @@ async function member(settings = {}, view = viewWith("h1:1:2")) {
     refreshName,
     security,
     bound: () => nextTurn().then(() => [...listening.keys()].sort()),
-    perform: (ready: Partial<PeerReady>) =>
-      network.perform({ notify: [], dial: [], closeLinks: [], ...ready } as never),
+    perform: (ready: Partial<PeerReady>) => network.perform(peerReady(ready)),
     accept(sid?: number) {
       const link = new FakeNetLink();
       link.handler = listening.get("h2:2")!(link);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { ServerMachine } from "../../../../src/core/pipeline/server-machine.ts";
 import { serverToSave } from "../../../../src/server/ensemble/member-storage.ts";
+import { newMachine } from "../../../support/servers/server-parts.ts";
 
 test.each([
   ["leader", false, true],
@@ -11,7 +11,7 @@ test.each([
 ] as const)(
   "role %s, observer.syncEnabled=%s: a snapshot may be written: %s",
   (role, observersPersist, isSaved) => {
-    const server = { role } as ServerMachine;
+    const server = newMachine({ role });
     expect(serverToSave({ server }, observersPersist)).toBe(isSaved ? server : undefined);
   },
 );

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { runFourLetterWord } from "../../../../src/admin/four-letter-words/run-four-letter-word.ts";
 import { parseValidatedMembership } from "../../../../src/core/quorum/membership-text.ts";
 import { bindPeerStats } from "../../../../src/metrics/machine-metrics.ts";
@@ -8,6 +8,7 @@ import { memberGauges, syncedLearners } from "../../../../src/server/ensemble/me
 import { MemberView } from "../../../../src/server/ensemble/member-view.ts";
 import { FakeAdminView, nextTurn } from "../../../support/admin/fake-admin-view.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
+import { memberConfig, newPeer } from "../../../support/servers/server-parts.ts";
 import { servingCluster, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 import { PeerCluster } from "../../../support/zab/peer-cluster.ts";
@@ -251,17 +252,18 @@ it.each([
   ["participant", "observer", false],
   ["observer", "participant", true],
   ["observer", "observer", false],
-])("a committed %s that wants to be %s is joining: %s", (role, wantedRole, isJoining) => {
+] as const)("a committed %s that wants to be %s is joining: %s", (role, wantedRole, isJoining) => {
   const committed = parseValidatedMembership(
     `server.0=zero:1:2\nserver.1=own:1:2:${role};own:3\nserver.2=two:1:2`,
   );
-  const peer = { sid: 1, leaderSid: 0, view: { committed, lastSeen: membershipOf(3) } };
+  const peer = newPeer({ sid: 1, leaderSid: 0, view: { committed, lastSeen: membershipOf(3) } });
   const view = new MemberView({
+    traffic: vi.fn(),
     peer,
     wantedRole,
-    config: { membership: membershipOf(3) },
+    config: memberConfig({ ensemble: { membership: membershipOf(3) } }).ensemble,
     clientAddress: { host: "other", port: 4 },
-  } as never);
+  });
   expect([view.isJoining, view.leaderId, view.leaderHost, view.clientAddress]).toEqual([
     isJoining,
     0,

@@ -2,12 +2,16 @@ import { expect, test, vi } from "vitest";
 import { MembershipFiles } from "../../../../src/server/ensemble/membership-files.ts";
 import { membershipOf } from "../../../support/core/membership.ts";
 import { newDisk } from "../../../support/data/storage.ts";
+import { newConfig } from "../../../support/servers/server-parts.ts";
 
 function create() {
   const disk = newDisk();
   disk.put("/conf/zoo.cfg", Buffer.from("tickTime=2000\n"));
-  const config = { files: { configFile: "/conf/zoo.cfg", serverId: 1 }, ensemble: { allowsReconfig: true } };
-  return { disk, files: new MembershipFiles(config as never, disk) };
+  const config = newConfig({
+    files: { configFile: "/conf/zoo.cfg", serverId: 1 },
+    ensemble: { allowsReconfig: true },
+  });
+  return { disk, files: new MembershipFiles(config, disk) };
 }
 
 test.each(["store", "replace"] as const)(

@@ -1,19 +1,41 @@
 // A reconfig, a timeout or a stop arrives during a bind, a dial, a handshake or a lookup. No socket is real.
+
 import { describe, expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
-import type { NetLinkHandler, Network } from "../../../../src/base/ports.ts";
+import type { NetLink, NetLinkHandler, Network } from "../../../../src/base/ports.ts";
 import { ClientPort } from "../../../../src/server/clients/client-port.ts";
-import { AddressRace } from "../../../../src/server/ensemble/address-race.ts";
+import { AddressRace, type AddressRaceOptions } from "../../../../src/server/ensemble/address-race.ts";
 import { NAME_REFRESH_MS, NameRefresh } from "../../../../src/server/ensemble/name-refresh.ts";
-import { PortListener } from "../../../../src/server/ensemble/port-listener.ts";
+import { PortListener, type PortListenerOptions } from "../../../../src/server/ensemble/port-listener.ts";
 import { GuardedNetwork } from "../../../../src/server/ensemble/security/guarded-network.ts";
 import { PrincipalHosts } from "../../../../src/server/ensemble/security/principal-hosts.ts";
+import { RejectionLog } from "../../../../src/server/ensemble/security/rejection-log.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { FakeNetLink } from "../../../support/core/fake-net-link.ts";
 import { range } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
+import { newNetwork, newPorts, serverParts } from "../../../support/servers/server-parts.ts";
 
 const at = (port: number) => ({ host: "127.0.0.1", port });
+
+const listenerOptions = (options: Partial<PortListenerOptions>): PortListenerOptions => ({
+  ...newPorts(),
+  what: "elections",
+  quietTries: 0,
+  accepted: vi.fn(),
+  ...options,
+});
+
+const raceOptions = (options: Partial<AddressRaceOptions>): AddressRaceOptions => ({
+  ...newPorts(),
+  connectTimeoutMs: 5000,
+  hasTcpKeepAlive: false,
+  opened: vi.fn(),
+  failed() {},
+  lost() {},
+  ...options,
+});
 
 function heldListeners() {
   const [binds, closes] = [new HeldCalls(), new HeldCalls()];
@@ -36,7 +58,7 @@ describe("PortListener", () => {
   async function binding() {
     const { binds, closes, listen } = heldListeners();
     const timer = new VirtualClock();
-    const listener = new PortListener({ network: { listen }, timer, log: SILENT_LOG } as never);
+    const listener = new PortListener(listenerOptions({ network: newNetwork({ listen }), timer }));
     const listening = listener.listen([at(1)]);
     await nextTurn();
     return { listener, listening, binds, closes, timer };
@@ -75,8 +97,7 @@ describe("PortListener", () => {
 describe("ClientPort", () => {
   async function movingTwice() {
     const { binds, closes, listen } = heldListeners();
-    const context = { config: { clients: {}, requests: {} }, ports: { listen, log: SILENT_LOG } };
-    const port = new ClientPort(context as never, true);
+    const port = new ClientPort(serverParts({ ports: { listen } }), true);
     void port.open(at(1));
     await binds.resolve(0);
     port.move(at(2));
@@ -111,7 +132,7 @@ describe("AddressRace", () => {
   async function racing(...ports: number[]) {
     const { dials, dial } = heldDials();
     const [timer, lost] = [new VirtualClock(), vi.fn()];
-    const race = new AddressRace({ network: { dial }, timer, lost, opened() {}, failed() {} } as never);
+    const race = new AddressRace(raceOptions({ network: newNetwork({ dial }), timer, lost }));
     race.run(ports.map(at));
     await timer.advance(250);
     return { race, dials, timer, lost };
@@ -119,7 +140,7 @@ describe("AddressRace", () => {
 
   test("gives up the pending and the waiting addresses when one connects", async () => {
     const { dials, timer } = await racing(1, 2, 3);
-    dials[1]!.open({} as never);
+    dials[1]!.open(new FakeNetLink());
     await timer.advance(1000);
     expect(dials).toHaveLength(2);
     expect(dials[0]!.cancel).toHaveBeenCalled();
@@ -140,24 +161,24 @@ describe("AddressRace", () => {
 describe.each(["dialed", "accepted"])("a pending handshake of a link that was %s", (side) => {
   async function begin() {
     const [timer, handshakes, closed] = [new VirtualClock(), new HeldCalls(), vi.fn()];
-    const link = { destroy: vi.fn() };
+    const link = override(new FakeNetLink(), { destroy: vi.fn() });
     let held!: NetLinkHandler;
-    const connect = (_at: unknown, open: (link: unknown) => NetLinkHandler) => {
+    const connect = (_at: unknown, open: (link: NetLink) => NetLinkHandler) => {
       held = open(link);
       return side === "dialed" ? () => {} : { close() {} };
     };
     const network = new GuardedNetwork({
-      network: { dial: connect, listen: connect },
+      network: newNetwork({ dial: connect, listen: connect }),
       timer,
       timeoutMs: 1000,
-      rejections: { rejected() {} },
+      rejections: new RejectionLog(SILENT_LOG, new VirtualClock()),
       admit: handshakes.call,
       introduce: handshakes.call,
-    } as never);
+    });
     const serve = vi.fn(() => ({ received() {}, closed }));
     const stop =
       side === "dialed"
-        ? network.dial({ to: at(1) } as never, serve, () => {})
+        ? network.dial({ timeoutMs: 1000, to: at(1) }, serve, () => {})
         : (await network.listen(at(1), serve)).close;
     return { timer, handshakes, link, held, serve, closed, stop };
   }
@@ -207,7 +228,7 @@ test("PrincipalHosts lets a second handshake wait for the lookup of the first", 
 
 test("a further notification does not shorten the head start of an address", () => {
   const { dials, dial } = heldDials();
-  const race = new AddressRace({ network: { dial }, timer: new VirtualClock() } as never);
+  const race = new AddressRace(raceOptions({ network: newNetwork({ dial }) }));
   for (let run = 0; run < 2; run++) race.run([at(1), at(2)]);
   expect(dials).toHaveLength(1);
 });
@@ -215,12 +236,9 @@ test("a further notification does not shorten the head start of an address", () 
 test("a port is not given up while the last try of one address is pending", async () => {
   const { binds, listen } = heldListeners();
   const [timer, failed] = [new VirtualClock(), vi.fn()];
-  const listener = new PortListener({
-    network: { listen },
-    timer,
-    log: SILENT_LOG,
-    giveUp: { tries: 2, failed },
-  } as never);
+  const listener = new PortListener(
+    listenerOptions({ network: newNetwork({ listen }), timer, giveUp: { tries: 2, failed } }),
+  );
   await hasSettled(listener.listen([at(1), at(2)]));
   for (const bind of [0, 1]) await binds.reject(bind, new Error("in use"));
   await timer.advance(1000);
@@ -232,12 +250,13 @@ test("a port is not given up while the last try of one address is pending", asyn
 test("a failed handshake sends its last packet, and frees its place", async () => {
   const [listen, handshakes] = [vi.fn(), new HeldCalls()];
   await new GuardedNetwork({
-    network: { listen },
+    introduce: vi.fn(),
+    network: newNetwork({ listen }),
     timer: new VirtualClock(),
     timeoutMs: 1000,
-    rejections: { rejected() {} },
+    rejections: new RejectionLog(SILENT_LOG, new VirtualClock()),
     admit: handshakes.call,
-  } as never).listen(at(1), vi.fn());
+  }).listen(at(1), vi.fn());
   const links = range(0, 257).map(() => new FakeNetLink());
   listen.mock.lastCall![1](links[0]);
   await handshakes.reject(0, new Error("rejected"));

@@ -1,11 +1,11 @@
 // Several readers share the turns, the walks and the recording of one server.
+
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { MemoryShortageError } from "../../../../src/base/working-memory.ts";
 import { ReadPolicy } from "../../../../src/core/access/read-policy.ts";
 import { FeedEndedError } from "../../../../src/protocol/feed.ts";
 import { CHANGES_MAX, RecentChanges } from "../../../../src/server/admin/change-feed.ts";
-import { HoldGate } from "../../../../src/server/clients/hold-gate.ts";
 import { FeedHub } from "../../../../src/server/feed/feed-hub.ts";
 import type { FeedReader, Subscriber } from "../../../../src/server/feed/feed-reader.ts";
 import { FEED_LIMITS, type FeedLimits, feedLimitsFor } from "../../../../src/server/feed/limits.ts";
@@ -16,6 +16,7 @@ import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { range, zx } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
+import { holdGate } from "../../../support/servers/server-parts.ts";
 
 function serving(limits: Partial<FeedLimits> = {}) {
   const [clock, reads] = [new VirtualClock(), new HeldCalls()];
@@ -30,7 +31,7 @@ function serving(limits: Partial<FeedLimits> = {}) {
     readersMax: 3,
     limits: { ...FEED_LIMITS, ...limits },
     machine: () => server.harness.machine,
-    hold: new HoldGate({ isHolding: () => server.isHolding } as never, clock),
+    hold: holdGate(() => server.isHolding, clock),
     readHistorical: () => reads.call().then(() => "purged"),
   });
   const open = (start: Subscriber["start"], ids: Subscriber["ids"] = () => []) =>

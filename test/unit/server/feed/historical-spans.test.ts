@@ -1,6 +1,10 @@
 import { expect, test, vi } from "vitest";
+import { ChangeSpan } from "../../../../src/core/feed/change-span.ts";
+import { LoggedSpan } from "../../../../src/core/feed/logged-span.ts";
 import { HistoricalSpans } from "../../../../src/server/feed/historical-spans.ts";
+import { FEED_LIMITS } from "../../../../src/server/feed/limits.ts";
 import { zx } from "../../../support/data/storage.ts";
+import { override } from "../../../support/override.ts";
 
 /** A trailing `/**` stands for a recursive feed. */
 const scopeOf = (text: string) => ({ path: text.replace("/**", ""), isRecursive: text.endsWith("/**") });
@@ -8,9 +12,9 @@ const scopeOf = (text: string) => ({ path: text.replace("/**", ""), isRecursive:
 /** Each span has the changes 6 to 9, and there is room for two. */
 function create() {
   const spans = new HistoricalSpans(
-    async () => ({ after: 5, through: 9, bytes: 1, catchUp: () => true }) as never,
-    { historicalBytesMax: 2 } as never,
-    () => undefined as never,
+    async () => override(new LoggedSpan(zx(5)), { after: 5, through: 9, bytes: 1, catchUp: () => true }),
+    { ...FEED_LIMITS, historicalBytesMax: 2 },
+    () => new ChangeSpan(zx(9)),
   );
   return {
     load: (scope: string) => spans.load(scopeOf(scope), zx(5), zx(9), () => true),
@@ -43,8 +47,8 @@ test("a new span displaces the least recently used one", async () => {
 test("a span that can no longer catch up frees its room", async () => {
   const catchUp = vi.fn(() => true).mockReturnValueOnce(false);
   const spans = new HistoricalSpans(
-    async () => ({ after: 5, through: 9, bytes: 1, catchUp }) as never,
-    { historicalBytesMax: 2 } as never,
+    async () => override(new LoggedSpan(zx(5)), { after: 5, through: 9, bytes: 1, catchUp }),
+    { ...FEED_LIMITS, historicalBytesMax: 2 },
     vi.fn(),
   );
   for (const path of ["/a", "/a", "/b"]) await spans.load(scopeOf(path), zx(5), zx(9), () => true);

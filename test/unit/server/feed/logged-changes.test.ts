@@ -1,7 +1,10 @@
 import { expect, test, vi } from "vitest";
+import { UNLIMITED_MEMORY } from "../../../../src/base/working-memory.ts";
 import { HistoryUnavailableError } from "../../../../src/history/history-errors.ts";
 import { loggedChanges } from "../../../../src/server/feed/logged-changes.ts";
 import { zx } from "../../../support/data/storage.ts";
+import { override } from "../../../support/override.ts";
+import { partsWithHistory } from "../../../support/servers/server-parts.ts";
 
 const GONE = new HistoryUnavailableError("unavailable");
 
@@ -12,8 +15,8 @@ function reading(failure?: Error) {
     return [];
   };
   const read = loggedChanges(
-    { open, within: () => ({ changes }) } as never,
-    { claim: () => ({ release }) } as never,
+    override(partsWithHistory().history.reader, { open, within: () => ({ changes }) }),
+    override({ ...UNLIMITED_MEMORY }, { claim: () => ({ release }) }),
   );
   return { open, release, read: () => read({ path: "/", isRecursive: true }, zx(1), zx(9), 1000) };
 }

@@ -1,4 +1,5 @@
 // Each client numbers its own feeds and history queries.
+
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { FeedEndedError } from "../../../../src/protocol/feed.ts";
@@ -12,10 +13,20 @@ import { WireQueries } from "../../../../src/server/history/wire-queries.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
+import {
+  adminContext,
+  coreConnection,
+  holdGate,
+  newMachine,
+  partsWithHistory,
+  queryPages,
+  serverParts,
+} from "../../../support/servers/server-parts.ts";
 
 function serving(kind: string) {
-  const connections = new Map([1, 2].map((id) => [id, { phase: "open" }]));
-  const context = { machine: () => ({ connections }), gateway: { get() {} } } as never;
+  const context = partsWithHistory();
+  override(context.machine(), { connections: new Map([1, 2].map((id) => [id, coreConnection({ id })])) });
   const calls: string[] = [];
   const page = vi.fn(async () => {});
   let count = 0;
@@ -30,7 +41,9 @@ function serving(kind: string) {
     };
   };
   const wire =
-    kind === "feed" ? new WireFeeds({ open } as never, context) : new WireQueries(context, open as never);
+    kind === "feed"
+      ? new WireFeeds(adminContext({ hub: { open } }).hub, context)
+      : new WireQueries(context, () => queryPages(open()));
   const send = (connection: number, id: number, action: keyof typeof HistoryAction) => {
     const writer = new JuteWriter();
     if (kind === "feed")
@@ -72,7 +85,7 @@ test.each([
   ["closed", true, false, 1000, false],
   ["open", false, true, 1000, true],
   ["open", false, false, 1000, false],
-])(
+] as const)(
   "the query of a connection that is %s (serving: %s, holding: %s) survives pauses of %i ms: %s",
   async (phase, isServing, isHolding, pauseMs, survives) => {
     const [timer, freed] = [new VirtualClock(), vi.fn()];
@@ -83,13 +96,12 @@ test.each([
         freed();
       }
     }
-    const context = {
-      machine() {},
+    const context = serverParts({
       view: { isServing: () => isServing },
-      hold: { isHolding },
+      hold: holdGate(() => isHolding),
       ports: { timer },
-    };
-    const pages = new QueryPages(context as never, { phase } as never, lines());
+    });
+    const pages = new QueryPages(context, coreConnection({ phase }), lines());
     await pages.next();
     for (let pause = 0; pause < 2; pause++) {
       await timer.advance(pauseMs);
@@ -106,14 +118,10 @@ test("a query cannot be opened twice under one number", async () => {
 });
 
 test("an older client's query ends with its feed", async () => {
-  const [connections, close] = [new Map([[1, {}]]), vi.fn()];
+  const [machine, close] = [newMachine({ connections: new Map([[1, coreConnection()]]) }), vi.fn()];
   const wire = new WireFeeds(
-    {} as never,
-    {
-      machine: () => ({ connections }),
-      gateway: new Map(),
-      history: { open: () => ({ next() {}, close }) },
-    } as never,
+    adminContext().hub,
+    partsWithHistory({ machine: () => machine, history: { open: () => queryPages({ next() {}, close }) } }),
   );
   for (const isClosing of [false, true])
     await wire.serve(
@@ -129,15 +137,18 @@ test("a feed waits for consecutive holds, and is subject to the rules for its se
   const { machine } = harness;
   const [connection] = machine.connections.values();
   const access = vi.spyOn(machine.rules, "accessOf");
-  const hold = { isHolding: true, passed: holds.call };
-  const { wire, hub } = startFeed({
-    config: { admin: { feedReadersMax: 1 } },
-    ports: { clock, timer: clock },
-    machine: () => machine,
-    history: {},
-    hold,
-    gateway: new Map(),
-  } as never);
+  const hold = override(
+    holdGate(() => true),
+    { passed: holds.call },
+  );
+  const { wire, hub } = startFeed(
+    partsWithHistory({
+      config: { admin: { feedReadersMax: 1 } },
+      ports: { clock, timer: clock },
+      machine: () => machine,
+      hold,
+    }),
+  );
   const served = wire.serve(
     connection!.id,
     FeedRequest.encode({ feed: 1, isClosing: false, path: "/", isRecursive: true, from: "now" }),
@@ -145,7 +156,7 @@ test("a feed waits for consecutive holds, and is subject to the rules for its se
   await clock.advance(1);
   await holds.resolve(0);
   expect(await hasSettled(served)).toBe(false);
-  hold.isHolding = false;
+  override(hold, { isHolding: false });
   await holds.resolve(1);
   await served;
   hub.close();

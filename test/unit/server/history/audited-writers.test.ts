@@ -1,38 +1,36 @@
 import { expect, test, vi } from "vitest";
-import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import type { AuditEvent } from "../../../../src/core/machine-event.ts";
 import { HistoryMaintenance } from "../../../../src/server/history/history-maintenance.ts";
+import { HistoryService } from "../../../../src/server/history/history-service.ts";
 import { AuditLog } from "../../../../src/server/logging/audit-log.ts";
-import { newDisk } from "../../../support/data/storage.ts";
+import { session } from "../../../support/data/tree.ts";
+import { override } from "../../../support/override.ts";
+import { auditEvent, serverParts } from "../../../support/servers/server-parts.ts";
 
 test("history gets each session, address, user and client name once per call, and no failed writer", () => {
   const audit = new AuditLog(undefined);
-  const write = { session: "0x1", ip: "a", user: "a", operation: "create", result: "success" };
-  const changes = [
+  const write = auditEvent({ ip: "a" });
+  const changes: Partial<AuditEvent>[] = [
     {},
     { operation: "delete" },
-    { session: "0x2" },
+    { session: session(2) },
     { ip: "b" },
     { user: "b" },
     { clientName: "b" },
-    { session: "0x3", result: "failure" },
+    { session: session(3), result: "failure" },
   ];
   for (let round = 0; round < 2; round++) {
-    for (const change of changes) audit.operation({ ...write, ...change } as never);
+    for (const change of changes) audit.operation({ ...write, ...change });
     expect([audit.takeWriters().size, audit.takeWriters().size]).toEqual([5, 0]);
   }
 });
 
 test("writers are saved under the first txn after the previous save, even if that was slow", async () => {
-  const database = { lastProcessedZxid: 10 };
-  const context = {
-    ports: { clock: new VirtualClock(), disk: newDisk() },
-    storage: { directory: { logDir: "/data" }, recovered: { lastZxid: 5 } },
-    machine: () => ({ stats: {}, database }),
-    audit: new AuditLog(undefined),
-  };
-  const maintenance = new HistoryMaintenance(context as never, {} as never);
+  const context = serverParts({ storage: { recovered: { lastZxid: 5 } } });
+  const database = override(context.machine().database, { lastProcessedZxid: 10 });
+  const maintenance = new HistoryMaintenance(context, new HistoryService(context).reader);
   const append = vi.spyOn(maintenance.journal, "append").mockImplementation(async () => {
-    database.lastProcessedZxid += 10;
+    override(database, { lastProcessedZxid: database.lastProcessedZxid + 10 });
   });
   await Promise.all([1, 2, 3].map(() => maintenance.saveWriters()));
   expect(append.mock.calls.map(([, from]) => from)).toEqual([6, 11, 21]);

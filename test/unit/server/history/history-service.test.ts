@@ -1,8 +1,9 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
-import { virtualConfig } from "../../../../sim/virtual/virtual-config.ts";
+import { MemberCalls } from "../../../../src/admin/http/member-calls.ts";
 import { DiskError } from "../../../../src/base/ports.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
+import type { ServerView } from "../../../../src/server/admin/server-view.ts";
 import { openStorage } from "../../../../src/server/disk/open-storage.ts";
 import { HistoryService } from "../../../../src/server/history/history-service.ts";
 import { AuditLog } from "../../../../src/server/logging/audit-log.ts";
@@ -12,6 +13,8 @@ import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
 import { logBytes, newDisk, range } from "../../../support/data/storage.ts";
+import { type Overrides, override } from "../../../support/override.ts";
+import { auditEvent, newConfig, serverParts } from "../../../support/servers/server-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -21,24 +24,26 @@ async function serving(audit = {}, state = "leader") {
   zk.create(admin, "/a");
   storeRule(admin, "subtree /other block");
   const { machine, log, lastZxid } = harness;
-  const config = { ...virtualConfig({ dataDir: "/data", clientPort: "0" }), audit };
+  const config = newConfig({ audit });
   const ports = { disk, clock, timer: clock, rng: createPrng(1), log: SILENT_LOG };
-  const storage = await openStorage(config as never, ports, new ServerMetrics().storage);
+  const storage = await openStorage(config, ports, new ServerMetrics().storage);
   disk.put(
     "/data/version-2/log.1",
     logBytes(range(1, lastZxid), (zxid) => log[zxid - 1]!.bytes),
   );
   const [writers, others] = [new AuditLog(undefined), vi.fn(() => [])];
-  const view = { isServing: () => true, serverState: () => state };
+  const view = { isServing: () => true, serverState: () => state } satisfies Overrides<ServerView>;
   const service = new HistoryService({
-    config,
-    ports,
+    ...serverParts({
+      config,
+      ports,
+      view,
+      machine: () => machine,
+      audit: writers,
+      adminEndpoint: { memberCalls: override(new MemberCalls(() => [], undefined), { others }) },
+    }),
     storage,
-    view,
-    machine: () => machine,
-    audit: writers,
-    adminEndpoint: { memberCalls: { others } },
-  } as never);
+  });
   const connection = [...machine.connections.values()][0]!;
   const lastLine = async () => {
     const page = await clock.runUntil(
@@ -86,13 +91,7 @@ test("failed reads are reported and free their places, and a failed write of the
 
 test("another member learns the author of a write that has just happened", async () => {
   const { service, writers } = await serving();
-  writers.operation({
-    session: "0x1",
-    ip: "10.0.0.1",
-    user: "a",
-    operation: "create",
-    result: "success",
-  } as never);
+  writers.operation(auditEvent({ ip: "10.0.0.1" }));
   expect(
     await service.authors([
       ["0x2", "0x2"],

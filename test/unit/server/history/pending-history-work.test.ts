@@ -1,29 +1,36 @@
 // A request, an election or a stop arrives while history is being read or indexed.
+
 import { describe, expect, test } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import { LoggedSpan } from "../../../../src/core/feed/logged-span.ts";
 import { FeedRequest } from "../../../../src/protocol/feed-wire.ts";
 import { HistoryAction, HistoryRequest } from "../../../../src/protocol/history-wire.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { HistoricalSpans } from "../../../../src/server/feed/historical-spans.ts";
+import { FEED_LIMITS } from "../../../../src/server/feed/limits.ts";
 import { WireFeeds } from "../../../../src/server/feed/wire-feeds.ts";
 import { HistoryMaintenance } from "../../../../src/server/history/history-maintenance.ts";
 import { QueryPages } from "../../../../src/server/history/query-pages.ts";
 import { WireQueries } from "../../../../src/server/history/wire-queries.ts";
-import { newDisk, zx } from "../../../support/data/storage.ts";
+import { zx } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
+import {
+  adminContext,
+  coreConnection,
+  partsWithHistory,
+  queryPages,
+  serverParts,
+} from "../../../support/servers/server-parts.ts";
 
 describe("HistoryMaintenance", () => {
   function create() {
     const [clock, updates, appends] = [new VirtualClock(), new HeldCalls(), new HeldCalls()];
-    const context = {
-      ports: { clock, timer: clock, disk: newDisk() },
-      storage: { directory: { logDir: "/data" }, recovered: { lastZxid: 0 } },
-      machine: () => ({ stats: { packetsReceived: 0 }, database: { lastProcessedZxid: 1 } }),
-      audit: { takeWriters: () => new Map() },
-    };
+    const context = serverParts({ ports: { clock, timer: clock } });
+    override(context.machine().database, { lastProcessedZxid: 1 });
     const maintenance = new HistoryMaintenance(
-      context as never,
-      { index: { update: updates.call } } as never,
+      context,
+      override(partsWithHistory().history.reader, { index: { update: updates.call } }),
     );
     maintenance.journal.append = appends.call;
     return { maintenance, updates, appends };
@@ -66,8 +73,8 @@ describe("QueryPages", () => {
         yield { error: (error as Error).message };
       }
     }
-    const context = { machine: () => "first", view: { isServing: () => true }, ports: { timer } };
-    const pages = new QueryPages(context as never, { phase: "open" } as never, lines());
+    const context = serverParts({ ports: { timer } });
+    const pages = new QueryPages(context, coreConnection({ phase: "open" }), lines());
     await pages.next();
     return { pages, context, timer, reads, next: async () => Buffer.from((await pages.next())!).toString() };
   }
@@ -75,7 +82,7 @@ describe("QueryPages", () => {
   test("withholds a page if the role has changed during its computation", async () => {
     const { context, reads, next } = await afterFirstPage();
     const page = next().catch((error) => error.message);
-    context.machine = () => "second";
+    override(context, { machine: serverParts().machine });
     await reads.resolve(0);
     expect(await page).toContain("changed its role");
   });
@@ -98,11 +105,13 @@ describe("QueryPages", () => {
 
 test.each(["query", "feed"])("a %s rejects a request while its previous one is pending", async (kind) => {
   const reads = new HeldCalls();
-  const connections = new Map([[1, {}]]);
-  const context = { machine: () => ({ connections }), gateway: new Map() } as never;
-  const open = () => ({ next: reads.call }) as never;
+  const context = partsWithHistory();
+  override(context.machine(), { connections: new Map([[1, coreConnection()]]) });
+  const open = () => queryPages({ next: reads.call });
   const service =
-    kind === "query" ? new WireQueries(context, open) : new WireFeeds({ open } as never, context);
+    kind === "query"
+      ? new WireQueries(context, open)
+      : new WireFeeds(adminContext({ hub: { open } }).hub, context);
   const request = (action: number) => {
     const writer = new JuteWriter();
     if (kind === "query") HistoryRequest.write(writer, { id: 1, action, query: "{}" });
@@ -122,10 +131,10 @@ test.each(["query", "feed"])("a %s rejects a request while its previous one is p
 describe("a feed reader that waits for another one's read of the logs", () => {
   async function waiting(after: number, isWanted = () => true) {
     const reads = new HeldCalls();
-    const span = { after: 5, through: 9, bytes: 1, catchUp: () => true } as never;
+    const span = override(new LoggedSpan(zx(5)), { after: 5, through: 9, bytes: 1, catchUp: () => true });
     const spans = new HistoricalSpans(
       () => reads.call().then(() => span),
-      { historicalBytesMax: 100 } as never,
+      { ...FEED_LIMITS, historicalBytesMax: 100 },
       () => span,
     );
     const scope = { path: "/", isRecursive: true };
@@ -164,11 +173,7 @@ test("the unread rest of a finished query is dropped too", async () => {
   async function* lines() {
     yield { data: "€".repeat(60_000) };
   }
-  const pages = new QueryPages(
-    { machine() {}, view: { isServing: () => true }, ports: { timer } } as never,
-    { phase: "open" } as never,
-    lines(),
-  );
+  const pages = new QueryPages(serverParts({ ports: { timer } }), coreConnection({ phase: "open" }), lines());
   expect((await pages.next())?.length).toBe(128 * 1024);
   await timer.advance(60_000);
   expect(await pages.next()).toBeNull();

@@ -1,17 +1,27 @@
 // A stop or the next tick arrives while the server looks after its history or its set-aside files.
+
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { DirectoryOwner } from "../../../../src/server/disk/directory-owner.ts";
 import { SetAsideWatch } from "../../../../src/server/disk/set-aside-watch.ts";
+import type { HistoryMaintenance } from "../../../../src/server/history/history-maintenance.ts";
 import { watchHistoryStart } from "../../../../src/server/history/history-start.ts";
 import { startHistoryMaintenance } from "../../../../src/server/history/maintenance-schedule.ts";
 import { WorkShare } from "../../../../src/server/history/work-share.ts";
-import { ServerMetrics } from "../../../../src/server/observability/server-metrics.ts";
+import { Lazy } from "../../../../src/server/lazy.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { setName } from "../../../../src/storage/set-aside/set-names.ts";
 import { combinations } from "../../../support/combinations.ts";
 import { logBytes, newDisk, openDirectory, recoverZxids } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
+import type { Overrides } from "../../../support/override.ts";
+import {
+  newMachine,
+  newPorts,
+  partsWithHistory,
+  serverContext,
+  serverParts,
+} from "../../../support/servers/server-parts.ts";
 
 test("the watch of set-aside files stops after its pending check, and schedules no other", async () => {
   const [clock, disk, lists] = [new VirtualClock(), newDisk(), new HeldCalls()];
@@ -42,11 +52,15 @@ test("a stop ends the pause between two slices of indexing, and no slice follows
 
 test("a stop waits for a maintenance whose code is still loading", async () => {
   const [clock, loads, stops] = [new VirtualClock(), new HeldCalls(), new HeldCalls()];
-  const machine = () => ({ database: { lastProcessedZxid: 1 } });
-  const maintenance = { updateIndex() {}, stop: stops.call };
+  const machine = newMachine({ database: { lastProcessedZxid: 1 } });
+  const { history } = partsWithHistory({ history: { maintenance: { updateIndex() {}, stop: stops.call } } });
   const stop = startHistoryMaintenance(
-    { config: { audit: {} }, ports: { clock, timer: clock }, machine } as never,
-    { load: () => loads.call().then(() => ({ maintenance })) } as never,
+    serverParts({
+      config: { audit: { isEnabled: false, recordsClients: false } },
+      ports: { clock, timer: clock },
+      machine: () => machine,
+    }),
+    new Lazy(() => loads.call().then(() => history)),
   );
   await clock.advance(10_000);
   const stopped = stop();
@@ -58,11 +72,11 @@ test("a stop waits for a maintenance whose code is still loading", async () => {
 
 test("the start of history is read once at a time, and again after a failure", async () => {
   const [clock, lists] = [new VirtualClock(), new HeldCalls()];
-  watchHistoryStart({
-    ports: { clock, timer: clock, disk: { list: lists.call } },
-    storage: { directory: {}, owner: new DirectoryOwner() },
-    metrics: { registry: { registerGauges() {} } },
-  } as never);
+  watchHistoryStart(
+    serverContext({
+      ports: { clock, timer: clock, disk: { list: lists.call } },
+    }),
+  );
   for (const read of [0, 1]) {
     await clock.advance(30_000);
     expect(lists.count).toBe(read + 1);
@@ -74,10 +88,16 @@ test.each(combinations(["isEnabled", "recordsClients"], [0, 3]))(
   "with %s, writers are saved each second and at a stop after %i s, and a failure is logged once",
   async (setting, seconds) => {
     const [clock, warn] = [new VirtualClock(), vi.fn()];
-    const maintenance = { saveWriters: vi.fn().mockRejectedValue(new Error("full")), stop: vi.fn() };
+    const maintenance = {
+      saveWriters: vi.fn().mockRejectedValue(new Error("full")),
+      stop: vi.fn(),
+    } satisfies Overrides<HistoryMaintenance>;
     const stop = startHistoryMaintenance(
-      { config: { audit: { [setting]: true } }, ports: { clock, timer: clock, log: { warn } } } as never,
-      { load: async () => ({ maintenance }) } as never,
+      serverParts({
+        config: { audit: { isEnabled: false, recordsClients: false, [setting]: true } },
+        ports: { clock, timer: clock, log: { warn } },
+      }),
+      new Lazy(async () => partsWithHistory({ history: { maintenance } }).history),
     );
     await clock.advance(seconds * 1000);
     await stop();
@@ -94,7 +114,7 @@ test("the pauses of indexing follow the recent load, and a reset of the counter 
   let [elapsedMs, requests] = [0, 0];
   const after = vi.fn((_ms: number, resume: () => void) => resume());
   const share = new WorkShare(
-    { clock: { now: () => ({ elapsedMs }) }, timer: { after } } as never,
+    newPorts({ clock: { now: () => ({ elapsedMs }) }, timer: { after } }),
     () => requests,
   );
   for (requests of [5000, 5001, 9000, 300, 301]) {
@@ -108,11 +128,12 @@ test("the start of history is read again within a second of a purge", async () =
   const [clock, disk, owner] = [new VirtualClock(), newDisk(), new DirectoryOwner()];
   const { directory } = await recoverZxids(disk);
   disk.put(`${directory.logDir}/log.1`, logBytes([1, 2]));
-  watchHistoryStart({
-    ports: { clock, timer: clock, disk },
-    storage: { directory, owner },
-    metrics: new ServerMetrics(),
-  } as never);
+  watchHistoryStart(
+    serverContext({
+      ports: { clock, timer: clock, disk },
+      storage: { directory, owner },
+    }),
+  );
   await nextTurn();
   const list = vi.spyOn(disk, "list");
   for (const isPurged of [false, true, false]) {

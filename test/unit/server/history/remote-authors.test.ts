@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { RemoteAuthors } from "../../../../src/server/history/remote-authors.ts";
@@ -26,7 +27,7 @@ function members() {
   });
   const complete = async (lines: readonly object[]) => {
     const completed: object[] = [];
-    for await (const line of authors.completed(lines as never, { others: () => [2, 3], query } as never))
+    for await (const line of authors.completed(Readable.from(lines), { others: () => [2, 3], query }))
       completed.push(line);
     return completed;
   };

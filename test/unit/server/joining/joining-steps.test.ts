@@ -1,12 +1,14 @@
 // Joining and `menagerie member`, against an ensemble that loses replies and is changed by others.
+
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
-import { createPrng } from "../../../../src/base/prng.ts";
+import type { Client } from "../../../../src/client/client.ts";
 import { KeeperError, SessionExpiredError } from "../../../../src/client/errors.ts";
 import { configFromEntries } from "../../../../src/config/load.ts";
 import { applyEdits } from "../../../../src/core/members/member-change.ts";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
 import { parseServerLine } from "../../../../src/core/quorum/server-line.ts";
+import { ErrorCode, type ErrorName } from "../../../../src/protocol/error-code.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { awaitMembership } from "../../../../src/server/joining/await-membership.ts";
 import { submitEdit } from "../../../../src/server/joining/ensemble-session.ts";
@@ -14,19 +16,23 @@ import { JoinContext } from "../../../../src/server/joining/join-context.ts";
 import { JoinFiles } from "../../../../src/server/joining/join-files.ts";
 import { MemberEditor } from "../../../../src/server/joining/member-editor.ts";
 import { completeJoin } from "../../../../src/server/joining/promotion.ts";
-import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { EpochFiles } from "../../../../src/storage/directory/epoch-files.ts";
 import { AWAITING_LEADER } from "../../../../src/storage/directory/file-names.ts";
 import { encodeSafetyRecord } from "../../../../src/storage/directory/safety-record.ts";
+import { FakeAdminView } from "../../../support/admin/fake-admin-view.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 import { membershipOf } from "../../../support/core/membership.ts";
 import { newDisk, openDirectory, zx } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
+import { type Overrides, override } from "../../../support/override.ts";
+import { newPorts } from "../../../support/servers/server-parts.ts";
 import { RecordedLog } from "../../../support/servers/test-server.ts";
 
 const ZXID = makeZxid(3, 5);
 const serving = (zxid: number = ZXID) => `Zxid: 0x${zxid.toString(16)}\nMode: follower\n`;
 const NEW = "Joining: new\n";
-const rejection = (code: string) => new KeeperError({ code, message: code } as never);
+const rejection = (code: ErrorName) =>
+  new KeeperError({ code, codeNumber: ErrorCode[code], path: undefined, op: "reconfig", zxid: ZXID });
 
 function configOf(id: number) {
   const entries = {
@@ -46,13 +52,13 @@ function configOf(id: number) {
 function ensembleOf(ids: number[]) {
   let members = membershipOf(ids, 1);
   const text = () => formatMembership(members);
-  const apply = async (edit: { joining: string[]; leaving: string[]; fromConfig: number }) => {
+  const apply = async (edit: Parameters<Client["reconfig"]>[0]) => {
     if (edit.fromConfig !== members.version) throw rejection("BADVERSION");
-    const joining = edit.joining.map((line) =>
-      parseServerLine(Number(/\d+/.exec(line)), line.split("=")[1]!, false),
-    );
+    const joining = [edit.joining!]
+      .flat()
+      .map((line) => parseServerLine(Number(/\d+/.exec(line)), line.split("=")[1]!, false));
     members = {
-      ...applyEdits(members, [{ joining, leaving: edit.leaving.map(Number) }]),
+      ...applyEdits(members, [{ joining, leaving: [edit.leaving!].flat().map(Number) }]),
       version: zx(members.version + 1),
     };
     return { text: text() };
@@ -63,10 +69,12 @@ function ensembleOf(ids: number[]) {
     config: async () => ({ text: text() }),
     reconfig: vi.fn(apply),
     close: vi.fn(),
-  };
+  } satisfies Overrides<Client>;
   const [clock, disk] = [new VirtualClock(), newDisk()];
-  const seeds = { connect: vi.fn(async () => client), status: vi.fn(async (_seed: unknown) => serving()) };
-  const listen = async () => ({ async stop() {} });
+  const seeds = {
+    connect: vi.fn(async () => idleClient(client)),
+    status: vi.fn(async (_seed: unknown) => serving()),
+  };
   return {
     client,
     clock,
@@ -74,8 +82,8 @@ function ensembleOf(ids: number[]) {
     seeds,
     apply,
     text,
-    ports: { clock, timer: clock, disk, rng: createPrng(1), log: SILENT_LOG, seeds, listen } as never,
-    editor: new MemberEditor({ client: client as never, status: seeds.status, async pause() {} }),
+    ports: { ...newPorts({ clock, timer: clock, disk }), seeds },
+    editor: new MemberEditor({ client: idleClient(client), status: seeds.status, async pause() {} }),
     ids: () => members.servers.map(({ id, peerType }) => (peerType === "observer" ? -id : id)),
     set(next: number[]) {
       members = membershipOf(next, members.version + 1);
@@ -139,14 +147,14 @@ describe("a running server that joins", () => {
   function joining(ids: number[]) {
     const ensemble = ensembleOf(ids);
     const own = { lastProcessedZxid: ZXID - 1, state: "observer", text: ensemble.text };
-    const view = {
+    const view = override(new FakeAdminView(), {
       isServing: () => true,
       serverState: () => own.state,
       statistics: () => own,
       quorum: () => ({ membership: own.text().split("\n") }),
-    };
+    });
     const joined = completeJoin(configOf(2), ensemble.ports, {
-      view: view as never,
+      view: view,
       ended: new Promise(() => {}),
     });
     return {
@@ -239,12 +247,8 @@ describe("the files of a server that joins", () => {
     disk.put("/data/version-2/install.snapshot.1", Buffer.of(1));
     const base = configOf(1);
     const members = { membership: membershipOf([1, 2], 1), lastSeenMembership: membershipOf([1, 2, 3], 2) };
-    const config = {
-      ...base,
-      joining: { ...base.joining, membersFrom: "zoo.cfg" },
-      ensemble: { ...base.ensemble, ...members },
-    };
-    expect((await awaitMembership(config as never, ports)).ensemble).toMatchObject(members);
+    const config = override({ ...base }, { joining: { membersFrom: "zoo.cfg" }, ensemble: members });
+    expect((await awaitMembership(config, ports)).ensemble).toMatchObject(members);
   });
 
   test("do not count as empty if only the log is lost", async () => {
@@ -280,7 +284,7 @@ test("each reconfig names the version before it, even 0", async () => {
   const { editor, client } = ensembleOf([1, -2]);
   await editor.change(() => ({ kind: "promote", id: 2 }));
   await expect(
-    submitEdit(client as never, membershipOf([1]), { joining: [], leaving: [2] }),
+    submitEdit(idleClient(client), membershipOf([1]), { joining: [], leaving: [2] }),
   ).rejects.toThrow();
   expect(client.reconfig.mock.calls.map(([{ fromConfig }]) => fromConfig)).toEqual([1, 2, 0]);
 });
@@ -300,11 +304,12 @@ test.each([
   ["RECONFIGDISABLED", "reconfigEnabled"],
   ["NEWCONFIGNOQUORUM", "too few voters"],
   ["BADARGUMENTS", "member.address"],
-])("%s is explained once a minute", async (code, advice) => {
+] as const)("%s is explained once a minute", async (code, advice) => {
   const [{ clock, seeds }, log] = [ensembleOf([1]), new RecordedLog()];
-  const context = new JoinContext(configOf(2), { clock, seeds, log } as never, undefined);
+  const context = new JoinContext(configOf(2), { ...newPorts({ clock, log }), seeds }, undefined);
   for (const count of [1, 1, 2]) {
-    for (const each of [code, "BADVERSION"]) await context.attempt([], () => Promise.reject(rejection(each)));
+    for (const each of [code, "BADVERSION"] as const)
+      await context.attempt([], () => Promise.reject(rejection(each)));
     expect(log.messages("warn")).toEqual(Array(count).fill(expect.stringContaining(advice)));
     await clock.advance(30_000);
   }
@@ -315,15 +320,15 @@ test.each([
   ["stops during its attempt", false, 21_000],
 ])("an unlisted server that %s does not add itself", async (_name, serves, endMs) => {
   const { ports, clock, text, client } = ensembleOf([1, 3, 4]);
-  const view = {
+  const view = override(new FakeAdminView(), {
     isServing: () => serves,
     serverState: () => "observer",
     statistics: () => ({ lastProcessedZxid: 0 }),
     quorum: () => ({ membership: text().split("\n") }),
-  };
+  });
   await clock.runUntil(
     completeJoin(configOf(2), ports, {
-      view: view as never,
+      view: view,
       ended: new Promise<void>((end) => clock.after(endMs, end)),
     }),
   );

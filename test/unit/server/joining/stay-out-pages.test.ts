@@ -3,14 +3,14 @@ import { type AddressInfo, Server } from "node:net";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { virtualConfig } from "../../../../sim/virtual/virtual-config.ts";
-import { createPrng } from "../../../../src/base/prng.ts";
 import { awaitMembership } from "../../../../src/server/joining/await-membership.ts";
-import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { EXPORTER } from "../../../support/clients/scrape.ts";
 import { membershipOf } from "../../../support/core/membership.ts";
 import { newDisk } from "../../../support/data/storage.ts";
 import { HeldCalls } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
+import { newPorts } from "../../../support/servers/server-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -28,31 +28,25 @@ async function copy(entries: Record<string, string>, disk = newDisk()) {
     ...entries,
   });
   const own = { ...base.joining!.own, secureClient: { host: "copy", port: 4 } };
-  const config = {
-    ...base,
-    joining: { ...base.joining, own, membersFrom: "members.cfg" },
-    ensemble: { ...base.ensemble, membership: membershipOf([1, 2]) },
-  };
+  const config = override(
+    { ...base },
+    {
+      joining: { own, membersFrom: "members.cfg" },
+      ensemble: { membership: membershipOf([1, 2]) },
+    },
+  );
   disk.put("/data/version-2/snapshot.1", Buffer.of(1));
   const [timer, abort, opens] = [new VirtualClock(), new AbortController(), new HeldCalls()];
   const bound = vi.spyOn(Server.prototype, "listen");
   const listen = vi.fn(async (_options: object) => ({ stop() {} }));
   const opened = opens.call();
   const clock = { now: () => ({ ...timer.now(), wallMs: Date.now() }) };
-  const ended = awaitMembership(
-    config as never,
-    {
-      disk,
-      clock,
-      timer,
-      listen,
-      rng: createPrng(1),
-      log: SILENT_LOG,
-      seeds: { status: async () => "" },
-      signal: abort.signal,
-      waiting: () => opens.resolve(0),
-    } as never,
-  );
+  const ended = awaitMembership(config, {
+    ...newPorts({ disk, clock, timer, listen }),
+    seeds: { status: async () => "", connect: vi.fn() },
+    signal: abort.signal,
+    waiting: () => opens.resolve(0),
+  });
   await Promise.race([opened, ended]);
   const servers = bound.mock.contexts as Server[];
   onTestFinished(async () => {

@@ -2,8 +2,10 @@ import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { virtualConfig } from "../../../../sim/virtual/virtual-config.ts";
 import { WaitingPorts } from "../../../../src/server/joining/waiting-ports.ts";
+import { newPorts } from "../../../support/servers/server-parts.ts";
+import { newConnection, newEndpoint } from "../../../support/transport/transport-parts.ts";
 
-const ACCEPTOR = { accept() {} };
+const ACCEPTOR = newEndpoint();
 
 function waiting(clients = {}) {
   const base = virtualConfig({
@@ -15,12 +17,12 @@ function waiting(clients = {}) {
   const listen = vi.fn(async (_options: object) => ({ stop }));
   const ports = new WaitingPorts(
     { ...base, clients: { ...base.clients, ...clients } },
-    { timer, listen, clientTls: ACCEPTOR } as never,
+    { ...newPorts({ timer, listen }), clientTls: ACCEPTOR },
     () => true,
   );
   const accept = () => {
-    const connection = { send: vi.fn(), close: vi.fn(), destroy: vi.fn() };
-    ports.opened(connection as never);
+    const connection = newConnection({ send: vi.fn(), close: vi.fn(), destroy: vi.fn() });
+    ports.opened(connection);
     return connection;
   };
   return { ports, timer, listen, stop, accept };
@@ -62,8 +64,8 @@ test.each([
 ])("%s is answered with %s", (word, response) => {
   const { ports, accept } = waiting();
   const connection = accept();
-  ports.command(connection as never, word);
-  expect(String(connection.send.mock.lastCall![0])).toMatch(response);
+  ports.command(connection, word);
+  expect(String(vi.mocked(connection.send).mock.lastCall![0])).toMatch(response);
   expect(connection.close).toHaveBeenCalledOnce();
 });
 
@@ -72,11 +74,11 @@ test.each(["timeout", "close"])(
   async (end) => {
     const { ports, accept, timer } = waiting();
     const [session, silent] = [accept(), accept()];
-    ports.frame(session as never);
-    ports.closed(session as never);
+    ports.frame(session);
+    ports.closed(session);
     await (end === "close" ? ports.close() : timer.advance(10_000));
-    expect([session.close, session.destroy, silent.destroy].map(({ mock }) => mock.calls.length)).toEqual([
-      1, 0, 1,
-    ]);
+    expect(session.close).toHaveBeenCalledOnce();
+    expect(session.destroy).not.toHaveBeenCalled();
+    expect(silent.destroy).toHaveBeenCalledOnce();
   },
 );

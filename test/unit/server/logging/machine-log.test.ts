@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
 import type { MachineEvent } from "../../../../src/core/machine-event.ts";
+import { Int64 } from "../../../../src/protocol/int64.ts";
+import type { RuleClient } from "../../../../src/protocol/rules.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { AuditLog } from "../../../../src/server/logging/audit-log.ts";
 import { formatLine, RecordLog } from "../../../../src/server/logging/line-log.ts";
@@ -35,40 +37,60 @@ it("only read-only mode begins with Apache's line for it", () => {
 
 const CLIENT = { session: "0x1", connection: 2 };
 const PEER = { connection: 2, peer: "host" };
+const EVENT = { session: new Int64(0, 1), connection: 2, peerAddress: "host", reason: "why" };
+const HIT: RuleClient = { address: "", identity: "", count: 1, session: "0x1", request: "create", time: 0 };
+const MATCH = { id: "1", rule: "r", isReportOnly: false };
+const CHANGE = { id: "1", detail: "r", by: undefined };
 
-it.each<[string, object, string, string, object]>([
-  ["sessionCreated", {}, "debug", "created", CLIENT],
-  ["sessionRenewed", {}, "debug", "renewed", CLIENT],
-  ["sessionRejected", {}, "info", "why", CLIENT],
-  ["sessionExpired", { timeoutMs: 5 }, "info", "expired", { session: "0x1", timeoutMs: 5 }],
-  ["sessionMoved", {}, "debug", "moved here", CLIENT],
-  ["sessionMoved", { obstacle: "lags" }, "info", "server lags", CLIENT],
-  ["initialAdministrator", { isValid: true }, "info", "adding", {}],
-  ["initialAdministrator", { isValid: false }, "warn", "stays open", {}],
-  ["orphanedEphemeralsRemoved", { paths: ["/a", "/b"] }, "warn", "removed", { count: 2, first: "/a" }],
-  ["malformedFrame", {}, "warn", "why", PEER],
-  ["connectionRejected", {}, "info", "why", PEER],
-  ["connectionExpired", {}, "warn", "why", PEER],
-  ["authFailed", {}, "warn", "why", PEER],
-  ["unknownRequest", { type: 9 }, "warn", "may not send", { ...CLIENT, type: 9 }],
-  ["largeRequestRejected", {}, "warn", "why", { connection: 2 }],
-  ["staleRequestDropped", {}, "warn", "why", { connection: 2 }],
-  ["limitExceeded", { resource: "watches" }, "warn", "watches", { peer: "host" }],
-  ["quotaExceeded", { path: "/a" }, "warn", "quota", { path: "/a" }],
-  ["ruleMatched", { hit: { address: "a" }, isReportOnly: true }, "info", "report-only", { peer: "a" }],
-  ["ruleMatched", { hit: { identity: "a" } }, "warn", "rejected", { identity: "a" }],
-  ["ruleChanged", { change: "added", by: "a" }, "info", "in effect", { by: "a" }],
-  ["ruleChanged", { change: "ended", detail: "a" }, "info", "ended", { rule: "a" }],
-  ["ruleChanged", { change: "damaged", id: "a" }, "warn", "no effect", { id: "a" }],
-  ["transferEnded", { result: { outcome: "failed", message: "late" } }, "warn", "late", {}],
-  ["transferEnded", { result: { outcome: "rejected", message: "busy" } }, "info", "busy", {}],
-  ["peerNotice", { level: "error", message: "lost" }, "error", "lost", {}],
-])("%s with %j is one line at the level %s", (kind, details, level, text, fields) => {
+it.each<[MachineEvent, string, string, object]>([
+  [{ ...EVENT, kind: "sessionCreated", timeoutMs: 5, isLocal: false }, "debug", "created", CLIENT],
+  [{ ...EVENT, kind: "sessionRenewed", timeoutMs: 5, isLocal: false }, "debug", "renewed", CLIENT],
+  [{ ...EVENT, kind: "sessionRejected" }, "info", "why", CLIENT],
+  [{ ...EVENT, kind: "sessionExpired", timeoutMs: 5 }, "info", "expired", { session: "0x1", timeoutMs: 5 }],
+  [{ ...EVENT, kind: "sessionMoved", obstacle: undefined }, "debug", "moved here", CLIENT],
+  [{ ...EVENT, kind: "sessionMoved", obstacle: "lags" }, "info", "server lags", CLIENT],
+  [{ ...EVENT, kind: "initialAdministrator", isValid: true, subject: "CN=a" }, "info", "adding", {}],
+  [{ ...EVENT, kind: "initialAdministrator", isValid: false, subject: "CN=a" }, "warn", "stays open", {}],
+  [
+    { ...EVENT, kind: "orphanedEphemeralsRemoved", paths: ["/a", "/b"] },
+    "warn",
+    "removed",
+    { count: 2, first: "/a" },
+  ],
+  [{ ...EVENT, kind: "malformedFrame" }, "warn", "why", PEER],
+  [{ ...EVENT, kind: "connectionRejected" }, "info", "why", PEER],
+  [{ ...EVENT, kind: "connectionExpired" }, "warn", "why", PEER],
+  [{ ...EVENT, kind: "authFailed", scheme: "digest" }, "warn", "why", PEER],
+  [{ ...EVENT, kind: "unknownRequest", type: 9 }, "warn", "may not send", { ...CLIENT, type: 9 }],
+  [{ ...EVENT, kind: "largeRequestRejected" }, "warn", "why", { connection: 2 }],
+  [{ ...EVENT, kind: "staleRequestDropped" }, "warn", "why", { connection: 2 }],
+  [{ ...EVENT, kind: "limitExceeded", resource: "watches", rule: "r" }, "warn", "watches", { peer: "host" }],
+  [{ ...EVENT, kind: "quotaExceeded", path: "/a" }, "warn", "quota", { path: "/a" }],
+  [
+    { ...MATCH, kind: "ruleMatched", hit: { ...HIT, address: "a" }, isReportOnly: true },
+    "info",
+    "report-only",
+    { peer: "a" },
+  ],
+  [{ ...MATCH, kind: "ruleMatched", hit: { ...HIT, identity: "a" } }, "warn", "rejected", { identity: "a" }],
+  [{ ...CHANGE, kind: "ruleChanged", change: "added", by: "a" }, "info", "in effect", { by: "a" }],
+  [{ ...CHANGE, kind: "ruleChanged", change: "ended", detail: "a" }, "info", "ended", { rule: "a" }],
+  [{ ...CHANGE, kind: "ruleChanged", change: "damaged", id: "a" }, "warn", "no effect", { id: "a" }],
+  [
+    { ...EVENT, kind: "transferEnded", result: { leader: 1, outcome: "failed", message: "late" } },
+    "warn",
+    "late",
+    {},
+  ],
+  [
+    { ...EVENT, kind: "transferEnded", result: { leader: 1, outcome: "rejected", message: "busy" } },
+    "info",
+    "busy",
+    {},
+  ],
+  [{ ...EVENT, kind: "peerNotice", level: "warn", message: "lost" }, "warn", "lost", {}],
+])("%j is one line at the level %s", (event, level, text, fields) => {
   const log = new RecordedLog();
-  reportEvent(
-    { kind, ...CLIENT, peerAddress: "host", reason: "why", ...details } as never,
-    log,
-    new AuditLog(log),
-  );
+  reportEvent(event, log, new AuditLog(log));
   expect(log.lines).toMatchObject([{ level, fields, message: expect.stringContaining(text) }]);
 });

@@ -1,4 +1,5 @@
 // The second occurrence of a problem is reported like the first.
+
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { LOAD_SAMPLE_INTERVAL_MS } from "../../../../src/admin/insights.ts";
@@ -12,6 +13,8 @@ import { ProcessLog } from "../../../../src/server/logging/process-log.ts";
 import { ConnectionWaits, SUMMARY_MS } from "../../../../src/server/observability/connection-waits.ts";
 import { Timeline } from "../../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import { zx } from "../../../support/data/storage.ts";
+import { override } from "../../../support/override.ts";
 
 test("each storm of connections has its own summary, and the gauge has the longest recent wait", async () => {
   const [clock, info, registry] = [new VirtualClock(), vi.fn(), new MetricsRegistry()];
@@ -30,19 +33,23 @@ test("each storm of connections has its own summary, and the gauge has the longe
 test("each flood of warnings has a summary for each kind of line", async () => {
   const clock = new VirtualClock();
   const lines: string[] = [];
-  const timers = {
-    setTimeout(action: () => void, ms: number) {
-      clock.after(ms, action);
-      return { unref() {} };
+  const timers = override(
+    { setTimeout, clearTimeout },
+    {
+      setTimeout(action, ms = 0) {
+        clock.after(ms, action);
+        return { unref() {} };
+      },
+      clearTimeout() {},
     },
-    clearTimeout() {},
-  };
-  const limit = new FloodLimit(({ message }) => lines.push(message), timers as never);
+  );
+  const limit = new FloodLimit(({ message }) => lines.push(message), timers);
   for (const excess of [3, 1]) {
     const flood = Array(SAME_LINES_MAX + excess)
       .fill(["one", "two"])
       .flat();
-    for (const message of ["rare", ...flood]) limit.take({ level: "warn", message } as never);
+    for (const message of ["rare", ...flood])
+      limit.take({ wallMs: 0, origin: "", fields: {}, level: "warn", message });
     lines.length = 0;
     await clock.advance(1000);
     expect(lines).toEqual(
@@ -77,7 +84,7 @@ test("each interval counts only its own errors and handshakes, and each reconnec
     slowSyncMs: 1000,
     resets: () => 0,
     errors: () => stats.counters.connection_request_count,
-    gauges: () => ({ connections: 0 }) as never,
+    gauges: () => ({ connections: 0, outstanding_requests: 0, znodes: 0, data_bytes: 0, watches: 0 }),
   });
   const rates = [200, 300, 0, 200];
   for (const rate of rates) {
@@ -100,8 +107,8 @@ test("each loss of the oracle's file ends the grant with a warning", async () =>
 
 test("only the first election is put down to the start, and events keep their order within a millisecond", () => {
   const timeline = new Timeline(new VirtualClock());
-  for (const state of ["looking", "following", "looking"])
-    timeline.observe({ kind: "roleChanged", state, leader: 0, reason: "" } as never);
+  for (const state of ["looking", "following", "looking"] as const)
+    timeline.observe({ kind: "roleChanged", state, leader: 0, reason: "", zxid: zx(0), epoch: 1 });
   expect(timeline.events().map(({ text }) => text)).toEqual([
     "Looking for a leader: this server has just started",
     "Server 0 is the leader; this server is following",

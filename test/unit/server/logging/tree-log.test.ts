@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
+import type { TreeReport } from "../../../../src/core/tree/tree-types.ts";
+import { Int64 } from "../../../../src/protocol/int64.ts";
 import { reportDigestMismatch, reportTree } from "../../../../src/server/logging/tree-log.ts";
+import { zx } from "../../../support/data/storage.ts";
+import { session } from "../../../support/data/tree.ts";
 import { RecordedLog } from "../../../support/servers/test-server.ts";
 
 test.each([
@@ -7,28 +11,47 @@ test.each([
   [false, "debug"],
 ])("a digest mismatch (first: %s) is logged as %s with both digests", (isFirst, level) => {
   const log = new RecordedLog();
-  reportDigestMismatch({ zxid: 26, expected: { key: "a" }, actual: { key: "b" }, isFirst } as never, log);
-  expect(log.lines).toMatchObject([{ level, fields: { zxid: "1a", expected: "a", actual: "b" } }]);
+  const [expected, actual] = [new Int64(0, 10), new Int64(0, 11)];
+  reportDigestMismatch({ zxid: zx(26), expected, actual, source: "txn", isFirst }, log);
+  expect(log.lines).toMatchObject([
+    { level, fields: { zxid: "1a", expected: expected.key, actual: actual.key } },
+  ]);
 });
 
-test.each<[string, object, string, object]>([
-  ["quotaExceeded", { isHard: true, value: 3, limit: 2 }, "hard quota", { value: 3, limit: 2 }],
-  ["quotaExceeded", { prefix: "/a" }, "soft quota", { path: "/a" }],
-  ["quotaLimitUnreadable", { path: "/a" }, "no valid quota", { path: "/a" }],
-  ["quotaOnRootIgnored", { path: "/a" }, "no effect", { path: "/a" }],
-  ["ttlOwnersWithoutExtendedTypes", { count: 2 }, "never expire", { count: 2 }],
-  ["ephemeralsMissingInTxn", { zxid: 26, paths: ["/a"] }, "deleted too", { zxid: "1a", count: 1 }],
+const QUOTA = {
+  kind: "quotaExceeded",
+  isHard: false,
+  prefix: "/a",
+  measure: "count",
+  value: 3,
+  limit: 2,
+} as const;
+
+test.each<[TreeReport, string, object]>([
+  [{ ...QUOTA, isHard: true }, "hard quota", { value: 3, limit: 2 }],
+  [QUOTA, "soft quota", { path: "/a" }],
+  [{ kind: "quotaLimitUnreadable", path: "/a" }, "no valid quota", { path: "/a" }],
+  [{ kind: "quotaOnRootIgnored", path: "/a" }, "no effect", { path: "/a" }],
+  [{ kind: "ttlOwnersWithoutExtendedTypes", count: 2, example: "/a" }, "never expire", { count: 2 }],
   [
-    "snapshotDigestNotReached",
-    { zxid: 26, snapshotDigestZxid: 16 },
+    { kind: "ephemeralsMissingInTxn", session: session(1), zxid: zx(26), paths: ["/a"] },
+    "deleted too",
+    { zxid: "1a", count: 1 },
+  ],
+  [
+    { kind: "snapshotDigestNotReached", zxid: zx(26), snapshotDigestZxid: zx(16) },
     "compared",
     { zxid: "1a", digestZxid: "10" },
   ],
-  ["aclsUnknown", { example: "/a" }, "super user", { example: "/a" }],
-])("%s with %j is one line", (kind, details, text, fields) => {
+  [{ kind: "aclsUnknown", count: 1, example: "/a" }, "super user", { example: "/a" }],
+])("%j is one line", (report, text, fields) => {
   const log = new RecordedLog();
-  reportTree({ kind, ...details } as never, log);
+  reportTree(report, log);
   expect(log.lines).toMatchObject([
-    { level: kind === "aclsUnknown" ? "error" : "warn", fields, message: expect.stringContaining(text) },
+    {
+      level: report.kind === "aclsUnknown" ? "error" : "warn",
+      fields,
+      message: expect.stringContaining(text),
+    },
   ]);
 });

@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { watchMemory } from "../../../../src/server/memory/client-memory.ts";
 import { ProcessBudget } from "../../../../src/server/memory/process-budget.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import { newMachine, newProcessMemory, serverParts } from "../../../support/servers/server-parts.ts";
+import { newConnection } from "../../../support/transport/transport-parts.ts";
 
 test.each([
   [500, [3]],
@@ -11,25 +13,28 @@ test.each([
 ])("shedding %i of 1000 bytes of watches closes the connections %j", (bytes, expected) => {
   const counts = [20, 0, 50, 30];
   const closed: number[] = [];
+  const machine = newMachine({ watches: { bytes: 1000, pathCountOf: (id) => counts[id - 1] } });
   watchMemory({
-    machine: () => ({ watches: { bytes: 1000, pathCountOf: (id: number) => counts[id - 1] } }),
+    machine: () => machine,
     gateway: {
-      connections: () => counts.map((_, at) => ({ id: at + 1 })),
+      connections: () => counts.map((_, at) => newConnection({ id: at + 1 })),
       closeConnection: (id: number) => closed.push(id),
     },
     log: SILENT_LOG,
-  } as never).shed(bytes, "");
+  }).shed(bytes, "");
   expect(closed).toEqual(expected);
 });
 
 test("a server's heap is shared with all other servers, and one that ends takes only its own clients along", () => {
-  const memory = { bytes: 2 ** 30, heapBytes: 2 ** 30, servers: new Set(), arbiter: { clients: new Set() } };
-  const budgets = [1, 2, 3].map(() => new ProcessBudget(null, memory as never));
+  const memory = newProcessMemory();
+  const budgets = [1, 2, 3].map(() => new ProcessBudget(null, memory));
   const alone = budgets[0]!.heapBytesMax;
   for (const budget of budgets) {
-    budget.serves({ memory: () => ({ heapBytes: 100 }) as never });
+    budget.serves({
+      memory: () => ({ usedBytes: 0, reservedBytes: 0, structureFullness: 0, heapBytes: 100 }),
+    });
     budget.backlogs(null);
-    budget.servesClients({} as never);
+    budget.servesClients({ ...serverParts(), log: SILENT_LOG });
   }
   const states = budgets.toReversed().map((budget) => {
     const state = [alone - budgets[0]!.heapBytesMax, memory.arbiter.clients.size];

@@ -9,6 +9,8 @@ import {
   ProcessBudget,
   processMemory,
 } from "../../../../src/server/memory/process-budget.ts";
+import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import { newMachine, serverParts } from "../../../support/servers/server-parts.ts";
 
 const MIB = 1024 * 1024;
 
@@ -60,9 +62,12 @@ it("the default leaves room for the rest of the process", () => {
 it("connections and watches do not lower the limit, which applies to the whole ensemble", () => {
   const budget = new ProcessBudget(null, { ...processMemory(), bytes: 256 * MIB, servers: new Set() });
   budget.servesClients({
-    machine: () => ({ watches: { bytes: 40 * MIB } }),
-    gateway: { size: 10_000 },
-  } as never);
+    ...serverParts({
+      machine: () => newMachine({ watches: { bytes: 40 * MIB } }),
+      gateway: { size: 10_000 },
+    }),
+    log: SILENT_LOG,
+  });
   const limitBytes = budget.treeBytesMax();
   budget.release();
   expect(limitBytes).toBe(32 * MIB);

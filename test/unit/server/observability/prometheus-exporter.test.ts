@@ -9,7 +9,9 @@ import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { EXPORTER } from "../../../support/clients/scrape.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
 import { newDisk } from "../../../support/data/storage.ts";
+import { override } from "../../../support/override.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
+import { serverParts } from "../../../support/servers/server-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -34,36 +36,28 @@ function exported(entries = {}) {
     timer: clock,
     log: SILENT_LOG,
   };
-  const top = () => ({
-    clients: [],
-    sessions: [],
-    paths: [],
-    operations: [],
-    errors: [],
-    error_paths: [],
-    error_clients: [],
-    limited: [],
+  const parts = serverParts({
+    config: base,
+    ports,
+    metrics,
+    machine: () => machine,
+    view: { isServing: () => false },
   });
-  const traffic = {
-    errorTotals: [],
-    top,
-    get publicView() {
-      throw new Error("without a quorum there are no ACLs to check");
-    },
-  };
-  const view = { isServing: () => false, quorum() {}, clientLimits: () => base.clients };
+  vi.spyOn(parts.traffic, "publicView", "get").mockImplementation(() => {
+    throw new Error("without a quorum there are no ACLs to check");
+  });
   return {
     clock,
     disk,
     metrics,
-    server: { config: base, ports, metrics, machine: () => machine, view, traffic, disks: () => [] },
+    server: { ...parts, disks: () => [] },
   };
 }
 
 test("without a quorum, doubtful txns are exported, but nothing about the tree", async () => {
   const { metrics, server } = exported();
   metrics.registry.registerGauges({ set_aside_doubtful: () => 2, znode_count: () => 5 });
-  const { text } = new PrometheusExporter(server as never).page();
+  const { text } = new PrometheusExporter(server).page();
   expect(text).toMatch(/^set_aside_doubtful 2/m);
   expect(text).not.toContain("znode_count");
 });
@@ -71,7 +65,7 @@ test("without a quorum, doubtful txns are exported, but nothing about the tree",
 test("a first scrape that overlaps the stop leaves no timer", async () => {
   const { clock, server } = exported();
   vi.spyOn(PrometheusExporter.prototype, "page").mockReturnValue({ contentType: "", text: "" });
-  const observability = new Observability(server as never);
+  const observability = new Observability(server);
   await Promise.all([observability.page(), observability.close()]);
   expect(clock.nextDeadlineMs).toBe(Infinity);
 });
@@ -85,7 +79,7 @@ test("requests are sampled, quantiles rotated and certificates reloaded until th
     "metricsProvider.ssl.want.client.auth": "true",
   });
   disk.put("/tls/key.pem", Buffer.from(new TestCa().issue("server")));
-  const exporter = new PrometheusExporter(server as never);
+  const exporter = new PrometheusExporter(server);
   await exporter.open();
   const spies = [
     vi.spyOn(exporter.stageTimes, "sampleNext"),
@@ -107,13 +101,11 @@ test.each([null, "/oracle"])(
       ...server.config,
       ensemble: { ...server.config.ensemble, initLimitTicks: 10, oraclePath },
     };
-    const view = {
+    const view = override(server.view, {
       clientLimits: () => [],
       quorum: () => ({ membership: ["server.1=a:1:2|b:1:2", "server.2=c:1:2"] }),
-    };
-    const { findings } = healthReadings({ ...server, config, view } as never, [
-      ...metrics.registry.families(),
-    ]);
+    });
+    const { findings } = healthReadings({ ...server, config, view }, [...metrics.registry.families()]);
     expect(findings.some(({ condition }) => condition === "two-voters")).toBe(oraclePath === null);
     expect(findings.map(({ advice }) => advice).join()).toContain("Raise initLimit on all members");
   },

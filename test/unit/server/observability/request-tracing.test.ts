@@ -1,12 +1,18 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { expect, onTestFinished, test } from "vitest";
+import type { Tracer } from "../../../../src/base/open-telemetry.ts";
+import type { Connection } from "../../../../src/core/pipeline/connections/connection.ts";
+import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { BoundedMap } from "../../../../src/server/observability/bounded-map.ts";
 import type { RequestEvent } from "../../../../src/server/observability/request-event.ts";
 import { RequestSpans } from "../../../../src/server/observability/request-spans.ts";
 import { RequestTracing } from "../../../../src/server/observability/request-tracing.ts";
 import { StageTimes } from "../../../../src/server/observability/stage-times.ts";
+import { requestOf } from "../../../support/core/pipeline-parts.ts";
 import { payloadOf, zx } from "../../../support/data/storage.ts";
 import { nextTurn } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
+import { coreConnection } from "../../../support/servers/server-parts.ts";
 
 test("a cumulative acknowledgement reports each new proposal once per server, oldest first", async () => {
   const seen: string[] = [];
@@ -28,12 +34,13 @@ test("a cumulative acknowledgement reports each new proposal once per server, ol
 
 test("requests with one xid have their own spans, and a late disk is timed from the proposal", () => {
   const ended: string[] = [];
-  const startSpan = (name: string, { startTime }: { startTime: number }) => ({
-    spanContext: () => ({}),
+  const startSpan: Tracer["startSpan"] = (name, { startTime }) => ({
+    spanContext: () => ({ traceId: "1", spanId: "1", traceFlags: 1 }),
+    setStatus() {},
     setAttributes() {},
     end: (time: number) => ended.push(`${name} ${startTime}-${time}`),
   });
-  const spans = new RequestSpans({ startSpan } as never);
+  const spans = new RequestSpans({ startSpan });
   const events = [
     "0x1 receive",
     "0x2 receive",
@@ -66,11 +73,14 @@ test("requests with one xid have their own spans, and a late disk is timed from 
 test("the times by stage follow one request to its reply or to the end of its connection", () => {
   let nowMs = 0;
   const times = new StageTimes(() => nowMs);
-  const [closing, first, second] = [{ phase: "open" }, { phase: "open" }, { phase: "open" }];
-  const reach = (point: "receive" | "apply" | "reply", connection: object, xid: number) => {
+  const [closing, first, second] = [coreConnection(), coreConnection(), coreConnection()];
+  const reach = (point: "receive" | "apply" | "reply", connection: Connection, xid: number) => {
     nowMs++;
     times.sampleNext();
-    times.reached(point, { connection, xid, operation: { kind: "write" } } as never);
+    times.reached(
+      point,
+      override(requestOf({ op: OpCode.setData, body: Buffer.alloc(0) }, connection), { xid }),
+    );
   };
   reach("receive", closing, 1);
   closing.phase = "closed";
@@ -94,14 +104,17 @@ test("a replaced entry of a bounded map takes no further place", () => {
 
 test("later requests do not displace a slow one from the times by stage", () => {
   let nowMs = 0;
-  const [times, connection] = [new StageTimes(() => nowMs), { phase: "open" }];
+  const [times, connection] = [new StageTimes(() => nowMs), coreConnection()];
   for (const [point, xid] of [
     ["receive", 1],
     ["receive", 2],
     ["reply", 1],
   ] as const) {
     times.sampleNext();
-    times.reached(point, { connection, xid, operation: { kind: "read" } } as never);
+    times.reached(
+      point,
+      override(requestOf({ op: OpCode.getData, body: Buffer.alloc(0) }, connection), { xid }),
+    );
     nowMs++;
   }
   expect([...times.series()].map(([, { mean }]) => mean)).toEqual([2000]);

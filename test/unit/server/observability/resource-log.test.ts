@@ -1,11 +1,14 @@
 import { expect, test, vi } from "vitest";
-import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
+import type { DataTree } from "../../../../src/core/tree/data-tree.ts";
 import { runChecks } from "../../../../src/monitor/health/check.ts";
 import { RESOURCE_CHECKS } from "../../../../src/monitor/health/resource-checks.ts";
 import { DAY_MS, HOUR_MS } from "../../../../src/monitor/health/units.ts";
 import { ResourceWatch } from "../../../../src/server/observability/resource-watch.ts";
 import { ServerMetrics } from "../../../../src/server/observability/server-metrics.ts";
 import type { Expiry } from "../../../../src/transport/tls/expiries.ts";
+import { type Overrides, override } from "../../../support/override.ts";
+import { serverParts } from "../../../support/servers/server-parts.ts";
+import { newEndpoint } from "../../../support/transport/transport-parts.ts";
 
 function watched() {
   const expiries: Expiry[] = [];
@@ -20,22 +23,20 @@ function watched() {
     return () => {};
   };
   new ResourceWatch({
-    config: { requests: { juteMaxBufferBytes: 1 } },
-    gateway: { size: 0 },
-    machine: () => ({
-      database: { tree: { quota: { prefixes: [] }, largestChildLists: () => [], highCounters: () => [] } },
+    ...serverParts({
+      metrics: {
+        registry: { registerGauges: (more: object) => Object.assign(gauges, more), gaugeValues: () => ({}) },
+      },
+      ports: {
+        clock: { now: () => ({ wallMs: nowMs, elapsedMs: nowMs }) },
+        timer: { after },
+        log: { info: record, warn: record },
+        fileDescriptors: () => descriptors,
+        tlsEndpoints: new Set([newEndpoint({ expiries: () => expiries })]),
+      },
     }),
-    metrics: {
-      registry: { registerGauges: (more: object) => Object.assign(gauges, more), gaugeValues: () => ({}) },
-    },
-    ports: {
-      clock: { now: () => ({ wallMs: nowMs, elapsedMs: nowMs }) },
-      timer: { after },
-      log: { info: record, warn: record },
-      fileDescriptors: () => descriptors,
-      tlsEndpoints: [{ expiries: () => expiries }],
-    },
-  } as never).start(() => []);
+    publicPath: (path) => path,
+  }).start(() => []);
   const loggedAfter = (ms: number): string => {
     nowMs += ms;
     tick();
@@ -123,16 +124,16 @@ test.each([true, false])(
       largestChildLists: () => [[1, 99]],
       highCounters: () => [],
       pathOf: () => "/app/private",
-    };
-    const [gateway, count] = [{ size: 2000 }, vi.fn(() => ({ open: 2000, max: 10_000 }))];
-    const watch = new ResourceWatch({
+    } satisfies Overrides<DataTree>;
+    const count = vi.fn(() => ({ open: 2000, max: 10_000 }));
+    const parts = serverParts({
       config: { requests: { juteMaxBufferBytes: 100 } },
-      gateway,
-      machine: () => ({ database: { tree } }),
       metrics: new ServerMetrics(),
-      ports: { clock: new VirtualClock(), fileDescriptors: count },
-      publicPath: () => "/app",
-    } as never);
+      ports: { fileDescriptors: count },
+    });
+    override(parts.machine().database, { tree });
+    const gateway = { size: 2000 };
+    const watch = new ResourceWatch({ ...parts, gateway, publicPath: () => "/app" });
     for (const [size, counts] of [
       [2000, 1],
       [7499, 1],

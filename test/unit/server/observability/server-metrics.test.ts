@@ -2,15 +2,17 @@ import { expect, test } from "vitest";
 import { serverGauges } from "../../../../src/server/observability/server-gauges.ts";
 import { ServerMetrics } from "../../../../src/server/observability/server-metrics.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { override } from "../../../support/override.ts";
+import { newMachine, serverParts } from "../../../support/servers/server-parts.ts";
 
 test("each measurement appears under its own name", () => {
   const [metrics, { machine }] = [new ServerMetrics(), new CoreHarness()];
   metrics.bind({
     machine: () => machine,
-    gateway: { size: 30, locality: () => ({ remote: 31, local: 32 }) },
+    gateway: override(serverParts().gateway, { size: 30, locality: () => ({ remote: 31, local: 32 }) }),
     view: { uptimeMs: () => 33 },
     fileDescriptors: () => ({ open: 34, max: 35 }),
-  } as never);
+  });
   metrics.storage.recovered(1, 2, 4);
   metrics.turn(5, 6, 7, 0);
   metrics.log.appended(8, 9, 10);
@@ -51,15 +53,18 @@ test("each measurement appears under its own name", () => {
 
 test("the gauges read the machine of the current role", () => {
   const stats = { lastResponseBytes: 2, minResponseBytes: 1, maxResponseBytes: 3 };
-  let machine: object = { stats };
-  const gauges = serverGauges({ machine: () => machine } as never, { outstanding: 4 });
-  machine = {
+  let machine = newMachine({ stats });
+  const gauges = serverGauges(
+    { ...serverParts(), machine: () => machine, fileDescriptors: () => null },
+    { outstanding: 4 },
+  );
+  machine = newMachine({
     sessions: { localCount: 5, globalCount: 6 },
     watches: { watchCount: 7 },
     database: { tree: { nodeCount: 8, ephemeralCount: 4 } },
-    rules: { current: { rules: [{}, { znode: "a" }], damaged: [] } },
+    rules: { current: { rules: [{}, { znode: {} }], damaged: [] } },
     memory: { read: () => ({ limitBytes: Infinity }) },
-  };
+  });
   const expected = {
     min_client_response_size: 1,
     last_client_response_size: 2,

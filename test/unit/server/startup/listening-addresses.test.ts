@@ -4,6 +4,7 @@ import { loopbackProblem } from "../../../../src/server/startup/loopback-name.ts
 import { openPortsLine } from "../../../../src/server/startup/open-ports.ts";
 import { portConflict } from "../../../../src/server/startup/own-ports.ts";
 import { startFailure } from "../../../../src/server/startup/start-failure.ts";
+import { joiningConfig } from "../../../support/servers/server-parts.ts";
 
 const MEMBER = {
   initLimit: "10",
@@ -104,13 +105,11 @@ test.each([
   [["127.0.0.1"], "[::1]:2181", false],
   [["127.0.0.1"], "0.0.0.0:2181", false],
 ])("a member on %j cannot be reached by its seed %s: %s", async (hosts, seed, expected) => {
-  const config = {
+  const config = joiningConfig({
     files: { serverId: 1 },
     ensemble: { isDistributed: true, membership: null },
     joining: { own: { addresses: hosts.map((host) => ({ host })) }, seeds: [seed] },
-  };
-  const problem = await loopbackProblem(config as never, async (host) =>
-    host.startsWith("[") ? [] : [host],
-  );
+  });
+  const problem = await loopbackProblem(config, async (host) => (host.startsWith("[") ? [] : [host]));
   expect(problem !== undefined).toBe(expected);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { configFromEntries } from "../../../../src/config/load.ts";
 import { loopbackProblem } from "../../../../src/server/startup/loopback-name.ts";
+import { memberConfig } from "../../../support/servers/server-parts.ts";
 
 const NAMES: Record<string, string[]> = {
   debian: ["127.0.1.1"],
@@ -17,15 +17,10 @@ test.each([
   ["both", "remote", false, false],
   ["unknown", "remote", false, false],
 ])("%s with the peer %s (quorumListenOnAllIPs=%s) is reported: %s", async (own, peer, onAll, isReported) => {
-  const standalone = configFromEntries({ dataDir: "/data", clientPort: "2181" });
   const servers = [own, peer].map((host, at) => ({ id: at + 1, addresses: [{ host }] }));
-  const config = {
-    ...standalone,
-    files: { ...standalone.files, serverId: 1 },
-    ensemble: { isDistributed: true, listensOnAllAddresses: onAll, membership: { servers } },
-  };
+  const config = memberConfig({ ensemble: { listensOnAllAddresses: onAll, membership: { servers } } });
   const resolve = async (name: string) => NAMES[name] ?? Promise.reject(new Error("ENOTFOUND"));
-  expect(await loopbackProblem(config as never, resolve)).toEqual(
+  expect(await loopbackProblem(config, resolve)).toEqual(
     isReported ? expect.stringContaining("loopback address 127.0.1.1") : undefined,
   );
 });

@@ -11,6 +11,7 @@ import { logNames, snapshotNames } from "../../../../src/storage/directory/file-
 import { rejectInaccessible } from "../../../../src/storage/recovery/recovery-rejections.ts";
 import { StartRejectedError } from "../../../../src/storage/start-rejected-error.ts";
 import { writeHistory } from "../../../support/data/storage-history.ts";
+import { newConfig } from "../../../support/servers/server-parts.ts";
 import { RecordedLog } from "../../../support/servers/test-server.ts";
 
 const configOf = (entries: object = {}) =>
@@ -35,15 +36,15 @@ test.each([
 });
 
 test("an unlisted id names the file that has the server lines", () => {
-  const config = {
+  const config = newConfig({
     files: { serverId: 4, dataDir: "/data", configFile: "zoo.cfg" },
     ensemble: {
       isDistributed: true,
       dynamicConfigFile: "zoo.dynamic",
       membership: { servers: [{ id: 1 }, { id: 2 }] },
     },
-  };
-  expect(() => rejectNonMember(config as never)).toThrow("zoo.dynamic lists server.1, server.2");
+  });
+  expect(() => rejectNonMember(config)).toThrow("zoo.dynamic lists server.1, server.2");
 });
 
 test.each([

@@ -1,11 +1,11 @@
-import type { Socket } from "node:net";
-import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
-import {
-  ClientConnection,
-  type ListenerContext,
-} from "../../../../src/transport/client-port/client-connection.ts";
+import { ConnectionAdmission } from "../../../../src/transport/admission/connection-admission.ts";
+import { ReadRound } from "../../../../src/transport/admission/read-round.ts";
+import { ClientConnection } from "../../../../src/transport/client-port/client-connection.ts";
+import { ManualTimer } from "../../../support/manual-timer.ts";
+import { override } from "../../../support/override.ts";
+import { listenerContext, socketWritingTo } from "../../../support/transport/transport-parts.ts";
 
 const READ_BYTES = 4096;
 const SETUP_READS = 6;
@@ -21,29 +21,26 @@ function connectionInRound() {
   const lengths = [] as number[];
   const records = [] as number[];
   const paused = [] as (() => void)[];
-  const socket = new Duplex({
-    read() {},
-    write(chunk, _, done) {
-      records.push(chunk.length);
-      done();
-    },
+  const socket = socketWritingTo((chunk, done) => {
+    records.push(chunk.length);
+    done();
   });
-  const context = {
+  const context = listenerContext({
     log: SILENT_LOG,
     timer: { after: () => () => {} },
     words: { wordOf() {} },
     handler: { frame: (_: unknown, { length }: Buffer) => lengths.push(length), closed() {} },
-    admission: { round: { atEnd: (resume: () => void) => paused.push(resume) } },
+    admission: override(new ConnectionAdmission(new ManualTimer()), {
+      round: override(new ReadRound(0), { atEnd: (resume: () => void) => paused.push(resume) }),
+    }),
     oversize: { isAnswered: true, count() {} },
     frameBytesMax: 200_000,
-  };
-  const connection = new ClientConnection(
-    1,
-    Object.assign(socket, { destroySoon() {} }) as Socket,
-    "",
-    context as unknown as ListenerContext,
-    { protocol: "TLSv1.3", cipher: "", certificate: undefined },
-  );
+  });
+  const connection = new ClientConnection(1, Object.assign(socket, { destroySoon() {} }), "", context, {
+    protocol: "TLSv1.3",
+    cipher: "",
+    certificate: undefined,
+  });
   connection.send(frameOf(0));
   records.length = 0;
   const receive = (bytes: Buffer): void => {

@@ -1,6 +1,9 @@
 import { describe, expect, test, vi } from "vitest";
 import { BacklogBudget } from "../../../../src/transport/client-port/backlog-budget.ts";
-import { ClientConnection } from "../../../../src/transport/client-port/client-connection.ts";
+import {
+  ClientConnection,
+  type ListenerContext,
+} from "../../../../src/transport/client-port/client-connection.ts";
 import { EncryptedSocket } from "../../../../src/transport/client-port/encrypted-socket.ts";
 import { LocalConnections } from "../../../../src/transport/client-port/local-connections.ts";
 import { OutputCopies } from "../../../../src/transport/client-port/output-copies.ts";
@@ -8,23 +11,27 @@ import { SKIPPED_EXCESS_BYTES_MAX } from "../../../../src/transport/client-port/
 import { SocketBudget } from "../../../../src/transport/client-port/socket-budget.ts";
 import { hasSettled, nextTurn } from "../../../support/held-calls.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
+import type { Overrides } from "../../../support/override.ts";
+import { override } from "../../../support/override.ts";
 import { FakeSocket, filledFrame } from "../../../support/transport/fake-socket.ts";
+import { listenerContext } from "../../../support/transport/transport-parts.ts";
 
 const LARGE = filledFrame(100_000);
 const SMALL = filledFrame(8);
 const TLS = { protocol: "TLSv1.3", cipher: "", certificate: undefined };
 const LIMIT = 1_000_000;
 const ints = (...values: number[]) => Buffer.from(Int32Array.from(values).buffer).swap32();
-const newContext = () => ({
-  handler: { opened: vi.fn(), frame: vi.fn(), command: vi.fn(), closed: vi.fn() },
-  timer: new ManualTimer(),
-  log: { warn: vi.fn(), debug: vi.fn() },
-  backlogs: new BacklogBudget(0),
-  words: { wordOf: (code: number) => (code === 0x73746d6b ? "stmk" : undefined), argumentBytesOf: () => 8 },
-  oversize: { isAnswered: true, count: vi.fn() },
-  frameBytesMax: LIMIT,
-  outputBytesMax: LIMIT,
-});
+const newContext = () =>
+  ({
+    handler: { opened: vi.fn(), frame: vi.fn(), command: vi.fn(), closed: vi.fn() },
+    timer: new ManualTimer(),
+    log: { warn: vi.fn(), debug: vi.fn() },
+    backlogs: new BacklogBudget(0),
+    words: { wordOf: (code: number) => (code === 0x73746d6b ? "stmk" : undefined), argumentBytesOf: () => 8 },
+    oversize: { isAnswered: true, count: vi.fn() },
+    frameBytesMax: LIMIT,
+    outputBytesMax: LIMIT,
+  }) satisfies Overrides<ListenerContext>;
 
 function open(changes = {}, encryption?: typeof TLS) {
   const context = { ...newContext(), ...changes };
@@ -32,7 +39,7 @@ function open(changes = {}, encryption?: typeof TLS) {
   return {
     ...context,
     socket,
-    connection: new ClientConnection(1, socket, "peer", context as never, encryption),
+    connection: new ClientConnection(1, socket, "peer", listenerContext(context), encryption),
   };
 }
 
@@ -136,7 +143,7 @@ describe("closing", () => {
       unacknowledged: (_: unknown, report: (bytes: number) => void) => report(bytes),
     });
     connection.send(LARGE, true, 1, 1);
-    Object.assign(socket, { writableFinished: true });
+    override(socket, { writableFinished: true });
     await timer.fire();
     expect(socket.closes).toEqual(["end", last]);
   });
@@ -219,7 +226,7 @@ describe("an encrypted socket", () => {
     return {
       secure,
       tcp,
-      socket: new EncryptedSocket(secure as never, new OutputCopies(1), tcp as never).deliverTo(
+      socket: new EncryptedSocket(secure, new OutputCopies(1), tcp).deliverTo(
         () => {},
         () => {},
       ),
@@ -270,12 +277,12 @@ describe("connections inside the process", () => {
     const context = newContext();
     let lastId = 0;
     const connections = new LocalConnections({
-      ...context,
-      sockets,
+      ...listenerContext(context),
+      ...(sockets && { sockets }),
       perAddressMax: 0,
       totalMax: 0,
       nextConnectionId: () => ++lastId,
-    } as never);
+    });
     return { ...context, connections, connect: () => connections.open("::1", 5, undefined) };
   }
 

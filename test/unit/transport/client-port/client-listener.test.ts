@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { USES_NODE_INTERNALS } from "../../../../src/base/node-internals.ts";
-import type { Log } from "../../../../src/base/ports.ts";
+import { RecordLog } from "../../../../src/server/logging/line-log.ts";
 import { ConnectionAdmission } from "../../../../src/transport/admission/connection-admission.ts";
 import { BacklogBudget } from "../../../../src/transport/client-port/backlog-budget.ts";
 import type {
@@ -36,12 +36,10 @@ class Recorder implements ClientHandler {
   onFrame: (connection: ClientConnection, bytes: Buffer) => unknown = () => {};
   readonly #changes = new ChangeNotifier();
 
-  readonly log: Log = Object.fromEntries(
-    ["debug", "info", "warn", "error", "fatal"].map((level) => [
-      level,
-      (fields: Record<string, unknown>, message: string) => this.lines.push({ level, fields, message }),
-    ]),
-  ) as unknown as Log;
+  readonly log = new RecordLog(
+    "debug",
+    ({ level, fields, message }) => void this.lines.push({ level, fields: { ...fields }, message }),
+  );
 
   opened(connection: ClientConnection): void {
     this.connections.push(connection);

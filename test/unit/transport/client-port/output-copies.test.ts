@@ -1,14 +1,10 @@
 import { randomBytes } from "node:crypto";
-import type { Socket } from "node:net";
-import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { BacklogBudget } from "../../../../src/transport/client-port/backlog-budget.ts";
-import {
-  ClientConnection,
-  type ListenerContext,
-} from "../../../../src/transport/client-port/client-connection.ts";
+import { ClientConnection } from "../../../../src/transport/client-port/client-connection.ts";
 import { SLICE_BYTES } from "../../../../src/transport/client-port/output-copies.ts";
+import { listenerContext, socketWritingTo } from "../../../support/transport/transport-parts.ts";
 
 const VALUE_BYTES = 200_000;
 const VALUE = randomBytes(VALUE_BYTES);
@@ -25,30 +21,21 @@ function reply(xid: number, lastByte = 0): Buffer {
 function slowReader(backlogs: BacklogBudget, ...frames: Buffer[]) {
   const records: Buffer[] = [];
   const pending: (() => void)[] = [];
-  const socket = new Duplex({
-    read() {},
-    write(chunk, _, done) {
-      records.push(Buffer.from(chunk));
-      pending.push(done);
-    },
+  const socket = socketWritingTo((chunk, done) => {
+    records.push(Buffer.from(chunk));
+    pending.push(done);
   });
   const noDelays: boolean[] = [];
   Object.assign(socket, { setNoDelay: (isOn: boolean) => noDelays.push(isOn) });
-  const context = {
+  const context = listenerContext({
     backlogs,
     log: SILENT_LOG,
     handler: { closed() {} },
     frameBytesMax: 100,
     outputBytesMax: 2 ** 30,
-  };
+  });
   const encryption = { protocol: "TLSv1.3", cipher: "", certificate: undefined };
-  const connection = new ClientConnection(
-    1,
-    socket as Socket,
-    "",
-    context as unknown as ListenerContext,
-    encryption,
-  );
+  const connection = new ClientConnection(1, socket, "", context, encryption);
   for (const frame of frames) {
     expect(connection.send(frame)).toBe(true);
     frame.fill(0);

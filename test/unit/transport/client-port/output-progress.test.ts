@@ -2,10 +2,12 @@ import { expect, it } from "vitest";
 import { BacklogBudget } from "../../../../src/transport/client-port/backlog-budget.ts";
 import { ConnectionOutput } from "../../../../src/transport/client-port/connection-output.ts";
 import { ThreadLink } from "../../../../src/transport/io-threads/thread-link.ts";
+import { override } from "../../../support/override.ts";
+import { FakeSocket } from "../../../support/transport/fake-socket.ts";
 
 it("output that only moves into the kernel's buffer is no progress", () => {
-  const socket = { writableLength: 300_000, write() {} };
-  const output = new ConnectionOutput(socket as never);
+  const socket = override(new FakeSocket(), { writableLength: 300_000, write() {} });
+  const output = new ConnectionOutput(socket);
   output.write(new Uint8Array(300_000));
   output.check(0);
   socket.writableLength = 200_000;
@@ -15,7 +17,7 @@ it("output that only moves into the kernel's buffer is no progress", () => {
 });
 
 it("a blocked write that refills the kernel's buffer is progress", () => {
-  const output = new ConnectionOutput({ writableLength: 300_000, write() {} } as never);
+  const output = new ConnectionOutput(override(new FakeSocket(), { writableLength: 300_000, write() {} }));
   output.write(new Uint8Array(300_000));
   const moves = [0, 56_000, 56_000, 59_000].map((bytes) => output.check(bytes).isMoving);
   expect(moves).toEqual([false, false, false, true]);

@@ -1,22 +1,16 @@
-import dns from "node:dns";
-import { isIP } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import { AddressOrder } from "../../../../src/transport/dialling/address-order.ts";
+import { resolveNamesTo } from "../../../support/transport/transport-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
 const [A, B, C] = ["192.0.2.1", "192.0.2.2", "192.0.2.3"] as const;
 
 function attempt(order: AddressOrder, index: number, name: string, records: string[]) {
-  const found = records.map((address) => ({ address, family: isIP(address) }));
-  vi.spyOn(dns, "lookup").mockImplementation(((
-    _name: string,
-    _options: object,
-    done: (...result: unknown[]) => void,
-  ) => done(null, found)) as never);
+  resolveNamesTo(records);
   const result = { servers: 0, addresses: [] as string[] };
   order.lookupFrom(index, (servers) => (result.servers = servers))(name, { all: true }, (_, all) => {
-    result.addresses = (all as typeof found).map(({ address }) => address);
+    result.addresses = (all as { address: string }[]).map(({ address }) => address);
   });
   return result;
 }

@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
-import { PassThrough } from "node:stream";
+import { type AddressInfo, createServer, Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { dial } from "../../../../src/transport/dialling/dialer.ts";
 import { SocketLink } from "../../../../src/transport/dialling/socket-link.ts";
+import { override } from "../../../support/override.ts";
 
 it("links read into one buffer, and each gets its own bytes", async () => {
   const server = createServer((socket) => socket.pipe(socket)).listen(0, "127.0.0.1");
@@ -55,10 +55,16 @@ it("a link keeps its writes in order when the kernel accepts them only partly", 
 });
 
 it("a link that is shut down while paused takes further replies, so that they cause no reset", async () => {
-  const socket = new PassThrough();
+  const socket = override(new Socket(), {
+    _read() {},
+    _final: (done) => {
+      socket.push(null);
+      done();
+    },
+  });
   onTestFinished(() => void socket.destroy());
   const link = new SocketLink({ opened() {}, received() {}, closed() {} });
-  link.adopt(socket as never);
+  link.adopt(socket);
   link.opened();
   link.pause();
   const closed = link.shutDown();

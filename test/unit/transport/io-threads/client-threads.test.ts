@@ -1,4 +1,4 @@
-import { EventEmitter } from "node:events";
+import { Socket } from "node:net";
 import { expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { automaticThreads, obstacleToReserving } from "../../../../src/server/clients/thread-plan.ts";
@@ -9,7 +9,14 @@ import {
   START_WAIT_MS,
   STARVED_WAIT_MS,
 } from "../../../../src/transport/io-threads/client-threads.ts";
-import type { AcceptObserver } from "../../../../src/transport/tls/tls-acceptor.ts";
+import { IoThreads } from "../../../../src/transport/io-threads/io-threads.ts";
+import { override } from "../../../support/override.ts";
+import {
+  IGNORING_OBSERVER,
+  newEndpoint,
+  newIoThread,
+  threadOptions,
+} from "../../../support/transport/transport-parts.ts";
 
 const GIB = 2 ** 30;
 
@@ -56,33 +63,32 @@ it.each([
 function start(startMs: number, obstacle?: string, keepsClients = () => true, isStarved = () => false) {
   const clock = new VirtualClock();
   const newClient = (isTls: boolean) =>
-    Object.assign(new EventEmitter(), { isTls, place: "none", destroy: vi.fn() });
+    Object.assign(new Socket(), { isTls, place: "none", destroy: vi.fn() });
   type Client = ReturnType<typeof newClient>;
-  const endpoint = {
+  const endpoint = newEndpoint({
     useThreads() {},
-    accept(client: Client, observer: AcceptObserver) {
-      client.place = "main";
-      if (client.isTls) observer.admit?.();
+    accept(client, observer) {
+      Object.assign(client, { place: "main" });
+      if ("isTls" in client && client.isTls) observer.admit?.();
     },
-  };
-  const pool = {
-    threads: [] as string[],
+  });
+  const pool = override(new IoThreads(), {
     start() {
-      pool.threads.push("io-1");
+      pool.threads = [...pool.threads, newIoThread()];
       return new Promise<void>((resolve) => clock.after(startMs, resolve));
     },
-    accept: (client: Client) => void (client.place = "thread"),
+    accept: (client) => Object.assign(client, { place: "thread" }),
     stopAccepting() {},
-  };
+  });
   const log = { info() {}, warn: vi.fn() };
   const plan = { count: 2, isAutomatic: true, obstacle: () => obstacle };
   const threads = new ClientThreads(
-    { endpoint, isStarved, keepsClients, log, plan, timer: clock, timeoutMinMs: 4000 } as never,
-    pool as never,
+    threadOptions({ endpoint, isStarved, keepsClients, log, plan, timer: clock, timeoutMinMs: 4000 }),
+    pool,
   );
   const connect = (isTls = true, isUnified = true): Client => {
     const client = newClient(isTls);
-    threads.accept(client as never, (isUnified ? { plain() {} } : {}) as never);
+    threads.accept(client, { ...IGNORING_OBSERVER, ...(isUnified && { plain() {} }) });
     return client;
   };
   const fill = (isTls = true): Client[] => Array.from({ length: MAIN_THREAD_CLIENTS }, () => connect(isTls));

@@ -1,6 +1,5 @@
 // Both ends of a thread's channel, with sockets in memory. interop/operator/io-threads.test.ts has real threads.
 
-import { EventEmitter } from "node:events";
 import fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { recommendedIoThreads } from "../../../../src/monitor/health/thread-checks.ts";
@@ -11,6 +10,7 @@ import { READ_WINDOW_BYTES, SocketRelay } from "../../../../src/transport/io-thr
 import { ThreadLink } from "../../../../src/transport/io-threads/thread-link.ts";
 import { frame } from "../../../support/clients/wire-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { FakeSocket } from "../../../support/transport/fake-socket.ts";
 
 function start() {
   const due = { main: [] as (() => void)[], thread: [] as (() => void)[] };
@@ -36,17 +36,14 @@ function start() {
   const connect = (id: number, isEncrypted = true) => {
     const written = [] as Buffer[];
     const received = [] as Buffer[];
-    const socket = Object.assign(new EventEmitter(), {
+    const socket = Object.assign(new FakeSocket(), {
       copiesWrites: isEncrypted,
       writableLength: 0,
-      isPaused: false,
       arrive: (_: Buffer) => {},
       write: (bytes: Buffer) => written.push(isEncrypted ? Buffer.from(bytes) : bytes),
-      pause: (): void => void (socket.isPaused = true),
-      resume: (): void => void (socket.isPaused = false),
       destroy: (): void => void socket.emit("close"),
     });
-    relay.add(id, (arrive) => Object.assign(socket, { arrive }) as never);
+    relay.add(id, (arrive) => Object.assign(socket, { arrive }));
     const remote = link.open(id, 0, isEncrypted).deliverTo(
       (bytes) => received.push(Buffer.from(bytes)),
       () => {},
@@ -94,7 +91,7 @@ it("every socket gets exactly its own bytes, in both directions, however the thr
       settle();
       const isSame = (a: Buffer[], b: Buffer[]) => Buffer.concat(a).equals(Buffer.concat(b));
       for (const { write, written, arrive, received, remote, socket } of clients) {
-        expect([isSame(write, written), isSame(arrive, received), socket.isPaused]).toEqual([
+        expect([isSame(write, written), isSame(arrive, received), !socket.isReading]).toEqual([
           true,
           true,
           false,
@@ -147,12 +144,12 @@ it("a thread reads one window ahead of a paused connection, and the end follows 
   const ended = vi.fn(() => received.map(({ length }) => length));
   remote.on("end", ended).pause();
   for (let bytes = 0; bytes < READ_WINDOW_BYTES; bytes += 4096) {
-    expect(socket.isPaused).toBe(false);
+    expect(socket.isReading).toBe(true);
     socket.arrive(Buffer.alloc(4096));
   }
   socket.emit("end");
   settle();
-  expect([socket.isPaused, remote.heldBytes, received]).toEqual([true, READ_WINDOW_BYTES, []]);
+  expect([!socket.isReading, remote.heldBytes, received]).toEqual([true, READ_WINDOW_BYTES, []]);
   remote.resume();
   settle();
   expect(ended).toHaveReturnedWith([READ_WINDOW_BYTES]);

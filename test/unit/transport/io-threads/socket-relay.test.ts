@@ -5,6 +5,7 @@ import { SocketRelay } from "../../../../src/transport/io-threads/socket-relay.t
 import { splitAtLargeFrames } from "../../../../src/transport/io-threads/stored-bodies.ts";
 import { ThreadLink } from "../../../../src/transport/io-threads/thread-link.ts";
 import { FakeSocket, filledFrame } from "../../../support/transport/fake-socket.ts";
+import { newChannel } from "../../../support/transport/transport-parts.ts";
 
 const LARGE = filledFrame(100_016);
 const NONE = Buffer.alloc(0);
@@ -14,7 +15,7 @@ describe("on the thread", () => {
     const socket = Object.assign(new FakeSocket(), { copiesWrites: true, writeUnframed: vi.fn() });
     const send = vi.fn();
     const round = new ReadRound(0);
-    const relay = new SocketRelay({ send, sendValue: send } as never, { soon() {} }, { round });
+    const relay = new SocketRelay(newChannel({ send, sendValue: send }), { soon() {} }, { round });
     relay.add(1, (onBytes) => socket.deliverTo(onBytes));
     return {
       socket,

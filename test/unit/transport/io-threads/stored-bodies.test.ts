@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { Command } from "../../../../src/transport/io-threads/channel.ts";
 import { ReceivedBodies, SentBodies } from "../../../../src/transport/io-threads/stored-bodies.ts";
 import { frame } from "../../../support/clients/wire-client.ts";
+import { newChannel } from "../../../support/transport/transport-parts.ts";
 
 /** Each letter writes a body that differs from the others in its last byte, and a dot trims the slots. */
 test.each([
@@ -13,14 +14,15 @@ test.each([
   const received = new ReceivedBodies();
   let crossed = "";
   let output: Buffer = Buffer.alloc(0);
-  const send = (command: number, id: number, payload = Buffer.alloc(0)): void => {
+  const send = (command: number, id: number, bytes: Uint8Array = Buffer.alloc(0)): void => {
+    const payload = Buffer.from(bytes);
     if (command === Command.writeStored) output = received.framesOf(payload);
     else {
       received.store(id, payload);
       crossed += payload.subarray(-1).toString();
     }
   };
-  const sent = new SentBodies({ send } as never);
+  const sent = new SentBodies(newChannel({ send }));
   for (const [at, step] of [...steps].entries()) {
     if (step === ".") {
       sent.trim();

@@ -1,10 +1,9 @@
-import { EventEmitter } from "node:events";
 import { expect, test } from "vitest";
 import { BacklogBudget } from "../../../../src/transport/client-port/backlog-budget.ts";
-import type { ClientSocket } from "../../../../src/transport/client-port/client-socket.ts";
 import { Channel, readBatch } from "../../../../src/transport/io-threads/channel.ts";
 import { SocketRelay } from "../../../../src/transport/io-threads/socket-relay.ts";
 import { ThreadLink } from "../../../../src/transport/io-threads/thread-link.ts";
+import { FakeSocket } from "../../../support/transport/fake-socket.ts";
 
 // Requests behind a handshake rely on this to find the close behind them.
 test.each([[["end"]], [["bytes"]], [["bytes", "end"]]])(
@@ -12,7 +11,7 @@ test.each([[["end"]], [["bytes"]], [["bytes", "end"]]])(
   (arrived) => {
     const immediates = [] as (() => void)[];
     const seen = [] as string[];
-    const socket = new EventEmitter();
+    const socket = new FakeSocket();
     const soon = (callback: () => void): void => void immediates.push(callback);
     const endTurn = (): void => {
       for (const callback of immediates.splice(0)) callback();
@@ -21,7 +20,7 @@ test.each([[["end"]], [["bytes"]], [["bytes", "end"]]])(
       readBatch(batch, (...record) => other().handle(...record));
     const relay: SocketRelay = new SocketRelay(new Channel({ soon, post: postTo(() => link) }), { soon });
     const link: ThreadLink = new ThreadLink({ soon, post: postTo(() => relay) }, new BacklogBudget(0));
-    relay.add(1, (onBytes) => socket.on("bytes", onBytes) as unknown as ClientSocket);
+    relay.add(1, (onBytes) => socket.on("bytes", onBytes));
     const remote = link.open(1, 0, true).deliverTo(
       () => void seen.push("bytes"),
       () => {},

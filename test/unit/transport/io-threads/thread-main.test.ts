@@ -2,6 +2,7 @@ import { EventEmitter, once } from "node:events";
 import workerThreads from "node:worker_threads";
 import { afterEach, expect, test, vi } from "vitest";
 import { Channel, Command, decode, Report, readBatch } from "../../../../src/transport/io-threads/channel.ts";
+import type { Expiry } from "../../../../src/transport/tls/expiries.ts";
 import { OpenPeers } from "../../../../src/transport/tls/open-peers.ts";
 import { rejectionNote } from "../../../../src/transport/tls/rejection-note.ts";
 import { TlsEndpoint } from "../../../../src/transport/tls/tls-endpoint.ts";
@@ -9,6 +10,7 @@ import { hasSettled, nextTurn } from "../../../support/held-calls.ts";
 import { replace } from "../../../support/replace.ts";
 import { buildCa } from "../../../support/security/certificate-builder.ts";
 import { FakeSocket } from "../../../support/transport/fake-socket.ts";
+import { ENCRYPTION, idleTlsSocket } from "../../../support/transport/transport-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -41,8 +43,9 @@ test("a thread relays overlapping handshakes, and confirms a reload after its cl
 
   const [good, gone, limited] = [begin(1, false), begin(2, true), begin(3, false)];
   const rejection = { code: "CLOSED", reason: "left" };
-  good.certified!("soon" as never);
-  gone.certified!("later" as never);
+  const expiry: Expiry = { kind: "client_certificate", name: "soon", startMs: 0, endMs: 1 };
+  good.certified!(expiry);
+  gone.certified!({ ...expiry, name: "later" });
   gone.failed("", rejection);
   for (const id of [1, 2, 3]) channel.sendValue(Command.admit, id, id === 3 ? rejection : null);
   expect([good, gone, limited].map(({ decide }) => decide.mock.calls)).toStrictEqual([
@@ -50,14 +53,14 @@ test("a thread relays overlapping handshakes, and confirms a reload after its cl
     [],
     [[rejection]],
   ]);
-  good.succeeded(new FakeSocket() as never, "TLS" as never);
+  good.succeeded(idleTlsSocket({ destroy() {} }), ENCRYPTION);
   channel.send(Command.resetAndDestroy, 1);
   await nextTurn();
   expect(good.socket.closes).toEqual(["reset"]);
   expect(reports).toEqual([
     ...[1, 2, 3].map((id) => [Report.began, id, null]),
     [Report.failed, 2, rejection],
-    [Report.opened, 1, { encryption: "TLS", expiry: "soon" }],
+    [Report.opened, 1, { encryption: ENCRYPTION, expiry }],
   ]);
 
   vi.spyOn(OpenPeers.prototype, "closeRetired").mockReturnValue(once(port, "checked"));

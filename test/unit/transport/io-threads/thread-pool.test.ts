@@ -1,13 +1,19 @@
 import { EventEmitter } from "node:events";
+import { Socket } from "node:net";
 import workerThreads from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Channel, Command, Report, readBatch } from "../../../../src/transport/io-threads/channel.ts";
-import { ClientThreads } from "../../../../src/transport/io-threads/client-threads.ts";
+import {
+  ClientThreads,
+  type ClientThreadsOptions,
+} from "../../../../src/transport/io-threads/client-threads.ts";
 import { IoThreads } from "../../../../src/transport/io-threads/io-threads.ts";
 import { obstacleToThreads } from "../../../../src/transport/io-threads/thread-support.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
+import { type Overrides, override } from "../../../support/override.ts";
 import { replace } from "../../../support/replace.ts";
+import { IGNORING_OBSERVER, threadOptions } from "../../../support/transport/transport-parts.ts";
 
 class FakeWorker extends EventEmitter {
   readonly postMessage = vi.fn();
@@ -28,11 +34,11 @@ function starting(isAutomatic = false) {
     timer: new ManualTimer(),
     timeoutMinMs: 4000,
     waited: vi.fn(),
-  };
+  } satisfies Overrides<ClientThreadsOptions>;
   const pool = new IoThreads();
   // The periodic probes use real time, so they are put out of reach.
   pool.start = (count, _checkMs, ...rest) => IoThreads.prototype.start.call(pool, count, 2 ** 30, ...rest);
-  const threads = new ClientThreads(options as never, pool);
+  const threads = new ClientThreads(threadOptions(options), pool);
   onTestFinished(() => {
     threads.stop();
     for (const worker of workers) worker.emit("exit", 0);
@@ -49,7 +55,7 @@ async function started(isAutomatic = false) {
   const accept = () => {
     const observer = { admit: vi.fn(), plain: vi.fn(), succeeded: vi.fn(), failed: vi.fn() };
     const socket = { remotePort: 77, destroy: vi.fn() };
-    thread.accept(socket as never, observer);
+    thread.accept(override(new Socket(), socket), observer);
     return { ...observer, ...socket, id: worker.postMessage.mock.lastCall![0].id as number };
   };
   return { ...scene, worker, thread, accept };
@@ -59,7 +65,7 @@ test.each([false, true])(
   "a thread that ends during the start ends the others (loaded: %s)",
   async (isLoaded) => {
     const { workers, ready, threads, log, endpoint } = starting();
-    threads.accept(new EventEmitter() as never, {} as never);
+    threads.accept(new Socket(), IGNORING_OBSERVER);
     if (isLoaded) workers[0].loaded();
     workers[0].emit("exit", 1);
     workers[1].loaded();
@@ -74,7 +80,7 @@ test("threads that finish their start after a stop get no clients", async () => 
   threads.stopAccepting();
   for (const worker of workers) worker.loaded();
   await ready;
-  threads.accept(new EventEmitter() as never, {} as never);
+  threads.accept(new Socket(), IGNORING_OBSERVER);
   expect(endpoint.accept).toHaveBeenCalledOnce();
 });
 

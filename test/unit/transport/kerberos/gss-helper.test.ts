@@ -1,10 +1,10 @@
 import childProcess from "node:child_process";
 import { EventEmitter } from "node:events";
-import { syncBuiltinESMExports } from "node:module";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { GssHelper } from "../../../../src/transport/kerberos/gss-helper.ts";
 import { KerberosService } from "../../../../src/transport/kerberos/kerberos-service.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
+import { replace } from "../../../support/replace.ts";
 
 class FakeChild extends EventEmitter {
   connected = true;
@@ -24,15 +24,15 @@ const children: FakeChild[] = [];
 
 beforeEach(() => {
   children.length = 0;
-  vi.spyOn(childProcess, "spawn").mockImplementation(
-    () => children[children.push(new FakeChild()) - 1] as never,
+  replace(
+    childProcess,
+    "spawn",
+    vi.fn(() => children[children.push(new FakeChild()) - 1]),
   );
-  syncBuiltinESMExports();
 });
 
 afterEach(() => {
   vi.restoreAllMocks();
-  syncBuiltinESMExports();
 });
 
 test("each call gets its own reply, and keeps the program alive until then", async () => {

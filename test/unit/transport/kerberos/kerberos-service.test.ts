@@ -1,15 +1,16 @@
 // The test plays the KDC, the client and the Kerberos library. All keys are of type 19 (RFC 8009).
+
 import { createCipheriv, createHmac } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { TOKEN_BYTES_MAX } from "../../../../src/protocol/sasl/mechanism.ts";
 import { AesKey } from "../../../../src/transport/kerberos/aes-key.ts";
-import { GssHelper } from "../../../../src/transport/kerberos/gss-helper.ts";
 import { KerberosService } from "../../../../src/transport/kerberos/kerberos-service.ts";
 import { errorCodeIn } from "../../../../src/transport/kerberos/tokens.ts";
 import * as der from "../../../../src/transport/tls/stores/asn1-write.ts";
 import { directories } from "../../../support/doctor/helpers.ts";
+import { useGssHelper } from "../../../support/transport/transport-parts.ts";
 
 const newDirectory = directories();
 const key = (byte: number) => Buffer.alloc(16, byte);
@@ -98,7 +99,7 @@ function start(proof?: Buffer, principal = "zk", target = "zk@R") {
     ),
   );
   const call = vi.fn(async () => ({ reply: proof?.toString("base64") ?? null, user: "alice@R", target }));
-  vi.spyOn(GssHelper, "acquire").mockReturnValue({ call } as never);
+  useGssHelper({ call });
   vi.stubEnv("KRB5_KTNAME", `FILE:${keyTab}`);
   return { call, service: new KerberosService({ principal, keyTab: undefined, configFile: undefined }) };
 }

@@ -3,17 +3,17 @@ import { afterEach, expect, test, vi } from "vitest";
 import { MissingTicketError, TemporaryLoginError } from "../../../../src/transport/kerberos/async-sasl.ts";
 import { canonicalHost } from "../../../../src/transport/kerberos/canonical-host.ts";
 import { describeFailure } from "../../../../src/transport/kerberos/failures.ts";
-import { GssHelper } from "../../../../src/transport/kerberos/gss-helper.ts";
 import { KerberosUser, type UserIdentity } from "../../../../src/transport/kerberos/kerberos-user.ts";
 import { errorToken } from "../../../../src/transport/kerberos/tokens.ts";
 import { replace } from "../../../support/replace.ts";
+import { useGssHelper } from "../../../support/transport/transport-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
 /** The library echoes each token. */
 function begin(identity: UserIdentity = {}) {
-  const call = vi.fn(async (name: string, _id: number, token: string) => (name === "step" ? null : token));
-  vi.spyOn(GssHelper, "acquire").mockReturnValue({ call } as never);
+  const call = vi.fn(async (name: string, ...[, token]: unknown[]) => (name === "step" ? null : token));
+  useGssHelper({ call });
   return { call, exchange: new KerberosUser(identity).begin("zk/a.test@R") };
 }
 

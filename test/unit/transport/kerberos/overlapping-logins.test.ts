@@ -3,18 +3,19 @@ import { KerberosLogin } from "../../../../src/client/kerberos-login.ts";
 import { GssHelper } from "../../../../src/transport/kerberos/gss-helper.ts";
 import { KerberosService } from "../../../../src/transport/kerberos/kerberos-service.ts";
 import { KerberosUser } from "../../../../src/transport/kerberos/kerberos-user.ts";
+import { useGssHelper } from "../../../support/transport/transport-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
 function fakeHelper() {
   const helper = { call: vi.fn(async (..._args: unknown[]) => ""), release: vi.fn() };
-  vi.spyOn(GssHelper, "acquire").mockReturnValue(helper as never);
+  useGssHelper(helper);
   return helper;
 }
 
 test("a Kerberos login that a later connection has replaced requests no ticket", async () => {
   const { call } = fakeHelper();
-  const login = new KerberosLogin({} as never);
+  const login = new KerberosLogin({ mechanism: "GSSAPI" });
   const results = await Promise.all([login.start("old.test"), login.start("new.test")]);
   expect(results).toEqual([expect.any(Error), expect.any(Uint8Array)]);
   expect(call.mock.calls).toEqual([["begin", expect.any(Number), "zookeeper@new.test", ""]]);
@@ -22,7 +23,7 @@ test("a Kerberos login that a later connection has replaced requests no ticket",
 
 test("a Kerberos login that is closed during its start acquires no process", async () => {
   fakeHelper();
-  const login = new KerberosLogin({} as never);
+  const login = new KerberosLogin({ mechanism: "GSSAPI" });
   const started = login.start("a.test");
   login.close();
   expect(await started).toBeInstanceOf(Error);

@@ -1,7 +1,9 @@
 // How links begin and end, with node:net replaced by objects in memory.
+
 import { EventEmitter } from "node:events";
 import net from "node:net";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { HandshakeCounts } from "../../../../src/transport/client-port/client-handshakes.ts";
 import { listenForClients } from "../../../../src/transport/client-port/client-listener.ts";
 import { queryOverTls, sendFourLetterWord } from "../../../../src/transport/dialling/four-letter-client.ts";
 import { SocketLink } from "../../../../src/transport/dialling/socket-link.ts";
@@ -11,20 +13,21 @@ import { createNodeNetwork } from "../../../../src/transport/server-links/node-n
 import { listenAt } from "../../../../src/transport/sockets/listen.ts";
 import { ABANDONED } from "../../../../src/transport/tls/rejection.ts";
 import { nextTurn } from "../../../support/held-calls.ts";
-import { ManualTimer } from "../../../support/manual-timer.ts";
+import { override } from "../../../support/override.ts";
 import { replace } from "../../../support/replace.ts";
 import { FakeSocket, filledFrame } from "../../../support/transport/fake-socket.ts";
+import { listenerContext, newEndpoint } from "../../../support/transport/transport-parts.ts";
 
 const host = "127.0.0.1";
 const to = { host, port: 9 };
 const newSocket = () =>
-  Object.assign(new FakeSocket(), { remoteAddress: "::ffff:127.0.0.1", remotePort: 5, setTimeout: vi.fn() });
+  override(new FakeSocket(), { remoteAddress: "::ffff:127.0.0.1", remotePort: 5, setTimeout: vi.fn() });
 
-class FakeServer extends EventEmitter {
+class FakeServer extends net.Server {
   code: string | undefined;
-  readonly close = vi.fn();
-  readonly address = () => ({ address: host, port: 7 });
-  readonly listen = vi.fn((_options: object) => {
+  override readonly close = vi.fn();
+  override readonly address = () => ({ address: host, family: "IPv4", port: 7 });
+  override readonly listen = vi.fn((..._options: unknown[]) => {
     queueMicrotask(() => this.emit(this.code ? "error" : "listening", { code: this.code }));
     return this;
   });
@@ -40,7 +43,7 @@ function scene(dialsTls = true) {
   const endpoint = { accept: begin, connect: begin };
   const network = createNodeNetwork(
     new LinkEncryption({
-      endpoint: endpoint as never,
+      endpoint: newEndpoint(endpoint),
       dialsTls,
       acceptsPlain: true,
       knownHosts: () => [],
@@ -117,7 +120,7 @@ describe("between servers", () => {
     const sockets = [newSocket(), newSocket()];
     for (const [at, socket] of sockets.entries()) {
       socket.write.mockImplementation(() => ++socket.writableLength === 0);
-      const link = new NodeLink(socket as never, "");
+      const link = new NodeLink(socket, "");
       for (const byte of [at, 9]) link.write(Buffer.of(byte));
       link.flush();
     }
@@ -126,7 +129,7 @@ describe("between servers", () => {
 
   test("a link counts as drained at 64 KiB, and discards input while it closes", async () => {
     const [socket, received, drained] = [newSocket().pause(), vi.fn(), vi.fn()];
-    const link = new NodeLink(socket as never, "");
+    const link = new NodeLink(socket, "");
     link.serve({ received, closed() {} });
     socket.writableLength = 65_536;
     link.whenDrained(drained);
@@ -148,7 +151,7 @@ test("a chosen port that is taken at a second address is given back", async () =
     port: 0,
     backlog: 3,
     failed,
-    create: () => unused.shift() as never,
+    create: () => unused.shift()!,
     resolve: async () => ["::1", "::2"],
   });
   expect(servers[3]!.listen).toHaveBeenCalledWith({ host: "::2", port: 7, backlog: 3, exclusive: true });
@@ -167,12 +170,21 @@ describe("of clients", () => {
       host,
       port: 0,
       failed() {},
-      timer: new ManualTimer(),
-      log: { debug },
+      ...listenerContext({ log: { debug }, handler: { opened, unread: () => true } }),
+      backlog: 1,
+      hasTcpKeepAlive: false,
+      perAddressMax: 0,
+      totalMax: 0,
+      rejected() {},
       nextConnectionId: () => 1,
-      handler: { opened, unread: () => true },
-      tls: { acceptor: endpoint, counts: {} },
-    } as never);
+      tls: {
+        acceptor: newEndpoint(endpoint),
+        counts: new HandshakeCounts(),
+        isUnified: false,
+        outstandingMax: 0,
+        dropsEarly: () => false,
+      },
+    });
     arrive().failed(ABANDONED.reason, ABANDONED);
     expect([listener.connectionCount, debug.mock.calls.length]).toEqual([0, 1]);
     const onThread = Object.assign(newSocket(), { afterReads() {}, onUnread: () => false });
@@ -202,7 +214,7 @@ describe("of clients", () => {
       vi.fn(),
     ];
     const link = new SocketLink({ opened() {}, received() {}, closed });
-    link.adopt(socket as never);
+    link.adopt(socket);
     link.whenDone(done);
     link.whenDrained(drained);
     if (isOpen) link.opened();

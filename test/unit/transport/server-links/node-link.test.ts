@@ -1,22 +1,28 @@
-import { Writable } from "node:stream";
+import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
 import { NodeLink } from "../../../../src/transport/server-links/node-link.ts";
 import { HeldCalls, nextTurn } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
 
 test.each([[[100_000]], [[50_000, 50_000]], [[100_000, 100_000]]])(
   "every waiter is called once, after two blocked turns of %j bytes have left intact",
   async (sizes) => {
     const writes = new HeldCalls();
     const [sent, taken]: [Buffer[], Buffer[]] = [[], []];
-    const socket = new Writable({
-      writev(chunks, done) {
-        void writes.call().then(() => {
-          taken.push(...chunks.map(({ chunk }) => Buffer.from(chunk)));
-          done();
-        });
-      },
+    const take = (chunks: Uint8Array[], done: () => void) =>
+      writes.call().then(() => {
+        taken.push(...chunks.map((chunk) => Buffer.from(chunk)));
+        done();
+      });
+    const socket = override(new Socket(), {
+      _write: (chunk, _encoding, done) => take([chunk], done),
+      _writev: (chunks, done) =>
+        take(
+          chunks.map(({ chunk }) => chunk),
+          done,
+        ),
     });
-    const link = new NodeLink(socket as never, "peer");
+    const link = new NodeLink(socket, "peer");
     const drained = vi.fn();
     for (const before of [0, 2]) {
       for (let turn = 0; turn < 2; turn++) {

@@ -95,7 +95,7 @@ describe.runIf(process.platform === "linux")("with the kernel's tables", () => {
         for (const part of buffers)
           bytesRead += table.copy(part as Buffer, 0, at + bytesRead, at + readBytes);
         offsets.set(this, at + bytesRead);
-        return { bytesRead, buffers } as never;
+        return { bytesRead, buffers };
       });
     using parses = vi.spyOn(String.prototype, "matchAll");
     expect(await Promise.all(hosts.map((host) => kernelQueues(2181, `10.0.0.${host}`, 50_000)))).toEqual(

@@ -1,8 +1,9 @@
-import { EventEmitter } from "node:events";
+import { Server } from "node:net";
 import { describe, expect, test, vi } from "vitest";
 import { readDecrypted } from "../../../../src/transport/sockets/decrypted-reader.ts";
 import { acceptHandles } from "../../../../src/transport/sockets/tcp-handle.ts";
 import { usesPlainStreams } from "../../../support/machine.ts";
+import { override } from "../../../support/override.ts";
 import { FakeSocket } from "../../../support/transport/fake-socket.ts";
 
 describe.skipIf(usesPlainStreams())("the paths past Node's streams", () => {
@@ -21,20 +22,19 @@ describe.skipIf(usesPlainStreams())("the paths past Node's streams", () => {
       bytesRead: 0,
       onconnection: usual,
     };
-    acceptHandles(Object.assign(new EventEmitter(), { _handle }) as never, accepted).emit("listening");
+    acceptHandles(Object.assign(new Server(), { _handle }), accepted).emit("listening");
     _handle.onconnection(status, {});
     expect([accepted, usual].map(({ mock }) => mock.calls.length)).toEqual(isTaken ? [1, 0] : [0, 1]);
   });
 
   test("leave a TLS socket to its stream if data waits there", () => {
-    const socket = Object.assign(new FakeSocket(), {
+    const socket = Object.assign(override(new FakeSocket(), { readableLength: 1 }), {
       [Symbol("kBuffer")]: null,
       [Symbol("kBufferCb")]: null,
       _handle: { useUserBuffer() {} },
-      readableLength: 1,
     });
     const received = vi.fn();
-    readDecrypted(socket as never, received).emit("data", Buffer.of(7));
+    readDecrypted(socket, received).emit("data", Buffer.of(7));
     expect(received.mock.calls).toEqual([[Buffer.of(7)]]);
   });
 });

@@ -3,6 +3,8 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nodeClock } from "../../../../src/server/node-ports.ts";
+import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import { ConnectionAdmission } from "../../../../src/transport/admission/connection-admission.ts";
 import { dial } from "../../../../src/transport/dialling/dialer.ts";
 import { queryOverTls } from "../../../../src/transport/dialling/four-letter-client.ts";
 import { negotiationOf } from "../../../../src/transport/tls/negotiation.ts";
@@ -22,6 +24,7 @@ import {
 } from "../../../../src/transport/tls/tls-settings.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
+import { override } from "../../../support/override.ts";
 import { build, buildCa, EXPIRED } from "../../../support/security/certificate-builder.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
 
@@ -58,7 +61,7 @@ const optionsOf = (changes: Partial<TlsSettings> = {}): TlsEndpointOptions => ({
   resolve: async () => [],
   clock: nodeClock,
   timer: new ManualTimer(),
-  log: { warn() {} } as never,
+  log: SILENT_LOG,
 });
 const sourceOf = async () => ({
   current: await materialOf({}),
@@ -156,7 +159,7 @@ test.each([
     return () => {};
   };
   const { open, outcome } = await serve(await openTlsEndpoint({ ...optionsOf(), timer }), {
-    admission: { enqueue } as never,
+    admission: override(new ConnectionAdmission(timer), { enqueue }),
   });
   const socket = await open();
   socket.write(Buffer.of(0x16));
@@ -172,7 +175,7 @@ test("a TLS error after the handshake ends the connection", async () => {
 test("a reload waits for the threads, and a close reaches them", async () => {
   const [source, openEndpoints, stopAccepting] = [await sourceOf(), new Set<TlsEndpoint>(), vi.fn()];
   const endpoint = new TlsEndpoint(source, { ...optionsOf(), openEndpoints });
-  endpoint.useThreads({ stopAccepting } as never, () => new Promise(() => {}));
+  endpoint.useThreads({ accept() {}, stopAccepting }, () => new Promise(() => {}));
   endpoint.watchFiles();
   expect(await hasSettled(source.watchFiles.mock.lastCall![0](source.current))).toBe(false);
   endpoint.close();

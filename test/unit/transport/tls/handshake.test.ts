@@ -16,7 +16,7 @@ test.each([
   ["fail", ["end"]],
 ] as const)("after %s, nothing else has an effect", (first, closes) => {
   const [socket, timer, failed, cleanup] = [new FakeSocket().pause(), new ManualTimer(), vi.fn(), vi.fn()];
-  const handshake = new TlsHandshake(socket as never, { failed, succeeded() {} }, timer);
+  const handshake = new TlsHandshake(socket, { failed, succeeded() {} }, timer);
   handshake.atEnd(cleanup);
   handshake.setDeadline();
   handshake.setDeadline();

@@ -1,10 +1,11 @@
 import { X509Certificate } from "node:crypto";
-import { PassThrough } from "node:stream";
+import type { TLSSocket } from "node:tls";
 import { describe, expect, test } from "vitest";
 import { OpenPeers } from "../../../../src/transport/tls/open-peers.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
 import { nextTurn } from "../../../support/held-calls.ts";
 import { TestCa } from "../../../support/security/test-ca.ts";
+import { idleTlsSocket } from "../../../support/transport/transport-parts.ts";
 
 const [kept, old] = [new TestCa("Kept"), new TestCa("Old")];
 const [good, alice, bob] = [kept.issue("alice"), old.issue("alice"), old.issue("bob")];
@@ -14,10 +15,10 @@ const trustOf = (cas: TestCa[], ...lists: string[]) => ({
   allowsWeakCertificates: false,
 });
 
-function connect(peers: OpenPeers, store: string): PassThrough {
+function connect(peers: OpenPeers, store: string): TLSSocket {
   const certificate = new X509Certificate(store).toLegacyObject();
-  const socket = Object.assign(new PassThrough(), { getPeerCertificate: () => certificate });
-  peers.add(socket as never, certificate, trustOf([kept, old]));
+  const socket = idleTlsSocket({ getPeerCertificate: () => certificate });
+  peers.add(socket, certificate, trustOf([kept, old]));
   return socket;
 }
 

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, sign } from "node:crypto";
+import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
 import { describe, expect, test, vi } from "vitest";
 import { extension } from "../../../../src/tools/certs/new-certificate.ts";
 import { openClientTls } from "../../../../src/transport/dialling/client-tls.ts";
@@ -16,8 +16,11 @@ import { revocationListPem } from "../../../../src/transport/tls/revocation.ts";
 import { RevocationList } from "../../../../src/transport/tls/revocation-status.ts";
 import { readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts";
 import * as der from "../../../../src/transport/tls/stores/asn1-write.ts";
+import { materialOf } from "../../../../src/transport/tls/tls-material.ts";
+import { override } from "../../../support/override.ts";
+import { replace } from "../../../support/replace.ts";
 import { type Built, build, buildCa } from "../../../support/security/certificate-builder.ts";
-import { FakeSocket } from "../../../support/transport/fake-socket.ts";
+import { EMPTY_STORES, idleTlsSocket } from "../../../support/transport/transport-parts.ts";
 
 const root = buildCa("root");
 const middle = buildCa("middle", { issuer: root });
@@ -103,14 +106,14 @@ test.each<[string, Built | undefined, string, Partial<PeerRules>, string?]>([
     "UNABLE_TO_GET_CRL",
   ],
 ])("a client with %s", async (_, peer, error, rules, code = undefined) => {
-  const socket = {
+  const socket = idleTlsSocket({
     getProtocol: () => "TLSv1.2",
     getCipher: () => ({ standardName: "TLS_RSA_WITH_AES_128_CBC_SHA" }),
     getPeerCertificate: () => ({ raw: peer?.certificate.raw }),
-    ssl: { verifyError: () => error },
-  };
+  });
+  replace(Reflect.get(socket, "ssl"), "verifyError", () => error);
   const verified = vi.fn();
-  const verdict = await peerVerdict(socket as never, {
+  const verdict = await peerVerdict(socket, {
     needsCertificate: true,
     expected: undefined,
     role: "client",
@@ -157,16 +160,15 @@ describe("a revocation list", () => {
   test("may be signed with Ed25519, which is a strong key", () => {
     const pair = generateKeyPairSync("ed25519");
     const list = new RevocationList(listOf({ ...root, key: pair.privateKey }));
-    expect([
-      list.isSignedBy(pair as never),
-      list.isSignedBy(root.certificate),
-      keyWeakness(pair as never),
-    ]).toEqual([true, false, undefined]);
+    const certificate = override(new X509Certificate(root.pem), { publicKey: pair.publicKey });
+    expect(list.isSignedBy(certificate)).toBe(true);
+    expect(list.isSignedBy(root.certificate)).toBe(false);
+    expect(keyWeakness(certificate)).toBeUndefined();
   });
 
   test("of an intermediate CA closes open connections", () => {
-    const [peers, socket] = [new OpenPeers(), new FakeSocket()];
-    peers.add(socket as never, below.certificate as never, trustOf([root]));
+    const [peers, socket] = [new OpenPeers(), idleTlsSocket()];
+    peers.add(socket, below.certificate.toLegacyObject(), trustOf([root]));
     peers.closeRevoked(trustOf([root], listOf(middle, below.certificate.serialNumber)));
     expect(socket.destroyed).toBe(true);
   });
@@ -176,9 +178,9 @@ test.each([
   [true, 1],
   [false, 0],
 ])("the CA of the own key retires only on a client port (%s)", (isClientPort, count) => {
-  const material = { trust: trustOf([middle]), chain: [leaf.certificate] };
+  const material = { ...materialOf(EMPTY_STORES), trust: trustOf([middle]), chain: [leaf.certificate] };
   for (const own of [root, leaf])
-    expect(retiredCas(trustOf([own, middle]), material as never, isClientPort)).toHaveLength(count);
+    expect(retiredCas(trustOf([own, middle]), material, isClientPort)).toHaveLength(count);
 });
 
 test.each([

@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { performance } from "../../../../src/base/real-time.ts";
 import { nodeClock } from "../../../../src/server/node-ports.ts";
+import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { clientTlsOf } from "../../../../src/transport/dialling/tls-source.ts";
 import { TlsContext } from "../../../../src/transport/tls/tls-context.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../../../src/transport/tls/tls-settings.ts";
@@ -49,7 +50,7 @@ test.each(["succeeds", "fails"])(
       readFile: () => reads.call().then(() => key),
       clock: nodeClock,
       timer,
-      log: { warn } as never,
+      log: { ...SILENT_LOG, warn },
     });
     await reads.resolve(0);
     const context = await loading;

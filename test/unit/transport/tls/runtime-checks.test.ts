@@ -14,6 +14,7 @@ import {
   EXPIRED,
   EXTENSIONS,
 } from "../../../support/security/certificate-builder.ts";
+import { idleTlsSocket } from "../../../support/transport/transport-parts.ts";
 
 /** The module detects its runtime when it is loaded. The query yields a second instance. */
 async function loadAsOnDeno(): Promise<typeof onNode> {
@@ -152,8 +153,10 @@ test.each([
   ["ECDHE-RSA-AES128-SHA:b", true],
   ["ECDHE-RSA-AES128-SHA256", false],
 ])("the suites %s include the agreed one: %s", (ciphers, expected) => {
-  const socket = { getCipher: () => ({ name: "own", standardName: "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA" }) };
-  expect(onDeno.cipherRejection(socket as never, ciphers) === undefined).toBe(expected);
+  const socket = idleTlsSocket({
+    getCipher: () => ({ name: "own", standardName: "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA" }),
+  });
+  expect(onDeno.cipherRejection(socket, ciphers) === undefined).toBe(expected);
 });
 
 test("the anchors are the intact CAs and the issuers in the client's own store", async () => {

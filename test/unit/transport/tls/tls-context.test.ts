@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { nodeClock } from "../../../../src/server/node-ports.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { TlsContext } from "../../../../src/transport/tls/tls-context.ts";
 import { DEFAULT_TLS_SETTINGS } from "../../../../src/transport/tls/tls-settings.ts";
@@ -16,7 +17,7 @@ test("a port warns once of each fault of its files, stays stale meanwhile, and f
     settings: { ...DEFAULT_TLS_SETTINGS, keyStoreLocation: "key" },
     prefix: "ssl.",
     readFile: async () => (file === undefined ? Promise.reject(new Error("ENOENT")) : Buffer.from(file)),
-    clock: { now: () => ({ wallMs: Date.now() }) } as never,
+    clock: nodeClock,
     timer: {
       soon() {},
       after(_, callback) {
@@ -24,7 +25,7 @@ test("a port warns once of each fault of its files, stays stale meanwhile, and f
         return () => {};
       },
     },
-    log: { warn, info() {} } as never,
+    log: { ...SILENT_LOG, warn },
   });
   context.watchFiles(reloaded);
   for (const [contents, isStale, isReloaded] of [

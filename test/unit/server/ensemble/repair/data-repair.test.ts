@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../../sim/virtual/virtual-clock.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
+import type { StorageFactory } from "../../../../../src/server/disk/storage-factory.ts";
 import { DataRepair } from "../../../../../src/server/ensemble/repair/data-repair.ts";
 import { recoverMember } from "../../../../../src/server/ensemble/repair/recover-member.ts";
 import { SafetyFiles } from "../../../../../src/server/ensemble/safety/safety-files.ts";
@@ -19,6 +20,8 @@ import {
   recoverZxids,
   zx,
 } from "../../../../support/data/storage.ts";
+import { type Overrides, override } from "../../../../support/override.ts";
+import { newConfig, newPorts, serverContext } from "../../../../support/servers/server-parts.ts";
 
 const DIRECTORY = "/data/version-2";
 const LOG = `${DIRECTORY}/log.100000001`;
@@ -42,12 +45,20 @@ async function damaged(records: number, committed: number, hasLineage = true) {
     disk.processEnded();
     return recoverZxids(disk);
   };
-  const factory = { recover: vi.fn(recover), recordBytesMax: 4096, createDatabase() {} };
-  const repair = new DataRepair(factory as never, await openDirectory(disk), {
-    disk,
-    clock: new VirtualClock(),
-    log: SILENT_LOG,
-  } as never);
+  const factory = {
+    recover: vi.fn(recover),
+    recordBytesMax: 4096,
+    createDatabase() {},
+  } satisfies Overrides<StorageFactory>;
+  const repair = new DataRepair(
+    override(serverContext().storage.storageFactory, factory),
+    await openDirectory(disk),
+    newPorts({
+      disk,
+      clock: new VirtualClock(),
+      log: SILENT_LOG,
+    }),
+  );
   await repair.begin((await diagnose(recover())).damage!);
   return { repair, disk, factory, recover, epochs: new EpochFiles(disk, DIRECTORY) };
 }
@@ -137,8 +148,13 @@ test.each([
     disk.put(`${DIRECTORY}/currentEpoch`, Buffer.from(`${current}`));
     disk.put(`${DIRECTORY}/acceptedEpoch`, Buffer.from(`${accepted}`));
     const recover = vi.fn(async () => ({ skippedSnapshots: [] }));
-    const config = { ensemble: { membership: membershipOf(ids) }, files: { serverId: 1 } };
-    await recoverMember(config as never, { disk } as never, { recover } as never, await openDirectory(disk));
+    const config = newConfig({ ensemble: { membership: membershipOf(ids) }, files: { serverId: 1 } });
+    await recoverMember(
+      config,
+      newPorts({ disk }),
+      override(serverContext().storage.storageFactory, { recover }),
+      await openDirectory(disk),
+    );
     expect(recover).toHaveBeenCalledWith(expect.anything(), { canRepair });
   },
 );

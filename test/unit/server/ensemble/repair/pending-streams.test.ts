@@ -1,6 +1,8 @@
 // A close, an election or a further request arrives while a snapshot or a log is being streamed.
+
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../../sim/virtual/virtual-clock.ts";
+import { UNLIMITED_MEMORY } from "../../../../../src/base/working-memory.ts";
 import { parseValidatedMembership } from "../../../../../src/core/quorum/membership-text.ts";
 import { Database } from "../../../../../src/core/tree/database.ts";
 import { JuteWriter } from "../../../../../src/protocol/jute-writer.ts";
@@ -11,8 +13,11 @@ import { LinkOutbox } from "../../../../../src/server/ensemble/link-outbox.ts";
 import { RepairExchange } from "../../../../../src/server/ensemble/repair/repair-exchange.ts";
 import { encodeStandalone, repairMessageIn } from "../../../../../src/server/ensemble/repair/repair-wire.ts";
 import { VoteScreen } from "../../../../../src/server/ensemble/safety/vote-screen.ts";
+import { FakeNetLink } from "../../../../support/core/fake-net-link.ts";
 import { zx } from "../../../../support/data/storage.ts";
 import { HeldCalls, nextTurn } from "../../../../support/held-calls.ts";
+import { override } from "../../../../support/override.ts";
+import { memberContext } from "../../../../support/servers/server-parts.ts";
 
 describe("a link that is closed", () => {
   /** The network never drains. */
@@ -21,21 +26,29 @@ describe("a link that is closed", () => {
     async function* readLog() {
       try {
         await reads.call();
-        yield [1, 2].map((zxid) => ({ zxid, bytes: new Uint8Array(recordBytes) }));
+        yield [1, 2].map((zxid) => ({
+          zxid: zx(zxid),
+          bytes: Buffer.alloc(recordBytes),
+          offset: 0,
+          checksum: 0,
+        }));
       } finally {
         released();
       }
     }
-    const net = { write, bufferedBytes: 1_000_000, whenDrained() {} };
+    const net = override(new FakeNetLink(), { write, bufferedBytes: 1_000_000, whenDrained() {} });
     const outbox = new LinkOutbox({
+      timer: new VirtualClock(),
+      uncommittedBytes: () => 0,
+      snapshotSent() {},
       net,
       limits: linkLimitsFor(),
       readLog,
       failed,
       logFailed: failed,
       progress() {},
-    } as never);
-    outbox.stream({ kind: "log", after: 0, through: 2 } as never);
+    });
+    outbox.stream({ kind: "log", link: 1, after: zx(0), through: zx(2) });
     return { outbox, reads, write, failed, released };
   }
 
@@ -103,7 +116,10 @@ describe("an unfinished snapshot", () => {
   test("of a stalled backup frees its memory after a change of role", async () => {
     const { served, changeRole, timer } = serving();
     const release = vi.fn();
-    new ExactSnapshot(served, { timer, workingMemory: { claim: () => ({ grow() {}, release }) } as never });
+    new ExactSnapshot(served, {
+      timer,
+      workingMemory: override({ ...UNLIMITED_MEMORY }, { claim: () => ({ grow() {}, release }) }),
+    });
     changeRole();
     await timer.advance(5000);
     expect(release).toHaveBeenCalledOnce();
@@ -118,14 +134,14 @@ test.each(["after", "skip"])(
     vi.spyOn(VoteScreen.prototype, "release").mockReturnValue();
     const [reads, clock] = [new HeldCalls(), new VirtualClock()];
     const replies: unknown[] = [];
-    const context = {
+    const context = memberContext({
       machine: { sid: 1, view: { committed: parseValidatedMembership("server.2=a:1:2"), lastSeen: null } },
       ports: { clock, disk: { list: () => reads.call().then(() => []) } },
       storage: { directory: { logDir: "/data" }, storageFactory: { recordBytesMax: 1000 } },
       notify: (_to: number, payload: Uint8Array) => replies.push(repairMessageIn(payload)),
       candidateSeen() {},
-    };
-    const exchange = new RepairExchange(context as never, undefined);
+    });
+    const exchange = new RepairExchange(context, undefined);
     for (const value of [1, 2, 3]) {
       const payload = encodeStandalone(2, {
         kind: "damaged",
@@ -133,7 +149,7 @@ test.each(["after", "skip"])(
         after: zx(1),
         [field]: value,
       });
-      exchange.received({ from: 2, payload } as never);
+      exchange.received({ kind: "notification", from: 2, payload });
     }
     await nextTurn();
     expect(reads.count).toBe(1);

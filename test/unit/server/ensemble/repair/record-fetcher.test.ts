@@ -1,9 +1,8 @@
 import { expect, test, vi } from "vitest";
+import type { Config } from "../../../../../src/config/config.ts";
 import { decodeNotification, encodeNotification } from "../../../../../src/core/election/notification.ts";
-import type { PeerReady } from "../../../../../src/core/zab/peer-io.ts";
-import type { DataRepair } from "../../../../../src/server/ensemble/repair/data-repair.ts";
+import { DataRepair } from "../../../../../src/server/ensemble/repair/data-repair.ts";
 import { RecordFetcher } from "../../../../../src/server/ensemble/repair/record-fetcher.ts";
-import type { RepairContext } from "../../../../../src/server/ensemble/repair/repair-context.ts";
 import {
   Claim,
   type RepairMessage,
@@ -12,6 +11,8 @@ import {
 import type { SuspectedLoss } from "../../../../../src/server/ensemble/repair/resume-rule.ts";
 import { LOG_HEADER_BYTES } from "../../../../../src/storage/log/log-format.ts";
 import { logBytes, zx } from "../../../../support/data/storage.ts";
+import { type Overrides, override } from "../../../../support/override.ts";
+import { memberContext, peerReady, serverContext } from "../../../../support/servers/server-parts.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 
 const VOTE = encodeNotification(
@@ -24,9 +25,10 @@ function fetching(suspectedLoss?: SuspectedLoss) {
   const config = {
     sessions: { tickTimeMs: 2000 },
     ensemble: { initLimitTicks: 10, syncLimitTicks: 5 },
-  };
+  } satisfies Overrides<Config>;
   const filling = { wantedFrom: () => 5, offer: vi.fn(), donors: { rewind: vi.fn() } };
-  const repair = {
+  const { storage, ports } = serverContext();
+  const repair = override(new DataRepair(storage.storageFactory, storage.directory, ports), {
     isDamaged: true,
     isReady: false,
     suspectedLoss,
@@ -36,9 +38,9 @@ function fetching(suspectedLoss?: SuspectedLoss) {
     remind: vi.fn(),
     observe: vi.fn(),
     isResuming: false,
-  };
+  });
   const requests: string[] = [];
-  const context = {
+  const context = memberContext({
     config,
     storage: { storageFactory: { recordBytesMax: 4096 } },
     machine: { sid: 2, view: { committed: membershipOf(3), lastSeen: null } },
@@ -47,9 +49,9 @@ function fetching(suspectedLoss?: SuspectedLoss) {
       if (after >= 0) requests.push(`server ${to}, from byte ${skip}`);
     },
     step: vi.fn(),
-  };
-  const fetcher = new RecordFetcher(context as unknown as RepairContext, repair as unknown as DataRepair);
-  fetcher.requestsIn({ notify: [1, 3].map((to) => ({ to, payload: VOTE })) } as unknown as PeerReady);
+  });
+  const fetcher = new RecordFetcher(context, repair);
+  fetcher.requestsIn(peerReady({ notify: [1, 3].map((to) => ({ to, payload: VOTE })) }));
   return {
     repair,
     requests,
@@ -81,7 +83,7 @@ test("a record that arrives in two replies is reassembled", () => {
   sendRecords(0, frame.subarray(0, 30));
   sendRecords(30, frame.subarray(30));
   expect(requests).toEqual(["server 1, from byte 30"]);
-  expect(repair.filling.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame }], 1);
+  expect(repair.filling!.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame }], 1);
 });
 
 test("a source that had no records is queried again after each syncLimit", () => {
@@ -95,7 +97,7 @@ test("the operator is reminded of the silent voters after initLimit, and then on
   const { receive, tick, repair } = fetching();
   receive(1);
   tick(59);
-  expect(repair.remind.mock.calls).toEqual([[[3]], [[3]]]);
+  expect(vi.mocked(repair.remind).mock.calls).toEqual([[[3]], [[3]]]);
 });
 
 test.each([
@@ -129,7 +131,7 @@ test("the parts of a record are kept per source, and repeated or outdated replie
   fetcher.replyReceived(1, { kind: "records", after: zx(4), skip: 20, bytes: new Uint8Array(5) });
   sendRecords(20, FRAME.subarray(20, 40));
   sendRecords(40, FRAME.subarray(40));
-  expect(repair.filling.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame: FRAME }], 1);
+  expect(repair.filling!.offer).toHaveBeenLastCalledWith([{ zxid: 6, frame: FRAME }], 1);
 });
 
 test.each(["its last part", "further damage", "the repair of its source"])(
@@ -139,9 +141,9 @@ test.each(["its last part", "further damage", "the repair of its source"])(
     receive(1, { kind: "damaged", after: zx(9), skip: 0, bytes: new Uint8Array(0) });
     sendRecords(0, FRAME.subarray(0, 20));
     tick(2);
-    repair.filling.offer.mockReturnValue(true);
+    vi.mocked(repair.filling!.offer).mockReturnValue(true);
     if (event === "its last part") sendRecords(20, FRAME.subarray(20));
-    else if (event === "further damage") repair.observe.mock.calls[0]![1]();
+    else if (event === "further damage") vi.mocked(repair.observe).mock.calls[0]![1]();
     else receive(1);
     expect(fetcher.holdsVotes).toBe(true);
     fetcher.unreachable(1);
@@ -168,7 +170,7 @@ test("the wait before a log is cut begins again after an interruption", () => {
 
 test("a vote that the machine has withdrawn is not repeated", () => {
   const { fetcher, requests, tick } = fetching();
-  fetcher.requestsIn({ forgetsNotifications: true, notify: [{ to: 3, payload: VOTE }] } as never);
+  fetcher.requestsIn(peerReady({ forgetsNotifications: true, notify: [{ to: 3, payload: VOTE }] }));
   tick(5);
   expect(requests).toEqual(["server 3, from byte 0"]);
 });
@@ -185,5 +187,5 @@ test("a damaged source is queried again when it has progressed or after syncLimi
     expect(requests).toHaveLength(count);
   }
   tick(5);
-  expect(repair.filling.donors.rewind.mock.calls).toEqual([[1]]);
+  expect(vi.mocked(repair.filling!.donors.rewind).mock.calls).toEqual([[1]]);
 });

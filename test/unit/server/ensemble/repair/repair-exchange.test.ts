@@ -5,6 +5,7 @@ import { SafetyHalt } from "../../../../../src/server/ensemble/safety/safety-hal
 import { membershipOf } from "../../../../support/core/membership.ts";
 import { logBytes, newDisk, zx } from "../../../../support/data/storage.ts";
 import { nextTurn } from "../../../../support/held-calls.ts";
+import { memberContext } from "../../../../support/servers/server-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -22,7 +23,7 @@ test.each([
     disk.put("/data/log.1", logBytes([1, 2]));
     const voted = vi.spyOn(SafetyHalt.prototype, "voteReceived");
     const exchange = new RepairExchange(
-      {
+      memberContext({
         config: { ensemble: { syncLimitTicks: 5 } },
         machine: {
           sid: 1,
@@ -34,7 +35,7 @@ test.each([
         notify,
         step() {},
         candidateSeen() {},
-      } as never,
+      }),
       undefined,
     );
     exchange.received({

@@ -9,6 +9,8 @@ import { EpochFiles } from "../../../../../src/storage/directory/epoch-files.ts"
 import { recordedCommit } from "../../../../../src/storage/directory/safety-record.ts";
 import { membershipOf } from "../../../../support/core/membership.ts";
 import { newDisk, zx } from "../../../../support/data/storage.ts";
+import { override } from "../../../../support/override.ts";
+import { newPeer, newPorts } from "../../../../support/servers/server-parts.ts";
 
 const LINEAGE = {
   epochs: [1, 2, 4].map((epoch) => ({ epoch, base: zx(0), id: epoch, isUnverified: false })),
@@ -52,13 +54,13 @@ describe("the lineage that server 2 of three has stored", () => {
 test("the stored epochs are those of the leader, whichever were prepared for the election", async () => {
   const disk = newDisk();
   disk.put("/data/safety.standalone", Buffer.of(1));
-  const peer = {
+  const peer = newPeer({
     acceptedEpoch: 0,
     lineage: { latest: LINEAGE },
     view: { committed: membershipOf([1, 2, 3]) },
     promises: {},
-  };
-  const store = new EpochStore(disk, "/data", filesOf(disk), peer as never);
+  });
+  const store = new EpochStore(disk, "/data", filesOf(disk), peer);
   const durable = async () => {
     const files = new EpochFiles(disk, "/data");
     return [await files.readAccepted(), await files.readCurrent()];
@@ -66,7 +68,7 @@ test("the stored epochs are those of the leader, whichever were prepared for the
   let previous: number | undefined;
   for (const epoch of [1, 2, 4]) {
     store.candidateSeen(7);
-    peer.acceptedEpoch = epoch;
+    override(peer, { acceptedEpoch: epoch });
     await store.store({ accepted: epoch });
     expect(await durable()).toEqual([epoch, previous]);
     expect(disk.paths().includes("/data/safety.standalone")).toBe(epoch === 1);
@@ -84,7 +86,7 @@ describe("the commit record", () => {
     const [disk, timer] = [newDisk(), new VirtualClock()];
     await disk.makeDirectory("/data");
     await disk.syncDirectory("/");
-    const recorder = new CommitRecorder({ disk, timer, log: SILENT_LOG } as never, "/data", {
+    const recorder = new CommitRecorder(newPorts({ disk, timer, log: SILENT_LOG }), "/data", {
       committed: zx(0),
     });
     const commit = async (from: number, through: number) => {

@@ -1,10 +1,16 @@
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../../sim/virtual/virtual-clock.ts";
 import { int, long, record } from "../../../../../src/protocol/record.ts";
-import { repairMessageIn } from "../../../../../src/server/ensemble/repair/repair-wire.ts";
+import { ZXID_NONE } from "../../../../../src/protocol/zxid.ts";
+import {
+  type RepairMessage,
+  repairMessageIn,
+} from "../../../../../src/server/ensemble/repair/repair-wire.ts";
 import { SafetyHalt } from "../../../../../src/server/ensemble/safety/safety-halt.ts";
 import { SILENT_LOG } from "../../../../../src/server/start-server.ts";
 import { membershipOf } from "../../../../support/core/membership.ts";
+import { override } from "../../../../support/override.ts";
+import { memberContext, newPeer } from "../../../../support/servers/server-parts.ts";
 
 const Epoch = record("Epoch", { epoch: int, id: long });
 const [OLD, CURRENT, PROPOSED] = [
@@ -16,46 +22,40 @@ const VALID_TICKS = 5;
 
 /** A member of an ensemble with the voters 1 to 3 and the observer 4. */
 function member(sid = 2) {
-  const lineage = {
-    lineage: { epochs: [OLD, CURRENT] },
-    latest: { epochs: [OLD, CURRENT, PROPOSED] },
-    halt: undefined,
-    rejection: undefined as object | undefined,
-  };
+  const machine = newPeer({
+    sid,
+    view: { committed: membershipOf([1, 2, 3, -4]) },
+    lineage: { lineage: { epochs: [OLD, CURRENT] }, latest: { epochs: [OLD, CURRENT, PROPOSED] } },
+  });
+  const lineage = machine.lineage!;
   const steps: string[] = [];
   const sent: string[] = [];
   const error = vi.fn();
-  const halt = new SafetyHalt({
-    config: { ensemble: { syncLimitTicks: VALID_TICKS } },
-    machine: {
-      sid,
-      lineage,
-      view: { committed: membershipOf([1, 2, 3, -4]) },
-      get safety() {
-        return lineage.halt;
+  const halt = new SafetyHalt(
+    memberContext({
+      config: { ensemble: { syncLimitTicks: VALID_TICKS } },
+      machine,
+      ports: { clock: new VirtualClock(), log: { ...SILENT_LOG, error } },
+      step: ({ kind }: { kind: string }) => steps.push(kind),
+      notify(to: number, payload: Uint8Array) {
+        const { kind, bytes } = repairMessageIn(payload)!;
+        sent.push(`${kind} ${Epoch.decode(bytes).id} to ${to}`);
       },
-    },
-    ports: { clock: new VirtualClock(), log: { ...SILENT_LOG, error } },
-    timeline: { add() {} },
-    step: ({ kind }: { kind: string }) => steps.push(kind),
-    notify(to: number, payload: Uint8Array) {
-      const { kind, bytes } = repairMessageIn(payload)!;
-      sent.push(`${kind} ${Epoch.decode(bytes).id} to ${to}`);
-    },
-  } as never);
+    }),
+  );
   return {
     halt,
     lineage,
     steps,
     sent,
     error,
-    receive: (from: number, kind: string, epoch: typeof OLD) =>
-      halt.received(from, { kind, bytes: Epoch.encode(epoch) } as never),
+    receive: (from: number, kind: RepairMessage["kind"], epoch: typeof OLD) =>
+      halt.received(from, { after: ZXID_NONE, skip: 0, kind, bytes: Epoch.encode(epoch) }),
     tick(count: number) {
       for (let done = 0; done < count; done++) halt.tick();
     },
     objectTo(...epochs: object[]) {
-      lineage.rejection = { objects: true, epochs, detail: "" };
+      override(lineage, { rejection: { objects: true, epochs, detail: "" } });
       halt.afterTurn();
     },
   };

@@ -1,14 +1,16 @@
 // Votes of servers whose histories do not fit together.
+
 import { expect, test, vi } from "vitest";
 import { decodeNotification, encodeNotification } from "../../../../../src/core/election/notification.ts";
 import type { History } from "../../../../../src/core/zab/lineage/lineage.ts";
 import { writeHistory } from "../../../../../src/core/zab/lineage/lineage-codec.ts";
 import { JuteWriter } from "../../../../../src/protocol/jute-writer.ts";
-import { makeZxid } from "../../../../../src/protocol/zxid.ts";
+import { makeZxid, ZXID_NONE } from "../../../../../src/protocol/zxid.ts";
 import { VoteScreen } from "../../../../../src/server/ensemble/safety/vote-screen.ts";
-import { SILENT_LOG } from "../../../../../src/server/start-server.ts";
 import { membershipOf } from "../../../../support/core/membership.ts";
 import { zx } from "../../../../support/data/storage.ts";
+import { override } from "../../../../support/override.ts";
+import { memberContext, newMachine, newPeer } from "../../../../support/servers/server-parts.ts";
 
 /** A history that began with the election `id`, and has that many committed txns. */
 function founded(id: number, txns: number): History {
@@ -40,11 +42,11 @@ const BEHIND: History = {
 
 /** Server 1 of three voters, with the observer 4. */
 function electing(history: History, role: object | null = null) {
-  const lineage = { announcedRoots: new Map(), rejection: undefined, yieldedEpoch: undefined };
   const view = { committed: membershipOf([1, 2, 3, -4]), lastSeen: null };
-  const machine = { sid: 1, history, lineage, view, role, state: role ? "leading" : "looking", server: null };
+  const machine = newPeer({ history, view, role, state: role ? "leading" : "looking" });
+  const lineage = machine.lineage!;
   const step = vi.fn();
-  const screen = new VoteScreen({ machine, step, ports: { log: SILENT_LOG } } as never, () => undefined);
+  const screen = new VoteScreen(memberContext({ machine, step }), () => undefined);
   const vote = {
     state: "looking",
     leader: 1,
@@ -64,10 +66,11 @@ function electing(history: History, role: object | null = null) {
     admits(from: number, theirs: History, fields = {}) {
       const writer = new JuteWriter();
       writeHistory(writer, theirs);
-      return screen.admits({ kind: "notification", from, payload }, { ...vote, leader: from, ...fields }, {
-        kind: "lineage",
-        bytes: writer.bytes(),
-      } as never);
+      return screen.admits(
+        { kind: "notification", from, payload },
+        { ...vote, leader: from, ...fields },
+        { after: ZXID_NONE, skip: 0, kind: "lineage", bytes: writer.bytes() },
+      );
     },
   };
 }
@@ -141,7 +144,7 @@ test.each(["unreachable", "silent"])(
 
 test("a damaged member expects nobody to yield, and requests no records of foreign data", () => {
   const { admits, screen, machine, payload } = electing(OURS);
-  Object.assign(machine, { isDamaged: true });
+  override(machine, { isDamaged: true });
   expect([admits(2, BEHIND), admits(3, FOREIGN)]).toEqual([true, false]);
   const request = Buffer.of(1);
   expect([2, 3].map((to) => screen.outgoing(to, payload, request) === request)).toEqual([true, false]);
@@ -149,7 +152,7 @@ test("a damaged member expects nobody to yield, and requests no records of forei
 
 test("a member that stays out stops serving read-only", () => {
   const { admits, machine, step } = electing(OURS);
-  Object.assign(machine, { server: {} });
+  override(machine, { server: newMachine() });
   admits(2, FOREIGN, { state: "leading" });
   expect(step).toHaveBeenCalledWith({ kind: "revote" });
 });

@@ -1,32 +1,32 @@
 import { expect, test, vi } from "vitest";
 import { beats, type Candidate } from "../../../../../src/core/election/vote.ts";
+import type { PeerInput } from "../../../../../src/core/zab/peer-io.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
 import { Claim, type RepairMessage } from "../../../../../src/server/ensemble/repair/repair-wire.ts";
 import { VoteScreen } from "../../../../../src/server/ensemble/safety/vote-screen.ts";
-import { SILENT_LOG } from "../../../../../src/server/start-server.ts";
 import { combinations } from "../../../../support/combinations.ts";
+import { override } from "../../../../support/override.ts";
+import { memberContext, newPeer } from "../../../../support/servers/server-parts.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 
 const ZXIDS = [1, 2, 3].map((counter) => makeZxid(1, counter));
 const STATES = combinations([1, 2], ZXIDS).map(([peerEpoch, zxid]) => ({ peerEpoch, zxid }));
 const EMPTY = { peerEpoch: 0, zxid: ZXID_ZERO };
 
+// Hundreds of combinations are screened, so they share the context.
+const CONTEXT = memberContext({
+  machine: { view: { committed: membershipOf(5) } },
+  config: { ensemble: ENSEMBLE_OPTIONS },
+});
+
 function screening(own: Candidate) {
   const senders: unknown[] = [];
-  const machine = {
-    sid: 1,
-    role: null,
-    lastZxid: own.zxid,
-    currentEpoch: own.peerEpoch,
-    view: { committed: membershipOf(5), lastSeen: null },
-    lineage: { announcedRoots: new Map() },
-  };
-  const step = ({ from }: { from?: number }) => senders.push(from);
-  const context = { machine, step, ports: { log: SILENT_LOG }, config: { ensemble: ENSEMBLE_OPTIONS } };
-  const screen = new VoteScreen(context as never, () => undefined);
+  override(CONTEXT.machine, { lastZxid: own.zxid, currentEpoch: own.peerEpoch });
+  const step = (input: PeerInput) => senders.push("from" in input ? input.from : undefined);
+  const screen = new VoteScreen({ ...CONTEXT, step }, () => undefined);
   const receive = (vote: Candidate, message?: RepairMessage) =>
     screen.admits(
-      { from: vote.leader, payload: new Uint8Array(0) } as never,
+      { kind: "notification", from: vote.leader, payload: new Uint8Array(0) },
       { ...vote, state: "looking", electionEpoch: 1, version: 2 },
       message,
     );
@@ -94,16 +94,22 @@ test.each([
   [4, []],
 ])("only the first claim of a voter restricts the candidates (server %i)", (from, expected) => {
   const step = vi.fn();
-  const machine = {
-    view: { committed: membershipOf(3, 1), lastSeen: null },
-    lineage: { announcedRoots: new Map() },
-  };
+  const machine = newPeer({ view: { committed: membershipOf(3, 1) } });
   const screen = new VoteScreen(
-    { machine, step, config: { ensemble: ENSEMBLE_OPTIONS } } as never,
+    memberContext({ machine, step, config: { ensemble: ENSEMBLE_OPTIONS } }),
     () => undefined,
   );
-  const claim = { kind: "damaged", bytes: Claim.encode({ readable: 6, committed: 5 }) };
+  const claim: RepairMessage = {
+    after: ZXID_NONE,
+    skip: 0,
+    kind: "damaged",
+    bytes: Claim.encode({ readable: 6, committed: 5 }),
+  };
   for (const message of [undefined, claim, claim])
-    screen.admits({ from, payload: new Uint8Array(0) } as never, EMPTY as never, message as never);
+    screen.admits(
+      { kind: "notification", from, payload: new Uint8Array(0) },
+      { ...EMPTY, leader: from, state: "looking", electionEpoch: 1, version: 2 },
+      message,
+    );
   expect(step.mock.calls.flat()).toEqual(expected);
 });

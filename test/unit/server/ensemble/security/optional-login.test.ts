@@ -4,6 +4,7 @@ import { configFromEntries } from "../../../../../src/config/load.ts";
 import { QuorumSecurity } from "../../../../../src/server/ensemble/security/quorum-security.ts";
 import { SILENT_LOG } from "../../../../../src/server/start-server.ts";
 import { directoryWith } from "../../../../support/cli/directories.ts";
+import { newPorts } from "../../../../support/servers/server-parts.ts";
 
 const JAAS =
   'QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_peer="s3cr3t"; };';
@@ -23,10 +24,13 @@ test("the wait for a peer's optional login grows with tickTime", async () => {
   });
   const listen = vi.fn();
   const after = vi.fn((_delayMs: number) => () => {});
-  const ports = { network: { listen }, timer: { after }, log: SILENT_LOG };
-  const security = await QuorumSecurity.open(config, ports as never, {} as never);
+  const ports = newPorts({ network: { listen }, timer: { after }, log: SILENT_LOG });
+  const security = await QuorumSecurity.open(config, ports, {
+    committed: config.ensemble.membership!,
+    lastSeen: null,
+  });
   onTestFinished(() => security.close());
-  await security.learnerNetwork().listen({} as never, () => expect.unreachable());
+  await security.learnerNetwork().listen({ host: "127.0.0.1", port: 1 }, () => expect.unreachable());
   listen.mock.calls[0]![1]({}).received(Buffer.alloc(8));
   await new Promise(setImmediate);
   expect(after.mock.calls.map(([delayMs]) => delayMs)).toEqual([60_000, 3000]);

@@ -11,7 +11,10 @@ import { AuthStatus, encodeAuthStep } from "../../../../../src/protocol/quorum-a
 import { openInitiators, type SaslAcceptors } from "../../../../../src/server/clients/section-login.ts";
 import { GuardedNetwork } from "../../../../../src/server/ensemble/security/guarded-network.ts";
 import { HeldLink } from "../../../../../src/server/ensemble/security/held-link.ts";
-import { PeerAuthorizer } from "../../../../../src/server/ensemble/security/peer-authorizer.ts";
+import {
+  PeerAuthorizer,
+  type PeerAuthorizerOptions,
+} from "../../../../../src/server/ensemble/security/peer-authorizer.ts";
 import {
   principalRejection,
   servicePrincipalAt,
@@ -24,6 +27,8 @@ import { FakeNetLink } from "../../../../support/core/fake-net-link.ts";
 import { range } from "../../../../support/data/storage.ts";
 import { SASL_REQUIRED, SASL_STEPS } from "../../../../support/ensemble/quorum-secrets.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../../support/held-calls.ts";
+import { type Overrides, override } from "../../../../support/override.ts";
+import { newConfig } from "../../../../support/servers/server-parts.ts";
 import { RecordedLog } from "../../../../support/servers/test-server.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 
@@ -198,7 +203,7 @@ it.each([null, 'realm="r",nonce="n",charset=utf-8,algorithm=md5-sess'])(
       { users: new Map(), own, kerberos: undefined, foreignModules: [] },
       { digestService: "s", digestRealm: "r", kerberosConfigFile: null, rng: createPrng(1) },
     );
-    const held = new HeldLink({ write() {}, flush() {} } as unknown as NetLink);
+    const held = new HeldLink(new FakeNetLink());
     held.received(
       encodeAuthStep({ status: AuthStatus.success, token: token === null ? null : Buffer.from(token) }),
     );
@@ -265,16 +270,22 @@ function holding(...parts: Uint8Array[]) {
   return { link, held };
 }
 
-function authorizing(options: object) {
+function authorizing(options: Overrides<PeerAuthorizerOptions>) {
   const timer = new VirtualClock();
   return {
     timer,
-    authorizer: new PeerAuthorizer({
-      ensemble: { sasl: {} },
-      timer,
-      view: () => viewOf(3),
-      ...options,
-    } as never),
+    authorizer: new PeerAuthorizer(
+      override<PeerAuthorizerOptions>(
+        {
+          ensemble: newConfig().ensemble,
+          timer,
+          view: () => viewOf(3),
+          acceptors: undefined,
+          certifies: undefined,
+        },
+        options,
+      ),
+    ),
   };
 }
 
@@ -376,6 +387,8 @@ it.each([
   ["after 5 challenges", Array(6).fill(login("more"))],
 ])("a dialer that still has a token to send reports: %s", async (message, replies) => {
   const initiator = {
+    explainRejection: () => "",
+    close() {},
     isComplete: false,
     start: async () => Buffer.of(1),
     async respond() {
@@ -383,7 +396,7 @@ it.each([
       return Buffer.of(2);
     },
   };
-  await expect(logIn(holding(...replies).held, initiator as never)).rejects.toThrow(message);
+  await expect(logIn(holding(...replies).held, initiator)).rejects.toThrow(message);
 });
 
 it("a full log of rejections still counts the interruptions of a known IPv6 host", () => {

@@ -1,6 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../../sim/virtual/virtual-clock.ts";
 import { virtualConfig } from "../../../../../sim/virtual/virtual-config.ts";
+import type { EnsembleSettings } from "../../../../../src/config/config.ts";
 import { encodeInitialMessage } from "../../../../../src/protocol/election-wire.ts";
 import { HeldLink } from "../../../../../src/server/ensemble/security/held-link.ts";
 import { PeerAuthorizer } from "../../../../../src/server/ensemble/security/peer-authorizer.ts";
@@ -11,11 +12,14 @@ import {
 } from "../../../../../src/server/ensemble/security/quorum-credentials.ts";
 import { QuorumSecurity } from "../../../../../src/server/ensemble/security/quorum-security.ts";
 import { SILENT_LOG } from "../../../../../src/server/start-server.ts";
+import type { TlsEndpoint } from "../../../../../src/transport/tls/tls-endpoint.ts";
 import { FakeNetLink } from "../../../../support/core/fake-net-link.ts";
 import { membershipOf } from "../../../../support/core/membership.ts";
 import { newDisk } from "../../../../support/data/storage.ts";
 import { HeldCalls, nextTurn } from "../../../../support/held-calls.ts";
+import type { Overrides } from "../../../../support/override.ts";
 import { TestCa } from "../../../../support/security/test-ca.ts";
+import { newConfig, newPorts } from "../../../../support/servers/server-parts.ts";
 import { RecordedLog } from "../../../../support/servers/test-server.ts";
 
 const BASE = virtualConfig({ dataDir: "/data", clientPort: "0" });
@@ -23,18 +27,10 @@ const VIEW = { committed: membershipOf([1, 2]), lastSeen: null };
 
 afterEach(() => void vi.restoreAllMocks());
 
-async function secured(settings: object, quorum = {}) {
+async function secured(settings: Overrides<EnsembleSettings>, quorum = {}) {
   const [clock, log, network] = [new VirtualClock(), new RecordedLog(), { listen: vi.fn(), dial: vi.fn() }];
-  const config = {
-    ...BASE,
-    ensemble: { ...BASE.ensemble, electionReadTimeoutMs: 1000, ...settings },
-    tls: { quorum },
-  };
-  const security = await QuorumSecurity.open(
-    config as never,
-    { clock, timer: clock, log, network } as never,
-    VIEW,
-  );
+  const config = newConfig({ ensemble: { electionReadTimeoutMs: 1000, ...settings }, tls: { quorum } });
+  const security = await QuorumSecurity.open(config, newPorts({ clock, timer: clock, log, network }), VIEW);
   return { security, network, log, elections: security.electionNetwork(() => Buffer.of(1)) };
 }
 
@@ -85,7 +81,12 @@ test("a dialer waits for the canonical name of its peer", async () => {
 test.each([true, false])(
   "the stores are watched only if that is configured (%s), and not after a failed login",
   async (reloadsCertificates) => {
-    const [clock, disk, ca, tlsEndpoints] = [new VirtualClock(), newDisk(), new TestCa(), new Set()];
+    const [clock, disk, ca, tlsEndpoints] = [
+      new VirtualClock(),
+      newDisk(),
+      new TestCa(),
+      new Set<TlsEndpoint>(),
+    ];
     disk.put("/tls/key.pem", Buffer.from(ca.issue("server")));
     disk.put("/tls/ca.pem", Buffer.from(ca.pem));
     const quorum = {
@@ -93,17 +94,16 @@ test.each([true, false])(
       keyStoreLocation: "/tls/key.pem",
       trustStoreLocation: "/tls/ca.pem",
     };
-    const ports = {
+    const ports = newPorts({
       disk,
       clock: { now: () => ({ ...clock.now(), wallMs: Date.now() }) },
       timer: clock,
       log: SILENT_LOG,
       tlsEndpoints,
-    };
-    const open = (server: null | undefined) =>
+    });
+    const open = (server: null) =>
       openCredentials(
-        {
-          ...BASE,
+        newConfig({
           tls: { quorum },
           ensemble: {
             isDistributed: true,
@@ -111,15 +111,16 @@ test.each([true, false])(
             reloadsCertificates,
             saslLogins: { server, learner: null },
           },
-        } as never,
-        ports as never,
+        }),
+        ports,
       );
     const credentials = await open(null);
     const read = vi.spyOn(disk, "readFile");
     await clock.advance(60_000);
     closeCredentials(credentials);
     expect(read.mock.calls.length > 0).toBe(reloadsCertificates);
-    await expect(open(undefined)).rejects.toThrow();
+    // An invalid section fails the login after the stores have been opened.
+    await expect(open(undefined as never)).rejects.toThrow();
     expect(tlsEndpoints.size).toBe(0);
   },
 );

@@ -17,32 +17,28 @@ import { TrafficMeter } from "../../../../../src/server/observability/traffic/tr
 import { trafficMetrics } from "../../../../../src/server/observability/traffic/traffic-metrics.ts";
 import { TABLE_ROWS_MAX, UsageTable } from "../../../../../src/server/observability/traffic/usage-table.ts";
 import { CoreHarness } from "../../../../support/core/core-harness.ts";
+import { requestOf } from "../../../../support/core/pipeline-parts.ts";
 import { range } from "../../../../support/data/storage.ts";
 import { ManualTimer } from "../../../../support/manual-timer.ts";
+import { type Overrides, override } from "../../../../support/override.ts";
+import { coreConnection } from "../../../../support/servers/server-parts.ts";
 import { RecordedLog } from "../../../../support/servers/test-server.ts";
 
 const login = (...names: string[]) => names.map((id) => ({ scheme: "sasl", id }));
-const client = (fields: object = {}) =>
-  ({
+const client = (fields: Overrides<Connection> = {}) =>
+  coreConnection({
     peerAddress: "192.0.2.1",
     peerPort: 7,
     sessionId: new Int64(0, 1),
     ids: [],
     ...fields,
-  }) as unknown as Connection;
+  });
 
-function read(path: string, type: number = OpCode.getData, fields: object = {}): Request {
+function read(path: string, type: number = OpCode.getData, fields: Overrides<Request> = {}): Request {
   const writer = new JuteWriter();
-  writer.writeInt(1);
-  writer.writeInt(type);
+
   writer.writeString(path);
-  return {
-    operation: { type, kind: "read" },
-    frame: Buffer.from(writer.bytes()),
-    ids: [],
-    receivedAtMs: 0,
-    ...fields,
-  } as unknown as Request;
+  return override(requestOf({ op: type, body: writer.bytes() }), fields);
 }
 
 function start(entries: Record<string, string> = {}) {

@@ -9,6 +9,8 @@ import { trafficView } from "../../../../../src/server/observability/traffic/tra
 import { combinations } from "../../../../support/combinations.ts";
 import { bytes, zk } from "../../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../../support/core/core-harness.ts";
+import { requestOf } from "../../../../support/core/pipeline-parts.ts";
+import { coreConnection } from "../../../../support/servers/server-parts.ts";
 
 test("a window has exactly the events of its slots, whatever the gaps between them", () => {
   const [rng, slots] = [createPrng(1), new TimeSlots<number[]>(3, 10, () => [])];
@@ -30,8 +32,8 @@ test("problems are counted for each cause, address and identity, and their total
     ["a", "b"],
     ["x", "y"],
   )) {
-    const connection = { peerAddress, ids: [{ scheme: "sasl", id }] } as never;
-    meter.failed({ operation: { type: OpCode.ping } } as never, connection, code, nowMs);
+    const connection = coreConnection({ peerAddress, ids: [{ scheme: "sasl", id }] });
+    meter.failed(requestOf({ op: OpCode.ping, body: Buffer.alloc(0) }), connection, code, nowMs);
     meter.limited(connection, `rule ${code}`, nowMs);
   }
   const { errors, error_clients, limited } = meter.rows(5001);
@@ -54,7 +56,7 @@ test.each(["/", "/a", "/a/b"])(
     const view = trafficView(() => harness.machine, []);
     expect(view.visiblePath("/a/b/c", false)).toBe(locked);
     const shown = [["/open"], ["/open", "/a/b/c"], []].map((paths) =>
-      view.showsIdentity({ private_paths: paths } as never),
+      view.showsIdentity({ address: "192.0.2.1", identity: "sasl:ada", private_paths: paths }),
     );
     expect(shown).toEqual([locked !== "/", false, false]);
   },
