@@ -150,7 +150,7 @@ export function withDigestRecovery<T extends MemberStatus>(now: T, before: Membe
 }
 
 /** Whether so many requests are waiting that the server does not keep up. */
-export function hasLongRequestQueue({ numbers }: MemberStatus): boolean {
+export function hasLongRequestQueue({ numbers }: Pick<MemberStatus, "numbers">): boolean {
   const { outstanding_requests: requests = 0, lowered_request_limit: limit = 0 } = numbers;
   // Under a lowered limit, most requests wait in their sockets.
   return requests >= 500 || (limit > 0 && requests > limit / 2);

@@ -214,6 +214,9 @@ test.each([
   [32, 64, false],
   [33, 64, true],
 ])("%d waiting requests under a lowered limit of %s are too many: %s", (requests, limit, isLong) => {
-  const numbers = { outstanding_requests: requests, lowered_request_limit: limit };
-  expect(hasLongRequestQueue({ numbers } as unknown as MemberStatus)).toBe(isLong);
+  const numbers = {
+    outstanding_requests: requests,
+    ...(limit !== undefined && { lowered_request_limit: limit }),
+  };
+  expect(hasLongRequestQueue({ numbers })).toBe(isLong);
 });

@@ -2,11 +2,12 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ActionError } from "../../../src/actions/action-error.ts";
 import { NO_ACCESS } from "../../../src/admin/top-traffic.ts";
 import { ClosedError } from "../../../src/client/errors.ts";
+import { ZERO_STAT } from "../../../src/core/tree/system-znodes.ts";
 import { ARGUMENTS } from "../../../src/dashboard/call-arguments.ts";
 import { CALLS, STREAMS } from "../../../src/dashboard/calls.ts";
 import { failureOf } from "../../../src/dashboard/failure.ts";
 import { LIMITS } from "../../../src/dashboard/limits.ts";
-import { createServices } from "../../../src/dashboard/services.ts";
+import { createServices, type PageCall } from "../../../src/dashboard/services.ts";
 import { viewOf } from "../../../src/dashboard/session-calls.ts";
 import { PATHS_MAX, RANGE_SIZE } from "../../../src/dashboard/shared/api.ts";
 import { inDisplayOrder } from "../../../src/dashboard/shared/child-names.ts";
@@ -15,18 +16,16 @@ import { readZnode } from "../../../src/dashboard/tree/reads.ts";
 import { previewRestore, restore } from "../../../src/dashboard/tree/restore.ts";
 import { checkUnchanged } from "../../../src/dashboard/tree/writes.ts";
 import { DeadLetters } from "../../../src/recipes/queues/dead-letters.ts";
+import { dashboardSite, pageCall } from "../../support/admin/http-parts.ts";
 import { actionWorld, collect, intercept, once } from "../../support/clients/action-world.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
+import { zx } from "../../support/data/storage.ts";
 import { HeldCalls, nextTurn } from "../../support/held-calls.ts";
+import type { Overrides } from "../../support/override.ts";
 
 const world = actionWorld();
-const callWith = (body: object, fields: object = {}) =>
-  ({
-    validate: (table: { read(body: object, name: string): unknown }) => table.read(body, "call"),
-    client: async () => world.zk,
-    limitWalks: (walk: unknown) => walk,
-    limitReadings: (walk: unknown) => walk,
-    ...fields,
-  }) as never;
+const callWith = (body: object, overrides: Overrides<PageCall> = {}) =>
+  pageCall(body, { client: async () => world.zk, ...overrides });
 const numbered = (count: number) => Array.from({ length: count }, (_, at) => `/n${at}`);
 
 async function seen() {
@@ -59,7 +58,7 @@ test("a znode is checked only after its server has caught up", async () => {
   const syncs = new HeldCalls();
   const getAcl = vi.fn(async () => ({ stat: { czxid: 1, version: 0 } }));
   const checked = checkUnchanged(
-    { sync: syncs.call, getAcl } as never,
+    idleClient({ sync: syncs.call, getAcl }),
     { path: "/a", czxid: "0x1", version: 0 },
     "version",
   );
@@ -103,12 +102,12 @@ test.each([
   ["paths", (extra: number) => ({ paths: numbered(PATHS_MAX + extra) })],
   ["search", (extra: number) => ({ text: "x".repeat(LIMITS.searchCharsMax + extra) })],
 ] as const)("the limit of %s is inclusive", (name, body) => {
-  expect(ARGUMENTS[name].read(body(0) as never, name)).toMatchObject(body(0));
-  expect(() => ARGUMENTS[name].read(body(1) as never, name)).toThrow("at most");
+  expect(ARGUMENTS[name].read(body(0), name)).toMatchObject(body(0));
+  expect(() => ARGUMENTS[name].read(body(1), name)).toThrow("at most");
 });
 
 test("walks and readings have separate limits, and an abandoned one frees exactly its place", async () => {
-  const services = createServices({} as never);
+  const services = createServices(dashboardSite());
   async function* walk() {
     yield 1;
   }
@@ -143,7 +142,7 @@ test.each([
 });
 
 test("a visitor without a session sees no traffic", async () => {
-  expect(await viewOf({ trafficView() {} } as never, () => Promise.reject(new ClosedError("")))).toBe(
+  expect(await viewOf(dashboardSite({ trafficView() {} }), () => Promise.reject(new ClosedError("")))).toBe(
     NO_ACCESS,
   );
 });
@@ -179,13 +178,20 @@ test("the rules page combines the members that respond", async () => {
   const report = (serverId: number) =>
     JSON.stringify({ serverId, rules: [], expired: [], authorities: {}, warnings: [`from ${serverId}`] });
   const writers = (serverId: number) => JSON.stringify([{ subtree: "/app", writers: [`sasl:u${serverId}`] }]);
-  vi.spyOn(zk, "get").mockImplementation(
-    async (path) => ({ data: Buffer.from(path.includes("writers") ? writers(1) : report(1)) }) as never,
-  );
-  vi.spyOn(zk, "create").mockResolvedValue({} as never);
+  vi.spyOn(zk, "get").mockImplementation(async (path) => ({
+    stat: { ...ZERO_STAT, dataLength: 0, numChildren: 0 },
+    data: Buffer.from(path.includes("writers") ? writers(1) : report(1)),
+  }));
+  vi.spyOn(zk, "create").mockResolvedValue({
+    path: "/rules",
+    stat: { ...ZERO_STAT, dataLength: 0, numChildren: 0 },
+    zxid: zx(1),
+  });
   const multi = vi
     .spyOn(zk, "multi")
-    .mockResolvedValue([{ type: "create", path: "/rule-0000000001" }] as never);
+    .mockResolvedValue([
+      { stat: { ...ZERO_STAT, dataLength: 0, numChildren: 0 }, type: "create", path: "/rule-0000000001" },
+    ]);
   const monitors = async () =>
     [1, 2, 3, 4].map((serverId) => ({
       status: { serverId, role: serverId === 4 ? "looking" : "follower", numbers: { rule_count: 0 } },
@@ -209,8 +215,8 @@ test("the rules page combines the members that respond", async () => {
     suggestions: [{ rule: "subtree /app write=sasl:u1 write=sasl:u2" }],
   });
   expect(await CALLS.addRule(call)).toMatchObject({ warnings });
-  const [stored] = multi.mock.lastCall![0] as unknown as { data: Uint8Array }[];
-  expect(JSON.parse(Buffer.from(stored!.data).toString())).toMatchObject({
+  const [stored] = multi.mock.lastCall![0];
+  expect(JSON.parse(Buffer.from(Reflect.get(stored!, "data")).toString())).toMatchObject({
     reportOnly: true,
     comment: "why",
   });
@@ -230,7 +236,7 @@ describe("children", () => {
         cursor,
         children: ["y", ...Array(count).fill("x".repeat(length))],
       }));
-    const pieces = await collect(readChildRange({ childrenPages } as never, { path: "/", filter: "X" }));
+    const pieces = await collect(readChildRange(idleClient({ childrenPages }), { path: "/", filter: "X" }));
     expect(pieces.map(({ cursor, scanned }) => [cursor, scanned])).toEqual([
       ["a", count + 1],
       ["b", 2 * count + 2],

@@ -1,17 +1,21 @@
 import fastify from "fastify";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import type { DashboardHost } from "../../../src/admin/dashboard-host.ts";
 import { valuePreviewOf } from "../../../src/admin/value-preview.ts";
 import { Client } from "../../../src/client/client.ts";
 import { dashboardPlugin } from "../../../src/dashboard/embedded.ts";
-import { Visitors } from "../../../src/dashboard/login/visitors.ts";
-import { TOKEN_HEADER } from "../../../src/dashboard/shared/api.ts";
+import { type Visit, Visitors } from "../../../src/dashboard/login/visitors.ts";
+import { type DashboardUser, TOKEN_HEADER, type ZnodeChange } from "../../../src/dashboard/shared/api.ts";
 import { startDashboard } from "../../../src/dashboard/standalone.ts";
 import { WatchedChanges } from "../../../src/dashboard/tree/watched-changes.ts";
 import { EnsembleMonitor } from "../../../src/monitor/ensemble-monitor.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { dashboardHost } from "../../support/admin/http-parts.ts";
 import { actionWorld } from "../../support/clients/action-world.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
+import type { Overrides } from "../../support/override.ts";
+import { CALLER } from "../../support/servers/server-parts.ts";
 
 const world = actionWorld();
 
@@ -20,20 +24,17 @@ function restored<Spy extends { mockRestore(): void }>(spy: Spy): Spy {
   return spy;
 }
 
-async function embedded(fields: object = {}) {
+function visitOf(operator: DashboardUser | null): Visit {
+  const idleTimer = setTimeout(() => {});
+  clearTimeout(idleTimer);
+  return { client: world.zk, callerKey: "", operator, startedMs: 0, idleTimer };
+}
+
+async function embedded(fields: Overrides<DashboardHost> = {}) {
   const app = fastify();
   onTestFinished(() => app.close());
-  const anonymous = restored(vi.spyOn(Visitors.prototype, "anonymous")).mockReturnValue({
-    client: world.zk,
-  } as never);
-  const host = {
-    log: SILENT_LOG,
-    allowedHosts: [],
-    callerOf: () => ({ address: "127.0.0.1" }),
-    rejection() {},
-    ...fields,
-  };
-  await app.register(dashboardPlugin, { host: host as never });
+  const anonymous = restored(vi.spyOn(Visitors.prototype, "anonymous")).mockReturnValue(visitOf(null));
+  await app.register(dashboardPlugin, { host: dashboardHost(fields) });
   const post = (name: string, body = {}) =>
     app.inject({ method: "POST", url: `/api/${name}`, body, headers: { [TOKEN_HEADER]: "-" } });
   return { app, post, anonymous };
@@ -49,7 +50,7 @@ test("callers with another address, encryption or certificate get separate sessi
     { encryption: { certificate: {} } },
     {},
   ]) {
-    callerOf.mockReturnValue(caller);
+    callerOf.mockReturnValue({ ...CALLER, ...caller });
     await post("count", { path: "/" });
   }
   expect(new Set(anonymous.mock.calls.map(([{ key }]) => key)).size).toBe(4);
@@ -121,12 +122,20 @@ describe("a standalone dashboard", () => {
     const zxid = zxidText((await world.zk.get(root)).stat.mzxid);
     await world.zk.set(`${root}/n2`, "newer");
     await world.zk.delete(`${root}/n3`);
-    const changes = names.map((name) => ({
-      kind: "created",
-      path: root + name,
-      zxid: name === "/n4" ? null : zxid,
-    }));
-    restored(vi.spyOn(WatchedChanges.prototype, "since")).mockResolvedValue({ changes } as never);
+    const changes = names.map(
+      (name): ZnodeChange => ({
+        time: 0,
+        session: null,
+        kind: "created",
+        path: root + name,
+        zxid: name === "/n4" ? null : zxid,
+      }),
+    );
+    restored(vi.spyOn(WatchedChanges.prototype, "since")).mockResolvedValue({
+      cursor: 0,
+      hasGap: false,
+      changes,
+    });
     const page = await (await standalone()).call("changes", { values: "include" });
     expect(page.changes.map(({ value }) => value)).toEqual(
       names.map((name, at) => (at < 4 ? undefined : valuePreviewOf(Buffer.from(name)))),
@@ -136,7 +145,9 @@ describe("a standalone dashboard", () => {
 
 test("a write whose sign-in ends while its body is read does not run anonymously", async () => {
   const { post } = await embedded();
-  restored(vi.spyOn(Visitors.prototype, "signedIn")).mockReturnValueOnce({ operator: {} } as never);
+  restored(vi.spyOn(Visitors.prototype, "signedIn")).mockReturnValueOnce(
+    visitOf({ user: "ann", isVerified: true }),
+  );
   expect((await post("importBegin", { path: "/" })).json().error).toMatchObject({ code: "SIGNEDOUT" });
 });
 

@@ -1,23 +1,36 @@
 import { connect } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { ApiHost } from "../../../src/admin/api-host.ts";
 import { Client } from "../../../src/client/client.ts";
 import { SessionExpiredError } from "../../../src/client/errors.ts";
 import { Leases } from "../../../src/http-api/leases.ts";
-import { SharedSessions } from "../../../src/http-api/sessions.ts";
+import { type ApiCaller, SharedSessions } from "../../../src/http-api/sessions.ts";
+import { apiHost } from "../../support/admin/http-parts.ts";
 import { HeldCalls } from "../../support/held-calls.ts";
 import { ManualTimer } from "../../support/manual-timer.ts";
+import { type Overrides, override } from "../../support/override.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 
-const CALLER = { address: "192.0.2.1" } as never;
+const CALLER: ApiCaller = {
+  address: "192.0.2.1",
+  port: 1,
+  localAddress: "127.0.0.1",
+  encryption: undefined,
+  authorization: undefined,
+};
 
 async function start() {
   const { server } = await startWithAdmin({ "admin.enableServer": "false" });
-  const host = { connect: vi.fn(() => connect(server.clientPort!, "127.0.0.1")), requestBytesMax: 0xfffff };
+  const host = {
+    connect: vi.fn(() => connect(server.clientPort!, "127.0.0.1")),
+    requestBytesMax: 0xfffff,
+  } satisfies Overrides<ApiHost>;
   const timer = new ManualTimer();
-  const sessions = new SharedSessions(host as never, timer);
+  const sessions = new SharedSessions(apiHost(host), timer);
   onTestFinished(() => sessions.close());
-  const clientOf = (caller: object = CALLER) => sessions.use(caller as never, async ({ client }) => client);
-  return { host, timer, sessions, clientOf, leases: new Leases(host as never) };
+  const clientOf = (caller: Overrides<ApiCaller> = {}) =>
+    sessions.use(override({ ...CALLER }, caller), async ({ client }) => client);
+  return { host, timer, sessions, clientOf, leases: new Leases(apiHost(host)) };
 }
 
 test("callers share a session only if their address, encryption, certificate and login agree", async () => {

@@ -1,6 +1,6 @@
 import fastify from "fastify";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { UNLIMITED_MEMORY } from "../../../src/base/working-memory.ts";
+import type { ApiHost } from "../../../src/admin/api-host.ts";
 import { ClosedError } from "../../../src/client/errors.ts";
 import { HISTORY_PAGES } from "../../../src/client/feed/history-pages.ts";
 import { Leases } from "../../../src/http-api/leases.ts";
@@ -8,13 +8,14 @@ import { apiPlugin } from "../../../src/http-api/plugin.ts";
 import { SharedSessions } from "../../../src/http-api/sessions.ts";
 import { deleteRecursively } from "../../../src/http-api/subtrees.ts";
 import { FeedEndedError } from "../../../src/protocol/feed.ts";
-import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { apiHost } from "../../support/admin/http-parts.ts";
 import { actionWorld, intercept } from "../../support/clients/action-world.ts";
+import type { Overrides } from "../../support/override.ts";
 
 const world = actionWorld();
 
 /** The API without a socket. All of its requests use `zk`. */
-async function api(fields: object = {}) {
+async function api(fields: Overrides<ApiHost> = {}) {
   const zk = await world.server.connect();
   const use = vi
     .spyOn(SharedSessions.prototype, "use")
@@ -27,19 +28,13 @@ async function api(fields: object = {}) {
   });
   const setTimeout = vi.fn();
   app.addHook("onRequest", async ({ raw }) => void Object.assign(raw.socket, { setTimeout }));
-  const host = {
+  const host = apiHost({
     mode: "on",
-    log: SILENT_LOG,
-    memory: UNLIMITED_MEMORY,
     requestBytesMax: 1000,
     allowedOrigins: ["https://App.example/"],
-    allowedHosts: () => [],
-    rejection() {},
-    afterElection() {},
-    isServing: () => true,
     ...fields,
-  };
-  await app.register(apiPlugin, { host: host as never });
+  });
+  await app.register(apiPlugin, { host });
   function send(line: string, body: object | string = "", headers = {}) {
     const [method, path] = line.split(" ");
     return app.inject({ method: method as "GET", url: `/v1/${path}`, body, headers });

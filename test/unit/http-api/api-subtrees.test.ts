@@ -1,9 +1,8 @@
-import { EventEmitter } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { UNLIMITED_MEMORY } from "../../../src/base/working-memory.ts";
 import { op, parseAcl } from "../../../src/client/index.ts";
 import { deleteRecursively, SUBTREE_LIMITS } from "../../../src/http-api/subtrees.ts";
 import { getZnode } from "../../../src/http-api/znode-routes.ts";
+import { apiCall } from "../../support/admin/http-parts.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 
 const PATHS = ["/r/a", "/r/a/x", "/r/a/x/y", "/r/b", "/r/b/x"];
@@ -11,13 +10,8 @@ const PATHS = ["/r/a", "/r/a/x", "/r/a/x/y", "/r/b", "/r/b/x"];
 async function start() {
   const zk = await (await startWithAdmin({ "admin.enableServer": "false" })).client();
   await zk.multi(["/r", ...PATHS].map((path) => op.create(path, { data: "x" })));
-  const read = (query: object) =>
-    getZnode({
-      request: { params: { "*": "r" }, query },
-      reply: { raw: new EventEmitter() },
-      host: { memory: UNLIMITED_MEMORY },
-      withClient: (work: (client: object) => unknown) => work(zk),
-    } as never);
+  const read = async (query: object) =>
+    getZnode(await apiCall({ request: { params: { "*": "r" }, query } }, zk));
   const limits = { ...SUBTREE_LIMITS };
   onTestFinished(() => void Object.assign(SUBTREE_LIMITS, limits));
   return { zk, read };
@@ -69,8 +63,9 @@ test("a very wide znode has the children of all pages, each once", async () => {
   const { zk, read } = await start();
   const znode = await zk.get("/r");
   vi.spyOn(zk, "get").mockResolvedValue({ ...znode, stat: { ...znode.stat, numChildren: 100_001 } });
-  vi.spyOn(zk, "childrenPages").mockReturnValue(
-    [["c", "a"], [], ["b", "a"]].map((children) => ({ children })) as never,
-  );
+  vi.spyOn(zk, "childrenPages").mockImplementation(async function* () {
+    for (const children of [["c", "a"], [], ["b", "a"]])
+      yield { children, stat: znode.stat, cursor: undefined };
+  });
   expect(await read({ children: "" })).toMatchObject({ children: ["a", "b", "c"] });
 });

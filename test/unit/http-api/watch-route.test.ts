@@ -1,37 +1,34 @@
 // What `GET /v1/watch` does while it waits for a sync, a page or its reader.
 
-import { EventEmitter } from "node:events";
+import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
-import { EventFormatter } from "../../../src/http-api/event-formatter.ts";
 import { watch } from "../../../src/http-api/watch-route.ts";
 import { FeedEndedError } from "../../../src/protocol/feed.ts";
+import { apiCall, httpRequest, httpResponse } from "../../support/admin/http-parts.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
 
-function watching(acceptsWrites = true) {
+async function watching(acceptsWrites = true) {
   const [syncs, pages] = [new HeldCalls(), new HeldCalls()];
   const feed = { next: () => pages.call().then(() => ({ events: [], from: "0x1" })), close: vi.fn() };
-  const socket = { destroyed: false };
-  const response: EventEmitter = Object.assign(new EventEmitter(), {
-    writeHead: () => response,
-    write: () => acceptsWrites,
-    destroy() {},
-  });
-  const served = watch({
-    request: { query: { path: "/" }, headers: {}, raw: { socket } },
-    reply: { raw: response, headers: () => ({ hijack() {} }), getHeaders() {} },
-    host: { follow: () => feed },
-    eventFormatter: new EventFormatter(),
-    withClient: (work: (client: object) => unknown) => work({ sync: syncs.call }),
-  } as never);
+  const socket = new Socket();
+  const response = httpResponse({ write: () => acceptsWrites });
+  const request = { query: { path: "/" }, raw: httpRequest({ socket }) };
+  const served = watch(
+    await apiCall(
+      { request, reply: { raw: response }, host: { follow: () => feed } },
+      idleClient({ sync: syncs.call }),
+    ),
+  );
   const leave = () => {
-    socket.destroyed = true;
+    socket.destroy();
     response.emit("close");
   };
   return { syncs, pages, feed, response, served, leave };
 }
 
 test("the feed begins only after the sync", async () => {
-  const { syncs, pages } = watching();
+  const { syncs, pages } = await watching();
   await nextTurn();
   expect(pages.count).toBe(0);
   await syncs.resolve(0);
@@ -39,7 +36,7 @@ test("the feed begins only after the sync", async () => {
 });
 
 test.each(["before", "after"])("a reader that leaves %s its first page frees the feed", async (order) => {
-  const { syncs, pages, feed, leave } = watching();
+  const { syncs, pages, feed, leave } = await watching();
   await syncs.resolve(0);
   if (order === "before") leave();
   await pages.resolve(0);
@@ -48,7 +45,7 @@ test.each(["before", "after"])("a reader that leaves %s its first page frees the
 });
 
 test("a slow reader gets one page at a time, and its request ends when it leaves", async () => {
-  const { syncs, pages, response, served, leave } = watching(false);
+  const { syncs, pages, response, served, leave } = await watching(false);
   await syncs.resolve(0);
   await pages.resolve(0);
   expect(pages.count).toBe(1);
@@ -60,7 +57,7 @@ test("a slow reader gets one page at a time, and its request ends when it leaves
 });
 
 test("a stream reports the position behind each page, and ends at the last", async () => {
-  const { syncs, feed, response, served } = watching();
+  const { syncs, feed, response, served } = await watching();
   let text = "";
   const write = (piece: string) => (text += piece);
   Object.assign(response, { write, end: write });
@@ -77,7 +74,7 @@ test("a stream reports the position behind each page, and ends at the last", asy
 });
 
 test("a feed whose first page fails is freed", async () => {
-  const { syncs, feed, served } = watching();
+  const { syncs, feed, served } = await watching();
   feed.next = () => Promise.reject(new FeedEndedError("NOAUTH", "denied"));
   await Promise.all([expect(served).rejects.toThrow("denied"), syncs.resolve(0)]);
   expect(feed.close).toHaveBeenCalled();

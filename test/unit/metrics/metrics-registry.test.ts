@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { SERVED_OPERATIONS } from "../../../src/core/operations/index.ts";
-import { COUNTER_SETS, COUNTERS, type CounterName } from "../../../src/metrics/counter-table.ts";
+import { COUNTER_SETS, COUNTERS } from "../../../src/metrics/counter-table.ts";
 import { QUORUM_GAUGES, QUOTA_GAUGE_SETS, SERVER_GAUGES } from "../../../src/metrics/gauge-table.ts";
 import { type GaugeSource, MetricsRegistry } from "../../../src/metrics/metrics-registry.ts";
 import { OMITTED_METRICS } from "../../../src/metrics/omitted-metrics.ts";
@@ -15,6 +15,9 @@ let registry: MetricsRegistry;
 beforeEach(() => {
   registry = new MetricsRegistry();
 });
+
+const namesIn = <Table extends object>(table: Table) =>
+  Object.keys(table).filter((name): name is keyof Table & string => name in table);
 
 function lines(): Record<string, number> {
   return Object.fromEntries([...registry.values()].map(({ name, value }) => [name, value]));
@@ -187,12 +190,12 @@ describe("connecting", () => {
       quota_count_usage_per_namespace: () => [],
       quota_bytes_usage_per_namespace: () => [],
     });
-    for (const name of Object.keys(COUNTERS)) registry.counter(name as CounterName);
-    for (const name of Object.keys(COUNTER_SETS)) registry.bindCounterSet(name as never, () => []);
-    for (const name of Object.keys(SUMMARIES)) registry.summary(name as never);
-    for (const name of Object.keys(PERCENTILE_SUMMARIES)) registry.summary(name as never);
-    for (const name of Object.keys(SUMMARY_SETS)) registry.bindSummarySet(name as never, () => []);
-    for (const name of Object.keys(PERCENTILE_SUMMARY_SETS)) registry.bindSummarySet(name as never, () => []);
+    for (const name of namesIn(COUNTERS)) registry.counter(name);
+    for (const name of namesIn(COUNTER_SETS)) registry.bindCounterSet(name, () => []);
+    for (const name of namesIn(SUMMARIES)) registry.summary(name);
+    for (const name of namesIn(PERCENTILE_SUMMARIES)) registry.summary(name);
+    for (const name of namesIn(SUMMARY_SETS)) registry.bindSummarySet(name, () => []);
+    for (const name of namesIn(PERCENTILE_SUMMARY_SETS)) registry.bindSummarySet(name, () => []);
     expect(registry.unconnected()).toEqual([]);
   });
 });

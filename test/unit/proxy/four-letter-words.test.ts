@@ -1,18 +1,29 @@
 import { expect, test, vi } from "vitest";
 import { respondToWord, WORDS } from "../../../src/proxy/four-letter-words.ts";
+import { SessionProxy } from "../../../src/proxy/proxy.ts";
+import { ServerDialer } from "../../../src/proxy/server-dialer.ts";
 import { type ServerHealth, ServerPool } from "../../../src/proxy/server-pool.ts";
+import type { ClientConnection } from "../../../src/transport/client-port/client-connection.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
+import type { Overrides } from "../../support/override.ts";
+import { proxyOptions, proxyPorts } from "../../support/proxy/proxy-parts.ts";
+import { newConnection } from "../../support/transport/transport-parts.ts";
 
 function ask(word: string, health: ServerHealth) {
   const ports = new ManualPorts();
   const pool = new ServerPool([{ host: "a", port: 1 }], ports.rng, () => {});
   pool.checked(pool.servers[0]!, health, "", 0);
   const parts: Buffer[] = [];
-  const sendPart = (part: Buffer) => void parts.push(part);
-  const client = { sendPart, send: vi.fn(sendPart) };
+  const sendPart = (part: Uint8Array) => void parts.push(Buffer.from(part));
+  const client = { sendPart, send: vi.fn(sendPart) } satisfies Overrides<ClientConnection>;
   respondToWord(
-    { ...ports, pool, dialer: ports } as never,
-    client as never,
+    {
+      ...ports,
+      pool,
+      dialer: new ServerDialer(proxyPorts(ports), () => {}),
+      status: () => new SessionProxy(proxyOptions(), proxyPorts()).status(),
+    },
+    newConnection(client),
     word,
     Buffer.alloc(WORDS.argumentBytesOf(word)),
   );

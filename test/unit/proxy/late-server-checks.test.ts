@@ -1,21 +1,23 @@
 import { expect, test, vi } from "vitest";
+import type { OutputStatus } from "../../../src/protocol/flow-control.ts";
 import { SlowClient } from "../../../src/proxy/slow-client.ts";
 import { HeldCalls, nextTurn } from "../../support/held-calls.ts";
+import { serverLink, slowClientHost } from "../../support/proxy/proxy-parts.ts";
 
 /** A client that is behind, on a server that acknowledges nothing. */
 async function start() {
   const checks = new HeldCalls();
-  const newServer = () => ({ endpoints: [], pause() {} });
+  const newServer = () => serverLink({ endpoints: [], pause() {} });
   let server = newServer();
   const expire = vi.fn();
-  const slow = new SlowClient({
-    client: { outputBytes: 2 ** 30, isBehind: true, whenTaken() {}, checkOutput() {} },
-    kernelQueues: () => checks.call().then(() => ({ unacknowledgedBytes: 1000, unreadBytes: 0 })),
-    server: () => server,
-    hasPendingRequests: () => false,
-    isMemoryShort: () => false,
-    expire,
-  } as never);
+  const slow = new SlowClient(
+    slowClientHost({
+      client: { outputBytes: 2 ** 30, isBehind: true, whenTaken() {}, checkOutput() {} },
+      kernelQueues: () => checks.call().then(() => ({ unacknowledgedBytes: 1000, unreadBytes: 0 })),
+      server: () => server,
+      expire,
+    }),
+  );
   slow.timeoutMs = 1000;
   slow.sent(1);
   slow.tick(0);
@@ -38,22 +40,21 @@ test.each([
 
 async function probing() {
   const [whenTaken, expire] = [vi.fn(), vi.fn()];
-  const server = { endpoints: [], receivedBytes: 0, pause: vi.fn(), resume: vi.fn() };
+  const server = serverLink({ endpoints: [], receivedBytes: 0, pause: vi.fn(), resume: vi.fn() });
   const output = { isMoving: true, pendingBytes: 2 ** 30 + 1000 };
-  const slow = new SlowClient({
-    client: {
-      outputBytes: 2 ** 30,
-      isBehind: true,
-      whenTaken,
-      checkOutput: (report: (status: object) => void) => report(output),
-    },
-    kernelQueues: async () => ({ unacknowledgedBytes: 1000, unreadBytes: 0 }),
-    server: () => server,
-    hasPendingRequests: () => false,
-    isMemoryShort: () => false,
-    ping() {},
-    expire,
-  } as never);
+  const slow = new SlowClient(
+    slowClientHost({
+      client: {
+        outputBytes: 2 ** 30,
+        isBehind: true,
+        whenTaken,
+        checkOutput: (report: (status: OutputStatus) => void) => report(output),
+      },
+      kernelQueues: async () => ({ unacknowledgedBytes: 1000, unreadBytes: 0 }),
+      server: () => server,
+      expire,
+    }),
+  );
   slow.timeoutMs = 1000;
   slow.sent(1);
   const tick = (nowMs: number) => {
@@ -77,5 +78,6 @@ test("what a probe reads does not use up the client's credit", async () => {
   server.receivedBytes = 5000;
   output.pendingBytes--;
   await tick(210);
-  expect([server.pause.mock.calls.length, server.resume.mock.calls.length]).toEqual([1, 1]);
+  expect(server.pause).toHaveBeenCalledOnce();
+  expect(server.resume).toHaveBeenCalledOnce();
 });

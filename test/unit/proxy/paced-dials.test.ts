@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { createPrng } from "../../../src/base/prng.ts";
 import { ServerDialer } from "../../../src/proxy/server-dialer.ts";
 import { dial } from "../../../src/transport/dialling/dialer.ts";
 import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
@@ -13,7 +14,7 @@ test("the proxy dials four TLS connections a turn, none that was given up, and a
   using adopt = vi.spyOn(SocketLink.prototype, "adopt");
   const due: (() => void)[] = [];
   const timer = { after: () => () => {}, soon: (callback: () => void) => due.push(callback) };
-  const dialer = new ServerDialer({ timer, dial, rng: { uint32: () => 0 } } as never, () => {});
+  const dialer = new ServerDialer({ timer, dial, rng: createPrng(1) }, () => {});
   dialer.tls = {};
   const handler = { opened() {}, received() {}, closed() {} };
   const links = Array.from({ length: 7 }, () => dialer.dial(target, handler));

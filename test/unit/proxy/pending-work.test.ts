@@ -3,6 +3,9 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { Client } from "../../../src/client/client.ts";
+import type { ServerAddress } from "../../../src/client/connect-string.ts";
+import type { EnsembleConfig } from "../../../src/client/ensemble-config.ts";
+import { ZERO_STAT } from "../../../src/core/tree/system-znodes.ts";
 import { ConfirmedMembers } from "../../../src/proxy/confirmed-members.ts";
 import { followMembership } from "../../../src/proxy/membership.ts";
 import { SessionProxy } from "../../../src/proxy/proxy.ts";
@@ -12,29 +15,33 @@ import type { LinkHandler } from "../../../src/transport/dialling/socket-link.ts
 import { replacePauses } from "../../support/cli/directories.ts";
 import { HeldCalls, nextTurn } from "../../support/held-calls.ts";
 import { ManualTimer } from "../../support/manual-timer.ts";
+import { proxyOptions, serverLink } from "../../support/proxy/proxy-parts.ts";
 import { RecordedLog, startInProcessServer } from "../../support/servers/test-server.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
 const at = (port: number) => ({ host: "127.0.0.1", port });
 
+const ensembleOf = (addresses: ServerAddress[]): EnsembleConfig => ({
+  text: "",
+  version: undefined,
+  stat: { ...ZERO_STAT, dataLength: 0, numChildren: 0 },
+  members: addresses.map((clientAddress, id) => ({
+    id: `${id}`,
+    role: "participant",
+    text: "",
+    clientAddress,
+  })),
+});
+
 /** Only the session that follows the membership uses a socket, and only if it has a `serverPort`. */
 async function start(serverPort?: number) {
   const timer = new ManualTimer();
-  const link = { write() {}, close() {}, pause: vi.fn(), resume: vi.fn() };
+  const link = serverLink({ write() {}, close() {}, pause: vi.fn(), resume: vi.fn() });
   const dials: LinkHandler[] = [];
   const listen = vi.fn().mockResolvedValue({ async stop() {} });
   const proxy = new SessionProxy(
-    {
-      servers: [at(serverPort ?? 1)],
-      listen: at(0),
-      credentials: {},
-      followsMembership: serverPort !== undefined,
-      lendsSasl: false,
-      hidesClientAddresses: true,
-      connectionsMax: 10,
-      frameBytesMax: 1000,
-    },
+    proxyOptions({ servers: [at(serverPort ?? 1)], followsMembership: serverPort !== undefined }),
     {
       timer,
       listen,
@@ -44,7 +51,7 @@ async function start(serverPort?: number) {
       clock: { now: () => ({ elapsedMs: 0, wallMs: 0 }) },
       dial(_options, handler) {
         dials.push(handler);
-        return link as never;
+        return link;
       },
     },
   );
@@ -152,7 +159,7 @@ test("confirmations add up and outlast a new list, but not the removal of their 
 
 test("every change of the members is reported, including a return to an earlier list", async () => {
   const { port } = await startInProcessServer({});
-  const configOf = (count: number) => ({ members: Array(count).fill({ clientAddress: at(port) }) }) as never;
+  const configOf = (count: number) => ensembleOf(Array(count).fill(at(port)));
   const config = vi.spyOn(Client.prototype, "config").mockResolvedValue(configOf(1));
   const counts: number[] = [];
   await using client = followMembership([at(port)], {}, new RecordedLog(), ({ length }) =>
@@ -181,10 +188,10 @@ test("a connection without a greeting ends at its deadline, or at the stop", asy
 test("the session that follows the members can use them too, and its close ends their confirmation", async () => {
   const { port } = await startInProcessServer({});
   const clientAddress = await aliasOf(port);
-  vi.spyOn(Client.prototype, "config").mockResolvedValue({ members: [{ clientAddress }] } as never);
+  vi.spyOn(Client.prototype, "config").mockResolvedValue(ensembleOf([clientAddress]));
   const [changed, update] = [
     vi.fn(),
-    vi.spyOn(Client.prototype, "updateServerList").mockImplementation((() => {}) as never),
+    vi.spyOn(Client.prototype, "updateServerList").mockImplementation(() => {}),
   ];
   await using client = followMembership([at(port)], {}, new RecordedLog(), changed);
   await new Promise((resolve) =>

@@ -5,11 +5,13 @@ import { encodeConnectRequest } from "../../../src/protocol/handshake.ts";
 import { OpCode, Xid } from "../../../src/protocol/opcode.ts";
 import { REQUEST_BYTES_TO_PAUSE } from "../../../src/proxy/proxied-session.ts";
 import { type ProxyOptions, SessionProxy } from "../../../src/proxy/proxy.ts";
-import type { LinkHandler } from "../../../src/transport/dialling/socket-link.ts";
+import type { LinkHandler, SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 import { frame } from "../../support/clients/wire-client.ts";
 import { SESSION_ID, SESSION_PASSWORD } from "../../support/core/machine-client.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
+import type { Overrides } from "../../support/override.ts";
+import { proxyOptions, proxyPorts, serverLink } from "../../support/proxy/proxy-parts.ts";
 
 const LOST = { kind: "lost", message: "" } as const;
 const loginsOf = (...users: string[]) => ({
@@ -32,30 +34,19 @@ async function start(options: Partial<ProxyOptions> = {}) {
   const dial = vi.fn((target: { host: string }, handler: LinkHandler) => {
     const writes: Buffer[] = [];
     const write = (bytes: Uint8Array) => writes.push(Buffer.from(bytes));
-    return {
+    const link = {
       ...ports.dial(target, handler),
-      handler,
-      writes,
       write,
       outputBytes: 0,
       whenDrained: vi.fn(),
       shutDown: shutdowns.call,
-    };
+    } satisfies Overrides<SocketLink>;
+    return Object.assign(serverLink(link), link, { handler, writes });
   });
   const servers = ["a", "b"].map((host) => ({ host, port: 1 }));
   const proxy = new SessionProxy(
-    {
-      servers,
-      listen: servers[0]!,
-      credentials: {},
-      followsMembership: false,
-      lendsSasl: false,
-      hidesClientAddresses: true,
-      connectionsMax: 2,
-      frameBytesMax: 2 ** 23,
-      ...options,
-    },
-    { ...ports, listen, dial, nextTick: ports.timer.soon } as never,
+    proxyOptions({ servers, listen: servers[0]!, connectionsMax: 2, frameBytesMax: 2 ** 23, ...options }),
+    proxyPorts(ports, { listen, dial }),
   );
   const started = proxy.start();
   await nextTurn();

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { createPrng } from "../../../src/base/prng.ts";
 import { parseConnectString } from "../../../src/client/connect-string.ts";
 import { parseEnsembleConfig } from "../../../src/client/ensemble-config.ts";
+import { ZERO_STAT } from "../../../src/core/tree/system-znodes.ts";
 import { memberAddresses } from "../../../src/proxy/membership.ts";
 import { type ServerHealth, ServerPool } from "../../../src/proxy/server-pool.ts";
 
@@ -146,7 +147,7 @@ test.each([
   ["the loopback of this machine", "localhost:1:2;2181", "127.0.0.1", false, "localhost:2181"],
 ])("the members of a configuration with %s", (_, lines, provided, usesTls, expected) => {
   const text = lines.split(" ").map((line, at) => `server.${at + 1}=${line}`);
-  const config = parseEnsembleConfig(text.join("\n"), undefined as never);
+  const config = parseEnsembleConfig(text.join("\n"), { ...ZERO_STAT, dataLength: 0, numChildren: 0 });
   const members = memberAddresses(config, addresses(provided), usesTls);
   expect(members.map(({ host, port }) => `${host}:${port}`).join()).toBe(expected);
 });
@@ -261,7 +262,11 @@ test("an accepted session causes a check only if it contradicts the last one", (
 
 test("one given loopback address is enough to accept such members", () => {
   const [clientAddress] = addresses("127.0.0.1:2");
-  expect(memberAddresses({ members: [{ clientAddress }] } as never, addresses("a,127.0.0.1"), false)).toEqual(
-    [clientAddress],
-  );
+  expect(
+    memberAddresses(
+      { members: [{ id: "1", role: "participant", text: "", clientAddress }] },
+      addresses("a,127.0.0.1"),
+      false,
+    ),
+  ).toEqual([clientAddress]);
 });

@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
 import { ServerReachability } from "../../../src/proxy/server-reachability.ts";
+import { override } from "../../support/override.ts";
+import { serverLink } from "../../support/proxy/proxy-parts.ts";
 
 const TIMEOUT_MS = 10_000;
 
@@ -9,20 +11,20 @@ it.each([
   ["has old replies in the kernel", false, { isPaused: false, unreadBytes: 5000, replyBytes: 20 }],
   ["may have old replies in the stream", false, { isPaused: true, unreadBytes: 0, replyBytes: 20 }],
 ])("a server that acknowledges nothing and %s is reachable: %s", (_, isReachable, link) => {
-  const server = { isPaused: true, receivedBytes: 0 };
-  const reachability = new ServerReachability(server as never);
+  const server = serverLink({ isPaused: true, receivedBytes: 0 });
+  const reachability = new ServerReachability(server);
   const queues = { unacknowledgedBytes: 100_000, unreadBytes: link.unreadBytes };
   const results = [];
   for (let nowMs = 0; nowMs < TIMEOUT_MS; nowMs += 250) {
     results.push(reachability.check(queues, nowMs, TIMEOUT_MS));
-    if (reachability.needsInput) server.isPaused = link.isPaused;
+    if (reachability.needsInput) override(server, { isPaused: link.isPaused });
     server.receivedBytes += link.replyBytes;
   }
   expect(results.every(Boolean)).toBe(isReachable);
 });
 
 it("each stall of a server is timed from its own start", () => {
-  const reachability = new ServerReachability({ isPaused: true, receivedBytes: 0 } as never);
+  const reachability = new ServerReachability(serverLink({ isPaused: true, receivedBytes: 0 }));
   const check = (unacknowledgedBytes: number, nowMs: number) => [
     reachability.check({ unacknowledgedBytes, unreadBytes: 0 }, nowMs, TIMEOUT_MS),
     reachability.needsInput,
@@ -35,8 +37,8 @@ it("each stall of a server is timed from its own start", () => {
 });
 
 it("input counts as new once it exceeds what was waiting at the start of the probe", () => {
-  const server = { isPaused: true, receivedBytes: 0 };
-  const reachability = new ServerReachability(server as never);
+  const server = serverLink({ isPaused: true, receivedBytes: 0 });
+  const reachability = new ServerReachability(server);
   for (let nowMs = 0; nowMs < TIMEOUT_MS; nowMs += 250) {
     expect(reachability.check({ unacknowledgedBytes: 1000, unreadBytes: 1000 }, nowMs, TIMEOUT_MS)).toBe(
       true,

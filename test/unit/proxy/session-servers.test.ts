@@ -1,22 +1,28 @@
-import dns from "node:dns";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { MoverReady } from "../../../src/client/move/mover-io.ts";
 import { MovingLink } from "../../../src/client/move/moving-link.ts";
 import { SessionMover } from "../../../src/client/move/session-mover.ts";
 import { decodeConnectRequest, encodeConnectRequest } from "../../../src/protocol/handshake.ts";
 import { OpCode, Xid } from "../../../src/protocol/opcode.ts";
 import { ConnectResponse, RequestHeader } from "../../../src/protocol/records/proto.ts";
 import { FrameBatch } from "../../../src/proxy/frame-batch.ts";
+import { ownLoginOf } from "../../../src/proxy/own-login.ts";
 import { ProxiedSession, REQUEST_BYTES_TO_PAUSE } from "../../../src/proxy/proxied-session.ts";
 import { type ProxyPorts, SessionProxy } from "../../../src/proxy/proxy.ts";
 import { ProxyCounters } from "../../../src/proxy/proxy-status.ts";
+import { ServerDialer } from "../../../src/proxy/server-dialer.ts";
 import { ServerPool } from "../../../src/proxy/server-pool.ts";
+import type { ClientConnection } from "../../../src/transport/client-port/client-connection.ts";
 import { listenForClients } from "../../../src/transport/client-port/client-listener.ts";
 import { frame } from "../../support/clients/wire-client.ts";
 import { SESSION_ID, SESSION_PASSWORD } from "../../support/core/machine-client.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { hasSettled } from "../../support/held-calls.ts";
+import { type Overrides, override } from "../../support/override.ts";
+import { proxyOptions, proxyPorts, serverLink } from "../../support/proxy/proxy-parts.ts";
+import { newConnection, resolveNamesTo } from "../../support/transport/transport-parts.ts";
 
 const HANDSHAKE = {
   protocolVersion: 0,
@@ -36,16 +42,17 @@ function start(login?: object) {
     () => {},
   );
   for (const [turn, server] of pool.servers.entries()) server.turn = turn - 3;
-  const client = { send: vi.fn(), pauseReading() {}, resumeReading() {}, release() {} };
+  const client = {
+    send: vi.fn(),
+    pauseReading() {},
+    resumeReading() {},
+    release() {},
+  } satisfies Overrides<ClientConnection>;
   const whenDrained = vi.fn();
-  const dialer = {
-    dial: (...args: Parameters<typeof ports.dial>) => ({
-      ...ports.dial(...args),
-      outputBytes: REQUEST_BYTES_TO_PAUSE,
-      whenDrained,
-    }),
-  };
-  const session = new ProxiedSession(client as never, 1n, pool.servers[0]!.target, {
+  const dial: ProxyPorts["dial"] = (target, handler) =>
+    serverLink({ ...ports.dial(target, handler), outputBytes: REQUEST_BYTES_TO_PAUSE, whenDrained });
+  const dialer = new ServerDialer(proxyPorts(ports, { dial }), () => {});
+  const session = new ProxiedSession(newConnection(client), 1n, pool.servers[0]!.target, {
     ...ports,
     pool,
     dialer,
@@ -56,8 +63,13 @@ function start(login?: object) {
     lendsSasl: true,
     nextTick: ports.timer.soon,
     isMemoryShort: () => false,
-    login: { authPackets: [], newSasl: () => login },
-  } as never);
+    login: override(ownLoginOf({}, ports.rng), { newSasl: () => login }),
+    hidesClientAddresses: false,
+    kernelQueues: vi.fn(),
+    requestBytesLeft: Infinity,
+    shutdowns: Promise.resolve(),
+    hasAdvised: false,
+  });
   const send = (payload: Uint8Array) => {
     session.fromClient(Buffer.from(payload));
     ports.turn();
@@ -105,22 +117,13 @@ test("a client that pings and then logs in itself resumes its session on a new c
 
 test("each address of a name becomes a server with its own check", async () => {
   const addresses = ["127.0.0.1", "127.0.0.2"];
-  const lookup = vi.spyOn(dns, "lookup").mockImplementation(((
-    _name: string,
-    _options: object,
-    done: (...args: unknown[]) => void,
-  ) =>
-    done(
-      null,
-      addresses.map((address) => ({ address, family: 4 })),
-    )) as never);
-  onTestFinished(() => lookup.mockRestore());
+  resolveNamesTo(addresses);
   const [ports, dialled] = [new ManualPorts(), [] as unknown[]];
   const dial = ({ host, lookup }: Parameters<ProxyPorts["dial"]>[0]) =>
     lookup!(host, {}, (_, address) => dialled.push(address));
   const proxy = new SessionProxy(
-    { servers: [{ host: "zk", port: 1 }], credentials: {} } as never,
-    { ...ports, listen() {}, dial } as never,
+    proxyOptions({ servers: [{ host: "zk", port: 1 }], credentials: {} }),
+    proxyPorts(ports, { dial }),
   );
   await hasSettled(proxy.start());
   expect([proxy.status().servers.map(({ name }) => name), dialled.sort()]).toEqual([
@@ -138,8 +141,19 @@ test.each([
     const { ports, pool } = start();
     const decisions = vi.spyOn(SessionMover.prototype, "takeReady");
     onTestFinished(() => decisions.mockRestore());
-    const decide = (ready: object) => {
-      decisions.mockReturnValueOnce({ toServer: [], toApplication: [], ...ready } as never);
+    const decide = (ready: Partial<MoverReady>) => {
+      decisions.mockReturnValueOnce({
+        failed: undefined,
+        hangsUp: false,
+        dial: undefined,
+        probes: undefined,
+        login: undefined,
+        moved: undefined,
+        ended: undefined,
+        toServer: [],
+        toApplication: [],
+        ...ready,
+      });
       ports.dialed.at(-1)!.handler.closed({ kind: "lost", message: "" });
     };
     ports.accept();

@@ -1,27 +1,33 @@
 import { expect, test, vi } from "vitest";
+import type { OutputStatus } from "../../../src/protocol/flow-control.ts";
 import { SlowClient } from "../../../src/proxy/slow-client.ts";
+import type { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
+import { override } from "../../support/override.ts";
+import { serverLink, slowClientHost } from "../../support/proxy/proxy-parts.ts";
+import { newConnection } from "../../support/transport/transport-parts.ts";
 
 const BACKLOG_BYTES = 2 ** 30;
 
 function start(hasPendingRequests = false) {
-  const newServer = () => ({
-    isPaused: false,
-    pause() {
-      this.isPaused = true;
-    },
-    resume() {
-      this.isPaused = false;
-    },
-  });
+  const newServer = () =>
+    serverLink({
+      isPaused: false,
+      pause(this: SocketLink) {
+        override(this, { isPaused: true });
+      },
+      resume(this: SocketLink) {
+        override(this, { isPaused: false });
+      },
+    });
   const state = { server: newServer(), kernelBytes: 10_000, isMoving: true, nowMs: 0 };
-  const client = {
+  const client = newConnection({
     outputBytes: BACKLOG_BYTES,
     isBehind: true,
     isReading: true,
     whenTaken: vi.fn(),
-    checkOutput: (report: (status: object) => void) =>
+    checkOutput: (report: (status: OutputStatus) => void) =>
       report({ isMoving: state.isMoving, pendingBytes: BACKLOG_BYTES + state.kernelBytes }),
-  };
+  });
   const host = {
     client,
     ping: vi.fn(),
@@ -31,7 +37,7 @@ function start(hasPendingRequests = false) {
     hasPendingRequests: () => hasPendingRequests,
     isMemoryShort: () => false,
   };
-  const slow = new SlowClient(host as never);
+  const slow = new SlowClient(slowClientHost(host));
   slow.timeoutMs = 6000;
   return { ...host, slow, state, newServer };
 }
@@ -43,7 +49,7 @@ test("each backlog pauses the current server until the client has taken it", () 
     state.server = newServer();
     slow.sent(1);
     expect(state.server.isPaused).toBe(true);
-    client.whenTaken.mock.calls[round]![0]();
+    vi.mocked(client.whenTaken).mock.calls[round]![0]();
     expect(state.server.isPaused).toBe(false);
   }
 });
@@ -85,7 +91,7 @@ test("a client that has closed its session has a whole timeout after each sign o
 
 test("output that has not been offered to the kernel yet pauses nothing", () => {
   const { slow, state, client } = start();
-  client.isBehind = false;
+  override(client, { isBehind: false });
   slow.sent(1);
   expect(state.server.isPaused).toBe(false);
 });
@@ -102,7 +108,7 @@ test("neither a paused server nor a paused client is blamed for its silence", ()
   const { slow, client, expire } = start(true);
   slow.sent(1);
   slow.heard(true);
-  client.isReading = false;
+  override(client, { isReading: false });
   for (const nowMs of [0, 5000, 10_000]) slow.tick(nowMs);
   expect(expire).not.toHaveBeenCalled();
 });
@@ -140,7 +146,7 @@ test.each([
   [66_000, true],
 ])("a client that polls %i bytes is checked: %s", (bytes, isChecked) => {
   const { slow, state, client } = start();
-  client.outputBytes = 0;
+  override(client, { outputBytes: 0 });
   const checkOutput = vi.spyOn(client, "checkOutput");
   for (; state.nowMs < 40_000; state.nowMs += 2000) {
     slow.heard(false);

@@ -3,10 +3,10 @@
 import { expect, test } from "vitest";
 import type { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { ZXID_ZERO } from "../../../src/protocol/zxid.ts";
+import { logNames } from "../../../src/storage/directory/file-names.ts";
 import { clearLogTail, settleLog } from "../../../src/storage/log/log-tail-repair.ts";
 import { truncateLog } from "../../../src/storage/log/log-truncate.ts";
 import { DamagedFiles } from "../../../src/storage/repair/damaged-files.ts";
-import type { LogHole } from "../../../src/storage/repair/log-hole.ts";
 import { purge } from "../../../src/storage/retention.ts";
 import { completeInstall } from "../../../src/storage/snapshot/snapshot-install.ts";
 import { SnapshotStore } from "../../../src/storage/snapshot/snapshot-store.ts";
@@ -64,7 +64,14 @@ test("the marker that allows an empty start is consumed", async () => {
 test("a repaired log stays repaired", async () => {
   const disk = diskWith(LOG, Buffer.from("a??d"));
   await (await damagedFiles(disk)).repair(
-    { file: { name: "log.1" }, offset: 1 } as LogHole,
+    {
+      file: logNames(["log.1"])[0]!,
+      offset: 1,
+      previous: undefined,
+      remains: Buffer.alloc(0),
+      usedBytes: 4,
+      isInLastEpoch: true,
+    },
     Buffer.from("bc"),
   );
   expect(Buffer.from(disk.reboot("lost").get(LOG)!).toString()).toBe("abcd");

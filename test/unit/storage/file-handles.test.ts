@@ -4,9 +4,10 @@ import { writeAtomically } from "../../../src/storage/directory/atomic-file.ts";
 import { gatedDisk } from "../../../src/storage/gated-disk.ts";
 import { digestOf } from "../../../src/storage/set-aside/set-aside.ts";
 import { GzipEncoder, gunzip } from "../../../src/storage/snapshot/gzip-stream.ts";
-import { recoverZxids } from "../../support/data/storage.ts";
+import { newDisk, recoverZxids } from "../../support/data/storage.ts";
 import { writeHistory } from "../../support/data/storage-history.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
+import { override } from "../../support/override.ts";
 
 const DIR = "/data/version-2";
 
@@ -51,8 +52,12 @@ test.each(["write", "sync", "rename"])(
         throw new Error(name);
     };
     const file = { write: fails("write"), sync: fails("sync"), close: fails("close") };
-    const disk = { create: async () => file, rename: fails("rename"), remove: fails("remove") };
-    await expect(writeAtomically(disk as never, DIR, "a", Buffer.of(1))).rejects.toThrow(step);
+    const disk = override(newDisk(), {
+      create: async () => file,
+      rename: fails("rename"),
+      remove: fails("remove"),
+    });
+    await expect(writeAtomically(disk, DIR, "a", Buffer.of(1))).rejects.toThrow(step);
   },
 );
 
@@ -65,7 +70,11 @@ test.each([
   ["syncDirectory", ["/"]],
 ] as const)("a gated disk passes %s on", async (name, args) => {
   const call = vi.fn(async () => ({}));
-  await Reflect.apply(gatedDisk({ [name]: call } as never, () => undefined)[name]!, undefined, args);
+  await Reflect.apply(
+    gatedDisk(override(newDisk(), { [name]: call }), () => undefined)[name]!,
+    undefined,
+    args,
+  );
   expect(call.mock.calls).toEqual([args]);
 });
 

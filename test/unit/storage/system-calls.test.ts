@@ -7,6 +7,8 @@ import { changedAtMs, createNodeDisk, diskSpace, isSameDisk } from "../../../src
 import { codeOf } from "../../../src/storage/node-errors.ts";
 import { createNodeLockSystem } from "../../../src/storage/node-lock-system.ts";
 import { range } from "../../support/data/storage.ts";
+import { override } from "../../support/override.ts";
+import { replace } from "../../support/replace.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
 
 const disk = createNodeDisk();
@@ -32,13 +34,9 @@ test.each([
   const file = await disk.create(path);
   const bytes = Buffer.from("abcdefgh");
   const real = fs.write;
-  vi.spyOn(fs, "write").mockImplementation(((...args: unknown[]) =>
-    Reflect.apply(
-      real,
-      fs,
-      args[1] === bytes ? args.with(3, Math.min(most, args[3] as number)) : args,
-    )) as never);
-  syncBuiltinESMExports();
+  replace(fs, "write", (...args: unknown[]) =>
+    Reflect.apply(real, fs, args[1] === bytes ? args.with(3, Math.min(most, args[3] as number)) : args),
+  );
   const result = await file.write(bytes, 2).then(() => fs.readFileSync(path, "utf8"), codeOf);
   await file.close();
   expect(result).toBe(expected);
@@ -85,9 +83,19 @@ test.each([
   [{ blocks: 11 }, false],
 ])("devices whose space differs by %j are one disk: %s", async (difference, expected) => {
   expect(await isSameDisk(directory, path)).toBe(false);
-  vi.spyOn(fs.promises, "stat").mockImplementation(async (at) => ({ dev: at === path ? 1 : 2 }) as never);
-  vi.spyOn(fs.promises, "statfs").mockImplementation(
-    async (at) => ({ bsize: 1000, blocks: 10, bfree: 4, bavail: 2, ...(at === path && difference) }) as never,
+  vi.spyOn(fs.promises, "stat").mockImplementation(async (at) =>
+    override(fs.statSync(directory), { dev: at === path ? 1 : 2 }),
+  );
+  vi.spyOn(fs.promises, "statfs").mockImplementation(async (at) =>
+    override(fs.statfsSync(directory), {
+      bsize: 1000,
+      // Only newer versions of Node.js report it.
+      ...{ frsize: 1000 },
+      blocks: 10,
+      bfree: 4,
+      bavail: 2,
+      ...(at === path && difference),
+    }),
   );
   expect(await diskSpace(directory)).toEqual({ freeBytes: 2000, totalBytes: 10_000 });
   expect(await isSameDisk(directory, path)).toBe(expected);

@@ -4,6 +4,7 @@ import type {
   ClientConnection,
   ClientHandler,
 } from "../../../src/transport/client-port/client-connection.ts";
+import { newConnection } from "../../support/transport/transport-parts.ts";
 
 it("frames sent while the server is not listening are delivered afterwards in order, unless the client is gone", () => {
   const side = new ClientSide();
@@ -15,7 +16,7 @@ it("frames sent while the server is not listening are delivered afterwards in or
     command: ignore,
     closed: ignore,
   });
-  const stays = { isOpen: true } as ClientConnection;
+  const stays = newConnection();
   const goes = { isOpen: true };
   const shared = Buffer.from("a");
   side.holdFrames();
@@ -36,8 +37,8 @@ it("breaking connections completes when all of them have closed, even if clients
   const ignore = (): void => undefined;
   const server: ClientHandler = { opened: ignore, frame: () => true, command: ignore, closed: ignore };
   const listener = side.observe(server);
-  const [first, second, back] = [0, 1, 2].map(
-    (id) => ({ destroy: () => void destroyed.push(id) }) as unknown as ClientConnection,
+  const [first, second, back] = [0, 1, 2].map((id) =>
+    newConnection({ destroy: () => void destroyed.push(id) }),
   );
   listener.opened(first!);
   listener.opened(second!);

@@ -7,18 +7,19 @@ import { faultless, Leg } from "../../../src/testing/fault-leg.ts";
 import { MemoryNetwork } from "../../../src/testing/memory-network.ts";
 import { startTestServer } from "../../../src/testing/test-server.ts";
 import { TestTime } from "../../../src/testing/test-time.ts";
+import { newConnection } from "../../support/transport/transport-parts.ts";
 
 test("held frames and commands are delivered once, however often they are held", () => {
   const side = new ClientSide();
   const server = { opened() {}, closed() {}, frame: vi.fn(), command: vi.fn() };
   const handler = side.observe(server);
-  const connection = { isOpen: true } as never;
+  const connection = newConnection({ isOpen: true });
   const counts = () => [server.frame.mock.calls.length, server.command.mock.calls.length];
   for (const round of [0, 1]) {
     side.stop();
     side.holdFrames();
     handler.frame(connection, Buffer.of(1));
-    handler.command(connection, "ruok" as never, Buffer.alloc(0));
+    handler.command(connection, "ruok", Buffer.alloc(0));
     side.stop();
     side.holdFrames();
     expect(counts()).toEqual([round, round]);

@@ -5,6 +5,7 @@ import { ObservedDisk } from "../../../src/testing/observed-disk.ts";
 import { settle } from "../../../src/testing/settle.ts";
 import { TestTime } from "../../../src/testing/test-time.ts";
 import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
+import { override } from "../../support/override.ts";
 
 test.each([
   "list",
@@ -21,7 +22,7 @@ test.each([
   "openWrite",
 ] as const)("a disk is busy during %s, and tells everybody when that has failed", async (name) => {
   const held = new HeldCalls();
-  const disk = new ObservedDisk({ [name]: held.call } as never);
+  const disk = new ObservedDisk(override(new MemoryDisk(), { [name]: held.call }));
   const work = disk[name]("/a", "/b").catch(() => {});
   const answered = Promise.all([work, disk.answered(), disk.answered()]);
   expect(disk.isIdle).toBe(false);
@@ -57,7 +58,7 @@ test.each(["create", "createDurable", "openWrite"] as const)(
 test("settling waits for every disk, and moves the clock only after a write", async () => {
   const time = new TestTime(new VirtualClock());
   const held = new HeldCalls();
-  const disks = [0, 1].map(() => new ObservedDisk({ remove: held.call } as never));
+  const disks = [0, 1].map(() => new ObservedDisk(override(new MemoryDisk(), { remove: held.call })));
   const fired = vi.fn();
   onTestFinished(time.after(10, fired));
   await settle(time, disks, 9, 20);

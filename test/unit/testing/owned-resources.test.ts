@@ -58,9 +58,14 @@ test("a member with a partial logger serves, and counts its connections", async 
 
 test("a reservation that gives up releases every lock", async () => {
   onTestFinished(() => void vi.restoreAllMocks());
-  const bind = vi
-    .spyOn(Socket.prototype, "bind")
-    .mockImplementation(((_: unknown, bound: () => void) => bound()) as never);
+  const bind = vi.spyOn(Socket.prototype, "bind").mockImplementation(function (
+    this: Socket,
+    _options,
+    bound,
+  ) {
+    bound!();
+    return this;
+  });
   const close = vi.spyOn(Socket.prototype, "close");
   const candidates = [0];
   await expect(reservePorts(2, () => candidates.shift() ?? -1)).rejects.toThrow();

@@ -12,6 +12,7 @@ import {
   unusedServices,
   VERSION,
 } from "../../../support/admin/fake-admin-view.ts";
+import { zx } from "../../../support/data/storage.ts";
 
 /** Compares each command with Apache's response (operations 2.2, 2.3), through the real routes but without a socket. */
 
@@ -316,7 +317,7 @@ describe("in a quorum", () => {
   });
 
   it("zabstate", async () => {
-    view.statisticsNow = { ...view.statisticsNow, lastProcessedZxid: 0x1_0000_000c as never };
+    view.statisticsNow = { ...view.statisticsNow, lastProcessedZxid: zx(0x1_0000_000c) };
     const state = JSON.parse(await get("zabstate"));
     expect(state).toEqual({
       myid: 0,

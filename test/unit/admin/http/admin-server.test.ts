@@ -1,6 +1,10 @@
 import { connect, createServer, type Socket } from "node:net";
 import { text as textOf } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import type { ApiHost } from "../../../../src/admin/api-host.ts";
+import type { Backups } from "../../../../src/admin/backups.ts";
+import type { DashboardHost } from "../../../../src/admin/dashboard-host.ts";
+import type { DashboardPlugin } from "../../../../src/admin/dashboard-plugin.ts";
 import { type AdminAppOptions, createAdminApp } from "../../../../src/admin/http/admin-app.ts";
 import { ADMIN_COMMANDS } from "../../../../src/admin/http/command-table.ts";
 import { ADMIN_LIMITS_DEFAULT } from "../../../../src/admin/http/limits.ts";
@@ -10,7 +14,11 @@ import {
   startAdminServer,
 } from "../../../../src/admin/http/start-admin-server.ts";
 import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
+import { RecentChanges } from "../../../../src/server/admin/change-feed.ts";
+import { localAccess } from "../../../../src/server/admin/local-access.ts";
 import { FakeAdminView, FakeLog, nextTurn, unusedServices } from "../../../support/admin/fake-admin-view.ts";
+import { override } from "../../../support/override.ts";
+import { adminContext } from "../../../support/servers/server-parts.ts";
 
 let view: FakeAdminView;
 let log: FakeLog;
@@ -358,13 +366,15 @@ describe("mounted applications", () => {
   /** Responds to every request with the caller's address if its host knows one, and otherwise with "mounted". */
   function mountable(onClose = () => {}) {
     const plugin = async (
-      app: Awaited<ReturnType<typeof makeApp>>,
-      { host }: { host: { callerOf?(request: unknown): { address: string } } },
+      app: Parameters<DashboardPlugin>[0],
+      { host }: { host: DashboardHost | ApiHost },
     ) => {
-      app.all("/*", async ({ raw }) => host.callerOf?.(raw).address ?? "mounted");
+      app.all("/*", async ({ raw }) => ("callerOf" in host ? host.callerOf(raw).address : "mounted"));
       app.addHook("onClose", async () => onClose());
     };
-    return { load: async () => plugin, access: {}, readersMax: 1 } as never;
+    const context = adminContext();
+    const access = localAccess(context, new RecentChanges(context.hub));
+    return { load: async () => plugin, access, readersMax: 1 };
   }
 
   it.each(["api", "dashboard"])("overlapping first requests load the %s once", async (name) => {
@@ -409,7 +419,9 @@ it.each(["restore", "rest"])("%s takes a body beyond the usual limits", async (n
     zxid: 1,
     warnings: [],
   });
-  const app = await makeApp({ backups: { rejection() {}, restore } as never });
+  const app = await makeApp({
+    backups: override<Backups>({ ...unusedServices.backups }, { rejection() {}, restore }),
+  });
   const response = await app.inject({
     method: "POST",
     url: `/commands/${name}`,

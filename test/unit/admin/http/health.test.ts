@@ -1,9 +1,15 @@
 import { expect, test } from "vitest";
 import { HEALTH_CHECKS } from "../../../../src/admin/http/health.ts";
 import { fieldsInSrvr, NEXT_STEPS, safetyIn, safetyLines } from "../../../../src/admin/safety-report.ts";
+import type { SafetyStatus } from "../../../../src/core/zab/lineage/safety-status.ts";
 import { FakeAdminView } from "../../../support/admin/fake-admin-view.ts";
 
-const SAFETY = { state: "halted", reason: "lost", server: 0, detail: "one\ntwo:\t three" };
+const SAFETY: SafetyStatus = {
+  state: "halted",
+  reason: "committed-txns-missing",
+  server: 0,
+  detail: "one\ntwo:\t three",
+};
 
 test.each([
   [true, "follower", { isJoining: true }, "not finished joining"],
@@ -27,7 +33,7 @@ test.each([
 );
 
 test.each(["halted", "staying-out"] as const)("the state %s can be read back from srvr", (state) => {
-  const fields = fieldsInSrvr(safetyLines({ ...SAFETY, state } as never, 1).join(""));
+  const fields = fieldsInSrvr(safetyLines({ ...SAFETY, state }, 1).join(""));
   expect(fields).toMatchObject({ set_aside_doubtful: "1", safety_next_step: NEXT_STEPS[state] });
   expect(safetyIn(fields)).toEqual({ ...SAFETY, state, detail: "one two: three" });
 });

@@ -1,5 +1,4 @@
-import { EventEmitter } from "node:events";
-import { PassThrough } from "node:stream";
+import type { ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { expect, test, vi } from "vitest";
 import { inChunks } from "../../../../src/admin/chunks.ts";
@@ -7,10 +6,14 @@ import { JsonList, JsonMap, jsonPieces } from "../../../../src/admin/http/json.t
 import { limitBodyTime, uploadOf } from "../../../../src/admin/http/request-body.ts";
 import { responseBody } from "../../../../src/admin/http/response-body.ts";
 import { sleep } from "../../../../src/base/real-time.ts";
+import { UNLIMITED_MEMORY } from "../../../../src/base/working-memory.ts";
 import { ZERO_STAT } from "../../../../src/core/tree/system-znodes.ts";
 import { EventFormatter } from "../../../../src/http-api/event-formatter.ts";
 import { parseBody } from "../../../../src/http-api/request-bodies.ts";
 import { ResponseMemory } from "../../../../src/http-api/response-memory.ts";
+import { apiCall, httpRequest, httpResponse } from "../../../support/admin/http-parts.ts";
+import { zx } from "../../../support/data/storage.ts";
+import type { Overrides } from "../../../support/override.ts";
 
 test.each([0, 1, 2, 3, 4, 5, 9])("a response of %i half chunks is complete", async (count) => {
   const pieces = Array.from({ length: count }, (_, at) => `${at}`.repeat(8192));
@@ -20,9 +23,9 @@ test.each([0, 1, 2, 3, 4, 5, 9])("a response of %i half chunks is complete", asy
 
 test("an upload whose reader gives up stays open for the response, without an idle timeout", async () => {
   const socket = { setTimeout: vi.fn() };
-  const request = Object.assign(new PassThrough(), { socket });
-  request.write("start");
-  for await (const _ of uploadOf(request as never, 500)) break;
+  const request = httpRequest({ socket });
+  request.push("start");
+  for await (const _ of uploadOf(request, 500)) break;
   expect([request.destroyed, socket.setTimeout.mock.calls]).toEqual([false, [[500], [0]]]);
 });
 
@@ -49,41 +52,42 @@ test("the text of an event does not depend on what other readers have got", () =
     id: "1",
     kind: "dataChanged",
     path: "/a",
-    zxid: 1,
+    zxid: zx(1),
     time: 1,
     data: Buffer.from("x"),
-    stat: { ...ZERO_STAT },
+    stat: { ...ZERO_STAT, dataLength: 0, numChildren: 0 },
     more: true,
-  };
+  } as const;
   const variants = [
     { data: null },
     {},
     { data: null },
     { id: "2", more: false },
-    { data: Buffer.from("y"), stat: { ...ZERO_STAT } },
+    { data: Buffer.from("y"), stat: { ...ZERO_STAT, dataLength: 0, numChildren: 0 } },
   ];
   const shared = new EventFormatter();
-  for (const each of variants.map((variant) => ({ ...event, ...variant }) as never))
+  for (const each of variants.map((variant) => ({ ...event, ...variant })))
     expect(shared.format(each)).toBe(new EventFormatter().format(each));
 });
 
-function claimed(state: { closed?: boolean; headersSent?: boolean }) {
+async function claimed(state: Overrides<ServerResponse>) {
   const release = vi.fn();
   const claim = vi.fn().mockReturnValue({ release });
-  const raw = Object.assign(new EventEmitter(), state, { destroy: vi.fn() });
-  new ResponseMemory({ claim } as never, { raw } as never);
+  const raw = httpResponse({ ...state, destroy: vi.fn() });
+  new ResponseMemory({ ...UNLIMITED_MEMORY, claim }, (await apiCall({ reply: { raw } })).reply);
   return { raw, release, evict: claim.mock.calls[0]![1] };
 }
 
-test("a response returns its memory when it closes, or if it has closed already", () => {
-  const { raw, release } = claimed({});
+test("a response returns its memory when it closes, or if it has closed already", async () => {
+  const { raw, release } = await claimed({});
   expect(release).not.toHaveBeenCalled();
   raw.emit("close");
-  for (const each of [release, claimed({ closed: true }).release]) expect(each).toHaveBeenCalledOnce();
+  for (const each of [release, (await claimed({ closed: true })).release])
+    expect(each).toHaveBeenCalledOnce();
 });
 
-test.each([true, false])("an evicted response is cut off only if it has begun (%s)", (headersSent) => {
-  const { raw, evict } = claimed({ headersSent });
+test.each([true, false])("an evicted response is cut off only if it has begun (%s)", async (headersSent) => {
+  const { raw, evict } = await claimed({ headersSent });
   evict();
   expect(raw.destroy).toHaveBeenCalledTimes(Number(headersSent));
 });
@@ -117,8 +121,8 @@ test.each([
   async (header, complete, headersSent, ...counts) => {
     const socket = { write: vi.fn(), destroy: vi.fn() };
     limitBodyTime(
-      { headers: { [header]: "1" }, complete, socket, once() {} } as never,
-      { headersSent } as never,
+      httpRequest({ headers: { [header]: "1" }, complete, socket, once() {} }),
+      httpResponse({ headersSent }),
       1,
     );
     // Timers of equal length fire in the order in which they were set.

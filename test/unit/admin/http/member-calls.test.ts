@@ -3,7 +3,18 @@ import { Agent, createServer, type IncomingMessage, type ServerResponse } from "
 import type { AddressInfo } from "node:net";
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { AdminTls } from "../../../../src/admin/http/https.ts";
 import { MemberCalls } from "../../../../src/admin/http/member-calls.ts";
+import type { MemberLocation } from "../../../../src/admin/insights.ts";
+
+const locationOf = (server_id: number, admin_url: string | null): MemberLocation => ({
+  server_id,
+  admin_url,
+  is_self: server_id === 1,
+  is_observer: false,
+  host: "127.0.0.1",
+  client_port: null,
+});
 
 /** Member 1, whose calls to the others the test answers. */
 async function start() {
@@ -11,8 +22,8 @@ async function start() {
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const locations = [2, 1, 3].map((id) => ({ server_id: id, is_self: id === 1, admin_url: `${url}/${id}` }));
-  const calls = new MemberCalls(() => locations as never, undefined, 200_000);
+  const locations = [2, 1, 3].map((id) => locationOf(id, `${url}/${id}`));
+  const calls = new MemberCalls(() => locations, undefined, 200_000);
   async function received<T>(result: Promise<T>) {
     const [request, response] = (await once(server, "request")) as [IncomingMessage, ServerResponse];
     return {
@@ -63,10 +74,10 @@ test("a long response keeps the characters that span its chunks", async () => {
   expect((await result) === text).toBe(true);
 });
 
-const callsTo = (urls: (string | null)[], tls?: object) =>
+const callsTo = (urls: (string | null)[], tls?: Partial<AdminTls>) =>
   new MemberCalls(
-    () => urls.map((admin_url, server_id) => ({ admin_url, server_id, is_self: server_id === 1 })) as never,
-    tls as never,
+    () => urls.map((url, id) => locationOf(id, url)),
+    tls && { accept() {}, connect: vi.fn(), close() {}, ...tls },
     200_000,
   );
 

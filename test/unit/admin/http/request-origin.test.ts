@@ -5,14 +5,15 @@ import {
   isLocalBrowser,
   isLocalProgram,
 } from "../../../../src/admin/http/request-origin.ts";
+import { httpRequest } from "../../../support/admin/http-parts.ts";
 
 const requestOf = (headers: object, fields: object = {}) =>
-  ({
+  httpRequest({
     socket: { remoteAddress: "::ffff:127.0.0.1" },
     httpVersion: "1.1",
     headers: { host: "localhost:8080", ...headers },
     ...fields,
-  }) as never;
+  });
 
 test.each<[object, object, boolean, boolean, boolean]>([
   [{}, {}, true, true, true],

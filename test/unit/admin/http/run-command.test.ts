@@ -1,8 +1,10 @@
 import { Readable } from "node:stream";
 import { beforeEach, describe, expect, test, vi } from "vitest";
+import type { HttpCaller } from "../../../../src/admin/dashboard-host.ts";
 import { ADMIN_COMMANDS, COMMAND_NAMES } from "../../../../src/admin/http/command-table.ts";
 import { dashboardCommand } from "../../../../src/admin/http/dashboard-commands.ts";
 import { JsonMap, jsonPieces } from "../../../../src/admin/http/json.ts";
+import { MemberCalls } from "../../../../src/admin/http/member-calls.ts";
 import { type CommandCall, runCommand } from "../../../../src/admin/http/run-command.ts";
 import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import {
@@ -11,8 +13,16 @@ import {
   quorumView,
   unusedServices,
 } from "../../../support/admin/fake-admin-view.ts";
+import { override } from "../../../support/override.ts";
+import { ENCRYPTION } from "../../../support/transport/transport-parts.ts";
 
-const CALLER = { address: "192.0.2.1", encryption: { certificate: "certificate" } };
+const certificate = { subject: "CN=ann", alternativeNames: [] };
+const CALLER: HttpCaller = {
+  address: "192.0.2.1",
+  port: 1,
+  localAddress: "127.0.0.1",
+  encryption: { ...ENCRYPTION, certificate },
+};
 let view: FakeAdminView;
 beforeEach(() => {
   view = new FakeAdminView();
@@ -30,7 +40,7 @@ async function run(line: string, call: Partial<CommandCall> = {}, services: obje
       body: "",
       stream: Readable.from([]),
       authorization: "digest ann:pw",
-      caller: CALLER as never,
+      caller: CALLER,
       ...call,
     },
     {
@@ -53,7 +63,7 @@ describe("a caller", () => {
       credential: "zoë:a b:€",
       login: { scheme: "basic", username: "zoë", password: "a b:€" },
       remoteHost: CALLER.address,
-      certificate: "certificate",
+      certificate,
     });
   });
 
@@ -88,7 +98,7 @@ describe("a caller", () => {
     await run(line);
     expect(read.mock.lastCall!.at(-1)).toMatchObject([
       { scheme: "ip", remoteHost: CALLER.address },
-      { scheme: "x509", certificate: "certificate" },
+      { scheme: "x509", certificate },
       { credential: "ann:pw" },
     ]);
   });
@@ -158,8 +168,8 @@ test.each([
   ["unchanged", 200],
   ["rejected", 409],
   ["failed", 503],
-])("a transfer with the outcome %s has the status %i", async (outcome, status) => {
-  view.transferLeadership = async () => ({ outcome, message: "why" }) as never;
+] as const)("a transfer with the outcome %s has the status %i", async (outcome, status) => {
+  view.transferLeadership = async () => ({ leader: undefined, outcome, message: "why" });
   expect(await run("transfer_leadership")).toMatchObject({
     status,
     json: { leader_id: null, error: status === 200 ? null : "why" },
@@ -199,7 +209,9 @@ test("only a member gets the authors of writes, in any epoch", async () => {
 });
 
 test("a TLS connection without a certificate has null for its identity", async () => {
-  view.clients = [{ ...CONNECTION_A, isSecure: true, tls: { protocol: "TLSv1.3", cipher: "c" } as never }];
+  view.clients = [
+    { ...CONNECTION_A, isSecure: true, tls: { identity: undefined, protocol: "TLSv1.3", cipher: "c" } },
+  ];
   expect((await run("cons")).json).toMatchObject({
     connections: [],
     secure_connections: [{ x509_identity: null, x509_issuer: null }],
@@ -209,9 +221,13 @@ test("a TLS connection without a certificate has null for its identity", async (
 test("server 0 can be an observer's master, and the target of the dashboard", async () => {
   view.quorumView = { ...quorumView([]), observerMasterId: 0 };
   expect((await run("mntr")).json.observer_master_id).toBe(0);
-  view.configuration = () => ({ serverId: 1 }) as never;
-  const memberCalls = { query: (...args: unknown[]) => args.join(" ") };
-  expect(await dashboardCommand({ view, memberCalls } as never, "ruok?a=1", 0)).toBe("0 ruok a=1");
+  view.configuration = () => ({ ...new FakeAdminView().configuration(), serverId: 1 });
+  const memberCalls = override(new MemberCalls(() => [], undefined), {
+    query: (...args: unknown[]) => args.join(" "),
+  });
+  expect(
+    await dashboardCommand({ ...unusedServices, nextTurn: async () => {}, view, memberCalls }, "ruok?a=1", 0),
+  ).toBe("0 ruok a=1");
 });
 
 test("zabstate describes a participant without a vote, with several addresses", async () => {
@@ -272,7 +288,7 @@ test("dump merges local and global sessions in the order of their expiry", async
   const listing = (...times: number[]) => ({
     buckets: times.map((expiresAtElapsedMs) => ({ expiresAtElapsedMs, elements: [] })),
   });
-  view.sessions = () => ({ local: listing(9e9), global: listing(8e9, 10e9) }) as never;
+  override(view, { sessions: () => ({ local: listing(9e9), global: listing(8e9, 10e9) }) });
   expect(Object.keys((await run("dump")).json.expiry_time_to_session_ids).map(Number)).toEqual([
     8e9, 9e9, 10e9,
   ]);

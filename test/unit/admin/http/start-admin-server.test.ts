@@ -1,6 +1,8 @@
 import { Server } from "node:net";
 import { expect, test, vi } from "vitest";
 import { startAdminServer } from "../../../../src/admin/http/start-admin-server.ts";
+import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import { FakeAdminView, unusedServices } from "../../../support/admin/fake-admin-view.ts";
 
 test.each([
   ["EACCES", "needs privileges"],
@@ -13,10 +15,15 @@ test.each([
   });
   await expect(
     startAdminServer({
+      ...unusedServices,
+      view: new FakeAdminView(),
+      log: SILENT_LOG,
+      trustsForwardedFor: false,
+      nextTurn: async () => {},
       address: "127.0.0.1",
       port: 0,
       commandUrl: "/commands",
       idleTimeoutMs: 1000,
-    } as never),
+    }),
   ).rejects.toMatchObject({ name: "AdminServerError", code, message: expect.stringContaining(text) });
 });

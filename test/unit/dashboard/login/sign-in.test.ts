@@ -2,10 +2,14 @@ import { createHash } from "node:crypto";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { performance } from "../../../../src/base/real-time.ts";
 import { parseAcl } from "../../../../src/client/index.ts";
+import type { ConnectOptions } from "../../../../src/client/options.ts";
 import { LIMITS } from "../../../../src/dashboard/limits.ts";
 import { proveDigest } from "../../../../src/dashboard/login/digest-proof.ts";
 import { SignIn } from "../../../../src/dashboard/login/sign-in.ts";
 import { Visitors } from "../../../../src/dashboard/login/visitors.ts";
+import { pageCaller } from "../../../support/admin/http-parts.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { override } from "../../../support/override.ts";
 
 const own = (algorithm: string) =>
   `digest:ann:${createHash(algorithm).update("ann:secret").digest("base64")}:r`;
@@ -19,11 +23,13 @@ test.each([
   ["unknown", ["digest:ann:x:ra,digest:ann:x:r"]],
   ["unknown", ["digest:anna:other:r"]],
 ])("a password is %s by the ACLs %j", async (proof, acls) => {
-  const client = { getAcl: async (path: string) => ({ acl: parseAcl(acls[Number(path.slice(1))]!) }) };
+  const client = idleClient({
+    getAcl: async (path: string) => ({ acl: parseAcl(acls[Number(path.slice(1))]!) }),
+  });
   const paths = acls.map((_, at) => `/${at}`);
-  expect(
-    await proveDigest(client as never, { user: "ann", password: "secret" }, paths, async () => false),
-  ).toBe(proof);
+  expect(await proveDigest(client, { user: "ann", password: "secret" }, paths, async () => false)).toBe(
+    proof,
+  );
 });
 
 function dashboard() {
@@ -35,17 +41,19 @@ function dashboard() {
   });
   const signIn = new SignIn(visitors);
   const open = new Set<{ state: string }>();
-  const connect = ({ sasl }: { sasl?: { password: string } }) => {
-    const client = {
+  const connect = ({ sasl }: ConnectOptions) => {
+    const client = idleClient({
       state: "connected",
       async when() {},
-      whoAmI: async () => [{ scheme: sasl?.password === "right" ? "sasl" : "ip" }],
+      whoAmI: async () => [
+        { scheme: sasl && "password" in sasl && sasl.password === "right" ? "sasl" : "ip" },
+      ],
       close: async (): Promise<void> => void open.delete(client),
-    };
+    });
     open.add(client);
     return client;
   };
-  const caller = (address = "a") => ({ address, key: address, connect }) as never;
+  const caller = (address = "a") => pageCaller({ address, key: address, connect });
   /** Resolves with the token, or with the code of the rejection. */
   const attempt = (password: string, address?: string): Promise<string> =>
     signIn
@@ -102,25 +110,23 @@ test("visitors and operators have separate limits, beyond which no session stays
 });
 
 test("the super identity of a certificate confirms no password", async () => {
-  const client = { whoAmI: async () => [{ scheme: "super", user: "CN=dashboard" }] };
-  expect(await proveDigest(client as never, { user: "super", password: "x" }, [], async () => false)).toBe(
-    "unknown",
-  );
+  const client = idleClient({ whoAmI: async () => [{ scheme: "super", user: "CN=dashboard" }] });
+  expect(await proveDigest(client, { user: "super", password: "x" }, [], async () => false)).toBe("unknown");
 });
 
 test.each([
   ["connected", 1],
   ["authFailed", 0],
   ["closed", 0],
-])("using a session that is %s postpones its end %i times", (state, times) => {
+] as const)("using a session that is %s postpones its end %i times", (state, times) => {
   const visitors = new Visitors();
   onTestFinished(() => visitors.close());
-  const client = { state: "connected", close() {} };
-  const caller = { key: "a", connect: () => client } as never;
-  const token = visitors.admit(caller, { user: "ann", isVerified: true }, client as never);
+  const client = idleClient({ state: "connected", close() {} });
+  const caller = pageCaller({ key: "a", connect: () => client });
+  const token = visitors.admit(caller, { user: "ann", isVerified: true }, client);
   const use = () => [visitors.anonymous(caller), visitors.signedIn(caller, token)];
   const refreshes = use().map((visit) => vi.spyOn(visit!.idleTimer, "refresh"));
-  client.state = state;
+  override(client, { state });
   use();
   expect(refreshes.map(({ mock }) => mock.calls.length)).toEqual([times, times]);
 });
@@ -133,17 +139,18 @@ test.each([
 ])("without anonymous sessions, user %j and the root's ACL %s give %s", async (user, acl, result) => {
   const visitors = new Visitors();
   onTestFinished(() => visitors.close());
-  const connect = ({ auth }: { auth?: unknown }) => ({
-    session: { id: "0x1" },
-    when() {},
-    close() {},
-    async getAcl(path: string) {
-      if (!auth) throw new Error("not admitted");
-      return { acl: path === "/" ? parseAcl(acl) : [] };
-    },
-  });
+  const connect = ({ auth }: { auth?: unknown }) =>
+    idleClient({
+      session: { id: "0x1" },
+      when() {},
+      close() {},
+      async getAcl(path: string) {
+        if (!auth) throw new Error("not admitted");
+        return { acl: path === "/" ? parseAcl(acl) : [] };
+      },
+    });
   const attempt = new SignIn(visitors).attempt(
-    { connect } as never,
+    pageCaller({ connect }),
     { scheme: "digest", user, password: "secret", path: "/a" },
     false,
   );

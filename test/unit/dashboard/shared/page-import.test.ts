@@ -20,9 +20,20 @@ test.each([
       return { since: "0x1", anchor };
     }
     const writes = [1, 2, 3, 4].map((depth) => ({ path: "/a".repeat(depth), data: "" }));
-    await writeFromPage(call as never, "/a", { writes, raises: [], warnings: [], expected: [] } as never, {
-      signal: NEVER_ABORTED,
-    });
+    await writeFromPage(
+      vi.fn().mockImplementation(call),
+      "/a",
+      {
+        counts: { created: 4, updated: 0, unchanged: 0, kept: 0 },
+        writes,
+        raises: [],
+        warnings: [],
+        expected: [],
+      },
+      {
+        signal: NEVER_ABORTED,
+      },
+    );
     expect(calls.join(" ")).toBe(expected);
   },
 );

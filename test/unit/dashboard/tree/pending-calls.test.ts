@@ -1,4 +1,5 @@
 // A visitor's request arrives while an earlier load, watch or sign-out is still pending.
+
 import { expect, test } from "vitest";
 import { shared } from "../../../../src/base/pacing.ts";
 import { LIMITS } from "../../../../src/dashboard/limits.ts";
@@ -6,7 +7,10 @@ import { SignIn } from "../../../../src/dashboard/login/sign-in.ts";
 import { Visitors } from "../../../../src/dashboard/login/visitors.ts";
 import { WatchedChanges } from "../../../../src/dashboard/tree/watched-changes.ts";
 import { withProgress } from "../../../../src/dashboard/tree/with-progress.ts";
+import { pageCaller } from "../../../support/admin/http-parts.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
 
 test.each(["resolve", "reject"] as const)("callers share a slow load until it ends (%s)", async (end) => {
   const loads = new HeldCalls();
@@ -20,7 +24,7 @@ test.each(["resolve", "reject"] as const)("callers share a slow load until it en
 
 test("polls share a pending watch, and the next poll replaces one that has failed", async () => {
   const [changes, watches] = [new WatchedChanges(), new HeldCalls()];
-  const client = { watch: watches.call } as never;
+  const client = idleClient({ watch: watches.call });
   await hasSettled(Promise.all([changes.since(client, 0), changes.since(client, 0)]));
   expect(watches.count).toBe(1);
   await watches.reject(0, new Error("failed"));
@@ -32,8 +36,12 @@ test.each(["signOut", "close"] as const)(
   "%s revokes a token at once, and waits for its session",
   async (end) => {
     const [visitors, closes] = [new Visitors(), new HeldCalls()];
-    const caller = { key: "browser" } as never;
-    const token = visitors.admit(caller, {} as never, { close: closes.call } as never);
+    const caller = pageCaller({ key: "browser" });
+    const token = visitors.admit(
+      caller,
+      { user: "ann", isVerified: true },
+      idleClient({ close: closes.call }),
+    );
     expect(visitors.signedIn(caller, token)).toBeDefined();
     const ended = visitors[end](token);
     expect(visitors.signedIn(caller, token)).toBeUndefined();
@@ -45,11 +53,14 @@ test.each(["signOut", "close"] as const)(
 
 test("pending sign-ins count towards the limit, and a late success frees only its own place", async () => {
   const connects = new HeldCalls();
-  const signIn = new SignIn({ admit: () => "token" } as never);
-  const caller = { address: "browser", connect: () => ({ when: connects.call, exists: async () => null }) };
+  const signIn = new SignIn(override(new Visitors(), { admit: () => "token" }));
+  const caller = pageCaller({
+    address: "browser",
+    connect: () => idleClient({ when: connects.call, exists: async () => null }),
+  });
   for (const successes of [0, 1]) {
     for (let attempt = 0; attempt <= LIMITS.signInFailuresMax; attempt++)
-      await hasSettled(signIn.attempt(caller as never, { scheme: "none" } as never, true));
+      await hasSettled(signIn.attempt(caller, { user: "", password: "", path: "/", scheme: "none" }, true));
     expect(connects.count).toBe(LIMITS.signInFailuresMax + successes);
     await connects.resolve(successes);
   }

@@ -1,12 +1,15 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { LIMITS } from "../../../../src/dashboard/limits.ts";
 import { WatchedChanges } from "../../../../src/dashboard/tree/watched-changes.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 
 async function recording(changes = new WatchedChanges()) {
   let listener = (_event: object): void => {};
-  const client = { watch: async () => ({ on: (added: typeof listener) => (listener = added), close() {} }) };
+  const client = idleClient({
+    watch: async () => ({ on: (added: typeof listener) => (listener = added), close() {} }),
+  });
   const since = async (after?: number) => {
-    const page = await changes.since(client as never, after);
+    const page = await changes.since(client, after);
     return { ...page, changes: page.changes.map(({ path }) => path) };
   };
   return {

@@ -43,8 +43,8 @@ describe("epochs at startup", () => {
   ])("rejects %s, and changes nothing", async (_, accepted, current, lastZxid, message) => {
     const { epochs, stored } = await open(accepted, current, lastZxid);
     expect(epochs).toMatchObject({ name: "StartRejectedError", reason: "epoch-order" });
-    expect((epochs as unknown as Error).message).toContain(message);
-    expect((epochs as unknown as Error).message).toContain("Run menagerie recover");
+    expect(epochs).toHaveProperty("message", expect.stringContaining(message));
+    expect(epochs).toHaveProperty("message", expect.stringContaining("Run menagerie recover"));
     expect(stored).toEqual([accepted, current]);
   });
 });

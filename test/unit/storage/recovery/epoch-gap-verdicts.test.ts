@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { type EpochGap, EpochGapFinder } from "../../../../src/storage/recovery/epoch-gap.ts";
+import { EpochGapFinder } from "../../../../src/storage/recovery/epoch-gap.ts";
+import { zx } from "../../../support/data/storage.ts";
 
 test.each([
   [["agrees", "unknown", "differs"], true],
@@ -8,7 +9,7 @@ test.each([
 ] as const)("the digests %j from before an epoch onward show a gap: %s", (verdicts, isGap) => {
   let at = 0;
   const finder = new EpochGapFinder(() => verdicts[at]!);
-  finder.epochBegins({} as EpochGap);
+  finder.epochBegins({ path: "/data/log.1", after: zx(1) });
   while (++at < verdicts.length) finder.replayed();
   expect(finder.gap !== undefined).toBe(isGap);
 });

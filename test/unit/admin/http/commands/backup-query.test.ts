@@ -1,12 +1,23 @@
+import { Readable } from "node:stream";
 import { expect, test, vi } from "vitest";
+import type { Backups } from "../../../../../src/admin/backups.ts";
 import { backup } from "../../../../../src/admin/http/commands/backup.ts";
+import { FakeAdminView, unusedServices } from "../../../../support/admin/fake-admin-view.ts";
+import { override } from "../../../../support/override.ts";
+import { CALLER } from "../../../../support/servers/server-parts.ts";
 
 async function queryFor(range: string): Promise<object> {
   const read = vi.fn(async (_caller: unknown, _query: object) => ({ checkpoint: {} }));
   await backup.run({
-    backups: { read },
+    ...unusedServices,
+    view: new FakeAdminView(),
+    caller: CALLER,
+    body: "",
+    stream: Readable.from([]),
+    viewer: async () => "member",
+    backups: override<Backups>({ ...unusedServices.backups }, { read }),
     parameters: new Map(new URLSearchParams(`part=txns&${range}`)),
-  } as never);
+  });
   return read.mock.calls[0]![1];
 }
 
