@@ -1,5 +1,7 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
-import { faultless, Leg } from "../../../src/testing/fault-leg.ts";
+import { breakOff, faultless, Leg } from "../../../src/testing/fault-leg.ts";
 
 function create() {
   const [fault, delivered] = [faultless(), [] as string[]];
@@ -26,4 +28,15 @@ test("data that follows the end of a delay does not overtake the delayed data", 
   }
   leg.end();
   expect(delivered).toEqual([]);
+});
+
+test("closes a socket whose end() is still pending", async () => {
+  await using server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const client = connect((server.address() as AddressInfo).port, "127.0.0.1").on("error", () => {});
+  const [socket] = (await once(server, "connection")) as [Socket];
+  socket.end();
+  process.nextTick(breakOff, socket);
+  expect(await once(socket, "close")).toEqual([false]);
+  client.destroy();
 });

@@ -201,7 +201,7 @@ describe("callers of the AdminServer", () => {
   });
 
   test.each([
-    ["transferred", true],
+    ["handedOver", true],
     ["failed", false],
     ["rejected", false],
   ])("have a transfer that ends as %s audited as a success: %s", async (outcome, isSuccess) => {

@@ -42,17 +42,16 @@ test("requests with one xid have their own spans, and a late disk is timed from 
   });
   const spans = new RequestSpans({ startSpan });
   const events = [
-    "0x1 receive",
-    "0x2 receive",
-    "0x1 propose",
-    "0x1 reply",
-    "0x1 disk",
-    "0x2 reply",
-    "0x1 receive",
-    "0x1 reply",
-  ];
-  for (const [timeMs, event] of events.entries()) {
-    const [sessionId, stage] = event.split(" ");
+    ["0x1", "receive"],
+    ["0x2", "receive"],
+    ["0x1", "propose"],
+    ["0x1", "reply"],
+    ["0x1", "disk"],
+    ["0x2", "reply"],
+    ["0x1", "receive"],
+    ["0x1", "reply"],
+  ] as const;
+  for (const [timeMs, [sessionId, stage]] of events.entries()) {
     spans.add({
       sessionId,
       stage,
@@ -60,7 +59,8 @@ test("requests with one xid have their own spans, and a late disk is timed from 
       xid: 1,
       operation: "create",
       isLast: stage === "reply",
-    } as RequestEvent);
+      serverId: 1,
+    });
   }
   expect(ended.filter((span) => /create|disk/.test(span))).toEqual([
     "create 0-3",

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { DiskError } from "../../../../src/base/ports.ts";
 import {
   holderOf,
@@ -306,6 +306,55 @@ it.each([1, 2])(
       },
     });
     await expect(locked).rejects.toMatchObject({ code: "EIO" });
-    expect([namesIn(world), heartbeats]).toEqual([[], 0]);
+    expect(namesIn(world)).toEqual([]);
+    expect(heartbeats).toBe(0);
   },
 );
+
+const OTHER = "menagerie.lock.9.x";
+
+/** A directory with one file of another process, about which the system knows only `evidence`. */
+function systemWith(evidence: Partial<LockSystem>, name = OTHER) {
+  const self = { pid: 1, startTicks: "", scope: "", host: "a", kernel: "" };
+  return {
+    self,
+    uniqueSuffix: () => "x",
+    list: async () => [name],
+    read: async () => JSON.stringify({ ...self, pid: 9, device: "1" }),
+    publish: async () => {},
+    deviceOf: async () => "1",
+    listen: async () => undefined,
+    isListening: async () => undefined,
+    startTicksOf: async () => undefined,
+    heartbeat: () => () => {},
+    modifiedAt: async () => 0,
+    sleep: async () => {},
+    ...evidence,
+    remove: vi.fn(async () => {}),
+  };
+}
+
+it.each([1, -1])("without ids of the kernel, an mtime that moves by %i proves life, once", async (step) => {
+  let reads = 0;
+  const system = systemWith({ isListening: async () => false, modifiedAt: async () => step * reads++ });
+  await expect(lockDirectory(system, "/d", new RecordedLog())).rejects.toMatchObject({ code: "EBUSY" });
+  expect(reads).toBe(2);
+});
+
+it.each<[string, Partial<LockSystem>]>([
+  ["menagerie.alive.9.x", {}],
+  [`${OTHER}.tmp`, {}],
+  [OTHER, { read: async () => undefined, isListening: async () => true }],
+])("%s of a process that starts or stops neither blocks nor is removed", async (name, evidence) => {
+  const system = systemWith(evidence, name);
+  await lockDirectory(system, "/d", new RecordedLog());
+  expect(system.remove).not.toHaveBeenCalled();
+});
+
+it.each([
+  [true, 9],
+  [false, undefined],
+  [undefined, undefined],
+])("if listening is %s, the responding holder is %s", async (answer, pid) => {
+  expect((await respondingHolderOf(systemWith({ isListening: async () => answer }), "/d"))?.pid).toBe(pid);
+});

@@ -97,7 +97,8 @@ describe("the turns of the admission", () => {
     for (let count = 0; count < 4; count++) turn(true);
     expect(seen).toEqual([]);
     turn();
-    expect([seen, admission.round]).toEqual([["started", "resumed", "output"], undefined]);
+    expect(seen).toEqual(["started", "resumed", "output"]);
+    expect(admission.round).toBeUndefined();
   });
 });
 
@@ -107,7 +108,11 @@ it("the queue serves overdue waiters last, and learns from those that give up un
   for (const waiter of waiters) queue.add(waiter);
   const take = (lateMs = 2) => queue.take(OVERDUE_MS_MAX + lateMs)?.arrivedMs;
   const abandon = (index: number) => queue.abandon(waiters[index]!, 2000);
-  expect([take(0), abandon(6), take(), abandon(3), abandon(3)]).toEqual([0, true, 2, true, false]);
+  expect(take(0)).toBe(0);
+  expect(abandon(6)).toBe(true);
+  expect(take()).toBe(2);
+  expect(abandon(3)).toBe(true);
+  expect(abandon(3)).toBe(false);
   expect([take(), take(), take(), take(), take()]).toEqual([1600, 2000, 1001, 1, undefined]);
   for (const waiter of waiters) queue.add(waiter);
   expect(take()).toBe(2);
@@ -147,4 +152,32 @@ describe("during a round", () => {
     turn();
     expect(seen).toEqual(isServing ? [] : ["slice"]);
   });
+});
+
+it("the shortest abandoned wait decides who is overdue, not the latest", () => {
+  const queue = new AdaptiveQueue();
+  const waiters = [0, 0, 600, 900, 950].map((arrivedMs) => ({ arrivedMs }));
+  for (const waiter of waiters.slice(0, 2)) queue.add(waiter);
+  queue.abandon(waiters[0]!, 400);
+  for (const waiter of waiters.slice(2)) queue.add(waiter);
+  queue.abandon(waiters[1]!, 1000);
+  expect(Array.from({ length: 3 }, () => queue.take(1000)!.arrivedMs)).toEqual([900, 950, 600]);
+});
+
+it("all output that waited for a row of connections leaves in order after it", () => {
+  const due: (() => void)[] = [];
+  const admission = new ConnectionAdmission(
+    { soon: (callback) => void due.push(callback), after: () => () => {} },
+    undefined,
+    () => 0,
+  );
+  const sent: number[] = [];
+  for (let turn = 0; turn < 6; turn++) {
+    admission.accepted();
+    if (turn >= 3) admission.outputTimer.soon(() => sent.push(turn));
+    due.shift()!();
+  }
+  expect(sent).toEqual([]);
+  due.shift()!();
+  expect(sent).toEqual([3, 4, 5]);
 });

@@ -1,9 +1,10 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { dial } from "../../../../src/transport/dialling/dialer.ts";
 import { SocketLink } from "../../../../src/transport/dialling/socket-link.ts";
+import { nextTurn } from "../../../support/held-calls.ts";
 import { override } from "../../../support/override.ts";
 
 it("links read into one buffer, and each gets its own bytes", async () => {
@@ -69,7 +70,22 @@ it("a link that is shut down while paused takes further replies, so that they ca
   link.pause();
   const closed = link.shutDown();
   link.close();
-  expect([socket.writableEnded, socket.isPaused(), socket.destroyed]).toEqual([true, false, false]);
+  expect(socket.writableEnded).toBe(true);
+  expect(socket.isPaused()).toBe(false);
+  expect(socket.destroyed).toBe(false);
   await closed;
   expect(socket.closed).toBe(true);
+});
+
+it("a closed link destroys a socket that arrives late, and reports none of its events", async () => {
+  const report = vi.fn();
+  const link = new SocketLink({ opened: report, received: report, closed: report });
+  link.close();
+  const socket = new Socket();
+  link.adopt(socket);
+  link.opened();
+  link.received(Buffer.from("late"));
+  await nextTurn();
+  expect(socket.destroyed).toBe(true);
+  expect(report.mock.calls).toEqual([]);
 });

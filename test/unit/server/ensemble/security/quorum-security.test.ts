@@ -1,7 +1,9 @@
-import { afterEach, expect, test, vi } from "vitest";
+import { join } from "node:path";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../../sim/virtual/virtual-clock.ts";
 import { virtualConfig } from "../../../../../sim/virtual/virtual-config.ts";
 import type { EnsembleSettings } from "../../../../../src/config/config.ts";
+import { configFromEntries } from "../../../../../src/config/load.ts";
 import { encodeInitialMessage } from "../../../../../src/protocol/election-wire.ts";
 import { HeldLink } from "../../../../../src/server/ensemble/security/held-link.ts";
 import { PeerAuthorizer } from "../../../../../src/server/ensemble/security/peer-authorizer.ts";
@@ -13,6 +15,7 @@ import {
 import { QuorumSecurity } from "../../../../../src/server/ensemble/security/quorum-security.ts";
 import { SILENT_LOG } from "../../../../../src/server/start-server.ts";
 import type { TlsEndpoint } from "../../../../../src/transport/tls/tls-endpoint.ts";
+import { directoryWith } from "../../../../support/cli/directories.ts";
 import { FakeNetLink } from "../../../../support/core/fake-net-link.ts";
 import { membershipOf } from "../../../../support/core/membership.ts";
 import { newDisk } from "../../../../support/data/storage.ts";
@@ -41,7 +44,8 @@ test("a link that a reconfig shows to be another server's is closed and logged",
     reject(new HeldLink(link), "wrong host"),
   );
   security.setView(VIEW);
-  expect([link.isDestroyed, log.messages("warn")]).toEqual([true, [expect.stringContaining("wrong host")]]);
+  expect(link.isDestroyed).toBe(true);
+  expect(log.messages("warn")).toEqual([expect.stringContaining("wrong host")]);
 });
 
 test.each([
@@ -124,3 +128,33 @@ test.each([true, false])(
     expect(tlsEndpoints.size).toBe(0);
   },
 );
+
+const JAAS =
+  'QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_peer="s3cr3t"; };';
+
+test("the wait for a peer's optional login grows with tickTime", async () => {
+  const dataDir = directoryWith({ myid: "1", jaas: JAAS });
+  const config = configFromEntries({
+    dataDir,
+    clientPort: "0",
+    tickTime: "6000",
+    initLimit: "10",
+    syncLimit: "5",
+    "server.1": "127.0.0.1:1:2",
+    "server.2": "127.0.0.1:3:4",
+    "quorum.auth.enableSasl": "true",
+    "java.security.auth.login.config": join(dataDir, "jaas"),
+  });
+  const listen = vi.fn();
+  const after = vi.fn((_delayMs: number) => () => {});
+  const ports = newPorts({ network: { listen }, timer: { after }, log: SILENT_LOG });
+  const security = await QuorumSecurity.open(config, ports, {
+    committed: config.ensemble.membership!,
+    lastSeen: null,
+  });
+  onTestFinished(() => security.close());
+  await security.learnerNetwork().listen({ host: "127.0.0.1", port: 1 }, () => expect.unreachable());
+  listen.mock.calls[0]![1]({}).received(Buffer.alloc(8));
+  await new Promise(setImmediate);
+  expect(after.mock.calls.map(([delayMs]) => delayMs)).toEqual([60_000, 3000]);
+});
