@@ -91,6 +91,13 @@ export class FrameReader {
     return this.#nextHeld();
   }
 
+  /** Copies what is unread of the last chunk, so that the caller may reuse its memory. */
+  releaseChunk(): void {
+    const unread = Buffer.from(this.#chunk.subarray(this.#at));
+    this.#dropChunk();
+    this.push(unread);
+  }
+
   /** Returns a copy of all unread bytes and empties the reader. */
   takeRest(): Buffer {
     const rest = Buffer.concat([this.#held.subarray(0, this.#heldLength), this.#chunk.subarray(this.#at)]);

@@ -401,7 +401,7 @@ export class ClientConnection implements BacklogHolder {
     if (!isPartial) this.#countRead();
     if (this.#framesLeft <= 0 && this.isOpen) this.waitForTurn();
     // Copy the undelivered bytes out of the shared buffer.
-    if (this.#pauses !== 0 && this.isOpen) this.#frames.push(this.#frames.takeRest());
+    if (this.#pauses !== 0 && this.isOpen) this.#frames.releaseChunk();
     if (this.#hasBacklog || this.#frames.pendingBytes > UNCOUNTED_BYTES_MAX) this.#countBacklog();
   }
 

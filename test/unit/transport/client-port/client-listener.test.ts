@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { USES_NODE_INTERNALS } from "../../../../src/base/node-internals.ts";
+import { FrameReader } from "../../../../src/protocol/frame.ts";
 import { RecordLog } from "../../../../src/server/logging/line-log.ts";
 import { ConnectionAdmission } from "../../../../src/transport/admission/connection-admission.ts";
 import { BacklogBudget } from "../../../../src/transport/client-port/backlog-budget.ts";
@@ -339,6 +340,20 @@ describe("limits", () => {
     expect(recorder.warnings()[0]?.message).toContain(`limit ${outputBytesMax} bytes`);
     client.socket.resume();
     await client.closed;
+  });
+
+  it("does not copy the received part of a large request again whenever the others get their turn", async () => {
+    const payload = Buffer.alloc(8 * 1024 * 1024, "large");
+    const { recorder, port } = await listen({ frameBytesMax: payload.length });
+    const client = await WireClient.open(port);
+    const request = frame(payload);
+    const push = vi.spyOn(FrameReader.prototype, "push");
+    onTestFinished(() => push.mockRestore());
+    client.send(request);
+    await recorder.until(() => recorder.frames.length === 1);
+    expect(payload.equals(Buffer.from(recorder.frames[0]!))).toBe(true);
+    const pushedBytes = push.mock.calls.reduce((sum, [chunk]) => sum + chunk.length, 0);
+    expect(pushedBytes).toBeLessThanOrEqual(2 * request.length);
   });
 
   it("closes the client with the oldest backlog when the total is too large, and serves the others", async () => {
