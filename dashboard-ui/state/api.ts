@@ -51,7 +51,8 @@ export async function* stream<Name extends keyof Pieces>(
     for (;;) {
       const { done, value } = await reader.read().catch(offline);
       if (done) break;
-      const lines = (rest + value).split("\n");
+      const lines = value.split("\n");
+      lines[0] = rest + lines[0];
       rest = lines.pop()!;
       for (const line of lines) yield unwrap<Pieces[Name]>(line);
     }

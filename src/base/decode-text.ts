@@ -90,9 +90,8 @@ export class TextLines {
     this.#bytes = this.#bytes.subarray(bytes.length);
     const text = this.#utf16 === undefined ? bytes.toString("latin1") : decodeUtf16(bytes, this.#utf16);
     if (text === "") return [];
-    const lines = (this.#partialLine + (this.#isAfterReturn ? text.replace(/^\n/, "") : text)).split(
-      LINE_END,
-    );
+    const lines = (this.#isAfterReturn ? text.replace(/^\n/, "") : text).split(LINE_END);
+    lines[0] = this.#partialLine + lines[0];
     this.#isAfterReturn = text.endsWith("\r");
     this.#partialLine = lines.pop() ?? "";
     return lines.map((line) => this.#decoded(line));

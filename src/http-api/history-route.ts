@@ -1,6 +1,7 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { setIdleTimeout } from "../admin/http/request-body.ts";
+import { jsonLinePieces } from "../base/json-line-pieces.ts";
 import { sendHistoryQuery } from "../client/feed/send-history-query.ts";
 import type { ChangeEvent } from "../protocol/feed.ts";
 import {
@@ -56,14 +57,14 @@ async function* textOf(
   shown: (line: HistoryLine) => object,
 ): AsyncGenerator<string> {
   let closing: ClosingLine = { type: "end" };
-  yield `${JSON.stringify(shown(first))}\n`;
+  yield* jsonLinePieces(shown(first));
   try {
-    for await (const line of rest) yield `${JSON.stringify(shown(line))}\n`;
+    for await (const line of rest) yield* jsonLinePieces(shown(line));
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     closing = { type: "error", code: error.code, message: error.message };
   }
-  yield `${JSON.stringify(closing)}\n`;
+  yield* jsonLinePieces(closing);
 }
 
 const KINDS: Readonly<Record<ChangeLine["kind"], ChangeEvent["kind"]>> = {

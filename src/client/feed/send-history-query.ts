@@ -54,7 +54,9 @@ async function* linesOf(pages: AsyncIterable<Uint8Array>): AsyncGenerator<Histor
   const decoder = new TextDecoder();
   let rest = "";
   for await (const data of pages) {
-    const lines = (rest + decoder.decode(data, { stream: true })).split("\n");
+    // Only the new page is searched, because a line with a large value spans many.
+    const lines = decoder.decode(data, { stream: true }).split("\n");
+    lines[0] = rest + lines[0];
     rest = lines.pop()!;
     for (const line of lines) yield JSON.parse(line);
   }

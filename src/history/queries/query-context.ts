@@ -61,7 +61,7 @@ export function znodeJson(
 }
 
 function cutData(data: Uint8Array, bytesMax: number | undefined): { data: string } | { dataBase64: string } {
-  const shown = Buffer.from(data.subarray(0, bytesMax));
+  const shown = Buffer.from(data.buffer, data.byteOffset, data.length).subarray(0, bytesMax);
   // The decoder leaves out a character that the limit has cut.
   return isUtf8(data) ? { data: new StringDecoder().write(shown) } : { dataBase64: shown.toString("base64") };
 }

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { jsonLinePieces } from "../../base/json-line-pieces.ts";
 import type { Connection } from "../../core/pipeline/connections/connection.ts";
 import type { HistoryContext } from "./history-context.ts";
 
@@ -14,6 +15,8 @@ export class QueryPages {
   #lines: AsyncGenerator<object, void> | undefined;
   /** The line with which an aborted query has ended. */
   #lastLine: Promise<IteratorResult<object, void>> | undefined;
+  /** What has not been encoded of the current line. */
+  #pieces: Iterator<string, void> | undefined;
   #unsent = Buffer.alloc(0);
   #stopWatching = (): void => {};
 
@@ -29,6 +32,11 @@ export class QueryPages {
     const machine = this.#context.machine();
     let text = "";
     while (this.#lines !== undefined && this.#unsent.length + text.length < PAGE_BYTES) {
+      const piece = this.#pieces?.next();
+      if (piece?.done === false) {
+        text += piece.value;
+        continue;
+      }
       const line = this.#lastLine ?? this.#lines.next();
       this.#lastLine = undefined;
       const { value, done } = await line;
@@ -38,7 +46,7 @@ export class QueryPages {
         throw new Error("this server changed its role while it computed the result");
       }
       if (done) this.#lines = undefined;
-      else text += `${JSON.stringify(value)}\n`;
+      else this.#pieces = jsonLinePieces(value);
     }
     const bytes = text === "" ? this.#unsent : Buffer.concat([this.#unsent, Buffer.from(text)]);
     this.#unsent = bytes.subarray(PAGE_BYTES);
@@ -56,6 +64,7 @@ export class QueryPages {
     this.#stopWatching();
     this.#lines?.return().catch(() => undefined);
     this.#lines = undefined;
+    this.#pieces = undefined;
     this.#unsent = Buffer.alloc(0);
   }
 

@@ -74,3 +74,17 @@ test("a result that loses its connection after the first page is reported as inc
   });
   await expect(values(zk)).rejects.toMatchObject({ code: "UNAVAILABLE" });
 });
+
+test("a large value is encoded and searched for line ends page by page", async () => {
+  const { zk } = await setUp();
+  const large = "x".repeat(1_000_000);
+  await zk.set("/a", large);
+  const encode = vi.spyOn(JSON, "stringify");
+  const split = vi.spyOn(String.prototype, "split");
+  const found = await values(zk);
+  const longestEncoded = Math.max(...encode.mock.results.map(({ value }) => String(value).length));
+  const longestSearched = Math.max(...split.mock.contexts.map((text) => String(text).length));
+  expect(found.at(-1)).toBe(large);
+  expect.soft(longestEncoded).toBeLessThanOrEqual(128 * 1024);
+  expect.soft(longestSearched).toBeLessThanOrEqual(128 * 1024);
+});

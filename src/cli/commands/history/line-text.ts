@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { structuredPatch } from "diff";
 import { dataOf } from "../../../actions/znode-values.ts";
 import { hbaseFields } from "../../../monitor/applications/hbase-values.ts";
@@ -17,6 +18,8 @@ import type { HistoricalContext } from "./historical-context.ts";
 const DIFF_MS_MAX = 500;
 const DIFF_LINES_MAX = 200;
 const LINE_CHARS_MAX = 2000;
+/** How much of a binary value is compared row by row. The rows of 50 MB would take gigabytes. */
+const HEX_BYTES_MAX = 1024 * 1024;
 /** How much of a long line is shown before its first difference. */
 const CONTEXT_CHARS = 40;
 const CAUSES = { sessionEnd: "its session ended", expiry: "it expired", reconfig: "reconfig" };
@@ -190,8 +193,16 @@ function dataLines(
   if ("dataBase64" in znode) {
     const data = dataOf({ path, ...znode })!;
     const fields = hbaseFields(path, data);
-    return fields?.length ? fields.map(([name, value]) => `${name}: ${value}`) : hexRows(data);
+    return fields?.length ? fields.map(([name, value]) => `${name}: ${value}`) : binaryLines(data);
   }
   if (znode.data) return znode.data.split("\n");
   return other === null ? [] : [znode.data === null ? "(null)" : "(empty)"];
+}
+
+function binaryLines(data: Uint8Array): string[] {
+  const rows = hexRows(data.subarray(0, HEX_BYTES_MAX));
+  const rest = data.subarray(HEX_BYTES_MAX);
+  if (rest.length > 0)
+    rows.push(`(${rest.length} more bytes, with SHA-256 ${createHash("sha256").update(rest).digest("hex")})`);
+  return rows;
 }
