@@ -1,5 +1,6 @@
 import { diffLines, diffWordsWithSpace } from "diff";
 import { useMemo } from "preact/hooks";
+import { textEnd, textStart } from "../../src/base/shortened.ts";
 import { count } from "../values/format.ts";
 import { visible } from "../values/visible.ts";
 import { Scroller } from "./layout.tsx";
@@ -46,5 +47,5 @@ export function Diff({ label, before, after }: { label: string; before: string; 
 
 function endsOf(text: string, length: number): string {
   if (text.length <= 3 * length) return text;
-  return `${text.slice(0, length)}\n⋯ ${count(text.length - 2 * length)} more characters ⋯\n${text.slice(-length)}`;
+  return `${textStart(text, length)}\n⋯ ${count(text.length - 2 * length)} more characters ⋯\n${textEnd(text, length)}`;
 }

@@ -1,3 +1,4 @@
+import { textStart } from "../../src/base/shortened.ts";
 import type { ZnodeChange } from "../../src/dashboard/shared/api.ts";
 import { hbaseFields } from "../../src/monitor/applications/hbase-values.ts";
 import { fromBase64 } from "./bytes.ts";
@@ -20,5 +21,5 @@ export function changeValueText({ path, value }: ZnodeChange): string {
   if (decoded === undefined && (text.includes("\ufffd") || start.some((byte) => byte < 7)))
     return `(binary, ${bytes(value.length)})`;
   const line = text.replace(/\s+/g, " ");
-  return isCut || line.length > CHARS_MAX ? `${line.slice(0, CHARS_MAX)}…` : line;
+  return isCut || line.length > CHARS_MAX ? `${textStart(line, CHARS_MAX)}…` : line;
 }

@@ -1,3 +1,5 @@
+import { textStart } from "../../src/base/shortened.ts";
+
 /** Control characters, and the invisible characters that reorder or hide text. Tabs and line ends are left alone. */
 const INVISIBLE = /(?![\t\n]|\r\n)[\p{Cc}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
 
@@ -13,5 +15,5 @@ export function visible(text: string): string {
 
 /** As {@link visible}, but cut to a length that fits a row or a cell. */
 export function visibleStart(text: string, lengthMax = 300): string {
-  return visible(text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text);
+  return visible(text.length > lengthMax ? `${textStart(text, lengthMax)}…` : text);
 }

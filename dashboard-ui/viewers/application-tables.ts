@@ -18,6 +18,7 @@ import {
   problemsFirst,
   stateOf,
 } from "../../src/applications/wording.ts";
+import { textStart } from "../../src/base/shortened.ts";
 import { count, dateAndTime, duration, plural } from "../values/format.ts";
 import { nameOf } from "../values/paths.ts";
 import type { Cell, ViewerTable } from "./viewer.ts";
@@ -116,7 +117,7 @@ function queueTable(queue: QueueApplication, jobs: readonly QueuedJob[]): Titled
 }
 
 function shortened(text: string): string {
-  return text.length > PREVIEW_LENGTH_MAX ? `${text.slice(0, PREVIEW_LENGTH_MAX)}…` : text;
+  return text.length > PREVIEW_LENGTH_MAX ? `${textStart(text, PREVIEW_LENGTH_MAX)}…` : text;
 }
 
 function jobState({ state, attempts, dueMs, isStuck }: QueuedJob): Cell {

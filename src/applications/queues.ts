@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { ageText } from "../base/age-text.ts";
 import { bufferOf } from "../base/decode-text.ts";
 import { wallMs } from "../base/real-time.ts";
+import { textStart } from "../base/shortened.ts";
 import { hasFailed } from "../recipes/queues/interruptions.ts";
 import {
   curatorPriorityQueue,
@@ -20,7 +21,7 @@ import { amount } from "./wording.ts";
 
 const PARTS: readonly string[] = Object.values(QUEUE_ZNODES);
 const LAYOUTS = [kazooQueue, zookeeperQueue, curatorQueue, curatorPriorityQueue];
-const PREVIEW_BYTES = 200;
+const PREVIEW_CHARS = 200;
 /** A running job is a warning from this many failed attempts, because a single one is common in a healthy queue. */
 const FAILURES_MIN = 2;
 
@@ -239,6 +240,12 @@ async function readJobs(source: Source, lanes: readonly Lane[], takenMs: number)
     const bytes = data.get(job.path);
     const isText = bytes !== undefined && isUtf8(bytes);
     const isStuck = job.state === "taken" && wallMs() - job.lockedAtMs! >= takenMs;
-    return { ...job, isStuck, preview: isText ? bufferOf(bytes).toString("utf8", 0, PREVIEW_BYTES) : null };
+    return {
+      ...job,
+      isStuck,
+      preview: isText
+        ? textStart(bufferOf(bytes).toString("utf8", 0, 4 * PREVIEW_CHARS), PREVIEW_CHARS)
+        : null,
+    };
   });
 }

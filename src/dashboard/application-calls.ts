@@ -1,3 +1,4 @@
+import { textStart } from "../base/shortened.ts";
 import type { Client } from "../client/index.ts";
 import { nameOf } from "../protocol/path.ts";
 import { ARGUMENTS } from "./call-arguments.ts";
@@ -34,7 +35,7 @@ export function readDeadLetters(call: PageCall): Promise<Responses["deadLetters"
     const limits = { pageSize: TABLE_PAGE_SIZE, dataBytesMax: DATA_BYTES_MAX };
     const page = await (await loadDeadLetters()).readDeadLetters(client, path, { ...query, ...limits });
     const letters = page.letters.map(({ dataBase64: _, ...letter }) =>
-      letter.data === undefined ? letter : { ...letter, data: letter.data.slice(0, DATA_CHARS_MAX) },
+      letter.data === undefined ? letter : { ...letter, data: textStart(letter.data, DATA_CHARS_MAX) },
     );
     return { ...page, letters };
   });

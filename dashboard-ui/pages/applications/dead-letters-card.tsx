@@ -2,6 +2,7 @@ import { useSignal, useSignalEffect } from "@preact/signals";
 import { useRef } from "preact/hooks";
 import type { DeadLetterPage, DeadLetterRow } from "../../../src/applications/types.ts";
 import { gapsOf } from "../../../src/applications/wording.ts";
+import { textStart } from "../../../src/base/shortened.ts";
 import { Card } from "../../components/layout.tsx";
 import { Pager } from "../../components/pager.tsx";
 import { SortedTable, type TableSort } from "../../components/sorted-table.tsx";
@@ -109,7 +110,7 @@ function rowOf({ id, path, data, bytes: size, error, attempts, failedAtMs }: Dea
   const text = data ?? `${bytes(size)}, not shown`;
   return [
     { text: id, path },
-    text.length > DATA_LENGTH_MAX ? `${text.slice(0, DATA_LENGTH_MAX)}…` : text,
+    text.length > DATA_LENGTH_MAX ? `${textStart(text, DATA_LENGTH_MAX)}…` : text,
     error,
     count(attempts),
     { since: failedAtMs },

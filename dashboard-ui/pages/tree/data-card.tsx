@@ -1,6 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
+import { textStart } from "../../../src/base/shortened.ts";
 import { Choice, CopyButton, download } from "../../components/controls.tsx";
 import { Card, Scroller } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
@@ -71,7 +72,10 @@ function useUnpacked(stored: Bytes): { content: Bytes; problem?: string } {
 function Content({ view }: { view: DataFormat }) {
   const limit = useSignal(FIRST_CHARACTERS);
   const text = useMemo(view.text, [view]);
-  const shown = useMemo(() => coloured(visible(text.slice(0, limit.value)), view.name), [text, limit.value]);
+  const shown = useMemo(
+    () => coloured(visible(textStart(text, limit.value)), view.name),
+    [text, limit.value],
+  );
   return (
     <>
       <Scroller label="Content">

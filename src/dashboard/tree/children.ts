@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { bufferOf } from "../../base/decode-text.ts";
 import { nextTurn } from "../../base/pacing.ts";
+import { textStart } from "../../base/shortened.ts";
 import type { Client } from "../../client/index.ts";
 import { LIMITS } from "../limits.ts";
 import { type Pieces, RANGE_SIZE, type Responses } from "../shared/api.ts";
@@ -59,9 +60,5 @@ export async function readChildRows(
 function previewOf(data: Uint8Array | null): string | null {
   if (data === null) return "";
   if (!isUtf8(data) || data.some((byte) => byte < 7)) return null;
-  const text = bufferOf(data)
-    .toString("utf8", 0, 4 * PREVIEW_CHARS)
-    .slice(0, PREVIEW_CHARS);
-  // The limit may have split a surrogate pair.
-  return text.isWellFormed() ? text : text.slice(0, -1);
+  return textStart(bufferOf(data).toString("utf8", 0, 4 * PREVIEW_CHARS), PREVIEW_CHARS);
 }

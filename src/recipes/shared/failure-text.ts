@@ -1,3 +1,5 @@
+import { textStart } from "../../base/shortened.ts";
+
 const MESSAGE_LENGTH_MAX = 1000;
 const CAUSES_MAX = 10;
 /** Errors of drivers quote URLs and connection strings, and everyone may read the znode. */
@@ -7,7 +9,7 @@ const PASSWORD =
 /** The text with which an error of the program is stored in a znode. It is never empty. */
 export function failureText(error: unknown): string {
   const text = attempt(() => messageWithCauses(error) || kindOf(error)) || "an unreadable value was thrown";
-  return text.replace(PASSWORD, "$1$2***").slice(0, MESSAGE_LENGTH_MAX);
+  return textStart(text.replace(PASSWORD, "$1$2***"), MESSAGE_LENGTH_MAX);
 }
 
 function messageWithCauses(error: unknown): string {

@@ -35,6 +35,11 @@ test("every control character in JSON is escaped", () => {
   expect(terminalSafeJson("~\x7f\x9f\xa0")).toBe("~\\u007f\\u009f\xa0");
 });
 
+test("a shortened word keeps its characters whole", () => {
+  const half = "🦒".repeat(74);
+  expect(shortened(`a${half}🦒🦒${half}a`)).toBe(`a${half}…(4 more)…${half}a`);
+});
+
 test("each word of more than 300 characters is shortened", () => {
   const half = "a".repeat(150);
   const cut = `${half}…(1 more)…${half}`;

@@ -3,6 +3,7 @@ import type { DeadLetterRow } from "../../../applications/types.ts";
 import { amount, gapsOf, repairText } from "../../../applications/wording.ts";
 import { ageText } from "../../../base/age-text.ts";
 import { wallMs } from "../../../base/real-time.ts";
+import { textStart } from "../../../base/shortened.ts";
 import { printable } from "../../../tools/printable.ts";
 import { CliError, CliExit, UsageError } from "../../frame/cli-error.ts";
 import { commandHint } from "../../frame/command-hint.ts";
@@ -52,7 +53,7 @@ function linesOf({ id, failedAtMs, attempts, error, bytes, data, dataBase64 }: D
   return [
     `${id}  failed ${ageText(wallMs() - failedAtMs)} ago, after ${amount(attempts, "attempt")}`,
     `  error: ${error}`,
-    `  data${dataBase64 === undefined ? "" : " in base64"}: ${text.slice(0, DATA_CHARS_MAX)}${rest}`,
+    `  data${dataBase64 === undefined ? "" : " in base64"}: ${textStart(text, DATA_CHARS_MAX)}${rest}`,
     "",
   ];
 }
