@@ -25,6 +25,8 @@ const PREVIEW_CHARS = 200;
 /** A running job is a warning from this many failed attempts, because a single one is common in a healthy queue. */
 const FAILURES_MIN = 2;
 
+type Parts = ReadonlyMap<string, Znode | undefined>;
+
 /** The parents of items and of their locks. A queue has a second such pair for its delayed jobs. */
 interface Lane {
   readonly items: Znode | undefined;
@@ -61,9 +63,16 @@ export const plainQueue: Recogniser = async (source, { znode, children, isFirst 
     removalsOf(znode) > 0 ? takenMs : 0,
   );
   const contents = await readLanes(source, lanes, "sample");
-  const queue = describe(source, znode.path, lanes, contents, 0, { waitingMs, takenMs });
+  let queue = describe(source, znode.path, lanes, contents, 0, { waitingMs, takenMs });
+  if (queue.recheck && (await hasActiveReplica(source, znode))) queue = { ...queue, recheck: undefined };
   return children.every(({ name }) => isItem(name)) ? { ...queue, own: "all" } : queue;
 };
+
+/** ClickHouse keeps an entry in a replica's queue while it works on it, and a merge can take hours. */
+async function hasActiveReplica(source: Source, { path }: Znode): Promise<boolean> {
+  const replica = /^(.*\/replicas\/[^/]+)\/queue$/.exec(path)?.[1];
+  return replica !== undefined && (await source.znode(`${replica}/is_active`)) !== undefined;
+}
 
 /** `WorkerQueue` and `LockingQueue`. */
 export const lockingQueue: Recogniser = async (source, place, thresholds) => {
@@ -72,8 +81,7 @@ export const lockingQueue: Recogniser = async (source, place, thresholds) => {
   const lanes = [laneOf(parts, false)];
   const delayed = parts.get(QUEUE_ZNODES.delayed);
   const inner = delayed?.children ? await source.parts(await source.firstPlace(delayed), PARTS) : undefined;
-  // The lane of delayed jobs has no dead letters of its own, so this is another queue with that name.
-  const isOtherQueue = inner?.has(QUEUE_ZNODES.dead);
+  const isOtherQueue = inner !== undefined && (await isWholeQueue(source, inner, parts));
   if (inner !== undefined && !isOtherQueue) lanes.push(laneOf(inner, true));
   const contents = await readLanes(source, lanes, "sample");
   const deadLetters = await countDeadLetters(source, parts.get(QUEUE_ZNODES.dead));
@@ -88,7 +96,16 @@ export const lockingQueue: Recogniser = async (source, place, thresholds) => {
   return { ...describe(source, path, lanes, contents, deadLetters, limits), own };
 };
 
-function laneOf(parts: ReadonlyMap<string, Znode | undefined>, isDelayed: boolean): Lane {
+/** Tells a queue that is named `delayed` from its parent's lane of that name, which has only jobs with due times. */
+async function isWholeQueue(source: Source, inner: Parts, outer: Parts): Promise<boolean> {
+  if (inner.has(QUEUE_ZNODES.dead)) return true;
+  if (outer.has(QUEUE_ZNODES.items)) return false;
+  if (inner.has(QUEUE_ZNODES.delayed)) return true;
+  const names = (await source.names(inner.get(QUEUE_ZNODES.items), 1)) ?? [];
+  return names.some(isItem) && !names.some((name) => DELAYED_NAME.test(name));
+}
+
+function laneOf(parts: Parts, isDelayed: boolean): Lane {
   return { items: parts.get(QUEUE_ZNODES.items), locks: parts.get(QUEUE_ZNODES.locks), isDelayed };
 }
 

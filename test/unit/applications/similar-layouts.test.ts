@@ -1,0 +1,27 @@
+import { describe, expect, test } from "vitest";
+import { entry, SERVER_KINDS, storedApplications } from "../../support/stored-applications.ts";
+
+describe.each(SERVER_KINDS)("on a server %s", (kind) => {
+  const { store, search } = storedApplications(kind);
+  const thresholds = { waiting: [{ path: "/", ms: Number.NEGATIVE_INFINITY }] };
+  const STALLED = [expect.stringContaining("No job is being taken")];
+
+  test.each([
+    ["an active ClickHouse replica", "replicas/one", "is_active", []],
+    ["an inactive ClickHouse replica", "replicas/one", "log_pointer", STALLED],
+    ["another program", "shops/one", "is_active", STALLED],
+  ])("an old entry is judged in the queue of %s", async (_, parent, sibling, warnings) => {
+    const root = await store({ [`${parent}/queue/queue-0000000000`]: "", [`${parent}/${sibling}`]: "" });
+    expect((await search(root, { thresholds })).applications).toMatchObject([{ waiting: 1, warnings }]);
+  });
+
+  test.each([`entries/${entry(0)}`, "delayed/entries/entry-100-0000000001000-0000000000"])(
+    "a queue named delayed with %s is not taken for a part of its parent",
+    async (job) => {
+      const root = await store({ "delayed/entries": "", "delayed/taken": "", [`delayed/${job}`]: "" });
+      expect((await search(root, { thresholds })).applications).toMatchObject([
+        { path: `${root}/delayed`, waiting: 1, warnings: STALLED },
+      ]);
+    },
+  );
+});
