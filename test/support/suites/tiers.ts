@@ -28,6 +28,7 @@ export const FULL_TIER_ONLY: readonly string[] = [
   "interop/client-library/apache", // interop/client-library/apache-3.9
   "interop/client-visible/random", // interop/differential
   "interop/clients/kazoo-suite", // interop/clients/kazoo, interop/recipes
+  "interop/dashboard/wide-tree", // scenario/cli/wide-tree, interop/dashboard/pages
   "interop/doctor/migrate-charsets", // interop/doctor/migrate, interop/data-directory/charsets
   "interop/ensemble/proxy-discovery", // scenario/proxy/confirmed-members
   "interop/ensemble/rolling-replacement", // interop/doctor/migrate
