@@ -1,6 +1,7 @@
 import { callable, lenient, type OptionsOf, options } from "../../base/arguments/index.ts";
 import { queueMicrotask } from "../../base/real-time.ts";
 import { type Client, MisuseError } from "../../client/index.ts";
+import { failureText } from "./failure-text.ts";
 import { isEnded, isSessionExpired } from "./retry.ts";
 
 /** Receives errors from a recipe's background work, which have no promise to reject. */
@@ -47,7 +48,7 @@ export function warn(what: string, warning: Error, { client, onWarning }: ErrorS
 }
 
 function log(client: Client, what: string, error: unknown): void {
-  const message = `${what}: ${error instanceof Error ? error.message : String(error)}`;
+  const message = `${what}: ${(error instanceof Error && error.message) || failureText(error)}`;
   if (client.recipeLog === undefined) process.emitWarning(message);
   else client.recipeLog.warn({ err: error }, message);
 }
