@@ -11,7 +11,7 @@ import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { runShell } from "../../support/cli/run-shell.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { temporaryDirectory } from "../../support/servers/test-server.ts";
-import { inFullTier } from "../../support/suites/tiers.ts";
+import { IS_FULL_TIER, inFullTier } from "../../support/suites/tiers.ts";
 import { until } from "../../support/until.ts";
 import {
   ADMIN,
@@ -252,7 +252,10 @@ describe("a tree of 300 children", () => {
     },
   };
 
-  test.each(Object.entries(COMMANDS))("menagerie %s", (_, check) => check());
+  /** These start processes, so only the full tier runs them. */
+  const SLOW = ["edit", "watch", "lock", "once", "recover", "purge", "toolkit"];
+  for (const [name, check] of Object.entries(COMMANDS))
+    if (IS_FULL_TIER || !SLOW.includes(name)) test(`menagerie ${name}`, check);
 
   test("every command has a case, or a reason to have none", () => {
     const exempt = `${WITHOUT_ZNODES} ${HOSTING}`.split(" ");
