@@ -47,7 +47,8 @@ export function clientKeyProblem({ cert, key, passphrase }: SecureContextOptions
   }
 }
 
-function typeProblem({
+/** Why this key is of no use on either side of a handshake. */
+export function typeProblem({
   asymmetricKeyType: type,
   asymmetricKeyDetails: details,
 }: KeyObject): string | undefined {

@@ -13,6 +13,8 @@ export interface TlsContextOptions {
   readonly settings: TlsSettings;
   /** The start of the keys in messages, such as `ssl.quorum.`. */
   readonly prefix: string;
+  /** Set if the context accepts no connections. */
+  readonly onlyDials?: boolean;
   readonly readFile: ReadTlsFile;
   readonly clock: Clock;
   readonly timer: Timer;
@@ -97,12 +99,11 @@ async function contextOf(
   options: TlsContextOptions,
   previous?: TlsMaterial,
 ): Promise<TlsMaterial> {
-  const { settings, prefix, clock, log } = options;
-  const material = await tlsMaterialOf(files, settings, prefix, clock.now().wallMs);
+  const { settings, prefix, clock, log, onlyDials } = options;
+  const material = await tlsMaterialOf(files, settings, prefix, clock.now().wallMs, onlyDials);
   // At the start this is only a warning, because the server's other ports still work.
   if (material.keyProblem && previous !== undefined && !previous.keyProblem)
     throw new Error(material.keyProblem);
-  for (const warning of material.warnings)
-    log.warn(warning === material.keyProblem ? { unusable: prefix } : {}, warning);
+  for (const warning of material.warnings) log.warn({}, warning);
   return material;
 }

@@ -72,7 +72,9 @@ export async function openTlsEndpoint(options: TlsEndpointOptions): Promise<TlsE
   const dialing = options.isClientPort ? accepting : dialingSettings(settings);
   const context = await TlsContext.load({ ...options, settings: accepting });
   const dialContext =
-    dialing === accepting ? context : await TlsContext.load({ ...options, settings: dialing });
+    dialing === accepting
+      ? context
+      : await TlsContext.load({ ...options, settings: dialing, onlyDials: true });
   const endpoint = new TlsEndpoint(context, options, dialContext);
   if (dialing.trustStoreLocation === null && settings.clientAuth !== "none")
     log.warn({}, `${prefix}trustStore.location is not set, so certificates of every public CA are accepted`);

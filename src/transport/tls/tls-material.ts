@@ -10,7 +10,7 @@ import { decodeText } from "../../base/decode-text.ts";
 import type { Secret } from "../../base/secret.ts";
 import type { Trust } from "./chain-validation.ts";
 import { certificateExpiries, type Expiry, listExpiries } from "./expiries.ts";
-import { serverKeyProblem } from "./key-fit.ts";
+import { serverKeyProblem, typeProblem } from "./key-fit.ts";
 import { type Negotiation, negotiationOf } from "./negotiation.ts";
 import { revocationLists } from "./revocation.ts";
 import { RevocationList } from "./revocation-status.ts";
@@ -102,6 +102,7 @@ export async function readTlsFiles(settings: TlsSettings, readFile: ReadTlsFile)
 /**
  * Decodes the files and creates a context from them.
  * @param prefix the start of the keys in messages, such as `ssl.quorum.`
+ * @param onlyDials a cipher suite restricts only the key of the side that accepts
  * @throws Error that names the file or the key
  */
 export async function tlsMaterialOf(
@@ -109,6 +110,7 @@ export async function tlsMaterialOf(
   settings: TlsSettings,
   prefix: string,
   nowMs: number,
+  onlyDials = false,
 ): Promise<TlsMaterial> {
   if (process.versions.bun !== undefined)
     throw new Error("a server cannot use TLS on Bun: run it on Node.js");
@@ -119,8 +121,8 @@ export async function tlsMaterialOf(
     ...cutOffWarnings(files),
   ];
   const negotiation = negotiationOf(settings, prefix, (warning) => warnings.push(warning));
-  const misfit =
-    contents.cert && serverKeyProblem(new X509Certificate(contents.cert).publicKey, negotiation, prefix);
+  const key = contents.cert && new X509Certificate(contents.cert).publicKey;
+  const misfit = key && (onlyDials ? typeProblem(key) : serverKeyProblem(key, negotiation, prefix));
   const keyProblem = misfit ? `${files.keyStore?.name} cannot be used: ${misfit}` : undefined;
   if (keyProblem !== undefined) warnings.push(keyProblem);
   const crl = revocationLists(settings, prefix, files);

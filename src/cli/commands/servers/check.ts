@@ -74,14 +74,8 @@ export async function check(call: CheckCall, variables: Variables, output: Outpu
     const fault = config.notices.find((notice) => levelOf(notice) === "error");
     if (call.strict && fault !== undefined)
       throw new ServerFailure(ExitCode.invalidInvocation, `${configFile} has an error: ${fault.message}`);
-    let unusableKey: string | undefined;
-    const warn = (fields: object, message: string): void => {
-      if ("unusable" in fields) unusableKey = message;
-      output.out(`warn: ${message}\n`);
-    };
+    const warn = (_fields: object, message: string): void => output.out(`warn: ${message}\n`);
     await checkStart(config, { ...SILENT_LOG, warn });
-    if (call.strict && unusableKey !== undefined)
-      throw new ServerFailure(ExitCode.invalidInvocation, unusableKey);
     for (const { kind, message } of await trustProblems(config, sources.nowMs)) {
       if (kind !== "unusual") throw new ServerFailure(ExitCode.invalidInvocation, printable(message));
       warn({}, printable(message));

@@ -5,6 +5,7 @@ import { loadConfig } from "../../../../../src/config/load.ts";
 import { LOAD_CHECKS } from "../../../../../src/tools/doctor/config/load-checks.ts";
 import { directoryWith } from "../../../../support/cli/directories.ts";
 import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
+import { build } from "../../../../support/security/certificate-builder.ts";
 
 const HASH = "0".repeat(32);
 
@@ -78,4 +79,34 @@ test("a missing data directory has the server's exit code", async () => {
     variables,
   });
   expect([code, JSON.parse(out).valid]).toEqual([3, false]);
+});
+
+const ONLY_RSA = "ciphersuites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
+
+test("a key that fits no cipher suite is a warning, also in a strict check", async () => {
+  const keys = directoryWith({ "ec.pem": build("ec", {}).store });
+  const lines = ["secureClientPort=2281", `ssl.keyStore.location=${keys}/ec.pem`, `ssl.${ONLY_RSA}`];
+  expect(await check(lines.join("\n"), "--strict")).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/warn: .* fits no enabled cipher suite/),
+  });
+});
+
+test("the key with which a member only dials need not fit a cipher suite", async () => {
+  const keys = directoryWith({
+    "ec.pem": build("ec", {}).store,
+    "rsa.pem": build("rsa", { rsaBits: 2048 }).store,
+  });
+  const lines = [
+    ...[1, 2, 3].map((id) => `server.${id}=127.0.0.${id}:2888:3888`),
+    "sslQuorum=true",
+    "ssl.quorum.hostnameVerification=false",
+    `ssl.quorum.keyStore.location=${keys}/rsa.pem`,
+    `ssl.quorum.client.keyStore.location=${keys}/ec.pem`,
+    `ssl.quorum.${ONLY_RSA}`,
+  ];
+  expect(await check(lines.join("\n"))).toMatchObject({
+    code: 0,
+    out: expect.not.stringContaining("cannot be used"),
+  });
 });
