@@ -1,35 +1,51 @@
 import { ownFile } from "../../base/own-file.ts";
-import { setTimeout } from "../../base/real-time.ts";
+import { clearTimeout, setTimeout } from "../../base/real-time.ts";
+import { obstacleToReserving } from "../../base/thread-reservation.ts";
 import { CliExit } from "../frame/cli-error.ts";
-import { memoryLimits, ownAnonymousBytes } from "./cgroup-room.ts";
-import { isGuarded } from "./memory-verdict.ts";
+import { memoryLimits, readText } from "./cgroup-room.ts";
+import { type GuardedCommand, memoryCheck } from "./memory-check.ts";
+import { isGuarded, SMALL_BYTES } from "./memory-verdict.ts";
 
 /** With more room than this and four copies of the command's memory, no single step reaches the limit. */
 const AMPLE_BYTES = 2 * 1024 ** 3;
-const AMPLE_CHECK_MS = 100;
+/** The thread takes about 10 MiB, which must not itself cause the shortage. */
+const THREAD_ROOM_BYTES = 40 * 1024 ** 2;
+const PAUSE_MS_MAX = 100;
 
 /**
  * Ends this command shortly before its cgroup runs out of memory. The kernel would kill the largest process, which is
- * the server beside it, or the whole container. A thread watches, because one call such as `JSON.stringify` can allocate
- * hundreds of megabytes.
+ * the server beside it, or the whole container. A thread watches a large command, because one call such as
+ * `JSON.stringify` can allocate hundreds of megabytes.
  */
 export function guardMemory(args: readonly string[]): void {
   if (process.platform !== "linux" || !isGuarded(args)) return;
   const limits = memoryLimits();
-  const check = (): void => {
-    const neededBytes = AMPLE_BYTES + 4 * ownAnonymousBytes();
-    if (limits.some((limit) => limit.roomBytes() < neededBytes)) startWatch(args);
-    else setTimeout(check, AMPLE_CHECK_MS).unref();
+  if (limits.length === 0) return;
+  const command = { args, hasReported: new Int32Array(new SharedArrayBuffer(4)) };
+  const check = memoryCheck(command, limits, exit);
+  let mayStartThread = obstacleToReserving(readText) === undefined;
+  let timer: NodeJS.Timeout | undefined;
+  const watch = (): void => {
+    const { ownBytes, roomBytes, pauseMs } = check();
+    timer = setTimeout(watch, Math.min(pauseMs, PAUSE_MS_MAX)).unref();
+    const needsThread = ownBytes >= SMALL_BYTES && roomBytes < AMPLE_BYTES + 4 * ownBytes;
+    if (!mayStartThread || !needsThread || roomBytes < THREAD_ROOM_BYTES) return;
+    mayStartThread = false;
+    startThread(command, () => clearTimeout(timer));
   };
-  if (limits.length > 0) check();
+  watch();
 }
 
-/** If the runtime or a limit on threads does not permit this, the command runs unguarded. */
-function startWatch(args: readonly string[]): void {
+function exit(): void {
+  process.exit(CliExit.failed);
+}
+
+/** If the runtime or a limit on threads does not permit this, the main thread goes on checking. */
+function startThread(command: GuardedCommand, tookOver: () => void): void {
   try {
     const { Worker } = process.getBuiltinModule("node:worker_threads");
     const options = {
-      workerData: args,
+      workerData: command,
       execArgv: [],
       env: {},
       stdout: true,
@@ -37,7 +53,7 @@ function startWatch(args: readonly string[]): void {
       resourceLimits: { maxYoungGenerationSizeMb: 1 },
     };
     new Worker(new URL("../bin/memory-watch.js", ownFile()), options)
-      .on("message", () => process.exit(CliExit.failed))
+      .on("message", (message) => (message === "watching" ? tookOver() : exit()))
       .on("error", () => {})
       .unref();
   } catch {}

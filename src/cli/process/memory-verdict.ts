@@ -2,7 +2,7 @@ import { CliExit } from "../frame/cli-error.ts";
 
 const MIB = 1024 * 1024;
 /** A command below this size holds no data worth mentioning, so it is not the cause of a shortage. */
-const SMALL_BYTES = 40 * MIB;
+export const SMALL_BYTES: number = 40 * MIB;
 /** A server has its own budget. The others hold no copy of the tree, and clients or child processes depend on them. */
 const UNGUARDED = [
   "server",
