@@ -24,8 +24,6 @@ export function automaticThreads(processors: number, memoryBytes: number): numbe
   return count < THREADS_MIN ? 0 : count;
 }
 
-export { obstacleToReserving };
-
 /** Returns undefined if the main thread serves all clients. */
 export function planThreads(
   ioThreads: number,

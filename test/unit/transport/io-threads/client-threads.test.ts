@@ -1,7 +1,8 @@
 import { Socket } from "node:net";
 import { expect, it, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
-import { automaticThreads, obstacleToReserving } from "../../../../src/server/clients/thread-plan.ts";
+import { obstacleToReserving } from "../../../../src/base/thread-reservation.ts";
+import { automaticThreads } from "../../../../src/server/clients/thread-plan.ts";
 import { usableProcessors } from "../../../../src/server/usable-processors.ts";
 import {
   ClientThreads,
