@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from "node:child_process";
+import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -144,6 +144,19 @@ test.each([
     status: 1,
     stderr: expect.stringContaining(reason),
   });
+});
+
+test("the values of 5f255831 still end the sessions of a restore, and add no volume claim", () => {
+  const file = "5f255831:deploy/helm/menagerie/values.yaml";
+  const released = parse(execFileSync("git", ["show", file], { cwd: REPOSITORY, encoding: "utf8" }));
+  const servers = serversOf({
+    ...released,
+    // With --reuse-values, Helm leaves out the defaults that the release lacks.
+    persistence: { ...released.persistence, log: null },
+    restore: { ...released.restore, from: "s3://bucket/old", endSessions: true },
+  });
+  expect(JSON.stringify(servers.template)).toContain("RESTORE_END_SESSIONS");
+  expect(servers.volumeClaimTemplates).toMatchObject([{ metadata: { name: "data" } }]);
 });
 
 test("the number of replicas is not in the pod template, so scaling restarts no server", () => {
