@@ -39,6 +39,8 @@ interface LaneContent {
   readonly jobs: readonly (Omit<QueuedJob, "preview" | "isStuck"> & { readonly znode: Znode })[];
   readonly total: number;
   readonly notDue: number;
+  /** Whether it has entries, but none with the name of a job. */
+  readonly isForeign: boolean;
 }
 
 interface AgeLimits {
@@ -86,7 +88,8 @@ export const lockingQueue: Recogniser = async (source, place, thresholds) => {
   const contents = await readLanes(source, lanes, "sample");
   const deadLetters = await countDeadLetters(source, parts.get(QUEUE_ZNODES.dead));
   const isEmpty = deadLetters === 0 && contents.every(({ total }) => total === 0);
-  if (isEmpty && !hasQueueLayout(place, lanes)) return undefined;
+  const ownLanes = lanes.filter((_, at) => !contents[at]!.isForeign);
+  if (isEmpty && !hasQueueLayout(place, ownLanes)) return undefined;
   const own = PARTS.filter((name) => !isOtherQueue || name !== QUEUE_ZNODES.delayed);
   const { path } = place.znode;
   const limits = {
@@ -153,7 +156,7 @@ async function readLane(source: Source, lane: Lane, unlockedMax: number): Promis
   const lockNames = new Set(await source.names(lane.locks));
   // The age of a delayed job says nothing about its due time, so all their names are needed.
   const listed = await source.names(lane.items, lane.isDelayed ? undefined : lockNames.size + unlockedMax);
-  if (listed === undefined) return { jobs: [], total: lane.items!.children, notDue: 0 };
+  if (listed === undefined) return { jobs: [], total: lane.items!.children, notDue: 0, isForeign: false };
   const matches = (name: string): boolean => (lane.isDelayed ? DELAYED_NAME.test(name) : isItem(name));
   const orderOf = lane.isDelayed ? dueTimeOf : sequenceOf;
   const unlocked = listed
@@ -185,6 +188,7 @@ async function readLane(source: Source, lane: Lane, unlockedMax: number): Promis
     jobs,
     total: countOf(lane.items, listed, matches) - (names.length - jobs.length),
     notDue: lane.isDelayed ? unlocked.filter(({ order }) => order > nowMs).length : 0,
+    isForeign: listed.length > 0 && !listed.some(matches),
   };
 }
 

@@ -24,4 +24,9 @@ describe.each(SERVER_KINDS)("on a server %s", (kind) => {
       ]);
     },
   );
+
+  test("a znode whose entries are no jobs hides no application below them", async () => {
+    const root = await store({ taken: "", "entries/bob/qn-0000000000": "" });
+    expect((await search(root)).applications).toMatchObject([{ path: `${root}/entries/bob` }]);
+  });
 });
