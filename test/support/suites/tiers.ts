@@ -34,6 +34,7 @@ export const FULL_TIER_ONLY: readonly string[] = [
   "interop/ensemble/rolling-replacement", // interop/doctor/migrate
   "interop/examples", // docs/examples
   "interop/feed/under-faults", // simulation/feed, interop/feed/real-callers
+  "interop/reliability/command-memory", // unit/cli/process/memory-verdict
   "interop/reliability/linearizability", // the checkers of the simulator and of interop/ensemble
   "interop/reliability/memory-cap", // scenario/ensemble/memory-limit
   "interop/reliability/small-disk", // unit/storage/disk-room, unit/backup/locations/spare-data-disks
