@@ -9,7 +9,8 @@ export type Overrides<T> = T extends number
 
 /** Replaces members of a real object, including getters, and keeps the rest. An object literal is merged into a member. */
 export function override<T extends object>(real: T, overrides: NoInfer<Overrides<T>> & object): T {
-  for (const [name, given] of Object.entries(overrides)) {
+  for (const name of Reflect.ownKeys(overrides)) {
+    const given = Reflect.get<object, PropertyKey>(overrides, name);
     const present = given?.constructor === Object ? Reflect.get(real, name) : undefined;
     // Plain objects, such as options, may be shared with other tests.
     const value = present

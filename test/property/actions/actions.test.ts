@@ -13,12 +13,12 @@ import { planAclChange, writeAcls } from "../../../src/actions/set-acl.ts";
 import { IN_FLIGHT_MAX } from "../../../src/base/concurrency.ts";
 import { runHistorical } from "../../../src/cli/commands/history/run-historical.ts";
 import { MENAGERIE_WORDING } from "../../../src/cli/frame/wording.ts";
-import { painter } from "../../../src/cli/print/painter.ts";
 import { nextSteps } from "../../../src/cli/session/failure.ts";
 import { sendHistoryQuery } from "../../../src/client/feed/send-history-query.ts";
 import { type Client, connect, op, parseAcl } from "../../../src/client/index.ts";
 import { digestId } from "../../../src/core/auth/digest-scheme.ts";
 import type { HistoryQuery } from "../../../src/protocol/history.ts";
+import { historicalContext } from "../../support/cli/command-contexts.ts";
 import { replacePauses } from "../../support/cli/directories.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import {
@@ -268,14 +268,11 @@ const PROPERTIES: Record<string, (run: ActionRun) => Promise<void>> = {
     const undo = (client: Client, options: object, signal = NEVER_ABORTED) => {
       const console = { out() {}, err: (line: string) => lines.push(line) };
       const sendQuery = (query: HistoryQuery) => sendHistoryQuery(client, query);
-      return runHistorical("undo", { args: [run.root], options }, {
-        client,
-        sendQuery,
-        signal,
-        console,
-        paint: painter(false, {}),
-        isJson: false,
-      } as never);
+      return runHistorical(
+        "undo",
+        { args: [run.root], options },
+        historicalContext({ client, sendQuery, signal, console }),
+      );
     };
     await expectNoTxn(() => undo(run.client(false), { dryRun: true }));
     const result = await settled(undo(run.client(), { yes: true }, run.controller.signal));

@@ -87,11 +87,14 @@ export async function exportAgainstModel(seed: number, rounds: number): Promise<
     let reads: Promise<unknown> = Promise.resolve();
     const overtake = async (path: string) =>
       PAIR.some((name) => path.endsWith(name)) && overtakes-- > 0 && writePair();
-    reader.get = (path) =>
-      (reads = reads
+    reader.get = (path) => {
+      const read = reads
         .catch(() => {})
         .then(() => overtake(path))
-        .then(() => get(path))) as never;
+        .then(() => get(path));
+      reads = read;
+      return read;
+    };
     const state = new StateFolder(dir, root);
     await state.create();
     exporter = await DirectoryExport.open(reader, root, state, {

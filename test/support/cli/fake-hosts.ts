@@ -10,7 +10,6 @@ import { HostCertificates } from "../../../src/tools/apply/host-certificates.ts"
 import { HostShell } from "../../../src/tools/apply/host-shell.ts";
 import { HostUnreachableError } from "../../../src/tools/apply/shell-session.ts";
 import { RollingChange, RolloutStoppedError } from "../../../src/tools/rollout/rolling-change.ts";
-import type { ServerPool } from "../../../src/tools/rollout/server-pool.ts";
 import { confineToOwnPorts } from "../own-ports.ts";
 import { temporaryDirectory } from "../servers/test-server.ts";
 import { runMenagerie } from "./run-menagerie.ts";
@@ -101,15 +100,15 @@ export async function fakeHosts() {
   const read = (name: string): string => readFileSync(join(directory, name), "latin1");
   const lines = read("zk1.invalid/zoo.cfg").match(/^server\..*/gm)!;
   const membership = membershipIn(`${lines.join("\n")}\nversion=1`);
-  const reportOf = ({ id, name, isUp }: FakeHost): ServerReport =>
-    ({
-      serverId: id,
-      name,
-      address: name,
-      role: isUp ? "follower" : "unreachable",
-      membership,
-      version: "3.9.4-menagerie-0.1.0",
-    }) as ServerReport;
+  const reportOf = ({ id, name, isUp }: FakeHost): ServerReport => ({
+    serverId: id,
+    name,
+    address: name,
+    role: isUp ? "follower" : "unreachable",
+    membership,
+    version: "3.9.4-menagerie-0.1.0",
+    numbers: {},
+  });
   /** What the last `apply` has changed and awaited, in order. */
   const steps: string[] = [];
 
@@ -119,15 +118,19 @@ export async function fakeHosts() {
       steps.push([host.id, ...args.filter((each) => !/^--(new-members|run=)/.test(each))].join(" "));
     return host.run(args[0]!, files);
   });
-  vi.spyOn(Deployment.prototype, "poolOf").mockImplementation(
-    (some) => ({ read: async () => some.map(({ id }) => reportOf(hosts[id - 1]!)) }) as unknown as ServerPool,
-  );
+  vi.spyOn(Deployment.prototype, "poolOf").mockImplementation((some) => ({
+    read: async () => some.map(({ id }) => reportOf(hosts[id - 1]!)),
+    async probe() {},
+  }));
   vi.spyOn(HostCertificates.prototype, "next").mockReturnValue({});
   vi.spyOn(HostCertificates.prototype, "editsOf").mockReturnValue([]);
   const rolling = RollingChange.prototype;
-  vi.spyOn(rolling, "until").mockImplementation(async () => void steps.push("wait") as never);
-  vi.spyOn(rolling, "awaitHealthy").mockImplementation(async () => void steps.push("wait") as never);
-  vi.spyOn(rolling, "awaitLock").mockImplementation(async () => void steps.push("lock") as never);
+  for (const wait of ["until", "awaitHealthy"] as const)
+    vi.spyOn(rolling, wait).mockImplementation(async () => {
+      steps.push("wait");
+      return hosts.map(reportOf);
+    });
+  vi.spyOn(rolling, "awaitLock").mockImplementation(async () => void steps.push("lock"));
   vi.spyOn(rolling, "run").mockImplementation(async ({ isPending, change }) => {
     for (const report of hosts.map(reportOf)) {
       if (isPending(report)) await Reflect.apply(change, undefined, [report]);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import timers from "node:timers/promises";
 import tls from "node:tls";
-import { expect, vi } from "vitest";
+import { expect } from "vitest";
 import { pauseTimer } from "../../../src/base/real-time.ts";
 import { PROGRAM } from "../../../src/cli/definitions/index.ts";
 import { flagNames, takesValue } from "../../../src/cli/frame/definition.ts";
@@ -247,17 +247,16 @@ function captureStreams(text: { out: string; err: string }, input: string, termi
     },
   );
   const stdin = Object.assign(new PassThrough(), { isTTY: terminal !== undefined, setRawMode: () => stdin });
-  const spies = [vi.spyOn(process, "stdin", "get").mockReturnValue(stdin as never)];
+  const restores = [restoreWrites, replaceUntilRestored(process, "stdin", stdin)];
   if (terminal === undefined) stdin.end(input);
   else {
     const screen = Object.assign(new PassThrough(), { isTTY: true });
     screen.on("data", (more) => String(more).includes(terminal.quitsAt ?? "") && stdin.write("q"));
-    spies.push(vi.spyOn(process, "stdout", "get").mockReturnValue(screen as never) as never);
+    restores.push(replaceUntilRestored(process, "stdout", screen));
   }
   const umask = process.umask();
   return (): void => {
-    restoreWrites();
-    for (const spy of spies) spy.mockRestore();
+    for (const restore of restores) restore();
     process.umask(umask);
   };
 }

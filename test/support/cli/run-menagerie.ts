@@ -20,7 +20,7 @@ export async function runMenagerie(args: readonly string[], context: Partial<Pro
 export function invocationOf<Flags>(
   args: readonly string[],
   flags: Flags,
-  output: Output,
+  output: Output = { out() {}, err() {} },
 ): Invocation<Flags> {
   return { ...NO_INPUT, args, trailing: [], flags, output };
 }

@@ -1,24 +1,27 @@
+import { EventEmitter } from "node:events";
 import { onTestFinished } from "vitest";
 import { painter } from "../../../src/cli/print/painter.ts";
 import type { ShellOptions } from "../../../src/cli/shell/command.ts";
 import { Shell } from "../../../src/cli/shell/shell.ts";
 import type { Client, ClientState } from "../../../src/client/index.ts";
+import { idleClient } from "../clients/idle-client.ts";
+import type { Overrides } from "../override.ts";
+import { override } from "../override.ts";
 
 /** A client without a server, whose state the test sets. */
-export function stubClient(methods: object = {}, state: ClientState = "connected") {
-  const listeners: ((state: ClientState) => void)[] = [];
-  const stub = {
+export function stubClient(methods: Overrides<Client> = {}, state: ClientState = "connected") {
+  const events = new EventEmitter();
+  const client = idleClient({
     state,
-    serverCount: 1,
-    on: (_event: string, listener: (state: ClientState) => void) => listeners.push(listener),
-    enter(next: ClientState): void {
-      stub.state = next;
-      for (const listener of listeners) listener(next);
-    },
-    close: async () => stub.enter("closed"),
+    on: (event, listener) => events.on(event, listener),
+    close: async () => enter("closed"),
     ...methods,
-  };
-  return stub as unknown as Client & Pick<typeof stub, "enter">;
+  });
+  function enter(next: ClientState): void {
+    override(client, { state: next });
+    events.emit("state", next);
+  }
+  return Object.assign(client, { enter });
 }
 
 /** A started shell on the clients that `open` returns. `run` resolves with the lines of both output streams. */

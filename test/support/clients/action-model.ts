@@ -122,7 +122,12 @@ export class ActionRun {
     })) {
       if (line.type !== "znode" || !("data" in line)) continue;
       const { path, data, acl, mode, stat } = line;
-      tree.set(path.slice(top.length), { data, acl: acl.join(), mode, counter: counterOf(stat as never) });
+      tree.set(path.slice(top.length), {
+        data,
+        acl: acl.join(),
+        mode,
+        counter: counterOf({ cversion: stat.cversion!, numChildren: stat.numChildren! }),
+      });
     }
     return tree;
   }

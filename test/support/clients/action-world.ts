@@ -5,28 +5,35 @@ import { startTestServer, type TestServer } from "../../../src/testing/index.ts"
 /** A server for the tests of one file. `zk` is anonymous, and `ann` has an identity. */
 export function actionWorld() {
   let roots = 0;
+  let server: TestServer;
+  let zk: Client;
+  let ann: Client;
   const world = {
-    server: undefined as unknown as TestServer,
-    zk: undefined as unknown as Client,
-    ann: undefined as unknown as Client,
+    get server() {
+      return server;
+    },
+    get zk() {
+      return zk;
+    },
+    get ann() {
+      return ann;
+    },
     /** Creates a new root with these paths below it, each with its own path as data, and returns the root. */
     async plant(...paths: string[]): Promise<string> {
       const root = `/root${roots++}`;
-      await world.zk.multi(["", ...paths].map((path) => op.create(root + path, { data: path })));
+      await zk.multi(["", ...paths].map((path) => op.create(root + path, { data: path })));
       return root;
     },
     /** Leaves everybody but ann these permissions. */
-    protect: (path: string, perms: string) =>
-      world.ann.setAcl(path, parseAcl(`auth::cdrwa,world:anyone:${perms}`)),
-    size: async (path: string) =>
-      (await world.ann.exists(path)) ? 1 + (await world.ann.countDescendants(path)) : 0,
+    protect: (path: string, perms: string) => ann.setAcl(path, parseAcl(`auth::cdrwa,world:anyone:${perms}`)),
+    size: async (path: string) => ((await ann.exists(path)) ? 1 + (await ann.countDescendants(path)) : 0),
   };
   beforeAll(async () => {
-    world.server = await startTestServer();
-    world.zk = await world.server.connect();
-    world.ann = await world.server.connect({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
+    server = await startTestServer();
+    zk = await server.connect();
+    ann = await server.connect({ auth: [{ scheme: "digest", auth: "ann:s3cr3t" }] });
   });
-  afterAll(() => world.server[Symbol.asyncDispose]());
+  afterAll(() => server[Symbol.asyncDispose]());
   return world;
 }
 

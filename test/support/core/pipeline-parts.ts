@@ -1,12 +1,15 @@
 import { createPrng } from "../../../src/base/prng.ts";
 import { operationOf } from "../../../src/core/operations/index.ts";
 import type { QueuedOperation } from "../../../src/core/operations/operation.ts";
-import { type Connection, Request } from "../../../src/core/pipeline/connections/connection.ts";
+import { Connection, Request } from "../../../src/core/pipeline/connections/connection.ts";
 import { Context } from "../../../src/core/pipeline/context.ts";
 import type { MachineOptions } from "../../../src/core/pipeline/machine-options.ts";
+import type { ServerMachine } from "../../../src/core/pipeline/server-machine.ts";
 import { int } from "../../../src/protocol/record.ts";
 import { newDatabase } from "../data/tree.ts";
-import { encode } from "./core-harness.ts";
+import type { Overrides } from "../override.ts";
+import { override } from "../override.ts";
+import { CoreHarness, encode } from "./core-harness.ts";
 import { serverOptions } from "./server-options.ts";
 
 /** The shared parts of a server without its stages, for a test of one part. Its clock starts at 0. */
@@ -54,4 +57,15 @@ export function requestOf(
     connection?.ids ?? [],
     0,
   );
+}
+
+/** A whole server without clients, for a part that calls one. */
+export function newMachine(overrides: Overrides<ServerMachine> = {}): ServerMachine {
+  return override(new CoreHarness().machine, overrides);
+}
+
+/** A connection that no context knows. */
+export function newConnection(id: number, overrides: Overrides<Connection> = {}): Connection {
+  const peer = { peerAddress: "192.0.2.1", peerPort: 1, isSecure: false };
+  return override(new Connection({ kind: "connectionOpened", connection: id, ...peer }, 0, 0), overrides);
 }

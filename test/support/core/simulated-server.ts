@@ -1,4 +1,4 @@
-import type { ServerChannel, VirtualClient } from "../../../sim/virtual/virtual-client.ts";
+import { type ServerChannel, VirtualClient } from "../../../sim/virtual/virtual-client.ts";
 import type { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { VirtualDisk } from "../../../sim/virtual/virtual-disk.ts";
 import { VirtualServer } from "../../../sim/virtual/virtual-server.ts";
@@ -8,6 +8,7 @@ import type { ClientLink, ClientLinkHandler, ClientPorts } from "../../../src/cl
 import { type ConnectOptions, resolveOptions } from "../../../src/client/options.ts";
 import { FrameReader } from "../../../src/protocol/frame.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
+import { override } from "../override.ts";
 
 /** How long a byte may be in flight, in ms. */
 const DELAY_MS_MAX = 20;
@@ -122,7 +123,7 @@ class VirtualSocket implements ClientLink {
         if (isClosing) this.later(() => this.fail("lost"));
       },
     };
-    server.connect(end as unknown as VirtualClient, 0);
+    server.connect(override(new VirtualClient(), end), 0);
     this.#handler.opened();
   }
 

@@ -1,6 +1,7 @@
 import { VirtualDisk, type VirtualDiskOptions } from "../../../sim/virtual/virtual-disk.ts";
 import type { Disk, DiskFile, Timer } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
+import { setImmediate } from "../../../src/base/real-time.ts";
 import { ZERO_STAT } from "../../../src/core/tree/system-znodes.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import type { JuteWriter } from "../../../src/protocol/jute-writer.ts";
@@ -250,4 +251,9 @@ export function traced(disk: Disk): { readonly disk: Disk; readonly calls: strin
 /** The tail of an intact log. */
 export function cleanTail(lastZxid = 0): LogTail {
   return { lastZxid: zx(lastZxid), torn: [], unterminated: [], empty: [] };
+}
+
+/** A txn's bytes as the log's reader yields them, without a position or checksum. */
+export function logRecordOf(zxid: number, txn: Uint8Array): LogRecord {
+  return { zxid: zxid as Zxid, bytes: Buffer.from(txn), offset: 0, checksum: 0 };
 }

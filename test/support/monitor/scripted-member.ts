@@ -1,4 +1,8 @@
 import type { Member } from "../../../src/monitor/member.ts";
+import { MemberMonitor } from "../../../src/monitor/member-monitor.ts";
+import type { ServerReport } from "../../../src/monitor/server-state.ts";
+import type { Overrides } from "../override.ts";
+import { override } from "../override.ts";
 
 /** Responses by four-letter word (text) or by admin command (objects). Any other query fails. */
 export type Script = Record<string, string | object | undefined>;
@@ -28,5 +32,26 @@ export function serving(role = "follower", numbers = {}, zxid = 0x1_0000_0005): 
   return {
     monitor: { version: "3.9.4", ...numbers },
     server_stats: { server_stats: { server_state: role, last_processed_zxid: zxid } },
+  };
+}
+
+/** The real monitor of such a member, before its first reading. */
+export function scriptedMonitor(
+  script: Script,
+  name = "zk1",
+  overrides: Overrides<MemberMonitor> = {},
+): MemberMonitor {
+  return override(new MemberMonitor(scriptedMember(script, name)), overrides);
+}
+
+/** What the monitors and the tools know of a follower that reports nothing else. */
+export function serverReport(fields: Partial<ServerReport> = {}): ServerReport {
+  return {
+    name: "zk1",
+    address: "zk1:2181",
+    role: "follower",
+    numbers: {},
+    membership: undefined,
+    ...fields,
   };
 }

@@ -1,11 +1,13 @@
 import { onTestFinished, vi } from "vitest";
+import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { createPrng } from "../../../src/base/prng.ts";
 import type { ClientPorts } from "../../../src/client/client-ports.ts";
-import { type Client, KeeperError } from "../../../src/client/index.ts";
+import type { Client } from "../../../src/client/index.ts";
 import { CollisionBackoff } from "../../../src/recipes/shared/collision-backoff.ts";
 import { beforeCall } from "../clients/before-call.ts";
 import { SimulatedServer } from "../core/simulated-server.ts";
 import { nextTurn } from "../held-calls.ts";
+import { override } from "../override.ts";
 
 export const START_MS = 1_700_000_000_000;
 /** Long enough for the session of a disconnected client to expire. */
@@ -46,9 +48,6 @@ export async function advance(ms = 0): Promise<void> {
 /** Resolves with the result or the error, so that a call may reject before the test looks at it. */
 export const valueOrError = (call: Promise<unknown>): Promise<unknown> => call.catch((error) => error);
 
-export const keeperError = (code: string, path = "/"): KeeperError =>
-  new KeeperError({ code, codeNumber: -1, path, op: "get", zxid: 0 } as never);
-
 /** Starts a server without latency or sockets, on fake timers, for one test. `link` breaks `zk`, but not `other`. */
 export async function instantServer() {
   vi.useFakeTimers({ now: START_MS, toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
@@ -62,7 +61,7 @@ export async function instantServer() {
     vi.useRealTimers();
   });
   const [clock, rng] = [instantClock(), createPrng(1)];
-  const server = new SimulatedServer(clock as never, {
+  const server = new SimulatedServer(override(new VirtualClock(), clock), {
     uint32: () => rng.uint32(),
     bytes: (length) => rng.bytes(length),
     below: () => 0,

@@ -1,8 +1,10 @@
 import { expect, vi } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
 import { beforeCall } from "../clients/before-call.ts";
+import { keeperError } from "../clients/replies.ts";
 import { hasSettled } from "../held-calls.ts";
-import { advance, instantServer, keeperError } from "./instant-server.ts";
+import { replaceUntilRestored } from "../replace.ts";
+import { advance, instantServer } from "./instant-server.ts";
 
 /** An {@link instantServer}, with reads that do not depend on `zk` and with listeners for a recipe's reports. */
 export async function observedServer() {
@@ -36,12 +38,12 @@ export function delayNext(client: Client, method: keyof Client): () => Promise<v
 /** Rejects the client's calls of `method` for some paths with NOAUTH, until the result is called. */
 export function deny(client: Client, method: "get" | "exists" | "childrenPages", paths: RegExp): () => void {
   const original = client[method];
-  const spy = vi.spyOn(client, method).mockImplementation(((path: string, options: unknown) => {
+  const denying = (path: string, options: unknown) => {
     if (!paths.test(path)) return Reflect.apply(original, client, [path, options]);
     if (method === "childrenPages") throw keeperError("NOAUTH", path);
     return Promise.reject(keeperError("NOAUTH", path));
-  }) as never);
-  return () => spy.mockRestore();
+  };
+  return replaceUntilRestored(client, method, denying);
 }
 
 /** Returns a count of the listeners that are added to the client from now on, and not removed. */

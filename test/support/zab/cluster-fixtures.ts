@@ -1,4 +1,5 @@
 import { expect } from "vitest";
+import type { Role } from "../../../src/core/zab/role.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { zk } from "../core/core-client.ts";
 import { membershipOf } from "./ensemble-defaults.ts";
@@ -47,4 +48,15 @@ export function dividedCluster(kept: string): PeerCluster {
   untilServing(cluster, 1, 2);
   expect(cluster.store(3).log.length).toBe(cluster.store(2).log.length + 1);
   return cluster;
+}
+
+/** The role of a server, which must be a `Leader` or a `Learner` as named. */
+export function roleIn<Kind extends Role>(
+  cluster: PeerCluster,
+  sid: number,
+  kind: new (...args: never[]) => Kind,
+): Kind {
+  const { role } = cluster.peer(sid);
+  if (role instanceof kind) return role;
+  throw new Error(`server ${sid} is not a ${kind.name}`);
 }

@@ -1,9 +1,15 @@
+import type { Membership } from "../../../src/core/quorum/membership.ts";
 import type { QuorumView } from "../../../src/core/quorum/quorum-view.ts";
+import type { Outstanding } from "../../../src/core/zab/leader/proposals.ts";
+import { Proposals } from "../../../src/core/zab/leader/proposals.ts";
 import { PROTOCOL_VERSION_OURS } from "../../../src/core/zab/packets.ts";
 import type { PeerContext } from "../../../src/core/zab/peer-context.ts";
 import type { ServedLearner } from "../../../src/core/zab/serving-learners/served-learner.ts";
 import { ServedLearners } from "../../../src/core/zab/serving-learners/served-learners.ts";
 import { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
+import { NO_SESSION } from "../../../src/protocol/session-id.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { type Overrides, override } from "../override.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "./ensemble-defaults.ts";
 import { loneContext } from "./lone-learner.ts";
@@ -56,4 +62,15 @@ export function leaderParts<Extra extends object>(extra: Extra & Overrides<PeerC
     sent,
     closed,
   };
+}
+
+/** The broadcast of epoch 1 before its first proposal, without learners. */
+export function newProposals(context: PeerContext): Proposals {
+  return new Proposals(context, makeZxid(1, 0), [], { designate: () => context.sid, willCommit() {} });
+}
+
+/** The outstanding proposal of a membership. */
+export function proposedReconfig(reconfig: Membership, zxid: Zxid): Outstanding {
+  const bytes = new Uint8Array(0);
+  return { entry: { zxid, bytes }, packet: bytes, session: NO_SESSION, systems: [], sentAtMs: 0, reconfig };
 }

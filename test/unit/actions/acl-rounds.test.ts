@@ -3,6 +3,7 @@ import { AclRounds } from "../../../src/actions/acl-rounds.ts";
 import { planAclChange, writeAcls } from "../../../src/actions/set-acl.ts";
 import { op, parseAcl } from "../../../src/client/index.ts";
 import { actionWorld, intercept, LOST, lose, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
 
 const world = actionWorld();
 
@@ -70,7 +71,7 @@ test("a failure that is no rejection stops the writes that have not begun", asyn
   const setAcl = vi.fn(lose);
   const targets = Array.from({ length: 2500 }, (_, at) => ({ path: `/${at}`, aversion: 0, isLeaf: true }));
   await expect(
-    new AclRounds({ setAcl } as never, "/", [], NEVER_ABORTED).write(targets, () => {}),
+    new AclRounds(idleClient({ setAcl }), "/", [], NEVER_ABORTED).write(targets, () => {}),
   ).rejects.toBe(LOST);
   expect(setAcl.mock.calls.length).toBeLessThan(targets.length);
 });

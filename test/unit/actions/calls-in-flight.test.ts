@@ -6,6 +6,7 @@ import { allEnded } from "../../../src/actions/operation.ts";
 import { repairDeadLetters } from "../../../src/applications/dead-letters.ts";
 import { DeadLetters } from "../../../src/recipes/queues/dead-letters.ts";
 import { allFinished } from "../../../src/storage/directory/atomic-file.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
 import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
 
 const FAILURE = new Error("the call has failed");
@@ -15,7 +16,7 @@ afterEach(() => void vi.restoreAllMocks());
 
 function discard({ call }: HeldCalls, counts = { done: 0, missing: 0 }, signal?: AbortSignal): Promise<void> {
   vi.spyOn(DeadLetters.prototype, "remove").mockImplementation(() => call().then(() => true));
-  return repairDeadLetters({} as never, { queue: "/queue", action: "discard", ids: IDS }, counts, signal);
+  return repairDeadLetters(idleClient(), { queue: "/queue", action: "discard", ids: IDS }, counts, signal);
 }
 
 const WORK: Record<string, (calls: HeldCalls) => Promise<unknown>> = {
@@ -77,7 +78,7 @@ test.each([false, true])(
       return true;
     });
     await expect(
-      repairDeadLetters({} as never, { queue: "/queue", action: "discard", ids: IDS }, counts),
+      repairDeadLetters(idleClient(), { queue: "/queue", action: "discard", ids: IDS }, counts),
     ).rejects.toBe(fails ? FAILURE : denial);
     expect(counts.done).toBe(fails ? 98 : 99);
   },

@@ -1,4 +1,5 @@
 // How an undo and an import raise sequence counters, with and without the permission for a marker.
+
 import { describe, expect, test, vi } from "vitest";
 import { clientTarget } from "../../../src/actions/import/client-target.ts";
 import { advanceCounter, raiseCounter } from "../../../src/actions/sequence-counter.ts";
@@ -11,29 +12,26 @@ import { COUNTER_MAX, counterOf } from "../../../src/protocol/counter-marker.ts"
 import type { StepLine } from "../../../src/protocol/history.ts";
 import { MARKER_CHECKS } from "../../../src/protocol/operation-marker.ts";
 import { actionWorld, intercept, LOST, lose, NEVER_ABORTED } from "../../support/clients/action-world.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
+import { creating, formerZnode } from "../../support/history/undo-steps.ts";
 
 const world = actionWorld();
-const OLD = { data: "old", mode: "persistent", acl: ["world:anyone:cdrwa"], stat: { dataLength: 3 } };
-const creating = (path: string, fields = {}) =>
-  ({ type: "step", op: "create", path, before: null, after: { ...OLD, ...fields } }) as unknown as StepLine;
 const counterAt = async (path: string) => counterOf((await world.ann.exists(path))!);
 
 /** A server without markers, on which a multi holds `fitting` operations. It records the length of each. */
 function countingServer(fitting: number) {
   const multis: number[] = [];
   let created = 0;
-  const client = {
+  const client = idleClient({
     exists: async () => ({ cversion: 2 * created, numChildren: 0 }),
-    batches: (operations: unknown[], { operationsMax }: { operationsMax: number }) => [
-      operations.slice(0, Math.min(fitting, operationsMax)),
-    ],
-    async multi({ length }: unknown[]) {
+    batches: (operations, options) => [operations.slice(0, Math.min(fitting, options!.operationsMax!))],
+    async multi({ length }) {
       multis.push(length);
       created += length / 2;
     },
     create: async () => {},
-  };
-  return { client: client as unknown as Client, multis };
+  });
+  return { client, multis };
 }
 
 test.each([
@@ -84,22 +82,22 @@ test.each([
 describe("an undo", () => {
   async function undo(client: Client, steps: StepLine[], counters: Record<string, number> = {}) {
     const byPath = new Map(Object.entries(counters));
-    const plan = { steps, schedule: scheduleUndo(steps, byPath) } as never;
+    const counts = { create: 0, delete: 0, setData: 0, setACL: 0, conflict: 0, skipped: 0, hidden: 0 };
+    const plan = { steps, counts, counters: byPath, schedule: scheduleUndo(steps, byPath), range: undefined };
     const writer = await applyUndo(client, "/", plan, { signal: NEVER_ABORTED, onProgress() {} }).catch(
       (error: Error) => Promise.reject(error.cause ?? error),
     );
     return { applied: writer.applied, failed: writer.failedRaises.map(({ counter }) => counter) };
   }
 
-  async function changingAcl(path: string, acl: string[]): Promise<StepLine> {
+  async function changingAcl(path: string, acl: readonly string[]): Promise<StepLine> {
     const before = await world.ann.getAcl(path);
-    const step = {
-      op: "setACL",
-      path,
-      before: { ...before, acl: aclToEntries(before.acl) },
-      after: { ...OLD, acl },
-    };
-    return step as unknown as StepLine;
+    const { czxid, pzxid, version, aversion } = before.stat;
+    const present = formerZnode({
+      acl: aclToEntries(before.acl),
+      stat: { czxid: String(czxid), pzxid: String(pzxid), version, aversion },
+    });
+    return { ...creating(path, { acl }), op: "setACL", before: present } satisfies StepLine;
   }
 
   test.each([
@@ -138,7 +136,7 @@ describe("an undo", () => {
       const attempt = async (isDisturbed: boolean) => {
         const root = await world.plant();
         await world.protect(root, "c");
-        const steps = [await changingAcl(root, OLD.acl), creating(`${root}/a`)];
+        const steps = [await changingAcl(root, formerZnode().acl), creating(`${root}/a`)];
         const syncs = vi.fn(
           () => isDisturbed && syncs.mock.calls.length === 3 && world.zk.create(`${root}/secret`),
         );

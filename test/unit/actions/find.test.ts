@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { type FindCriteria, findZnodes } from "../../../src/actions/find.ts";
 import { emptyPage, SCAN_CHILDREN } from "../../../src/protocol/children-scan.ts";
 import { actionWorld, intercept, NEVER_ABORTED as signal } from "../../support/clients/action-world.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
 
 function entry(name: string, stat: object, bytes = 0, children = 0) {
   return {
@@ -14,7 +15,7 @@ function entry(name: string, stat: object, bytes = 0, children = 0) {
 }
 
 async function find(entries: object[], criteria: FindCriteria) {
-  const client = { get() {}, [SCAN_CHILDREN]: () => ({ ...emptyPage(), entries }) } as never;
+  const client = idleClient({ get() {}, [SCAN_CHILDREN]: () => ({ ...emptyPage(), entries }) });
   const [onFound, onUndated] = [vi.fn(), vi.fn()];
   await findZnodes(client, "/", { nowMs: 100, ...criteria }, { signal, onFound, onUndated });
   return {
@@ -73,7 +74,7 @@ test.each([
 test.each(["container", "ttl"] as const)(
   "a server without scans cannot be searched for the kind %s",
   async (kind) => {
-    const client = { get() {}, [SCAN_CHILDREN]() {}, childrenPages: () => [{ children: [] }] } as never;
+    const client = idleClient({ get() {}, [SCAN_CHILDREN]() {}, childrenPages: () => [{ children: [] }] });
     await expect(
       findZnodes(client, "/", { kinds: ["persistent", kind] }, { signal, onFound() {} }),
     ).rejects.toThrow("as persistent");
@@ -103,6 +104,6 @@ test("the undated znodes of all pages are counted", async () => {
       .mockReturnValue(page),
   };
   const onUndated = vi.fn();
-  await findZnodes(client as never, "/", { olderThanMs: 1 }, { signal, onFound() {}, onUndated });
+  await findZnodes(idleClient(client), "/", { olderThanMs: 1 }, { signal, onFound() {}, onUndated });
   expect(onUndated.mock.calls).toEqual([[2]]);
 });

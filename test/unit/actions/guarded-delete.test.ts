@@ -1,9 +1,12 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { checkDeletable, deleteSubtree } from "../../../src/actions/delete.ts";
+import type { DeletionPlan } from "../../../src/actions/delete-found.ts";
 import { deleteInBatches, planDeletion, untilQuiet } from "../../../src/actions/delete-found.ts";
+import type { FoundZnode } from "../../../src/actions/find.ts";
 import { guardedDelete } from "../../../src/actions/guarded-delete.ts";
 import { performance } from "../../../src/base/real-time.ts";
-import { KeeperError, op } from "../../../src/client/index.ts";
+import type { Client } from "../../../src/client/client.ts";
+import { op } from "../../../src/client/index.ts";
 import { DELETE_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { replacePauses } from "../../support/cli/directories.ts";
 import {
@@ -13,30 +16,41 @@ import {
   lose,
   NEVER_ABORTED as signal,
 } from "../../support/clients/action-world.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
+import { keeperError, statWith } from "../../support/clients/replies.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../support/held-calls.ts";
+import type { Overrides } from "../../support/override.ts";
 
 const world = actionWorld();
 afterEach(() => void vi.restoreAllMocks());
 
 const STAT = { czxid: 1, version: 0, cversion: 0, aversion: 0, numChildren: 0 };
-const CHANGED = new KeeperError({
-  code: "BADVERSION",
-  codeNumber: -103,
-  path: "/",
-  op: "multi",
-  zxid: 0,
-} as never);
+const CHANGED = keeperError("BADVERSION", "/", "multi");
 /** An ephemeral can have no pin, so a server without checkStat guards it by its parent. */
-const leaf = (path: string, cversion = 0) =>
-  ({ ...STAT, path, cversion, children: 0, kind: "ephemeral" }) as never;
-const serverWith = (calls: object) =>
-  ({
+const leaf = (path: string, cversion = 0): FoundZnode => ({
+  ...statWith(STAT),
+  path,
+  cversion,
+  bytes: 0,
+  children: 0,
+  kind: "ephemeral",
+});
+const planOf = (levels: FoundZnode[][], foundAtMs = Number.NEGATIVE_INFINITY): DeletionPlan => ({
+  root: "/",
+  levels,
+  count: levels.flat().length,
+  kept: { ephemeral: 0, system: 0, parent: 0 },
+  unreadable: { count: 0, paths: [] },
+  foundAtMs,
+});
+const serverWith = (calls: Overrides<Client>) =>
+  idleClient({
     chroot: "",
     sync: async () => {},
     exists: async () => STAT,
     [DELETE_UNCHANGED]: async () => undefined,
     ...calls,
-  }) as never;
+  });
 
 test.each([DELETE_UNCHANGED, "multi"])(
   "a failed batch is reported after the others have been counted (%#)",
@@ -60,12 +74,7 @@ test("a failed measurement is reported after the batch in flight", async () => {
     exists: async (path: string) => (path === "/" ? lose() : STAT),
     [DELETE_UNCHANGED]: calls.call,
   });
-  const deleting = deleteInBatches(
-    client,
-    { root: "/", levels: [[leaf("/a")]] } as never,
-    { signal, znodesPerSecond: 9 },
-    () => {},
-  );
+  const deleting = deleteInBatches(client, planOf([[leaf("/a")]]), { signal, znodesPerSecond: 9 }, () => {});
   expect(await hasSettled(deleting)).toBe(false);
   const unknown = { outcome: "unknown" };
   await calls.reject(0, unknown);
@@ -122,7 +131,10 @@ test.each([
     const nowMs = Math.floor(performance.now());
     vi.spyOn(performance, "now").mockReturnValue(nowMs);
     await untilQuiet(
-      { levels: cversions.map((each) => [leaf("/a", each)]), foundAtMs: nowMs - ageMs } as never,
+      planOf(
+        cversions.map((each) => [leaf("/a", each)]),
+        nowMs - ageMs,
+      ),
       signal,
     );
     expect(pauses).toEqual(expected);
@@ -182,13 +194,13 @@ test("a pause covers all batches of its round, and grows when the server slows d
       if (path === "/") nowMs += delays.shift()!;
       return deleted.has(path) ? null : STAT;
     },
-    async [DELETE_UNCHANGED](znodes: { path: string }[]) {
+    async [DELETE_UNCHANGED](znodes) {
       for (const { path } of znodes) deleted.add(path);
       return 5;
     },
   });
   const levels = [Array.from({ length: 801 }, (_, at) => leaf(`/${at}`))];
-  await deleteInBatches(client, { root: "/", levels } as never, { signal, znodesPerSecond: 2000 }, () => {});
+  await deleteInBatches(client, planOf(levels), { signal, znodesPerSecond: 2000 }, () => {});
   expect(pauses).toEqual([0, 190, 470]);
 });
 

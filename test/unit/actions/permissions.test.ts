@@ -4,14 +4,16 @@ import { checkRules, Permissions, trial } from "../../../src/actions/permissions
 import { addRule } from "../../../src/actions/rules.ts";
 import { raiseCounter } from "../../../src/actions/sequence-counter.ts";
 import { planAclChange } from "../../../src/actions/set-acl.ts";
-import { KeeperError, op, Perms, parseAcl } from "../../../src/client/index.ts";
-import { ErrorCode } from "../../../src/protocol/error-code.ts";
+import { op, Perms, parseAcl } from "../../../src/client/index.ts";
+import type { ErrorName } from "../../../src/protocol/error-code.ts";
 import {
   actionWorld,
   intercept,
   NEVER_ABORTED,
   withoutInspections,
 } from "../../support/clients/action-world.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
+import { keeperError } from "../../support/clients/replies.ts";
 
 const world = actionWorld();
 
@@ -55,12 +57,8 @@ test.each(["cr", "r"])(
   },
 );
 
-const rejecting = (code: keyof typeof ErrorCode) =>
-  intercept(world.zk, "multi", () =>
-    Promise.reject(
-      new KeeperError({ code, codeNumber: ErrorCode[code], path: "/", op: "multi", zxid: 0 } as never),
-    ),
-  );
+const rejecting = (code: ErrorName) =>
+  intercept(world.zk, "multi", () => Promise.reject(keeperError(code, "/", "multi")));
 
 test("a read-only server leaves the verdict to the real write", async () => {
   expect(await trial(rejecting("NOTREADONLY"), [op.create("/a")])).toBeNull();
@@ -78,7 +76,7 @@ test.each(["NOAUTH", "QUOTAEXCEEDED"] as const)(
 
 test("a real znode is not taken for the server's reply to an inspection", async () => {
   const get = async () => ({ stat: { czxid: 7 }, data: Buffer.from("[]") });
-  expect(await inspect({ get } as never, "policies", "/a")).toBeUndefined();
+  expect(await inspect(idleClient({ get }), "policies", "/a")).toBeUndefined();
 });
 
 async function restricted(): Promise<string> {

@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from "vitest";
+import { assert, describe, expect, test, vi } from "vitest";
 import {
   addRule,
   currentRules,
@@ -9,19 +9,24 @@ import {
   ruleWarnings,
   suggestRules,
 } from "../../../src/actions/rules.ts";
-import { CREATOR_ACL, KeeperError, parseAcl, READ_ACL } from "../../../src/client/index.ts";
-import { ErrorCode } from "../../../src/protocol/error-code.ts";
+import type { Client } from "../../../src/client/client.ts";
+import { CREATOR_ACL, parseAcl, READ_ACL } from "../../../src/client/index.ts";
+import type { WriteOp } from "../../../src/client/operations.ts";
+import type { ErrorName } from "../../../src/protocol/error-code.ts";
+import type { RuleStatus, RulesReport } from "../../../src/protocol/rules.ts";
 import { RULES_PATH, STORED_RULE_BYTES_MAX, STORED_RULES_MAX } from "../../../src/protocol/rules.ts";
 import { LOST, lose } from "../../support/clients/action-world.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
+import { keeperError } from "../../support/clients/replies.ts";
+import type { Overrides } from "../../support/override.ts";
 
-const rejecting = (code: keyof typeof ErrorCode) => () =>
-  Promise.reject(
-    new KeeperError({ code, codeNumber: ErrorCode[code], path: "/", op: "get", zxid: 0 } as never),
-  );
-const stored = (id: number, fields = {}) => ({
+const rejecting = (code: ErrorName) => () => Promise.reject(keeperError(code));
+const stored = (id: number, fields: Partial<RuleStatus> = {}): RuleStatus => ({
   id: String(id),
   znode: `${RULES_PATH}/rule-${id}`,
   rule: "block",
+  count: 0,
+  clients: [],
   ...fields,
 });
 const ANN = parseAcl("digest:ann:hash:cdrwa");
@@ -41,11 +46,11 @@ function serverWith(rules: object[], calls: object = {}) {
     create: vi.fn(async () => {}),
     setAcl: vi.fn(async () => {}),
     delete: vi.fn(async () => {}),
-    multi: vi.fn(async (_operations: { data: Uint8Array }[]) => [{ path: `${RULES_PATH}/rule-0000000012` }]),
+    multi: vi.fn(async (_operations: readonly WriteOp[]) => [{ path: `${RULES_PATH}/rule-0000000012` }]),
     ...calls,
   };
 }
-const add = (server: object, rule = "block") => addRule(server as never, { rule });
+const add = (server: Overrides<Client>, rule = "block") => addRule(idleClient(server), { rule });
 const failure = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });
 
 test.each<[object, object]>([
@@ -54,12 +59,12 @@ test.each<[object, object]>([
   [{ sync: lose }, LOST],
   [{ get: lose }, LOST],
 ])("a report that cannot be read is explained (%#)", async (calls, error) => {
-  await expect(currentRules(serverWith([], calls) as never)).rejects.toMatchObject(error);
+  await expect(currentRules(idleClient(serverWith([], calls)))).rejects.toMatchObject(error);
 });
 
 test("the writers have a report of their own", async () => {
   const get = async (path: string) => ({ data: Buffer.from(JSON.stringify([path])) });
-  expect(await readWriters({ get } as never)).toEqual([`${RULES_PATH}/writers`]);
+  expect(await readWriters(idleClient({ get }))).toEqual([`${RULES_PATH}/writers`]);
 });
 
 describe("a new rule", () => {
@@ -99,7 +104,7 @@ describe("a new rule", () => {
       failure("BADARGUMENTS", "4096 bytes"),
     );
     await expect(add(serverWith(full))).rejects.toMatchObject(failure("BADARGUMENTS", "200 rules"));
-    expect(await enforceRule(serverWith(full) as never, "3")).toBe("12");
+    expect(await enforceRule(idleClient(serverWith(full)), "3")).toBe("12");
   });
 });
 
@@ -108,20 +113,24 @@ test("an enforced rule replaces the report-only one in one txn, with its hashes,
     stored(1, { reportOnly: true, source: "block hash", expires: 5, comment: "c" }),
     stored(2),
   ]);
-  await enforceRule(server as never, "1");
+  await enforceRule(idleClient(server), "1");
   const [remove, create] = server.multi.mock.calls[0]![0];
-  expect([remove, JSON.parse(Buffer.from(create!.data).toString())]).toEqual([
-    expect.objectContaining({ type: "delete", path: stored(1).znode }),
-    { rule: "block hash", expires: 5, comment: "c", by: "digest:ann" },
-  ]);
-  await expect(enforceRule(server as never, "2")).rejects.toMatchObject(
+  expect(remove).toMatchObject({ type: "delete", path: stored(1).znode });
+  assert(create?.type === "create");
+  expect(JSON.parse(Buffer.from(create.data!).toString())).toEqual({
+    rule: "block hash",
+    expires: 5,
+    comment: "c",
+    by: "digest:ann",
+  });
+  await expect(enforceRule(idleClient(server), "2")).rejects.toMatchObject(
     failure("BADARGUMENTS", "not in report-only"),
   );
 });
 
 test("rules are removed together, or not at all", async () => {
   const server = serverWith([stored(1), stored(2), stored(3, { znode: null })]);
-  const remove = (...ids: string[]) => removeRules(server as never, ids);
+  const remove = (...ids: string[]) => removeRules(idleClient(server), ids);
   await expect(remove("1", "4")).rejects.toMatchObject(failure("NONODE", "no rule 4"));
   await expect(remove("1", "3")).rejects.toMatchObject(failure("BADARGUMENTS", "clientLimits"));
   expect(await remove("1", "2", "1")).toEqual([stored(1), stored(2)]);
@@ -129,13 +138,20 @@ test("rules are removed together, or not at all", async () => {
 });
 
 test("the members' counts are added up, with each client's latest request", () => {
-  const client = (address: string, count: number, time: number) => ({ address, identity: "", count, time });
+  const client = (address: string, count: number, time: number) => ({
+    address,
+    identity: "",
+    session: "",
+    request: "",
+    count,
+    time,
+  });
   const local = stored(9, { znode: null });
   const reports = [
     { serverId: 1, rules: [stored(1, { count: 3, clients: [client("a", 1, 1), client("b", 2, 9)] })] },
     { serverId: 2, rules: [stored(1, { count: 4, clients: [client("b", 4, 5)] }), stored(2), local] },
   ];
-  expect(mergeReports(reports as never)).toEqual([
+  expect(mergeReports(reports.map((report) => ({ ...report, expired: [], warnings: [] })))).toEqual([
     stored(1, { count: 7, clients: [client("b", 6, 9), client("a", 1, 1)] }),
     { ...local, serverId: 2 },
   ]);
@@ -151,7 +167,7 @@ test("a rule is suggested for each subtree that has none, unless it has too many
   })
     .map(([subtree, writers]) => ({ subtree, writers }))
     .concat({ subtree: "/a", writers: ["ip:192.0.2.1"] });
-  expect(suggestRules(observed, [{ effect: "restrict", rule: "subtree /kept write=x" }] as never)).toEqual([
+  expect(suggestRules(observed, [stored(1, { effect: "restrict", rule: "subtree /kept write=x" })])).toEqual([
     {
       subtree: "/a",
       rule: "subtree /a write=ip:192.0.2.1 write=sasl:z",
@@ -162,8 +178,13 @@ test("a rule is suggested for each subtree that has none, unless it has too many
   ]);
 });
 
-const reportOf = (rules: object[], warnings: string[] = []) =>
-  ({ authorities: [], rules, warnings }) as never;
+const reportOf = (rules: RuleStatus[], warnings: string[] = []): RulesReport => ({
+  serverId: 1,
+  authorities: { exempt: [], managers: [] },
+  rules,
+  expired: [],
+  warnings,
+});
 
 test.each([
   [true, true],
@@ -171,7 +192,7 @@ test.each([
   [false, true],
 ])("a rule is unmatched only if it is on every member: %s, %s", (first, second) => {
   const reports = [first, second].map((selectsNothing) =>
-    reportOf([stored(1, { selectsNothing, clients: [] }), stored(2, { clients: [] })]),
+    reportOf([stored(1, { selectsNothing: selectsNothing || undefined }), stored(2)]),
   );
   expect(ruleWarnings(reports, "1")).toHaveLength(first && second ? 1 : 0);
   expect(mergeReports(reports)[0]!.selectsNothing ?? false).toBe(first && second);
@@ -194,22 +215,30 @@ test.each([
   ["restrict", "/ab", 1],
   ["restrict", "/a/b", 1],
   ["limit", "/a", 1],
-])("a rule to %s %s leaves %i suggestions for /a", (effect, top, count) => {
+] as const)("a rule to %s %s leaves %i suggestions for /a", (effect, top, count) => {
   expect(
-    suggestRules([{ subtree: "/a", writers: ["sasl:a"] }], [
-      { effect, rule: `subtree ${top} write=x` },
-    ] as never),
+    suggestRules(
+      [{ subtree: "/a", writers: ["sasl:a"] }],
+      [stored(1, { effect, rule: `subtree ${top} write=x` })],
+    ),
   ).toHaveLength(count);
 });
 
 test("each member of an older release is named in a warning", () => {
-  expect(ruleWarnings([reportOf([]), { serverId: 2, rules: [], warnings: [] } as never])).toEqual([
+  expect(ruleWarnings([reportOf([]), { serverId: 2, rules: [], expired: [], warnings: [] }])).toEqual([
     expect.stringContaining("Server 2 runs an older release"),
   ]);
 });
 
 test("the identities at one address are counted separately", () => {
-  const clients = ["ann", "bob"].map((identity) => ({ address: "a", identity, count: 1, time: 1 }));
+  const clients = ["ann", "bob"].map((identity) => ({
+    address: "a",
+    identity,
+    session: "",
+    request: "",
+    count: 1,
+    time: 1,
+  }));
   expect(mergeReports([reportOf([stored(1, { clients })])])[0]!.clients).toEqual(clients);
 });
 

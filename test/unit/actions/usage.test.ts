@@ -1,13 +1,16 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { measureUsage } from "../../../src/actions/usage.ts";
+import type { ScanStep } from "../../../src/actions/walk/tree-scan.ts";
 import { TreeScan } from "../../../src/actions/walk/tree-scan.ts";
+import { emptyPage } from "../../../src/protocol/children-scan.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
 /** A page with children that need their own scan, and a number of summed leaves. Each znode has two bytes. */
 function step(parent: string, names: string[], leaves: number, isLast = true) {
   const entries = names.map((name) => ({ name, znodes: 1, bytes: 2, children: 1, isPartial: true }));
-  return { parent, isLast, page: { entries, rest: { znodes: leaves, bytes: 2 * leaves } } };
+  return { parent, isLast, page: { ...emptyPage(), entries, rest: { znodes: leaves, bytes: 2 * leaves } } };
 }
 
 const [FIRST, LAST] = [step("/", ["a"], 1, false), step("/", [], 2)];
@@ -19,10 +22,10 @@ test.each([
   ["a recreated child is listed and read twice", [FIRST, step("/", ["a"], 2), CHILD, CHILD, GRANDCHILD]],
 ])("each znode counts once if %s", async (_, steps) => {
   vi.spyOn(TreeScan.prototype, "steps").mockImplementation(async function* () {
-    yield* steps as never[];
+    yield* steps;
   });
   const client = { get: async () => ({ stat: { dataLength: 2, numChildren: 4 } }) };
-  const { subtrees } = await measureUsage(client as never, "/", {
+  const { subtrees } = await measureUsage(idleClient(client), "/", {
     levels: 1,
     signal: new AbortController().signal,
   });
@@ -32,12 +35,12 @@ test.each([
   ]);
 });
 
-function measure(steps: object[], options: object = {}) {
+function measure(steps: ScanStep[], options: object = {}) {
   vi.spyOn(TreeScan.prototype, "steps").mockImplementation(async function* () {
-    yield* steps as never[];
+    yield* steps;
   });
   const client = { get: async () => ({ stat: { dataLength: 0, numChildren: 3 } }) };
-  return measureUsage(client as never, "/", { signal: new AbortController().signal, ...options });
+  return measureUsage(idleClient(client), "/", { signal: new AbortController().signal, ...options });
 }
 
 test.each([

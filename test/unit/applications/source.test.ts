@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { previewable, Source, type Znode } from "../../../src/applications/source.ts";
 import { emptyPage, SCAN_CHILDREN } from "../../../src/protocol/children-scan.ts";
 import { actionWorld, collect } from "../../support/clients/action-world.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
 
 const world = actionWorld();
 
@@ -12,7 +13,7 @@ test("empty pages are skipped, and the unnamed denials of all pages add up", asy
     .mockResolvedValueOnce({ ...emptyPage(), next: [0, 0] })
     .mockResolvedValueOnce({ ...page("/a"), next: [1, 1] })
     .mockResolvedValueOnce(page("/b"));
-  const source = Source.of({ [SCAN_CHILDREN]: scan } as never);
+  const source = Source.of(idleClient({ [SCAN_CHILDREN]: scan }));
   expect(await collect(source.places({ path: "/" } as Znode))).toMatchObject([
     { denied: ["a"], isFirst: true, isLast: false },
     { denied: ["b"], isFirst: false, isLast: true },
@@ -35,7 +36,7 @@ test.each([
   [500_001, undefined, undefined],
   [500_001, 1, ["a"]],
 ])("of %i children, the oldest %s are listed as %j", async (children, oldest, names) => {
-  const source = Source.of({ childrenPages: () => [{ children: ["a"] }, { children: ["b"] }] } as never);
+  const source = Source.of(idleClient({ childrenPages: () => [{ children: ["a"] }, { children: ["b"] }] }));
   expect([await source.names({ path: "/", children } as Znode, oldest), source.hasGaps]).toEqual([
     names,
     names === undefined,

@@ -4,6 +4,7 @@ import { BackupRejectedError } from "../../../src/backup/backup-rejected-error.t
 import { branchesOf, chooseBranch } from "../../../src/backup/branches.ts";
 import { protectedSeries } from "../../../src/backup/protected-series.ts";
 import { prune } from "../../../src/backup/retention.ts";
+import { backupContext } from "../../support/cli/command-contexts.ts";
 
 const DAY_MS = 86_400_000;
 const [A, B, ALONE, RENAMED] = [["a:1"], ["b:1"], ["a:/d"], ["b:/d"]];
@@ -61,9 +62,9 @@ describe("a series that is kept for its age", () => {
       if (error && part === catalog[2]) throw error;
       yield Buffer.of();
     }
-    const archive = { read, store: { location: "/b", async remove() {} } };
+    const { archive } = backupContext({ archive: { read, store: { async remove() {} } } });
     return prune(
-      archive as never,
+      archive,
       catalog,
       { keepCount: 2, fullIntervalMs: DAY_MS, nowMs: 10 * DAY_MS, protectedSeries: new Set(kept) },
       warn,

@@ -8,10 +8,12 @@ import { childOf, sequenceSuffix } from "../../../src/protocol/path.ts";
 import { RULE_PREFIX, RULES_PATH } from "../../../src/protocol/rules.ts";
 import { NO_SESSION } from "../../../src/protocol/session-id.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
+import { backupContext } from "../../support/cli/command-contexts.ts";
 import { CoreHarness } from "../../support/core/core-harness.ts";
 import { ADMIN_ACL, ruleData } from "../../support/core/rule-fixture.ts";
 import { zx } from "../../support/data/storage.ts";
-import { apply as applyAt, OPEN, setAclBody } from "../../support/data/tree.ts";
+import { apply as applyAt, newDatabase, OPEN, setAclBody } from "../../support/data/tree.ts";
+import { override } from "../../support/override.ts";
 
 const pathOf = (id: number) => childOf(RULES_PATH, RULE_PREFIX + sequenceSuffix(id));
 const blockOf = (name: string) => `subtree /${name} block`;
@@ -70,9 +72,9 @@ test.each([
     applyAt(current, 9, setAclBody("/", ADMIN_ACL, 7));
     const warnings: string[] = [];
     previewRules(
-      { tree: current } as never,
-      { tree: restored } as never,
-      { print() {}, warn: (text: string) => warnings.push(text) } as never,
+      override(newDatabase(), { tree: current }),
+      override(newDatabase(), { tree: restored }),
+      backupContext({ print() {}, warn: (text: string) => warnings.push(text) }),
     );
     const root = restored.lookup("/");
     expect([restored.acl(root), restored.aversion(root), warnings.length]).toEqual([

@@ -4,6 +4,7 @@ import { BackupRejectedError } from "../../../src/backup/backup-rejected-error.t
 import { seriesOf } from "../../../src/backup/format/part-name.ts";
 import { restoreBackup } from "../../../src/backup/restore-backup.ts";
 import { DiskError } from "../../../src/base/ports.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { clones, HOUR_MS, lastOf, purged } from "../../support/backup/clone-pair.ts";
 
 const DAY_MS = 24 * HOUR_MS;
@@ -60,7 +61,7 @@ test("a long series ends, which shortens neither the retention nor the points in
   );
   const reads = vi.spyOn(archive, "read");
   const [first] = (await take(original, KEEP_TWO)).added;
-  const zxids: number[] = [];
+  const zxids: Zxid[] = [];
   const policy = { keepCount: 2, fullIntervalMs: DAY_MS };
   for (let hour = 1; hour < 24; hour++) {
     clock.nowMs += HOUR_MS;
@@ -71,8 +72,7 @@ test("a long series ends, which shortens neither the retention nor the points in
   }
   const fulls = async () => (await catalog()).filter(isReadable).filter(({ parent }) => parent === null);
   expect((await fulls()).map(({ regularMs }) => regularMs)).toEqual([undefined, 0, 0, 0, 0]);
-  for (const zxid of zxids)
-    expect((await restoreBackup(archive, { zxid } as never)).position.zxid).toBe(zxid);
+  for (const zxid of zxids) expect((await restoreBackup(archive, { zxid })).position.zxid).toBe(zxid);
 
   clock.nowMs += HOUR_MS;
   expect((await take(original.write(3), policy)).removed).toEqual([]);

@@ -8,6 +8,7 @@ import {
   replaceFileSync,
 } from "../../../src/base/replace-file.ts";
 import { directoryWith, filesIn } from "../../support/cli/directories.ts";
+import { override } from "../../support/override.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -61,7 +62,8 @@ test.each([
   [false, 0o600, 0],
 ])("if only the group differs, and can be kept: %s, its rights follow", (isKept, mode, acls) => {
   const own = { uid: 1, gid: 1, mode: 0o640 };
-  vi.spyOn(fs, "fstatSync").mockReturnValue(own as never);
+  const stats = override(fs.statSync(import.meta.filename), own);
+  vi.spyOn(fs, "fstatSync").mockReturnValue(stats);
   if (isKept) vi.spyOn(fs, "fchownSync").mockReturnValue();
   else fail("fchown", "EPERM");
   const [chmod, copyAcl] = [vi.spyOn(fs, "fchmodSync").mockReturnValue(), vi.fn()];

@@ -6,17 +6,19 @@ import { CallDispatcher } from "../../../src/client/call-dispatcher.ts";
 import { CallTracing } from "../../../src/client/call-tracing.ts";
 import { reconfig } from "../../../src/client/calls/reconfig.ts";
 import { Deliverer } from "../../../src/client/deliverer.ts";
-import { ConnectionError, Int64, KeeperError, type Zxid } from "../../../src/client/index.ts";
+import { ConnectionError, Int64 } from "../../../src/client/index.ts";
 import { Call } from "../../../src/client/machine/call.ts";
 import { RetryPolicy } from "../../../src/client/retry-policy.ts";
+import type { ErrorName } from "../../../src/protocol/error-code.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
+import { idleConnection } from "../../support/clients/idle-client.ts";
+import { keeperError } from "../../support/clients/replies.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { nextTurn } from "../../support/held-calls.ts";
+import { override } from "../../support/override.ts";
 import { resultOf } from "../../support/recipes/scenario.ts";
 
-const rejected = (code: KeeperError["code"]) => ({
-  error: new KeeperError({ code, codeNumber: 0, path: "/", op: "x", zxid: 0 as Zxid }),
-});
+const rejected = (code: ErrorName) => ({ error: keeperError(code) });
 const lost = () => ({ error: new ConnectionError("lost", "lost", { outcome: "unknown" }) });
 const read = () => new Call(OpCode.getData, "/v/a");
 
@@ -24,11 +26,16 @@ const read = () => new Call(OpCode.getData, "/v/a");
 function dispatching() {
   const ports = new ManualPorts();
   const sent: Call[] = [];
-  const host = { nowMs: 0, step: (call: Call) => sent.push(call) };
-  const machine = { session: { id: new Int64(0, 1) }, endError: undefined };
-  const retries = new RetryPolicy(ports, { requestDeadlineMs: 9000 }, machine as never);
+  const { host } = idleConnection({
+    host: { nowMs: 0, step: (input) => sent.push(input instanceof Call ? input : expect.unreachable()) },
+  });
+  const machine = {
+    session: { id: new Int64(0, 1), password: new Uint8Array(16), timeoutMs: 9000 },
+    endError: undefined,
+  };
+  const retries = new RetryPolicy(ports, { requestDeadlineMs: 9000 }, machine);
   const tracing = new CallTracing(() => machine.session.id);
-  const context = { host: host as never, chroot: "", deadlineMs: 9000, renewalMs: 9000, tracing, retries };
+  const context = { host, chroot: "", deadlineMs: 9000, renewalMs: 9000, tracing, retries };
   /** Settles the latest call, and skips the delay before a retry. */
   const reply = async (fields: object) => {
     new Deliverer("").settle(Object.assign(sent.at(-1)!, fields));
@@ -55,7 +62,10 @@ test("a shared deadline stays a valid option after it has passed", () => {
   const { dispatcher, host } = dispatching();
   const options = dispatcher.shareDeadline({ deadlineMs: 50 });
   const left = [];
-  for (host.nowMs of [20, 50, 70]) left.push(options.deadlineMs);
+  for (const nowMs of [20, 50, 70]) {
+    override(host, { nowMs });
+    left.push(options.deadlineMs);
+  }
   expect(left).toEqual([30, 1, 1]);
 });
 
@@ -109,7 +119,7 @@ describe("a retry", () => {
   test("is not made if the session was replaced during the attempt", async () => {
     const { dispatcher, sent, machine, reply } = dispatching();
     const result = resultOf(dispatcher.submit(read(), { retry: true }));
-    machine.session = { id: new Int64(0, 2) };
+    machine.session = { ...machine.session, id: new Int64(0, 2) };
     await reply(lost());
     expect(sent).toHaveLength(1);
     expect(await result).toBe("SessionExpiredError unknown");

@@ -7,6 +7,7 @@ import { Host } from "../../../src/client/host.ts";
 import type { ClientState, ConnectOptions } from "../../../src/client/index.ts";
 import type { SharedConnection } from "../../../src/client/shared-connection.ts";
 import { SrvFollower } from "../../../src/client/srv-follower.ts";
+import { statWith } from "../../support/clients/replies.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { hasSettled, nextTurn } from "../../support/held-calls.ts";
 
@@ -57,7 +58,7 @@ test.each([
   const { zk, enter } = idleClient({ tls, serverList: "followsEnsemble" });
   const update = vi.spyOn(zk, "updateServerList");
   for (const host of ["a", "b.invalid"]) {
-    config.mockResolvedValue(parseEnsembleConfig(`server.1=${host}:1:2;3;4\nversion=${host}`, {} as never));
+    config.mockResolvedValue(parseEnsembleConfig(`server.1=${host}:1:2;3;4\nversion=${host}`, statWith()));
     await enter("connected");
     expect(update).toHaveBeenLastCalledWith([{ host, port }]);
   }

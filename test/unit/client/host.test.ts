@@ -41,7 +41,7 @@ it("a client copies its credentials, so the program may transfer their buffer", 
   expect(ports.sentBytes).toBe(61 + 2 * (4 + 8 + 4 + 4 + 6 + 4 + auth.length + 13));
   const shown = zk.session!.password;
   structuredClone(shown, { transfer: [shown.buffer as ArrayBuffer] });
-  ports.dialed[0]!.handler.closed({ kind: "lost", message: "gone" } as never);
+  ports.dialed[0]!.handler.closed({ kind: "lost", message: "gone" });
   ports.tick();
   expect(() => ports.accept()).not.toThrow();
 });

@@ -6,8 +6,14 @@ import { KerberosUser } from "../../../src/transport/kerberos/kerberos-user.ts";
 afterEach(() => void vi.restoreAllMocks());
 
 test("only the latest connection begins an exchange, and none does after a close", async () => {
-  const exchange = { start: async () => Uint8Array.of(1), close: vi.fn() };
-  const begin = vi.spyOn(KerberosUser.prototype, "begin").mockReturnValue(exchange as never);
+  const exchange = {
+    isComplete: false,
+    start: async () => Uint8Array.of(1),
+    respond: vi.fn(),
+    explainRejection: vi.fn(),
+    close: vi.fn(),
+  };
+  const begin = vi.spyOn(KerberosUser.prototype, "begin").mockReturnValue(exchange);
   const login = new KerberosLogin({ mechanism: "GSSAPI" });
   const start = (host: string) => login.step({ kind: "start", host });
   expect(await Promise.all([start("a"), start("b")])).toMatchObject([{ kind: "retry" }, { kind: "send" }]);
@@ -33,12 +39,12 @@ test.each([
   async (kind, token, isComplete, next, result) => {
     const exchange = {
       isComplete,
-      start() {},
+      start: async () => Uint8Array.of(1),
       close() {},
       respond: async () => next,
       explainRejection: () => "explained",
     };
-    const begin = vi.spyOn(KerberosUser.prototype, "begin").mockReturnValue(exchange as never);
+    const begin = vi.spyOn(KerberosUser.prototype, "begin").mockReturnValue(exchange);
     const login = new KerberosLogin({ mechanism: "GSSAPI", serverPrincipal: "zk/all@REALM" });
     for (const host of ["a", "b"]) await login.start(host);
     expect(await login.step({ kind, token })).toMatchObject(result);

@@ -3,6 +3,7 @@ import { NOT_OFFERED, ServerOffer } from "../../../src/client/bulk/server-offer.
 import { Call } from "../../../src/client/machine/call.ts";
 import { SrvFollower } from "../../../src/client/srv-follower.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
+import { callContext, idleClient } from "../../support/clients/idle-client.ts";
 import { HeldCalls, hasSettled } from "../../support/held-calls.ts";
 import { ManualTimer } from "../../support/manual-timer.ts";
 
@@ -16,8 +17,8 @@ describe("the offer of a server", () => {
       const data = Buffer.from(server.offer);
       return replies.call().then(() => ({ data }));
     };
-    const dispatcher = { submit, retries: { applies: () => false } };
-    return { replies, server, offer: new ServerOffer(dispatcher as never, () => server.link, 1000) };
+    const { dispatcher } = callContext({ dispatcher: { submit, retries: { applies: () => false } } });
+    return { replies, server, offer: new ServerOffer(dispatcher, () => server.link, 1000) };
   }
 
   test.each([true, false])(
@@ -53,8 +54,8 @@ describe("the lookups of an SRV record", () => {
     const lookup = () => lookups.call().then(() => [{ host: "a.test", port: 1 }]);
     let state = "connecting";
     new SrvFollower(
-      client as never,
-      { name: "zk.test", refreshMs: 5000, timer, log: { warn } as never, lookup },
+      idleClient(client),
+      { name: "zk.test", refreshMs: 5000, timer, log: { debug() {}, info() {}, warn }, lookup },
       () => state === "closed",
     );
     const enter = (next: string): void => {

@@ -3,12 +3,15 @@ import { formatAddress, parseServerList, type ServerAddress } from "../../../src
 import { parseEnsembleConfig } from "../../../src/client/ensemble-config.ts";
 import { followEnsemble } from "../../../src/client/ensemble-follower.ts";
 import { SrvFollower } from "../../../src/client/srv-follower.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
+import { statWith } from "../../support/clients/replies.ts";
 import { nextTurn } from "../../support/held-calls.ts";
 import { ManualTimer } from "../../support/manual-timer.ts";
 
 function start() {
   const lists: string[] = [];
-  const updateServerList = (servers: ServerAddress[]) => lists.push(servers.map(formatAddress).join());
+  const updateServerList = (servers: string | readonly ServerAddress[]) =>
+    lists.push(typeof servers === "string" ? servers : servers.map(formatAddress).join());
   return {
     lists,
     client: { on: vi.fn(), config: vi.fn(), updateServerList },
@@ -24,9 +27,9 @@ test.each([
   async (usesTls, first) => {
     const { lists, client, log } = start();
     const publish = (...lines: string[]) =>
-      client.config.mockResolvedValue(parseEnsembleConfig(lines.join("\n"), {} as never));
+      client.config.mockResolvedValue(parseEnsembleConfig(lines.join("\n"), statWith()));
     const connect = () => Promise.resolve(client.on.mock.lastCall![1]("connected")).then(nextTurn);
-    followEnsemble(client as never, log, usesTls);
+    followEnsemble(idleClient(client), log, usesTls);
     client.config.mockRejectedValue(new Error("lost"));
     await connect();
     publish("server.1=a:1:2;10;11", "server.2=x:1:2", "server.3=b:1:2;0.0.0.0:20", "version=f");
@@ -46,7 +49,7 @@ test("a client follows each change of an SRV record except its order, and warns 
   const answers = ["a:1,b:1", "b:1,a:1", "", "", "a:1,b:2", "", "a:1,b:1"];
   const lookup = async () => parseServerList(answers.shift()!);
   const follower = new SrvFollower(
-    client as never,
+    idleClient(client),
     { name: "zk", refreshMs: 1, timer, log, lookup },
     () => false,
   );

@@ -3,6 +3,7 @@ import { Int64 } from "../../../src/client/index.ts";
 import { resolveOptions } from "../../../src/client/options.ts";
 import { SessionMethods } from "../../../src/client/session-methods.ts";
 import { SharedConnection } from "../../../src/client/shared-connection.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 import { nextTurn } from "../../support/held-calls.ts";
 import { scenario } from "../../support/recipes/scenario.ts";
@@ -12,7 +13,7 @@ const serversAt = (host: string) => [{ host, port: 1 }];
 test("the connection of the feeds has its own session, follows the server list, and ends with the client", async () => {
   const ports = new ManualPorts();
   const second = { when: () => new Promise(() => {}), updateServerList: vi.fn(), close: vi.fn() };
-  const open = vi.fn(() => second as never);
+  const open = vi.fn(() => idleClient(second));
   const session = { id: new Int64(1, 2), password: new Uint8Array(16) };
   const options = resolveOptions({ session, afterExpiry: "end", readOnly: "allowed", name: "app" });
   const shared = new SharedConnection({ servers: serversAt("a"), chroot: "/app" }, options, ports, open);

@@ -8,11 +8,12 @@ import { adminUrlOf, discoverAdmin } from "../../../src/monitor/admin-discovery.
 import { MONITOR_LIMITS } from "../../../src/monitor/limits.ts";
 import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { replacePauses } from "../../support/cli/directories.ts";
+import { replace } from "../../support/replace.ts";
 import { build, buildCa } from "../../support/security/certificate-builder.ts";
 
 // Discovery gives each TLS exchange a few seconds of real time, which no test here is about.
 beforeEach(() => {
-  vi.spyOn(MONITOR_LIMITS, "memberTimeoutMs", "get").mockReturnValue(TIMEOUT_MS_MAX as never);
+  replace(MONITOR_LIMITS, "memberTimeoutMs", TIMEOUT_MS_MAX);
   vi.spyOn(AbortSignal, "timeout").mockImplementation(() => new AbortController().signal);
 });
 afterEach(() => void vi.restoreAllMocks());

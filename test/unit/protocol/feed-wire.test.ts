@@ -2,17 +2,26 @@ import { expect, test } from "vitest";
 import { feedStartText, parseFeedStart } from "../../../src/protocol/feed.ts";
 import { encodeFeedReply, readFeedReply } from "../../../src/protocol/feed-wire.ts";
 import { JuteReader } from "../../../src/protocol/jute-reader.ts";
+import { makeZxid } from "../../../src/protocol/zxid.ts";
 
 const HEAD_BYTES = 20;
 
 test("the events of a page keep their data when the next read overwrites its frame", () => {
-  const common = { kind: "changed", id: "1", path: "/a", zxid: 1, time: 2, stat: null, more: false };
+  const common = {
+    kind: "dataChanged",
+    id: "1",
+    path: "/a",
+    zxid: makeZxid(0, 1),
+    time: 2,
+    stat: null,
+    more: false,
+  } as const;
   const events = [Uint8Array.of(1, 2), null, Uint8Array.of(), Uint8Array.of(3)].map((data) => ({
     ...common,
     data,
   }));
   const outcome = { from: "next", events };
-  const frame = Buffer.from(encodeFeedReply(7, outcome as never));
+  const frame = Buffer.from(encodeFeedReply(7, outcome));
   const reply = readFeedReply(new JuteReader(frame.subarray(HEAD_BYTES)));
   frame.fill(0);
   expect(reply).toEqual({ feed: 7, outcome });

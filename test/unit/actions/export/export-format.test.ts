@@ -3,6 +3,7 @@ import { grantsMore } from "../../../../src/actions/acl-entry.ts";
 import { exportLines, readExport } from "../../../../src/actions/export/export-file.ts";
 import { EXPORT_FORMAT, parseExport, relativePath } from "../../../../src/actions/export/export-format.ts";
 import { aclFromEntries, dataOf, isParent } from "../../../../src/actions/znode-values.ts";
+import { statWith } from "../../../support/clients/replies.ts";
 
 const fileOf = (...znodes: unknown[]) => ({ format: EXPORT_FORMAT, root: "/r", znodes });
 const parse = (value: unknown) => parseExport(JSON.stringify(value), "f");
@@ -143,6 +144,6 @@ test.each([
 ])(
   "a znode written at 5, with %i children that changed at %i, is a parent: %s",
   (numChildren, pzxid, expected) => {
-    expect(isParent({ numChildren, pzxid, mzxid: 5 } as never)).toBe(expected);
+    expect(isParent(statWith({ numChildren, pzxid, mzxid: 5 }))).toBe(expected);
   },
 );

@@ -6,6 +6,7 @@ import { performance } from "../../../../src/base/real-time.ts";
 import { type Client, op } from "../../../../src/client/index.ts";
 import { replacePauses } from "../../../support/cli/directories.ts";
 import { actionWorld, intercept, LOST, lose, once } from "../../../support/clients/action-world.ts";
+import { override } from "../../../support/override.ts";
 
 const world = actionWorld();
 
@@ -30,7 +31,7 @@ test("a mirror shows whole txns, although one is committed before each of its re
   onTestFinished(() => client.close());
   const get = client.get.bind(client);
   let queue: Promise<unknown> = Promise.resolve();
-  client.get = (path) => (queue = queue.then(write).then(() => get(path))) as never;
+  override(client, { get: (path) => (queue = queue.then(write).then(() => get(path))) });
   const read = await mirrorOf(root, intercept(client, "multiRead", write));
   for (let round = 0; round < 3; round++) expect(await read()).toEqual([`${version}`, `${version}`]);
 });

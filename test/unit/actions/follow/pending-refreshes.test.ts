@@ -2,6 +2,7 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { ChangeWatch } from "../../../../src/actions/follow/change-watch.ts";
 import { followChanges } from "../../../../src/actions/follow/follow-changes.ts";
 import { pauseTimer } from "../../../../src/base/real-time.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -13,7 +14,7 @@ async function start() {
   );
   const [onEvent, onState, react, onFailure] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()];
   const watch = new ChangeWatch(
-    { on: onState, watch: async () => ({ on: onEvent }) } as never,
+    idleClient({ on: onState, watch: async () => ({ on: onEvent }) }),
     "/",
     "persistent",
   );

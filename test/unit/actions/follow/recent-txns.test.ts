@@ -1,12 +1,14 @@
 import { expect, test } from "vitest";
 import { RecentTxns } from "../../../../src/actions/follow/recent-txns.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
 
 test("the recent multis equal those of a complete list of events", () => {
   const rng = createPrng(1);
   for (let run = 0; run < 30; run++) {
     const txns = new RecentTxns();
-    const events: { type: string; path: string; zxid: number | undefined; number: number }[] = [];
+    const events: { type: "gap" | "created"; path: string; zxid: Zxid | undefined; number: number }[] = [];
     let [zxid, forgotten, unknown] = [1, 0, 0];
     txns.forget(0);
     for (let number = 1; number <= 30; number++) {
@@ -16,10 +18,10 @@ test("the recent multis equal those of a complete list of events", () => {
       events.push({
         type: choice === 0 ? "gap" : "created",
         path: `/${number}`,
-        zxid: choice === 1 ? undefined : zxid,
+        zxid: choice === 1 ? undefined : makeZxid(0, zxid),
         number,
       });
-      txns.record(events.at(-1) as never);
+      txns.record(events.at(-1)!);
       if (rng.below(4) === 0) {
         forgotten += rng.below(number - forgotten + 1);
         txns.forget(forgotten);
@@ -44,7 +46,8 @@ test.each([true, false])(
   (forgets) => {
     const txns = new RecentTxns();
     const record = (zxid: number, count: number) => {
-      for (let at = 0; at < count; at++) txns.record({ type: "created", path: "/a", zxid } as never);
+      for (let at = 0; at < count; at++)
+        txns.record({ type: "created", path: "/a", zxid: makeZxid(0, zxid) });
     };
     record(1, 60_000);
     if (forgets) txns.forget(60_000);

@@ -3,12 +3,14 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { ChangeWatch } from "../../../../src/actions/follow/change-watch.ts";
 import { SubtreeMirror } from "../../../../src/actions/follow/subtree-mirror.ts";
 import { performance } from "../../../../src/base/real-time.ts";
-import { KeeperError, OPEN_ACL } from "../../../../src/client/index.ts";
+import { OPEN_ACL } from "../../../../src/client/index.ts";
 import { replacePauses } from "../../../support/cli/directories.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-const NONODE = new KeeperError({ code: "NONODE", codeNumber: -101, path: "/", op: "get", zxid: 0 } as never);
+const NONODE = keeperError("NONODE");
 type Stored = { data: Buffer; stat: Record<string, number> };
 
 /** A refreshed mirror of a flat tree in memory. Each reading of the clock advances it by `stepMs`. */
@@ -49,21 +51,21 @@ async function start(stepMs = 0) {
       children: [...tree.keys()].flatMap((each) => each.slice(1) || []),
     };
   };
-  const client = {
+  const client = idleClient({
     on: events.on.bind(events),
     watch: async () => ({ on: (listener: () => void) => events.on("change", listener) }),
     sync: async () => begin("sync"),
     get: read("get"),
     getAcl: read("getAcl"),
-    children: read("children"),
+    childrenPage: read("children"),
     exists: async (path: string) => (await read("exists")(path)).stat,
-    async multiRead(reads: { path: string }[]) {
+    async multiRead(reads) {
       begin("multiRead");
       return reads.map(({ path }) =>
         tree.has(path) ? { isOk: true, ...tree.get(path) } : { error: NONODE },
       );
     },
-  } as never;
+  });
   const watch = new ChangeWatch(client, "/", "persistent-recursive");
   const mirror = new SubtreeMirror(client, "/", watch);
   /** Runs each action just before its call, and resolves with the mirrored values. */

@@ -76,7 +76,11 @@ test("the final check covers every batch, and tolerates consumed jobs unless all
   const target = { ...clientTarget(world.zk), limits: { count: 2, bytes: 1e6 } };
   const check = async (names: string, requiresAll = false) => {
     const plan = { warnings: [], expected: [...names].map((name) => `${root}/${name}`), requiresAll };
-    await verifyImport(target, plan as never, NEVER_ABORTED);
+    await verifyImport(
+      target,
+      { ...plan, counts: { created: 0, updated: 0, unchanged: 0, kept: 0 }, writes: [], raises: [] },
+      NEVER_ABORTED,
+    );
     return plan.warnings;
   };
   const paths = [`${root}/a`, `${root}/e`];

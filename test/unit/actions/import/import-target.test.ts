@@ -7,6 +7,7 @@ import type { ImportWrite } from "../../../../src/actions/import/import-target.t
 import { tryWrites } from "../../../../src/actions/import/import-trial.ts";
 import { pacedWalk, withData } from "../../../../src/actions/walk/paced-walk.ts";
 import { aclToEntries } from "../../../../src/actions/znode-values.ts";
+import type { WriteOp } from "../../../../src/client/operations.ts";
 import {
   ABORTED,
   actionWorld,
@@ -16,6 +17,8 @@ import {
   lose,
   NEVER_ABORTED,
 } from "../../../support/clients/action-world.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { override } from "../../../support/override.ts";
 
 const world = actionWorld();
 const signal = NEVER_ABORTED;
@@ -52,13 +55,13 @@ test.each([
   // Less the checks and the headers, and the create of /é with one byte and the open ACL.
   [131_072, 131_072 - 54 - 52],
 ])("the last write of a trial, with %i bytes, is tried with %i", async (length, tried) => {
-  const multi = vi.fn(async (_operations: { data: Uint8Array }[]) => {});
+  const multi = vi.fn(async (_operations: readonly WriteOp[]) => {});
   const writes = [
     { path: "/é", data: "x" },
     { path: "/b", data: "x".repeat(length) },
   ];
-  await expect(clientTarget({ multi } as never).trial(writes)).rejects.toThrow("contradict each other");
-  expect(multi.mock.calls[0]![0][1]!.data.length).toBe(tried);
+  await expect(clientTarget(idleClient({ multi })).trial(writes)).rejects.toThrow("contradict each other");
+  expect(multi.mock.calls[0]![0][1]).toHaveProperty("data.length", tried);
 });
 
 describe("a trial", () => {
@@ -69,15 +72,17 @@ describe("a trial", () => {
     ["OTHER", {}, "the server rejects /a/b with OTHER"],
   ])("that fails with %s for %j is explained", async (code, fields, text) => {
     const target = { trial: async () => ({ index: 0, code }) };
-    await expect(tryWrites(target as never, [{ path: "/a/b", ...fields }], signal)).rejects.toMatchObject({
+    await expect(
+      tryWrites(override(clientTarget(idleClient()), target), [{ path: "/a/b", ...fields }], signal),
+    ).rejects.toMatchObject({
       code,
       message: expect.stringContaining(text),
     });
   });
 
   async function trialsOf(writes: ImportWrite[]) {
-    const trial = vi.fn(async (_batch: ImportWrite[]) => null);
-    await tryWrites({ trial } as never, writes, signal);
+    const trial = vi.fn(async (_batch: readonly ImportWrite[]) => null);
+    await tryWrites(override(clientTarget(idleClient()), { trial }), writes, signal);
     return trial.mock.calls.map(([batch]) => batch);
   }
 
@@ -113,7 +118,9 @@ describe("a trial", () => {
   test("that is interrupted is not repeated in smaller batches", async () => {
     const interrupt = new AbortController();
     const trial = () => lose().finally(() => interrupt.abort());
-    await expect(tryWrites({ trial } as never, [{ path: "/a" }], interrupt.signal)).rejects.toBe(LOST);
+    await expect(
+      tryWrites(override(clientTarget(idleClient()), { trial }), [{ path: "/a" }], interrupt.signal),
+    ).rejects.toBe(LOST);
   });
 });
 
@@ -146,7 +153,7 @@ test.each([
 
 test("a paced walk and its reads let the event loop run after each batch", async () => {
   const stat = { numChildren: 0, dataLength: 0 };
-  const client = { getAcl: async () => ({ stat }), get: async () => ({}) } as never;
+  const client = idleClient({ getAcl: async () => ({ stat }), get: async () => ({}) });
   for (const steps of [pacedWalk(client, "/"), withData(client, [{ path: "/", stat }])]) {
     const turn = vi.fn();
     setImmediate(turn);

@@ -19,6 +19,7 @@ import {
   lose,
   NEVER_ABORTED,
 } from "../../../support/clients/action-world.ts";
+import { override } from "../../../support/override.ts";
 
 const world = actionWorld();
 const signal = NEVER_ABORTED;
@@ -155,7 +156,19 @@ test("an import checks its target path, and every step stops when it is interrup
     planImport(target, { root: "/", znodes: many(1) }, { root, existing: "keep", signal: ABORTED });
   await expect(plan("relative")).rejects.toThrow('"relative" is not a valid target');
   const planned = (part: object) =>
-    collect(applyImport(target, { writes: [], raises: [], ...part } as never, ABORTED));
+    collect(
+      applyImport(
+        target,
+        {
+          counts: { created: 0, updated: 0, unchanged: 0, kept: 0 },
+          warnings: [],
+          writes: [],
+          raises: [],
+          ...part,
+        },
+        ABORTED,
+      ),
+    );
   const steps = [
     () => plan("/"),
     () => tryWrites(target, many(1), ABORTED),
@@ -214,7 +227,7 @@ test.each([
       path.includes("/q/n") ? "missing" : { quotaText: path.endsWith("limits") ? limits : stats },
     );
   const growths = sizes.map((bytes, at) => ({ path: `/q/n${at}`, count: 1, bytes }));
-  const excess = await quotaExcess({ inspect } as never, growths, signal);
+  const excess = await quotaExcess(override(emptyTarget().target, { inspect }), growths, signal);
   expect(excess).toEqual(problem && expect.stringContaining(problem));
 });
 
@@ -355,6 +368,10 @@ test("a write counts only towards the deepest quota", async () => {
   const inspect = async (znodes: readonly ExportedZnode[]) =>
     znodes.map(({ path }) => ({ quotaText: `count=1;countHardLimit=${path.includes("/a/b") ? 2 : 1}` }));
   expect(
-    await quotaExcess({ inspect } as never, [{ path: "/a/b", count: 1, bytes: 0 }], signal),
+    await quotaExcess(
+      override(emptyTarget().target, { inspect }),
+      [{ path: "/a/b", count: 1, bytes: 0 }],
+      signal,
+    ),
   ).toBeUndefined();
 });

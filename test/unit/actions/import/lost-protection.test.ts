@@ -5,6 +5,7 @@ import { lostPolicies, rejectExposure } from "../../../../src/actions/move-polic
 import { checkRules } from "../../../../src/actions/permissions.ts";
 import type { Client } from "../../../../src/client/index.ts";
 import { actionWorld } from "../../../support/clients/action-world.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 
 const world = actionWorld();
 const ANN = ["digest:ann:hash:cdrwa"];
@@ -23,7 +24,7 @@ function clientWith(policies: Record<string, object[]>): Client {
     stat: { czxid: 0 },
     data: Buffer.from(JSON.stringify(policies[path.slice(0, path.lastIndexOf("/"))])),
   });
-  return { chroot: "/app", get, getAcl: () => world.zk.getAcl("/") } as never;
+  return idleClient({ chroot: "/app", get, getAcl: () => world.zk.getAcl("/") });
 }
 
 test.each([
@@ -123,7 +124,7 @@ test.each([
   "with the chroot %j and the rules %j, an older server cannot tell what a move loses",
   async (chroot, rules) => {
     const client = { chroot, get: () => world.zk.get("/missing"), exists: async () => rules };
-    expect(await lostPolicies(client as never, "/a", "/b")).toEqual([
+    expect(await lostPolicies(idleClient(client), "/a", "/b")).toEqual([
       { warning: expect.stringContaining("cannot report"), exposes: false },
     ]);
   },

@@ -7,7 +7,7 @@ import { actionWorld, intercept, NEVER_ABORTED } from "../../../support/clients/
 
 const world = actionWorld();
 const verify = (root: string) =>
-  verifyPruned(world.zk, { znodes: [{ path: "/kept/deep/file" }] } as never, root, NEVER_ABORTED);
+  verifyPruned(world.zk, { root: "/", znodes: [{ path: "/kept/deep/file" }] }, root, NEVER_ABORTED);
 
 test.each([1, 2, 3])(
   "a pruned subtree may keep %i ancestors of an ephemeral, but no sibling",

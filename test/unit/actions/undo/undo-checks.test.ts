@@ -7,10 +7,10 @@ import { scheduleUndo } from "../../../../src/actions/undo/undo-schedule.ts";
 import { UndoWriter } from "../../../../src/actions/undo/undo-writer.ts";
 import { applyRedactions } from "../../../../src/cli/commands/history/apply-redactions.ts";
 import { AuthorNames } from "../../../../src/cli/commands/history/author-names.ts";
-import type { Client } from "../../../../src/client/index.ts";
 import { markerOf } from "../../../../src/core/access/redactions.ts";
-import type { HistoryLine } from "../../../../src/protocol/history.ts";
+import type { HistoryLine, StepLine } from "../../../../src/protocol/history.ts";
 import { nameOf } from "../../../../src/protocol/path.ts";
+import { historicalContext } from "../../../support/cli/command-contexts.ts";
 import {
   actionWorld,
   collect,
@@ -19,6 +19,8 @@ import {
   lose,
   NEVER_ABORTED,
 } from "../../../support/clients/action-world.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { creating } from "../../../support/history/undo-steps.ts";
 
 const world = actionWorld();
 
@@ -26,12 +28,9 @@ async function* linesOf(...lines: object[]): AsyncIterable<HistoryLine> {
   yield* lines as HistoryLine[];
 }
 
-const step = (op: string, path: string, perms = "cdrwa") => ({
-  type: "step",
+const step = (op: StepLine["op"], path: string, perms = "cdrwa"): StepLine => ({
+  ...creating(path, { data: "", acl: [`world:anyone:${perms}`], stat: { mzxid: "0x5", dataLength: 0 } }),
   op,
-  path,
-  before: null,
-  after: { data: "", mode: "persistent", acl: [`world:anyone:${perms}`], stat: { mzxid: "0x5" } },
 });
 const verdicts = async (lines: AsyncIterable<HistoryLine>) =>
   (await collect(lines)).map((line) => ("reason" in line ? line.reason : line.type));
@@ -74,7 +73,7 @@ test("open parents need no probe, and a restored ACL without CREATE is probed on
 test("an undo catches up with the leader before each check, and checks the parents that it has created", async () => {
   const root = await world.plant();
   const syncs = vi.fn();
-  const steps = [step("create", `${root}/a`), step("create", `${root}/a/b`)] as never;
+  const steps = [step("create", `${root}/a`), step("create", `${root}/a/b`)];
   const schedule = scheduleUndo(steps, new Map());
   const writer = new UndoWriter(intercept(world.zk, "sync", syncs), NEVER_ABORTED, () => {});
   await writer.verify(steps);
@@ -117,7 +116,7 @@ test.each([
       step("delete", "/a/d"),
       step("create", "/b"),
     ];
-    expect(await verdicts(applyRedactions(linesOf(...steps), client as unknown as Client))).toEqual(expected);
+    expect(await verdicts(applyRedactions(linesOf(...steps), idleClient(client)))).toEqual(expected);
     expect(sync).toHaveBeenCalled();
   },
 );
@@ -133,7 +132,7 @@ test("authors are named after their present and former registrations", async () 
   });
   const names = new AuthorNames();
   const sendQuery = vi.fn(() => linesOf(gone(2), gone(3)));
-  await names.load(`${root}/config`, { client: world.zk, sendQuery } as never);
+  await names.load(`${root}/config`, historicalContext({ client: world.zk, sendQuery }));
   expect([names.get(String(world.ann.session!.id)), names.get("0x7")]).toEqual([
     "Kafka broker 1",
     "Kafka broker 2",
@@ -152,9 +151,7 @@ test.each([
   const root = await world.plant("/a", "/a/b", "/a/b/c", "/closed", "/closed/d", "/closed/d/e");
   await world.protect("/", "cdrw");
   await addRule(world.ann, { rule: `subtree ${root}/closed write=nobody` });
-  const txns = [one, other].map(
-    (path) => scheduleUndo([step("create", root + path)] as never, new Map()).early,
-  );
+  const txns = [one, other].map((path) => scheduleUndo([step("create", root + path)], new Map()).early);
   await expect(checkUndo(world.zk, txns, NEVER_ABORTED)).rejects.toMatchObject({
     code: "NOAUTH",
     op: "undo",

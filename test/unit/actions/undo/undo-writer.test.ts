@@ -16,6 +16,7 @@ import {
   intercept,
   NEVER_ABORTED,
 } from "../../../support/clients/action-world.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 
 const world = actionWorld();
 const OPEN = ["world:anyone:cdrwa"];
@@ -73,9 +74,10 @@ describe("a plan is stale", () => {
   test("if a znode to create exists, or its parent has a new ACL", async () => {
     const root = await world.plant("/a");
     await expect(prepared([creating(`${root}/a`)])).rejects.toThrow(`${root}/a since`);
-    const parent = await world.zk.exists(root);
+    const { czxid, aversion } = (await world.zk.exists(root))!;
+    const parent = { czxid: `0x${czxid.toString(16)}`, aversion };
     await world.protect(root, "cr");
-    await expect(prepared([{ ...creating(`${root}/b`), parent } as never])).rejects.toThrow(`${root} since`);
+    await expect(prepared([{ ...creating(`${root}/b`), parent }])).rejects.toThrow(`${root} since`);
   });
 
   test("if a znode that is to gain readers has got a child", async () => {
@@ -126,13 +128,13 @@ test("an undo replaces an ACL that really holds a masked hash", async () => {
 });
 
 test("batches that must be split never separate writes that belong together", () => {
-  const client = { batches: (operations: unknown[]) => [operations.slice(0, 3)] };
+  const client = idleClient({ batches: (operations) => [operations.slice(0, 3)] });
   const sizesOf = (marks: string) => {
     const writes: Write[] = [...marks].map((mark) => ({
       operation: op.check("/"),
       staysWithNext: mark === "+",
     }));
-    return batchesOf(writes, client as never).map(({ length }) => length);
+    return batchesOf(writes, client).map(({ length }) => length);
   };
   expect(["", "..+", ".++.", "++++.", "....+"].map(sizesOf)).toEqual([[], [3], [1, 3], [3, 2], [3, 2]]);
 });

@@ -13,6 +13,7 @@ import {
   lose,
   NEVER_ABORTED as signal,
 } from "../../../support/clients/action-world.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 import { range } from "../../../support/data/storage.ts";
 
 const world = actionWorld();
@@ -28,7 +29,7 @@ test("a parent whose children changed in a recent txn is not old, even if the cl
     entry("recent", 5, 5, Date.now()),
     entry("later", 9, 9, 0),
   ];
-  const client = { get() {}, [SCAN_CHILDREN]: () => ({ ...emptyPage(), entries }) } as never;
+  const client = idleClient({ get() {}, [SCAN_CHILDREN]: () => ({ ...emptyPage(), entries }) });
   const found: unknown[] = [];
   await findZnodes(client, "/", { olderThanMs: 3_600_000 }, { signal, onFound: (all) => found.push(...all) });
   expect(found).toMatchObject([{ path: "/old" }]);
@@ -62,14 +63,14 @@ test("a scan stops at its depth, and adds up the progress and denials of all pag
   };
   const onProgress = vi.fn();
   const client = { [SCAN_CHILDREN]: ({ path }: { path: string }) => (path.length < 9 ? page : emptyPage()) };
-  const scan = new TreeScan(client as never, 0, { signal, onProgress });
+  const scan = new TreeScan(idleClient(client), 0, { signal, onProgress });
   expect((await collect(scan.steps("/", 3))).map(({ parent }) => parent)).toEqual(["/", "/a", "/a/a"]);
   expect([scan.denied.count, scan.denied.paths.length, onProgress.mock.lastCall]).toEqual([90, 20, [33, 0]]);
 });
 
 test("a scan does not begin again if its session moves to a server without scans", async () => {
   const client = { [SCAN_CHILDREN]: vi.fn().mockResolvedValueOnce({ ...emptyPage(), next: [1, 1] }) };
-  await expect(collect(new TreeScan(client as never, 0, { signal }).steps("/"))).rejects.toThrow(
+  await expect(collect(new TreeScan(idleClient(client), 0, { signal }).steps("/"))).rejects.toThrow(
     "moved to another server",
   );
 });

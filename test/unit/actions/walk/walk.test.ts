@@ -3,6 +3,7 @@ import { readInSteps, readSubtree } from "../../../../src/actions/export/export.
 import { listChildren } from "../../../../src/actions/walk/list-children.ts";
 import { pacedWalk, withData } from "../../../../src/actions/walk/paced-walk.ts";
 import { byCodeUnit, levelOrder, Traversal, walk } from "../../../../src/actions/walk/walk.ts";
+import type { PageOptions } from "../../../../src/client/bulk/bulk-options.ts";
 import type { Client } from "../../../../src/client/index.ts";
 import { nameOf } from "../../../../src/protocol/path.ts";
 import { RULES_PATH } from "../../../../src/protocol/rules.ts";
@@ -16,6 +17,7 @@ import {
   NEVER_ABORTED,
   once,
 } from "../../../support/clients/action-world.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 
 const world = actionWorld();
 const below = (root: string, paths: Iterable<string>) => [...paths].map((path) => path.slice(root.length));
@@ -38,8 +40,11 @@ test("a list of several pages has each name once, and the Stat of the last page"
     { children: ["a", "b"], cursor: "1", stat: 1 },
     { children: ["b", "c"], cursor: undefined, stat: 2 },
   ];
-  const childrenPage = async (_path: string, { cursor = "0" }) => pages[Number(cursor)];
-  expect(await listChildren({ childrenPage } as never, "/")).toEqual({ children: ["a", "b", "c"], stat: 2 });
+  const childrenPage = async (_path: string, { cursor = "0" }: PageOptions = {}) => pages[Number(cursor)];
+  expect(await listChildren(idleClient({ childrenPage }), "/")).toEqual({
+    children: ["a", "b", "c"],
+    stat: 2,
+  });
 });
 
 describe("a walk", () => {
@@ -172,8 +177,8 @@ describe("an export", () => {
 
 test("a list continues over any number of pages, including empty ones", async () => {
   const pages = [{ children: ["a"], cursor: "1" }, { children: [], cursor: "2" }, { children: ["b"] }];
-  const childrenPage = async (_path: string, { cursor = "0" }) => pages[Number(cursor)];
-  expect((await listChildren({ childrenPage } as never, "/")).children).toEqual(["a", "b"]);
+  const childrenPage = async (_path: string, { cursor = "0" }: PageOptions = {}) => pages[Number(cursor)];
+  expect((await listChildren(idleClient({ childrenPage }), "/")).children).toEqual(["a", "b"]);
 });
 
 test("a walk of depth 0 visits only its root", async () => {

@@ -10,6 +10,8 @@ import { loggedTxns } from "../../../../src/backup/source.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { Bucket, md5, s3Error } from "../../../support/data/bucket.ts";
 import { newDisk, range, zx } from "../../../support/data/storage.ts";
+import { HistoryFixture } from "../../../support/history/history-fixture.ts";
+import { override } from "../../../support/override.ts";
 
 const PIECE_BYTES = 8 * 2 ** 20;
 
@@ -95,6 +97,10 @@ test.each(["source", "uploadPart", "completeMultipartUpload"] as const)(
 
 test("a failure of the disk is not reported as a gap in the log", async () => {
   const error = new Error("EIO");
-  const txns = loggedTxns({ txns: () => streamOf([], error) } as never, zx(1), zx(2));
+  const txns = loggedTxns(
+    override(new HistoryFixture().reader(), { txns: () => streamOf([], error) }),
+    zx(1),
+    zx(2),
+  );
   await expect(collect(encodeTxnsOrGap(txns))).rejects.toBe(error);
 });

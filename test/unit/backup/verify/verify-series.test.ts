@@ -28,7 +28,7 @@ import { CoreHarness, OPEN_ACL } from "../../../support/core/core-harness.ts";
 import { newDisk } from "../../../support/data/storage.ts";
 
 const SEEDS = Array.from({ length: Number(process.env.BACKUP_SEEDS ?? 3) }, (_, seed) => seed + 1);
-const timer = { after: () => () => {}, soon() {} } as never;
+const timer = { after: () => () => {}, soon() {} };
 
 /** A server whose clients make every kind of txn on a few dozen paths. */
 function randomServer(seed: number) {

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { queryServer } from "../../../../src/cli/commands/history/query-server.ts";
 import { CommandConnection } from "../../../../src/cli/session/connection.ts";
 import { Client } from "../../../../src/client/client.ts";
+import { commandConnection } from "../../../support/cli/command-contexts.ts";
 import { fakeSignals } from "../../../support/cli/fake-system.ts";
 import { runMenagerie } from "../../../support/cli/run-menagerie.ts";
 import { ABORTED, actionWorld } from "../../../support/clients/action-world.ts";
@@ -45,7 +46,7 @@ test("undo defers SIGTERM once its question is answered", async () => {
 });
 
 test("an interrupted command does not wait for history", async () => {
-  const query = queryServer({ client: world.zk } as never, world.zk, undefined, ABORTED);
+  const query = queryServer(commandConnection({ client: world.zk }), world.zk, undefined, ABORTED);
   await expect(query({ queryType: "changes", path: "/" })[Symbol.asyncIterator]().next()).rejects.toThrow(
     /abort/i,
   );

@@ -79,7 +79,7 @@ test.each<[string[], number[], string]>([
     const release = vi.spyOn(RolloutLock.prototype, "release");
     vi.spyOn(Rollout.prototype, "run").mockImplementation(async function (this: Rollout) {
       this.doneIds.push(...done);
-      this.lastStep = { id: 3, address: "zk3" } as never;
+      this.lastStep = { id: 3, address: "zk3", role: "follower", command: [] };
       throw new RolloutStoppedError("Why.");
     });
     const { code, err } = await runMenagerie([

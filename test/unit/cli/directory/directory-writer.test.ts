@@ -4,8 +4,11 @@ import { expect, test, vi } from "vitest";
 import { DirectoryWriter } from "../../../../src/cli/directory/directory-writer.ts";
 import { type FileLayout, fileLayout } from "../../../../src/cli/directory/file-layout.ts";
 import { isNewTree, treeIdentity, withLostFiles } from "../../../../src/cli/directory/lost-tree.ts";
+import type { Manifest } from "../../../../src/cli/directory/manifest.ts";
 import { StateFolder } from "../../../../src/cli/directory/state-folder.ts";
+import { Int64 } from "../../../../src/protocol/int64.ts";
 import { directoryWith, type Files, filesIn } from "../../../support/cli/directories.ts";
+import { statWith } from "../../../support/clients/replies.ts";
 
 function layoutOf(files: Files, isEphemeral = false): FileLayout {
   const entries = Object.entries(files).map(
@@ -101,11 +104,12 @@ test("a lost file keeps all its ancestors, and a placeholder replaces only an em
 test("a tree is new only if none of its znodes has a recorded zxid and time", () => {
   const old = [2, 100] as const;
   const recreated = [2, 900] as const;
-  for (const tree of [[[1, 50], old], undefined]) {
-    const manifest = { tree, writtenAtMs: 500 } as never;
+  const empty: Manifest = { root: "/", entries: new Map(), ephemerals: new Set(), writtenAtMs: 500 };
+  for (const tree of [[[1, 50], old], undefined] as const) {
+    const manifest = { ...empty, tree };
     expect([isNewTree(manifest, [recreated, old]), isNewTree(manifest, [recreated])]).toEqual([false, true]);
   }
-  expect(isNewTree({ tree: [] } as never, [old])).toBe(false);
+  expect(isNewTree({ ...empty, tree: [] }, [old])).toBe(false);
 });
 
 test("an ephemeral that replaces a folder is recorded as one", async () => {
@@ -167,8 +171,9 @@ const mirrored = (...paths: string[]) =>
       path,
       {
         data: Buffer.from("x"),
-        stat: { czxid: at, ctime: at, ephemeralOwner: { isZero: () => path !== "/e" } },
-      } as never,
+        isPublic: false,
+        stat: statWith({ czxid: at, ctime: at, ephemeralOwner: new Int64(0, Number(path === "/e")) }),
+      },
     ]),
   );
 
@@ -186,7 +191,7 @@ test.each([
   const { entries } = fileLayout(
     "/",
     { znodes: mirrored("/", "/a", "/a/b"), unreadable: new Set() },
-    { pathBytesMax } as never,
+    { isWindows: false, ignoresCase: false, ignoresNormalization: false, pathBytesMax },
     () => false,
     () => undefined,
   );

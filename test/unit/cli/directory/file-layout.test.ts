@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { fileLayout } from "../../../../src/cli/directory/file-layout.ts";
 import type { NameRules } from "../../../../src/cli/directory/file-names.ts";
-import { Int64 } from "../../../../src/client/index.ts";
+import { statWith } from "../../../support/clients/replies.ts";
 
 const LINUX: NameRules = {
   isWindows: false,
@@ -22,12 +22,7 @@ test.each<[Partial<NameRules>, string[], string[]]>([
   [{ isWindows: true }, ["console"], ["..\\x", "c:x", "NUL.txt", "a.", "a ", "GIT~1", "private"]],
 ])("with %j, %j are exported and %j are reported", (rules, exported, omitted) => {
   const paths = ["", ...exported, ...omitted, ...omitted.map((name) => `${name}/child`)];
-  const znodes = new Map(
-    paths.map((name) => [
-      `/${name}`,
-      { data: null, isPublic: true, stat: { ephemeralOwner: Int64.fromHex("0x0") } } as never,
-    ]),
-  );
+  const znodes = new Map(paths.map((name) => [`/${name}`, { data: null, isPublic: true, stat: statWith() }]));
   const { entries, omissions } = fileLayout(
     "/",
     { znodes, unreadable: new Set() },

@@ -36,13 +36,15 @@ test.each([
   [true, { dataLength: 3 }, []],
   [true, { dataLength: 0 }, ["full"]],
   [true, { dataLength: 0, isEmptyParent: true }, ["empty", "full"]],
-])("with pruning %s, a znode with %j already matches %j", async (prunes, stored, expected) => {
+] as const)("with pruning %s, a znode with %j already matches %j", async (prunes, stored, expected) => {
   const listing = await listDirectory(
     directoryWith({ "empty/inner": null, "full/a": "", "own/zknode.data": "x", file: "" }),
   );
   const { settings } = await readDirectory(listing, "/r", prunes);
   expect(
-    ["empty", "full", "own", "file"].filter((name) => settings!.acceptsData!(`/r/${name}`, stored as never)),
+    ["empty", "full", "own", "file"].filter((name) =>
+      settings!.acceptsData!(`/r/${name}`, { version: 0, hasSameData: false, acl: [], ...stored }),
+    ),
   ).toEqual(expected);
   expect([listing.emptyFolders, settings!.files]).toEqual([
     new Set(["/empty", "/empty/inner"]),

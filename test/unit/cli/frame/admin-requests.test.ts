@@ -10,6 +10,7 @@ import { adminAccessOf } from "../../../../src/cli/frame/admin-access.ts";
 import { callAdmin } from "../../../../src/cli/frame/admin-call.ts";
 import { adminListOf } from "../../../../src/cli/frame/members.ts";
 import { discoverAdmin } from "../../../../src/monitor/admin-discovery.ts";
+import { backupContext } from "../../../support/cli/command-contexts.ts";
 
 async function listening(server: Server): Promise<number> {
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -182,7 +183,8 @@ describe("the source of a backup", () => {
     const healthy = await serverWith({});
     const warnings: string[] = [];
     const choose = async (...urls: string[]) =>
-      (await findServer({ flags: { admin: urls.join() }, warn: warnings.push.bind(warnings) } as never)).name;
+      (await findServer(backupContext({ flags: { admin: urls.join() }, warn: warnings.push.bind(warnings) })))
+        .name;
     expect([await choose(damaged, healthy), warnings]).toEqual([healthy, [`${damaged} is damaged: a gap`]]);
     expect(await choose(damaged, later)).toBe(damaged);
   });
@@ -190,7 +192,7 @@ describe("the source of a backup", () => {
   test("is no target for a restore if it leads but does not admit the environment's user", async () => {
     const { url, requests } = await adminServer({ leader: [200, {}], backup: [403, { error: "no" }] });
     const context = { flags: { admin: url }, variables: { MENAGERIE_AUTH: "a:b" } };
-    await expect(findLeader(context as never)).rejects.toMatchObject(rejection("status 403"));
+    await expect(findLeader(backupContext(context))).rejects.toMatchObject(rejection("status 403"));
     expect(requests[0]).toBe("/commands/leader Basic YTpi");
   });
 

@@ -3,38 +3,24 @@
 import { expect, test } from "vitest";
 import { runHistorical } from "../../../../src/cli/commands/history/run-historical.ts";
 import { plainConsole } from "../../../../src/cli/print/output.ts";
-import { painter } from "../../../../src/cli/print/painter.ts";
 import { Client } from "../../../../src/client/client.ts";
+import { historicalContext } from "../../../support/cli/command-contexts.ts";
 import { recordedOutput } from "../../../support/cli/fake-system.ts";
-import { actionWorld, NEVER_ABORTED } from "../../../support/clients/action-world.ts";
+import { actionWorld } from "../../../support/clients/action-world.ts";
+import { creating } from "../../../support/history/undo-steps.ts";
 import { replace } from "../../../support/replace.ts";
 
 const world = actionWorld();
-const creating = (path: string) => ({
-  type: "step",
-  op: "create",
-  path,
-  before: null,
-  after: {
-    data: "old",
-    mode: "persistent",
-    acl: ["world:anyone:cdrwa"],
-    stat: { czxid: "0x2", mzxid: "0x3", pzxid: "0x4", ephemeralOwner: "0x0" },
-  },
-});
-
 async function undo(options: object, lines: object[]) {
   const { printed, output } = recordedOutput();
-  const context = {
+  const context = historicalContext({
     async *sendQuery() {
       yield* lines;
     },
     console: plainConsole(output),
-    paint: painter(false, {}),
-    signal: NEVER_ABORTED,
     client: world.zk,
-  };
-  await runHistorical("undo", { args: ["0x5"], options }, context as never);
+  });
+  await runHistorical("undo", { args: ["0x5"], options }, context);
   return printed;
 }
 

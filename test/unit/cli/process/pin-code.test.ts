@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ownFile } from "../../../../src/base/own-file.ts";
 import { pinCode } from "../../../../src/cli/process/pin-code.ts";
+import { replaceUntilRestored } from "../../../support/replace.ts";
 
 const SOURCES: Record<string, string> = {
   "pinned-a.cjs": 'exports.b = require("../vendor/pinned-b.cjs");',
@@ -19,12 +20,13 @@ test("pinned modules load without their files, with cycles and failures as usual
     for (const file of Object.keys(load.cache)) if (basename(file) in SOURCES) delete load.cache[file];
   });
   vi.spyOn(fs, "existsSync").mockReturnValue(true);
-  vi.spyOn(fs, "readdirSync").mockReturnValue(Object.keys(SOURCES) as never);
+  const restore = replaceUntilRestored(fs, "readdirSync", () => Object.keys(SOURCES));
   vi.spyOn(fs, "readFileSync").mockImplementation((file) => SOURCES[basename(`${file}`)]!);
   syncBuiltinESMExports();
   try {
     pinCode();
   } finally {
+    restore();
     vi.restoreAllMocks();
     syncBuiltinESMExports();
   }

@@ -16,6 +16,11 @@ import { announceReady } from "../../../../src/cli/process/readiness.ts";
 import { withSession } from "../../../../src/cli/session/with-session.ts";
 import { Client } from "../../../../src/client/client.ts";
 import { Host } from "../../../../src/client/host.ts";
+import { FakeAdminView } from "../../../support/admin/fake-admin-view.ts";
+import { idleChild } from "../../../support/cli/command-contexts.ts";
+import { invocationOf } from "../../../support/cli/run-menagerie.ts";
+import { override } from "../../../support/override.ts";
+import { replace } from "../../../support/replace.ts";
 
 afterEach(() => {
   vi.useRealTimers();
@@ -30,8 +35,12 @@ function fakeProcess() {
   const events = new EventEmitter();
   const ends: string[] = [];
   for (const name of ["on", "once", "off", "removeListener", "removeAllListeners"] as const)
-    vi.spyOn(process, name).mockImplementation(events[name].bind(events) as never);
-  vi.spyOn(process, "exit").mockImplementation((() => events.emit("exit", 0)) as never);
+    replace(process, name, events[name].bind(events));
+  replace(
+    process,
+    "exit",
+    vi.fn(() => events.emit("exit", 0)),
+  );
   vi.spyOn(process, "kill").mockImplementation((_pid, signal) => {
     if (events.listenerCount(`${signal}`) === 0) ends.push(`${signal}`);
     return true;
@@ -84,9 +93,9 @@ test.each([true, false])(
   "a rollout ends at once between commands, and otherwise at the second signal (running: %s)",
   async (isRunning) => {
     const { events, ends } = fakeProcess();
-    const child = new EventEmitter();
+    const child = idleChild();
     onTestFinished(() => void child.emit("close"));
-    vi.spyOn(childProcess, "spawn").mockReturnValue(child as never);
+    vi.spyOn(childProcess, "spawn").mockReturnValue(child);
     syncBuiltinESMExports();
     const report = vi.fn();
     const running = new OperatorCommands(
@@ -122,8 +131,8 @@ test("a deferred SIGTERM aborts the command, disconnects after 1 s and ends the 
   // The client never dials.
   vi.spyOn(Host.prototype, "step").mockReturnValue();
   const close = vi.spyOn(Client.prototype, "close").mockResolvedValue();
-  const invocation = { flags: {}, variables: { MENAGERIE_SERVER: "unused.invalid" }, output };
-  await withSession(invocation as never, async ({ deferTermination, signal }) => {
+  const invocation = { ...invocationOf([], {}, output), variables: { MENAGERIE_SERVER: "unused.invalid" } };
+  await withSession(invocation, async ({ deferTermination, signal }) => {
     deferTermination();
     for (const _ of [1, 2]) events.emit("SIGTERM");
     vi.advanceTimersByTime(999);
@@ -165,7 +174,7 @@ test.each([
     }),
   };
   vi.spyOn(process, "getActiveResourcesInfo").mockReturnValue(["A", "B", "A"]);
-  expect(diagnosticReport(view as never)).toMatchObject({
+  expect(diagnosticReport(override(new FakeAdminView(), view))).toMatchObject({
     ...fields,
     zabState: "broadcast",
     activeResources: "A:2,B:1",

@@ -90,6 +90,6 @@ test.each([
   [undefined, "history /a -R --from 0x4"],
 ])("an action that stops after the write %s keeps its cause's code and advises %s", (zxid, advice) => {
   const fields = { done: 0, total: 2, path: "/a", since: "0x4", verb: "set", undo: { path: "/a", zxid } };
-  const error = commandError(new IncompleteError(new CallFailure("NOAUTH"), fields as never));
+  const error = commandError(new IncompleteError(new CallFailure("NOAUTH"), fields));
   expect([error?.code, error?.message.split("run: ")[1]]).toEqual(["NOAUTH", advice]);
 });

@@ -264,7 +264,7 @@ it("a list of protocols may have old versions and spaces", () => {
 });
 
 it("the shell keeps a usable Kerberos login, and does not skip an invalid one", async () => {
-  const check = vi.spyOn(KerberosUser.prototype, "checkSetup").mockResolvedValue(undefined as never);
+  const check = vi.spyOn(KerberosUser.prototype, "checkSetup").mockResolvedValue(undefined);
   onTestFinished(() => check.mockRestore());
   const jaas = file(
     "keytab.jaas",

@@ -2,26 +2,27 @@
 
 import { gzipSync } from "node:zlib";
 import { describe, expect, test, vi } from "vitest";
-import { painter } from "../../../../src/cli/print/painter.ts";
 import { showChanges } from "../../../../src/cli/views/changes.ts";
 import { showChildren } from "../../../../src/cli/views/children.ts";
 import { showData, showStat } from "../../../../src/cli/views/data.ts";
 import { decodeExport, readExport } from "../../../../src/cli/views/export-input.ts";
 import { READS } from "../../../../src/cli/views/reads.ts";
 import { showTree } from "../../../../src/cli/views/tree.ts";
-import type { ViewContext } from "../../../../src/cli/views/view-context.ts";
-import { KeeperError } from "../../../../src/client/index.ts";
+import type { WatchableOptions } from "../../../../src/client/call-options.ts";
+import type { Client } from "../../../../src/client/client.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
+import { viewContext } from "../../../support/cli/command-contexts.ts";
 import { ABORTED, lose, NEVER_ABORTED } from "../../../support/clients/action-world.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
+import type { Overrides } from "../../../support/override.ts";
 
 const stat = { czxid: 1, mzxid: 1, pzxid: 1, ctime: 0, mtime: 0, ephemeralOwner: Int64.ZERO };
 
-function viewOn(client: object, signal = NEVER_ABORTED) {
+function viewOn(client: Overrides<Client>, signal = NEVER_ABORTED) {
   const seen = { out: [] as unknown[], emitted: [] as unknown[] };
   const out = (line: unknown) => seen.out.push(line);
   const emit = (value: unknown) => seen.emitted.push(value);
-  const context = { client, out, outBytes: out, emit, signal, paint: painter(false, {}) };
-  return { seen, context: context as unknown as ViewContext };
+  return { seen, context: viewContext({ client, out, outBytes: out, emit, signal }) };
 }
 
 describe("watch", () => {
@@ -93,7 +94,7 @@ describe("ls", () => {
     ["/a", ["B\nc"]],
     ["/a/c", []],
   ])("prints one sorted name per line, and no empty line, for %s", async (path, lines) => {
-    const { seen, context } = viewOn({ children });
+    const { seen, context } = viewOn({ childrenPage: children });
     await showChildren(path, { onePerLine: true }, context);
     expect(seen.out).toEqual(lines);
   });
@@ -103,14 +104,20 @@ describe("ls", () => {
     [true, ["children /a", "children /a/B", "children /a/c", "data /a", "data /a/B", "data /a/c"]],
   ])("watches every znode that it lists (recursive: %s)", async (recursive, expected) => {
     const watched: unknown[] = [];
-    const call = (path: string, { watch }: { watch: unknown }) => watched.push(watch) && children(path);
-    const watcher = (kind: string, path: string) => `${kind} ${path}` as never;
+    const names = new Map<unknown, string>();
+    const call = (path: string, options?: WatchableOptions) =>
+      watched.push(names.get(options?.watch)) && children(path);
+    const watcher = (kind: string, path: string) => {
+      const callback = () => {};
+      names.set(callback, `${kind} ${path}`);
+      return callback;
+    };
     await showChildren("/a", { recursive, watcher }, viewOn({ children: call, exists: call }).context);
     expect(watched.sort()).toEqual(expected);
   });
 
   test("tree leaves out the size of a znode that has just been deleted", async () => {
-    const { seen, context } = viewOn({ children, exists: async () => null });
+    const { seen, context } = viewOn({ childrenPage: children, exists: async () => null });
     await showTree("/a", { levels: undefined, stat: true }, context);
     expect(seen.out).toEqual(["/a", "├── B", "└── c", "\n2 znodes below /a"]);
   });
@@ -128,7 +135,7 @@ test("an export file may be UTF-16 without a warning, and a damaged or missing o
 
 test("watch warns of an unreadable root, and reports null data below it", async () => {
   const { seen, context } = viewOn({
-    exists: () => Promise.reject(new KeeperError({ code: "NOAUTH", op: "exists" } as never)),
+    exists: () => Promise.reject(keeperError("NOAUTH", "/", "exists")),
     watch: async () => Object.assign([{ type: "created", path: "/a" }], { close() {} }),
     get: async () => ({ data: null }),
   });

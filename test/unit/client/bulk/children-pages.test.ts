@@ -4,12 +4,17 @@ import { listPages, positionOf } from "../../../../src/client/bulk/children-page
 import { NOT_OFFERED } from "../../../../src/client/bulk/server-offer.ts";
 import type { Client } from "../../../../src/client/index.ts";
 import { actionWorld, collect, intercept, LOST, lose, once } from "../../../support/clients/action-world.ts";
+import { callContext } from "../../../support/clients/idle-client.ts";
 
 const world = actionWorld();
 
 async function remainingPages(client: Client, root: string, cursor: string | undefined) {
-  const context = { client, offer: { submit: async () => NOT_OFFERED }, settings: { pendingCallsMax: 10 } };
-  const pages = await collect(listPages(context as never, root, positionOf(cursor, "childrenPage"), 2, {}));
+  const context = callContext({
+    client,
+    offer: { submit: async () => NOT_OFFERED },
+    settings: { pendingCallsMax: 10 },
+  });
+  const pages = await collect(listPages(context, root, positionOf(cursor, "childrenPage"), 2, {}));
   return pages.map(({ children }) => children.toSorted());
 }
 

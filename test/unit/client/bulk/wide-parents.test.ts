@@ -6,9 +6,11 @@ import { listPages } from "../../../../src/client/bulk/children-pages.ts";
 import { checkDeletion, childPaths } from "../../../../src/client/bulk/deletion-check.ts";
 import { scanChildren } from "../../../../src/client/bulk/scan-calls.ts";
 import { NOT_OFFERED } from "../../../../src/client/bulk/server-offer.ts";
-import { KeeperError, OPEN_ACL } from "../../../../src/client/index.ts";
-import { resolveOptions } from "../../../../src/client/options.ts";
+import { OPEN_ACL } from "../../../../src/client/index.ts";
+import type { Call } from "../../../../src/client/machine/call.ts";
 import { collect } from "../../../support/clients/action-world.ts";
+import { callContext } from "../../../support/clients/idle-client.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 
 const page = (names: string, nextCzxid: number, nextOffset = 0, numChildren = 0) => ({
   children: [...names],
@@ -18,9 +20,9 @@ const page = (names: string, nextCzxid: number, nextOffset = 0, numChildren = 0)
 });
 
 function answering(...replies: unknown[]) {
-  const submit = vi.fn(async (_call: { extra: object }) => replies.shift());
+  const submit = vi.fn(async (_call: Call) => replies.shift());
   const client = { chroot: "", get: async () => ({}) };
-  return { submit, context: { client, offer: { submit }, settings: resolveOptions({}) } as never };
+  return { submit, context: callContext({ client, offer: { submit } }) };
 }
 
 test("the children of one multi form one page, even if they need several replies", async () => {
@@ -62,12 +64,16 @@ test("a check before a deletion adds up the pages of a scan", async () => {
     rest: { znodes: 600 },
     next,
   }));
-  const submit = vi.fn(async (_call: { path: string }) => ({
+  const submit = vi.fn(async (_call: Call) => ({
     data: Buffer.from(JSON.stringify(scans.shift())),
   }));
   const client = { chroot: "", getAcl: async () => ({ acl: OPEN_ACL }) };
-  const context = { client, dispatcher: { submit }, offer: answering(page("a", 2, 0, 1200)) };
-  expect(await checkDeletion(context as never, "/p", false, {})).toMatchObject({ size: 1201 });
+  const context = callContext({
+    client,
+    dispatcher: { submit },
+    offer: { submit: answering(page("a", 2, 0, 1200)).submit },
+  });
+  expect(await checkDeletion(context, "/p", false, {})).toMatchObject({ size: 1201 });
   expect(new Set(submit.mock.calls.map(([{ path }]) => path)).size).toBe(2);
 });
 
@@ -75,12 +81,8 @@ test.each([
   ["NONODE", undefined],
   ["BADARGUMENTS", undefined],
   ["NOAUTH", "failed"],
-])("a scan that gets %s is %s", async (code, result) => {
-  const dispatcher = { submit: () => Promise.reject(new KeeperError({ code, op: "getData" } as never)) };
-  const scan = scanChildren(
-    { client: { chroot: "" }, dispatcher } as never,
-    { path: "/", top: 1, from: [0, 0] },
-    {},
-  );
+] as const)("a scan that gets %s is %s", async (code, result) => {
+  const dispatcher = { submit: () => Promise.reject(keeperError(code, "/", "getData")) };
+  const scan = scanChildren(callContext({ dispatcher }), { path: "/", top: 1, from: [0, 0] }, {});
   expect(await scan.catch(() => "failed")).toBe(result);
 });

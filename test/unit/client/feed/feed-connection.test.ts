@@ -6,18 +6,24 @@ import { FeedError } from "../../../../src/client/feed/feed-error.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { FEED_XID } from "../../../../src/protocol/feed-wire.ts";
 import { encodeHistoryReply, HISTORY_XID, HistoryAction } from "../../../../src/protocol/history-wire.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
 import { MachineClient } from "../../../support/core/machine-client.ts";
 import { ManualPorts } from "../../../support/core/manual-ports.ts";
+import { override } from "../../../support/override.ts";
 
 /** A connection on which feed 1 and history query 2 wait for a page. */
 async function waiting() {
-  const ports = Object.assign(new ManualPorts(), { login: "shared", newLogin: () => "own" });
-  const client = { state: "connected", when: async () => {} };
+  const [login, ownLogin] = [
+    { step: vi.fn(), close() {} },
+    { step: vi.fn(), close() {} },
+  ];
+  const ports = Object.assign(new ManualPorts(), { login, newLogin: () => ownLogin });
+  const client = idleClient({ state: "connected", when: async () => {} });
   const handler = { opened() {}, received: vi.fn(), closed: vi.fn() };
   let own!: ClientPorts;
-  const connection = new FeedConnection(ports as never, 1000, (given) => {
+  const connection = new FeedConnection(ports, 1000, (given) => {
     own = given;
-    return client as never;
+    return client;
   });
   own.dial({ host: "a", port: 1 }, handler);
   const { signal } = new AbortController();
@@ -27,11 +33,13 @@ async function waiting() {
   );
   const query = connection.requestHistory({ id: 2, action: HistoryAction.open, query: "" }, signal);
   await nextTurn();
-  return { connection, ports, own, client, handler, feed, query, server: ports.dialed[0]!.handler };
+  return { connection, ports, own, ownLogin, client, handler, feed, query, server: ports.dialed[0]!.handler };
 }
 
 test("it has a login of its own, and does not move", async () => {
-  expect((await waiting()).own).toMatchObject({ login: "own", preventsMoves: true });
+  const { own, ownLogin } = await waiting();
+  expect(own.login).toBe(ownLogin);
+  expect(own.preventsMoves).toBe(true);
 });
 
 test("a page may exceed replyBytesMax, and outlasts its frame", async () => {
@@ -58,11 +66,11 @@ test("UNIMPLEMENTED goes to the requests, and other errors go to the client", as
   expect(handler.received).toHaveBeenCalledTimes(2);
 });
 
-test.each(["connected", "suspended"])(
+test.each(["connected", "suspended"] as const)(
   "closed requests end while %s, and only a connected client reports that",
   async (state) => {
     const { connection, client, ports, feed, query } = await waiting();
-    client.state = state;
+    override(client, { state });
     ports.sentBytes = 0;
     for (const id of [1, 2]) connection.forget(id);
     expect(await Promise.race([Promise.all([feed, query]), nextTurn()])).toEqual(["lost", "lost"]);

@@ -7,8 +7,16 @@ import { sendHistoryQuery } from "../../../../src/client/feed/send-history-query
 import { FeedEndedError } from "../../../../src/protocol/feed.ts";
 import { HistoryAction } from "../../../../src/protocol/history-wire.ts";
 import { collect, NEVER_ABORTED } from "../../../support/clients/action-world.ts";
+import {
+  callContext,
+  idleClient,
+  idleConnection,
+  idleFeedConnection,
+} from "../../../support/clients/idle-client.ts";
+import { override } from "../../../support/override.ts";
 
 const SCOPE = { path: "/", isRecursive: true };
+const END_CODES = ["BEHIND", "BUSY", "DISABLED", "NOAUTH", "TOOSLOW", "UNAVAILABLE"] as const;
 const EVENTS: Record<string, object[]> = {
   empty: [],
   page: [{ kind: "created" }],
@@ -26,12 +34,12 @@ async function follow(script: string, from = "0") {
       const reply = replies.shift()!;
       if (replies.length === 0) stop.abort();
       if (reply in EVENTS) return { from: String(number), events: EVENTS[reply] };
-      return reply === "lost" ? reply : new FeedEndedError(reply as never, "");
+      return reply === "lost" ? reply : new FeedEndedError(END_CODES.find((code) => code === reply)!, "");
     },
   };
   try {
     const request = { ...SCOPE, feed: 1, isClosing: false, from };
-    for await (const page of feedPages(connection as never, request, () => 3, stop.signal))
+    for await (const page of feedPages(idleFeedConnection(connection), request, () => 3, stop.signal))
       log.push(page.from);
   } catch (error) {
     log.push((error as FeedEndedError).code);
@@ -62,13 +70,22 @@ test("a feed accepts the state that it has asked for, and then continues after i
 });
 
 test("feeds share a connection until the last ends, and each new connection gets all credentials", async () => {
-  const client = { close: vi.fn(async () => {}), addAuth: vi.fn(async (_: string, _auth: Uint8Array) => {}) };
-  const connect = vi.fn(() => ({
-    client,
-    forget() {},
-    sendRequest: async () => ({ from: "1", events: [SCOPE] }),
-  }));
-  const feeds = new ClientFeeds({ servers: [] } as never, { async submit() {} } as never, connect as never);
+  const client = {
+    close: vi.fn(async () => {}),
+    addAuth: vi.fn(async (_: string, _auth: Uint8Array | null) => {}),
+  };
+  const connect = vi.fn(() =>
+    idleFeedConnection({
+      client,
+      forget() {},
+      sendRequest: async () => ({ from: "1", events: [SCOPE] }),
+    }),
+  );
+  const feeds = new ClientFeeds(
+    idleConnection().machine,
+    callContext({ dispatcher: { async submit() {} } }).dispatcher,
+    connect,
+  );
   for (const byte of [1, 2, 1]) feeds.authenticated("digest", Uint8Array.of(byte));
   for (const round of [1, 2]) {
     const both = [1, 2].map(() => feeds.follow(SCOPE, "", "1", undefined));
@@ -79,7 +96,7 @@ test("feeds share a connection until the last ends, and each new connection gets
     }
     expect(connect).toHaveBeenCalledTimes(round);
   }
-  expect(client.addAuth.mock.calls.map(([, auth]) => auth[0])).toEqual([1, 2, 1, 2]);
+  expect(client.addAuth.mock.calls.map(([, auth]) => auth![0])).toEqual([1, 2, 1, 2]);
 });
 
 test("a history query is repeated after a lost connection only before its first page", async () => {
@@ -87,7 +104,9 @@ test("a history query is repeated after a lost connection only before its first 
   const replies = ["lost", page, "lost", page, null];
   const requestHistory = vi.fn(async (_: { action: number }) => replies.shift());
   expect(
-    await collect(new HistoryPages(() => 3).read({ requestHistory } as never, 1, "", NEVER_ABORTED)),
+    await collect(
+      new HistoryPages(() => 3).read(idleFeedConnection({ requestHistory }), 1, "", NEVER_ABORTED),
+    ),
   ).toEqual([page]);
   const { open, next } = HistoryAction;
   expect(requestHistory.mock.calls.map(([{ action }]) => action)).toEqual([open, open, next]);
@@ -95,8 +114,8 @@ test("a history query is repeated after a lost connection only before its first 
 
 test("the lines of a history result may be split anywhere, and only the closing line completes it", async () => {
   const query = (pages: Uint8Array[]) => {
-    const client = { state: "connected", chroot: "/app", on: () => () => {}, [HISTORY_PAGES]: () => pages };
-    return collect(sendHistoryQuery(client as never, { path: "/" } as never));
+    const client = idleClient({ state: "connected", chroot: "/app", [HISTORY_PAGES]: () => pages });
+    return collect(sendHistoryQuery(client, { queryType: "changes", path: "/" }));
   };
   const bytes = [...Buffer.from('{"path":"/app/語"}\n{"path":"/app"}\n{"type":"end"}\n')].map((byte) =>
     Uint8Array.of(byte),
@@ -109,17 +128,17 @@ test.each([
   [0, "now"],
   [5, "5"],
 ])("a feed that begins at zxid %i and cannot sync starts from %s, and cleans up", async (lastZxid, from) => {
-  const machine = { lastZxid, servers: [] };
+  const { machine } = idleConnection({ machine: { lastZxid } });
   const sendRequest = vi.fn(async () => ({ from: "9", events: [{ path: "/a" }] }));
   const connection = { sendRequest, forget: vi.fn(), client: { close() {} } };
   const feeds = new ClientFeeds(
-    machine as never,
-    { submit: () => Promise.reject(new Error("lost")) } as never,
-    () => connection as never,
+    machine,
+    callContext({ dispatcher: { submit: () => Promise.reject(new Error("lost")) } }).dispatcher,
+    () => idleFeedConnection(connection),
   );
   const { signal } = new AbortController();
   const events = feeds.follow(SCOPE, "", "now", signal);
-  machine.lastZxid = 8;
+  override(machine, { lastZxid: 8 });
   await events.next();
   await events.return!();
   expect(sendRequest).toHaveBeenCalledWith(expect.objectContaining({ from }), expect.anything());
@@ -133,7 +152,7 @@ test("a result that has begun does not start again when another query falls back
     requestHistory: async () => replies.shift(),
     sendRequest: vi.fn().mockResolvedValueOnce({ from: "?", events: [{ data: page }, { data: null }] }),
   };
-  const read = (id: number) => history.read(connection as never, id, "{}", NEVER_ABORTED);
+  const read = (id: number) => history.read(idleFeedConnection(connection), id, "{}", NEVER_ABORTED);
   const first = read(1);
   await first.next();
   expect([await collect(read(2)), await collect(first)]).toEqual([[page], []]);
@@ -141,12 +160,12 @@ test("a result that has begun does not start again when another query falls back
 
 test("a finished query stops listening to its client", async () => {
   const stop = vi.fn();
-  const client = {
+  const client = idleClient({
     state: "connected",
     chroot: "",
     on: () => stop,
     [HISTORY_PAGES]: () => [Buffer.from('{"type":"end"}\n')],
-  };
-  await collect(sendHistoryQuery(client as never, { path: "/" } as never));
+  });
+  await collect(sendHistoryQuery(client, { queryType: "changes", path: "/" }));
   expect(stop).toHaveBeenCalledOnce();
 });

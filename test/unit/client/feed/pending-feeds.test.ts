@@ -2,7 +2,15 @@ import { describe, expect, test, vi } from "vitest";
 import { ClientFeeds } from "../../../../src/client/feed/client-feeds.ts";
 import { FeedConnection } from "../../../../src/client/feed/feed-connection.ts";
 import { HistoryAction } from "../../../../src/protocol/history-wire.ts";
+import {
+  callContext,
+  idleClient,
+  idleConnection,
+  idleFeedConnection,
+} from "../../../support/clients/idle-client.ts";
+import { ManualPorts } from "../../../support/core/manual-ports.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
 
 const SCOPE = { path: "/", isRecursive: true };
 
@@ -10,15 +18,17 @@ describe("the feeds of a client", () => {
   function start() {
     const [syncs, pages, closes] = [new HeldCalls(), new HeldCalls(), new HeldCalls()];
     const addAuth = vi.fn(async () => {});
-    const connect = vi.fn(() => ({
-      client: { close: closes.call, addAuth },
-      forget() {},
-      sendRequest: () => pages.call().then(() => ({ from: "2", events: [{ path: "/a" }, { path: "/b" }] })),
-    }));
+    const connect = vi.fn(() =>
+      idleFeedConnection({
+        client: { close: closes.call, addAuth },
+        forget() {},
+        sendRequest: () => pages.call().then(() => ({ from: "2", events: [{ path: "/a" }, { path: "/b" }] })),
+      }),
+    );
     const feeds = new ClientFeeds(
-      { servers: [] } as never,
-      { submit: syncs.call } as never,
-      connect as never,
+      idleConnection().machine,
+      callContext({ dispatcher: { submit: syncs.call } }).dispatcher,
+      connect,
     );
     const follow = () => {
       const stop = new AbortController();
@@ -85,10 +95,14 @@ describe.each(["feed", "history"])("a %s request", (kind) => {
   function start() {
     const [connected, write, stop] = [new HeldCalls(), vi.fn(), new AbortController()];
     let dial!: () => { close(): void };
-    const connection = new FeedConnection({ dial: () => ({ write, close() {} }) } as never, 1000, (ports) => {
-      dial = () => ports.dial({} as never, {} as never);
-      return { state: "connected", when: connected.call } as never;
-    });
+    const connection = new FeedConnection(
+      override(new ManualPorts(), { dial: () => ({ write, close() {} }) }),
+      1000,
+      (ports) => {
+        dial = () => ports.dial({ host: "a", port: 1 }, { opened() {}, received() {}, closed() {} });
+        return idleClient({ state: "connected", when: connected.call });
+      },
+    );
     const reply =
       kind === "feed"
         ? connection.sendRequest({ ...SCOPE, feed: 1, isClosing: false, from: "now" }, stop.signal)

@@ -35,7 +35,7 @@ test("a closing client rejects credentials", () => {
 
 test("each login has a new exchange, which fails if the server's proof is wrong", () => {
   const start = vi.fn(() => ({ initial: Uint8Array.of(), respond: () => new Error("wrong proof") }));
-  const login = digestLogin(start as never);
+  const login = digestLogin(start);
   for (const host of "ab") login.step({ kind: "start", host });
   expect(start).toHaveBeenCalledTimes(2);
   expect(login.step({ kind: "answered", token: Uint8Array.of(1) })).toEqual({

@@ -1,5 +1,6 @@
 // What a client has learnt during one connection or outage must not affect the next.
 import { expect, test } from "vitest";
+import { createPrng } from "../../../../src/base/prng.ts";
 import { Attempts } from "../../../../src/client/machine/attempts.ts";
 import { Call } from "../../../../src/client/machine/call.ts";
 import { ClientWatchManager } from "../../../../src/client/machine/client-watch-manager.ts";
@@ -9,6 +10,8 @@ import { RollbackCheck } from "../../../../src/client/machine/rollback-check.ts"
 import { SessionProof } from "../../../../src/client/machine/session-proof.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { MachineClient } from "../../../support/core/machine-client.ts";
+import { override } from "../../../support/override.ts";
 
 const [A, B, C] = [
   { host: "a", port: 1 },
@@ -17,8 +20,15 @@ const [A, B, C] = [
 ];
 
 test("each outage begins with a whole round, and with the shortest pause and timeout", () => {
-  const options = { servers: [A, B], rng: { below: () => 0 }, sessionTimeoutMs: 8000, movesSession: true };
-  const attempts = new Attempts({ ...options, backoffInitialMs: 100, backoffMaxMs: 1000 } as never);
+  const options = {
+    servers: [A, B],
+    rng: override(createPrng(1), { below: () => 0 }),
+    sessionTimeoutMs: 8000,
+    movesSession: true,
+  };
+  const attempts = new Attempts(
+    new MachineClient({ ...options, backoffInitialMs: 100, backoffMaxMs: 1000 }).machine.options,
+  );
   for (const _ of ["first", "second"]) {
     expect(attempts.timeoutMs(true)).toBe(4000);
     const pauses = [1, 2, 3, 4].map(() =>

@@ -1,11 +1,15 @@
 import { describe, expect, test } from "vitest";
+import { createPrng } from "../../../../src/base/prng.ts";
 import { ConnectionTracker } from "../../../../src/client/move/connection-tracker.ts";
 import { MoveDeadlines } from "../../../../src/client/move/move-deadlines.ts";
+import { Negotiation } from "../../../../src/client/move/negotiation.ts";
 import { ReturnSchedule } from "../../../../src/client/move/return-schedule.ts";
 import { ServerRotation } from "../../../../src/client/move/server-rotation.ts";
 import { FirstSearch, Move } from "../../../../src/client/move/server-search.ts";
 import { SilenceDetector } from "../../../../src/client/move/silence-detector.ts";
+import { Int64 } from "../../../../src/protocol/int64.ts";
 import { ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
+import { override } from "../../../support/override.ts";
 
 const [A, B, C] = [
   { host: "a", port: 1 },
@@ -18,7 +22,10 @@ const deadlines = (leaseEndsMs: number) =>
 
 describe("a return to a preferred server", () => {
   const start = () =>
-    new ReturnSchedule({ includes: (server) => server !== A, rng: { below: () => 0 } as never });
+    new ReturnSchedule({
+      includes: (server) => server !== A,
+      rng: override(createPrng(1), { below: () => 0 }),
+    });
 
   test("probes each preferred server in every round, and takes the first that accepts", () => {
     const schedule = start();
@@ -128,10 +135,13 @@ test.each([
 });
 
 test("only a timeout gives the next server more time to resume a proxied session", () => {
-  const search = new FirstSearch(new ServerRotation(() => ALL, A), {
-    request: { timeOut: 6000 },
-    restart() {},
-  } as never);
+  const search = new FirstSearch(
+    new ServerRotation(() => ALL, A),
+    override(new Negotiation(), {
+      request: { timeOut: 6000, sessionId: new Int64(0, 1) },
+      restart() {},
+    }),
+  );
   for (const [kind, attemptMs] of [
     ["lost", 1000],
     ["timeout", 2000],
@@ -145,7 +155,10 @@ test("only a timeout gives the next server more time to resume a proxied session
 test.each([true, false])(
   "after the lease, a silent server is left only without pending requests: %s",
   (isQuiet) => {
-    const detector = new SilenceDetector({ isQuiet, watchBytes: 0, position: 0 } as never, deadlines(1000));
+    const detector = new SilenceDetector(
+      override(new ConnectionTracker(1000), { isQuiet, watchBytes: 0, position: 0 }),
+      deadlines(1000),
+    );
     detector.probeAccepted(B, ZXID_ZERO, 2000);
     expect(detector.tick(A, ALL, 2500)).toMatchObject(isQuiet ? [B] : { servers: [] });
     expect(detector.tick(A, ALL, 3000)).toMatchObject({ servers: isQuiet ? [B, C] : [] });

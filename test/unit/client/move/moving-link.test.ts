@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import type { ClientLinkHandler } from "../../../../src/client/client-ports.ts";
+import type { ClientLinkHandler, ExternalLogin } from "../../../../src/client/client-ports.ts";
 import { MovingLink, type MovingLinkOptions } from "../../../../src/client/move/moving-link.ts";
 import { Negotiation } from "../../../../src/client/move/negotiation.ts";
 import { SessionLinks } from "../../../../src/client/move/session-links.ts";
@@ -16,7 +16,9 @@ import {
 } from "../../../../src/protocol/move-wire.ts";
 import { NO_SESSION } from "../../../../src/protocol/session-id.ts";
 import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
+import { idleConnection } from "../../../support/clients/idle-client.ts";
 import { ManualPorts } from "../../../support/core/manual-ports.ts";
+import { override } from "../../../support/override.ts";
 
 const HANDSHAKE = { protocolVersion: 0, timeOut: 4000, passwd: new Uint8Array(16), readOnly: false };
 const BYTES_MAX = 2 ** 20;
@@ -125,7 +127,7 @@ describe("a link for a new session", () => {
   }
 
   it("hedges and reports lookups only for its first connection, and logs in anew on each", () => {
-    const login = vi.fn(() => ({ step: () => ({ kind: "done" }) }) as never);
+    const login = vi.fn((): ExternalLogin => ({ step: () => ({ kind: "done" }), close() {} }));
     const { link, ports, handler, server } = start({ login: { kind: "lent", start: login } });
     ports.tick();
     accept(server(), MoveNotice.position);
@@ -152,17 +154,17 @@ describe("a link for a new session", () => {
 
   it("tells our client which server has won, and plans a return only once the client is connected", () => {
     const ports = new ManualPorts();
-    const machine = {
+    const machine = override(idleConnection().machine, {
       options: { movesSession: true, preferredServers: [A], replyBytesMax: BYTES_MAX },
       targets: [A, B],
-    };
+    });
     const handler = { opened() {}, received() {}, closed() {}, moved: vi.fn() };
-    const link = new SessionLinks(machine as never, ports).dial(A, handler);
+    const link = new SessionLinks(machine, ports).dial(A, handler);
     link.write(framed(encodeConnectRequest(REQUEST)));
     ports.tick();
     accept(ports.dialed[1]!.handler, MoveNotice.position);
     expect([handler.moved.mock.calls, ports.timers.size]).toEqual([[[B, 0]], 0]);
-    Object.assign(machine, { server: B });
+    override(machine, { server: B });
     link.write(Uint8Array.of(0));
     expect(ports.timers.size).toBe(1);
   });

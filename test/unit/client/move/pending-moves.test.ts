@@ -32,7 +32,10 @@ function start() {
       requestBytesMax: 1000,
       replyBytesMax: 1000,
       watchBytesMax: 1000,
-      login: { kind: "lent", start: () => ({ step: logins.call }) as never },
+      login: {
+        kind: "lent",
+        start: () => ({ step: () => logins.call().then(() => ({ kind: "done" })), close() {} }),
+      },
     },
     { clock: ports.clock, timer, dial: ports.dial.bind(ports) },
     handler,

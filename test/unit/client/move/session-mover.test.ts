@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from "vitest";
+import { createPrng } from "../../../../src/base/prng.ts";
 import type { MoverOptions } from "../../../../src/client/move/mover-io.ts";
 import { ServerProbes } from "../../../../src/client/move/server-probes.ts";
 import { SessionMover } from "../../../../src/client/move/session-mover.ts";
@@ -17,6 +18,7 @@ import { OpCode, Xid } from "../../../../src/protocol/opcode.ts";
 import { NO_SESSION } from "../../../../src/protocol/session-id.ts";
 import { ZXID_ZERO, type Zxid } from "../../../../src/protocol/zxid.ts";
 import { ManualPorts } from "../../../support/core/manual-ports.ts";
+import { override } from "../../../support/override.ts";
 
 const [A, B, C] = [
   { host: "a", port: 1 },
@@ -213,7 +215,7 @@ test("a probe's connection is handed over if its own server has accepted, even i
 describe("a return to a preferred server", () => {
   function away(leaseMs: number) {
     const link = connected({
-      preference: { includes: (server) => server === C, rng: { below: () => 0 } as never },
+      preference: { includes: (server) => server === C, rng: override(createPrng(1), { below: () => 0 }) },
       watchBytesMax: 2 ** 24,
     });
     link.receive(notice("position", leaseMs));

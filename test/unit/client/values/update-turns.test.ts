@@ -2,6 +2,7 @@ import { getEventListeners } from "node:events";
 import { expect, test, vi } from "vitest";
 import { compareAndSet } from "../../../../src/client/values/compare-and-set.ts";
 import { UpdateTurns } from "../../../../src/client/values/update-turns.ts";
+import { callContext } from "../../../support/clients/idle-client.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
 
@@ -43,11 +44,16 @@ test("updates take turns by the path on the server, whatever their chroot", asyn
   const first = updates.of("/app/a");
   await first.take(Infinity, undefined);
   const client = { chroot: "/app", get: async () => ({ stat: {} }), set: vi.fn() };
-  const context = { updates, client, ports: { clock: { now: () => ({ elapsedMs: 0 }) } } };
-  const second = compareAndSet(
-    context as never,
-    { path: "/a", deadlineMs: 1000, next: async () => ({}) } as never,
-  );
+  const context = callContext({ updates, client });
+  const second = compareAndSet(context, {
+    method: "update",
+    path: "/a",
+    deadlineMs: 1000,
+    next: async () => ({ value: 1, text: "1" }),
+    mayCreate: false,
+    parents: undefined,
+    attemptsMax: 1,
+  });
   expect(await hasSettled(second)).toBe(false);
   first.end();
   await second;

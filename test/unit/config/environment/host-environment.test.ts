@@ -176,7 +176,15 @@ test.each(["./more.env", "../conf/more.env", "配置/more.env"])(
 test("only a strict check fails for a file that is too slow to inspect", async () => {
   const spawn = vi.spyOn(process.getBuiltinModule("node:child_process"), "spawnSync");
   onTestFinished(() => spawn.mockRestore());
-  spawn.mockReturnValue({ error: { code: "ETIMEDOUT" }, output: [] } as never);
+  spawn.mockReturnValue({
+    error: Object.assign(new Error("timed out"), { code: "ETIMEDOUT" }),
+    output: [],
+    pid: 0,
+    stdout: "",
+    stderr: "",
+    status: null,
+    signal: "SIGTERM",
+  });
   const { file } = host({ "java.env": "fetch-secrets" });
   expect(await runMenagerie(["check", file])).toMatchObject({
     code: 0,

@@ -113,13 +113,8 @@ test("a walk fails if there is no memory for a long list of children", () => {
     grow() {
       throw new Error("no memory");
     },
+    release() {},
   };
-  const walk = new StateWalk(
-    server.machine.database,
-    { path: "/", isRecursive: true },
-    0,
-    "start",
-    claim as never,
-  );
+  const walk = new StateWalk(server.machine.database, { path: "/", isRecursive: true }, 0, "start", claim);
   expect(() => walk.read(new ReadAccess(server.machine, [], "/"), 1)).toThrow("no memory");
 });

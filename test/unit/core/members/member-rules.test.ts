@@ -56,7 +56,7 @@ it("a change of observers does not depend on the voters' health", () => {
 
 function withGroups(letters: string) {
   const states = statesOf(letters);
-  return { ...states, membership: { ...states.membership, hierarchy: {} as never } };
+  return { ...states, membership: { ...states.membership, hierarchy: { groups: [], weights: [] } } };
 }
 
 it("an ensemble with groups is left to reconfig", () => {

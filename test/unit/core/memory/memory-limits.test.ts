@@ -1,10 +1,13 @@
 // The guard's thresholds, on a tree whose size the test sets to the byte.
 import { describe, expect, it } from "vitest";
+import type { MachineEvent } from "../../../../src/core/machine-event.ts";
 import { fixedBudget } from "../../../../src/core/memory/memory-budget.ts";
-import { type GuardedServer, MemoryGuard } from "../../../../src/core/memory/memory-guard.ts";
+import { MemoryGuard } from "../../../../src/core/memory/memory-guard.ts";
 import { lowerClass, PARENTS_MAX, Reserve, type WriteClass } from "../../../../src/core/memory/reserve.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { newDatabase } from "../../../support/data/tree.ts";
+import { override } from "../../../support/override.ts";
 
 const MIB = 2 ** 20;
 const LIMIT = 100 * MIB;
@@ -14,11 +17,17 @@ const BULK = claim("bulk");
 function start(usedBytes: number, limitBytes = LIMIT) {
   const memory = { usedBytes, reservedBytes: 0, heapBytes: 0, structureFullness: 0 };
   const budget = { ...fixedBudget(limitBytes), heapBytesMax: 1000 };
-  const database = { tree: { memory: () => memory }, budget, lastProcessedZxid: 0 };
+  const database = override(newDatabase({ budget }), {
+    tree: { memory: () => memory },
+    lastProcessedZxid: 0,
+  });
   const notices: string[] = [];
-  const outbox = { event: ({ level, message }: never) => notices.push(`${level} ${message}`) };
+  const outbox = {
+    event: (event: MachineEvent) =>
+      notices.push(event.kind === "peerNotice" ? `${event.level} ${event.message}` : event.kind),
+  };
   const stats = { counters: { tree_memory_rejected_writes: 0 } };
-  const guard = new MemoryGuard({ database, stats, outbox } as unknown as GuardedServer);
+  const guard = new MemoryGuard({ database, stats, outbox });
   const resize = (bytes: number) => {
     memory.usedBytes = bytes;
     guard.check();
@@ -64,7 +73,7 @@ describe("the guard", () => {
     guard.prepared(1 as Zxid, -LIMIT);
     guard.prepared(2 as Zxid, LIMIT / 2);
     expect(guard.admits(LIMIT, BULK)).toBe(false);
-    database.lastProcessedZxid = 2;
+    override(database, { lastProcessedZxid: 2 });
     expect(guard.admits(LIMIT, BULK)).toBe(true);
   });
 

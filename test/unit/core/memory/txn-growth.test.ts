@@ -1,16 +1,18 @@
 // What each kind of write claims from the guard.
 import { expect, it } from "vitest";
-import type { MemoryGuard } from "../../../../src/core/memory/memory-guard.ts";
 import {
   MANY_EPHEMERALS,
   type ReserveClaim,
   SMALL_ZNODE_BYTES,
 } from "../../../../src/core/memory/reserve.ts";
 import { TxnGrowth } from "../../../../src/core/memory/txn-growth.ts";
-import type { ChangeRecord } from "../../../../src/core/pipeline/txns/outstanding-changes.ts";
-import type { DataTree } from "../../../../src/core/tree/data-tree.ts";
+import { ChangeRecord } from "../../../../src/core/pipeline/txns/outstanding-changes.ts";
 import { EXTENSION_BYTES, OWNED_ZNODE_BYTES, payloadBytes } from "../../../../src/core/tree/memory-costs.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
+import { newContext } from "../../../support/core/pipeline-parts.ts";
+import { newTree } from "../../../support/data/tree.ts";
+import type { Overrides } from "../../../support/override.ts";
+import { override } from "../../../support/override.ts";
 
 const session = Int64.fromBigInt(7n);
 const LARGE = 2 * SMALL_ZNODE_BYTES;
@@ -22,10 +24,10 @@ function start(ephemerals = 0) {
     hasCredit: () => false,
     admits: (bytes: number, claim: ReserveClaim) => claims.push({ ...claim, bytes }) > 0,
   };
-  const tree = { addedAclBytes: (acl: unknown[]) => acl.length, ephemeralCountOf: () => ephemerals };
+  const tree = { addedAclBytes: (acl: readonly unknown[]) => acl.length, ephemeralCountOf: () => ephemerals };
   return {
     claims,
-    growth: new TxnGrowth(guard as unknown as MemoryGuard, tree as unknown as DataTree, { session }),
+    growth: new TxnGrowth(override(newContext().memory, guard), override(newTree(), tree), { session }),
   };
 }
 
@@ -43,8 +45,8 @@ const UNCHANGED = {
   cversion: 0,
   ephemeralOwner: Int64.ZERO,
 };
-const node = (fields: object = {}) =>
-  ({ ...UNCHANGED, isEphemeral: false, ...fields }) as unknown as ChangeRecord;
+const node = (fields: Overrides<ChangeRecord> = {}) =>
+  override(new ChangeRecord("/n", 0), { ...UNCHANGED, isEphemeral: false, ...fields });
 const lock = node({ ephemeralOwner: session, isEphemeral: true });
 const aclOf = (bytes: number) => Array(bytes);
 const PLAIN_BYTES = bytesOf((growth) => growth.hasRoomForCreate("/n", 0, [], "permanent"));

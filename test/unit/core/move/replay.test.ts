@@ -248,7 +248,7 @@ function replayed(
   submit(other, ...FEW_PATHS.map((path) => create(path)), ...before);
   const watchSet = new WatchSet();
   for (const [path, bits] of Object.entries(watches)) {
-    watchSet.add(path, bits as never);
+    watchSet.add(path, bits);
     submit(client, addWatch(path, Number(bits === WatchBit.recursive)));
   }
   client.flush();

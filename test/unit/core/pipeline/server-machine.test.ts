@@ -80,7 +80,7 @@ test("a tick logs the end of a rule on an idle server", () => {
 test("an observer is told which txns are durable", () => {
   const harness = new CoreHarness({ autoPersist: false });
   const persisted = vi.fn();
-  harness.machine.stats.observer = { persisted } as never;
+  harness.machine.stats.observer = { persisted, reached() {}, proposed() {}, acknowledged() {} };
   harness.step({ kind: "persisted", zxid: ZXID_ZERO });
   expect(persisted.mock.calls).toEqual([[0]]);
 });

@@ -4,6 +4,7 @@ import { WatchManager } from "../../../../src/core/watch/watch-manager.ts";
 import { WatchEventCode, WatcherType } from "../../../../src/core/watch/watch-types.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { apply, createBody, deleteBody, newTree, setDataBody } from "../../../support/data/tree.ts";
+import { override } from "../../../support/override.ts";
 
 const NAME = new Map<number, string>(Object.entries(WatchEventCode).map(([name, type]) => [type, name]));
 const NONE: WatchPaths = { data: [], exist: [], child: [], persistent: [], persistentRecursive: [] };
@@ -101,11 +102,11 @@ test.each([
 ])(
   "a client that has seen txn %i, with events hidden since %s, gets %i events of txn 5",
   (seen, hidden, count) => {
-    const tree = { lookup: () => 0, mzxid: () => 5, pzxid: () => 5 };
+    const tree = override(newTree(), { lookup: () => 0, mzxid: () => 5, pzxid: () => 5 });
     const paths = { data: ["/a"], exist: [], child: ["/a"], persistent: [], persistentRecursive: [] };
     const emit = vi.fn();
     const watches = new WatchManager(() => {});
-    Array.from(restoreWatches(tree as never, watches, 1, seen as Zxid, paths, emit, () => hidden as Zxid));
+    Array.from(restoreWatches(tree, watches, 1, seen as Zxid, paths, emit, () => hidden as Zxid));
     expect([emit.mock.calls.length, watches.watchCount]).toEqual([count, 2 - count]);
   },
 );

@@ -10,8 +10,13 @@ import { Database } from "../../../../src/core/tree/database.ts";
 import { ClientHold } from "../../../../src/core/zab/client-hold.ts";
 import { PeerStats } from "../../../../src/core/zab/peer-stats.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessOptions } from "../../../support/core/core-harness.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
+import { createBody, logged } from "../../../support/data/tree.ts";
+import { override } from "../../../support/override.ts";
+import { loneContext } from "../../../support/zab/lone-learner.ts";
 
 const TERM = { leaderSid: 3, epoch: 1, id: 0, isElected: true };
 
@@ -22,7 +27,10 @@ function begun(options: HarnessOptions = {}) {
   const notices: string[] = [];
   const outbox = new Outbox();
   const member = {
-    options: { server: harness.options, ensemble: { holdTimeMs: 1000 } },
+    options: override(loneContext({ server: harness.options }).context.options, {
+      ensemble: { holdTimeMs: 1000 },
+    }),
+    roundTrips: { typicalMs: 0 },
     database,
     outbox,
     peerStats: new PeerStats(),
@@ -36,7 +44,7 @@ function begun(options: HarnessOptions = {}) {
     }),
     notice: (level: string, message: string) => notices.push(`${level}: ${message}`),
   };
-  const hold = new ClientHold(member as never);
+  const hold = new ClientHold(member);
   const client = harness.connect();
   hold.resume(harness.machine, TERM);
   hold.begin(harness.machine);
@@ -72,7 +80,7 @@ test.each([true, false])(
     const { harness, hold } = begun();
     harness.machine.offersBulkWrites = offersBulkWrites;
     const adopt = vi.fn((_state: { offersBulkWrites: boolean }) => 0);
-    hold.resume({ adopt } as never, { ...TERM, epoch: 2, leaderSid: 2 });
+    hold.resume(newMachine({ adopt }), { ...TERM, epoch: 2, leaderSid: 2 });
     expect(adopt.mock.calls[0]![0].offersBulkWrites).toBe(offersBulkWrites);
   },
 );
@@ -107,7 +115,7 @@ test.each([
     member.now = harness.now;
     hold.at(harness.now);
     const adopt = vi.fn((_state: KeptClients) => 0);
-    hold.resume({ adopt } as never, { ...TERM, epoch: 2 });
+    hold.resume(newMachine({ adopt }), { ...TERM, epoch: 2 });
     expect([adopt.mock.calls[0]![0].connections.length, notices]).toEqual([count, logged]);
     expect(member.peerStats.holds).toMatchObject({
       keptConnections: count,
@@ -136,10 +144,16 @@ test.each<[string, number, (hold: ClientHold, zxids: Zxid[]) => unknown]>([
 });
 
 test.each<[string, (hold: ClientHold) => void]>([
-  ["applies no txn", (hold) => expect(hold.apply({} as never, {} as never)).toBe(false)],
+  [
+    "applies no txn",
+    (hold) =>
+      expect(
+        hold.apply(logged(1, createBody("/a")), { zxid: makeZxid(0, 1), bytes: new Uint8Array(0) }),
+      ).toBe(false),
+  ],
   [
     "passes no client on",
-    (hold) => hold.resume({ adopt: expect.unreachable } as never, { ...TERM, epoch: 2 }),
+    (hold) => hold.resume(newMachine({ adopt: () => expect.unreachable() }), { ...TERM, epoch: 2 }),
   ],
 ])("a hold whose clients have missed a txn %s", (_, act) => {
   const { harness, hold } = begun();
@@ -155,7 +169,7 @@ test("a hold tells the next role that a client has consumed its output", () => {
   const adopt = vi.fn((_: KeptClients) => 0);
   hold.settle();
   hold.step(taken);
-  hold.resume({ adopt } as never, { ...TERM, epoch: 2 });
+  hold.resume(newMachine({ adopt }), { ...TERM, epoch: 2 });
   expect(adopt.mock.calls[0]![0].inputs).toEqual([taken]);
 });
 
@@ -169,7 +183,7 @@ test("a renewal neither extends the leases nor shortens the recorded duration, a
   Object.assign(member, { now: harness.now, roundTrips: { typicalMs: 10 } });
   hold.renew();
   expect(renew.mock.calls).toEqual([[beganMs + 1090]]);
-  hold.resume({ adopt: () => 2 } as never, { ...TERM, epoch: 2 });
+  hold.resume(newMachine({ adopt: () => 2 }), { ...TERM, epoch: 2 });
   expect(member.peerStats.holds).toMatchObject({ resubmittedWrites: 7, durationMs: { sum: 600 } });
 });
 

@@ -1,11 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { encodeNotification } from "../../../../src/core/election/notification.ts";
 import { formatMembership } from "../../../../src/core/quorum/membership-text.ts";
+import { Learner } from "../../../../src/core/zab/learner/learner.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { zk } from "../../../support/core/core-client.ts";
-import { servingCluster, startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
+import { roleIn, servingCluster, startServing, untilServing } from "../../../support/zab/cluster-fixtures.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 import { lead } from "../../../support/zab/fake-leader.ts";
 import { expectAgreement, hasNode, logOf, notices } from "../../../support/zab/findings.ts";
@@ -92,8 +93,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       const cluster = servingCluster(3, 1, {
         ensemble: { observerMasterPort: 2191, snapshotSizeFactor: -1 },
       });
-      const { role } = cluster.peer(4);
-      return { cluster, master: (role as unknown as { masterSid: number }).masterSid };
+      return { cluster, master: roleIn(cluster, 4, Learner).masterSid };
     }
 
     test("F54: the observer moves to another one, and misses nothing", () => {
@@ -125,7 +125,7 @@ describe("fault scenarios (quorum-protocol 8.3): observers", () => {
       cluster.kill(4);
       for (const node of cluster.nodes.values()) node.isMasterOpen = false;
       startServing(cluster, 4);
-      expect((cluster.peer(4).role as unknown as { masterSid: number }).masterSid).toBe(leader);
+      expect(roleIn(cluster, 4, Learner).masterSid).toBe(leader);
       expect(zk.create(cluster.connect(4), "/a")).toBe(0);
     });
 

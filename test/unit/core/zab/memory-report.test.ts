@@ -1,7 +1,9 @@
 import { expect, test, vi } from "vitest";
 import { readMemoryReport, writeMemoryReport } from "../../../../src/core/zab/memory-report.ts";
 import { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
-import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
+import { newContext, newMachine } from "../../../support/core/pipeline-parts.ts";
+import { override } from "../../../support/override.ts";
+import { loneContext } from "../../../support/zab/lone-learner.ts";
 
 test.each([
   [2, 5000, [[2, 4096]], []],
@@ -13,10 +15,7 @@ test.each([
 ])("the capacity of server %i, %d bytes, counts as %j", (sid, capacityBytes, reported, left) => {
   const memory = { memberReported: vi.fn(), memberLeft: vi.fn() };
   const body = new JuteWriter();
-  writeMemoryReport(body, { check: () => ({ capacityBytes }) } as never);
-  readMemoryReport(body.bytes(), sid, {
-    server: { memory },
-    view: { committed: membershipOf(3, 1) },
-  } as never);
+  writeMemoryReport(body, override(newContext().memory, { check: () => ({ capacityBytes }) }));
+  readMemoryReport(body.bytes(), sid, override(loneContext().context, { server: newMachine({ memory }) }));
   expect([memory.memberReported.mock.calls, memory.memberLeft.mock.calls]).toEqual([reported, left]);
 });

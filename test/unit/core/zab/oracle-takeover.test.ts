@@ -1,6 +1,9 @@
 import { expect, test, vi } from "vitest";
+import { FastLeaderElection } from "../../../../src/core/election/fast-leader-election.ts";
+import { Oracle } from "../../../../src/core/zab/oracle.ts";
 import { OracleTakeover } from "../../../../src/core/zab/oracle-takeover.ts";
 import type { Role } from "../../../../src/core/zab/role.ts";
+import { override } from "../../../support/override.ts";
 import { leaderParts } from "../../../support/zab/leader-parts.ts";
 
 function granted(extra: object = {}) {
@@ -9,8 +12,11 @@ function granted(extra: object = {}) {
   const electSelf = vi.fn();
   const takeover = new OracleTakeover(
     context,
-    { partner: 2, isSubstituting: true, awaitPartner } as never,
-    { lacksQuorum: true, electSelf, historyOf() {} } as never,
+    override(new Oracle(context), { partner: 2, isSubstituting: true, awaitPartner }),
+    override(
+      new FastLeaderElection({ sid: 1, minIntervalMs: 200, maxIntervalMs: 60_000, finalizeWaitMs: 200 }),
+      { lacksQuorum: true, electSelf, historyOf() {} },
+    ),
   );
   return { takeover, awaitPartner, electSelf, notice: state.notice };
 }

@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { encodeNotification } from "../../../../src/core/election/notification.ts";
 import { HeldClients } from "../../../../src/core/pipeline/hold/held-clients.ts";
 import { NO_LINEAGE } from "../../../../src/core/zab/lineage/lineage.ts";
+import type { HistoryRejection } from "../../../../src/core/zab/lineage/verdict.ts";
 import { PacketType } from "../../../../src/core/zab/packets.ts";
 import { Peer } from "../../../../src/core/zab/peer.ts";
 import type { PeerInput, PeerReady } from "../../../../src/core/zab/peer-io.ts";
@@ -12,6 +13,14 @@ import { connectPayload } from "../../../support/core/core-harness.ts";
 import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 import { createTxn, errorTxn, int, OURS } from "../../../support/zab/foreign-messages.ts";
 import { lonePeerOptions } from "../../../support/zab/lone-peer.ts";
+
+const REJECTION: HistoryRejection = {
+  kind: "reject",
+  reason: "other-ensemble",
+  detail: "",
+  objects: false,
+  epochs: [],
+};
 
 const z = (counter: number) => makeZxid(1, counter);
 const DAMAGED = { isDamaged: true, mayVote: false };
@@ -220,17 +229,17 @@ test("read-only service begins after a long tick, and ends when the member stays
   tick(1);
   step({ kind: "revote" });
   expect(peer.server?.role).toBe("read-only");
-  peer.lineage!.rejection = {} as never;
+  peer.lineage!.rejection = REJECTION;
   step({ kind: "revote" });
   expect(peer.server).toBeNull();
 });
 
 test.each([
   ["may not vote", false, undefined],
-  ["stays out", true, {}],
+  ["stays out", true, REJECTION],
 ])("a member that %s does not serve read-only", (_, mayVote, rejection) => {
   const { peer, tick } = looking({ mayVote }, { hasReadOnlyMode: true });
-  peer.lineage!.rejection = rejection as never;
+  peer.lineage!.rejection = rejection;
   tick(1);
   tick(3000);
   expect(peer.server).toBeNull();

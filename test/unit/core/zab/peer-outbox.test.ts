@@ -25,16 +25,16 @@ it("of a turn's cumulative ACKs only the last is sent, in its position", () => {
 
 test("a turn ends all its election links, and sends only the notifications after the forgotten ones", () => {
   const outbox = new PeerOutbox();
-  const idle = outbox.take({} as never);
+  const idle = outbox.take(ready());
   for (const to of [2, 3]) {
     outbox.forgetNotifications();
     outbox.notify([{ to, payload: new Uint8Array(0) }]);
     outbox.endElectionLink(to, "a test");
   }
-  expect(outbox.take({} as never)).toMatchObject({
+  expect(outbox.take(ready())).toMatchObject({
     notify: [{ to: 3 }],
     forgetsNotifications: true,
     endElectionLinks: [{ peer: 2 }, { peer: 3 }],
   });
-  expect(outbox.take({} as never)).toEqual(idle);
+  expect(outbox.take(ready())).toEqual(idle);
 });

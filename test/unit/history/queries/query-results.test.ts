@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { ReadPolicy } from "../../../../src/core/access/read-policy.ts";
 import { parsePointInTime } from "../../../../src/history/point-in-time.ts";
 import { checkQuery } from "../../../../src/history/queries/check-query.ts";
 import { changedByOthers, operationOf } from "../../../../src/history/queries/operation.ts";
@@ -12,6 +13,7 @@ import { MARKER_CHECKS } from "../../../../src/protocol/operation-marker.ts";
 import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { collect } from "../../../support/clients/action-world.ts";
+import { newContext } from "../../../support/core/pipeline-parts.ts";
 import { TURNS, zx } from "../../../support/data/storage.ts";
 import {
   bytes,
@@ -27,6 +29,8 @@ import {
 } from "../../../support/data/tree.ts";
 import { HistoryFixture } from "../../../support/history/history-fixture.ts";
 import { linesOf } from "../../../support/history/history-model.ts";
+import type { Overrides } from "../../../support/override.ts";
+import { override } from "../../../support/override.ts";
 
 const only = (user: string) => [{ perms: 31, id: { scheme: "digest", id: `${user}:hash` } }];
 const multi = (...txns: TxnBody[]) => ({ type: OpCode.multi, txns }) as TxnBody;
@@ -44,9 +48,9 @@ function filesOf(bodies: TxnBody[], ...others: number[]) {
 }
 
 /** The lines without the range, for a viewer who may see everything unless `policy` says otherwise. */
-async function ask(files: HistoryFixture, query: Partial<HistoryQuery>, policy = {}) {
+async function ask(files: HistoryFixture, query: Partial<HistoryQuery>, policy: Overrides<ReadPolicy> = {}) {
   const yes = () => true;
-  const viewer = {
+  const viewer = override(new ReadPolicy(() => newContext(), []), {
     countRequest() {},
     rulesAllow: yes,
     allows: yes,
@@ -54,7 +58,7 @@ async function ask(files: HistoryFixture, query: Partial<HistoryQuery>, policy =
     allowsThenAndNow: yes,
     isRedacted: () => false,
     ...policy,
-  } as never;
+  });
   const lines = await collect(
     runQuery(
       { queryType: "changes", path: "/a", ...query },
@@ -160,7 +164,7 @@ test("the limits of numbers are inclusive", () => {
 });
 
 describe("an undo", () => {
-  const undo = (bodies: TxnBody[], query: Partial<HistoryQuery>, policy = {}) =>
+  const undo = (bodies: TxnBody[], query: Partial<HistoryQuery>, policy: Overrides<ReadPolicy> = {}) =>
     ask(filesOf(bodies), { queryType: "undo", ...query }, policy);
   const planted = (...paths: string[]) => [
     multi(...paths.map((path) => createBody(path))),

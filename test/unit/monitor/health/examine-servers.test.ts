@@ -201,7 +201,7 @@ test.each([
 
 test("a halt is described by the server that causes it", () => {
   const members = [1, 2, 3].map((serverId) =>
-    server({ serverId, safety: { state: "halted", server: 2, reason: `of ${serverId}` } as never }),
+    server({ serverId, safety: { state: "halted", server: 2, detail: "", reason: `of ${serverId}` } }),
   );
   expect(safetyStates(members, "halted")).toEqual([members[1]!.safety]);
 });

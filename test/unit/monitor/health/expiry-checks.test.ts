@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { RESOURCE_CHECKS, type ResourceFacts } from "../../../../src/monitor/health/resource-checks.ts";
+import { RESOURCE_CHECKS } from "../../../../src/monitor/health/resource-checks.ts";
 import { CertificateFolders } from "../../../../src/tools/certs/certificate-folders.ts";
 import { CERTIFICATE_CHECKS } from "../../../../src/tools/doctor/config/certificate-checks.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";
@@ -27,9 +27,7 @@ test.each([
     certificate_expiry_time: END_MS / 1000,
     ...(noticeMs !== undefined && { certificate_warning_time: (END_MS - noticeMs) / 1000 }),
   };
-  expect(stagesOf(RESOURCE_CHECKS, { numbers, time: END_MS - leftMs } as unknown as ResourceFacts)).toEqual(
-    stages,
-  );
+  expect(stagesOf(RESOURCE_CHECKS, { numbers, time: END_MS - leftMs })).toEqual(stages);
 });
 
 test("a key store's certificate goes from expiring to expired without a gap", () => {
@@ -38,10 +36,14 @@ test("a key store's certificate goes from expiring to expired without a gap", ()
   const { certificate } = new CertificateFolders(directory, END_MS - 365 * DAY_MS).makeCa("ca", 365);
   const stages = [31 * DAY_MS, 0, -1].map((leftMs) =>
     stagesOf(CERTIFICATE_CHECKS, {
+      name: "the key store",
+      allowsWeakCertificates: false,
+      isForQuorum: false,
+      hosts: [],
       chain: [certificate],
       trustedCas: [],
       nowMs: END_MS - leftMs,
-    } as never),
+    }),
   );
   expect(stages).toEqual([[], ["expiring"], ["expired"]]);
 });

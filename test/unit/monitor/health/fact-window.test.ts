@@ -1,20 +1,19 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { FactWindow } from "../../../../src/monitor/health/fact-window.ts";
-import type { MemberMonitor } from "../../../../src/monitor/member-monitor.ts";
+import type { MemberRole } from "../../../../src/monitor/types.ts";
+import { scriptedMonitor } from "../../../support/monitor/scripted-member.ts";
+import { override } from "../../../support/override.ts";
 
 const SETUP_READ = new Error("the setup was read");
 
 function polled() {
-  const monitor = {
-    facts: {},
-    async refresh() {},
-    get status() {
-      throw SETUP_READ;
-    },
-  };
-  const window = new FactWindow(monitor as unknown as MemberMonitor);
-  return (seconds: number, role = "follower", uptime = seconds): FactWindow => {
-    monitor.facts = { time: 1e6 + 1000 * seconds, role, numbers: { uptime } };
+  const monitor = scriptedMonitor({}, "zk1", { facts: {}, async refresh() {} });
+  vi.spyOn(monitor, "status", "get").mockImplementation(() => {
+    throw SETUP_READ;
+  });
+  const window = new FactWindow(monitor);
+  return (seconds: number, role: MemberRole = "follower", uptime = seconds): FactWindow => {
+    override(monitor, { facts: { time: 1e6 + 1000 * seconds, role, numbers: { uptime } } });
     return window;
   };
 }
@@ -29,7 +28,7 @@ test("a reading is compared with the latest one that is 10 s older, in the same 
 test("the setup of a serving member is read every 10 s, and after an election", async () => {
   const at = polled();
   const reads = [] as number[];
-  for (const [seconds, role] of [[0, "looking"], [1], [10], [11], [12, "leader"]] as [number, string?][])
+  for (const [seconds, role] of [[0, "looking"], [1], [10], [11], [12, "leader"]] as [number, MemberRole?][])
     await at(seconds, role)
       .refresh()
       .catch((error) => (error === SETUP_READ ? reads.push(seconds) : Promise.reject(error)));

@@ -5,6 +5,8 @@ import { condition } from "../../../../src/monitor/health/conditions.ts";
 import { gapsOf } from "../../../../src/monitor/health/gaps.ts";
 import { headlinesOf } from "../../../../src/monitor/health/headlines.ts";
 import { unknownSetup } from "../../../../src/monitor/health/read-server.ts";
+import { serverReport } from "../../../support/monitor/scripted-member.ts";
+import { membershipOf } from "../../../support/zab/ensemble-defaults.ts";
 
 const CHECK = condition("response-near-limit");
 
@@ -18,25 +20,24 @@ test.each([
 });
 
 test("a headline merges only the problems that every member has", () => {
-  const members = ["a", "b", "c"].map((name) => ({ name, role: "follower" }));
+  const members = ["a", "b", "c"].map((name) => serverReport({ name }));
   const problems = ["a: Large.", "a: Slow.", "b: Large.", "b: Slow.", "c: Large."];
-  expect(headlinesOf([{ ...CHECK, problems }], members as never)).toMatchObject([
+  expect(headlinesOf([{ ...CHECK, problems }], members)).toMatchObject([
     { title: "Every server: Large (and 2 more)", parts: { details: "a: Slow. b: Slow." } },
   ]);
 });
 
 test("gaps group the members by their reason, and count those of the largest membership", () => {
   const rejected = new FourLetterWordRejectedError();
+  const { isPending: _, ...setup } = unknownSetup();
   const servers = [rejected, new Error("reset"), rejected].map((failure, at) => ({
-    ...unknownSetup(),
-    isPending: undefined,
-    name: `zk${at}`,
-    role: "follower",
-    numbers: {},
+    ...setup,
+    ...serverReport({ name: `zk${at}` }),
+    time: 0,
     wordFailures: new Map([["mntr", failure]]),
-    membership: { servers: Array(at === 1 ? 5 : 3) },
+    membership: membershipOf(at === 1 ? 5 : 3),
   }));
-  expect([...gapsOf(servers as never)].filter((gap) => /metrics|members/.test(gap))).toEqual([
+  expect([...gapsOf(servers)].filter((gap) => /metrics|members/.test(gap))).toEqual([
     expect.stringContaining("of zk0, zk2. Add mntr"),
     expect.stringContaining("of zk1. The query mntr failed (reset)"),
     expect.stringContaining("2 of the 5 members"),

@@ -1,9 +1,14 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import type { TrafficView } from "../../../../src/admin/top-traffic.ts";
 import { performance } from "../../../../src/base/real-time.ts";
+import { EnsembleMonitor } from "../../../../src/monitor/ensemble-monitor.ts";
 import { MONITOR_LIMITS } from "../../../../src/monitor/limits.ts";
 import { readTraffic } from "../../../../src/monitor/read-traffic.ts";
 import { SessionDirectory } from "../../../../src/monitor/sessions/session-directory.ts";
 import { replacePauses } from "../../../support/cli/directories.ts";
+import type { Script } from "../../../support/monitor/scripted-member.ts";
+import { scriptedMonitor } from "../../../support/monitor/scripted-member.ts";
+import { override } from "../../../support/override.ts";
 
 const ALL = async (paths: readonly string[]) => new Set(paths);
 const USAGE = { requests: 60, bytes: 600, time_ms: 6 };
@@ -30,33 +35,24 @@ const traffic = (fields: object) => ({
   ...fields,
 });
 
-/** A member's responses by command or word. Any other query fails. */
-type Responses = Record<string, object | string | undefined>;
+const viewWith = (rights: Partial<TrafficView>) => async (): Promise<TrafficView> => ({
+  visiblePath: (path) => path,
+  showsIdentity: () => false,
+  rulesAllow: () => true,
+  ...rights,
+});
 
-function ensembleOf(...members: Responses[]) {
+function ensembleOf(...members: Script[]) {
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
   const expire = () => clock.mockReturnValue(performance.now() + 10_000);
-  const monitors = members.map((responses, at) => {
-    const answer = async (query: string) =>
-      responses[query.split("?")[0]!] ?? Promise.reject(new Error("refused"));
-    return {
-      status: { role: "follower", zxid: "0x1", version: "menagerie", numbers: {} },
-      member: {
-        name: `zk${at}`,
-        word: answer,
-        command: (query: string) =>
-          answer(query).then((value) =>
-            typeof value === "string" ? "" : JSON.stringify({ ...value, error: null }),
-          ),
-      },
-      either: (byCommand: () => Promise<unknown>, byWord: () => Promise<unknown>) =>
-        byCommand()
-          .catch(byWord)
-          .catch(() => undefined),
-    };
-  });
-  const directory = new SessionDirectory({ monitors: async () => monitors } as never, () => new Set());
+  const monitors = members.map((script, at) =>
+    scriptedMonitor(script, `zk${at}`, { status: { role: "follower", zxid: "0x1", version: "menagerie" } }),
+  );
+  const directory = new SessionDirectory(
+    override(new EnsembleMonitor({ members: async () => [] }), { monitors: async () => monitors }),
+    () => new Set(),
+  );
   const list = async () => {
     expire();
     return (await directory.list("", ALL)).sessions;
@@ -82,13 +78,13 @@ test("waits are summed over all locks, readers share a lock, and nobody waits fo
     ephemerals: ["/b/read-0000000001"],
     holdsUp: [{ path: "/b", session: "0x1", address: "host1" }],
   });
-  const view = async () => ({ rulesAllow: (path: string) => path.startsWith("/a") }) as never;
+  const view = viewWith({ rulesAllow: (path) => path.startsWith("/a") });
   expect((await directory.detail("0x1", ALL, view))!.ephemerals).toEqual(["/a/lock-0000000003"]);
 });
 
 test("a session keeps its latest connection for as long as it has ephemerals", async () => {
-  const a: Responses = { connections: connections([1]), dump: dump({ 1: ["/e"] }) };
-  const b: Responses = { connections: connections([]) };
+  const a: Script = { connections: connections([1]), dump: dump({ 1: ["/e"] }) };
+  const b: Script = { connections: connections([]) };
   const { list, directory } = ensembleOf(a, b);
   await list();
   [a.connections, b.connections] = [b.connections, a.connections];
@@ -103,7 +99,7 @@ test("a session keeps its latest connection for as long as it has ephemerals", a
 });
 
 test("a session is disconnected only if the next list lacks it too, and covers all serving members", async () => {
-  const a: Responses = { connections: connections([1]) };
+  const a: Script = { connections: connections([1]) };
   const { directory, monitors, expire } = ensembleOf(a, {});
   let pauses = 0;
   replacePauses(() => {
@@ -111,13 +107,13 @@ test("a session is disconnected only if the next list lacks it too, and covers a
     if (++pauses >= 3) expire();
   });
   expect(await directory.disconnected(["0x3"])).toEqual([]);
-  monitors[1]!.status.role = "unreachable";
+  override(monitors[1]!, { status: { role: "unreachable" } });
   expire();
   expect(await directory.disconnected(["0x1", "0x2", "0x3"])).toEqual(["0x3"]);
 });
 
 test("pings do not end the idle time, and a reset counter gives no rate", async () => {
-  const member: Responses = {};
+  const member: Script = {};
   const { list } = ensembleOf(member);
   const after = async (fields: object) => {
     member.connections = connections([1], fields);
@@ -131,10 +127,9 @@ test("pings do not end the idle time, and a reset counter gives no rate", async 
 });
 
 test("an identity stays with an idle session, for the viewers who could see it", async () => {
-  const member: Responses = { connections: connections([1]) };
+  const member: Script = { connections: connections([1]) };
   const { directory, list } = ensembleOf(member);
-  const view = async () =>
-    ({ showsIdentity: (row: { private_paths: string[] }) => row.private_paths.includes("/a") }) as never;
+  const view = viewWith({ showsIdentity: (row) => row.private_paths!.includes("/a") });
   for (const paths of [["/a"], [], undefined]) {
     member.top_traffic = traffic({
       sessions: paths ? [{ ...USAGE, session: "0x1", identity: "ann", private_paths: paths }] : [],
@@ -156,7 +151,7 @@ test("lists come from the members that answer and are small enough, also by four
     {},
   );
   const many = MONITOR_LIMITS.listedPathsMax + 1;
-  monitors[0]!.status.numbers = { watch_count: many, ephemerals_count: many };
+  override(monitors[0]!, { status: { numbers: { watch_count: many, ephemerals_count: many } } });
   expect(await list()).toMatchObject([
     { id: "0x1", ephemerals: 2, watches: null },
     { id: "0x2", ephemerals: 0, watches: 2, connection: { member: "zk2" } },
@@ -198,7 +193,7 @@ test("traffic is summed as rates over each member's own window, and names the si
     { top_traffic: traffic({ paths }) },
     { top_traffic: traffic({ paths, window_ms: 10_000 }) },
   );
-  expect(await readTraffic(monitors as never)).toMatchObject({
+  expect(await readTraffic(monitors)).toMatchObject({
     total: { requests: 7, bytes: 70 },
     paths: [{ path: "/a", requests: 7 }],
     missing: ["zk0"],
@@ -206,7 +201,7 @@ test("traffic is summed as rates over each member's own window, and names the si
 });
 
 test("a disconnected holder keeps its address and identity, and is listed first", async () => {
-  const member: Responses = {
+  const member: Script = {
     connections: connections([1, 2, 3, 4, 5]),
     dump: dump({ 2: ["/e/n_0000000001"], 3: ["/l/lock-0000000002"], 4: ["/a"], 5: ["/l/lock-0000000001"] }),
     top_traffic: traffic({
@@ -220,7 +215,7 @@ test("a disconnected holder keeps its address and identity, and is listed first"
   await list();
   Object.assign(member, { connections: connections([1, 2, 3]), top_traffic: undefined });
   expect((await list()).map(({ id }) => Number(id))).toEqual([5, 4, 3, 2, 1]);
-  const view = async () => ({ showsIdentity: () => true }) as never;
+  const view = viewWith({ showsIdentity: () => true });
   expect((await directory.list("host5", ALL, "state", true, view)).sessions).toMatchObject([{ name: "ann" }]);
   expect((await directory.detail("0x3", ALL))!.waitsFor).toEqual([
     { path: "/l", session: "0x5", address: "host5" },
@@ -272,7 +267,7 @@ test.each([
 });
 
 test("a label prefers the client's own name, and outlives a connection that no inventory has seen", async () => {
-  const member: Responses = { connections: connections([]), dump: dump({ 1: ["/brokers/ids/1"] }) };
+  const member: Script = { connections: connections([]), dump: dump({ 1: ["/brokers/ids/1"] }) };
   const { directory } = ensembleOf(member);
   await directory.names(["0x1"], ALL);
   for (const ids of [[1], []]) {
@@ -293,8 +288,6 @@ test.each(["clients", "sessions", "paths", "errors", "error_paths", "error_clien
   "every measure in the list of %s is a rate",
   async (list) => {
     const { monitors } = ensembleOf({ top_traffic: traffic({ [list]: [USAGE] }) });
-    expect((await readTraffic(monitors as never))[list]).toMatchObject([
-      { requests: 1, bytes: 10, time_ms: 0.1 },
-    ]);
+    expect((await readTraffic(monitors))[list]).toMatchObject([{ requests: 1, bytes: 10, time_ms: 0.1 }]);
   },
 );

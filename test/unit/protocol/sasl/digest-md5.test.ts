@@ -35,7 +35,10 @@ function acceptor(users: Readonly<Record<string, string>>, seed = 2): DigestMd5A
 }
 
 /** Returns the server's result for a response that `edit` has changed. */
-function rejection(edit: (response: string) => string, users = { bob: "secret" }): string {
+function rejection(
+  edit: (response: string) => string,
+  users: Record<string, string> = { bob: "secret" },
+): string {
   const server = acceptor(users);
   const challenge = server.respond(bytes("")) as Extract<SaslStep, { kind: "challenge" }>;
   const response = text(initiator("bob", "secret").respond(challenge.token));
@@ -141,7 +144,7 @@ describe("DIGEST-MD5 as the server", () => {
 
   it("distinguishes a wrong password from an unknown user, for its own log", () => {
     expect(rejection((response) => response, { bob: "other" })).toBe('wrong password for user "bob"');
-    expect(rejection((response) => response, { ann: "secret" } as never)).toBe('there is no user "bob"');
+    expect(rejection((response) => response, { ann: "secret" })).toBe('there is no user "bob"');
   });
 
   it("does not treat inherited object properties as users", () => {

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { loadChildren } from "../../../../src/recipes/caches/cache-reads.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { idleClient } from "../../../support/clients/idle-client.ts";
+import { znodeAt } from "../../../support/clients/replies.ts";
 
 test("a wide load keeps each child's own data beside deleted and unreadable ones, in every part", async () => {
   const names = Array.from({ length: 1201 }, (_, n) => `${["OK", "NONODE", "NOAUTH"][n % 3]}-${n}`);
@@ -19,7 +20,7 @@ test("a wide load keeps each child's own data beside deleted and unreadable ones
   const [kept, unreadable] = [new Map<string, unknown>(), [] as string[]];
   await loadChildren(
     idleClient(client),
-    { path: "/p", stat: { numChildren: names.length } } as never,
+    znodeAt("/p", { numChildren: names.length }),
     async (nodes) => {
       for (const { path, data } of nodes) kept.set(path, data);
     },

@@ -7,8 +7,10 @@ import { TreeCache } from "../../../../src/recipes/caches/tree-cache.ts";
 import { jsonCodec } from "../../../../src/recipes/shared/codecs.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { keeperError, znodeAt } from "../../../support/clients/replies.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
-import { advance, keeperError } from "../../../support/recipes/instant-server.ts";
+import { advance } from "../../../support/recipes/instant-server.ts";
 import { atOnce, deny, observedServer } from "../../../support/recipes/instant-steps.ts";
 
 test("a cache of children keeps falsy values, and ignores its parent", async () => {
@@ -31,9 +33,14 @@ test("a cache of children keeps falsy values, and ignores its parent", async () 
 });
 
 test("a second read of the same write keeps the value, and takes the new Stat", async () => {
-  const at = (numChildren: number) => ({ path: "/c", stat: { czxid: 1, mzxid: 1, numChildren } });
+  const at = (numChildren: number) => znodeAt("/c", { czxid: 1, mzxid: 1, numChildren });
   expect(
-    await typedNode(at(1) as never, { ...at(0), value: 7 } as never, { decode: vi.fn() }, {} as never),
+    await typedNode(
+      at(1),
+      { ...at(0), value: 7, error: undefined },
+      { decode: vi.fn() },
+      { client: idleClient() },
+    ),
   ).toEqual({ ...at(1), value: 7 });
 });
 
@@ -104,7 +111,7 @@ test.each(["at once", "in pages"])(
     await zk.createAll("/c/a", { data: "1" });
     if (how === "in pages") vi.spyOn(zk, "childrenWithData").mockRejectedValue(keeperError("NOAUTH"));
     const cache = new TreeCache(zk, "/c", {
-      schema: { "~standard": { version: 1, vendor: "test", validate: () => new Promise(() => {}) } } as never,
+      schema: { "~standard": { version: 1, validate: () => new Promise(() => {}) } },
     });
     expect(await hasSettled(cache.start())).toBe(false);
     await atOnce(cache.close());

@@ -1,17 +1,28 @@
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { InstanceNode } from "../../../../src/recipes/discovery/instance-node.ts";
 import { Registration } from "../../../../src/recipes/discovery/registration.ts";
+import { Registry } from "../../../../src/recipes/discovery/registry.ts";
 import { RegistryFile } from "../../../../src/recipes/discovery/registry-file.ts";
+import { completed } from "../../../../src/recipes/discovery/service-instance.ts";
+import { PersistentNode } from "../../../../src/recipes/membership/persistent-node.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { directoryWith } from "../../../support/cli/directories.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { znodeAt } from "../../../support/clients/replies.ts";
 import { HeldCalls, nextTurn } from "../../../support/held-calls.ts";
+import { override } from "../../../support/override.ts";
 
 test("a registration shows a pending update after the one before it has ended", async () => {
   const writes = new HeldCalls();
-  const znode = new InstanceNode({} as never, { setData: writes.call } as never, "DYNAMIC");
+  const client = idleClient();
+  const znode = new InstanceNode(
+    client,
+    override(new PersistentNode(client, "/services/api/a"), { setData: writes.call }),
+    "DYNAMIC",
+  );
   const registration = new Registration(
-    { name: "api", port: 1, enabled: true } as never,
+    completed({ name: "api", address: "a", port: 1, enabled: true }, 0),
     znode,
     JSON.stringify,
     async () => {},
@@ -26,12 +37,14 @@ test("a registration shows a pending update after the one before it has ended", 
 });
 
 test("a registry that changes and closes while its file is written saves that change", async () => {
-  const registry = { listed: new Map(), events: { on: vi.fn((_listener: () => void) => () => {}) } };
-  const file = new RegistryFile(join(directoryWith(), "cache"), "/services", registry as never, {} as never);
+  const registry = new Registry({ downMs: 0, keepsLastKnown: false });
+  const file = new RegistryFile(join(directoryWith(), "cache"), "/services", registry, {
+    client: idleClient(),
+  });
   const stop = new AbortController();
   const running = file.keepCurrent(new Deadline("saving", { signal: stop.signal }));
-  registry.listed.set("/services/api/a", { node: { data: Buffer.from("{}") } });
-  registry.events.on.mock.calls[0]![0]();
+  const node = { ...znodeAt("/services/api/a"), data: Buffer.from("{}") };
+  registry.apply({ type: "added", node }, completed({ name: "api", address: "a", port: 1 }, 0));
   stop.abort();
   await expect(running).rejects.toThrow("aborted");
   expect(await file.read()).toMatchObject([{ path: "/services/api/a" }]);

@@ -3,6 +3,7 @@ import { Departures } from "../../../../src/recipes/discovery/departures.ts";
 import { InstancePool } from "../../../../src/recipes/discovery/instance-pool.ts";
 import { Registry } from "../../../../src/recipes/discovery/registry.ts";
 import { completed } from "../../../../src/recipes/discovery/service-instance.ts";
+import { znodeAt } from "../../../support/clients/replies.ts";
 
 const instanceOf = (id: string) => completed({ name: "web", id, address: id, port: 1 }, 0);
 
@@ -76,7 +77,7 @@ describe("a pool", () => {
 });
 
 describe("a registry", () => {
-  const listed = (path: string) => ({ node: { path } as never, instance: instanceOf(path) });
+  const listed = (path: string) => ({ node: znodeAt(path), instance: instanceOf(path) });
   function start(keepsLastKnown: boolean) {
     const registry = new Registry<unknown>({ downMs: 1, keepsLastKnown });
     return {

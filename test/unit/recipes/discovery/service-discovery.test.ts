@@ -11,6 +11,8 @@ import { completed, parseInstance } from "../../../../src/recipes/discovery/serv
 import { jsonCodec } from "../../../../src/recipes/shared/codecs.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { directoryWith, filesIn } from "../../../support/cli/directories.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { znodeAt } from "../../../support/clients/replies.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
 import { advance } from "../../../support/recipes/instant-server.ts";
 import { delayNext, deny, observedServer } from "../../../support/recipes/instant-steps.ts";
@@ -157,15 +159,12 @@ describe("the cache file", () => {
     const [directory, stop] = [directoryWith(), new AbortController()];
     const registry = new Registry({ downMs: 0, keepsLastKnown: false });
     const cwd = vi.spyOn(process, "cwd").mockReturnValue(directory);
-    const file = new RegistryFile("cache", "/s", registry, {} as never);
+    const file = new RegistryFile("cache", "/s", registry, { client: idleClient() });
     cwd.mockRestore();
     const [deadline, counts] = [new Deadline("saving", { signal: stop.signal }), [] as number[]];
     vi.spyOn(deadline, "pause").mockImplementation(async () => {
       if (counts.push(JSON.parse(filesIn(directory).cache!).znodes.length) === 3) return stop.abort();
-      registry.apply(
-        { type: "added", node: { path: `/s/web/${counts.length}`, data: null } as never },
-        completed(WEB, 0),
-      );
+      registry.apply({ type: "added", node: znodeAt(`/s/web/${counts.length}`) }, completed(WEB, 0));
     });
     await expect(file.keepCurrent(deadline)).rejects.toThrow(AbortedError);
     expect(counts).toEqual([0, 1, 2]);

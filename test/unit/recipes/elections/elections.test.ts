@@ -2,8 +2,9 @@ import { once } from "node:events";
 import { describe, expect, test, vi } from "vitest";
 import { LeaderLatch } from "../../../../src/recipes/elections/leader-latch.ts";
 import { LeaderSelector } from "../../../../src/recipes/elections/leader-selector.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
-import { advance, keeperError, valueOrError } from "../../../support/recipes/instant-server.ts";
+import { advance, valueOrError } from "../../../support/recipes/instant-server.ts";
 import { atOnce, delayNext, deny, observedServer } from "../../../support/recipes/instant-steps.ts";
 
 async function start() {

@@ -9,8 +9,9 @@ import { MultiLock } from "../../../../src/recipes/locks/multi-lock.ts";
 import { ReadWriteLock } from "../../../../src/recipes/locks/read-write-lock.ts";
 import { Semaphore } from "../../../../src/recipes/locks/semaphore.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
-import { advance, keeperError, valueOrError } from "../../../support/recipes/instant-server.ts";
+import { advance, valueOrError } from "../../../support/recipes/instant-server.ts";
 import { atOnce, deny, observedServer } from "../../../support/recipes/instant-steps.ts";
 
 const semaphore = (zk: Client, options: LockOptions) => new Semaphore(zk, "/l", { ...options, maxLeases: 1 });

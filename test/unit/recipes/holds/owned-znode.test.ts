@@ -36,7 +36,7 @@ test("a create finds its own znode after a sync, and gives it its ACL", async ()
     createOwned(zk, "/p", { prefix: "guid", mode: "ephemeral", data: "", acl }, new Deadline("the test"));
   const first = await create();
   const syncs = new HeldCalls();
-  vi.spyOn(zk, "sync").mockImplementation(syncs.call as never);
+  vi.spyOn(zk, "sync").mockImplementation(syncs.call);
   const second = create();
   expect(await hasSettled(second)).toBe(false);
   await syncs.resolve(0);
@@ -48,7 +48,7 @@ test("an abandoned claim is found on a server that has to catch up", async () =>
   vi.spyOn(zk, "create").mockRejectedValueOnce(new DeadlineError("late", "unknown"));
   const sync = vi
     .spyOn(zk, "sync")
-    .mockImplementationOnce((() => zk.create("/l", { data: "id", mode: "ephemeral" })) as never);
+    .mockImplementationOnce(async () => void (await zk.create("/l", { data: "id", mode: "ephemeral" })));
   await valueOrError(tryCreateOwned(zk, "/l", "id", new Deadline("the test")));
   await advance();
   expect([sync.mock.calls.length, await other.exists("/l")]).toEqual([1, null]);

@@ -10,8 +10,9 @@ import { WantedData } from "../../../../src/recipes/membership/wanted-data.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { Lifecycle, OPEN } from "../../../../src/recipes/shared/lifecycle.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
-import { advance, keeperError, valueOrError } from "../../../support/recipes/instant-server.ts";
+import { advance, valueOrError } from "../../../support/recipes/instant-server.ts";
 import { atOnce, countListeners, delayNext, observedServer } from "../../../support/recipes/instant-steps.ts";
 
 const LASTING = { mode: "persistent", onClose: "leave" } as const;

@@ -1,8 +1,9 @@
 import { expect, test, vi } from "vitest";
 import { op } from "../../../../src/client/index.ts";
 import { PersistentTtlNode } from "../../../../src/recipes/membership/persistent-ttl-node.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
-import { advance, keeperError } from "../../../support/recipes/instant-server.ts";
+import { advance } from "../../../support/recipes/instant-server.ts";
 import { delayNext, observedServer } from "../../../support/recipes/instant-steps.ts";
 
 async function start() {

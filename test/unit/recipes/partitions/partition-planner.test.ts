@@ -125,7 +125,7 @@ describe("a planner", () => {
         await link.heal();
       } else {
         const syncs = new HeldCalls();
-        vi.spyOn(zk, "sync").mockImplementationOnce(syncs.call as never);
+        vi.spyOn(zk, "sync").mockImplementationOnce(syncs.call);
         await advance(3000);
         await syncs.resolve(0);
       }

@@ -9,8 +9,9 @@ import {
 import { PlannerElection } from "../../../../src/recipes/partitions/planner-election.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
 import { Lifecycle } from "../../../../src/recipes/shared/lifecycle.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 import { HeldCalls } from "../../../support/held-calls.ts";
-import { advance, EXPIRY_MS, keeperError, valueOrError } from "../../../support/recipes/instant-server.ts";
+import { advance, EXPIRY_MS, valueOrError } from "../../../support/recipes/instant-server.ts";
 import {
   atOnce,
   countListeners,
@@ -169,7 +170,11 @@ describe("a membership", () => {
       lifecycle: new Lifecycle(world.zk, "the worker", {}),
     };
     const newMembership = () =>
-      new Membership(context, { list: "[]", status: () => ({}) as never, onAssignment });
+      new Membership(context, {
+        list: "[]",
+        status: () => ({ identifier: "a", isNamed: false, host: "a", notices: [] }),
+        onAssignment,
+      });
     const [first, deadline] = [newMembership(), new Deadline("the test")];
     await first.join(deadline);
     return { ...world, first, deadline, newMembership, onAssignment };

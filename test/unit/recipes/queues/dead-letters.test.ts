@@ -7,7 +7,8 @@ import { failureText } from "../../../../src/recipes/shared/failure-text.ts";
 import { ValueFormat } from "../../../../src/recipes/shared/value-format.ts";
 import { utf8 } from "../../../../src/recipes/shared/znode-path.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
-import { advance, instantServer, keeperError } from "../../../support/recipes/instant-server.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
+import { advance, instantServer } from "../../../support/recipes/instant-server.ts";
 
 const JOB = "entry-007-0000000001";
 

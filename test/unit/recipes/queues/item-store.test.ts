@@ -1,11 +1,13 @@
 import { describe, expect, test, vi } from "vitest";
 import { MisuseError } from "../../../../src/base/misuse-error.ts";
 import { ConnectionError, SessionExpiredError } from "../../../../src/client/errors.ts";
+import { ZXID_ZERO } from "../../../../src/protocol/zxid.ts";
 import { PriorityQueue, Queue } from "../../../../src/recipes/queues/queue.ts";
 import { curatorQueue } from "../../../../src/recipes/queues/queue-layout.ts";
 import { jsonCodec } from "../../../../src/recipes/shared/codecs.ts";
 import { textOf, utf8 } from "../../../../src/recipes/shared/znode-path.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
+import { statWith } from "../../../support/clients/replies.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
 import { advance, instantServer, valueOrError } from "../../../support/recipes/instant-server.ts";
 
@@ -78,7 +80,9 @@ describe("a put", () => {
     });
     const slow = new HeldCalls();
     vi.spyOn(zk, "create")
-      .mockImplementationOnce(slow.call as never)
+      .mockImplementationOnce(() =>
+        slow.call().then(() => ({ path: "/q/slow", stat: statWith(), zxid: ZXID_ZERO })),
+      )
       .mockRejectedValueOnce(full);
     const puts = [queue.put(1), queue.put(2)];
     await advance();

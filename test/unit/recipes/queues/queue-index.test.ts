@@ -1,22 +1,29 @@
 import { expect, test, vi } from "vitest";
-import type { Stat } from "../../../../src/client/index.ts";
 import { QueueIndex } from "../../../../src/recipes/queues/queue-index.ts";
-import type { QueueReads } from "../../../../src/recipes/queues/queue-reads.ts";
+import { QueueReads } from "../../../../src/recipes/queues/queue-reads.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { statWith } from "../../../support/clients/replies.ts";
+import { override } from "../../../support/override.ts";
 
 const item = (sequence: number): string => `qn-${String(sequence).padStart(10, "0")}`;
 const ITEMS = Array.from({ length: 100 }, (_, at) => item(at));
 /** One child is not an item. */
-const STAT = { czxid: 1, pzxid: 200, cversion: 101, numChildren: 101 } as unknown as Stat;
+const STAT = statWith({ czxid: 1, pzxid: 200, cversion: 101, numChildren: 101 });
 
 /** Updates an index of ITEMS, after the queue has changed to `items`. */
 async function update(changes: object, items = ITEMS, locked: string[] = []) {
-  const sample = vi.fn(async (names: string[]) => ({
+  const sample = vi.fn(async (names: readonly string[]) => ({
     stat: { ...STAT, ...changes },
     locked: new Set(locked),
     existing: new Set(names.filter((name) => items.includes(name))),
   }));
-  const index = new QueueIndex({ sample } as unknown as QueueReads, STAT, [...ITEMS], new Set());
+  const index = new QueueIndex(
+    override(new QueueReads(idleClient(), { items: "/q" }), { sample }),
+    STAT,
+    [...ITEMS],
+    new Set(),
+  );
   const result = await index.update(new Set(), new Deadline("take"));
   return { result, names: [...index.candidates()], reads: sample.mock.calls.length };
 }

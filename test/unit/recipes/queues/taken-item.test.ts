@@ -4,14 +4,9 @@ import { recordFailure } from "../../../../src/recipes/queues/interruptions.ts";
 import { LockingQueue } from "../../../../src/recipes/queues/locking-queue.ts";
 import { jsonCodec } from "../../../../src/recipes/shared/codecs.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
-import {
-  advance,
-  EXPIRY_MS,
-  instantServer,
-  keeperError,
-  valueOrError,
-} from "../../../support/recipes/instant-server.ts";
+import { advance, EXPIRY_MS, instantServer, valueOrError } from "../../../support/recipes/instant-server.ts";
 
 async function start(options = {}) {
   const world = await instantServer();

@@ -1,15 +1,15 @@
 import { expect, test, vi } from "vitest";
-import { KeeperError, type WatchEvent } from "../../../../src/client/index.ts";
+import type { WatchEvent } from "../../../../src/client/index.ts";
+import type { ErrorName } from "../../../../src/protocol/error-code.ts";
 import { DeletionWatch } from "../../../../src/recipes/holds/deletion-watch.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
-import type { OwnedZnode } from "../../../../src/recipes/shared/deletion.ts";
 import { Denials } from "../../../../src/recipes/shared/denials.ts";
 import { idleClient } from "../../../support/clients/idle-client.ts";
+import { keeperError, znodeAt } from "../../../support/clients/replies.ts";
 
-const errorOf = (code: string): KeeperError =>
-  new KeeperError({ code, codeNumber: -1, path: "/q", op: "get", zxid: 0 } as never);
+const errorOf = (code: ErrorName) => keeperError(code, "/q");
 
-function paced(probeCode: string) {
+function paced(probeCode: ErrorName) {
   const deadline = new Deadline("take");
   const onError = vi.fn();
   const pauses = [] as number[];
@@ -47,7 +47,7 @@ test.each([
   ["deleted", "deleted"],
   ["changed", "suspended"],
 ])("a holder that may not read its znode after the event %s is %s", async (type, loss) => {
-  const znode = { path: "/lock", stat: { czxid: 1 } } as unknown as OwnedZnode;
+  const znode = znodeAt("/lock", { czxid: 1 });
   const get = vi.fn().mockResolvedValueOnce(znode).mockRejectedValue(errorOf("NOAUTH"));
   const onLost = vi.fn();
   new DeletionWatch(idleClient({ get }), znode, onLost).start();

@@ -9,14 +9,10 @@ import { RivalCount } from "../../../../src/recipes/shared/rival-count.ts";
 import { isSameWrite } from "../../../../src/recipes/shared/same-write.ts";
 import { sendWrite } from "../../../../src/recipes/shared/writes.ts";
 import { idleClient } from "../../../support/clients/idle-client.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 import { hasSettled, nextTurn } from "../../../support/held-calls.ts";
 import { override } from "../../../support/override.ts";
-import {
-  advance,
-  instantServer,
-  keeperError,
-  valueOrError,
-} from "../../../support/recipes/instant-server.ts";
+import { advance, instantServer, valueOrError } from "../../../support/recipes/instant-server.ts";
 
 const until = (signal?: AbortSignal) => new Deadline("the test", { signal });
 

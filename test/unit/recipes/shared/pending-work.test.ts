@@ -11,6 +11,7 @@ import { Mutex } from "../../../../src/recipes/shared/mutex.ts";
 import { pendingCleanups, recordCleanup } from "../../../../src/recipes/shared/pending-cleanups.ts";
 import { Wakeup } from "../../../../src/recipes/shared/wakeup.ts";
 import { idleClient } from "../../../support/clients/idle-client.ts";
+import { znodeAt } from "../../../support/clients/replies.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
 import { ManualTimer } from "../../../support/manual-timer.ts";
 
@@ -131,9 +132,9 @@ test("a handler that fails after its partition has moved does not count against 
 describe("the watch on a held znode", () => {
   async function changed(ownDeletion?: Promise<void>) {
     const [reads, onLost] = [new HeldCalls(), vi.fn()];
-    const znode = { path: "/lock/a", stat: { czxid: 1 } };
+    const znode = znodeAt("/lock/a", { czxid: 1 });
     const get = vi.fn().mockImplementation(() => reads.call().then(() => znode));
-    const watch = new DeletionWatch(idleClient({ get, unwatch() {} }), znode as never, onLost);
+    const watch = new DeletionWatch(idleClient({ get, unwatch() {} }), znode, onLost);
     watch.start();
     await reads.resolve(0);
     watch.ownDeletion = ownDeletion;

@@ -7,13 +7,8 @@ import { followPath } from "../../../../src/recipes/shared/followed-path.ts";
 import { Lifecycle } from "../../../../src/recipes/shared/lifecycle.ts";
 import { Wakeup } from "../../../../src/recipes/shared/wakeup.ts";
 import { readStat } from "../../../../src/recipes/shared/znode-calls.ts";
-import {
-  advance,
-  EXPIRY_MS,
-  instantServer,
-  keeperError,
-  valueOrError,
-} from "../../../support/recipes/instant-server.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
+import { advance, EXPIRY_MS, instantServer, valueOrError } from "../../../support/recipes/instant-server.ts";
 
 const until = (signal?: AbortSignal) => new Deadline("the test", { signal });
 
@@ -102,7 +97,7 @@ test.each([
   ["QUOTAEXCEEDED", 50],
   ["NOAUTH", 50],
   ["an oversized reply", 60_000],
-])("background work outlasts %s with a pause of %i ms", async (code, pauseMs) => {
+] as const)("background work outlasts %s with a pause of %i ms", async (code, pauseMs) => {
   const { lifecycle } = await start();
   const oversized = Object.defineProperty(new ConnectionError("lost", "too large"), "retryable", {
     value: false,

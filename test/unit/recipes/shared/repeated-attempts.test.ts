@@ -8,6 +8,7 @@ import { pendingCleanups, recordCleanup } from "../../../../src/recipes/shared/p
 import { retryWrite } from "../../../../src/recipes/shared/writes.ts";
 import { ensureContainer } from "../../../../src/recipes/shared/znode-calls.ts";
 import { idleClient } from "../../../support/clients/idle-client.ts";
+import { znodeAt } from "../../../support/clients/replies.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
 
 const UNLIMITED = new Deadline("the test");
@@ -62,7 +63,7 @@ test.each(["a", "b", "c"])(
       },
     });
     const loaded: string[] = [];
-    const parent = { path: "/p", stat: { numChildren: 30_000 } } as never;
+    const parent = znodeAt("/p", { numChildren: 30_000 });
     await loadChildren(
       client,
       parent,

@@ -3,13 +3,9 @@ import { KeeperError } from "../../../../src/client/errors.ts";
 import { textOf } from "../../../../src/recipes/shared/znode-path.ts";
 import { TwoPhaseCommit } from "../../../../src/recipes/transactions/two-phase-commit.ts";
 import { beforeCall } from "../../../support/clients/before-call.ts";
+import { keeperError } from "../../../support/clients/replies.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
-import {
-  advance,
-  instantServer,
-  keeperError,
-  valueOrError,
-} from "../../../support/recipes/instant-server.ts";
+import { advance, instantServer, valueOrError } from "../../../support/recipes/instant-server.ts";
 
 async function start() {
   const world = await instantServer();

@@ -7,7 +7,9 @@ import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { dropPrevious } from "../../../../src/tools/certs/ca-replacement.ts";
+import { newDeployment } from "../../../support/apply/deployments.ts";
 import { HOSTS, plans } from "../../../support/apply/plans.ts";
+import { override } from "../../../support/override.ts";
 
 const planWith = plans();
 const [HOST] = HOSTS;
@@ -86,14 +88,15 @@ test("one outdated CA stops a run, but a host is foreign only by both", () => {
   const [first, second] = HOSTS.map((host) =>
     recording({ ...EMPTY, ...host, live: { "zoo.cfg": "" } }, {} as CaRecord),
   );
-  const deployment = (other: unknown, ...differs: boolean[]) =>
-    ({
-      hosts: [first, other],
-      certificates: differs.map((each) => ({
+  const deployment = (other: HostState | undefined, ...differs: boolean[]) => {
+    const real = override(newDeployment(planWith()), { hosts: [first, other] });
+    for (const [at, each] of differs.entries())
+      override(real.certificates[at]!, {
         isOutdated: () => each,
-        isForeign: (host: HostState) => each && host === first,
-      })),
-    }) as never;
+        isForeign: (host) => each && host === first,
+      });
+    return real;
+  };
   expect(missingCas(deployment(second, false, true))).toContain("another directory");
   expect(() => requireOneEnsemble(deployment(second, true, true))).toThrow("another ensemble");
   expect(() => requireOneEnsemble(deployment(second, false, true))).not.toThrow();

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync }
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { ChangeRecord } from "../../../../src/tools/apply/change-record.ts";
-import type { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
+import { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
@@ -15,9 +15,10 @@ import { RevocationList } from "../../../../src/transport/tls/revocation-status.
 import { partsOf, readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts";
 import { sequence } from "../../../../src/transport/tls/stores/asn1-write.ts";
 import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
+import { plans } from "../../../support/apply/plans.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";
 
-const NO_FILES = { versionsOf: () => [] } as unknown as EnsembleFiles;
+const NO_FILES = new EnsembleFiles(plans()());
 const certificateOf = ({ live }: HostState) => certificatesIn(live["tls/keystore.pem"])[0]!;
 
 function accepts({ live }: HostState, peer: HostState): boolean {
@@ -49,7 +50,10 @@ function twoHosts() {
   /** Gives each host its next files. The hosts must accept each other after every one. */
   const step = (mayRetire = true): void => {
     for (const [at, host] of hosts.entries()) {
-      hosts[at] = { ...host, live: { ...host.live, ...certificates.next(host, hosts, NO_FILES, mayRetire) } };
+      hosts[at] = {
+        ...host,
+        live: { ...host.live, ...certificates.next(host, hosts, NO_FILES, mayRetire) },
+      };
       expect([accepts(hosts[0]!, hosts[1]!), accepts(hosts[1]!, hosts[0]!)]).toEqual([true, true]);
     }
   };

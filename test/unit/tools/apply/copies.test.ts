@@ -4,9 +4,11 @@ import { expect, test, vi } from "vitest";
 import { parseChange } from "../../../../src/tools/apply/change-record.ts";
 import { unseenChanges } from "../../../../src/tools/apply/unseen-changes.ts";
 import { certificatesIn } from "../../../../src/tools/certs/certified.ts";
-import { directoryWith } from "../../../support/cli/directories.ts";
+import { newDeployment } from "../../../support/apply/deployments.ts";
+import { plans } from "../../../support/apply/plans.ts";
 import { installedHosts } from "../../../support/cli/fake-hosts.ts";
 import { combinations } from "../../../support/combinations.ts";
+import { override } from "../../../support/override.ts";
 
 const ENCRYPTION = "backup.passwordFile=/etc/zookeeper/key\n";
 
@@ -45,11 +47,14 @@ test("an outdated copy shows what it would undo, and catches up without losing i
   ]);
 });
 
+const planWith = plans();
+
 test.each(["zoo.cfg", "files/key", "files/tls/crl.pem", "files/zk1/key", "files/zk1/zoo.cfg"])(
   "a copy notices each addition, change and deletion in %s that it lacks",
   (path) => {
-    const plan = { directory: directoryWith() };
+    const plan = planWith();
     mkdirSync(join(plan.directory, "files"));
+    const deployment = newDeployment(plan);
     const filesWith = (value?: string) => ({
       "zoo.cfg": "",
       ...(value && { [path]: path.endsWith(".cfg") ? `snapCount=${value}\n` : value }),
@@ -57,13 +62,10 @@ test.each(["zoo.cfg", "files/key", "files/tls/crl.pem", "files/zk1/key", "files/
     const values = [undefined, "1", "2", "3"];
     for (const [base, theirs, ours] of combinations(values, values, values)) {
       const hosts = [{ id: 1, name: "zk1", change: { timeMs: 2, files: filesWith(theirs) } }];
-      const deployment = {
-        plan,
-        hosts,
-        files: { all: filesWith(ours) },
-        seen: { timeMs: 1, files: filesWith(base) },
-      };
-      expect(unseenChanges(deployment as never), `${[base, theirs, ours]}`).toMatchObject(
+      vi.spyOn(deployment.files, "all", "get").mockReturnValue(filesWith(ours));
+      override(deployment, { hosts, seen: undefined });
+      override(deployment, { seen: { timeMs: 1, files: filesWith(base) } });
+      expect(unseenChanges(deployment), `${[base, theirs, ours]}`).toMatchObject(
         [base, ours].includes(theirs) ? [] : [{ path, value: theirs, isConflict: ours !== base }],
       );
     }
@@ -169,17 +171,11 @@ test("a run names each file that no host gets", async () => {
 test("a value from before the last merge is outdated only in the shared zoo.cfg", () => {
   const filesWith = (text: string) => ({ "zoo.cfg": text, "files/zoo.cfg": text });
   const change = { timeMs: 2, files: filesWith("a=2") };
-  const directory = directoryWith();
-  mkdirSync(join(directory, "files"));
-  const deployment = {
-    plan: { directory },
+  const deployment = override(newDeployment(planWith(filesWith("a=1"))), {
     hosts: [{ id: 1, name: "zk1", change }],
-    files: { all: filesWith("a=1") },
     seen: { ...change, beforeMerge: "a=1" },
-  };
-  expect(unseenChanges(deployment as never)).toMatchObject([
-    { path: "zoo.cfg", value: "2", isConflict: false },
-  ]);
+  });
+  expect(unseenChanges(deployment)).toMatchObject([{ path: "zoo.cfg", value: "2", isConflict: false }]);
 });
 
 test("a change is dated after one from a clock that is ahead, even if only one host has that", async () => {

@@ -3,24 +3,27 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { performance } from "../../../../src/base/real-time.ts";
 import { membershipIn } from "../../../../src/monitor/server-state.ts";
+import { MemberEditor } from "../../../../src/server/joining/member-editor.ts";
 import { clientsOfPreviousCa } from "../../../../src/tools/apply/ca-review.ts";
-import { Deployment } from "../../../../src/tools/apply/deployment.ts";
 import type { EnsemblePlan } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { savedPlan } from "../../../../src/tools/apply/directory/saved-plan.ts";
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { HostShell } from "../../../../src/tools/apply/host-shell.ts";
+import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { HostUpdates } from "../../../../src/tools/apply/host-updates.ts";
 import { RolloutStoppedError } from "../../../../src/tools/rollout/rolling-change.ts";
 import { RolloutLock } from "../../../../src/tools/rollout/rollout-lock.ts";
+import { newDeployment } from "../../../support/apply/deployments.ts";
 import { FakeSite } from "../../../support/cli/fake-site.ts";
 import { liftQueryDeadlines } from "../../../support/cli/query-deadlines.ts";
+import { idleClient } from "../../../support/clients/idle-client.ts";
+import { override } from "../../../support/override.ts";
 import { buildCa } from "../../../support/security/certificate-builder.ts";
 
 function deploymentOf(site: FakeSite, skippedIds: number[] = [], changes: Partial<EnsemblePlan> = {}) {
-  return new Deployment(
+  return newDeployment(
     { ...savedPlan(site.path("ensemble"))!, ...changes },
-    new HostShell({}, 1000, async () => undefined),
-    { skippedIds, retiresCas: true, timeoutSeconds: 1, author: "me" },
+    { skippedIds, retiresCas: true },
   );
 }
 
@@ -91,19 +94,23 @@ test("a new host starts as an observer under the lock, and is promoted only afte
     steps.push("release");
   });
   const rejections = ["busy", undefined, "behind"];
-  const editor = {
-    change: async (request: () => { kind: string }) => {
-      steps.push(request().kind);
-      return { rejection: rejections.shift() };
+  const membership = membershipIn(
+    site.hosts.map(({ id, name }) => `server.${id}=${name}:2888:3888`).join("\n"),
+  )!;
+  const editor = override(
+    new MemberEditor({ client: idleClient(), status: async () => "", async pause() {} }),
+    {
+      change: async (request) => {
+        steps.push(request(membership).kind);
+        return { rejection: rejections.shift() };
+      },
+      memberStates: async () => ({ membership }),
     },
-    memberStates: async () => ({
-      membership: membershipIn(site.hosts.map(({ id, name }) => `server.${id}=${name}:2888:3888`).join("\n")),
-    }),
-  };
+  );
   await new HostUpdates(
     deployment,
     { timeoutMs: 5000, settleMs: 0 },
-    { print: () => {}, editMembers: (_servers, _options, work) => work(editor as never) },
+    { print: () => {}, editMembers: (_servers, _options, work) => work(editor) },
   ).run();
   expect(steps.join()).toBe("lock,4 install,4 commit,add,add,promote,add,promote,lock,release");
   expect(site.hosts[3]!.live["zoo.cfg"]).toContain("server.4=zk4.invalid:2888:3888:observer");
@@ -206,7 +213,9 @@ test("an admin command goes to the port in the host's present settings", async (
   onTestFinished(() => void server.close());
   await once(server, "listening");
   const live = { "zoo.cfg": `admin.serverPort=${(server.address() as AddressInfo).port}` };
-  await expect(deployment.adminCommand({ name: "127.0.0.1", live } as never, "ruok")).rejects.toThrow();
+  await expect(
+    deployment.adminCommand({ ...parseHostState({ id: 1, name: "127.0.0.1" }, []), live }, "ruok"),
+  ).rejects.toThrow();
   expect(accept).toHaveBeenCalled();
 });
 

@@ -2,7 +2,9 @@ import { expect, test, vi } from "vitest";
 import { EnsembleFiles, type HostFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { reviewCommit, reviewEdits, reviewHosts, reviewUnseen } from "../../../../src/tools/apply/review.ts";
+import { newDeployment } from "../../../support/apply/deployments.ts";
 import { HOSTS, plans } from "../../../support/apply/plans.ts";
+import { override } from "../../../support/override.ts";
 
 const planWith = plans();
 const [HOST] = HOSTS;
@@ -20,7 +22,6 @@ function reviewed(own: HostFiles = {}) {
   const print = (line: string) => void lines.push(line);
   const states = [{ serverId: 1, role: "leader", version: "3.9.4-menagerie-0.1.0" }];
   const parts = {
-    plan,
     files,
     hosts: [host],
     certificates: [],
@@ -35,8 +36,20 @@ function reviewed(own: HostFiles = {}) {
     changesOf: () => [],
     wanted: () => files.of(HOST, []),
   };
-  return { ...parts, deployment: parts as never, host, output, states, lines, print };
+  return {
+    ...parts,
+    plan,
+    deployment: override(newDeployment(plan), parts),
+    host,
+    output,
+    states,
+    lines,
+    print,
+  };
 }
+
+const CA = { current: "", replaced: [], issued: [] };
+const BY_A_COLLEAGUE = { author: "a colleague", cas: { certs: CA, "quorum-certs": CA } };
 
 test.each<[string, (site: ReturnType<typeof reviewed>) => unknown]>([
   ["up to date", () => {}],
@@ -84,9 +97,10 @@ test("one conflict among the edits needs a choice, and the directory wins it", (
 test("one conflict among another copy's changes needs a choice, and the directory wins it", () => {
   const { deployment, files, host, lines, print } = reviewed();
   host.change = {
+    ...BY_A_COLLEAGUE,
     timeMs: 2,
     files: { "zoo.cfg": "snapCount=2\ntickTime=7", "files/zoo.cfg": "ssl.keyStore.password=s3cr3t" },
-  } as never;
+  };
   files.put("zoo.cfg", "snapCount=3\ntickTime=7");
   expect(() => reviewUnseen(deployment, undefined, true, print)).toThrow("would undo them");
   reviewUnseen(deployment, "keep", true, print);
@@ -101,13 +115,11 @@ test("a checkout without the last seen commit is compared with the files of ever
   const path = "files/zk1.invalid/key";
   const review = (text: string) =>
     reviewCommit(
-      {
-        plan: planWith(),
-        files: { all: { [path]: text } },
+      override(newDeployment(planWith({ [path]: text })), {
         checkout: { find: () => undefined, trackedFiles: () => [path] },
         seen: { timeMs: 2, commit: "abc", files: {} },
         hosts: [{ change: { timeMs: 1, files: { [path]: "a" } } }],
-      } as never,
+      }),
       false,
       () => {},
     );
@@ -116,11 +128,14 @@ test("a checkout without the last seen commit is compared with the files of ever
 });
 
 test("an edit on top of a pulled commit does not conflict with that commit", () => {
-  const { plan, files, host, seen, print } = reviewed();
+  const { deployment, files, host, print } = reviewed();
   const checkout = { find: () => "abc", changes: () => ["abc"], configAt: () => "snapCount=2" };
-  host.change = { timeMs: 2, commit: "abc", files: { ...files.all, "zoo.cfg": "snapCount=2" } } as never;
+  host.change = {
+    ...BY_A_COLLEAGUE,
+    timeMs: 2,
+    commit: "abc",
+    files: { ...files.all, "zoo.cfg": "snapCount=2" },
+  };
   files.put("zoo.cfg", "snapCount=3");
-  expect(reviewUnseen({ plan, files, hosts: [host], seen, checkout } as never, undefined, false, print)).toBe(
-    false,
-  );
+  expect(reviewUnseen(override(deployment, { checkout }), undefined, false, print)).toBe(false);
 });

@@ -3,9 +3,10 @@ import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { membershipIn } from "../../../../src/monitor/server-state.ts";
 import { formatChange } from "../../../../src/tools/apply/change-record.ts";
-import { Deployment } from "../../../../src/tools/apply/deployment.ts";
 import { chooseOrigin } from "../../../../src/tools/apply/origin.ts";
+import { newDeployment } from "../../../support/apply/deployments.ts";
 import { HOSTS, plans } from "../../../support/apply/plans.ts";
+import { serverReport } from "../../../support/monitor/scripted-member.ts";
 
 const planWith = plans();
 const CA = { current: "a", replaced: [], issued: [] };
@@ -22,12 +23,7 @@ test.each([
       : [
           `change: ${btoa(formatChange({ timeMs, author: "a colleague", files: { "zoo.cfg": "" }, cas: { certs: CA, "quorum-certs": CA } }))}`,
         ];
-  const deployment = new Deployment(planWith(), { run } as never, {
-    skippedIds: [2, 10],
-    retiresCas: false,
-    timeoutSeconds: 1,
-    author: "me",
-  });
+  const deployment = newDeployment(planWith(), { shell: { run }, skippedIds: [2, 10] });
   await deployment.show(HOSTS[0]);
   await deployment.lock();
   timeMs = after;
@@ -36,17 +32,13 @@ test.each([
 });
 
 test("the newest membership counts, whichever server reports it", async () => {
-  const deployment = new Deployment(planWith(), { run: async () => [] } as never, {
-    skippedIds: [],
-    retiresCas: false,
-    timeoutSeconds: 1,
-    author: "me",
-  });
+  const deployment = newDeployment(planWith(), { shell: { run: async () => [] } });
   deployment.read = async () =>
-    [1, 3, 2].map((id) => ({
-      role: "follower",
-      membership: membershipIn(`server.${id}=zk${id}.invalid:1:2\nversion=${id}`),
-    })) as never;
+    [1, 3, 2].map((id) =>
+      serverReport({
+        membership: membershipIn(`server.${id}=zk${id}.invalid:1:2\nversion=${id}`),
+      }),
+    );
   await deployment.survey();
   expect(deployment.hosts).toMatchObject([{ id: 3 }]);
   expect(() => chooseOrigin(deployment, {}, () => {})).not.toThrow();
@@ -58,11 +50,6 @@ test("a server that does not answer has the id of its host", async () => {
   await once(server, "listening");
   const plan = planWith();
   const ports = { ...plan.ports, client: (server.address() as AddressInfo).port };
-  const deployment = new Deployment({ ...plan, ports }, undefined as never, {
-    skippedIds: [],
-    retiresCas: false,
-    timeoutSeconds: 1,
-    author: "me",
-  });
+  const deployment = newDeployment({ ...plan, ports });
   expect(await deployment.poolOf([{ id: 7, name: "127.0.0.1" }]).read()).toMatchObject([{ serverId: 7 }]);
 });

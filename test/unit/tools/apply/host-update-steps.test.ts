@@ -1,14 +1,21 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { pauseTimer } from "../../../../src/base/real-time.ts";
 import { membershipIn } from "../../../../src/monitor/server-state.ts";
+import type { MemberRole } from "../../../../src/monitor/types.ts";
+import type { PlannedServer } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { HostUpdates } from "../../../../src/tools/apply/host-updates.ts";
 import { RollingChange, RolloutStoppedError } from "../../../../src/tools/rollout/rolling-change.ts";
-import { HOSTS } from "../../../support/apply/plans.ts";
+import { newDeployment } from "../../../support/apply/deployments.ts";
+import { HOSTS, plans } from "../../../support/apply/plans.ts";
+import { serverReport } from "../../../support/monitor/scripted-member.ts";
+import { override } from "../../../support/override.ts";
 
 const KEYS = "tls/keystore.pem";
+const planWith = plans();
+
 /** Installed hosts with these roles. `run` resolves with the steps, waits and pauses in their order. */
-function updates(...roles: string[]) {
+function updates(...roles: MemberRole[]) {
   const steps: string[] = [];
   const note = (step: string) => {
     steps.push(step);
@@ -20,7 +27,8 @@ function updates(...roles: string[]) {
     hasData: true,
     live: { "zoo.cfg": "", [KEYS]: "a" },
   }));
-  const reportsOf = (some: typeof hosts) => some.map(({ id, role }) => ({ serverId: id, role }));
+  const reportsOf = (some: readonly PlannedServer[]) =>
+    some.map(({ id }) => serverReport({ serverId: id, role: hosts.find((host) => host.id === id)!.role }));
   const deployment = {
     hosts,
     certificates: [],
@@ -29,16 +37,16 @@ function updates(...roles: string[]) {
     membership: membershipIn("server.1=a:1:2"),
     upgrades: new Map<string, string>(),
     read: async () => reportsOf(hosts),
-    poolOf: (some: typeof hosts) => ({ read: async () => reportsOf(some) }),
+    poolOf: (some: readonly PlannedServer[]) => ({ read: async () => reportsOf(some) }),
     wanted: (_host: HostState) => ({ [KEYS]: "a" }),
     changesOf: () => [],
     isJoining: () => false,
     serves: async () => false,
     survey: async () => {},
     record: () => {},
-    show: async (host: HostState) => host,
-    run: async ({ id }: HostState, step: string) => note(`${id} ${step}`),
-    async send(host: HostState, step: string, files: object, isDown: boolean) {
+    show: async ({ id }: PlannedServer): Promise<HostState> => hosts.find((host) => host.id === id)!,
+    run: async ({ id }: PlannedServer, step: string) => note(`${id} ${step}`),
+    async send(host: HostState, step: string, files?: object, isDown?: boolean) {
       Object.assign(host.live, files);
       return note(`${host.id} ${step}${isDown ? " down" : ""}`);
     },
@@ -55,12 +63,12 @@ function updates(...roles: string[]) {
     async (options) => void note(options?.isRepair ? "repair" : "lock"),
   );
   vi.spyOn(rolling, "run").mockImplementation(async ({ isPending, change }) => {
-    for (const report of reportsOf(hosts) as never[]) if (isPending(report)) await change(report, 1);
+    for (const report of reportsOf(hosts)) if (isPending(report)) await change(report, 1);
     return 0;
   });
   const run = async () => {
     await new HostUpdates(
-      deployment as never,
+      override(newDeployment(planWith()), deployment),
       { timeoutMs: 0, settleMs: 1 },
       { print: () => {}, editMembers: async () => {} },
     ).run();
@@ -79,14 +87,17 @@ test.each([
   ["leader", "b"],
   ["leader", "a"],
   ["unreachable", "a"],
-])("a key store that was edited since the review is not overwritten (%s, %s)", async (role, wanted) => {
-  const { deployment, hosts, steps, run } = updates(role);
-  hosts[0]!.isUnfinished = true;
-  deployment.wanted = () => ({ [KEYS]: wanted });
-  deployment.show = async (host) => ({ ...host, live: { [KEYS]: "edited" } });
-  await expect(run()).rejects.toThrow("edited in the meantime");
-  expect(steps.join()).not.toMatch(/install|certificates/);
-});
+] as const)(
+  "a key store that was edited since the review is not overwritten (%s, %s)",
+  async (role, wanted) => {
+    const { deployment, hosts, steps, run } = updates(role);
+    hosts[0]!.isUnfinished = true;
+    deployment.wanted = () => ({ [KEYS]: wanted });
+    deployment.show = async () => ({ ...hosts[0]!, live: { [KEYS]: "edited" } });
+    await expect(run()).rejects.toThrow("edited in the meantime");
+    expect(steps.join()).not.toMatch(/install|certificates/);
+  },
+);
 
 test("members are repaired one at a time, and that also counts as their upgrade", async () => {
   const { deployment, run } = updates("leader", "unreachable", "looking");

@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
+import type { ServerReport } from "../../../../src/monitor/server-state.ts";
 import type { Deployment } from "../../../../src/tools/apply/deployment.ts";
 import { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import type { EnsemblePlan } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { chooseOrigin, type OriginRequest, showsEnsemble } from "../../../../src/tools/apply/origin.ts";
 import { plans } from "../../../support/apply/plans.ts";
+import { serverReport } from "../../../support/monitor/scripted-member.ts";
 
 const planWith = plans();
 
@@ -72,11 +74,11 @@ test("an interrupted creation continues although a host has data", () => {
   expect(choose("d--", { origin: "empty" }, { recreate: "empty" }).origin).toBe("empty");
 });
 
-test.each([
+test.each<[Partial<ServerReport>, boolean]>([
   [{ zxid: "0x0" }, true],
   [{ numbers: { cnt_fsynctime: 1 } }, true],
-  [{ safety: "halted" }, true],
+  [{ safety: { state: "halted", server: 1, reason: "", detail: "" } }, true],
   [{ numbers: { cnt_fsynctime: 0 } }, false],
 ])("a server with %j shows an ensemble: %s", (status, shows) => {
-  expect(showsEnsemble(status as never)).toBe(shows);
+  expect(showsEnsemble(serverReport(status))).toBe(shows);
 });

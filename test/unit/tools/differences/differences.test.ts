@@ -431,9 +431,11 @@ it.each(["key.pem", "trust.pem"])("judges the TLS settings of a copy that lacks 
 });
 
 it("a failed environment file blocks a migration, and a notice does not", async () => {
-  const environment = { variables: {}, gaps: [], failures: ["java.env has failed."] } as never;
+  const environment = { variables: {}, gaps: [], failures: ["java.env has failed."] };
   const setup = await readSetup(write({}), { variables: {}, nowMs: 0, environment });
-  expect(compatibilityOf({ ...setup, notices: [{ message: "Corrected." } as never] })).toEqual({
+  expect(
+    compatibilityOf({ ...setup, notices: [{ level: "warn", key: undefined, message: "Corrected." }] }),
+  ).toEqual({
     blockers: ["java.env has failed. [ignored-flags]"],
     notes: expect.arrayContaining(["Corrected."]),
   });

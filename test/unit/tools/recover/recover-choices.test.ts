@@ -28,7 +28,7 @@ import {
 } from "../../../../src/tools/recover/report-text.ts";
 import { makeSeed } from "../../../../src/tools/recover/seed.ts";
 import { TxnRanges } from "../../../../src/tools/recover/txn-ranges.ts";
-import { range } from "../../../support/data/storage.ts";
+import { logRecordOf, range } from "../../../support/data/storage.ts";
 import { createBody, logged, newDatabase, session } from "../../../support/data/tree.ts";
 
 const epoch = (number: number, first: number, last: number) =>
@@ -36,7 +36,7 @@ const epoch = (number: number, first: number, last: number) =>
 
 function report(id: number, zxids: number[], fields: object = {}, snapshotZxid = 0): MemberReport {
   const ranges = new TxnRanges();
-  for (const zxid of zxids) ranges.add({ zxid, bytes: encodeTxn(logged(zxid, createBody("/a"))) } as never);
+  for (const zxid of zxids) ranges.add(logRecordOf(zxid, encodeTxn(logged(zxid, createBody("/a")))));
   const tree = {
     snapshotZxid: snapshotZxid as Zxid,
     lastZxid: Math.max(snapshotZxid, ...zxids) as Zxid,
@@ -317,7 +317,7 @@ test.each([
 test("a fingerprint depends on each byte of a txn's header, and on nothing after it", () => {
   const changedAt = (at: number) => {
     const ranges = new TxnRanges();
-    ranges.add({ zxid: 1, bytes: new Uint8Array(40).fill(1, at, at + 1) } as never);
+    ranges.add(logRecordOf(1, new Uint8Array(40).fill(1, at, at + 1)));
     return ranges.result()[0]!.fingerprints;
   };
   expect(range(0, 39).filter((at) => changedAt(at) !== changedAt(40))).toEqual(range(0, 31));

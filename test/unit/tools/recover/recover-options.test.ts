@@ -41,7 +41,10 @@ test.each<[RecoverCommandOptions, string]>([
   [{ dryRun: true }, "need --keep"],
   [{ keep: 1, json: true }, "only reports"],
 ])("%j is rejected", async (options, message) => {
-  await expect(runRecover([], options, [], undefined as never)).rejects.toThrow(message);
+  const unused = () => expect.unreachable();
+  await expect(runRecover([], options, [], { out: unused, err: unused, readLine: unused })).rejects.toThrow(
+    message,
+  );
 });
 
 test("--keep 0 leaves a standalone server with only its seed", async () => {

@@ -1,8 +1,10 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Client } from "../../../../src/client/index.ts";
 import type { Member } from "../../../../src/monitor/member.ts";
+import { Int64 } from "../../../../src/protocol/int64.ts";
 import { startTestServer } from "../../../../src/testing/index.ts";
 import { serverPoolOf } from "../../../../src/tools/rollout/server-pool.ts";
+import { statWith } from "../../../support/clients/replies.ts";
 
 test.each([
   [[1, 200], 200],
@@ -16,8 +18,12 @@ test.each([
     const prototype: Client = Object.getPrototypeOf(await server.connect());
     const data = Buffer.from(ids.map((id) => `server.${id}=zk${id}:1:2`).join("\n"));
     onTestFinished(() => void vi.restoreAllMocks());
-    vi.spyOn(prototype, "get").mockResolvedValue({ data } as never);
-    vi.spyOn(prototype, "session", "get").mockReturnValue({ id: { hi: 200 << 24 } } as never);
+    vi.spyOn(prototype, "get").mockResolvedValue({ data, stat: statWith() });
+    vi.spyOn(prototype, "session", "get").mockReturnValue({
+      id: new Int64(200 << 24, 0),
+      password: new Uint8Array(16),
+      timeoutMs: 9000,
+    });
     const member = {
       name: "zk",
       address: server.connectString,

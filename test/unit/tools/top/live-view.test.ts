@@ -16,18 +16,19 @@ const client = (at: number, changes = {}) => ({
   packets_received: 100 - at,
   outstanding_requests: 0,
   session_timeout: 4000,
+  last_cxid: 0,
+  perSecond: undefined,
   ...changes,
 });
-const sampleOf = (count: number, changes = {}) =>
-  ({
-    time: 0,
-    members: [],
-    findings: [],
-    gaps: [],
-    unlisted: [],
-    clients: Array.from({ length: count }, (_, at) => client(at)),
-    ...changes,
-  }) as unknown as TopSample;
+const sampleOf = (count: number, changes = {}): TopSample => ({
+  time: 0,
+  members: [],
+  findings: [],
+  gaps: [],
+  unlisted: [],
+  clients: Array.from({ length: count }, (_, at) => client(at)),
+  ...changes,
+});
 
 function start() {
   let screen = "";

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { list } from "../../../../../src/cli/commands/backup/backup-commands.ts";
 import { MemoryDisk } from "../../../../../src/testing/memory-disk.ts";
+import { backupContext } from "../../../../support/cli/command-contexts.ts";
 import { startStandalone } from "../../../../support/cli/flag-servers.ts";
 import { commandsOf } from "../../../../support/clients/backup-commands.ts";
 
@@ -31,7 +32,7 @@ describe("the list", () => {
   async function listOf(...catalog: object[]) {
     const rows: unknown[] = [];
     const print = (text: string, json?: object) => rows.push([text.replace(/ +/g, " "), json]);
-    const code = await list({ archive: { filledCatalog: async () => catalog }, print } as never);
+    const code = await list(backupContext({ archive: { filledCatalog: async () => catalog }, print }));
     return { code, rows: rows.slice(1) };
   }
 

@@ -5,6 +5,7 @@ import { Readable } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import { findLeader, findServer } from "../../../../../src/cli/commands/backup/find-server.ts";
 import { RemoteServer } from "../../../../../src/cli/commands/backup/remote-server.ts";
+import { backupContext } from "../../../../support/cli/command-contexts.ts";
 import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
 
 interface Answer {
@@ -101,7 +102,7 @@ test.each([
       .split(" ")
       .map(async (kind) => (await serverWith({ leader: {}, backup: BACKUP_ANSWERS[kind]! })).name),
   );
-  expect((await find({ flags: { admin: names.join() }, warn() {} } as never)).name).toBe(names[chosen]);
+  expect((await find(backupContext({ flags: { admin: names.join() }, warn() {} }))).name).toBe(names[chosen]);
 });
 
 test.each<[string[], number]>([

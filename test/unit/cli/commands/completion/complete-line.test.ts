@@ -2,31 +2,36 @@ import { expect, test } from "vitest";
 import { completeLine } from "../../../../../src/cli/commands/completion/complete-line.ts";
 import { splitLine } from "../../../../../src/cli/commands/completion/split-line.ts";
 import { PROGRAM } from "../../../../../src/cli/definitions/index.ts";
+import type { CommandDefinition, FlagDefinition } from "../../../../../src/cli/frame/definition.ts";
 import { liftCompletionDeadlines } from "../../../../support/cli/completion-deadlines.ts";
 import { actionWorld } from "../../../../support/clients/action-world.ts";
 
 const world = actionWorld();
-const flags = [
-  { syntax: "-m, --mode <mode>", aliases: ["--kind"], choices: ["fast", "slow"] },
-  { syntax: "--out <file>", choices: ["none"], complete: "file" },
-  { syntax: "--quiet" },
-  { syntax: "--old", isHidden: true },
+const flags: FlagDefinition[] = [
+  { syntax: "-m, --mode <mode>", description: "", aliases: ["--kind"], choices: ["fast", "slow"] },
+  { syntax: "--out <file>", description: "", choices: ["none"], complete: "file" },
+  { syntax: "--quiet", description: "" },
+  { syntax: "--old", description: "", isHidden: true },
 ];
-const argument = (syntax: string, ...choices: string[]) => ({ syntax, choices });
-const TOOL = {
-  name: "tool",
+const argument = (syntax: string, ...choices: string[]) => ({ syntax, description: "", choices });
+const command = (name: string, fields: Partial<CommandDefinition> = {}): CommandDefinition => ({
+  name,
+  summary: "",
+  examples: [],
+  ...fields,
+});
+const TOOL = command("tool", {
   subcommands: [
-    { name: "copy", flags, args: [argument("<from>", "a", "-a"), argument("[to...]", "b")] },
-    {
-      name: "run",
+    command("copy", { flags, args: [argument("<from>", "a", "-a"), argument("[to...]", "b")] }),
+    command("run", {
       flags,
       args: [argument("<job>", "j")],
-      trailing: { complete: "command" },
-      subcommands: [{ name: "list" }],
-    },
-    { name: "say", args: [argument("<text>", "a b'c'$!é", "h:p q")] },
+      trailing: { syntax: "<command...>", description: "", complete: "file" },
+      subcommands: [command("list")],
+    }),
+    command("say", { args: [argument("<text>", "a b'c'$!é", "h:p q")] }),
   ],
-};
+});
 
 test.each([
   ["", "words copy run say"],
@@ -48,9 +53,9 @@ test.each([
   ["run ", "words list j"],
   ["run --quiet ", "words j"],
   ["run j ", "words"],
-  ["run j -- -", "command"],
+  ["run j -- -", "file"],
 ])("%j is completed with %s", async (line, expected) => {
-  expect(await completeLine(TOOL as never, "zsh", { MENAGERIE_LINE: `tool ${line}` })).toBe(
+  expect(await completeLine(TOOL, "zsh", { MENAGERIE_LINE: `tool ${line}` })).toBe(
     `${expected.replaceAll(" ", "\n")}\n`,
   );
 });
@@ -63,9 +68,9 @@ test.each([
   ["bash", "h:p\\ ", "p\\ ", "p\\ q"],
   ["fish", "h:p", "p", "h:p q"],
 ])("%s completes %j by replacing %j with %s", async (shell, word, MENAGERIE_WORD, expected) => {
-  expect(
-    await completeLine(TOOL as never, shell, { MENAGERIE_LINE: `tool say ${word}`, MENAGERIE_WORD }),
-  ).toBe(`words\n${expected}\n`);
+  expect(await completeLine(TOOL, shell, { MENAGERIE_LINE: `tool say ${word}`, MENAGERIE_WORD })).toBe(
+    `words\n${expected}\n`,
+  );
 });
 
 test.each([

@@ -25,17 +25,23 @@ test.each([
   ["lost", 0, true],
   ["succeeded", 0, false],
   ["failed", 60_000, false],
-])("a skipped once mentions a %s run from %i ms earlier: %s", async (outcome, ageMs, isMentioned) => {
-  const begin = vi.spyOn(ScheduledJob.prototype, BEGIN).mockResolvedValue("claimed");
-  vi.spyOn(ScheduledJob.prototype, "lastRun").mockImplementation(
-    async () => ({ dueMs: begin.mock.calls[0]![0] - ageMs, outcome, identifier: "web1" }) as never,
-  );
-  expect(await run("once /job -- true")).toEqual({
-    code: 0,
-    out: "",
-    err: isMentioned ? expect.stringContaining(`${outcome} on web1\n`) : "",
-  });
-});
+] as const)(
+  "a skipped once mentions a %s run from %i ms earlier: %s",
+  async (outcome, ageMs, isMentioned) => {
+    const begin = vi.spyOn(ScheduledJob.prototype, BEGIN).mockResolvedValue("claimed");
+    vi.spyOn(ScheduledJob.prototype, "lastRun").mockImplementation(async () => ({
+      dueMs: begin.mock.calls[0]![0] - ageMs,
+      startedAtMs: 0,
+      outcome,
+      identifier: "web1",
+    }));
+    expect(await run("once /job -- true")).toEqual({
+      code: 0,
+      out: "",
+      err: isMentioned ? expect.stringContaining(`${outcome} on web1\n`) : "",
+    });
+  },
+);
 
 test("a skipped once succeeds although the last run cannot be read", async () => {
   vi.spyOn(ScheduledJob.prototype, BEGIN).mockResolvedValue("claimed");

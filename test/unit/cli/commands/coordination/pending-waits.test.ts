@@ -1,13 +1,17 @@
-import { EventEmitter } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Log } from "../../../../../src/base/ports.ts";
 import { HoldExit, runHolding } from "../../../../../src/cli/commands/coordination/run-holding.ts";
 import { FileLogOutput } from "../../../../../src/cli/process/file-log-output.ts";
+import { OutFileRotation } from "../../../../../src/cli/process/out-file.ts";
 import { CommandConnection } from "../../../../../src/cli/session/connection.ts";
+import { heldLock, holdingInvocation } from "../../../../support/cli/command-contexts.ts";
 import { directoryWith } from "../../../../support/cli/directories.ts";
+import { stubClient } from "../../../../support/cli/shell-session.ts";
+import { idleClient } from "../../../../support/clients/idle-client.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../../support/held-calls.ts";
+import { override } from "../../../../support/override.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -18,7 +22,7 @@ describe("a command that waits for its connection", () => {
     let log!: Log;
     const connection = new CommandConnection("unused", (_servers, given) => {
       log = given;
-      return { state: "connecting", serverCount: 1, on() {}, async close() {} } as never;
+      return idleClient({ async close() {} });
     });
     onTestFinished(() => connection.close());
     return { connection, fail: () => log.info({}, "refused") };
@@ -47,16 +51,12 @@ describe("the command of a lock is not started", () => {
   function start() {
     const on = vi.spyOn(process, "on");
     const [acquired, onStarted] = [new HeldCalls(), vi.fn()];
-    const hold = { isHeld: true, signal: new AbortController().signal, fencingToken: 1 };
-    const invocation = {
-      flags: { waitFor: "command" },
-      trailing: [process.execPath, "-e", ""],
-      variables: {},
-    };
-    const acquire = () => acquired.call().then(() => hold as never);
+    const hold = heldLock(new AbortController().signal);
+    const invocation = holdingInvocation([process.execPath, "-e", ""], { waitFor: "command" });
+    const acquire = () => acquired.call().then(() => hold);
     const exitCode = runHolding(
-      invocation as never,
-      { shortestTimeoutMs: 6000 } as never,
+      invocation,
+      idleClient({ shortestTimeoutMs: 6000 }),
       "the lock",
       acquire,
       onStarted,
@@ -74,7 +74,7 @@ describe("the command of a lock is not started", () => {
 
   test("if the lock is already lost when it arrives", async () => {
     const { acquired, onStarted, exitCode, hold } = start();
-    Object.assign(hold, { isHeld: false, signal: AbortSignal.abort() });
+    override(hold, { isHeld: false, signal: AbortSignal.abort() });
     await acquired.resolve(0);
     expect([await exitCode, onStarted.mock.calls]).toEqual([HoldExit.lost, []]);
   });
@@ -84,7 +84,10 @@ test("a log file stays busy until its rotation has ended", async () => {
   const descriptor = openSync(join(directoryWith(), "log"), "a");
   onTestFinished(() => closeSync(descriptor));
   const rotations = new HeldCalls();
-  const output = new FileLogOutput(descriptor, { written: rotations.call } as never);
+  const output = new FileLogOutput(
+    descriptor,
+    override(new OutFileRotation("unused", () => {}), { written: rotations.call }),
+  );
   output.write("line\n");
   while (rotations.count === 0) await nextTurn();
   const wasBusy = output.isBusy;
@@ -93,21 +96,20 @@ test("a log file stays busy until its rotation has ended", async () => {
 });
 
 test("in each outage a command tries every server, and reports only the failures of that outage", async () => {
-  const client = Object.assign(new EventEmitter(), { state: "connecting", serverCount: 2 });
+  const client = stubClient({ serverCount: 2 }, "connecting");
   let log!: Log;
   const connection = new CommandConnection("unused", (_servers, given) => {
     log = given;
-    return client as never;
+    return client;
   });
   for (const message of ["refused", "timed out"]) {
-    client.state = "connecting";
+    override(client, { state: "connecting" });
     const ready = connection.ready(3_600_000);
     log.info({}, message);
     expect(await hasSettled(ready)).toBe(false);
     log.info({}, message);
     await expect(ready).rejects.toMatchObject({ reasons: [{ message }, { message }] });
-    client.state = "connected";
-    client.emit("state");
+    client.enter("connected");
     log.info({}, "connected");
   }
 });

@@ -8,32 +8,29 @@ import {
   SupervisedCommand,
 } from "../../../../../src/cli/commands/coordination/supervised-command.ts";
 import { HANGUP_VARIABLE } from "../../../../../src/cli/process/end-on-signal.ts";
+import { heldLock, holdingInvocation, idleChild } from "../../../../support/cli/command-contexts.ts";
+import { idleClient } from "../../../../support/clients/idle-client.ts";
 import { hasSettled, nextTurn } from "../../../../support/held-calls.ts";
 
 /** Holds a lock for a command that is never really started. The session leaves one second to stop it. */
 async function start(flags: Partial<HoldFlags>, trailing = ["job"], loss = new AbortController()) {
   const stdin = Object.assign(new EventEmitter(), { end() {} });
-  const spawn = vi
-    .spyOn(childProcess, "spawn")
-    .mockReturnValue(Object.assign(new EventEmitter(), { stdin }) as never);
+  const spawn = vi.spyOn(childProcess, "spawn").mockReturnValue(Object.assign(idleChild(), { stdin }));
   syncBuiltinESMExports();
   const stop = vi.spyOn(SupervisedCommand.prototype, "stop").mockResolvedValue();
   const on = vi.spyOn(process, "on");
-  const hold = {
-    get isHeld() {
-      return !loss.signal.aborted;
-    },
-    signal: loss.signal,
-    fencingToken: 7n,
-    setGrace: vi.fn(),
-  };
+  const hold = heldLock(loss.signal, { fencingToken: 7, setGrace: vi.fn() });
   const output = { out: vi.fn(), err: vi.fn() };
-  const invocation = { flags, trailing, output, variables: { A: "a", MENAGERIE_FENCING_TOKEN: "outer" } };
+  const invocation = {
+    ...holdingInvocation(trailing, flags),
+    output,
+    variables: { A: "a", MENAGERIE_FENCING_TOKEN: "outer" },
+  };
   const result = runHolding(
-    invocation as never,
-    { shortestTimeoutMs: 6000 } as never,
+    invocation,
+    idleClient({ shortestTimeoutMs: 6000 }),
     "it",
-    async () => hold as never,
+    async () => hold,
   ).catch(({ exitCode, message }) => `${exitCode} ${message}`);
   const lose = () => {
     loss.abort({ reason: "expired" });
@@ -60,11 +57,9 @@ test.each<[Partial<HoldFlags>, number, boolean[], number]>([
 ])("with %j, a loss leaves the command %i ms", async (flags, stopMs, grace, warnings) => {
   const { lose, hold, output, stop } = await start(flags);
   expect(await lose()).toBe("76 Lost it (expired). The command was stopped.");
-  expect([stop.mock.calls, hold.setGrace.mock.calls.flat(), output.err.mock.calls.length]).toEqual([
-    [[stopMs]],
-    grace,
-    warnings,
-  ]);
+  expect([stop.mock.calls, vi.mocked(hold.setGrace).mock.calls.flat(), output.err.mock.calls.length]).toEqual(
+    [[[stopMs]], grace, warnings],
+  );
 });
 
 test("the command of a nested lock gets the inner fencing token", async () => {

@@ -7,8 +7,12 @@ import { hasOurOutput } from "../../../../../src/cli/commands/coordination/proce
 import { HoldExit, runHolding } from "../../../../../src/cli/commands/coordination/run-holding.ts";
 import { SupervisedCommand } from "../../../../../src/cli/commands/coordination/supervised-command.ts";
 import { hasProcFiles, type RunningProcess } from "../../../../../src/tools/process-tree.ts";
+import { heldLock, holdingInvocation, idleChild } from "../../../../support/cli/command-contexts.ts";
 import { replacePauses } from "../../../../support/cli/directories.ts";
+import { idleClient } from "../../../../support/clients/idle-client.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../../support/held-calls.ts";
+import { override } from "../../../../support/override.ts";
+import { replace } from "../../../../support/replace.ts";
 
 const host = { list: vi.fn<() => RunningProcess[]>(), signal: vi.fn(), endWatchdog: vi.fn() };
 
@@ -26,22 +30,22 @@ function fakeHost() {
   for (const mock of Object.values(host)) mock.mockReset();
   host.list.mockReturnValue([]);
   const stdin = Object.assign(new EventEmitter(), { write() {}, end: host.endWatchdog });
-  const child = Object.assign(new EventEmitter(), { pid: PID, signalCode: null, stdin });
-  vi.spyOn(childProcess, "spawn").mockReturnValue(child as never);
+  const child = Object.assign(idleChild(), { pid: PID, signalCode: null, stdin });
+  vi.spyOn(childProcess, "spawn").mockReturnValue(child);
   vi.spyOn(process, "kill").mockImplementation(host.signal);
   const { readdirSync, readFileSync } = fs;
   let listed: RunningProcess[] = [];
-  vi.spyOn(fs, "readdirSync").mockImplementation(((path: string, options: never) => {
+  replace(fs, "readdirSync", (path: string, options: never) => {
     if (path !== "/proc") return readdirSync(path, options);
     listed = host.list();
     return listed.map(({ pid }) => String(pid));
-  }) as never);
-  vi.spyOn(fs, "readFileSync").mockImplementation(((path: string, options: never) => {
+  });
+  replace(fs, "readFileSync", (path: string, options: never) => {
     const found = listed.find(({ pid }) => path === `/proc/${pid}/stat`);
     return found
       ? `${found.pid} (job) S ${found.parent} ${found.group} ${found.session}`
       : readFileSync(path, options);
-  }) as never);
+  });
   syncBuiltinESMExports();
   const polls = new HeldCalls();
   replacePauses(() => polls.call());
@@ -102,16 +106,16 @@ describe.skipIf(!hasProcFiles())("a supervised command", () => {
     async (isSignalled) => {
       const { exit } = fakeHost();
       const loss = new AbortController();
-      const hold = { isHeld: true, signal: loss.signal };
-      const invocation = { flags: {}, trailing: ["job"], variables: {} };
+      const hold = heldLock(loss.signal);
+      const invocation = holdingInvocation(["job"]);
       const result = runHolding(
-        invocation as never,
-        { shortestTimeoutMs: 3_600_000 } as never,
+        invocation,
+        idleClient({ shortestTimeoutMs: 3_600_000 }),
         "the lock",
-        async () => hold as never,
+        async () => hold,
       );
       await nextTurn();
-      hold.isHeld = false;
+      override(hold, { isHeld: false });
       if (isSignalled) loss.abort();
       expect(await hasSettled(result)).toBe(false);
       exit();
@@ -141,9 +145,7 @@ test.skipIf(!hasProcFiles()).each([
 ])("if we write to %s and a job to %s, it shares our output: %s", (ours, theirs, expected) => {
   const { readlinkSync } = fs;
   const outputs = { [`/proc/${process.pid}/fd/1`]: ours, [`/proc/${JOB}/fd/1`]: theirs };
-  vi.spyOn(fs, "readlinkSync").mockImplementation(
-    (path) => (outputs[String(path)] ?? readlinkSync(path)) as never,
-  );
+  vi.spyOn(fs, "readlinkSync").mockImplementation((path) => outputs[String(path)] ?? readlinkSync(path));
   syncBuiltinESMExports();
   expect(hasOurOutput(JOB)).toBe(expected);
 });

@@ -1,32 +1,26 @@
 import fs from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
 import { Readable } from "node:stream";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { onTerminal } from "../../../../../src/cli/commands/files/terminal.ts";
 import { ToolkitError } from "../../../../../src/tools/toolkits/toolkit.ts";
-
-afterEach(() => {
-  vi.restoreAllMocks();
-  syncBuiltinESMExports();
-});
+import { replace } from "../../../../support/replace.ts";
 
 /** Records the writes to the standard streams. */
 function recordWrites({ isClosed = false } = {}): string[] {
   const writes: string[] = [];
   const { writeSync } = fs;
-  vi.spyOn(fs, "writeSync").mockImplementation(((descriptor: number, bytes: Buffer, ...rest: never[]) => {
+  replace(fs, "writeSync", (descriptor: number, bytes: Buffer, ...rest: never[]) => {
     if (descriptor > 2) return writeSync(descriptor, bytes, ...rest);
     if (isClosed) throw Object.assign(new Error("closed"), { code: "EPIPE" });
     writes.push(`${descriptor}: ${bytes}`);
     return bytes.length;
-  }) as never);
-  syncBuiltinESMExports();
+  });
   return writes;
 }
 
 test("each question appears before its answer is read, and output before a later error", async () => {
   const writes = recordWrites();
-  vi.spyOn(process, "stdin", "get").mockReturnValue(Readable.from(["yes\nno\n"]) as never);
+  replace(process, "stdin", Readable.from(["yes\nno\n"]));
   const error = new ToolkitError("failed");
   const code = await onTerminal(async ({ out, readLine }) => {
     for (const question of ["a?", "b?", "c?"]) {
@@ -50,7 +44,7 @@ test.each([
   "with a closed pipe: %s, a tool that only prints: %s exits early: %j",
   async (isClosed, onlyPrints, exits) => {
     recordWrites({ isClosed });
-    const exit = vi.spyOn(process, "exit").mockReturnValue(undefined as never);
+    const exit = replace(process, "exit", vi.fn());
     await onTerminal(({ out }) => {
       out("x".repeat(70_000));
       return 0;

@@ -8,20 +8,16 @@ import type {
 } from "../../../../../src/cli/commands/history/historical-context.ts";
 import { runHistorical } from "../../../../../src/cli/commands/history/run-historical.ts";
 import { menagerieError } from "../../../../../src/cli/frame/wording.ts";
-import { painter } from "../../../../../src/cli/print/painter.ts";
 import { statJson } from "../../../../../src/cli/print/stat-text.ts";
 import type { Client } from "../../../../../src/client/index.ts";
 import { MULTI_IF_UNCHANGED } from "../../../../../src/protocol/children-scan.ts";
 import { HistoryError, PARENT_GONE } from "../../../../../src/protocol/history.ts";
-import {
-  ABORTED,
-  actionWorld,
-  intercept,
-  lose,
-  NEVER_ABORTED,
-} from "../../../../support/clients/action-world.ts";
+import { historicalContext } from "../../../../support/cli/command-contexts.ts";
+import { ABORTED, actionWorld, intercept, lose } from "../../../../support/clients/action-world.ts";
+import type { Overrides } from "../../../../support/override.ts";
 
 const world = actionWorld();
+const NAMES = ["diff", "export", "get", "history", "ls", "tree", "undo"] as const;
 const TIME = "2030-01-31T04:00:00.000Z";
 const RANGE = { type: "range", from: "0x1", to: "0x9" };
 const STAT = { czxid: "0x2", mzxid: "0x3", pzxid: "0x4", ctime: TIME, mtime: TIME, ephemeralOwner: "0x0" };
@@ -36,31 +32,30 @@ const creating = (path: string, fields = {}) => ({
 });
 const counterOf = (path: string, counter: number) => ({ type: "note", text: "", path, counter });
 
-function scripted(lines: readonly object[], fields: Partial<HistoricalContext> = {}) {
+function scripted(lines: readonly object[], fields: Overrides<HistoricalContext> = {}) {
   const seen = { queries: [] as object[], out: [] as string[], err: [] as string[] };
-  const context = {
+  const context = historicalContext({
     async *sendQuery(query: object) {
       seen.queries.push(query);
       for (const line of lines) yield line instanceof Error ? Promise.reject(line) : line;
     },
     console: { out: (line: string) => seen.out.push(line), err: (line: string) => seen.err.push(line) },
-    paint: painter(false, {}),
-    isJson: false,
-    signal: NEVER_ABORTED,
     ...fields,
-  };
-  return { seen, context: context as unknown as HistoricalContext };
+  });
+  return { seen, context };
 }
 
 async function run(
   line: string,
   options: HistoricalOptions,
   lines: readonly object[],
-  fields: Partial<HistoricalContext> = {},
+  fields: Overrides<HistoricalContext> = {},
 ) {
   const [name, ...args] = line.split(" ");
   const { seen, context } = scripted(lines, fields);
-  const error = await runHistorical(name as never, { args, options }, context).catch((thrown) => thrown);
+  const error = await runHistorical(NAMES.find((each) => each === name)!, { args, options }, context).catch(
+    (thrown) => thrown,
+  );
   return { ...seen, error };
 }
 
@@ -354,7 +349,7 @@ describe("undo --deleted-by", () => {
     }
     const undo = (client: Client) =>
       run(`undo ${root}`, { from: "0x1", deletedBy: SESSION, yes: true }, [], {
-        sendQuery: sendQuery as never,
+        sendQuery,
         client,
       });
     expect((await undo(intercept(world.zk, "multi", lose))).error.message).toContain(
@@ -446,9 +441,9 @@ test("the notes of the search for a deletion are shown with its plan", async () 
   async function* sendQuery({ queryType }: { queryType: string }) {
     if (queryType === "changes") yield { type: "note", text: "There is a gap" };
   }
-  expect(
-    (await run("undo /a", { from: "0x1", deletedBy: "0x1" }, [], { sendQuery: sendQuery as never })).err,
-  ).toContain("Note: There is a gap.");
+  expect((await run("undo /a", { from: "0x1", deletedBy: "0x1" }, [], { sendQuery })).err).toContain(
+    "Note: There is a gap.",
+  );
 });
 
 test("history works although the members of the application cannot be listed", async () => {

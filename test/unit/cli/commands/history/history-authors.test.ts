@@ -3,7 +3,9 @@ import { expect, test } from "vitest";
 import { AuthorNames } from "../../../../../src/cli/commands/history/author-names.ts";
 import { HistoryError } from "../../../../../src/protocol/history.ts";
 import { nameOf, parentOf } from "../../../../../src/protocol/path.ts";
+import { historicalContext } from "../../../../support/cli/command-contexts.ts";
 import { LOST, lose } from "../../../../support/clients/action-world.ts";
+import { idleClient } from "../../../../support/clients/idle-client.ts";
 
 const deletion = (path: string, ephemeralOwner: string, mode = "ephemeral") => ({
   type: "change",
@@ -32,7 +34,7 @@ async function load(path: string, ephemerals: Record<string, string>, history: o
     queries.push(query);
     for (const line of history) yield line instanceof Error ? Promise.reject(line) : line;
   }
-  await names.load(path, { client, sendQuery } as never);
+  await names.load(path, historicalContext({ client: idleClient(client), sendQuery }));
   return { names, queries };
 }
 

@@ -5,6 +5,7 @@ import { blockingDisk } from "../../../../../src/cli/commands/history/blocking-d
 import { queryFiles } from "../../../../../src/cli/commands/history/query-files.ts";
 import { connect } from "../../../../../src/client/index.ts";
 import { ActorJournal } from "../../../../../src/history/actor-journal.ts";
+import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { createNodeDisk } from "../../../../../src/storage/node-disk.ts";
 import { directoryWith } from "../../../../support/cli/directories.ts";
 import { collect } from "../../../../support/clients/action-world.ts";
@@ -35,7 +36,7 @@ test("authors come from every audit log, and otherwise from the journal beside t
     fs.copyFileSync(`${dataDir}/version-2/${name}`, `${copy}/${name.split(".")[0]}s/${name}`);
   await new ActorJournal(createNodeDisk(), `${copy}/logs`).append(
     new Map([["eve", `${lines[2]}\n`]]),
-    1 as never,
+    makeZxid(0, 1),
   );
   const query = (logs: string) =>
     collect(

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { printLine } from "../../../../../src/cli/commands/history/line-text.ts";
-import { painter } from "../../../../../src/cli/print/painter.ts";
+import { historicalContext } from "../../../../support/cli/command-contexts.ts";
 
 const OPEN = ["world:anyone:cdrwa"];
 const znode = (data: string | null, fields = {}) => ({
@@ -19,11 +19,7 @@ function printed(line: object, authorName?: string, offsetMinutes = 0): string[]
   onTestFinished(() => zone.mockRestore());
   const lines: string[] = [];
   const console = { out: (text: string) => lines.push(text), err: (text: string) => lines.push(`! ${text}`) };
-  printLine(
-    { path: "/a", ...line } as never,
-    { console, paint: painter(false, {}), isJson: false } as never,
-    authorName,
-  );
+  printLine({ path: "/a", ...line } as never, historicalContext({ console }), authorName);
   return lines;
 }
 

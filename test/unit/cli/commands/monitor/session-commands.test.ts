@@ -11,6 +11,8 @@ const IDLE = {
   id: "0x1",
   name: null,
   connection: null,
+  isDisconnected: false,
+  isDashboard: false,
   ephemerals: 0,
   watches: null,
   holdsUp: 0,
@@ -23,7 +25,9 @@ const connection = {
   member: "zk1",
   connectedMs: 2600,
   timeoutMs: 4000,
+  idleMs: 0,
   packets: 7,
+  requestsPerS: null,
   outstanding: 0,
 };
 const BUSY = {
@@ -43,7 +47,7 @@ async function start(listing: object = {}) {
   const { server, client } = await startWithAdmin({ "4lw.commands.whitelist": "*" });
   const list = vi
     .spyOn(SessionDirectory.prototype, "list")
-    .mockResolvedValue({ sessions: [], total: 0, notes: ["A note."], isListed: true, ...listing } as never);
+    .mockResolvedValue({ sessions: [], total: 0, notes: ["A note."], isListed: true, ...listing });
   const detail = vi.spyOn(SessionDirectory.prototype, "detail").mockResolvedValue(null);
   const run = async (...args: string[]) => {
     const { code, out, err } = await runMenagerie([
@@ -99,7 +103,7 @@ test("show prints every fact, and counts the hidden paths", async () => {
       { path: "/c", isLeader: true },
       { path: "/d", isLeader: false },
     ],
-  } as never);
+  });
   expect((await run("show", "1")).lines).toEqual([
     "Session|0x1",
     "Name|web",

@@ -3,7 +3,10 @@ import { withMemberSessions } from "../../../../../src/cli/commands/rule/member-
 import { Client } from "../../../../../src/client/client.ts";
 import { EnsembleMembers } from "../../../../../src/monitor/ensemble-members.ts";
 import { CONFIG_PATH } from "../../../../../src/protocol/path.ts";
+import { invocationOf } from "../../../../support/cli/run-menagerie.ts";
 import { actionWorld, LOST, lose } from "../../../../support/clients/action-world.ts";
+import { statWith } from "../../../../support/clients/replies.ts";
+import { scriptedMember } from "../../../../support/monitor/scripted-member.ts";
 
 const world = actionWorld();
 afterEach(() => void vi.restoreAllMocks());
@@ -14,15 +17,17 @@ async function membersWith(ids: (number | undefined)[]) {
   const missing = await world.zk.get("/missing").catch((error) => error);
   const config = [1, 2, 3].map((id) => `server.${id}=host${id}.invalid:2888:3888:participant`).join("\n");
   const sessions = new Set<Client>();
-  vi.spyOn(EnsembleMembers.prototype, "all").mockResolvedValue(ids.map(() => ({ address })) as never);
+  vi.spyOn(EnsembleMembers.prototype, "all").mockResolvedValue(
+    ids.map(() => ({ ...scriptedMember({}), address })),
+  );
   vi.spyOn(Client.prototype, "get").mockImplementation(async function (this: Client, path: string) {
     sessions.add(this);
-    if (path === CONFIG_PATH) return { data: Buffer.from(config) };
+    if (path === CONFIG_PATH) return { stat: statWith(), data: Buffer.from(config) };
     const serverId = ids.pop();
     if (serverId === undefined) throw missing;
-    return { data: Buffer.from(JSON.stringify({ serverId })) };
-  } as never);
-  return { sessions, invocation: { flags: { server: address }, variables: {} } as never };
+    return { stat: statWith(), data: Buffer.from(JSON.stringify({ serverId })) };
+  });
+  return { sessions, invocation: invocationOf([], { server: address }) };
 }
 
 test("a member with two addresses counts once, and one without rules is not missing", async () => {

@@ -313,8 +313,9 @@ test.each([
   [{ pid: undefined }, undefined],
 ])("the lock's holder %j has the local pid %s", async (fields, pid) => {
   const { config, root } = installation();
-  const holder = { ...createNodeLockSystem().self, pid: 17, ...fields };
-  expect(await runningServerOf(config, async () => holder as never)).toMatchObject({
+  const { pid: holderPid, ...rest } = { ...createNodeLockSystem().self, pid: 17, ...fields };
+  const holder = holderPid === undefined ? rest : { ...rest, pid: holderPid };
+  expect(await runningServerOf(config, async () => holder)).toMatchObject({
     directory: `${root}/data`,
     pid,
   });

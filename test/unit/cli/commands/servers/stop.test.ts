@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { stop } from "../../../../../src/cli/commands/servers/stop.ts";
+import { scriptEnvironment } from "../../../../../src/cli/installation/script-environment.ts";
 import { directoryWith } from "../../../../support/cli/directories.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -14,7 +15,10 @@ async function stopServer(accepted: number, code: string) {
     if (hadFile.push(existsSync(pidFile)) > accepted) throw Object.assign(new Error(code), { code });
     return true;
   });
-  const exitCode = await stop({ environment: { pidFile }, output: { out() {}, err() {} } } as never);
+  const exitCode = await stop({
+    environment: { ...scriptEnvironment({}, { ZOOCFGDIR: directoryWith() }), pidFile },
+    output: { out() {}, err() {} },
+  });
   return { exitCode, hadFile, hasFile: existsSync(pidFile) };
 }
 

@@ -14,6 +14,7 @@ import { directoryWith } from "../../../../support/cli/directories.ts";
 import { fakeChildren } from "../../../../support/cli/fake-system.ts";
 import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
 import { actionWorld, once } from "../../../../support/clients/action-world.ts";
+import { idleClient } from "../../../../support/clients/idle-client.ts";
 import { replace } from "../../../../support/replace.ts";
 
 const world = actionWorld();
@@ -203,7 +204,7 @@ test("the first administrator leaves no entry without permissions", async () => 
     acl: parseAcl("world:anyone:a,ip:192.0.2.1:a,digest:root:hash:cdrwa"),
     stat: {},
   });
-  await initAdmin({ addAuth() {}, getAcl, setAcl } as never, "root", new Secret("s3cr3t"));
+  await initAdmin(idleClient({ addAuth() {}, getAcl, setAcl }), "root", new Secret("s3cr3t"));
   expect(setAcl.mock.lastCall![1]).toEqual(parseAcl("digest:root:hash:cdrwa,ip:192.0.2.1:a"));
 });
 

@@ -5,10 +5,11 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { parseHistoricalArgs } from "../../../../../src/cli/shell/commands/historical.ts";
 import { parseEnsembleConfig } from "../../../../../src/client/ensemble-config.ts";
-import { AuthFailedError, ClosedError, KeeperError, parseAcl } from "../../../../../src/client/index.ts";
+import { AuthFailedError, ClosedError, parseAcl } from "../../../../../src/client/index.ts";
 import { shellSession, stubClient } from "../../../../support/cli/shell-session.ts";
 import { actionWorld } from "../../../../support/clients/action-world.ts";
 import { beforeCall } from "../../../../support/clients/before-call.ts";
+import { keeperError } from "../../../../support/clients/replies.ts";
 import { temporaryDirectory } from "../../../../support/servers/test-server.ts";
 
 const world = actionWorld();
@@ -241,7 +242,7 @@ test.each([
 ] as const)("%s reports a denied %s", async (line, method) => {
   const { zk, run, json } = await onTree();
   await run("setquota -n 9 /P");
-  vi.spyOn(zk, method).mockRejectedValue(new KeeperError({ code: "NOAUTH" } as never));
+  vi.spyOn(zk, method).mockRejectedValue(keeperError("NOAUTH"));
   expect(await json(line)).toMatchObject({ error: { code: "NOAUTH" } });
 });
 
@@ -282,7 +283,7 @@ test.each([
 
 test("rejections that leave the exit code 0 show in JSON, and no part of a password is printed", async () => {
   const addAuth = () => Promise.reject(new AuthFailedError("no"));
-  const sync = () => Promise.reject(new KeeperError({ code: "THROTTLEDOP" } as never));
+  const sync = () => Promise.reject(keeperError("THROTTLEDOP"));
   const { run } = shellSession(() => stubClient({ addAuth, sync }));
   expect(await run("addauth x y --json")).toEqual(['{"scheme":"x","accepted":false}']);
   expect(await run("sync / --json")).toEqual(['{"path":"/","ok":false,"code":"THROTTLEDOP"}']);

@@ -10,13 +10,16 @@ import { missingForKerberos } from "../../../../../src/cli/shell/session/kerbero
 import { Shell } from "../../../../../src/cli/shell/shell.ts";
 import { complete } from "../../../../../src/cli/shell/terminal/completion.ts";
 import { Host } from "../../../../../src/client/host.ts";
-import { AuthFailedError, ClosedError, KeeperError } from "../../../../../src/client/index.ts";
+import { AuthFailedError, ClosedError } from "../../../../../src/client/index.ts";
 import { KerberosLogin } from "../../../../../src/client/kerberos-login.ts";
 import { Watch } from "../../../../../src/client/watch.ts";
+import { ZXID_NONE } from "../../../../../src/protocol/zxid.ts";
 import { MissingTicketError } from "../../../../../src/transport/kerberos/async-sasl.ts";
 import { KerberosUser } from "../../../../../src/transport/kerberos/kerberos-user.ts";
+import { FakeLog } from "../../../../support/admin/fake-admin-view.ts";
 import { shellSession, stubClient } from "../../../../support/cli/shell-session.ts";
 import { ABORTED, NEVER_ABORTED } from "../../../../support/clients/action-world.ts";
+import { keeperError } from "../../../../support/clients/replies.ts";
 
 afterEach(() => {
   vi.useRealTimers();
@@ -116,7 +119,7 @@ test.each([
   [undefined, new Error("no KDC"), undefined],
   ["a.keytab", new MissingTicketError("no ticket"), undefined],
 ])("with the keytab %s and %s, Kerberos is skipped for the reason: %s", async (keyTab, error, reason) => {
-  vi.spyOn(KerberosUser.prototype, "checkSetup").mockResolvedValue(undefined as never);
+  vi.spyOn(KerberosUser.prototype, "checkSetup").mockResolvedValue(undefined);
   vi.spyOn(KerberosLogin.prototype, "start").mockResolvedValue(error);
   expect(await missingForKerberos({ mechanism: "GSSAPI", keyTab }, "a")).toBe(reason);
 });
@@ -141,7 +144,7 @@ test("help needs no session, and redo reads numbers as Java does", async () => {
 
 test("advice concerns the current chroot, and is left out if its lookup fails", async () => {
   const exists = vi.fn().mockResolvedValueOnce(null).mockRejectedValue(new ClosedError("closed"));
-  const get = () => Promise.reject(new KeeperError({ code: "NONODE", op: "get", path: "/a" } as never));
+  const get = () => Promise.reject(keeperError("NONODE", "/a"));
   const { run } = shellSession(() => stubClient({ exists, get }));
   await run("connect b:2/app");
   expect((await run("get /a"))[1]).toContain("The chroot /app does not exist");
@@ -158,7 +161,7 @@ test("events are printed only while they are wanted, and gaps never", async () =
   })) {
     await run(`printwatches ${word}`);
     watch.deliver({ type: "gap", path: "/", reason: "overflow", afterZxid: undefined });
-    watch.deliver({ type: "created", path: "/a", zxid: -1 as never });
+    watch.deliver({ type: "created", path: "/a", zxid: ZXID_NONE });
     expect(printed.slice(3)).toEqual(lines);
   }
 });
@@ -196,7 +199,7 @@ test("the shell's client renews its deadlines, but not an expired session", asyn
   // The client never dials.
   vi.spyOn(Host.prototype, "step").mockReturnValue();
   vi.useFakeTimers({ toFake: ["setTimeout"] });
-  const client = (start.mock.contexts[0] as Shell).options.open("unused.invalid", undefined as never);
+  const client = (start.mock.contexts[0] as Shell).options.open("unused.invalid", new FakeLog());
   expect(client.connectionKey).toMatchObject({ renewalMs: 60_000, options: { afterExpiry: "end" } });
 });
 

@@ -2,12 +2,13 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { processOutput } from "../../../../../src/cli/print/output.ts";
+import { plainConsole, processOutput } from "../../../../../src/cli/print/output.ts";
 import { painter } from "../../../../../src/cli/print/painter.ts";
 import { Shell } from "../../../../../src/cli/shell/shell.ts";
 import { Terminal } from "../../../../../src/cli/shell/terminal/interactive.ts";
 import { stubClient } from "../../../../support/cli/shell-session.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../../support/held-calls.ts";
+import { replace } from "../../../../support/replace.ts";
 import { temporaryDirectory } from "../../../../support/servers/test-server.ts";
 
 const [CTRL_C, CTRL_D, UP, LEFT] = ["\x03", "\x04", "\x1b[A", "\x1b[D"];
@@ -25,8 +26,8 @@ function terminal(history = "") {
     rmSync(directory, { recursive: true });
   });
   vi.stubEnv("TERM", "xterm");
-  vi.spyOn(process, "stdin", "get").mockReturnValue(input as never);
-  vi.spyOn(process, "stdout", "get").mockReturnValue(output as never);
+  replace(process, "stdin", input);
+  replace(process, "stdout", output);
   vi.spyOn(processOutput, "out").mockImplementation((text) => void output.write(text));
   let screen = "";
   output.on("data", (text) => {
@@ -40,10 +41,11 @@ function terminal(history = "") {
     timeoutMs: 1,
     isJson: false,
     paint: painter(false, {}),
+    console: plainConsole(processOutput),
     open: () => client,
   };
   return {
-    ended: new Terminal(options as never, { ZKCLI_HISTORY: file }).run(false),
+    ended: new Terminal(options, { ZKCLI_HISTORY: file }).run(false),
     client,
     commands,
     async type(...keys: string[]) {

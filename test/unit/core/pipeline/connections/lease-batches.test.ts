@@ -1,28 +1,31 @@
 import { expect, test } from "vitest";
+import type { Connection } from "../../../../../src/core/pipeline/connections/connection.ts";
 import { SessionLeases } from "../../../../../src/core/pipeline/connections/session-leases.ts";
 import { TrackedSession } from "../../../../../src/core/session/session-tracker.ts";
 import { Int64 } from "../../../../../src/protocol/int64.ts";
+import { newConnection, newContext } from "../../../../support/core/pipeline-parts.ts";
+import { override } from "../../../../support/override.ts";
 
 /** Sessions that were confirmed at time 0. With a timeout of 12 s, a lease is 10 s, a batch 1 s and the grace 2 s. */
 function leased(...timeouts: number[]) {
-  const turn = { elapsedMs: 0 };
+  const { turn, connections } = newContext();
   const sessions = timeouts.map((timeoutMs, at) =>
     Object.assign(new TrackedSession(new Int64(1, at), timeoutMs, false), {
       connection: at + 1,
       confirmedMs: 0,
     }),
   );
-  const byId = new Map(sessions.map(({ connection }) => [connection, connection]));
+  const byId = new Map(sessions.map(({ connection }) => [connection, newConnection(connection)]));
   const closedAt: Record<number, number> = {};
-  const expire = (id: number): void => {
+  const expire = ({ id }: Connection): void => {
     byId.delete(id);
     closedAt[id] = turn.elapsedMs;
   };
   const requests: { atMs: number; activeMs: number; confirm(): void }[] = [];
   const leases = new SessionLeases(
     (activeMs, confirm) => void requests.push({ atMs: turn.elapsedMs, activeMs, confirm }),
-    { byId, expire } as never,
-    turn as never,
+    override(connections, { byId, expire }),
+    turn,
   );
   /** Advances the clock, with a tick at each deadline. */
   const at = (timeMs: number): SessionLeases => {
@@ -91,7 +94,7 @@ test("a session that resumes after its lease has ended gets a new deadline", () 
   at(2000).active(first);
   at(11_000).resumed(first, 8000);
   first.connection = 2;
-  byId.set(2, 2);
+  byId.set(2, newConnection(2));
   at(60_000);
   expect(closedAt).toEqual({ 1: 10_000, 2: 18_000 });
 });

@@ -1,11 +1,11 @@
 // The token buckets of a limit, at their exact bounds.
 import { expect, test } from "vitest";
-import type { Connection } from "../../../../../src/core/pipeline/connections/connection.ts";
 import { Allowance } from "../../../../../src/core/pipeline/fairness/allowance.ts";
 import { parseLimitRules } from "../../../../../src/core/pipeline/fairness/limit-rules.ts";
+import { newConnection } from "../../../../support/core/pipeline-parts.ts";
 
 const allowanceOf = (limits: string) => new Allowance(parseLimitRules(`address * ${limits}`)[0]!, 0);
-const connectionWith = (sessionTimeoutMs = 60_000) => ({ sessionTimeoutMs }) as Connection;
+const connectionWith = (sessionTimeoutMs = 60_000) => newConnection(1, { sessionTimeoutMs });
 
 test("the last request and the last byte may be used, and come back with time", () => {
   const allowance = allowanceOf("requests=2 bytes=100");

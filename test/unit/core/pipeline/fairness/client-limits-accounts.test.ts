@@ -87,7 +87,7 @@ it("pings and their replies use no bytes", () => {
 it("a large multi is not decoded again while it waits", () => {
   const { harness } = start("address * ephemerals=0");
   const client = harness.connect();
-  client.request(OpCode.multi, bulkMulti([{ ...createOp("/lock"), ...EPHEMERAL } as never]));
+  client.request(OpCode.multi, bulkMulti([{ ...createOp("/lock"), ...EPHEMERAL }]));
   const readString = vi.spyOn(JuteReader.prototype, "readString");
   onTestFinished(() => readString.mockRestore());
   harness.advance(500);

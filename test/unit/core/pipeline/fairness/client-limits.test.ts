@@ -203,7 +203,7 @@ describe.each(["address 192.0.2.1", "subtree /app"])("a count limit of %s", (sco
   it("restores all watches after a reconnect", () => {
     const { harness, from } = start(`${scope} watches=1`);
     const lists = { relativeZxid: 0, dataWatches: [], existWatches: ["/app/a", "/app/b"], childWatches: [] };
-    expect(from().callRecord(OpCode.setWatches, SetWatches, lists as never, Xid.setWatches).err).toBe(OK);
+    expect(from().callRecord(OpCode.setWatches, SetWatches, lists, Xid.setWatches).err).toBe(OK);
     expect(harness.machine.watches.watchCount).toBe(2);
   });
 });

@@ -1,13 +1,12 @@
 // The accounts behind `clientLimits`, at their exact thresholds. client-limits.test.ts has them in a server.
 import { describe, expect, it } from "vitest";
-import type { Connection } from "../../../../../src/core/pipeline/connections/connection.ts";
 import { Allowance } from "../../../../../src/core/pipeline/fairness/allowance.ts";
 import { LIMIT_RULES_MAX, parseLimitRules } from "../../../../../src/core/pipeline/fairness/limit-rules.ts";
+import { newConnection } from "../../../../support/core/pipeline-parts.ts";
 
 describe("an allowance", () => {
-  const allowanceOf = (limits: string) =>
-    new Allowance(parseLimitRules(`address * ${limits}`)[0] as never, 0);
-  const connection = () => ({ sessionTimeoutMs: 60_000 }) as Connection;
+  const allowanceOf = (limits: string) => new Allowance(parseLimitRules(`address * ${limits}`)[0]!, 0);
+  const connection = () => newConnection(1, { sessionTimeoutMs: 60_000 });
 
   describe.each(["requests", "bytes"] as const)("of 100 %s", (rate) => {
     function start() {

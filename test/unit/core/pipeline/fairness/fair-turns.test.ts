@@ -1,10 +1,8 @@
 // The scheduler's thresholds and the costs of requests. fair-share.test.ts has them in a server.
 import { describe, expect, it } from "vitest";
-import { Fifo } from "../../../../../src/base/fifo.ts";
-import type { Connection, Request } from "../../../../../src/core/pipeline/connections/connection.ts";
+import type { Request } from "../../../../../src/core/pipeline/connections/connection.ts";
 import {
   FairShare,
-  type FairShareDeps,
   SLICED_BYTES_MIN,
   WRITES_PER_TURN,
 } from "../../../../../src/core/pipeline/fairness/fair-share.ts";
@@ -14,28 +12,26 @@ import {
   firstPathOf,
   partsOfRequest,
 } from "../../../../../src/core/pipeline/fairness/request-paths.ts";
-import { Share } from "../../../../../src/core/pipeline/fairness/share.ts";
-import { FlowState } from "../../../../../src/core/pipeline/flow/flow-state.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { GetDataRequest } from "../../../../../src/protocol/records/proto.ts";
+import type { TxnBody } from "../../../../../src/protocol/txn.ts";
 import { bulkMulti, createOp } from "../../../../support/core/bulk-requests.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../../support/core/core-harness.ts";
+import { newConnection, newContext, requestOf } from "../../../../support/core/pipeline-parts.ts";
+import { createBody } from "../../../../support/data/tree.ts";
+import type { Overrides } from "../../../../support/override.ts";
+import { override } from "../../../../support/override.ts";
 
 const SLICE = 20;
 
-const requestOf = (type: number, body: Uint8Array = new Uint8Array(0), fields = {}) =>
-  ({
-    operation: { type },
-    frame: Buffer.concat([Buffer.alloc(8), body]),
-    txn: null,
-    ...fields,
-  }) as unknown as Request;
+const requestWith = (op: number, body: Uint8Array = new Uint8Array(0), fields: Overrides<Request> = {}) =>
+  override(requestOf({ op, body }), fields);
 const about = (type: number, path: string, watch = false) =>
-  requestOf(type, GetDataRequest.encode({ path, watch }));
+  requestWith(type, GetDataRequest.encode({ path, watch }));
 const SHORT = about(OpCode.exists, "/");
-const PING = requestOf(OpCode.ping);
-const WRITE = requestOf(OpCode.create, undefined, { txn: {} });
+const PING = requestWith(OpCode.ping);
+const WRITE = requestWith(OpCode.create, undefined, { txn: {} });
 /** Reading /two costs 2, which is a tenth of the slice. */
 const LONG = about(OpCode.getData, "/two");
 
@@ -44,28 +40,15 @@ zk.create(harness.connect(), "/two", { data: new Uint8Array(2048) });
 const { tree } = harness.machine.database;
 
 function start(slice = SLICE) {
-  const waits: [id: number, rank: string][] = [];
-  const deps = {
-    slice,
-    tree,
+  const waits: [id: number, rank: string | undefined][] = [];
+  const { outbox, pressure, stats, turn } = override(newContext(), {
     outbox: { turn: 1 },
-    pressure: {
-      isContended: false,
-      awaitOutput: ({ id }: Connection, rank: string) => waits.push([id, rank]),
-    },
-    stats: { counters: { fair_share_waits: 0 } },
+    pressure: { awaitOutput: ({ id }, rank) => waits.push([id, rank]) },
     turn: { elapsedMs: 1000 },
-  };
-  const fair = new FairShare(deps as unknown as FairShareDeps);
-  const connection = (id: number) =>
-    ({
-      id,
-      flow: new FlowState(),
-      share: new Share(),
-      queue: new Fifo(),
-      phase: "open",
-      outstanding: 0,
-    }) as Connection;
+  });
+  const deps = { slice, tree, outbox, pressure, stats, turn };
+  const fair = new FairShare(deps);
+  const connection = (id: number) => newConnection(id, { phase: "open" });
   const a = connection(1);
   const b = connection(2);
   const other = connection(3);
@@ -84,12 +67,10 @@ describe("a read waits", () => {
     fair.charge(SHORT, a, SLICE - 1);
     expect(fair.admitsRead(SHORT, a)).toBe(true);
     fair.charge(SHORT, a, 1);
-    expect([fair.admitsRead(SHORT, a), waits, deps.stats.counters]).toEqual([
-      false,
-      [[1, "served"]],
-      { fair_share_waits: 1 },
-    ]);
-    expect(fair.admitsRead(SHORT, { ...a, phase: "closing" } as never)).toBe(true);
+    expect(fair.admitsRead(SHORT, a)).toBe(false);
+    expect(waits).toEqual([[1, "served"]]);
+    expect(deps.stats.counters).toEqual({ ...newContext().stats.counters, fair_share_waits: 1 });
+    expect(fair.admitsRead(SHORT, override(a, { phase: "closed" }))).toBe(true);
   });
 
   it("if it is long, and long reads have used two slices of the turn", () => {
@@ -179,18 +160,14 @@ describe("the server is contended", () => {
     const { fair, deps, a } = start();
     deps.pressure.isContended = true;
     for (let count = 0; count < WRITES_PER_TURN; count++) fair.writeAccepted(a);
-    const isDeferred = (outstanding: number) => fair.hasFilledTurn({ ...a, outstanding } as Connection);
+    const isDeferred = (outstanding: number) => fair.hasFilledTurn(override(a, { outstanding }));
     expect([isDeferred(WRITES_PER_TURN), isDeferred(WRITES_PER_TURN + 1)]).toEqual([false, true]);
   });
 });
 
 it("a read is sliced from 16 KiB on, unless it is rejected or scheduling is off", () => {
   const isSliced = (bytes: number, rejection = 0, slice = SLICE) =>
-    start(slice).fair.isSliced({
-      frame: { length: bytes },
-      rejection,
-      operation: { kind: "read", steps() {} },
-    } as never);
+    start(slice).fair.isSliced(requestWith(OpCode.multiRead, new Uint8Array(bytes - 8), { rejection }));
   const min = SLICED_BYTES_MIN;
   expect([isSliced(min), isSliced(min - 1), isSliced(min, -100), isSliced(min, 0, 0)]).toEqual([
     true,
@@ -205,16 +182,16 @@ describe("the cost of a request", () => {
     expect(expectedCost(LONG, tree)).toBe(readCost(LONG, 2048, 0));
     const list = about(OpCode.getChildren, "/");
     expect(expectedCost(list, tree)).toBe(readCost(list, 0, 2));
-    for (const request of [about(OpCode.getData, "/missing"), requestOf(OpCode.getData), SHORT])
+    for (const request of [about(OpCode.getData, "/missing"), requestWith(OpCode.getData), SHORT])
       expect(expectedCost(request, tree)).toBe(1);
     expect(expectedCost(about(OpCode.listRecursive, "/"), tree)).toBe(Infinity);
   });
 
   it("grows with each change of a multi and each ephemeral of a closed session", () => {
-    const costOf = (body: object) =>
-      writeCost(WRITE, body as never, 0) - writeCost(WRITE, { type: OpCode.create } as never, 0);
+    const create = createBody("/a");
+    const costOf = (body: TxnBody) => writeCost(WRITE, body, 0) - writeCost(WRITE, create, 0);
     expect([
-      costOf({ type: OpCode.multi, txns: [1, 2] }),
+      costOf({ type: OpCode.multi, txns: [create, create] }),
       costOf({ type: OpCode.closeSession, paths2Delete: ["/a", "/b"] }),
     ]).toEqual([8, 8]);
   });
@@ -222,12 +199,12 @@ describe("the cost of a request", () => {
 
 describe("the operations of a request", () => {
   const remove = { type: OpCode.delete, path: "/b", version: 3 } as const;
-  const multi = requestOf(OpCode.multi, bulkMulti([createOp("/a"), remove]));
+  const multi = requestWith(OpCode.multi, bulkMulti([createOp("/a"), remove]));
   const NO_PATH = [{ path: undefined }];
 
   it("are named by the first path", () => {
     const likePath = about(OpCode.reconfig, "/a");
-    expect([multi, SHORT, likePath, requestOf(OpCode.exists)].map(firstPathOf)).toEqual([
+    expect([multi, SHORT, likePath, requestWith(OpCode.exists)].map(firstPathOf)).toEqual([
       "/a",
       "/",
       undefined,
@@ -237,8 +214,8 @@ describe("the operations of a request", () => {
 
   it.each([
     ["a reconfig", about(OpCode.reconfig, "/a"), NO_PATH],
-    ["an empty multi", requestOf(OpCode.multi, bulkMulti([])), NO_PATH],
-    ["a malformed read", requestOf(OpCode.getData), NO_PATH],
+    ["an empty multi", requestWith(OpCode.multi, bulkMulti([])), NO_PATH],
+    ["a malformed read", requestWith(OpCode.getData), NO_PATH],
     ["a persistent watch", about(OpCode.addWatch, "/a"), [{ path: "/a", adds: "watches" }]],
     ["a multi", multi, [{ path: "/a" }, { path: "/b" }]],
   ])("count for limits: %s", (_, request, parts) => {
@@ -246,8 +223,8 @@ describe("the operations of a request", () => {
   });
 
   it("are deletions only if all of them delete", () => {
-    expect([deletionsOf(multi), deletionsOf(requestOf(OpCode.delete))]).toEqual([[], []]);
-    expect(deletionsOf(requestOf(OpCode.multi, bulkMulti([remove])))).toMatchObject([
+    expect([deletionsOf(multi), deletionsOf(requestWith(OpCode.delete))]).toEqual([[], []]);
+    expect(deletionsOf(requestWith(OpCode.multi, bulkMulti([remove])))).toMatchObject([
       { path: "/b", version: 3 },
     ]);
   });

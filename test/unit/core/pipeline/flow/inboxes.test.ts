@@ -1,9 +1,8 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { Connection } from "../../../../../src/core/pipeline/connections/connection.ts";
 import { Inbox } from "../../../../../src/core/pipeline/flow/inbox.ts";
 import { Inboxes } from "../../../../../src/core/pipeline/flow/inboxes.ts";
-import { Outbox } from "../../../../../src/core/pipeline/replies/outbox.ts";
+import { newConnection, newContext } from "../../../../support/core/pipeline-parts.ts";
 
 const KIB = 1024;
 
@@ -33,9 +32,9 @@ it("an inbox returns copies of its frames in order, in little more than their si
 });
 
 function start(bytesMax = 400 * KIB) {
-  const turn = { elapsedMs: 1000 };
-  const inboxes = new Inboxes(new Outbox(), { isOutOfMemory: false } as never, turn as never, bytesMax);
-  const add = (bytes: number, connection = new Connection({} as never, 0, 0)) => {
+  const { outbox, pressure, turn } = newContext({ startedAt: { elapsedMs: 1000, wallMs: 0 } });
+  const inboxes = new Inboxes(outbox, pressure, turn, bytesMax);
+  const add = (bytes: number, connection = newConnection(1)) => {
     inboxes.add(connection, new Uint8Array(bytes - 12));
     return connection;
   };

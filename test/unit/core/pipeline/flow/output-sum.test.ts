@@ -1,13 +1,14 @@
 import { expect, it } from "vitest";
-import type { Connection } from "../../../../../src/core/pipeline/connections/connection.ts";
 import { BackPressure } from "../../../../../src/core/pipeline/flow/back-pressure.ts";
-import { ClientActivity } from "../../../../../src/core/pipeline/flow/client-activity.ts";
 import { Outbox } from "../../../../../src/core/pipeline/replies/outbox.ts";
+import { JuteWriter } from "../../../../../src/protocol/jute-writer.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { GetDataRequest, SetDataRequest } from "../../../../../src/protocol/records/proto.ts";
 import { requestBytes } from "../../../../support/clients/wire-client.ts";
 import { CoreHarness } from "../../../../support/core/core-harness.ts";
+import { newConnection } from "../../../../support/core/pipeline-parts.ts";
 import { serverOptions } from "../../../../support/core/server-options.ts";
+import { override } from "../../../../support/override.ts";
 
 const MIB = 1024 * 1024;
 const read = (xid: number) => requestBytes(xid, OpCode.getData, GetDataRequest, { path: "/", watch: false });
@@ -55,7 +56,7 @@ it("rejects large reads before a write once a turn's replies exceed 512 MiB, unt
   const outbox = new Outbox();
   const pressure = new BackPressure(serverOptions().limits, outbox, { requests: 1000 });
   const rejectionAfter = (length: number) => {
-    const connection = { output: { length } } as Connection;
+    const connection = newConnection(1, { output: override(new JuteWriter(), { length }) });
     outbox.isFull(connection);
     return pressure.rejectionOfForcedRead(connection);
   };
@@ -70,7 +71,7 @@ it("lowers that limit to a quarter of a small machine's memory", () => {
   const outbox = new Outbox();
   const pressure = new BackPressure(serverOptions().limits, outbox, { requests: 1000 }, (256 * MIB) / 64);
   const rejections = [63, 1, 1].map((mib) => {
-    const connection = { output: { length: mib * MIB } } as Connection;
+    const connection = newConnection(1, { output: override(new JuteWriter(), { length: mib * MIB }) });
     outbox.isFull(connection);
     return pressure.rejectionOfForcedRead(connection);
   });
@@ -84,10 +85,7 @@ it.each([
   const outbox = new Outbox();
   /** Sends outputs of these sizes in one turn, and returns the memory of the last. */
   const turn = (sizes: number[]) => {
-    for (const size of sizes)
-      outbox
-        .writer({ output: null, sharedOutput: null, activity: new ClientActivity() } as Connection)
-        .writeRaw(new Uint8Array(size));
+    for (const size of sizes) outbox.writer(newConnection(1)).writeRaw(new Uint8Array(size));
     const { output } = outbox.take();
     for (const each of output) outbox.reuse(each);
     return output.at(-1)!.bytes.buffer;
@@ -101,8 +99,7 @@ it.each([
   ["a writer above its size", [100, 13 * MIB], 1],
 ])("keeps the first writers in the pool when it is offered %s", (_, sizes: number[], kept) => {
   const outbox = new Outbox();
-  const borrow = () =>
-    outbox.writer({ output: null, sharedOutput: null, activity: new ClientActivity() } as Connection);
+  const borrow = () => outbox.writer(newConnection(1));
   const writers = sizes.map(borrow);
   for (const [at, writer] of writers.entries()) writer.writeRaw(new Uint8Array(sizes[at]!));
   for (const output of outbox.take().output) outbox.reuse(output);

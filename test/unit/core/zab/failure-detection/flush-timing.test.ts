@@ -1,11 +1,13 @@
 import { expect, test, vi } from "vitest";
 import { FlushProbe } from "../../../../../src/core/zab/failure-detection/flush-probe.ts";
 import { FlushTime } from "../../../../../src/core/zab/leader/flush-time.ts";
+import { PeerOutbox } from "../../../../../src/core/zab/peer-outbox.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
+import { override } from "../../../../support/override.ts";
 
 test("a probe times one flush at a time, and forgets a slow flush after a fast one", () => {
   const probeFlush = vi.fn();
-  const probe = new FlushProbe({ probeFlush } as never);
+  const probe = new FlushProbe(override(new PeerOutbox(), { probeFlush }));
   probe.start(0);
   probe.start(200);
   expect(probe.durationMs(250)).toBe(250);

@@ -4,26 +4,31 @@ import {
   EPOCH_OVERDUE,
   type StatusMessage,
 } from "../../../../../src/core/zab/failure-detection/status-message.ts";
-import type { StatusSender } from "../../../../../src/core/zab/failure-detection/status-sender.ts";
-import { Leader } from "../../../../../src/core/zab/leader/leader.ts";
-import { Learner } from "../../../../../src/core/zab/learner/learner.ts";
+import { StatusSender } from "../../../../../src/core/zab/failure-detection/status-sender.ts";
+import type { Learner } from "../../../../../src/core/zab/learner/learner.ts";
 import type { Role } from "../../../../../src/core/zab/role.ts";
+import { override } from "../../../../support/override.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
+import { idleLeader, idleLearner, loneContext } from "../../../../support/zab/lone-learner.ts";
 
-const sender = { send() {} } as unknown as StatusSender;
+const sender = override(new StatusSender(loneContext().context), { send() {} });
 
 test.each([
   [3, "acknowledged", 1],
   [2, "acknowledged", 0],
   [3, "dialing", 0],
-])("a status from %i to a learner of 3 in the phase %s renews the hold %i times", (from, phase, count) => {
-  const renew = vi.fn();
-  const monitor = new JoinMonitor(leaderParts({ hold: { renew } }).context, sender, () => {});
-  const learner = Object.setPrototypeOf({ leaderSid: 3, phase }, Learner.prototype);
-  for (const role of [learner, null]) monitor.received(from, { kind: "establishing" } as StatusMessage, role);
-  expect(renew).toHaveBeenCalledTimes(count);
-});
+] as const)(
+  "a status from %i to a learner of 3 in the phase %s renews the hold %i times",
+  (from, phase, count) => {
+    const renew = vi.fn();
+    const monitor = new JoinMonitor(leaderParts({ hold: { renew } }).context, sender, () => {});
+    const learner = idleLearner({ phase });
+    for (const role of [learner, null])
+      monitor.received(from, { kind: "establishing" } as StatusMessage, role);
+    expect(renew).toHaveBeenCalledTimes(count);
+  },
+);
 
 test("a leader with an overdue epoch withdraws once per epoch, in case the others can elect nobody else", () => {
   const { state, context } = leaderParts({
@@ -38,7 +43,7 @@ test("a leader with an overdue epoch withdraws once per epoch, in case the other
   });
   const leave = vi.fn();
   const monitor = new JoinMonitor(context, sender, leave);
-  const leader = Object.setPrototypeOf({ isServing: false, isQuorumConnected: true }, Leader.prototype);
+  const leader = idleLeader({ isServing: false, isQuorumConnected: true });
   const withdrawals = [1, 1, 2].map((epoch) => {
     leave.mockClear();
     state.currentEpoch = epoch;
@@ -66,9 +71,9 @@ function joining(extra: object = {}) {
   });
   const send = vi.fn();
   const leave = vi.fn();
-  const monitor = new JoinMonitor(context, { send } as never, leave);
-  const learnerIn = (phase: string, zabPhase = "discovery"): Learner =>
-    Object.setPrototypeOf({ leaderSid: 3, isServing: false, phase, zabPhase }, Learner.prototype);
+  const monitor = new JoinMonitor(context, override(new StatusSender(context), { send }), leave);
+  const learnerIn = (phase: Learner["phase"], zabPhase: Learner["zabPhase"] = "discovery"): Learner =>
+    idleLearner({ isServing: false, phase, zabPhase });
   function tick(role: Role): void {
     state.nowMs = monitor.nextDeadline;
     monitor.tick(role);
@@ -116,7 +121,7 @@ test.each([
 
 test("neither ordinary queries nor those to an earlier role make a leader withdraw", () => {
   const { leave, monitor, tick } = joining({ currentEpoch: 1, isQuiet: false });
-  const leader = Object.setPrototypeOf({ isServing: false, isQuorumConnected: true }, Leader.prototype);
+  const leader = idleLeader({ isServing: false, isQuorumConnected: true });
   const withdrawals = [
     [0, 0, 0],
     [1, 1, 0],

@@ -3,12 +3,12 @@ import { encodeNotification } from "../../../../../src/core/election/notificatio
 import type { PeerState } from "../../../../../src/core/election/vote.ts";
 import { LeaderMonitor } from "../../../../../src/core/zab/failure-detection/leader-monitor.ts";
 import type { StatusMessage } from "../../../../../src/core/zab/failure-detection/status-message.ts";
-import { Leader } from "../../../../../src/core/zab/leader/leader.ts";
-import { Learner } from "../../../../../src/core/zab/learner/learner.ts";
+import { StatusSender } from "../../../../../src/core/zab/failure-detection/status-sender.ts";
 import { ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
 import { serverOptions } from "../../../../support/core/server-options.ts";
+import { override } from "../../../../support/override.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
-import { loneContext } from "../../../../support/zab/lone-learner.ts";
+import { idleLeader, idleLearner, loneContext } from "../../../../support/zab/lone-learner.ts";
 
 const CHECK_MS = 200;
 
@@ -22,23 +22,19 @@ function following(fields: object = {}) {
   const sent: (StatusMessage & { to: number[] })[] = [];
   const send = (to: Iterable<number>, message: StatusMessage) => sent.push({ ...message, to: [...to] });
   const leave = vi.fn();
-  const monitor = new LeaderMonitor(context, { send } as never, leave);
+  const monitor = new LeaderMonitor(context, override(new StatusSender(context), { send }), leave);
   const probes = { isWaiting: true, takeQuery: vi.fn(), confirmedUpTo: vi.fn() };
-  const role = Object.setPrototypeOf(
-    {
-      state: "following",
-      isServing: true,
-      leaderSid: 5,
-      masterSid: 5,
-      heardAtMs: 0,
-      starvedAtMs: -Infinity,
-      isLeaderBound: true,
-      observers: undefined,
-      probes,
-      ...fields,
-    },
-    Learner.prototype,
-  );
+  const role = idleLearner({
+    state: "following",
+    isServing: true,
+    leaderSid: 5,
+    masterSid: 5,
+    heardAtMs: 0,
+    starvedAtMs: -Infinity,
+    isLeaderBound: true,
+    probes,
+    ...fields,
+  });
   monitor.observe(role);
   /** Returns the kinds of the messages that `count` checks send. Flushes take no time, unless the disk hangs. */
   function checks(count: number, hangs = false): string[] {
@@ -67,7 +63,7 @@ test("a report goes to all members, is repeated less often, and is withdrawn whe
   const { checks, context, role, sent, take } = following({ isLeaderBound: false });
   expect(Array.from({ length: 15 }, () => checks(1).length).join("")).toBe("000001111001001");
   expect(sent).toEqual([{ kind: "silent", leaderSid: 5, epoch: 1, token: 0, to: [2, 3, 4, 5, 6] }]);
-  role.heardAtMs = context.nowMs;
+  override(role, { heardAtMs: context.nowMs });
   expect([checks(5), take().forgetsNotifications, checks(1)]).toEqual([[], true, ["silent"]]);
 });
 
@@ -137,12 +133,14 @@ test.each<[string, number, (world: ReturnType<typeof following>) => unknown]>([
 });
 
 test("a reported leader leaves when the link that completes its quorum closes", () => {
-  const { leave, monitor, receive, role } = following({ isQuorumConnected: true, silentFollowerOn() {} });
-  Object.setPrototypeOf(role, Leader.prototype);
-  for (const sid of [2, 3, 4]) receive(sid, "silent");
+  const { leave, monitor } = following();
+  const role = idleLeader({ isServing: true, leaderSid: 5, isQuorumConnected: true, silentFollowerOn() {} });
+  monitor.observe(role);
+  for (const sid of [2, 3, 4])
+    monitor.received(sid, { kind: "silent", leaderSid: 5, epoch: 1, token: 0 }, role);
   monitor.tick(role);
   expect(leave).not.toHaveBeenCalled();
-  role.isQuorumConnected = false;
+  override(role, { isQuorumConnected: false });
   monitor.linkClosing(2);
   monitor.tick(role);
   expect(leave).toHaveBeenCalledOnce();
@@ -206,7 +204,7 @@ test("a promise is made only while the same leader is missed here too", () => {
   expect(ask()).toBe("noted");
   checks(1);
   expect([ask(), ask(0)]).toEqual(["promised", "noted"]);
-  role.heardAtMs = context.nowMs;
+  override(role, { heardAtMs: context.nowMs });
   expect(ask()).toBe("noted");
 });
 

@@ -2,8 +2,10 @@ import { expect, test, vi } from "vitest";
 import { createPrng } from "../../../../../src/base/prng.ts";
 import { LeaderProbes } from "../../../../../src/core/zab/failure-detection/leader-probes.ts";
 import { RoundTrips } from "../../../../../src/core/zab/failure-detection/round-trips.ts";
+import { LeaderLink } from "../../../../../src/core/zab/learner/leader-link.ts";
 import { encodeProbe, tokenOfProbe } from "../../../../../src/core/zab/session-probe.ts";
 import { QuorumPacket } from "../../../../../src/protocol/records/quorum.ts";
+import { override } from "../../../../support/override.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
 import { loneContext } from "../../../../support/zab/lone-learner.ts";
 
@@ -72,14 +74,20 @@ function probing(firstToken = 0) {
   return {
     state,
     tokens,
-    probes: new LeaderProbes(context, { send, hasStatusMessages: true, leaderSid: 2 } as never),
+    probes: new LeaderProbes(
+      context,
+      override(new LeaderLink(context, 2), { send, hasStatusMessages: true }),
+    ),
   };
 }
 
 test("a leader without status messages gets neither tokens nor queries", () => {
   const { context } = loneContext();
   const send = vi.fn();
-  const probes = new LeaderProbes(context, { send, hasStatusMessages: false } as never);
+  const probes = new LeaderProbes(
+    context,
+    override(new LeaderLink(context, 2), { send, hasStatusMessages: false }),
+  );
   probes.send(() => {});
   expect([send.mock.calls, probes.nextDeadline]).toEqual([[[encodeProbe(1)]], Infinity]);
 });

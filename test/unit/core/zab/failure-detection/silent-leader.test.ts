@@ -2,10 +2,11 @@ import { describe, expect, test } from "vitest";
 import { decodeNotification } from "../../../../../src/core/election/notification.ts";
 import { busyPings } from "../../../../../src/core/zab/failure-detection/busy-ping.ts";
 import { encodeStatus, statusIn } from "../../../../../src/core/zab/failure-detection/status-message.ts";
+import { Learner } from "../../../../../src/core/zab/learner/learner.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { zk } from "../../../../support/core/core-client.ts";
 import type { HarnessClient } from "../../../../support/core/core-harness.ts";
-import { servingCluster } from "../../../../support/zab/cluster-fixtures.ts";
+import { roleIn, servingCluster } from "../../../../support/zab/cluster-fixtures.ts";
 import { hasNode } from "../../../../support/zab/findings.ts";
 import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
@@ -103,7 +104,7 @@ test("a leader that returns after any short freeze costs no client its connectio
 test("an observer leaves a silent observer master as soon as that costs a connection", () => {
   const cluster = servingCluster(3, 1, RELAYED);
   const idlers = new Idlers(cluster, 4);
-  const master = (): number => (cluster.peer(4).role as unknown as { masterSid: number }).masterSid;
+  const master = (): number => roleIn(cluster, 4, Learner).masterSid;
   const silent = master();
   cluster.mute(silent);
   idlers.run(1500);

@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { EpochChoice } from "../../../../../src/core/zab/leader/epoch-choice.ts";
+import { EpochRoll } from "../../../../../src/core/zab/leader/epoch-roll.ts";
 import { Leadership } from "../../../../../src/core/zab/leader/leadership.ts";
 import {
   encodeAckEpoch,
@@ -11,6 +12,7 @@ import { ServedLearners } from "../../../../../src/core/zab/serving-learners/ser
 import { QuorumPacket } from "../../../../../src/protocol/records/quorum.ts";
 import type { Zxid } from "../../../../../src/protocol/zxid.ts";
 import { makeZxid, ZXID_NONE, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
+import { override } from "../../../../support/override.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { APACHE, learnerInfo, OURS } from "../../../../support/zab/foreign-messages.ts";
 import { loneContext } from "../../../../support/zab/lone-learner.ts";
@@ -29,12 +31,15 @@ function elected(setup: Parameters<typeof loneContext>[0] = {}, yieldedEpoch?: n
   context.lineage!.yieldedEpoch = yieldedEpoch;
   const leadership = new Leadership(context);
   const learners = new ServedLearners(context, () => {});
-  const roll = { isRolling: false, raise: vi.fn() };
+  const roll = override(new EpochRoll(context, learners, { epoch: 1, failed() {}, done() {} }), {
+    isRolling: false,
+    raise: vi.fn(),
+  });
   const agreed: number[] = [];
   const choice = new EpochChoice(context, {
     leadership,
     learners,
-    roll: roll as never,
+    roll,
     epochAgreed: ({ sid }) => agreed.push(sid),
   });
   choice.begin();
@@ -137,12 +142,12 @@ test.each([
   for (const each of [2, 3]) introduce(each);
   introduce(sid, 8, type);
   reply(sid, reason ? encodeWithData(PacketType.DECLINE, ZXID_NONE, reason) : encodeDecline());
-  expect([roll.raise.mock.calls, take().closeLinks]).toEqual([raised, [sid]]);
+  expect([vi.mocked(roll.raise).mock.calls, take().closeLinks]).toEqual([raised, [sid]]);
 });
 
 test("no learner joins during a change of the epoch", () => {
   const { introduce, roll, take } = elected();
-  roll.isRolling = true;
+  override(roll, { isRolling: true });
   introduce(2);
   expect(take()).toMatchObject({ closeLinks: [2], packets: [] });
 });

@@ -1,7 +1,8 @@
 import { expect, test, vi } from "vitest";
 import { EpochRoll } from "../../../../../src/core/zab/leader/epoch-roll.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
-import { leaderParts } from "../../../../support/zab/leader-parts.ts";
+import { override } from "../../../../support/override.ts";
+import { leaderParts, newProposals } from "../../../../support/zab/leader-parts.ts";
 
 const LAST = makeZxid(1, 9);
 
@@ -16,7 +17,7 @@ function leading() {
     },
   };
   const roll = new EpochRoll(parts.context, parts.learners, events);
-  roll.begin({ outstanding: [], startEpoch() {} } as never);
+  roll.begin(override(newProposals(parts.context), { startEpoch() {} }));
   function follow(epoch: number): void {
     for (const each of followers) roll.epochAcknowledged(each, LAST);
     for (const each of followers) roll.newLeaderAcknowledged(each, makeZxid(epoch, 0));

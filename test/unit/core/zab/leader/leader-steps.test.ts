@@ -11,7 +11,7 @@ import { makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
 import { serverOptions } from "../../../../support/core/server-options.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { APACHE, int, learnerInfo, OURS } from "../../../../support/zab/foreign-messages.ts";
-import { loneContext } from "../../../../support/zab/lone-learner.ts";
+import { loneContext, roleEnd } from "../../../../support/zab/lone-learner.ts";
 
 const EPOCH = makeZxid(2, 0);
 const PAIR = {
@@ -22,8 +22,8 @@ const PAIR = {
 /** A leader of epoch 2, by default server 1 of three. The test plays the learners and the disk. */
 function elected(setup: Parameters<typeof loneContext>[0] = {}) {
   const parts = loneContext({ server: serverOptions({ tickTimeMs: 2000 }), ...setup });
-  const end = { ended: vi.fn(), established: vi.fn() };
-  const leader = new Leader(parts.context, end as never);
+  const end = roleEnd();
+  const leader = new Leader(parts.context, end);
   const send = (link: number, type: number, zxid = ZXID_ZERO, data: Uint8Array | null = null) =>
     leader.packet(link, { type, zxid, data, authinfo: null });
   function connect(sid: number, type: number = PacketType.FOLLOWERINFO, version = OURS): void {
@@ -177,7 +177,15 @@ test("a silent follower is dropped at its deadline, with its memory limit and it
     [[2]],
     [[{ sid: 2 }]],
   ]);
-  leader.logInspected({ link: 2 } as never);
+  leader.logInspected({
+    kind: "logInspected",
+    link: 2,
+    zxid: ZXID_ZERO,
+    atOrBelow: undefined,
+    above: undefined,
+    bytes: 0,
+    snapshotBytes: 0,
+  });
   expect(take().sendNow).toEqual([]);
 });
 
@@ -191,7 +199,9 @@ test.each([
     const { connect, context, end, leader, tick } = elected();
     connect(3);
     connect(sid, type);
-    using _size = vi.spyOn(context.database.tree, "memory").mockReturnValue({ usedBytes: 2 ** 30 } as never);
+    using _size = vi
+      .spyOn(context.database.tree, "memory")
+      .mockReturnValue({ usedBytes: 2 ** 30, reservedBytes: 0, heapBytes: 0, structureFullness: 0 });
     leader.learners.get(sid)!.syncMode = "SNAP";
     leader.linkProgress(sid);
     if (!isConnected) leader.linkDown(sid, "a test");

@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
 import { Leadership } from "../../../../../src/core/zab/leader/leadership.ts";
+import { leaderParts, newProposals } from "../../../../support/zab/leader-parts.ts";
 
 const INIT_LIMIT_MS = 1000;
 
 function synchronizing(): Leadership {
-  const context = { nowMs: 0, initLimitMs: INIT_LIMIT_MS, lastZxid: 0, acceptedEpoch: 0 };
-  const leadership = new Leadership(context as never);
+  const { context } = leaderParts({ nowMs: 0, initLimitMs: INIT_LIMIT_MS });
+  const leadership = new Leadership(context);
   leadership.startSynchronization();
   return leadership;
 }
@@ -23,7 +24,7 @@ test("the longest running transfer extends the wait for a quorum, and none short
 test("neither an earlier nor a later transfer gives the broadcast a deadline", () => {
   const leadership = synchronizing();
   leadership.awaitTransfer(1, 2000);
-  leadership.startBroadcast({} as never);
+  leadership.startBroadcast(newProposals(leaderParts({}).context));
   leadership.awaitTransfer(2, 3000);
   expect(leadership.deadlineMs).toBe(Number.POSITIVE_INFINITY);
 });

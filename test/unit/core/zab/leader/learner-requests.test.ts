@@ -1,8 +1,12 @@
 import { expect, test, vi } from "vitest";
+import { Leadership } from "../../../../../src/core/zab/leader/leadership.ts";
 import { LearnerRequests } from "../../../../../src/core/zab/leader/learner-requests.ts";
+import { QuorumContact } from "../../../../../src/core/zab/leader/quorum-contact.ts";
+import { SyncRounds } from "../../../../../src/core/zab/leader/sync-rounds.ts";
 import { encodeProbe } from "../../../../../src/core/zab/session-probe.ts";
 import { JuteError } from "../../../../../src/protocol/jute-reader.ts";
 import { QuorumPacket } from "../../../../../src/protocol/records/quorum.ts";
+import { override } from "../../../../support/override.ts";
 import { int } from "../../../../support/zab/foreign-messages.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
 
@@ -16,12 +20,17 @@ function leading() {
   };
   const parts = leaderParts({ server: { learnerClients }, isHolding: false });
   const waiting: (() => void)[] = [];
-  const requests = new LearnerRequests(parts.context, {
-    learners: parts.learners,
-    leadership: {},
-    quorum: { whenContactSince: (_ms: number, reply: () => void) => waiting.push(reply) },
+  const { context, learners } = parts;
+  const leadership = new Leadership(context);
+  const requests = new LearnerRequests(context, {
+    learners,
+    leadership,
+    syncs: new SyncRounds(context, leadership, learners),
+    quorum: override(new QuorumContact(context, leadership, learners), {
+      whenContactSince: (_ms, reply) => waiting.push(reply),
+    }),
     holdsWrites: () => parts.state.isHolding,
-  } as never);
+  });
   function contact(): void {
     for (const reply of waiting.splice(0)) reply();
   }

@@ -5,8 +5,7 @@ import { leaderParts } from "../../../../support/zab/leader-parts.ts";
 
 test("a round trip is the shortest of the last five, and overlapping PINGs do not disturb it", () => {
   const { context, join, state } = leaderParts({});
-  let tokens = 0;
-  const times = new PingTimes(context, { lastProposed: 0, nextPingToken: () => ++tokens } as never);
+  const times = new PingTimes(context, new Leadership(context));
   const learner = join(2);
   const reported = [10, 50, 20, 60, 70, 80].map((ms) => {
     const token = times.start(learner);

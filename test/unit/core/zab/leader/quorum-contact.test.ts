@@ -1,6 +1,9 @@
 import { expect, test } from "vitest";
+import { Leadership } from "../../../../../src/core/zab/leader/leadership.ts";
 import { QuorumContact } from "../../../../../src/core/zab/leader/quorum-contact.ts";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
+import { makeZxid } from "../../../../../src/protocol/zxid.ts";
+import { override } from "../../../../support/override.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
 
 function leading() {
@@ -8,7 +11,7 @@ function leading() {
   let token = 100;
   const contact = new QuorumContact(
     parts.context,
-    { lastProposed: 0, nextPingToken: () => ++token } as never,
+    override(new Leadership(parts.context), { lastProposed: 0, nextPingToken: () => ++token }),
     parts.learners,
   );
   return { ...parts, contact, second: parts.join(2), third: parts.join(3) };
@@ -17,7 +20,7 @@ function leading() {
 test("after a gap, only the reply to the latest challenge counts, with the time of its PING", () => {
   const { contact, second, third, state } = leading();
   const contactAfter = (type: number, zxid: number) => {
-    contact.heard(second, { type, zxid } as never);
+    contact.heard(second, { type, zxid: makeZxid(0, zxid), data: null, authinfo: null });
     return [1000, 3000].filter((ms) => contact.hasContactSince(ms, third));
   };
   expect(contactAfter(PacketType.PING, 0)).toEqual([]);

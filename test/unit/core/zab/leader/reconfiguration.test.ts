@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Reconfiguration } from "../../../../../src/core/zab/leader/reconfiguration.ts";
 import { makeZxid, ZXID_NONE } from "../../../../../src/protocol/zxid.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
-import { leaderParts } from "../../../../support/zab/leader-parts.ts";
+import { leaderParts, proposedReconfig } from "../../../../support/zab/leader-parts.ts";
 
 function leading() {
   const parts = leaderParts({ setLastSeen() {} });
@@ -41,5 +41,5 @@ test("server 0 can be designated", () => {
   const three = membershipOf(3);
   const reconfig = { ...three, servers: three.servers.map((each, at) => ({ ...each, id: 2 * at })) };
   const { acked: zxid } = join(0, { acked: makeZxid(1, 1) });
-  expect(reconfiguration.designate({ reconfig, entry: { zxid } } as never)).toBe(0);
+  expect(reconfiguration.designate(proposedReconfig(reconfig, zxid))).toBe(0);
 });

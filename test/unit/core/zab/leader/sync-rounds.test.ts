@@ -1,14 +1,17 @@
 import { describe, expect, test, vi } from "vitest";
+import { Leadership } from "../../../../../src/core/zab/leader/leadership.ts";
 import { SyncRounds } from "../../../../../src/core/zab/leader/sync-rounds.ts";
+import { Learner } from "../../../../../src/core/zab/learner/learner.ts";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { ExistsRequest } from "../../../../../src/protocol/records/proto.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { bytes, zk } from "../../../../support/core/core-client.ts";
 import type { HarnessClient } from "../../../../support/core/core-harness.ts";
-import { servingCluster, untilServing, write } from "../../../../support/zab/cluster-fixtures.ts";
+import { override } from "../../../../support/override.ts";
+import { roleIn, servingCluster, untilServing, write } from "../../../../support/zab/cluster-fixtures.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../../support/zab/ensemble-defaults.ts";
-import { leaderParts } from "../../../../support/zab/leader-parts.ts";
+import { leaderParts, newProposals } from "../../../../support/zab/leader-parts.ts";
 import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 import { RECONFIG_OPEN, reconfig } from "../../../../support/zab/reconfiguring.ts";
 
@@ -47,7 +50,7 @@ describe("a sync", () => {
   test("at an observer behind an observer master waits for the leader's quorum", () => {
     const cluster = servingCluster(5, 1, { ensemble: { observerMasterPort: 2191 } });
     const client = cluster.connect(6);
-    const { masterSid } = cluster.peer(6).role as unknown as { masterSid: number };
+    const { masterSid } = roleIn(cluster, 6, Learner);
     expect(masterSid).not.toBe(5);
     cluster.hold(5, ...[1, 2, 3, 4].filter((sid) => sid !== masterSid));
     expect(sync(client).frames).toEqual([]);
@@ -170,7 +173,11 @@ test.each([
   const token = makeZxid(0, 7);
   const rounds = new SyncRounds(
     context,
-    { lastProposed: 0, proposals: { committed: 0 }, nextPingToken: () => token } as never,
+    override(new Leadership(context), {
+      lastProposed: 0,
+      proposals: override(newProposals(context), { committed: 0 }),
+      nextPingToken: () => token,
+    }),
     learners,
   );
   const [last, ...others] = [join(2), join(3), join(4, { isObserver: true })];

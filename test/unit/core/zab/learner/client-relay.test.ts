@@ -1,17 +1,24 @@
 import { expect, test } from "vitest";
 import { ClientRelay } from "../../../../../src/core/zab/learner/client-relay.ts";
 import { LeaderLink } from "../../../../../src/core/zab/learner/leader-link.ts";
+import { ReceivedProposals } from "../../../../../src/core/zab/learner/received-proposals.ts";
 import { failingFrame } from "../../../../../src/core/zab/serving-learners/session-fence.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
+import { newMachine, requestOf } from "../../../../support/core/pipeline-parts.ts";
 import { session } from "../../../../support/data/tree.ts";
+import { override } from "../../../../support/override.ts";
 import { int } from "../../../../support/zab/foreign-messages.ts";
 import { loneContext } from "../../../../support/zab/lone-learner.ts";
 
 function relaying() {
   const parts = loneContext();
   const link = new LeaderLink(parts.context, 3);
-  return { ...parts, link, relay: new ClientRelay(parts.context, link, {} as never) };
+  return {
+    ...parts,
+    link,
+    relay: new ClientRelay(parts.context, link, new ReceivedProposals(parts.context, link, () => {})),
+  };
 }
 
 test.each([
@@ -27,7 +34,7 @@ test.each([
       timeoutMs: 1,
       ...flags,
     }));
-    context.server = { sessions: { sessions: () => all, takeTouched: () => all.slice(0, 3) } } as never;
+    context.server = newMachine({ sessions: { sessions: () => all, takeTouched: () => all.slice(0, 3) } });
     link.asksConsent = asksConsent;
     if (hasPromised) context.promises.promise(2);
     relay.ping(makeZxid(1, 7));
@@ -58,15 +65,16 @@ test.each(["sync", "createSession", "closeSession"] as const)(
 
 test("with Apache's timing a learner is never cut off, and a request notes the last proposal", () => {
   const { context, advance } = loneContext({ ensemble: { hasApacheTiming: true } });
-  const relay = new ClientRelay(context, new LeaderLink(context, 3), { last: 7 } as never);
-  const request = {
-    ids: [],
-    operation: {},
+  const link = new LeaderLink(context, 3);
+  const relay = new ClientRelay(
+    context,
+    link,
+    override(new ReceivedProposals(context, link, () => {}), { last: 7 }),
+  );
+  const request = override(requestOf({ op: OpCode.setData, body: new Uint8Array(0) }), {
     sessionId: session(1),
-    frame: new Uint8Array(8),
-    requestedAfter: 0,
-  };
-  relay.forward(request as never);
+  });
+  relay.forward(request);
   relay.confirmSessions(() => {});
   advance(100);
   expect([relay.isCutOffFor(1), request.requestedAfter]).toEqual([false, 7]);

@@ -6,6 +6,7 @@ import { PeerContext } from "../../../../../src/core/zab/peer-context.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { serverOptions } from "../../../../support/core/server-options.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
+import { roleEnd } from "../../../../support/zab/lone-learner.ts";
 import { lonePeerOptions } from "../../../../support/zab/lone-peer.ts";
 
 const LIMIT_MS = ENSEMBLE_OPTIONS.connectLimitTicks * serverOptions().tickTimeMs;
@@ -92,7 +93,7 @@ test("a leader that only the proposed configuration has is dialed at its address
 function throughProxy(listensAtMs: number, membership = membershipOf(5)) {
   const context = new PeerContext(lonePeerOptions(1, { committed: membership, lastSeen: null }));
   const ends: string[] = [];
-  const learner = new Learner(context, { ended: (reason: string) => ends.push(reason) } as never, 5);
+  const learner = new Learner(context, { ...roleEnd(), ended: (reason) => ends.push(reason) }, 5);
   const hosts: string[] = [];
   while (ends.length === 0) {
     // The first to open makes the learner cancel the others.

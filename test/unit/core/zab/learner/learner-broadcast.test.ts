@@ -16,7 +16,7 @@ import { makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
 import { serverOptions } from "../../../../support/core/server-options.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { errorTxn, int, OURS, reconfigTxn } from "../../../../support/zab/foreign-messages.ts";
-import { loneContext, loneLearner } from "../../../../support/zab/lone-learner.ts";
+import { loneContext, loneLearner, roleEnd } from "../../../../support/zab/lone-learner.ts";
 
 const { DIFF, LEADERINFO, LEASE, NEWLEADER, PING, PROPOSAL, UPTODATE } = PacketType;
 const FIRST = makeZxid(2, 1);
@@ -152,6 +152,6 @@ test("an observer master wakes up to ping, and closes its port with its role", (
 
 test("a learner that stops cancels its attempt to connect", () => {
   const { context, take } = loneContext();
-  new Learner(context, {} as never, 3).stop();
+  new Learner(context, roleEnd(), 3).stop();
   expect(take().closeLinks).toEqual([-1]);
 });

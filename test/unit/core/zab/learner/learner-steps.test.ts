@@ -5,7 +5,7 @@ import { NO_LINEAGE } from "../../../../../src/core/zab/lineage/lineage.ts";
 import { announcesPromises, PacketType } from "../../../../../src/core/zab/packets.ts";
 import { QuorumPacket } from "../../../../../src/protocol/records/quorum.ts";
 import { decodeTxn } from "../../../../../src/protocol/txn.ts";
-import { makeZxid, type Zxid } from "../../../../../src/protocol/zxid.ts";
+import { makeZxid, ZXID_ZERO, type Zxid } from "../../../../../src/protocol/zxid.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { APACHE, errorTxn, int, OURS, reconfigTxn } from "../../../../support/zab/foreign-messages.ts";
 import { loneLearner } from "../../../../support/zab/lone-learner.ts";
@@ -62,7 +62,7 @@ describe("a truncation", () => {
     bytes.fill(0);
     newLeader();
     context.jobDone(old(3));
-    learner.jobDone({ kind: "recovered", database: context.database, lastZxid: old(3) } as never);
+    learner.jobDone({ kind: "recovered", database: context.database, lastZxid: old(3) });
     expect(learner.stop().map(({ bytes }) => [...bytes])).toEqual([[...errorTxn(FIRST)]]);
   });
 
@@ -72,15 +72,15 @@ describe("a truncation", () => {
     });
     begin(TRUNC, old(3));
     take();
-    learner.jobDone({ kind: "truncateRejected", reason: "" } as never);
+    learner.jobDone({ kind: "truncateRejected", reason: "" });
     learner.linkUp(-2);
     const send = (type: number) =>
       learner.packet(-2, { type, zxid: makeZxid(2, 0), data: null, authinfo: null });
     send(LEADERINFO);
     send(SNAP);
-    learner.snapshotReceived({ link: -1, database: context.database } as never);
+    learner.snapshotReceived({ kind: "snapshotReceived", link: -1, database: context.database });
     expect(learner.phase).toBe("receiving");
-    learner.snapshotReceived({ link: -2, database: context.database } as never);
+    learner.snapshotReceived({ kind: "snapshotReceived", link: -2, database: context.database });
     send(PacketType.NEWLEADER);
     expect(take().jobs).toMatchObject([{ kind: "installSnapshot", dropped: { committed: old(2) } }]);
   });
@@ -91,7 +91,7 @@ describe("a snapshot", () => {
     const parts = loneLearner(setup);
     parts.context.setLastSeen(config(old(1)));
     parts.begin(SNAP);
-    parts.learner.snapshotReceived({ link: -1, database: parts.context.database } as never);
+    parts.learner.snapshotReceived({ kind: "snapshotReceived", link: -1, database: parts.context.database });
     parts.take();
     parts.newLeader();
     return parts;
@@ -111,7 +111,7 @@ describe("a snapshot", () => {
       null,
       true,
     ]);
-    learner.jobDone({ kind: "snapshotInstalled" } as never);
+    learner.jobDone({ kind: "snapshotInstalled", zxid: ZXID_ZERO });
     expect([take().types, context.hasUnlogged, context.isDatabaseLost, learner.nextDeadline]).toEqual([
       [ACK],
       false,
@@ -250,7 +250,7 @@ test.each([0, 2191])(
 test("progress on an observer's link extends only that link's timeout", () => {
   const { serve, learner, advance, context } = loneLearner({ ensemble: { observerMasterPort: 2191 } });
   serve();
-  learner.linkAccepted({ link: 5, remote: "" } as never);
+  learner.linkAccepted({ kind: "linkAccepted", link: 5, remote: "" });
   advance(10);
   learner.linkProgress(5);
   expect([learner.observers.get(5)!.deadlineMs, learner.heardAtMs]).toEqual([10 + context.initLimitMs, 0]);
@@ -262,11 +262,11 @@ test("a received tree is fuzzy until NEWLEADER, and its member may vote once it 
   const { database } = context;
   const spies = [vi.spyOn(database, "beginFuzziness"), vi.spyOn(database, "endFuzziness")];
   const state = () => [...spies.map(({ mock }) => mock.calls.length), context.mayVote];
-  learner.snapshotReceived({ link: -1, database } as never);
+  learner.snapshotReceived({ kind: "snapshotReceived", link: -1, database });
   expect(state()).toEqual([1, 0, false]);
   newLeader();
   expect(state()).toEqual([1, 1, false]);
-  learner.jobDone({ kind: "snapshotInstalled" } as never);
+  learner.jobDone({ kind: "snapshotInstalled", zxid: ZXID_ZERO });
   expect(state()).toEqual([1, 1, true]);
 });
 
@@ -274,6 +274,6 @@ test("a learner that reconnects reports no sync mode", () => {
   const { begin, learner } = withTxn(old(5));
   begin(TRUNC, old(3));
   expect(learner.syncMode).toBe("TRUNC");
-  learner.jobDone({ kind: "truncateRejected", reason: "" } as never);
+  learner.jobDone({ kind: "truncateRejected", reason: "" });
   expect(learner.syncMode).toBeUndefined();
 });

@@ -3,6 +3,8 @@ import { decodeLease } from "../../../../../src/core/zab/leases/lease-packets.ts
 import { LeasePromises } from "../../../../../src/core/zab/leases/lease-promises.ts";
 import { LeaseRounds } from "../../../../../src/core/zab/leases/lease-rounds.ts";
 import { Oracle } from "../../../../../src/core/zab/oracle.ts";
+import { ServedLearner } from "../../../../../src/core/zab/serving-learners/served-learner.ts";
+import { override } from "../../../../support/override.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
 
 /** Three of five voters run, so each of them is a holder. */
@@ -127,8 +129,8 @@ test("a member's failed attempts to join do not prolong its promises", () => {
   rounds.joined();
   state.nowMs += promises.lengthMs;
   promises.assume([4, 5]);
-  rounds.left({ sid: 4, phase: "serving" } as never);
-  rounds.left({ sid: 5, phase: "syncing" } as never);
+  rounds.left(override(new ServedLearner(9, "", 0, 0), { sid: 4, phase: "serving" }));
+  rounds.left(override(new ServedLearner(9, "", 0, 0), { sid: 5, phase: "syncing" }));
   rounds.joined();
   expect(next().released).toEqual([1, 5]);
 });

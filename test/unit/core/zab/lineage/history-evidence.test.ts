@@ -54,7 +54,8 @@ import {
   setAclBody,
   setDataBody,
 } from "../../../../support/data/tree.ts";
-import { loneContext } from "../../../../support/zab/lone-learner.ts";
+import { override } from "../../../../support/override.ts";
+import { loneContext, roleEnd } from "../../../../support/zab/lone-learner.ts";
 
 const z = makeZxid;
 const start = (epoch: number, base: Zxid, atMs = epoch * 1000): EpochStart => ({
@@ -241,22 +242,27 @@ test.each([
   [5, 5, 5],
   [6, 3, 5],
 ])("a recorded change %i gives a snapshot the bounds %i and %i", (at, min, max) => {
-  const { tree } = databaseWith(3).database;
+  const { database } = databaseWith(3);
   expect(
-    lastChangeInSnapshot({ tree, snapshotZxid: z(1, 5) } as never, { min: z(1, at), max: z(1, at) }),
+    lastChangeInSnapshot(override(database, { lastChangeZxid: undefined, snapshotZxid: z(1, 5) }), {
+      min: z(1, at),
+      max: z(1, at),
+    }),
   ).toEqual({ min: z(1, min), max: z(1, max) });
 });
 
 test.each([false, true])(
   "the sample of a leader's vote is compared unless the own tree is damaged (%s)",
   (isDamaged) => {
-    const own = {
+    const own = override(loneContext({ lineage: { lineage: NO_LINEAGE, committed: ZXID_ZERO } }).context, {
       ...databaseWith(1),
       history: history([], { lastZxid: z(1, 1) }),
       isDamaged,
-      lineage: { announcedRoots: new Map([[3, sample(7)]]) },
-    };
-    expect(checkLeader(own as never, 3, 2, { ...LATER.lineage, lastProposed: z(2, 9) })).toMatchObject({
+      lineage: {
+        announcedRoots: new Map<number, ReturnType<typeof rootSampleOf> | undefined>([[3, sample(7)]]),
+      },
+    });
+    expect(checkLeader(own, 3, 2, { ...LATER.lineage, lastProposed: z(2, 9) })).toMatchObject({
       needsSnapshot: !isDamaged,
     });
   },
@@ -266,8 +272,11 @@ test.each([
   [true, "unknown"],
   [false, "doubtful"],
 ])("standalone data whose log is kept (%s) is %s", (keepsLog, evidence) => {
-  const own = { history: history([], { currentEpoch: 0, lastZxid: z(0, 9) }), acceptedEpoch: 2 };
-  expect(checkSync(own as never, { leaderSid: 3 } as never, z(2, 1), keepsLog)).toMatchObject({
+  const own = override(loneContext().context, {
+    history: history([], { currentEpoch: 0, lastZxid: z(0, 9) }),
+    acceptedEpoch: 2,
+  });
+  expect(checkSync(own, new LeaderLink(own, 3), z(2, 1), keepsLog)).toMatchObject({
     dropped: { evidence },
   });
 });
@@ -275,7 +284,7 @@ test.each([
 describe("the acknowledgement of an epoch", () => {
   function acknowledge({ context, take }: ReturnType<typeof loneContext>) {
     const info = encodeLeaderInfo(2, { ...LATER.lineage, lastProposed: z(2, 0) });
-    new EpochAcceptance(context, new LeaderLink(context, 3), {} as never).join(
+    new EpochAcceptance(context, new LeaderLink(context, 3), roleEnd()).join(
       QuorumPacket.decode(info),
       context.history.lastZxid,
     );
@@ -289,7 +298,7 @@ describe("the acknowledgement of an epoch", () => {
     [4, false, -1],
   ])("by a damaged member with %i txns (exactly: %s) carries %i", (at, isExact, epoch) => {
     const { packets } = acknowledge(
-      loneContext({ isDamaged: true, extent: { lastZxid: z(1, at), isExact } as never }),
+      loneContext({ isDamaged: true, extent: { lastZxid: z(1, at), isExact } }),
     );
     expect(new JuteReader(packets[0]!.data!).readInt()).toBe(epoch);
   });
@@ -362,10 +371,15 @@ test("txns of a standalone server that the leader may lack are set aside", () =>
 test.each([
   ["observer", "join"],
   ["participant", "reject"],
-])("standalone data of a %s at an empty leader: %s", (learnerType, kind) => {
+] as const)("standalone data of a %s at an empty leader: %s", (learnerType, kind) => {
   const offer = { epochs: [ORIGIN], joined: [], lastProposed: z(1, 0), tree: { root: sample(), ...EMPTY } };
   expect(
-    checkLeader({ ...databaseWith(1), history: STANDALONE, learnerType } as never, 3, 1, offer).kind,
+    checkLeader(
+      override(loneContext().context, { ...databaseWith(1), history: STANDALONE, learnerType }),
+      3,
+      1,
+      offer,
+    ).kind,
   ).toBe(kind);
 });
 
@@ -383,13 +397,15 @@ test("a deletion renews the sample, but is no change of an earlier snapshot", ()
   expect(rootSampleOf(database).hasDeleted).toBe(false);
   database.applyTxn(logged(z(1, 20), deleteBody("/n0")), NO_CHANGE_SINK);
   expect(rootSampleOf(database).hasDeleted).toBe(true);
-  expect(lastChangeInSnapshot({ tree: database.tree, snapshotZxid: z(1, 15) } as never).min).toBe(z(1, 12));
+  expect(
+    lastChangeInSnapshot(override(database, { lastChangeZxid: undefined, snapshotZxid: z(1, 15) })).min,
+  ).toBe(z(1, 12));
 });
 
 test("an ACL is a change, and a commit record below the snapshot does not bound it", () => {
   const { database } = databaseWith(0);
   database.applyTxn(logged(z(1, 4), setAclBody("/zookeeper", OPEN, 1)), NO_CHANGE_SINK);
-  const loaded = { tree: database.tree, snapshotZxid: z(1, 5) } as never;
+  const loaded = override(database, { lastChangeZxid: undefined, snapshotZxid: z(1, 5) });
   const stored = {
     lineage: LATER.lineage,
     committed: z(1, 3),

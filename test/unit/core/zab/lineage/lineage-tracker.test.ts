@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { EPOCHS_MAX } from "../../../../../src/core/zab/lineage/lineage.ts";
 import { LineageTracker } from "../../../../../src/core/zab/lineage/lineage-tracker.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
+import { newDatabase } from "../../../../support/data/tree.ts";
+import { override } from "../../../../support/override.ts";
 
 const FIRST = { epoch: 1, base: ZXID_ZERO, id: 11, isUnverified: true };
 const SECOND = { epoch: 2, base: makeZxid(1, 5), id: 22, isUnverified: false };
@@ -39,7 +41,7 @@ test("an epoch without an election has the id of the latest election", () => {
 test("the start of an epoch does not replace the last committed txn", () => {
   const tracker = tracking();
   for (const zxid of [SECOND.base, makeZxid(2, 0)])
-    tracker.served(zxid, { lastChangeZxid: SECOND.base } as never);
+    tracker.served(zxid, override(newDatabase(), { lastChangeZxid: SECOND.base }));
   expect(tracker.committed).toBe(SECOND.base);
 });
 

@@ -16,18 +16,19 @@ import { ServedLearner } from "../../../../../src/core/zab/serving-learners/serv
 import { ServedLearners } from "../../../../../src/core/zab/serving-learners/served-learners.ts";
 import { QuorumPacket } from "../../../../../src/protocol/records/quorum.ts";
 import { makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
+import { newMachine } from "../../../../support/core/pipeline-parts.ts";
 import { session } from "../../../../support/data/tree.ts";
 import { errorTxn } from "../../../../support/zab/foreign-messages.ts";
-import { loneContext } from "../../../../support/zab/lone-learner.ts";
+import { loneContext, upstreamWith } from "../../../../support/zab/lone-learner.ts";
 
 function feeding() {
   const parts = loneContext({ lineage: { lineage: NO_LINEAGE, committed: ZXID_ZERO } });
   const forward = vi.fn();
-  const master = new ObserverMaster(parts.context, 1, { send: forward, revalidationRequested() {} } as never);
+  const master = new ObserverMaster(parts.context, 1, upstreamWith({ send: forward }));
   const receive = (bytes: Uint8Array) => master.packet(7, QuorumPacket.decode(bytes));
   const introduce = (configVersion = ZXID_ZERO, type: number = PacketType.OBSERVERINFO) =>
     receive(encodeLearnerInfo(type, 1, { serverid: 4, configVersion }, true));
-  master.linkAccepted({ link: 7, remote: "" } as never);
+  master.linkAccepted({ kind: "linkAccepted", link: 7, remote: "" });
   return { ...parts, forward, master, receive, introduce };
 }
 
@@ -66,7 +67,7 @@ test.each([PacketType.REQUEST, PacketType.ACKEPOCH, PacketType.COMMIT])(
 test("a master reclaims a session that its observer resumes", () => {
   const { master, receive, context } = feeding();
   const reclaim = vi.fn();
-  context.server = { sessions: new Map(), moves: { reclaim } } as never;
+  context.server = newMachine({ moves: { reclaim } });
   master.observers.get(7)!.phase = "serving";
   receive(encodeWithData(PacketType.REVALIDATE, ZXID_ZERO, new Uint8Array(12).fill(1)));
   expect(reclaim.mock.calls.join()).toBe("0x101010101010101");
@@ -93,7 +94,7 @@ test.each([
 ])("beside a %s at the limit, a DIFF for an observer (%s) starts: %s", (syncMode, isObserver, starts) => {
   const { context } = loneContext({ ensemble: { diffSyncsMax: 1 } });
   const learners = new ServedLearners(context, () => {});
-  for (const link of [1, 2]) learners.accepted({ link, remote: "" } as never);
+  for (const link of [1, 2]) learners.accepted({ kind: "linkAccepted", link, remote: "" });
   Object.assign(learners.get(1)!, { phase: "syncing", syncMode });
   expect(
     new LearnerSync(context, () => true).start(
@@ -122,7 +123,7 @@ test("the open proposals of a sync are awaited until the last is acknowledged", 
 test("a master passes on identities and every active session, but no reply to a closed link", () => {
   const { master, receive, context, forward, take } = feeding();
   const touch = vi.fn();
-  context.server = { sessions: { get: () => ({}), touch } } as never;
+  context.server = newMachine({ sessions: { get: () => ({}), touch } });
   const observer = Object.assign(master.observers.get(7)!, { phase: "serving" });
   const request = encodeClientRequest(session(1), new Uint8Array(8), [{ scheme: "sasl", id: "ann" }]);
   receive(request);
@@ -137,7 +138,7 @@ test("an Apache observer gets NEWLEADER after its snapshot, and a bare UPTODATE"
   const { master, introduce, receive, context, take } = feeding();
   introduce();
   Object.assign(context.ensemble, { forcesSnapshotSync: true });
-  context.server = { offersBulkWrites: true } as never;
+  context.server = newMachine({ offersBulkWrites: true });
   master.observers.get(7)!.protocolVersion = 0x10000;
   const counted = vi.spyOn(context.peerStats.summaries.inflight_snap_count, "add");
   take();
@@ -160,8 +161,8 @@ test.each([
   const learner = Object.assign(new ServedLearner(1, "", 0, 0), { holdsClients, lastZxid: 2 });
   new LearnerSync(context, () => true).start(
     learner,
-    { atOrBelow: 2, above: 3, bytes: 9, snapshotBytes: 1 } as never,
-    [] as never,
+    { atOrBelow: makeZxid(0, 2), above: makeZxid(0, 3), bytes: 9, snapshotBytes: 1 },
+    new ServedLearners(context, () => {}),
   );
   expect(take().sendNow.at(-1)).toMatchObject(stream);
 });
@@ -170,6 +171,7 @@ test("a learner's wait for a quorum is logged once", () => {
   const { context } = loneContext();
   const notice = vi.spyOn(context, "notice");
   const learner = Object.assign(new ServedLearner(1, "", 0, 0), { lastZxid: 2 });
-  for (const _ of [1, 2]) new LearnerSync(context, () => false).start(learner, undefined, [] as never);
+  for (const _ of [1, 2])
+    new LearnerSync(context, () => false).start(learner, undefined, new ServedLearners(context, () => {}));
   expect(notice).toHaveBeenCalledOnce();
 });

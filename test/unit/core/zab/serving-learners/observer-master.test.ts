@@ -5,6 +5,7 @@ import { encodeProbe } from "../../../../../src/core/zab/session-probe.ts";
 import { QuorumPacket } from "../../../../../src/protocol/records/quorum.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
+import { upstreamWith } from "../../../../support/zab/lone-learner.ts";
 
 const { ACK, ACKEPOCH, LEADERINFO, NEWLEADER, UPTODATE } = PacketType;
 
@@ -12,11 +13,15 @@ const { ACK, ACKEPOCH, LEADERINFO, NEWLEADER, UPTODATE } = PacketType;
 function feeding() {
   const { context, state, sent, closed } = leaderParts({ acceptedEpoch: 1 });
   const probes: (() => void)[] = [];
-  const master = new ObserverMaster(context, 1, {
-    confirmSessions: (confirmed: () => void) => probes.push(confirmed),
-  } as never);
+  const master = new ObserverMaster(
+    context,
+    1,
+    upstreamWith({
+      confirmSessions: (confirmed: () => void) => probes.push(confirmed),
+    }),
+  );
   for (const link of [6, 7]) {
-    master.linkAccepted({ link, remote: "" } as never);
+    master.linkAccepted({ kind: "linkAccepted", link, remote: "" });
     Object.assign(master.observers.get(link)!, {
       phase: "serving",
       followedEpoch: 1,
@@ -28,7 +33,7 @@ function feeding() {
     master.offerEpoch(epoch);
   }
   const receive = (link: number, type: number, epoch = 2) =>
-    master.packet(link, { type, zxid: makeZxid(epoch, 0) } as never);
+    master.packet(link, { type, zxid: makeZxid(epoch, 0), data: null, authinfo: null });
   const take = () => sent.splice(0).map(({ link, type }) => [link, type]);
   return { master, offer, receive, take, closed, probes };
 }

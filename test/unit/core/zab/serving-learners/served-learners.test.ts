@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Reconfiguration } from "../../../../../src/core/zab/leader/reconfiguration.ts";
 import { makeZxid } from "../../../../../src/protocol/zxid.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
-import { leaderParts } from "../../../../support/zab/leader-parts.ts";
+import { leaderParts, proposedReconfig } from "../../../../support/zab/leader-parts.ts";
 
 test("one check closes every silent learner, and overdue ACKs count only at a PING after the sync", () => {
   const { closed, join, learners } = leaderParts({});
@@ -31,12 +31,12 @@ test("the successor after a reconfig is a new voter that has acknowledged it", (
   join(3, { acked: makeZxid(1, 3) });
   join(4, { acked: zxid });
   const reconfig = { ...membershipOf(5), servers: membershipOf(5).servers.slice(2) };
-  expect(new Reconfiguration(context, learners).designate({ reconfig, entry: { zxid } } as never)).toBe(4);
+  expect(new Reconfiguration(context, learners).designate(proposedReconfig(reconfig, zxid))).toBe(4);
 });
 
 test("a link that has not introduced itself is not taken for server 0", () => {
   const { learners, join, closed } = leaderParts({ isQuorum: (sids: ReadonlySet<number>) => sids.has(0) });
-  learners.accepted({ link: 1, remote: "" } as never);
+  learners.accepted({ kind: "linkAccepted", link: 1, remote: "" });
   expect(learners.formQuorum(() => true)).toBe(false);
   join(2, { sid: 0 });
   learners.closeOthersOf(join(3, { sid: 0 }));

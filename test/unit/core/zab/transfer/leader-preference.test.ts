@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { LeaderPreference } from "../../../../../src/core/zab/transfer/leader-preference.ts";
 import { ENSEMBLE_OPTIONS } from "../../../../support/zab/ensemble-defaults.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
+import { idleLeader } from "../../../../support/zab/lone-learner.ts";
 
 function leading(...preferredLeaders: number[]) {
   const { context, join, learners, state } = leaderParts({
@@ -9,10 +10,11 @@ function leading(...preferredLeaders: number[]) {
   });
   const followers = [join(2), join(3)];
   const preference = new LeaderPreference(context);
+  const leader = idleLeader({ learners: learners.byLink });
   function after(ms: number) {
     state.nowMs += ms;
     for (const follower of followers) follower.lastContactMs = state.nowMs;
-    return preference.nextSuccessor({ learners: learners.byLink } as never);
+    return preference.nextSuccessor(leader);
   }
   return { preference, after, state };
 }

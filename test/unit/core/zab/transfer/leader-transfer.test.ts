@@ -1,10 +1,11 @@
 import { describe, expect, test } from "vitest";
+import { Leader } from "../../../../../src/core/zab/leader/leader.ts";
 import { DRAIN_MAX_MS, OFFER_MAX_MS } from "../../../../../src/core/zab/leader/outgoing-transfer.ts";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { bytes, zk } from "../../../../support/core/core-client.ts";
 import type { HarnessClient } from "../../../../support/core/core-harness.ts";
-import { servingCluster, untilServing, write } from "../../../../support/zab/cluster-fixtures.ts";
+import { roleIn, servingCluster, untilServing, write } from "../../../../support/zab/cluster-fixtures.ts";
 import { TICK_MS } from "../../../../support/zab/ensemble-defaults.ts";
 import { expectAgreement, hasNode } from "../../../../support/zab/findings.ts";
 import type { ClusterOptions, PeerCluster } from "../../../../support/zab/peer-cluster.ts";
@@ -34,9 +35,7 @@ function create(client: HarnessClient, path: string): HarnessClient {
 
 /** Makes the leader treat these followers as Apache servers. */
 function treatAsApache(cluster: PeerCluster, ...sids: number[]): void {
-  const { learners } = cluster.peer(cluster.leader()!).role as unknown as {
-    learners: Map<number, { sid: number; protocolVersion: number }>;
-  };
+  const { learners } = roleIn(cluster, cluster.leader()!, Leader);
   for (const learner of learners.values()) if (sids.includes(learner.sid)) learner.protocolVersion = 0x10000;
 }
 

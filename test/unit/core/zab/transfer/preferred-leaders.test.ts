@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
+import { Leader } from "../../../../../src/core/zab/leader/leader.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { servingCluster, untilServing } from "../../../../support/zab/cluster-fixtures.ts";
+import { roleIn, servingCluster, untilServing } from "../../../../support/zab/cluster-fixtures.ts";
 import { expectAgreement, hasNode } from "../../../../support/zab/findings.ts";
 import type { PeerCluster } from "../../../../support/zab/peer-cluster.ts";
 
@@ -82,9 +83,7 @@ test("a transfer costs a dead client's lock at most one more session timeout", (
 
 test.each(["Apache", "holdTime"])("a transfer that would disconnect clients is left out: %s", (cause) => {
   const cluster = clusterWith(() => [1], 0, cause === "holdTime" ? { holdTimeMs: 0 } : {});
-  const { learners } = cluster.peer(3).role as unknown as {
-    learners: Map<number, { sid: number; protocolVersion: number }>;
-  };
+  const { learners } = roleIn(cluster, 3, Leader);
   for (const learner of learners.values())
     if (cause === "Apache" && learner.sid === 2) learner.protocolVersion = 0x10000;
   cluster.advance(60_000);

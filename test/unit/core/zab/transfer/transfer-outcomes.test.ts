@@ -1,11 +1,11 @@
 import { expect, test, vi } from "vitest";
 import { parseMembershipText } from "../../../../../src/core/quorum/membership-text.ts";
-import { Leader } from "../../../../../src/core/zab/leader/leader.ts";
 import { LeaderTransfer } from "../../../../../src/core/zab/transfer/leader-transfer.ts";
 import { preferredVoters } from "../../../../../src/core/zab/transfer/preferred-voters.ts";
 import { decodeSuccessionReply } from "../../../../../src/core/zab/transfer/transfer-packets.ts";
 import { ENSEMBLE_OPTIONS } from "../../../../support/zab/ensemble-defaults.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
+import { idleLeader } from "../../../../support/zab/lone-learner.ts";
 
 /** Server 1 leads 0, 2 and 3, of which 3 has the weight 0. */
 function leading(...preferredLeaders: number[]) {
@@ -22,10 +22,7 @@ function leading(...preferredLeaders: number[]) {
   state.view.committed = parseMembershipText(`${lines.join("")}group.1=0:1:2:3`, ENSEMBLE_OPTIONS.rules);
   const follower = join(7, { sid: 0 });
   const start = vi.fn();
-  const leader: Leader = Object.setPrototypeOf(
-    { isServing: true, leaderSid: 1, learners: learners.byLink, startTransfer: start },
-    Leader.prototype,
-  );
+  const leader = idleLeader({ isServing: true, learners: learners.byLink, startTransfer: start });
   const transfer = new LeaderTransfer(context, { joinSuccessor() {}, stepDown() {}, revote() {} });
   function after(ms: number): void {
     follower.lastContactMs = state.nowMs += ms;

@@ -7,6 +7,7 @@ import { examineData } from "../../../../../src/tools/doctor/data/examine-data.t
 import { frozenDisk } from "../../../../../src/tools/doctor/data/frozen-disk.ts";
 import { scanFiles } from "../../../../../src/tools/doctor/data/scan-files.ts";
 import { Traffic } from "../../../../../src/tools/doctor/data/scan-log.ts";
+import { logRecordOf } from "../../../../support/data/storage.ts";
 import { apply, createBody, logged, session } from "../../../../support/data/tree.ts";
 import { DataFixture } from "../../../../support/doctor/data-fixture.ts";
 import { directories, idsOf } from "../../../../support/doctor/helpers.ts";
@@ -62,10 +63,9 @@ test("the traffic counts each recent txn once, and keeps the largest txn and ste
   ] as const;
   for (const [epoch, counter, timeMs] of [...txns, ...txns]) {
     const zxid = makeZxid(epoch, counter);
-    traffic.add({
-      zxid,
-      bytes: encodeTxn(logged(zxid, createBody("/a", Buffer.alloc(timeMs)), session(1), timeMs)),
-    } as never);
+    traffic.add(
+      logRecordOf(zxid, encodeTxn(logged(zxid, createBody("/a", Buffer.alloc(timeMs)), session(1), timeMs))),
+    );
   }
   expect(traffic).toMatchObject({
     largest: { zxid: makeZxid(2, 2) },
@@ -76,7 +76,7 @@ test("the traffic counts each recent txn once, and keeps the largest txn and ste
 test("the first txn of the logs is no election", () => {
   const traffic = new Traffic(0);
   const zxid = makeZxid(3, 1);
-  traffic.add({ zxid, bytes: encodeTxn(logged(zxid, createBody("/a"))) } as never);
+  traffic.add(logRecordOf(zxid, encodeTxn(logged(zxid, createBody("/a")))));
   expect(traffic.recent).toMatchObject({ txns: 1, elections: 0 });
 });
 

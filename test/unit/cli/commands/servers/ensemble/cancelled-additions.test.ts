@@ -6,6 +6,7 @@ import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { Client } from "../../../../../../src/client/client.ts";
+import { parseEnsembleConfig } from "../../../../../../src/client/ensemble-config.ts";
 import { settingsOf } from "../../../../../../src/tools/apply/directory/ensemble-plan.ts";
 import {
   SETTINGS_FILE,
@@ -15,6 +16,7 @@ import {
 import { directoryWith } from "../../../../../support/cli/directories.ts";
 import { runMenagerie } from "../../../../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../../../../support/clients/action-world.ts";
+import { statWith } from "../../../../../support/clients/replies.ts";
 import { TestCa } from "../../../../../support/security/test-ca.ts";
 
 const HOST = "127.0.0.1";
@@ -42,8 +44,8 @@ test.each<[string, string, string[]]>([
   ["remove 2 --dry-run", "Would cancel the addition of zk2", ["zk2", "zk3"]],
 ])("%s says '%s', and leaves %j to join", async (line, text, joining) => {
   const address = await secureAddress();
-  const config = { text: `server.1=${HOST}:10:20;${address}\nversion=1a` };
-  vi.spyOn(Client.prototype, "config").mockResolvedValue(config as never);
+  const config = parseEnsembleConfig(`server.1=${HOST}:10:20;${address}\nversion=1a`, statWith());
+  vi.spyOn(Client.prototype, "config").mockResolvedValue(config);
   const settings = settingsOf({});
   const directory = directoryWith({
     [SETTINGS_FILE]: JSON.stringify(settings),

@@ -103,10 +103,19 @@ describe("certs", () => {
 
   test("renews no revoked certificate, and applies --days only to the named ones", () => {
     const dir = directoryWith();
+    const verbs = ["init", "server", "client", "renew", "revoke"] as const;
     const on = (date: string, line: string, options = {}) => {
       const { output, printed } = recordedOutput();
       const [verb, ...args] = line.split(" ");
-      expect(certs(verb as never, args, { dir, ...options }, output, Date.parse(`${date}T12:00Z`))).toBe(0);
+      expect(
+        certs(
+          verbs.find((each) => each === verb)!,
+          args,
+          { dir, ...options },
+          output,
+          Date.parse(`${date}T12:00Z`),
+        ),
+      ).toBe(0);
       return printed.out.match(/\w+: valid until \d+/g);
     };
     for (const line of ["init", "client a", "client b", "revoke a"]) on("2030-06-01", line);

@@ -3,8 +3,10 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Client } from "../../../../../../src/client/client.ts";
+import { parseEnsembleConfig } from "../../../../../../src/client/ensemble-config.ts";
 import { runMenagerie } from "../../../../../support/cli/run-menagerie.ts";
 import { actionWorld } from "../../../../../support/clients/action-world.ts";
+import { statWith } from "../../../../../support/clients/replies.ts";
 
 const world = actionWorld();
 
@@ -20,11 +22,14 @@ async function portOf(mode: string): Promise<number> {
 
 /** Gives the test's server this configuration, and returns a function that runs a subcommand there. */
 function ensembleOf(...servers: string[]) {
-  const textOf = (lines: string[]) =>
-    [...lines.map((line, at) => `server.${at + 1}=${line}`), "version=1a"].join("\n");
-  const config = vi.spyOn(Client.prototype, "config").mockResolvedValue({ text: textOf(servers) } as never);
+  const configOf = (lines: string[]) =>
+    parseEnsembleConfig(
+      [...lines.map((line, at) => `server.${at + 1}=${line}`), "version=1a"].join("\n"),
+      statWith(),
+    );
+  const config = vi.spyOn(Client.prototype, "config").mockResolvedValue(configOf(servers));
   const reconfig = vi.spyOn(Client.prototype, "reconfig");
-  reconfig.mockResolvedValue({ text: textOf(servers.slice(0, -1)) } as never);
+  reconfig.mockResolvedValue(configOf(servers.slice(0, -1)));
   onTestFinished(() => {
     for (const spy of [config, reconfig]) spy.mockRestore();
   });

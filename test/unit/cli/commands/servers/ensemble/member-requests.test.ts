@@ -20,7 +20,7 @@ async function run(line: string, ...states: string[]) {
   vi.spyOn(MemberEditor.prototype, "change").mockImplementation(async (requestFor) => {
     const members = statesOf("VVV").membership;
     requests.push(requestFor(members));
-    return { summary: "it", isChange: true, members } as never;
+    return { summary: "it", isChange: true, members };
   });
   replacePauses();
   const result = await runMenagerie(["member", ...line.split(" "), "--server", world.server.connectString]);
