@@ -5,17 +5,14 @@ import {
   ConnectionError,
   DeadlineError,
   Int64,
-  KeeperError,
   SessionExpiredError,
-  type Zxid,
 } from "../../../src/client/index.ts";
 import { type Effect, RetryPolicy } from "../../../src/client/retry-policy.ts";
+import { keeperError } from "../../support/clients/replies.ts";
 import { ManualPorts } from "../../support/core/manual-ports.ts";
 
 const sessionOf = (id: number) => ({ id: new Int64(0, id), password: new Uint8Array(16), timeoutMs: 1 });
-const rejected = (code: KeeperError["code"]) =>
-  new KeeperError({ code, codeNumber: 0, path: "/", op: "x", zxid: 0 as Zxid });
-const THROTTLED = rejected("THROTTLEDOP");
+const THROTTLED = keeperError("THROTTLEDOP");
 const UNKNOWN = new ConnectionError("lost", "lost", { outcome: "unknown" });
 
 /** Runs a call that always fails, on virtual time. Returns the times of its attempts, and its error. */
@@ -45,7 +42,7 @@ it.each<[string, Error, number[]]>([
   ["throttling", THROTTLED, [3, 3, 3]],
   ["a lost reply", UNKNOWN, [3, 3, 1]],
   ["an expired session", new SessionExpiredError(""), [1, 1, 1]],
-  ["a rejection", rejected("BADVERSION"), [1, 1, 1]],
+  ["a rejection", keeperError("BADVERSION"), [1, 1, 1]],
   ["a deadline", new DeadlineError("", "not-applied"), [1, 1, 1]],
   ["a closed client", new ClosedError(""), [1, 1, 1]],
 ])("attempts of a read, an idempotent write and a write after %s", async (_, failure, expected) => {
@@ -101,10 +98,10 @@ it("an abort during a delay keeps the outcome of the last attempt", async () => 
   expect([times.length, error]).toMatchObject([1, { name: "AbortError", outcome: "unknown" }]);
 });
 
-it.each([new DeadlineError("", "not-applied"), new SessionExpiredError(""), rejected("NOAUTH")])(
+it.each([new DeadlineError("", "not-applied"), new SessionExpiredError(""), keeperError("NOAUTH")])(
   "an earlier attempt with an unknown outcome shows in a final $name",
   async (last) => {
-    const { error } = await attemptsOf("idempotent", [UNKNOWN, rejected("THROTTLEDOP"), last]);
+    const { error } = await attemptsOf("idempotent", [UNKNOWN, keeperError("THROTTLEDOP"), last]);
     expect(error).toMatchObject({ name: last.name, outcome: "unknown" });
   },
 );

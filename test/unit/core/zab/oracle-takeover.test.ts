@@ -2,9 +2,9 @@ import { expect, test, vi } from "vitest";
 import { FastLeaderElection } from "../../../../src/core/election/fast-leader-election.ts";
 import { Oracle } from "../../../../src/core/zab/oracle.ts";
 import { OracleTakeover } from "../../../../src/core/zab/oracle-takeover.ts";
-import type { Role } from "../../../../src/core/zab/role.ts";
 import { override } from "../../../support/override.ts";
 import { leaderParts } from "../../../support/zab/leader-parts.ts";
+import { idleLeader, idleLearner } from "../../../support/zab/lone-learner.ts";
 
 function granted(extra: object = {}) {
   const { context, state } = leaderParts({ mayVote: true, currentEpoch: 1, notice: vi.fn(), ...extra });
@@ -40,9 +40,9 @@ test.each([
   ["following", "synchronization", 0],
   ["following", "discovery", 1],
   ["leading", "synchronization", 1],
-])("after %s in %s, it takes over %i times before it has served again", (state, zabPhase, count) => {
+] as const)("after %s in %s, it takes over %i times before it has served again", (state, zabPhase, count) => {
   const { electSelf, takeover } = granted();
-  takeover.roleEnded({ state, zabPhase } as Role);
+  takeover.roleEnded(state === "leading" ? idleLeader({ zabPhase }) : idleLearner({ zabPhase }));
   takeover.roleEnded(null);
   takeover.attempt();
   expect(electSelf).toHaveBeenCalledTimes(count);

@@ -4,6 +4,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { loadConfig } from "../../../../../src/config/load.ts";
+import { HOST_SCRIPT } from "../../../../../src/tools/apply/directory/ensemble-plan.ts";
+import { updateHostFolders } from "../../../../../src/tools/apply/directory/host-folders.ts";
+import { fakeHosts } from "../../../../support/cli/fake-hosts.ts";
 import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
 import { temporaryDirectory } from "../../../../support/servers/test-server.ts";
 
@@ -109,7 +112,8 @@ test("flags override a checkout's settings, and are rejected if the private ones
   rmSync(join(directory, "files/zoo.cfg"));
   expect((await init(...args)).out).toContain("backup.to=/backups, which overrides");
   expect(read("files/zoo.cfg")).toBe("dataDir=/data\nbackup.to=/backups\nadmin.serverPort=2004\n");
-  expect([read("zoo.cfg"), /production|9000/.test(read("stg1/zoo.cfg"))]).toEqual([shared, false]);
+  expect(read("zoo.cfg")).toEqual(shared);
+  expect(/production|9000/.test(read("stg1/zoo.cfg"))).toBe(false);
 });
 
 test("the last id is 254", async () => {
@@ -164,4 +168,14 @@ test.each([
   const { directory, init } = workspace();
   expect(await init(...args)).toMatchObject({ code: 1, err: expect.stringContaining(problem) });
   expect(existsSync(directory)).toBe(false);
+});
+
+test("new certificates come with the current scripts that install them, and with a .gitignore", async () => {
+  const { plan, read, write } = await fakeHosts();
+  const scripts = [".gitignore", "update-certs.sh", `zk1.invalid/${HOST_SCRIPT}`];
+  const current = scripts.map(read);
+  for (const name of scripts) write(name, "# An earlier release wrote this.\n");
+  rmSync(`${plan().directory}/.gitignore`);
+  updateHostFolders(plan(), Date.now());
+  expect(scripts.map(read)).toEqual(current);
 });

@@ -1,4 +1,4 @@
-import {
+import fs, {
   chmodSync,
   mkdtempSync,
   readdirSync,
@@ -16,6 +16,8 @@ import { Secret } from "../../../../../src/base/secret.ts";
 import { type PasswdOptions, passwd } from "../../../../../src/cli/commands/security/passwd.ts";
 import { promptNewPassword } from "../../../../../src/cli/frame/password-prompt.ts";
 import { hashed } from "../../../../../src/config/resolve/resolve-login.ts";
+import { directoryWith } from "../../../../support/cli/directories.ts";
+import { runMenagerie } from "../../../../support/cli/run-menagerie.ts";
 
 let directory: string;
 beforeAll(() => {
@@ -121,4 +123,24 @@ describe("a new password", () => {
       shown: expect.stringMatching(shown),
     });
   });
+});
+
+test("a user who is deleted while a password is being typed stays deleted", async () => {
+  const file = join(directoryWith(), "users");
+  const output = { out() {}, err() {} };
+  const secret = async () => new Secret("secret");
+  await passwd(file, "ann", {}, secret, output);
+  const slowly = () => passwd(file, "ann", { delete: true }, secret, output).then(secret);
+  await passwd(file, "bob", {}, slowly, output);
+  expect(readFileSync(file, "utf8").match(/^\w+/gm)).toEqual(["bob"]);
+});
+
+test("a user of another realm is unknown, and stays in the file", async () => {
+  const users = `ann:other:${"0".repeat(32)}\n`;
+  const file = join(directoryWith({ users }), "users");
+  expect(await runMenagerie(["passwd", file, "ann", "--delete"])).toMatchObject({
+    code: 1,
+    err: `${file} has no user ann\n`,
+  });
+  expect(fs.readFileSync(file, "utf8")).toBe(users);
 });

@@ -14,11 +14,12 @@ import { COMMAND_NAMES } from "../../../../../src/cli/shell/shell.ts";
 import {
   ConnectionError,
   DeadlineError,
-  KeeperError,
+  type KeeperError,
   MisuseError,
 } from "../../../../../src/client/errors.ts";
 import { Int64 } from "../../../../../src/protocol/int64.ts";
 import { makeZxid, ZXID_ZERO, type Zxid } from "../../../../../src/protocol/zxid.ts";
+import { keeperError } from "../../../../support/clients/replies.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -130,7 +131,7 @@ describe("events", () => {
 
 describe("errors of the client", () => {
   const keeper = (code: "NONODE" | "NOWATCHER" | "MARSHALLINGERROR", path?: string): KeeperError =>
-    new KeeperError({ code, codeNumber: -1, path, op: "x", zxid: ZXID_ZERO });
+    keeperError(code, path, "x");
 
   it.each([
     [keeper("NONODE", "/a"), undefined, "Node does not exist: /a"],

@@ -11,10 +11,9 @@ import { WatchLedger } from "../../../../../src/cli/shell/session/watch-ledger.t
 import { complete } from "../../../../../src/cli/shell/terminal/completion.ts";
 import { LineHistory } from "../../../../../src/cli/shell/terminal/line-history.ts";
 import { LineHistoryFile } from "../../../../../src/cli/shell/terminal/line-history-file.ts";
-import { KeeperError } from "../../../../../src/client/errors.ts";
 import { Int64 } from "../../../../../src/protocol/int64.ts";
 import type { Stat } from "../../../../../src/protocol/records/data.ts";
-import { ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
+import { keeperError } from "../../../../support/clients/replies.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "shell-unit-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -139,8 +138,7 @@ function tree(children: Readonly<Record<string, readonly string[] | null>>): Par
     children: async (path) => {
       const names = children[path];
       const code = names === undefined ? "NONODE" : "NOAUTH";
-      if (names === undefined || names === null)
-        throw new KeeperError({ code, codeNumber: -1, path, op: "getChildren2", zxid: ZXID_ZERO });
+      if (names === undefined || names === null) throw keeperError(code, path, "getChildren2");
       return { children: [...names], stat: { ephemeralOwner: Int64.ZERO } as Stat };
     },
   };

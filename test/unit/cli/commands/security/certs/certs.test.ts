@@ -9,7 +9,11 @@ import {
   type CertsVerb,
   certs,
 } from "../../../../../../src/cli/commands/security/certs/certs.ts";
+import { CertificateFolders } from "../../../../../../src/tools/certs/certificate-folders.ts";
 import { readStores } from "../../../../../../src/transport/tls/stores/read-store.ts";
+import { directoryWith } from "../../../../../support/cli/directories.ts";
+import { runMenagerie } from "../../../../../support/cli/run-menagerie.ts";
+import { replace } from "../../../../../support/replace.ts";
 
 const DAY_MS = 86_400_000;
 const NOW = Date.UTC(2030, 0, 1);
@@ -96,7 +100,8 @@ describe("menagerie certs", () => {
     run("renew", ["alice"]);
     for (const name of readdirSync(directory, { recursive: true }) as string[]) {
       const { mode } = statSync(join(directory, name));
-      expect([name, (mode & 0o077).toString(8)]).toEqual([name, "0"]);
+      expect(name).toEqual(name);
+      expect((mode & 0o077).toString(8)).toBe("0");
     }
   });
 
@@ -237,5 +242,29 @@ describe("menagerie certs rejects with a reason", () => {
     expect(err).toMatch(message);
     expect(code).toBe(2);
     expect(everything()).toEqual(before);
+  });
+});
+
+async function authority(...flags: string[]) {
+  const dir = directoryWith();
+  const run = (...args: string[]) => runMenagerie(["certs", ...args, "--dir", dir]);
+  expect((await run("init", ...flags)).code).toBe(0);
+  return { dir, run };
+}
+
+it("a CA of the longest lifetime signs an IPv6 address with a further wildcard name", async () => {
+  const { run } = await authority("--days", "36500");
+  expect((await run("server", "::1", "*.zk.invalid")).code).toBe(0);
+  expect((await run("client", "ann")).out).toContain('connect("[0:0:0:0:0:0:0:1]:2281"');
+});
+
+it("a revocation fails if the key is neither readable nor recorded", async () => {
+  const { run } = await authority();
+  for (const name of ["ann", "bob"]) await run("client", name);
+  replace(CertificateFolders.prototype, "recordHolders", () => ["bob"]);
+  expect(await run("revoke", "ann", "bob")).toEqual({
+    code: 2,
+    out: expect.stringMatching(/^ann: revoked\nCopy/),
+    err: expect.stringContaining("bob cannot be read"),
   });
 });

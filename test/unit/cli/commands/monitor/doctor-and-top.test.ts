@@ -42,10 +42,11 @@ describe("menagerie doctor", () => {
       ),
     ]);
     const [code, text] = await run(fixture.flip("log.7", 50).dataDir, { json: true });
-    expect([code, JSON.parse(text)]).toMatchObject([
-      2,
-      { exitCode: 2, findings: [{ id: "log-damaged", level: "error" }] },
-    ]);
+    expect(code).toBe(2);
+    expect(JSON.parse(text)).toMatchObject({
+      exitCode: 2,
+      findings: [{ id: "log-damaged", level: "error" }],
+    });
   });
 
   it("exits with 3 and gives advice if it cannot examine the target", async () => {
