@@ -92,18 +92,34 @@ export class StorageManager {
     this.#holeThrough = Math.max(this.#holeThrough, through);
   }
 
-  async inspection({ link, zxid, snapshotSizeFactor }: Inspection): Promise<LogInspected> {
-    return { kind: "logInspected", link, zxid, ...(await this.#inspection(zxid, snapshotSizeFactor)) };
+  async inspection(
+    { link, zxid, snapshotSizeFactor }: Inspection,
+    signal?: AbortSignal,
+  ): Promise<LogInspected> {
+    return {
+      kind: "logInspected",
+      link,
+      zxid,
+      ...(await this.#inspection(zxid, snapshotSizeFactor, signal)),
+    };
   }
 
-  async #inspection(zxid: Zxid, snapshotSizeFactor: number): Promise<InspectedLog> {
+  async #inspection(zxid: Zxid, snapshotSizeFactor: number, signal?: AbortSignal): Promise<InspectedLog> {
     if (zxid < this.#holeThrough) return NOTHING;
     const { disk, storage, log } = this.#options;
     const { directory, storageFactory } = storage;
     const { recordBytesMax } = storageFactory;
     const known = { through: this.#log.lastDurableZxid, completeFrom: this.#completeFrom };
     try {
-      return await inspectLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor });
+      return await inspectLog({
+        disk,
+        directory,
+        zxid,
+        ...known,
+        recordBytesMax,
+        snapshotSizeFactor,
+        signal,
+      });
     } catch (error) {
       // The file may have been purged meanwhile. A learner that cannot have the log gets a snapshot.
       log.warn({}, `the log on disk cannot be scanned for a learner: ${(error as Error).message}`);

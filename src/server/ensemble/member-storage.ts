@@ -34,7 +34,7 @@ export function connectMemberStorage(
   send: (sends: readonly DurableSend[]) => void,
 ): MemberStorage {
   const { config, ports, storage, metrics, start, machine, step, failed } = context;
-  const { observersPersist, oraclePath } = config.ensemble;
+  const { initLimitTicks, observersPersist, oraclePath } = config.ensemble;
   const served = () => serverToSave(machine, observersPersist);
   const { snapshots, storageManager } = connectStorage(context, served, (zxid) => {
     // The acknowledgements are sent first, because other servers are waiting for them.
@@ -57,7 +57,14 @@ export function connectMemberStorage(
     storageManager,
     durable,
     epochs,
-    inspection: (inspection) => void storageManager.inspection(inspection).then(step),
+    inspection(inspection) {
+      // The learner hears nothing meanwhile. After `initLimit` it would start again, and never join.
+      const search = new AbortController();
+      const cancel = ports.timer.after((initLimitTicks * config.sessions.tickTimeMs) / 2, () =>
+        search.abort(new Error("that takes more than half of initLimit, so it gets a snapshot")),
+      );
+      void storageManager.inspection(inspection, search.signal).finally(cancel).then(step);
+    },
     queryOracle: () =>
       void oracle?.isGranted().then((isGranted) => step({ kind: "oracleChecked", isGranted })),
   };

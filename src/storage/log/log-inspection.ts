@@ -2,10 +2,9 @@ import type { Disk } from "../../base/ports.ts";
 import { follows, nextZxid, type Zxid } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../directory/data-directory.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
-import { filesFrom, findRecord, readLog } from "./log-reader.ts";
+import { filesFrom, findRecord, type LogSource, readLog } from "./log-reader.ts";
 
-export interface InspectOptions {
-  readonly disk: Disk;
+export interface InspectOptions extends LogSource {
   readonly directory: DataDirectory;
   /** The zxid to look for, normally a learner's last zxid. */
   readonly zxid: Zxid;
@@ -18,7 +17,6 @@ export interface InspectOptions {
   readonly completeFrom: Zxid;
   /** `snapshotSizeFactor`: the most log data to send, as a fraction of the snapshot's size; 0 = no limit. */
   readonly snapshotSizeFactor: number;
-  readonly recordBytesMax?: number | undefined;
 }
 
 export interface InspectedLog {
@@ -36,26 +34,25 @@ const NOTHING: InspectedLog = { atOrBelow: undefined, above: undefined, bytes: 0
 
 /**
  * Finds the log records around a zxid, so that a leader can decide whether to send a DIFF from disk. The result is
- * empty if the log may have a gap after that zxid. Usually only part of one file is read. Throws DiskError.
+ * empty if the log may have a gap after that zxid, or if its files are too large to be sent. Usually only part of one
+ * file is read. Throws DiskError.
  */
 export async function inspectLog(options: InspectOptions): Promise<InspectedLog> {
   const { disk, directory, zxid, completeFrom, snapshotSizeFactor } = options;
   const files = filesFrom(logNames(await disk.list(directory.logDir)), zxid);
+  const snapshots = snapshotNames(await disk.list(directory.snapDir));
+  const snapshotBytes = await sumOfSizes(disk, directory.snapDir, snapshots.slice(0, 1));
+  const bytesMax = snapshotSizeFactor > 0 ? snapshotSizeFactor * snapshotBytes : Number.POSITIVE_INFINITY;
+  // The learner waits for the search, and a file can have gigabytes. The first is not needed if it ends with `zxid`.
+  const needed = files[1] !== undefined && follows(zxid, files[1].zxid) ? files.slice(1) : files;
+  if ((await sumOfSizes(disk, directory.logDir, needed)) > bytesMax) return NOTHING;
   const { atOrBelow, above, holder } = await findAround(options, files);
   const readFiles = holder === undefined ? [] : files.slice(files.indexOf(holder));
-  const snapshots = snapshotNames(await disk.list(directory.snapDir));
-  const bytes = await sumOfSizes(
-    disk,
-    readFiles.map(({ name }) => pathIn(directory.logDir, name)),
-  );
-  const snapshotBytes = await sumOfSizes(
-    disk,
-    snapshots.slice(0, 1).map(({ name }) => pathIn(directory.snapDir, name)),
-  );
+  const bytes = await sumOfSizes(disk, directory.logDir, readFiles);
   const found = { atOrBelow, above, bytes, snapshotBytes };
   if (zxid >= completeFrom || above === undefined) return found;
   // This much log will not be sent anyway, so skip the search for gaps.
-  if (snapshotSizeFactor > 0 && bytes > snapshotSizeFactor * snapshotBytes) return found;
+  if (bytes > bytesMax) return found;
   const isComplete = await reachesAll(
     options,
     snapshots.map((snapshot) => snapshot.zxid),
@@ -74,12 +71,12 @@ export async function inspectLog(options: InspectOptions): Promise<InspectedLog>
  * @param snapshots the zxids of the snapshots, newest first
  */
 async function reachesAll(
-  { disk, directory, zxid, completeFrom, recordBytesMax }: InspectOptions,
+  { disk, directory, zxid, completeFrom, recordBytesMax, signal }: InspectOptions,
   snapshots: readonly Zxid[],
 ): Promise<boolean> {
   const oldest = snapshots.at(-1) ?? completeFrom;
   let last = zxid;
-  const wanted = { from: nextZxid(zxid), through: completeFrom };
+  const wanted = { from: nextZxid(zxid), through: completeFrom, signal };
   for await (const records of readLog({ disk, directory: directory.logDir, ...wanted, recordBytesMax })) {
     for (const record of records) {
       // Apache can log a txn twice, once in its old role and once in its new one (quorum-protocol 3.8).
@@ -111,9 +108,13 @@ async function findAround(options: InspectOptions, files: readonly LogName[]) {
   return { atOrBelow, above: undefined, holder: undefined };
 }
 
-async function sumOfSizes(disk: Disk, paths: readonly string[]): Promise<number> {
+async function sumOfSizes(
+  disk: Disk,
+  directory: string,
+  files: readonly { name: string }[],
+): Promise<number> {
   let sum = 0;
   // A file may have been purged meanwhile.
-  for (const path of paths) sum += (await disk.size(path)) ?? 0;
+  for (const { name } of files) sum += (await disk.size(pathIn(directory, name))) ?? 0;
   return sum;
 }

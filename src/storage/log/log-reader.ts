@@ -11,15 +11,21 @@ const SMALL_FILE_BYTES = 64 * 1024;
 export interface LogSource {
   readonly disk: Disk;
   readonly recordBytesMax?: number | undefined;
+  /** Ends the reading before the next chunk. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Feeds a file to a scanner in large chunks. After each one it yields the scanner, whose records the caller takes. */
-async function* scanChunks({ disk, recordBytesMax }: LogSource, path: string): AsyncGenerator<LogScanner> {
+async function* scanChunks(
+  { disk, recordBytesMax, signal }: LogSource,
+  path: string,
+): AsyncGenerator<LogScanner> {
   const reader = await disk.openRead(path);
   try {
     const bufferBytes = reader.size <= SMALL_FILE_BYTES ? SMALL_FILE_BYTES : undefined;
     const scanner = new LogScanner({ recordBytesMax, bufferBytes });
     for (let position = 0; scanner.end === undefined; ) {
+      signal?.throwIfAborted();
       const count = await reader.read(scanner.space(), position);
       position += count;
       if (count === 0) scanner.finish();

@@ -126,7 +126,7 @@ test("a start makes room before it opens the log, and unlocks the directory if i
 
 test("learners are offered no log below the highest failed read, until the data is reloaded", async () => {
   const { append, storageManager, perform } = await open();
-  const offer = () => storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0.33 });
+  const offer = () => storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0 });
   await append(...range(1, 10));
   for (const zxid of [8, 2]) storageManager.logFailed(zx(zxid));
   expect((await offer()).above).toBeUndefined();

@@ -147,15 +147,11 @@ describe("installSnapshot", () => {
     const end = EPOCH_2 + 1;
     await perform({ kind: "installSnapshot", zxid: zx(50), database: fromLeader(range(1, 50)) });
     await append(end);
-    expect(
-      await storageManager.inspection({ link: 1, zxid: zx(10), snapshotSizeFactor: 0.33 }),
-    ).toMatchObject({
+    expect(await storageManager.inspection({ link: 1, zxid: zx(10), snapshotSizeFactor: 0 })).toMatchObject({
       atOrBelow: undefined,
-      above: end,
+      above: undefined,
     });
-    expect(
-      await storageManager.inspection({ link: 1, zxid: zx(end), snapshotSizeFactor: 0.33 }),
-    ).toMatchObject({
+    expect(await storageManager.inspection({ link: 1, zxid: zx(end), snapshotSizeFactor: 0 })).toMatchObject({
       atOrBelow: end,
       above: undefined,
     });
@@ -377,42 +373,34 @@ describe("reading the log for learners", () => {
     expect(await read(3, 6)).toEqual([4, 5, 6]);
     storageManager.append([{ zxid: zx(11), bytes: txn(11) }]);
     expect(await read(8, 11)).toEqual([9, 10]);
-    expect(await storageManager.inspection({ link: 4, zxid: zx(9), snapshotSizeFactor: 0.33 })).toMatchObject(
-      {
-        kind: "logInspected",
-        link: 4,
-        zxid: 9,
-        atOrBelow: 9,
-        above: 10,
-      },
-    );
+    expect(await storageManager.inspection({ link: 4, zxid: zx(9), snapshotSizeFactor: 0 })).toMatchObject({
+      kind: "logInspected",
+      link: 4,
+      zxid: 9,
+      atOrBelow: 9,
+      above: 10,
+    });
   });
 
   it("does not offer a range again that could not be read", async () => {
     storageManager.logFailed(zx(5));
-    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0.33 })).toMatchObject(
-      {
-        atOrBelow: undefined,
-        above: undefined,
-      },
-    );
-    expect(await storageManager.inspection({ link: 1, zxid: zx(5), snapshotSizeFactor: 0.33 })).toMatchObject(
-      {
-        atOrBelow: 5,
-        above: 6,
-      },
-    );
+    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0 })).toMatchObject({
+      atOrBelow: undefined,
+      above: undefined,
+    });
+    expect(await storageManager.inspection({ link: 1, zxid: zx(5), snapshotSizeFactor: 0 })).toMatchObject({
+      atOrBelow: 5,
+      above: 6,
+    });
   });
 
   it("fails if a purge has removed the start of the range since the inspection, even if the rest starts an epoch", async () => {
     await perform({ kind: "reload" });
     await append(EPOCH_2 + 1, EPOCH_2 + 2);
-    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0.33 })).toMatchObject(
-      {
-        atOrBelow: 4,
-        above: 5,
-      },
-    );
+    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0 })).toMatchObject({
+      atOrBelow: 4,
+      above: 5,
+    });
     expect(await read(4, EPOCH_2 + 2)).toEqual([...range(5, 10), EPOCH_2 + 1, EPOCH_2 + 2]);
     await disk.remove("/data/version-2/log.1");
     await expect(read(4, EPOCH_2 + 2)).rejects.toThrow("it does not have 0x4 any more");
@@ -440,12 +428,12 @@ describe("reading the log for learners", () => {
         const { atOrBelow, above } = await storageManager.inspection({
           link: 1,
           zxid: zx(zxid),
-          snapshotSizeFactor: 0.33,
+          snapshotSizeFactor: 0,
         });
         expect([zxid, atOrBelow, above]).toEqual([zxid, undefined, undefined]);
       }
       expect(
-        await storageManager.inspection({ link: 1, zxid: zx(EPOCH_2 + 1), snapshotSizeFactor: 0.33 }),
+        await storageManager.inspection({ link: 1, zxid: zx(EPOCH_2 + 1), snapshotSizeFactor: 0 }),
       ).toMatchObject({
         atOrBelow: EPOCH_2 + 1,
         above: end,
@@ -455,13 +443,11 @@ describe("reading the log for learners", () => {
 
   it("offers nothing if the file has been removed meanwhile", async () => {
     await disk.remove("/data/version-2/log.1");
-    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0.33 })).toMatchObject(
-      {
-        atOrBelow: undefined,
-        above: undefined,
-        bytes: 0,
-      },
-    );
+    expect(await storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0 })).toMatchObject({
+      atOrBelow: undefined,
+      above: undefined,
+      bytes: 0,
+    });
   });
 });
 

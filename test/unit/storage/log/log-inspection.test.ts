@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
 import type { DataDirectory } from "../../../../src/storage/directory/data-directory.ts";
 import { inspectLog } from "../../../../src/storage/log/log-inspection.ts";
@@ -74,6 +74,15 @@ describe("inspectLog", () => {
     expect(new Set(opened)).toEqual(new Set(["/data/version-2/log.a"]));
   });
 
+  it("reads no file if the needed ones are too large to be sent", async () => {
+    disk.put("/data/version-2/snapshot.13", Buffer.alloc(sizes("log.a", "log.100000001")));
+    const openRead = vi.spyOn(disk, "openRead");
+    const limited = { ...KNOWN, snapshotSizeFactor: 1 };
+    expect(await inspection(8, undefined, limited)).toMatchObject(NOTHING);
+    expect(openRead).not.toHaveBeenCalled();
+    expect(await inspection(9, undefined, limited)).toMatchObject({ atOrBelow: 9, above: 10 });
+  });
+
   it("finds nothing if there is no log", async () => {
     const empty = newDisk();
     const nowhere = await openDirectory(empty);
@@ -139,6 +148,7 @@ describe("inspectLog", () => {
           return watched.openRead(path);
         },
       };
+      disk.put("/data/version-2/snapshot.13", Buffer.alloc(4 * sizes("log.100000001")));
       const known = { completeFrom: zx(E1 + 2), snapshotSizeFactor: 0.33 };
       const found = await inspectLog({ disk: counting, directory, zxid: zx(12), through: zx(end), ...known });
       expect(found.bytes).toBeGreaterThan(0.33 * found.snapshotBytes);
