@@ -2,6 +2,8 @@ import { textStart } from "../../base/shortened.ts";
 
 const MESSAGE_LENGTH_MAX = 1000;
 const CAUSES_MAX = 10;
+/** Other fields may hold secrets, such as the signed URL of a response. */
+const CODE_FIELDS = ["code", "errno", "status", "statusCode"];
 /** Errors of drivers quote URLs and connection strings, and everyone may read the znode. */
 const PASSWORD =
   /(:\/\/[^\s/:@]*:)[^\s/]+(?=@)|((?:password|passwd|pwd)(?:=|":\s?))(?:"(?:\\.|[^"\\])*"|'[^']*'|[^\s&;]+)/gi;
@@ -47,13 +49,13 @@ function messageOf(error: unknown): string {
   return json === "{}" ? "" : json;
 }
 
-/** Describes a value without a message by its class and its simple fields, such as `code` or `status`. */
+/** Describes a value without a message by its class and its error or status code. */
 function kindOf(error: unknown): string {
   if (typeof error !== "object" || error === null) return `${JSON.stringify(error)} was thrown`;
   const fields: Record<string, unknown> = {};
-  for (const key in error) {
+  for (const key of CODE_FIELDS) {
     const value: unknown = attempt(() => Reflect.get(error, key));
-    if (key !== "name" && value !== "" && Object(value) !== value) fields[key] = value;
+    if (value !== "" && Object(value) !== value) fields[key] = value;
   }
   const { name } = error as { name?: unknown };
   const kind = (typeof name === "string" && name !== "Error" && name) || error.constructor?.name || "Object";
