@@ -64,14 +64,22 @@ export function loneLearner(setup: Setup = {}) {
   return { ...parts, learner, end, send, propose, newLeader, begin, serve };
 }
 
-/** A role on a context of its own, for a part that only observes it. This one follows server 3. */
+let unusedContext: PeerContext | undefined;
+
+/** Idle roles never run, so they share one context and its tree. */
+function idleContext(): PeerContext {
+  unusedContext ??= loneContext().context;
+  return unusedContext;
+}
+
+/** A role that never runs, for a part that only observes it. This one follows server 3. */
 export function idleLearner(overrides: Overrides<Learner>): Learner {
-  return override(new Learner(loneContext().context, roleEnd(), 3), overrides);
+  return override(new Learner(idleContext(), roleEnd(), 3), overrides);
 }
 
 /** Like {@link idleLearner}, for server 1 as the leader. */
 export function idleLeader(overrides: Overrides<Leader>): Leader {
-  return override(new Leader(loneContext().context, roleEnd()), overrides);
+  return override(new Leader(idleContext(), roleEnd()), overrides);
 }
 
 /** Records what a role tells its peer. */

@@ -3,7 +3,6 @@ import { lockingQueue, plainQueue } from "../../../src/applications/queues.ts";
 import { Source } from "../../../src/applications/source.ts";
 import type { Thresholds } from "../../../src/applications/thresholds.ts";
 import { OPEN_ACL } from "../../../src/client/index.ts";
-import { statWith } from "../../support/clients/replies.ts";
 import { entry, many, SERVER_KINDS, storedApplications } from "../../support/stored-applications.ts";
 
 const FAR_FUTURE_MS = 9e12;
@@ -132,14 +131,9 @@ describe("the reading of a queue", () => {
   test("limits the table, although every locked job is counted", async () => {
     const root = await store({ entries: "", taken: "" });
     const source = Source.of(world.zk);
+    const znode = (await source.znode(`${root}/taken`))!;
     source.names = async () => Object.keys(many(10_001, entry));
-    source.stats = async (_, names) =>
-      new Map(
-        names.map((name) => [
-          name,
-          { ...statWith(), kind: "persistent", path: name, name, bytes: 1e6, children: 0 },
-        ]),
-      );
+    source.stats = async (_, names) => new Map(names.map((name) => [name, { ...znode, name, bytes: 1e6 }]));
     const queue = (await lockingQueue(source, await source.firstPlace((await source.znode(root))!), {}))!;
     expect([queue.application, (await queue.rows()).jobs!.length]).toMatchObject([{ taken: 10_001 }, 10_000]);
   });

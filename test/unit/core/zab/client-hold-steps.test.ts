@@ -18,6 +18,7 @@ import { createBody, logged } from "../../../support/data/tree.ts";
 import { override } from "../../../support/override.ts";
 import { loneContext } from "../../../support/zab/lone-learner.ts";
 
+const OPTIONS = loneContext().context.options;
 const TERM = { leaderSid: 3, epoch: 1, id: 0, isElected: true };
 
 /** The server has served in `TERM`, and its role has just ended. */
@@ -27,9 +28,12 @@ function begun(options: HarnessOptions = {}) {
   const notices: string[] = [];
   const outbox = new Outbox();
   const member = {
-    options: override(loneContext({ server: harness.options }).context.options, {
-      ensemble: { holdTimeMs: 1000 },
-    }),
+    options: override(
+      { ...OPTIONS, server: harness.options },
+      {
+        ensemble: { holdTimeMs: 1000 },
+      },
+    ),
     roundTrips: { typicalMs: 0 },
     database,
     outbox,

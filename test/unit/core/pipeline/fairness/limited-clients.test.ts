@@ -160,3 +160,11 @@ it.each<[string, string[]]>([
   client.request(OpCode.multi, bulkMulti(paths.map((path) => ({ type: OpCode.delete, path, version: -1 }))));
   expect(client.frames).toEqual([]);
 });
+
+it("a rate limit answers each of many clients within a sixth of its timeout, however low the rate is", () => {
+  const { harness, from } = limitedServer("subtree / requests=1");
+  const clients = Array.from({ length: 30 }, () => from());
+  for (const client of clients) read(client, "/");
+  harness.advance(WAIT_MAX_MS + 10);
+  expect(clients.map(errors)).toEqual(clients.map(() => [OK]));
+});

@@ -59,14 +59,6 @@ describe("a rate limit", () => {
     });
   });
 
-  it("answers each of many clients within a sixth of its timeout, however low the rate is", () => {
-    const { harness, from } = limitedServer("subtree / requests=1");
-    const clients = Array.from({ length: 30 }, () => from());
-    for (const client of clients) read(client, "/");
-    harness.advance(WAIT_MAX_MS + 10);
-    expect(clients.map(errors)).toEqual(clients.map(() => [OK]));
-  });
-
   it.each(["requests=5", "bytes=50000"])("saves up no more than one second of %s", (rate) => {
     const { harness, from } = limitedServer(`address * ${rate}`);
     const client = from();
