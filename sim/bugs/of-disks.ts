@@ -83,7 +83,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "session-missing-in-snapshot",
     source: "ZOOKEEPER-3144",
     detectedBy: ["same-trees"],
-    seed: 14,
+    seed: 20,
     mutate: sessionMissingInSnapshot,
   },
   {
@@ -97,7 +97,7 @@ export const BUGS_OF_DISKS: readonly KnownBug[] = [
     name: "replay-skips-what-is-there",
     source: "ZOOKEEPER-3125, -3249",
     detectedBy: ["digest", "same-trees"],
-    seed: 9,
+    seed: 10,
     patch: replaySkipsWhatIsThere,
   },
 ];

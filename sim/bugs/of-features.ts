@@ -69,7 +69,7 @@ export const BUGS_OF_FEATURES: readonly KnownBug[] = [
     ),
   },
   { ...OF_REPAIR, name: "damaged-server-votes", seed: 3, mutate: votesWithNothing },
-  { ...OF_REPAIR, name: "damaged-server-counts", seed: 34, mutate: countsWithNothing },
+  { ...OF_REPAIR, name: "damaged-server-counts", seed: 149, mutate: countsWithNothing },
   {
     ...OF_REPAIR,
     name: "repair-drops-the-tail",

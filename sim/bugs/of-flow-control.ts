@@ -94,7 +94,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "fenced-connection-stays",
     detectedBy: ["fenced-connection"],
-    seed: 44,
+    seed: 18,
     hiddenFrom: "request-order",
     patch: () => all(runsAbandoned(), keepsFenced()),
   },
@@ -102,7 +102,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "output-outlives-session",
     detectedBy: ["locks"],
-    seed: 2,
+    seed: 8,
     patch: () => replace(Connections.prototype, "graceOf", () => () => Number.POSITIVE_INFINITY),
   },
   {
@@ -116,7 +116,7 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "both-directions-block",
     detectedBy: ["steady"],
-    seed: 2,
+    seed: 8,
     patch: () => replace(ClientConnection.prototype, "extendOutput", () => () => {}),
   },
   {
@@ -130,14 +130,14 @@ export const BUGS_OF_FLOW_CONTROL: readonly KnownBug[] = [
     ...COMMON,
     name: "one-ping-ends-pipeline",
     detectedBy: ["steady"],
-    seed: 2,
+    seed: 4,
     patch: () => overlooks({ hasNewReply: false }),
   },
   {
     ...COMMON,
     name: "close-drops-replies",
     detectedBy: ["liveness"],
-    seed: 13,
+    seed: 3,
     patch: () => replace(ClientConnection.prototype, "linger", () => ClientConnection.prototype.close),
   },
 ];

@@ -33,7 +33,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "snapshot-not-installed",
     source: "ZOOKEEPER-3642",
     detectedBy: ["newleader-ack"],
-    seed: 2,
+    seed: 4,
     mutate: snapshotNotInstalled,
   },
   {
@@ -89,7 +89,7 @@ export const BUGS_OF_SYNC: readonly KnownBug[] = [
     name: "trunc-keeps-later-epoch",
     source: "F65",
     detectedBy: UNCUT,
-    seed: 24,
+    seed: 57,
     mutate: truncKeepsLaterEpoch,
   },
   {

@@ -33,7 +33,7 @@ export const MODE_BUGS: readonly KnownBug[] = [
     name: "read-only-shows-past",
     source: "client-protocol 2.2, S22",
     detectedBy: ["client-order"],
-    seed: 3,
+    seed: 7,
     mode: "read-only",
     mutate: readOnlyShowsStale,
   },
