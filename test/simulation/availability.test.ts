@@ -27,7 +27,7 @@ const schedule = (flushMs: number, ...faults: Fault[]): Schedule => ({
 
 /** The followers give up on a slow successor, which does not notice. */
 function abandonSuccessor(): void {
-  vi.spyOn(Learner.prototype, "phase", "get").mockReturnValue("dialing");
+  vi.spyOn(Learner.prototype, "phase", "get").mockReturnValue("dialling");
   vi.spyOn(Leader.prototype, "isQuorumConnected", "get").mockReturnValue(true);
 }
 

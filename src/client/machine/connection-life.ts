@@ -160,7 +160,7 @@ export class ConnectionLife {
 
   /** More servers mean less time for each, beginning with this attempt. */
   resolved(servers: number): void {
-    if (this.#phase !== "connecting" || this.#setup.phase !== "dialing") return;
+    if (this.#phase !== "connecting" || this.#setup.phase !== "dialling") return;
     this.#attempts.list.resolved(this.#server!.host, servers);
     this.#attemptEndsMs = this.#dialledMs + this.#attempts.timeoutMs(this.session === undefined);
   }

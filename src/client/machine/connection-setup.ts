@@ -23,7 +23,7 @@ const PENDING: SetupProgress = { kind: "pending" };
 const HANDSHAKE_REPLY = "the answer to the handshake (an ensemble without a quorum does not answer)";
 /** The phases, each with what it waits for. */
 const AWAITED = {
-  dialing: "a connection",
+  dialling: "a connection",
   handshaking: HANDSHAKE_REPLY,
   computingLogin: "a Kerberos ticket: check the KDC",
   authenticating: "the answer to the SASL login",
@@ -32,7 +32,7 @@ const AWAITED = {
 
 /** Prepares a connection for calls, by the handshake and the SASL login, or uses it for a {@link RollbackCheck}. */
 export class ConnectionSetup {
-  phase: keyof typeof AWAITED = "dialing";
+  phase: keyof typeof AWAITED = "dialling";
   /** Whether the current link, or the next one, has the temporary session of a check. */
   isCheck = false;
   /** When the handshake was sent. */
@@ -57,12 +57,12 @@ export class ConnectionSetup {
   }
 
   reset(): void {
-    this.phase = "dialing";
+    this.phase = "dialling";
     this.isCheck = false;
   }
 
   opened(session: Session | undefined, nowMs: number): void {
-    if (this.phase !== "dialing") return;
+    if (this.phase !== "dialling") return;
     const { out, lastZxid } = this.#flow;
     this.phase = "handshaking";
     this.requestedMs = nowMs;

@@ -32,7 +32,7 @@ export type LoginResult =
 export type ClientInput =
   | Call
   | { readonly kind: "tick" }
-  /** The name that the link is dialing stands for this many servers. */
+  /** The name that the link is dialling stands for this many servers. */
   | { readonly kind: "resolved"; readonly link: number; readonly servers: number }
   /** The requested link is open: TCP is connected, and any TLS handshake is complete. */
   | { readonly kind: "opened"; readonly link: number }

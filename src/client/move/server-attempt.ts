@@ -28,7 +28,7 @@ const rejected = (rejection: string, isFinal = true): AttemptProgress => ({ reje
 
 /** Offers the session to one server: the handshake, the host's login, and in a move the request for the replay. */
 export class ServerAttempt {
-  phase: "dialing" | "open" | "handshaking" | "loggingIn" | "resuming" = "dialing";
+  phase: "dialling" | "open" | "handshaking" | "loggingIn" | "resuming" = "dialling";
   readonly #session: MovingSession;
   readonly #isMove: boolean;
   /** The replies that are due to repeated auth packets. */

@@ -357,7 +357,7 @@ export class SessionMover {
     if (!this.#advance(nowMs) || nowMs < this.nextDeadline) return;
     const move = this.#move;
     const step = this.#attempt?.phase;
-    if (move !== undefined && (step === "dialing" || step === "handshaking"))
+    if (move !== undefined && (step === "dialling" || step === "handshaking"))
       move.silentServer = this.#server;
     if (this.#phase === "relaying" && nowMs < this.#silence.nextDeadline) this.#probePreferred(this.#return!);
     else if (this.#phase === "relaying") this.#leaveOrProbe();

@@ -100,7 +100,7 @@ export class ElectionNetwork {
     return [...this.#peers.values()].filter(({ isLinked }) => isLinked).map(({ sid }) => sid);
   }
 
-  /** Sends a notification, dialing the peer if necessary. A newer notification replaces an unsent one. */
+  /** Sends a notification, dialling the peer if necessary. A newer notification replaces an unsent one. */
   send(to: number, payload: Uint8Array): void {
     if (this.#isClosed || to === this.#options.sid) return;
     this.#peer(to).send(payload);

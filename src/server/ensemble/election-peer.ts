@@ -50,7 +50,7 @@ interface ElectionContext extends ElectionLinkOptions {
 
 /**
  * The election connection to one peer, with at most one link and one pending notification (quorum-protocol 1.2, 1.4).
- * Only the link that the larger id has dialed is kept. Dialing a larger id just asks it to dial back.
+ * Only the link that the larger id has dialed is kept. Dialling a larger id just asks it to dial back.
  */
 export class ElectionPeer {
   readonly sid: number;

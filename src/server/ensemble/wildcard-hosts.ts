@@ -8,7 +8,7 @@ export function isWildcardHost(host: string): boolean {
   return ["0.0.0.0", "::"].includes(canonicalHost(host));
 }
 
-/** Dialing a wildcard reaches this machine. TLS needs the loopback address for that, as no certificate has a wildcard. */
+/** Dialling a wildcard reaches this machine. TLS needs the loopback address for that, as no certificate has a wildcard. */
 export function dialableHost(host: string): string {
   if (!isWildcardHost(host)) return host;
   return host.includes(":") ? "::1" : "127.0.0.1";

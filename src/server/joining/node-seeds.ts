@@ -5,7 +5,7 @@ import { parseConnectString } from "../../client/connect-string.ts";
 import type { ConnectOptions, TlsOptions } from "../../client/options.ts";
 import type { Config, JoiningConfig } from "../../config/config.ts";
 import { queryOverTls, sendFourLetterWord } from "../../transport/dialling/four-letter-client.ts";
-import { dialingSettings } from "../../transport/tls/tls-settings.ts";
+import { diallingSettings } from "../../transport/tls/tls-settings.ts";
 import type { SeedAccess } from "./join-context.ts";
 
 /** Reaches the seeds over TCP. Credentials are read for every connection, so they can be corrected or rotated. */
@@ -43,7 +43,7 @@ async function loginOf({ authFile, authScheme }: JoiningConfig, disk: Disk): Pro
 }
 
 async function tlsOf({ tls }: Config, disk: Disk): Promise<TlsOptions> {
-  const stores = dialingSettings(tls.client);
+  const stores = diallingSettings(tls.client);
   const read = (path: string | null) => (path === null ? undefined : disk.readFile(path));
   const password = async (path: string | null, provided: string | undefined) =>
     path === null ? provided : decodeText(await disk.readFile(path)).trim();

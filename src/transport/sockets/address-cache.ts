@@ -71,7 +71,7 @@ export class AddressCache {
 
   #remember(name: string, addresses: readonly string[]): readonly string[] {
     const before = this.#known.get(name) ?? addresses;
-    // A pod can get the address of one that is gone. Dialing it by that one's name would reach the wrong server.
+    // A pod can get the address of one that is gone. Dialling it by that one's name would reach the wrong server.
     const taken = addresses.filter((address) => !before.includes(address));
     if (taken.length > 0) this.#forget(taken);
     this.#known.delete(name);

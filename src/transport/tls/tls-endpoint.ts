@@ -17,7 +17,7 @@ import { retiredCas } from "./retired-cas.ts";
 import type { AcceptingThreads, AcceptObserver, HandshakeObserver, TlsAcceptor } from "./tls-acceptor.ts";
 import { TlsContext, type TlsContextOptions } from "./tls-context.ts";
 import type { DecodedStores } from "./tls-material.ts";
-import { acceptingSettings, dialingSettings, type TlsSettings } from "./tls-settings.ts";
+import { acceptingSettings, diallingSettings, type TlsSettings } from "./tls-settings.ts";
 
 /** The first byte of a TLS handshake. No plain greeting of ZooKeeper or HTTP begins with it. */
 const HANDSHAKE_RECORD = 0x16;
@@ -69,14 +69,14 @@ export async function openTlsEndpoint(options: TlsEndpointOptions): Promise<TlsE
     throw new Error(`there is no key: set ${options.prefix}keyStore.location to a PEM, PKCS#12 or JKS file`);
   const { settings, prefix, log } = options;
   const accepting = acceptingSettings(settings);
-  const dialing = options.isClientPort ? accepting : dialingSettings(settings);
+  const dialling = options.isClientPort ? accepting : diallingSettings(settings);
   const context = await TlsContext.load({ ...options, settings: accepting });
   const dialContext =
-    dialing === accepting
+    dialling === accepting
       ? context
-      : await TlsContext.load({ ...options, settings: dialing, onlyDials: true });
+      : await TlsContext.load({ ...options, settings: dialling, onlyDials: true });
   const endpoint = new TlsEndpoint(context, options, dialContext);
-  if (dialing.trustStoreLocation === null && settings.clientAuth !== "none")
+  if (dialling.trustStoreLocation === null && settings.clientAuth !== "none")
     log.warn({}, `${prefix}trustStore.location is not set, so certificates of every public CA are accepted`);
   if (options.reloads) endpoint.watchFiles();
   return endpoint;

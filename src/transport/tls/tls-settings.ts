@@ -78,7 +78,7 @@ export function acceptingSettings<T extends TlsSettings>(settings: T): T {
 }
 
 /** The settings with the stores for dialed connections. Without a separate store, it is the same object. */
-export function dialingSettings<T extends TlsSettings>(settings: T): T {
+export function diallingSettings<T extends TlsSettings>(settings: T): T {
   if (!settings.clientKeyStoreLocation) return settings;
   return {
     ...settings,
@@ -90,5 +90,5 @@ export function dialingSettings<T extends TlsSettings>(settings: T): T {
 
 /** Each key store in use between members, paired with the trust store by which the other side verifies it. */
 export function verifiedPairs<T extends TlsSettings>(settings: T): T[] {
-  return [...new Set([settings, acceptingSettings(dialingSettings(settings))])];
+  return [...new Set([settings, acceptingSettings(diallingSettings(settings))])];
 }

@@ -69,7 +69,7 @@ it("sends the first calls after a single reply from a microtask, and all later o
   expect(ports.sentBytes - before).toBe(3 * deleteBytes);
 });
 
-function dialing(provided: Parameters<typeof resolveOptions>[0], extraPorts = {}) {
+function dialling(provided: Parameters<typeof resolveOptions>[0], extraPorts = {}) {
   const ports = Object.assign(new ManualPorts(), extraPorts);
   const options = resolveOptions({ serverOrder: "asListed", ...provided });
   const zk = new Client(
@@ -88,7 +88,7 @@ it.each([
   [["null"], false],
   [[], false],
 ])("after the answer %j to isro, a client leaves its read-only server: %s", async (pieces, leaves) => {
-  const { ports, zk, options } = dialing({ readOnly: "allowed" });
+  const { ports, zk, options } = dialling({ readOnly: "allowed" });
   ports.accept({ readOnly: true });
   expect(await hasSettled(openClient(zk, options))).toBe(true);
   ports.tick();
@@ -104,7 +104,7 @@ it.each([
 it("ignores the login of an earlier connection, and closes the login with the client", async () => {
   const steps = new HeldCalls();
   const login = { step: () => steps.call().then(() => ({ kind: "failed", message: "no" })), close: vi.fn() };
-  const { ports, zk } = dialing({ sasl: { mechanism: "GSSAPI" } }, { login });
+  const { ports, zk } = dialling({ sasl: { mechanism: "GSSAPI" } }, { login });
   ports.accept();
   ports.dialed[0]!.handler.closed({ kind: "lost", message: "gone" });
   while (ports.dialed.length < 2) ports.tick();
@@ -118,7 +118,7 @@ it("ignores the login of an earlier connection, and closes the login with the cl
 });
 
 it("a view does not send the credentials again", () => {
-  const { ports, zk } = dialing({ auth: [{ scheme: "digest", auth: "ann:pw" }] });
+  const { ports, zk } = dialling({ auth: [{ scheme: "digest", auth: "ann:pw" }] });
   ports.accept();
   const before = ports.sentBytes;
   zk.namespace("/v");
@@ -127,7 +127,7 @@ it("a view does not send the credentials again", () => {
 });
 
 it("a watch is closed if its client ends together with its reply", async () => {
-  const { ports, zk } = dialing({});
+  const { ports, zk } = dialling({});
   ports.accept();
   const watch = zk.watch("/", { mode: "persistent" });
   ports.turn();
@@ -141,7 +141,7 @@ it("a watch is closed if its client ends together with its reply", async () => {
 });
 
 it("a probe that gets no answer is closed when the next one begins", () => {
-  const { ports } = dialing({ readOnly: "allowed" });
+  const { ports } = dialling({ readOnly: "allowed" });
   ports.accept({ readOnly: true });
   while (ports.dialed.length < 3) ports.tick();
   expect(ports.dialed.map(({ isClosed }) => isClosed)).toEqual([false, true, false]);
@@ -149,7 +149,7 @@ it("a probe that gets no answer is closed when the next one begins", () => {
 
 it.each([true, false])("a resumed session may move unless its ports prevent it: %s", (preventsMoves) => {
   const session = { id: new Int64(1, 0), password: new Uint8Array(16) };
-  const { ports, options } = dialing({ session }, { preventsMoves });
+  const { ports, options } = dialling({ session }, { preventsMoves });
   expect(machineOptionsOf({ servers: [], chroot: "" }, options, ports)).toMatchObject({
     session,
     movesSession: !preventsMoves,
@@ -157,7 +157,7 @@ it.each([true, false])("a resumed session may move unless its ports prevent it: 
 });
 
 it("a connect that fails leaves no link or timer", async () => {
-  const { ports, zk, options } = dialing({ connectDeadlineMs: 5 });
+  const { ports, zk, options } = dialling({ connectDeadlineMs: 5 });
   const opening = openClient(zk, options);
   ports.tick();
   await hasSettled(opening);

@@ -70,7 +70,7 @@ export class JoinMonitor {
   received(from: number, { kind, token }: StatusMessage, role: Role | null): void {
     if (kind === "lagging" && token === EPOCH_OVERDUE && this.#awaitsOwnDisk(role)) this.#countOverdue(from);
     // A leader that gives up closes its links, which a learner that is still dialling would not notice.
-    if (!(role instanceof Learner) || from !== role.leaderSid || role.phase === "dialing") return;
+    if (!(role instanceof Learner) || from !== role.leaderSid || role.phase === "dialling") return;
     this.#waitedMs = 0;
     this.#hasReplied = true;
     if (kind === "establishing") this.#context.hold.renew();

@@ -141,5 +141,5 @@ function awaitsConnections(role: Role | null): boolean {
 }
 
 function isDialling(role: Role | null): role is Learner {
-  return role instanceof Learner && role.phase === "dialing";
+  return role instanceof Learner && role.phase === "dialling";
 }

@@ -18,7 +18,7 @@ interface Target extends Endpoint {
 }
 
 /**
- * Connects to the leader by dialing all of its addresses in parallel and keeping the first connection that opens.
+ * Connects to the leader by dialling all of its addresses in parallel and keeping the first connection that opens.
  *
  * An observer with `observerMasterPort` first tries the followers, one at a time in random order. It falls back to the
  * leader if none replies or there are none, as when the leader alone is a quorum (fault scenario F54).
@@ -49,7 +49,7 @@ export class LeaderDial {
     return Math.min(this.#laneEndMs, ...this.#lanes.map(({ retryAtMs }) => retryAtMs));
   }
 
-  /** Why dialing was abandoned, or undefined if it has not been. */
+  /** Why dialling was abandoned, or undefined if it has not been. */
   get failure(): string | undefined {
     return this.#failure;
   }

@@ -7,7 +7,7 @@ import type { ZabPhase } from "../role.ts";
 
 /**
  * The phases of a learner's link to its leader (quorum-protocol 3.3):
- * - `dialing`: not connected yet
+ * - `dialling`: not connected yet
  * - `introduced`: waiting for LEADERINFO
  * - `acknowledged`: has accepted the epoch and is waiting for DIFF, TRUNC or SNAP
  * - `receiving`: receiving the leader's snapshot
@@ -18,7 +18,7 @@ import type { ZabPhase } from "../role.ts";
  * - `serving`: serving clients
  */
 export type FollowPhase =
-  | "dialing"
+  | "dialling"
   | "introduced"
   | "acknowledged"
   | "receiving"
@@ -35,7 +35,7 @@ export class LeaderLink {
   /** Whether this server writes a txn log. An observer can be configured not to. */
   readonly isLogging: boolean;
   readonly #context: PeerContext;
-  phase: FollowPhase = "dialing";
+  phase: FollowPhase = "dialling";
   /** Whether the leader is a Menagerie server, which accepts cumulative ACKs. Apache needs one ACK per proposal. */
   isLeaderOurs = false;
   /** The result of comparing the histories, if the leader has described its own. */
@@ -75,7 +75,7 @@ export class LeaderLink {
 
   get zabPhase(): ZabPhase {
     switch (this.phase) {
-      case "dialing":
+      case "dialling":
       case "introduced":
       case "acknowledged":
         return "discovery";
@@ -123,10 +123,10 @@ export class LeaderLink {
     this.#context.peerOutbox.acknowledgeUpTo(this.#id, zxid);
   }
 
-  /** Returns to dialing, because the link has ended before the leader's first packet. */
+  /** Returns to dialling, because the link has ended before the leader's first packet. */
   closeWithoutReply(): void {
     this.close();
-    this.phase = "dialing";
+    this.phase = "dialling";
     this.deadlineMs = Number.POSITIVE_INFINITY;
   }
 

@@ -73,7 +73,7 @@ export class Learner implements Role {
     this.#catchUp = new CatchUp(context, this.#link, this.#proposals, end);
     this.#relay = new ClientRelay(context, this.#link, this.#proposals);
     this.#offers = new SuccessionOffers(context, this.#link);
-    this.#startDialing();
+    this.#startDialling();
   }
 
   get isServing(): boolean {
@@ -137,8 +137,8 @@ export class Learner implements Role {
 
   // Connecting to the leader
 
-  #startDialing(): void {
-    this.#link.phase = "dialing";
+  #startDialling(): void {
+    this.#link.phase = "dialling";
     this.#link.deadlineMs = NEVER;
     this.#dial.start();
     this.#checkDial();
@@ -170,7 +170,7 @@ export class Learner implements Role {
   linkDown(link: LinkId, reason: string): void {
     const { master } = this.#relay;
     if (master?.has(link)) master.linkDown(link);
-    else if (this.#link.phase === "dialing") {
+    else if (this.#link.phase === "dialling") {
       this.#dial.failed(link, reason);
       this.#checkDial();
     } else if (link === this.#link.id && this.#link.phase === "introduced") {
@@ -197,7 +197,7 @@ export class Learner implements Role {
   }
 
   tick(): void {
-    if (this.#link.phase === "dialing") {
+    if (this.#link.phase === "dialling") {
       this.#dial.tick();
       this.#checkDial();
     } else if (this.#context.nowMs >= this.#link.deadlineMs) {
@@ -272,7 +272,7 @@ export class Learner implements Role {
       case "serving":
         this.#followed(packet);
         break;
-      case "dialing":
+      case "dialling":
       case "receiving":
       case "cutting":
       case "installing":
@@ -375,7 +375,7 @@ export class Learner implements Role {
     this.#link.close();
     this.#held.truncate(0);
     this.#catchUp.restart();
-    this.#startDialing();
+    this.#startDialling();
   }
 
   #upToDate(data: Uint8Array | null): void {
@@ -451,7 +451,7 @@ export class Learner implements Role {
     const { acceptedEpoch, currentEpoch } = this.#context;
     const { hasHistory, id, phase } = this.#link;
     invariant(!this.#isStopped, "a stopped learner is the current role");
-    invariant((phase === "dialing") === (id === 0), "the link contradicts the phase");
+    invariant((phase === "dialling") === (id === 0), "the link contradicts the phase");
     invariant(
       this.#held.length === 0 || this.#holds(this.#held.peek()!.type),
       "a packet is buffered for no reason",

@@ -274,7 +274,7 @@ describe("a notification", () => {
   });
 });
 
-describe("dialing", () => {
+describe("dialling", () => {
   it("resolves names again each time, and continues when they do not resolve", async () => {
     const three = await server(3);
     await server(1);

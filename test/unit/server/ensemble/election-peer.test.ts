@@ -14,7 +14,7 @@ const ANNOUNCEMENT = Buffer.alloc(40, 2);
 const framed = (...payloads: Uint8Array[]) =>
   Buffer.concat(payloads.map((each) => encodeElectionFrame(each)));
 
-function dialing() {
+function dialling() {
   const [dial, received, warn] = [vi.fn<Network["dial"]>(() => () => {}), vi.fn(), vi.fn()];
   const peer = new ElectionPeer(1, {
     connectTimeoutMs: 5000,
@@ -39,7 +39,7 @@ function dialing() {
 }
 
 test("a broken link is dialed again once for each notification", () => {
-  const { peer, dial, connect } = dialing();
+  const { peer, dial, connect } = dialling();
   for (const dials of [2, 4, 6]) {
     connect().handler.closed("reset");
     connect().handler.closed("reset");
@@ -49,7 +49,7 @@ test("a broken link is dialed again once for each notification", () => {
 });
 
 test("each link carries one announcement, and lasts while the peer replies", () => {
-  const { peer, connect } = dialing();
+  const { peer, connect } = dialling();
   for (let links = 0; links < 2; links++) {
     const link = connect();
     for (let votes = 0; votes < 6; votes++) {
@@ -62,7 +62,7 @@ test("each link carries one announcement, and lasts while the peer replies", () 
 });
 
 test("the silence, late input and end of a replaced link do not affect its successor", () => {
-  const { peer, connect, received } = dialing();
+  const { peer, connect, received } = dialling();
   const old = connect();
   for (let votes = 0; votes < 4; votes++) peer.send(VOTE);
   const link = connect();
@@ -74,7 +74,7 @@ test("the silence, late input and end of a replaced link do not affect its succe
 });
 
 test("a held notification follows each time that the link drains", () => {
-  const { peer, connect } = dialing();
+  const { peer, connect } = dialling();
   const link = connect();
   link.takesAtOnce = false;
   for (let stalls = 0; stalls < 2; stalls++) {
@@ -86,7 +86,7 @@ test("a held notification follows each time that the link drains", () => {
 });
 
 test("each outage of the peer is logged once", () => {
-  const { peer, dial, connect, warn } = dialing();
+  const { peer, dial, connect, warn } = dialling();
   for (const outages of [1, 2]) {
     for (let tries = 0; tries < 3; tries++) {
       dial.mock.lastCall![2]("refused");
@@ -98,7 +98,7 @@ test("each outage of the peer is logged once", () => {
 });
 
 test("a link that never drained does not hold back the notifications of its successor", () => {
-  const { peer, connect } = dialing();
+  const { peer, connect } = dialling();
   const stalled = () => {
     const link = Object.assign(connect(), { takesAtOnce: false });
     link.write(new Uint8Array(100_000));

@@ -132,7 +132,7 @@ describe("a connection", () => {
   });
 });
 
-describe("dialing", () => {
+describe("dialling", () => {
   it("is refused if no process listens, and times out if the host is absent", async () => {
     expect(await dial(b, "a")).toMatch(/refuses/);
     net.cut("b", "a");

@@ -19,7 +19,7 @@ import { readTlsFiles, tlsMaterialOf } from "../../../../src/transport/tls/tls-m
 import {
   acceptingSettings,
   DEFAULT_TLS_SETTINGS,
-  dialingSettings,
+  diallingSettings,
   type TlsSettings,
 } from "../../../../src/transport/tls/tls-settings.ts";
 import { hasSettled } from "../../../support/held-calls.ts";
@@ -131,15 +131,15 @@ test.each([true, false])(
 test.each([
   [true, "CN=own"],
   [false, "CN=own,CN=other,CN=middle"],
-])("a client port (%s) has no key for dialing", async (isClientPort, names) => {
+])("a client port (%s) has no key for dialling", async (isClientPort, names) => {
   const endpoint = await openTlsEndpoint({ ...optionsOf({ clientKeyStoreLocation: "other" }), isClientPort });
   expect(namesOf(endpoint, "certificate").join()).toBe(names);
 });
 
 test("a revocation during a dialed handshake fails it", async () => {
-  const [dialing, revoking] = [await sourceOf(), await materialOf({ checksCrl: true })];
-  const [, dialed] = await connectToItself(new TlsEndpoint(await sourceOf(), optionsOf(), dialing), {
-    admit: () => void (dialing.current = revoking),
+  const [dialling, revoking] = [await sourceOf(), await materialOf({ checksCrl: true })];
+  const [, dialed] = await connectToItself(new TlsEndpoint(await sourceOf(), optionsOf(), dialling), {
+    admit: () => void (dialling.current = revoking),
   });
   expect(typeof dialed).toBe("string");
 });
@@ -225,7 +225,7 @@ test("each store has its own password file, whose change is noticed", async () =
     serverTrustStoreLocation: "trust",
   });
   const all = await Promise.all(
-    [settings, dialingSettings(settings), acceptingSettings(settings)].map((each) =>
+    [settings, diallingSettings(settings), acceptingSettings(settings)].map((each) =>
       readTlsFiles(each, readFile),
     ),
   );

@@ -17,7 +17,7 @@ const sender = override(new StatusSender(loneContext().context), { send() {} });
 test.each([
   [3, "acknowledged", 1],
   [2, "acknowledged", 0],
-  [3, "dialing", 0],
+  [3, "dialling", 0],
 ] as const)(
   "a status from %i to a learner of 3 in the phase %s renews the hold %i times",
   (from, phase, count) => {
@@ -101,7 +101,7 @@ test("each named successor has its own limit, during discovery and unless it may
   expect([
     limitOf(learnerIn("acknowledged"), true),
     limitOf(learnerIn("acknowledged")),
-    limitOf(learnerIn("dialing")),
+    limitOf(learnerIn("dialling")),
     limitOf(learnerIn("syncing", "synchronization"), true),
   ]).toEqual([2600, undefined, 2600, undefined]);
 });

@@ -3,7 +3,7 @@ import { LeaderDial } from "../../../../../src/core/zab/learner/leader-dial.ts";
 import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { loneContext } from "../../../../support/zab/lone-learner.ts";
 
-function dialing(setup: Parameters<typeof loneContext>[0]) {
+function dialling(setup: Parameters<typeof loneContext>[0]) {
   const parts = loneContext(setup);
   const dial = new LeaderDial(parts.context, 3);
   dial.start();
@@ -16,7 +16,7 @@ function dialing(setup: Parameters<typeof loneContext>[0]) {
 const OBSERVER = { sid: 4, observerMasterPort: 2191 };
 
 test("silent masters and the leader share one time limit", () => {
-  const { dial, take, next, limitMs, context } = dialing({ ensemble: OBSERVER });
+  const { dial, take, next, limitMs, context } = dialling({ ensemble: OBSERVER });
   next();
   next();
   expect(take()).toMatchObject({
@@ -30,7 +30,7 @@ test("silent masters and the leader share one time limit", () => {
 });
 
 test("every master and the leader get five tries", () => {
-  const { dial, take, advance } = dialing({ ensemble: { ...OBSERVER, connectRetryDelayMs: 1 } });
+  const { dial, take, advance } = dialling({ ensemble: { ...OBSERVER, connectRetryDelayMs: 1 } });
   const tries: Record<string, number> = {};
   for (let ms = 0; ms < 40; ms++) {
     for (const { link, host } of take().dial) {
@@ -49,7 +49,7 @@ test("retries get the remaining time, and a slow address outlasts one that refus
     ...each,
     addresses: [{ ...each.addresses[0]!, host: "slow" }, ...each.addresses],
   }));
-  const { dial, take, next, limitMs, context } = dialing({
+  const { dial, take, next, limitMs, context } = dialling({
     view: { committed: { ...base, servers }, lastSeen: null },
   });
   for (let tries = 0; tries < 9; tries++) {
@@ -62,7 +62,7 @@ test("retries get the remaining time, and a slow address outlasts one that refus
 });
 
 test("other observers are no masters", () => {
-  const { take, limitMs } = dialing({
+  const { take, limitMs } = dialling({
     ensemble: OBSERVER,
     view: { committed: membershipOf(3, 5), lastSeen: null },
   });

@@ -22,7 +22,7 @@ test.each<[string, Partial<CertificateFacts>, string[]]>([
   ["another pinned certificate", { trustedCas: [client] }, ["certificate-untrusted"]],
   ["an expired anchor", { chain: [server, expiredCa], trustedCas: [expiredCa] }, ["authority-expiring"]],
   ["an expired issuer below the anchor", { chain: [server, expiredCa] }, ["certificate-expired"]],
-  ["a client certificate for dialing", { chain: [client], usage: "clientAuth" }, []],
+  ["a client certificate for dialling", { chain: [client], usage: "clientAuth" }, []],
   [
     "a client certificate for accepting",
     { chain: [client], usage: "serverAuth" },
