@@ -48,7 +48,8 @@ export class MajorityPhase {
     if (!(await this.#expectWrites(leader, MISSED_WRITES, hasTinyLinks ? MISSED_VALUE : SMALL_VALUE)))
       return false;
     if (this.#dispensable.includes(leader)) leader.kill();
-    late.start();
+    // The restart after one of the last faults may have come first.
+    if (!late.isOn) late.start();
     const running = present.filter(({ isOn }) => isOn);
     if (!(await this.#expectService(running, `after ${late.host} has missed writes`))) return false;
     if (!leader.isOn) leader.start();
