@@ -1,4 +1,6 @@
 // Much data, large values and many members, on the TLS ensemble that `menagerie init` writes.
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
 import type { Drill } from "../drill.ts";
 import { LargeValues } from "../load/large-values.ts";
 import type { Operator } from "../operator.ts";
@@ -41,7 +43,7 @@ class Maintenance {
   async #rollingRestart(): Promise<void> {
     const op = this.#op;
     for (const id of [...(await op.followers()), await op.leader()]) {
-      await op.stop(id);
+      await this.#stop(id);
       await this.#write(MISSED_BYTES);
       await this.#start(id);
       await this.#verify(id, "its restart");
@@ -63,7 +65,7 @@ class Maintenance {
   async #newMember(): Promise<void> {
     const op = this.#op;
     const [old] = (await op.followers()) as [number];
-    await op.stop(old);
+    await this.#stop(old);
     op.server(old).empty();
     await op.addServer(4);
     await Promise.all([this.#start(4), this.#write(MISSED_BYTES)]);
@@ -76,7 +78,7 @@ class Maintenance {
     const op = this.#op;
     const [id] = (await op.followers()) as [number];
     for (const product of [BASELINE, "subject"]) {
-      await op.stop(id);
+      await this.#stop(id);
       op.use(product, id);
       await this.#start(id);
       await this.#write(MISSED_BYTES / 6);
@@ -120,8 +122,7 @@ class Maintenance {
 
   async #copyFiles(): Promise<() => Promise<unknown>> {
     const op = this.#op;
-    await op.withClient(4, (client) => client.sync());
-    await op.stop(4);
+    await this.#stop(4);
     const copy = op.saveFiles(4, "backups/manual");
     return async () => {
       await op.kill();
@@ -136,6 +137,18 @@ class Maintenance {
     must(await this.#op.start(...ids), `starting ${ids.join() || "all"}`);
   }
 
+  /** Apache cannot start from a large record that a stop has cut, so it gets the time to log its backlog. */
+  async #stop(id: number): Promise<void> {
+    const op = this.#op;
+    const { files, product } = op.server(id);
+    if (product.kind !== "menagerie") {
+      await op.withClient(id, (client) => client.sync());
+      for (let before = Number.NEGATIVE_INFINITY; logBytesIn(files) - before > MB / 2; await op.wait(2000))
+        before = logBytesIn(files);
+    }
+    await op.stop(id);
+  }
+
   async #write(bytes: number): Promise<void> {
     await this.#values.write(this.#op.server(await this.#op.leader()), bytes);
     this.#op.note(`wrote ${bytes / MB} MB`);
@@ -146,6 +159,11 @@ class Maintenance {
     this.#op.note(`the values on ${id} are ${areRight ? "right" : "wrong"}`);
     this.#op.expect(areRight, `server ${id} has the acknowledged values after ${after}`);
   }
+}
+
+function logBytesIn(directory: string): number {
+  const logs = readdirSync(directory).filter((name) => name.startsWith("log."));
+  return logs.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
 }
 
 const GROUPS = [[1, 2, 3], [4, 5, 6], [7]];
