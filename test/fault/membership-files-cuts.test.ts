@@ -8,6 +8,7 @@ import { formatMembership, parseMembershipText } from "../../src/core/quorum/mem
 import { prepareMember } from "../../src/server/ensemble/member-start.ts";
 import { MembershipFiles } from "../../src/server/ensemble/membership-files.ts";
 import { newDisk, openDirectory } from "../support/data/storage.ts";
+import { serverContext } from "../support/servers/server-parts.ts";
 
 /**
  * The power fails at every write boundary while a configuration is proposed and then committed. The next start must
@@ -99,7 +100,10 @@ it("a proposal that a killed process has dropped does not reappear after the nex
   disk.put(CONFIG_FILE, Buffer.from(STATIC));
   await new MembershipFiles(load(disk), disk).store({ committed: FIRST, lastSeen: SECOND });
   await disk.remove(`${CONFIG_FILE}.dynamic.next`);
-  const storage = { directory: await openDirectory(disk), recovered: { lastZxid: 0 } };
-  await prepareMember(load(disk), { disk } as never, storage as never);
+  const { ports, storage } = serverContext({
+    ports: { disk },
+    storage: { directory: await openDirectory(disk) },
+  });
+  await prepareMember(load(disk), ports, storage);
   expect(load(disk.reboot("lost")).ensemble.lastSeenMembership).toBeNull();
 });

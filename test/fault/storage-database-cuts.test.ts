@@ -9,7 +9,7 @@ import { encodeTxn } from "../../src/protocol/txn.ts";
 import { TxnLog } from "../../src/storage/log/txn-log.ts";
 import { type Recovered, recover } from "../../src/storage/recovery/recovery.ts";
 import { SnapshotStore } from "../../src/storage/snapshot/snapshot-store.ts";
-import { newDisk, openDirectory, TURNS } from "../support/data/storage.ts";
+import { newDisk, openDirectory, TURNS, zx } from "../support/data/storage.ts";
 import {
   createBody,
   deleteBody,
@@ -74,7 +74,7 @@ async function live(
   const snapshots = new SnapshotStore({ disk, timer: TURNS, directory, sliceBytes: 300 });
   let snapshot: Promise<unknown> = Promise.resolve();
   for (const [i, payload] of payloads.entries()) {
-    log.append((i + 1) as never, payload);
+    log.append(zx(i + 1), payload);
     if (i % 7 !== 6) continue;
     acknowledged(await log.commit());
     // Applied once it is durable, as the server does, and while a snapshot is being written.

@@ -10,6 +10,7 @@ import { memberAt } from "../../../src/monitor/remote-member.ts";
 import { SILENT_LOG, startServer } from "../../../src/server/start-server.ts";
 import { createSampler } from "../../../src/tools/top/sampler.ts";
 import { screenOf } from "../../../src/tools/top/screen.ts";
+import { historicalContext } from "../../support/cli/command-contexts.ts";
 import { DashboardCaller } from "../../support/dashboard/api-caller.ts";
 import { until } from "../../support/until.ts";
 
@@ -96,7 +97,7 @@ test("history names an author whose session has ended, unless its znode is forbi
   const sendQuery: HistoricalContext["sendQuery"] = (query) =>
     sendHistoryQuery(reader, query, new AbortController().signal);
   const names = new AuthorNames();
-  await names.load("/controller", { client: reader, sendQuery } as unknown as HistoricalContext);
+  await names.load("/controller", historicalContext({ client: reader, sendQuery }));
   expect(ids.map((id) => names.get(id))).toEqual(["Kafka broker 1", undefined]);
 });
 

@@ -1,13 +1,15 @@
 import { connect } from "node:net";
 import { expect, test } from "vitest";
 import { Leases } from "../../../src/http-api/leases.ts";
+import { apiHost } from "../../support/admin/http-parts.ts";
+import { CALLER } from "../../support/servers/server-parts.ts";
 import { startInProcessServer } from "../../support/servers/test-server.ts";
 
 test("the requests of a lease run one at a time, whether their predecessor succeeds or fails", async () => {
   const { server } = await startInProcessServer({});
   const host = { connect: () => connect(server.clientPort!, "127.0.0.1"), requestBytesMax: 0xfffff };
-  const leases = new Leases(host as never);
-  const caller = {} as never;
+  const leases = new Leases(apiHost(host));
+  const caller = { ...CALLER, authorization: undefined };
   const { lease } = await leases.grant(caller, 40_000);
   const events: string[] = [];
   const use = (name: string, path: string) =>

@@ -4,21 +4,23 @@ import { expect, onTestFinished, test } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Client } from "../../../src/client/index.ts";
 import { SharedSessions } from "../../../src/http-api/sessions.ts";
+import { apiHost } from "../../support/admin/http-parts.ts";
 import { HeldCalls, nextTurn } from "../../support/held-calls.ts";
+import { CALLER } from "../../support/servers/server-parts.ts";
 import { startInProcessServer } from "../../support/servers/test-server.ts";
 
 async function start() {
   const { server } = await startInProcessServer({});
   const host = { connect: () => connect(server.clientPort!, "127.0.0.1"), requestBytesMax: 0xfffff };
   const clock = new VirtualClock();
-  const sessions = new SharedSessions(host as never, clock);
+  const sessions = new SharedSessions(apiHost(host), clock);
   onTestFinished(() => sessions.close());
   const requests = new HeldCalls();
   /** Resolves with the client of a new request, which stays pending. */
   const begin = (user = "alice") =>
     new Promise<Client>((resolve, reject) => {
-      const caller = { address: "127.0.0.1", authorization: `digest ${user}:secret` };
-      const used = sessions.use(caller as never, ({ client }) => {
+      const caller = { ...CALLER, authorization: `digest ${user}:secret` };
+      const used = sessions.use(caller, ({ client }) => {
         resolve(client);
         return requests.call();
       });

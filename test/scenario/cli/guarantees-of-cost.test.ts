@@ -9,6 +9,7 @@ import { ServerOffer } from "../../../src/client/bulk/server-offer.ts";
 import { op } from "../../../src/client/index.ts";
 import { Int64 } from "../../../src/protocol/int64.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
+import { viewContext } from "../../support/cli/command-contexts.ts";
 import {
   ACL_CHANGES,
   DELETES,
@@ -20,7 +21,6 @@ import {
   UNDOS,
   WRITES,
 } from "../../support/cli/front-ends.ts";
-import { NEVER_ABORTED } from "../../support/clients/action-world.ts";
 
 const ZNODES = 80;
 /** The bounds for each znode. Work that grows with the square of the width or depth exceeds them. */
@@ -148,7 +148,7 @@ test("tree --json prints branches of any depth", async () => {
   const client = {
     children: async (path: string) => ({ children: children(path), stat: { ephemeralOwner: Int64.ZERO } }),
   };
-  const context = { client, isJson: true, signal: NEVER_ABORTED } as never;
+  const context = viewContext({ client, isJson: true });
   const text = jsonLine(await showTree("/", { levels: undefined, stat: false }, context));
   const chain = `${'{"name":"a","children":['.repeat(3000)}${"]}".repeat(3000)}`;
   expect(text === `{"name":"/","children":[${chain},{"name":"b","children":[]}]}`).toBe(true);

@@ -20,6 +20,7 @@ import {
   useFrontEnds,
   zk,
 } from "../../support/cli/shared-front-ends.ts";
+import { idleClient } from "../../support/clients/idle-client.ts";
 
 useFrontEnds();
 
@@ -173,5 +174,5 @@ test("a dry run that loses its connection does not claim to have deleted", async
     deleteAll: () => Promise.reject(lost),
   };
   const options = { signal: new AbortController().signal, dryRun: true };
-  await expect(deleteSubtree(client as unknown as Client, "/any", options)).rejects.toBe(lost);
+  await expect(deleteSubtree(idleClient(client), "/any", options)).rejects.toBe(lost);
 });

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { type ChangeEvent, CREATOR_ACL, connect, OPEN_ACL, op } from "../../../src/client/index.ts";
 import { startTestEnsemble, startTestServer } from "../../../src/testing/index.ts";
 import { take } from "../../support/clients/event-stream.ts";
+import { zx } from "../../support/data/storage.ts";
 import { startWithAdmin } from "../../support/servers/admin-server.ts";
 import { withFeedLimits } from "../../support/servers/feed-limits.ts";
 import { until } from "../../support/until.ts";
@@ -128,8 +129,8 @@ test("a member that lags behind a reader waits, and then sends it to another mem
   await using ensemble = await startTestEnsemble();
   const zk = await ensemble.server(1).connect();
   const { zxid } = (await take(zk.changes("/a", { from: "state" }), 2))[1]!;
-  const ahead = feeds[0]!.hub.open({ ...ALL, start: { zxid: (zxid + 1) as never } });
-  const farAhead = feeds[0]!.hub.open({ ...ALL, start: { zxid: (2 ** 50) as never } });
+  const ahead = feeds[0]!.hub.open({ ...ALL, start: { zxid: zx(zxid + 1) } });
+  const farAhead = feeds[0]!.hub.open({ ...ALL, start: { zxid: zx(2 ** 50) } });
   expect((await ahead.next()).events).toEqual([]);
   for (const path of ["/seen", "/new"]) await zk.create(path);
   expect(lines((await ahead.next()).events)).toEqual(["created /new"]);

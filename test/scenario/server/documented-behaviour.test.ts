@@ -1,5 +1,5 @@
-import { EventEmitter, once } from "node:events";
-import type { Socket } from "node:net";
+import { once } from "node:events";
+import { Socket } from "node:net";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
@@ -13,6 +13,7 @@ import {
   TreeCache,
 } from "../../../src/recipes/index.ts";
 import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
+import { override } from "../../support/override.ts";
 import { FrozenTime } from "../../support/servers/frozen-time.ts";
 import { eventually, RecipeWorld } from "../../support/servers/recipe-world.ts";
 
@@ -194,21 +195,14 @@ describe("set partitioner", () => {
 
 describe("links", () => {
   it("a peer that reads nothing does not keep a closed link open", async () => {
-    const socket = new (class extends EventEmitter {
-      isDestroyed = false;
-      /** Like the real one while its bytes are unread. */
-      destroySoon(): void {}
-      destroy(): void {
-        this.isDestroyed = true;
-        this.emit("close");
-      }
-    })();
+    // It behaves like a socket whose bytes are unread.
+    const socket = override(new Socket(), { destroySoon() {} });
     const link = new SocketLink({ opened() {}, received() {}, closed() {} });
-    link.adopt(socket as unknown as Socket);
+    link.adopt(socket);
     link.opened();
     link.close();
-    expect(socket.isDestroyed).toBe(false);
+    expect(socket.destroyed).toBe(false);
     await once(socket, "close");
-    expect(socket.isDestroyed).toBe(true);
+    expect(socket.destroyed).toBe(true);
   });
 });

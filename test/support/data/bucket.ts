@@ -29,7 +29,7 @@ export class Bucket {
   honoursRange = true;
   honoursIfMatch = true;
   #pieces: Buffer[] = [];
-  readonly store = new S3Store("s3://bucket", undefined, () => this as unknown as S3Client);
+  readonly store = new S3Store("s3://bucket", undefined, () => this as S3Client);
 
   async listObjectsV2() {
     return { Contents: [...this.objects].map(([Key, { length }]) => ({ Key, Size: length })) };
@@ -72,6 +72,12 @@ export class Bucket {
   async completeMultipartUpload({ Key }: Input) {
     this.objects.set(Key, Buffer.concat(this.#pieces.splice(0)));
   }
+
+  async abortMultipartUpload() {
+    this.#pieces = [];
+  }
+
+  destroy(): void {}
 
   async deleteObject({ Key }: Input) {
     if (this.locked.has(Key)) throw s3Error("AccessDenied", 403);

@@ -2,6 +2,7 @@
 import { expect } from "vitest";
 import type { LimitOptions } from "../../../src/core/pipeline/server-options.ts";
 import { ADMISSION_MS_MAX, SETUP_READS } from "../../../src/transport/admission/read-round.ts";
+import { override } from "../override.ts";
 import { create, exists, getData, setData } from "../wire/requests.ts";
 import { TIMEOUT_MS } from "./flow-client.ts";
 import { FlowScene, type Route } from "./flow-scene.ts";
@@ -47,7 +48,7 @@ export async function recover(scene: FlowScene, delay?: Delay, turnMs = 0): Prom
   scene.server.turnMs = turnMs;
   delay?.end?.(scene);
   scene.link.bytesPerMs = 100_000;
-  scene.admission.round = undefined;
+  override(scene.admission, { round: undefined });
   scene.clock.after(5 * turnMs, () => void (scene.server.turnMs = 0));
   scene.server.resumeDisk();
   scene.limit(undefined);
@@ -58,7 +59,7 @@ export const DELAYS: Readonly<Record<string, Delay>> = {
   Admission: {
     answersPings: true,
     async begin({ admission, clock, client }) {
-      admission.round = { atEnd: (resume) => clock.after(ADMISSION_MS_MAX, resume) };
+      override(admission, { round: { atEnd: (resume) => clock.after(ADMISSION_MS_MAX, resume) } });
       for (let read = 0; read < SETUP_READS; read++, await clock.advance(5)) client.send(SMALL_READ);
     },
     applies: (scene) => !isRead(scene),

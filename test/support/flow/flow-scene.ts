@@ -14,6 +14,7 @@ import { OUTPUT_BYTES_MAX } from "../../../src/protocol/flow-control.ts";
 import { WORDS } from "../../../src/proxy/four-letter-words.ts";
 import { SessionProxy } from "../../../src/proxy/proxy.ts";
 import type { ServerLink } from "../../../src/proxy/server-dialer.ts";
+import { ConnectionAdmission } from "../../../src/transport/admission/connection-admission.ts";
 import { BacklogBudget } from "../../../src/transport/client-port/backlog-budget.ts";
 import {
   ClientConnection,
@@ -26,6 +27,7 @@ import { Channel, readBatch } from "../../../src/transport/io-threads/channel.ts
 import { SocketRelay } from "../../../src/transport/io-threads/socket-relay.ts";
 import { ThreadLink } from "../../../src/transport/io-threads/thread-link.ts";
 import { SharedReader } from "../../../src/transport/sockets/accepted-socket.ts";
+import { override } from "../override.ts";
 import { create } from "../wire/requests.ts";
 import { FlowClient } from "./flow-client.ts";
 import { FlowServer } from "./flow-server.ts";
@@ -52,9 +54,7 @@ export class FlowScene {
   /** The client's link, which a test may change at any time. */
   readonly link = { bytesPerMs: 100_000, sendBufferBytes: 400_000, receiveBufferBytes: 32_000 };
   /** While `round` is set, the server behaves as if many clients were connecting. */
-  readonly admission: { round?: { atEnd(resume: () => void): void } | undefined; enqueue(): void } = {
-    enqueue() {},
-  };
+  readonly admission = override(new ConnectionAdmission(this.clock), { enqueue() {} });
   readonly server: FlowServer;
   proxyBacklogBytesMax: number = Number.POSITIVE_INFINITY;
   outputBytesMax: number = OUTPUT_BYTES_MAX;
@@ -149,7 +149,7 @@ export class FlowScene {
       outputBytesMax: this.outputBytesMax,
       words: WORDS,
       backlogs,
-      admission: this.admission as never,
+      admission: this.admission,
       unacknowledged: (_, report) => timer.after(1, () => report(tcp.unacknowledgedBytes)),
     };
     const resume = tcp.resume.bind(tcp);

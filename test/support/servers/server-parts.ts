@@ -9,8 +9,7 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { UNLIMITED_MEMORY } from "../../../src/base/working-memory.ts";
 import type { Config, StorageConfig } from "../../../src/config/config.ts";
 import type { AuditEvent } from "../../../src/core/machine-event.ts";
-import { Connection } from "../../../src/core/pipeline/connections/connection.ts";
-import type { ServerMachine } from "../../../src/core/pipeline/server-machine.ts";
+import type { Connection } from "../../../src/core/pipeline/connections/connection.ts";
 import { NO_LINEAGE } from "../../../src/core/zab/lineage/lineage.ts";
 import { Peer } from "../../../src/core/zab/peer.ts";
 import type { PeerReady } from "../../../src/core/zab/peer-io.ts";
@@ -50,7 +49,7 @@ import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import type { DataDirectory } from "../../../src/storage/directory/data-directory.ts";
 import type { SnapshotSource } from "../../../src/storage/snapshot/snapshot-port.ts";
 import { MemoryNetwork } from "../../../src/testing/memory-network.ts";
-import { CoreHarness } from "../core/core-harness.ts";
+import { newConnection } from "../core/pipeline-parts.ts";
 import { cleanTail, newDisk } from "../data/storage.ts";
 import { newDatabase } from "../data/tree.ts";
 import { type Overrides, override } from "../override.ts";
@@ -234,20 +233,9 @@ export function newStorageManager(): StorageManager {
   ).storageManager;
 }
 
-export function newMachine(overrides: Overrides<ServerMachine> = {}): ServerMachine {
-  return override(new CoreHarness().machine, overrides);
-}
-
 /** The machine's record of an open connection. */
 export function coreConnection(overrides: Overrides<Connection> = {}): Connection {
-  const opened = {
-    kind: "connectionOpened",
-    connection: 1,
-    peerAddress: "127.0.0.1",
-    peerPort: 1,
-    isSecure: false,
-  } as const;
-  return override(new Connection(opened, 6000, 0), { phase: "open", ...overrides });
+  return newConnection(1, { phase: "open", peerAddress: "127.0.0.1", timeoutMs: 6000, ...overrides });
 }
 
 export function newPeer(overrides: Overrides<Peer> = {}): Peer {

@@ -10,8 +10,9 @@ import type { PeerInput, PeerReady } from "../../../src/core/zab/peer-io.ts";
 import type { EnsembleOptions } from "../../../src/core/zab/peer-options.ts";
 import type { QuorumPacket } from "../../../src/protocol/records/quorum.ts";
 import { epochOf, type Zxid } from "../../../src/protocol/zxid.ts";
-import { type CoreHarness, HarnessClient } from "../core/core-harness.ts";
+import { CoreHarness, HarnessClient } from "../core/core-harness.ts";
 import { changed, type DeepPartial, serverOptions } from "../core/server-options.ts";
+import { override } from "../override.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS, WALL_MS } from "./ensemble-defaults.ts";
 import type { FakePeer } from "./fake-peer.ts";
 import { IoSchedule } from "./io-schedule.ts";
@@ -217,7 +218,7 @@ export class PeerCluster {
     const id = this.#clients.size + 1;
     const frame = (connection: number, payload: Uint8Array): void =>
       this.step(sid, { kind: "frame", connection, bytes: Uint8Array.from(payload) });
-    const client = new HarnessClient({ frame } as unknown as CoreHarness, id);
+    const client = new HarnessClient(override(new CoreHarness(), { frame }), id);
     this.#clients.set(id, { client, sid });
     const peer = { peerAddress: "127.0.0.1", peerPort: id, isSecure: false };
     this.step(sid, { kind: "connectionOpened", connection: id, ...peer });

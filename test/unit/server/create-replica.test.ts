@@ -5,10 +5,10 @@ import type { Gateway } from "../../../src/server/clients/gateway.ts";
 import { createReplica } from "../../../src/server/create-replica.ts";
 import { startFeed } from "../../../src/server/feed/start-feed.ts";
 import { Lazy } from "../../../src/server/lazy.ts";
+import { newMachine } from "../../support/core/pipeline-parts.ts";
 import { type Overrides, override } from "../../support/override.ts";
 import {
   holdGate,
-  newMachine,
   newStorageManager,
   partsWithHistory,
   serverParts,

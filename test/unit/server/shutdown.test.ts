@@ -3,8 +3,9 @@ import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import type { Timer } from "../../../src/base/ports.ts";
 import type { ServerMachine } from "../../../src/core/pipeline/server-machine.ts";
 import { finishClients } from "../../../src/server/shutdown.ts";
+import { newMachine } from "../../support/core/pipeline-parts.ts";
 import { override } from "../../support/override.ts";
-import { coreConnection, newMachine, serverParts } from "../../support/servers/server-parts.ts";
+import { coreConnection, serverParts } from "../../support/servers/server-parts.ts";
 import { newConnection } from "../../support/transport/transport-parts.ts";
 
 const LIMIT_MS = 10_000;

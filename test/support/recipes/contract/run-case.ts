@@ -71,7 +71,7 @@ export class CaseRun {
     this.#arm(
       () => (this.#closed = recipe.close!().catch((error) => this.violations.push(`close: ${error}`))),
     );
-    if (typeof unblock === "function") void resultOf(subject.sleep(1500).then(() => unblock()));
+    if (typeof unblock === "function") void settled(subject.sleep(1500).then(() => unblock()));
     const { value, error } = await this.#call((wait) => recipe.call(wait));
 
     await this.#quiet(HOLD_MS);
@@ -94,8 +94,8 @@ export class CaseRun {
     await this.#quiet(500);
     await this.#checkLeftovers();
     await this.#checkEffectsTogether();
-    if (this.#has("close", "clientClose")) await resultOf(recipe.call({}));
-    await resultOf(Promise.resolve(recipe.close?.()));
+    if (this.#has("close", "clientClose")) await settled(recipe.call({}));
+    await settled(Promise.resolve(recipe.close?.()));
   }
 
   #arm(close: () => void): void {
@@ -120,7 +120,7 @@ export class CaseRun {
       });
       if (loss !== undefined && !this.#case.writesToAnyZnode) this.#watchRetriesOf(frame);
       if (this.#injection.company !== "alone")
-        this.#companionDone = resultOf(this.#accompany(this.#injection.company));
+        this.#companionDone = settled(this.#accompany(this.#injection.company));
       return loss;
     };
   }
@@ -138,7 +138,7 @@ export class CaseRun {
         (this.#companion !== undefined || this.#has("deletedParent", "expiry"));
       if (isStarved) this.#abort.abort();
     });
-    const result = await resultOf(call({ signal: this.#abort.signal, deadlineMs: lateMsMax && DEADLINE_MS }));
+    const result = await settled(call({ signal: this.#abort.signal, deadlineMs: lateMsMax && DEADLINE_MS }));
     cancel();
     this.requests = subject.route.requests;
     this.#results.unshift(result);
@@ -166,13 +166,13 @@ export class CaseRun {
     const run = async (): Promise<void> => {
       const recipe = await this.#case.prepare(actor);
       if (recipe.isRunning) await actor.sleep(HOLD_MS);
-      const result = await resultOf(recipe.call({ deadlineMs: DEADLINE_MS }));
+      const result = await settled(recipe.call({ deadlineMs: DEADLINE_MS }));
       this.#results.push(result);
       await actor.sleep(HOLD_MS - 300);
       if (result.error === undefined) await recipe.end?.(result.value);
       await recipe.close?.();
     };
-    await Promise.race([resultOf(run()), actor.sleep(2 * DEADLINE_MS)]);
+    await Promise.race([settled(run()), actor.sleep(2 * DEADLINE_MS)]);
     await actor.zk.close();
   }
 
@@ -194,7 +194,7 @@ export class CaseRun {
   async #quiet(forMs: number): Promise<void> {
     const { route, nowMs, sleep, zk } = this.#subject;
     await sleep(Math.max(route.offlineUntilMs, route.stalledUntilMs) - nowMs);
-    await resultOf(zk.when("connected"));
+    await settled(zk.when("connected"));
     await sleep(forMs);
   }
 
@@ -241,7 +241,7 @@ export class CaseRun {
   }
 }
 
-function resultOf(call: Promise<unknown>): Promise<Result> {
+function settled(call: Promise<unknown>): Promise<Result> {
   return call.then(
     (value) => ({ value }),
     (error) => ({ error }),

@@ -12,6 +12,7 @@ import { settingsInEffect } from "../../../../src/server/admin/settings-in-effec
 import { topTrafficFor } from "../../../../src/server/admin/visible-traffic.ts";
 import { MemberView } from "../../../../src/server/ensemble/member-view.ts";
 import { LocalConnections } from "../../../../src/transport/client-port/local-connections.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
 import { type Overrides, override } from "../../../support/override.ts";
 import {
   adminContext,
@@ -22,7 +23,6 @@ import {
   LOGIN,
   memberConfig,
   newConfig,
-  newMachine,
   newPeer,
   serverParts,
 } from "../../../support/servers/server-parts.ts";

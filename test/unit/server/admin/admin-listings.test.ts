@@ -13,8 +13,9 @@ import {
 } from "../../../../src/server/admin/listings.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
 import { override } from "../../../support/override.ts";
-import { adminContext, CALLER, newMachine } from "../../../support/servers/server-parts.ts";
+import { adminContext, CALLER } from "../../../support/servers/server-parts.ts";
 
 test("listings continue after a hidden path and after a connection that has closed meanwhile", () => {
   const harness = new CoreHarness();

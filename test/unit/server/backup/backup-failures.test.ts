@@ -14,15 +14,11 @@ import { ExactSnapshot } from "../../../../src/server/backup/exact-snapshot.ts";
 import { serverSource } from "../../../../src/server/backup/server-source.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
 import { newDisk, zx } from "../../../support/data/storage.ts";
 import { nextTurn } from "../../../support/held-calls.ts";
 import { type Overrides, override } from "../../../support/override.ts";
-import {
-  assembleServer,
-  CALLER,
-  newMachine,
-  partsWithHistory,
-} from "../../../support/servers/server-parts.ts";
+import { assembleServer, CALLER, partsWithHistory } from "../../../support/servers/server-parts.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 

@@ -3,8 +3,9 @@ import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { drainClients, needsDrain, REPLIES_MS_MAX } from "../../../../src/server/clients/client-drain.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { ClientConnection } from "../../../../src/transport/client-port/client-connection.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
 import { override } from "../../../support/override.ts";
-import { coreConnection, newMachine, serverParts } from "../../../support/servers/server-parts.ts";
+import { coreConnection, serverParts } from "../../../support/servers/server-parts.ts";
 import { FakeSocket } from "../../../support/transport/fake-socket.ts";
 import { ENCRYPTION, listenerContext } from "../../../support/transport/transport-parts.ts";
 

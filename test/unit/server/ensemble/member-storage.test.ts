@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { serverToSave } from "../../../../src/server/ensemble/member-storage.ts";
-import { newMachine } from "../../../support/servers/server-parts.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
 
 test.each([
   ["leader", false, true],

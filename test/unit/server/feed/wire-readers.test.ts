@@ -11,6 +11,7 @@ import { WireFeeds } from "../../../../src/server/feed/wire-feeds.ts";
 import { QueryPages } from "../../../../src/server/history/query-pages.ts";
 import { WireQueries } from "../../../../src/server/history/wire-queries.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
 import { becomeAdministrator, storeRule } from "../../../support/core/rule-fixture.ts";
 import { HeldCalls, hasSettled } from "../../../support/held-calls.ts";
 import { override } from "../../../support/override.ts";
@@ -18,7 +19,6 @@ import {
   adminContext,
   coreConnection,
   holdGate,
-  newMachine,
   partsWithHistory,
   queryPages,
   serverParts,

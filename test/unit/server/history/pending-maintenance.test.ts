@@ -12,11 +12,11 @@ import { Lazy } from "../../../../src/server/lazy.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { setName } from "../../../../src/storage/set-aside/set-names.ts";
 import { combinations } from "../../../support/combinations.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
 import { logBytes, newDisk, openDirectory, recoverZxids } from "../../../support/data/storage.ts";
 import { HeldCalls, hasSettled, nextTurn } from "../../../support/held-calls.ts";
 import type { Overrides } from "../../../support/override.ts";
 import {
-  newMachine,
   newPorts,
   partsWithHistory,
   serverContext,

@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { watchMemory } from "../../../../src/server/memory/client-memory.ts";
 import { ProcessBudget } from "../../../../src/server/memory/process-budget.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
-import { newMachine, newProcessMemory, serverParts } from "../../../support/servers/server-parts.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
+import { newProcessMemory, serverParts } from "../../../support/servers/server-parts.ts";
 import { newConnection } from "../../../support/transport/transport-parts.ts";
 
 test.each([

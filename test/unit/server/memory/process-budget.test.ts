@@ -10,7 +10,8 @@ import {
   processMemory,
 } from "../../../../src/server/memory/process-budget.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
-import { newMachine, serverParts } from "../../../support/servers/server-parts.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
+import { serverParts } from "../../../support/servers/server-parts.ts";
 
 const MIB = 1024 * 1024;
 

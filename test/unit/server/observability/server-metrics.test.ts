@@ -2,8 +2,9 @@ import { expect, test } from "vitest";
 import { serverGauges } from "../../../../src/server/observability/server-gauges.ts";
 import { ServerMetrics } from "../../../../src/server/observability/server-metrics.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { newMachine } from "../../../support/core/pipeline-parts.ts";
 import { override } from "../../../support/override.ts";
-import { newMachine, serverParts } from "../../../support/servers/server-parts.ts";
+import { serverParts } from "../../../support/servers/server-parts.ts";
 
 test("each measurement appears under its own name", () => {
   const [metrics, { machine }] = [new ServerMetrics(), new CoreHarness()];

@@ -49,3 +49,16 @@ test.each([
   await model.run({ target });
   expect(model.written.join().includes("has rules")).toBe(warns);
 });
+
+test("resumes an open step only under the lock", async () => {
+  const model = new ModelEnsemble();
+  model.broken.set("stop Apache 1", "ended with exit code 255");
+  await expect(model.run()).rejects.toThrow("exit code 255");
+  model.broken.clear();
+  model.commands.length = 0;
+  model.lock = async () => "Another rollout holds it.";
+  await expect(model.run()).rejects.toThrow("Another rollout");
+  expect(model.commands).toEqual([]);
+  model.lock = async () => undefined;
+  expect(await model.run()).toBe(0);
+});

@@ -184,3 +184,17 @@ test("HBase's values are compared by field", () => {
     expect.stringMatching(/\+ .*: 2$/),
   ]);
 });
+
+test("binary values are compared by a hash beyond their first MiB", () => {
+  const endingIn = (byte: number) =>
+    znode(null, {
+      data: undefined,
+      dataBase64: Buffer.alloc(2 ** 20 + 3, 0xff)
+        .fill(byte, 2 ** 20)
+        .toString("base64"),
+    });
+  expect(difference(endingIn(1), endingIn(2)).slice(-2)).toEqual([
+    expect.stringMatching(/^ {2}- \(3 more bytes, with SHA-256 \w{64}\)$/),
+    expect.stringMatching(/^ {2}\+ \(3 more bytes, with SHA-256 \w{64}\)$/),
+  ]);
+});

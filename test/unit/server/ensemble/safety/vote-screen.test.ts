@@ -10,9 +10,10 @@ import { Claim, type RepairMessage } from "../../../../../src/server/ensemble/re
 import { VoteScreen } from "../../../../../src/server/ensemble/safety/vote-screen.ts";
 import { combinations } from "../../../../support/combinations.ts";
 import { membershipOf } from "../../../../support/core/membership.ts";
+import { newMachine } from "../../../../support/core/pipeline-parts.ts";
 import { zx } from "../../../../support/data/storage.ts";
 import { override } from "../../../../support/override.ts";
-import { memberContext, newMachine, newPeer } from "../../../../support/servers/server-parts.ts";
+import { memberContext, newPeer } from "../../../../support/servers/server-parts.ts";
 import { ENSEMBLE_OPTIONS } from "../../../../support/zab/ensemble-defaults.ts";
 
 const ZXIDS = [1, 2, 3].map((counter) => makeZxid(1, counter));
