@@ -235,7 +235,7 @@ export function newStorageManager(): StorageManager {
 
 /** The machine's record of an open connection. */
 export function coreConnection(overrides: Overrides<Connection> = {}): Connection {
-  return newConnection(1, { phase: "open", peerAddress: "127.0.0.1", timeoutMs: 6000, ...overrides });
+  return newConnection(1, { phase: "open", peerAddress: "127.0.0.1", silenceLimitMs: 6000, ...overrides });
 }
 
 export function newPeer(overrides: Overrides<Peer> = {}): Peer {
