@@ -355,11 +355,12 @@ export class World implements Facts, NetworkTap {
   #client(info: LinkEndpoints): ClientStream {
     let stream = this.#clients.get(info.id);
     if (stream === undefined) {
-      const { saslXids } = this.#exchanges.get(info.id)!;
+      const exchange = this.#exchanges.get(info.id)!;
       const dials = this.#dials.get(info.from);
       stream = new ClientStream((session, zxid, xid) => {
-        if (saslXids.has(xid) || this.#dials.get(info.from) !== dials) return;
-        this.see({ kind: "answered", client: info.from, session, zxid });
+        if (exchange.saslXids.has(xid) || this.#dials.get(info.from) !== dials) return;
+        const client = exchange.isRollbackCheck ? `${info.from}'s check ${session}` : info.from;
+        this.see({ kind: "answered", client, session, zxid });
       });
       this.#clients.set(info.id, stream);
     }

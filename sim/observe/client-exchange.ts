@@ -3,11 +3,12 @@ import { decodeConnectRequest, decodeConnectResponse } from "../../src/protocol/
 import { JuteReader } from "../../src/protocol/jute-reader.ts";
 import { intAt, MOVE_XID, MoveIntent, MoveRequest, moveIntentOf } from "../../src/protocol/move-wire.ts";
 import { OpCode } from "../../src/protocol/opcode.ts";
-import { GetDataResponse } from "../../src/protocol/records/proto.ts";
+import { GetDataResponse, MultiHeader } from "../../src/protocol/records/proto.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import { ZXID_ZERO, zxidFromHalves } from "../../src/protocol/zxid.ts";
 
 const FRAME_MAX = 0x7fffffff;
+const REQUEST_HEADER_BYTES = 8;
 const REPLY_HEADER_BYTES = 16;
 
 /** A server's response to a ConnectRequest. Sessions are identified by their keys, and undefined means none. */
@@ -49,6 +50,8 @@ export interface ExchangeHandlers {
 export class ClientExchange {
   /** The xids of the SASL requests. Their replies carry zxid 0, as in Apache. */
   readonly saslXids = new Set<number>();
+  /** Whether this is the temporary session of a `RollbackCheck`, whose replies the application never sees. */
+  isRollbackCheck = false;
   readonly #handlers: ExchangeHandlers;
   readonly #requests = new FrameReader(FRAME_MAX);
   readonly #replies = new FrameReader(FRAME_MAX);
@@ -91,6 +94,7 @@ export class ClientExchange {
           acknowledgedBefore: this.#isArriving ? ZXID_ZERO : this.#handlers.lastAcknowledged(),
         });
         if (op === OpCode.sasl) this.saslXids.add(xid);
+        if (op === OpCode.multi && checksRoot(frame)) this.isRollbackCheck = true;
       }
     }
   }
@@ -142,4 +146,10 @@ function mzxidIn(frame: Uint8Array): Zxid {
 /** Detects a four-letter word. A frame length would start with a zero byte instead of a letter. */
 function isWord(bytes: Uint8Array): boolean {
   return bytes.length >= 4 && bytes.subarray(0, 4).every((byte) => byte >= 0x61 && byte <= 0x7a);
+}
+
+/** Whether a multi begins with a check of the root, which no workload sends. */
+function checksRoot(frame: Uint8Array): boolean {
+  const reader = new JuteReader(frame.subarray(REQUEST_HEADER_BYTES));
+  return MultiHeader.read(reader).type === OpCode.check && reader.readString() === "/";
 }
