@@ -20,6 +20,8 @@ export class RecordFetcher {
   readonly #running = new Map<number, { readonly state: VoterState; readonly after: Zxid | undefined }>();
   /** For each member, the start of a record that is too large for one reply. */
   readonly #parts = new Map<number, Buffer>();
+  /** The length of each of those at the last retry. */
+  readonly #partBytes = new Map<number, number>();
   /** The machine's current notification to each member, to be repeated with a new request. */
   readonly #ownVotes = new Map<number, Uint8Array>();
   #idleTicks = 0;
@@ -100,12 +102,20 @@ export class RecordFetcher {
     // The others forget a damaged voter that falls silent. Records are requested less often, because that reads a log.
     const isRetryDue = this.#idleTicks % syncLimitTicks === 0;
     for (const to of this.#ownVotes.keys()) {
-      if (isRetryDue && this.#running.get(to)?.after !== undefined) this.#rewind(to);
+      if (isRetryDue && this.#running.get(to)?.after !== undefined && !this.#hasGrown(to)) this.#rewind(to);
       this.#requestRecords(to, isRetryDue ? this.#wantedFrom(to) : ZXID_NONE);
     }
     const isReminderDue = this.#idleTicks % Math.ceil(REMINDER_MS / config.sessions.tickTimeMs) === 0;
     if (isReminderDue || this.#idleTicks === initLimitTicks)
       this.repair.remind(others.filter((each) => !voters.has(each)));
+  }
+
+  /** Whether more of a large record has arrived since the last retry. Starting again might never complete it. */
+  #hasGrown(sid: number): boolean {
+    const before = this.#partBytes.get(sid) ?? 0;
+    const bytes = this.#parts.get(sid)?.length ?? 0;
+    this.#partBytes.set(sid, bytes);
+    return bytes > 0 && bytes !== before;
   }
 
   /** A donor that was damaged may now have records that it skipped before. */

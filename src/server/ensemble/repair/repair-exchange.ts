@@ -25,6 +25,8 @@ export class RepairExchange {
   readonly #screen: VoteScreen;
   /** The newest request of each member that is being served. The log is read once at a time for each of them. */
   readonly #requests = new Map<number, RepairMessage>();
+  /** The records that were last read for each member, so that the parts of a large one do not each read the log. */
+  readonly #lastRead = new Map<number, { readonly after: number; readonly records: Uint8Array }>();
   readonly #repairFetcher: RecordFetcher | undefined;
   #cancelTick: (() => void) | undefined;
   #isClosed = false;
@@ -46,6 +48,7 @@ export class RepairExchange {
     const { config, ports } = this.#context;
     this.#cancelTick = ports.timer.after(config.sessions.tickTimeMs, () => {
       this.start();
+      this.#lastRead.clear();
       for (const part of [this.#fetcher, this.#screen, this.#halt]) part?.tick();
     });
   }
@@ -104,7 +107,11 @@ export class RepairExchange {
     if (isBusy) return;
     const end = first.skip + SERVED_BYTES_MAX;
     const files = { disk: ports.disk, directory: storage.directory, recordBytesMax };
-    const bytes = (await readFramedRecords(files, first.after, end)).subarray(first.skip, end);
+    const last = this.#lastRead.get(to);
+    const isContinued = last?.after === first.after && first.skip > 0 && first.skip < last.records.length;
+    const records = await (isContinued ? last.records : readFramedRecords(files, first.after, end));
+    this.#lastRead.set(to, { after: first.after, records });
+    const bytes = records.subarray(first.skip, end);
     notify(to, encodeStandalone(machine.sid, { ...first, kind: "records", bytes }));
     const newest = this.#requests.get(to)!;
     this.#requests.delete(to);

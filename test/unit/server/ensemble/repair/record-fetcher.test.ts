@@ -189,3 +189,13 @@ test("a damaged source is queried again when it has progressed or after syncLimi
   tick(5);
   expect(vi.mocked(repair.filling!.donors.rewind).mock.calls).toEqual([[1]]);
 });
+
+test("a record from a damaged member starts again only if no part has arrived for syncLimit", () => {
+  const { receive, sendRecords, tick, requests } = fetching();
+  receive(1, { kind: "damaged", after: zx(2), skip: 0, bytes: Claim.encode({ readable: 9, committed: 0 }) });
+  sendRecords(0, FRAME.subarray(0, 20));
+  tick(5);
+  expect(requests.at(-2)).toBe("server 1, from byte 20");
+  tick(5);
+  expect(requests.at(-2)).toBe("server 1, from byte 0");
+});

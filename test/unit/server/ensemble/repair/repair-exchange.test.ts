@@ -1,9 +1,12 @@
 import { afterEach, expect, test, vi } from "vitest";
+import { encodeTxn } from "../../../../../src/protocol/txn.ts";
 import { RepairExchange } from "../../../../../src/server/ensemble/repair/repair-exchange.ts";
-import { encodeStandalone } from "../../../../../src/server/ensemble/repair/repair-wire.ts";
+import { encodeStandalone, repairMessageIn } from "../../../../../src/server/ensemble/repair/repair-wire.ts";
 import { SafetyHalt } from "../../../../../src/server/ensemble/safety/safety-halt.ts";
+import { LOG_HEADER_BYTES } from "../../../../../src/storage/log/log-format.ts";
 import { membershipOf } from "../../../../support/core/membership.ts";
 import { logBytes, newDisk, zx } from "../../../../support/data/storage.ts";
+import { createBody, logged } from "../../../../support/data/tree.ts";
 import { nextTurn } from "../../../../support/held-calls.ts";
 import { memberContext } from "../../../../support/servers/server-parts.ts";
 
@@ -48,3 +51,27 @@ test.each([
     expect(voted).toHaveBeenCalledTimes(from === 2 ? 1 : 0);
   },
 );
+
+test("the parts of a large record come from one read of the log", async () => {
+  const disk = newDisk();
+  const log = logBytes([1], () => encodeTxn(logged(1, createBody("/a", Buffer.alloc(700_000, "large")))));
+  disk.put("/data/log.1", log);
+  const openRead = vi.spyOn(disk, "openRead");
+  let received = Buffer.alloc(0);
+  const notify = (_to: number, reply: Uint8Array) => {
+    received = Buffer.concat([received, repairMessageIn(reply)!.bytes]);
+  };
+  const exchange = new RepairExchange(memberContext({ ports: { disk }, notify }), undefined);
+  for (let part = 0; part < 3; part++) {
+    const request = {
+      kind: "damaged",
+      after: zx(0),
+      skip: received.length,
+      bytes: new Uint8Array(0),
+    } as const;
+    exchange.received({ kind: "notification", from: 2, payload: encodeStandalone(2, request) });
+    await nextTurn();
+  }
+  expect(received.equals(log.subarray(LOG_HEADER_BYTES))).toBe(true);
+  expect(openRead).toHaveBeenCalledOnce();
+});
