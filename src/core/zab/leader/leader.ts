@@ -235,8 +235,7 @@ export class Leader implements Role {
   }
 
   linkProgress(link: LinkId): void {
-    const learner = this.#learners.progress(link);
-    if (learner?.isObserver === false) this.#leadership.awaitTransfer(link, learner.deadlineMs);
+    this.#activation.progress(link);
   }
 
   #gone(learner: ServedLearner): void {

@@ -39,6 +39,12 @@ export class LearnerActivation {
     if (this.#sync.start(learner, undefined, this.#learners)) this.#forward(learner);
   }
 
+  /** Extends the timeouts of a learner's sync, and of a leader that needs it for its quorum. */
+  progress(link: LinkId): void {
+    const learner = this.#learners.progress(link);
+    if (learner?.isObserver === false) this.#leadership.awaitTransfer(link, learner.deadlineMs);
+  }
+
   logInspected(inspection: LogInspected): void {
     const learner = this.#learners.get(inspection.link);
     if (learner?.phase !== "inspecting") return;
@@ -59,6 +65,8 @@ export class LearnerActivation {
     const { proposals } = this.#leadership;
     learner.phase = "syncing";
     learner.deadlineMs = nowMs + initLimitMs;
+    // A truncation may be all that the learner gets, so no transfer would allow for its reload.
+    if (learner.syncMode === "TRUNC") this.progress(learner.link);
     learner.isForwarding = true;
     if (!learner.isObserver) oracle?.followerJoined(learner.sid);
     if (proposals !== undefined && !learner.isObserver) this.#sync.outstanding(learner, proposals.logged());

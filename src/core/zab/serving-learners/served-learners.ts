@@ -67,8 +67,8 @@ export class ServedLearners {
       learner.restartAckClock(nowMs);
       return undefined;
     }
-    // A learner is silent while it writes a snapshot that it has received.
-    const installMs = learner.syncMode === "SNAP" ? installTimeMs(database) : 0;
+    // A learner is silent while it stores what it has received, or reloads its data after a truncation.
+    const installMs = learner.syncMode === undefined ? 0 : installTimeMs(database);
     learner.deadlineMs = nowMs + initLimitMs + installMs;
     return learner;
   }

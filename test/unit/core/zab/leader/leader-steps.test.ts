@@ -210,6 +210,21 @@ test.each([
   },
 );
 
+test("a follower that must truncate its log gets the time to reload a large tree", () => {
+  const { context, end, leader, send, tick } = elected();
+  const { tree } = context.database;
+  tree.lastProcessedZxid = makeZxid(1, 5);
+  using _size = vi.spyOn(tree, "memory").mockReturnValue({ ...tree.memory(), usedBytes: 2 ** 30 });
+  leader.linkAccepted({ kind: "linkAccepted", link: 2, remote: "s2" });
+  send(2, PacketType.FOLLOWERINFO, ZXID_ZERO, learnerInfo(2, OURS));
+  send(2, PacketType.ACKEPOCH, makeZxid(1, 6), int(0));
+  tick(51_000);
+  expect(leader.learners.get(2)?.syncMode).toBe("TRUNC");
+  expect(end.ended).not.toHaveBeenCalled();
+  tick(1000);
+  expect(end.ended).toHaveBeenCalledOnce();
+});
+
 test.each([
   [-1, false, false, 0],
   [0, false, false, 1],
