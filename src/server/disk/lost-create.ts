@@ -7,7 +7,7 @@ import { decodeTxn } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { type SnapshotName, snapshotNames } from "../../storage/directory/file-names.ts";
 import { readLog } from "../../storage/log/log-reader.ts";
-import type { ServerFiles } from "../../storage/set-aside/set-aside.ts";
+import type { DataFiles } from "../../storage/repair/log-hole.ts";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.ts";
 
 /** How far the log is searched for the first create below the root. */
@@ -26,7 +26,7 @@ interface KnownCreates {
  *
  * @param last the last txn in the member's files
  */
-export async function lacksEarlyCreate(files: ServerFiles, last: Zxid, leader: DataTree): Promise<boolean> {
+export async function lacksEarlyCreate(files: DataFiles, last: Zxid, leader: DataTree): Promise<boolean> {
   // Unreadable files are no evidence, and must not prevent the install that replaces them.
   const known = await knownCreates(files, last).catch(() => undefined);
   const root = leader.lookup("/");
@@ -37,8 +37,8 @@ export async function lacksEarlyCreate(files: ServerFiles, last: Zxid, leader: D
   return creates - others.length < known.count;
 }
 
-async function knownCreates(files: ServerFiles, last: Zxid): Promise<KnownCreates | undefined> {
-  const { disk, directory } = files;
+async function knownCreates(files: DataFiles, last: Zxid): Promise<KnownCreates | undefined> {
+  const { disk, directory, recordBytesMax } = files;
   const [snapshot] = snapshotNames(await disk.list(directory.snapDir));
   const root = snapshot && (await rootIn(files, snapshot));
   if (root === undefined) return undefined;
@@ -47,9 +47,9 @@ async function knownCreates(files: ServerFiles, last: Zxid): Promise<KnownCreate
   // The last txn is left out, because a leader may have failed just after proposing it.
   const range = { from: snapshot!.zxid, through: (last - 1) as Zxid };
   let read = 0;
-  for await (const records of readLog({ disk, directory: directory.logDir, ...range })) {
+  for await (const records of readLog({ disk, directory: directory.logDir, recordBytesMax, ...range })) {
     for (const { bytes } of records) {
-      const { header, body } = decodeTxn(bytes);
+      const { header, body } = decodeTxn(bytes, bytes.length);
       if ("parentCVersion" in body && body.path !== null && parentOf(body.path) === "/")
         return { count: 1, includes: ({ czxid, ctime }) => czxid === header.zxid && ctime === header.time };
       if (++read === RECORDS_MAX) return undefined;
@@ -60,7 +60,7 @@ async function knownCreates(files: ServerFiles, last: Zxid): Promise<KnownCreate
 
 /** Reads a snapshot only up to its first znode, which is the root. */
 async function rootIn(
-  { disk, directory }: ServerFiles,
+  { disk, directory }: DataFiles,
   file: SnapshotName,
 ): Promise<StatPersisted | undefined> {
   let root: StatPersisted | undefined;

@@ -7,7 +7,7 @@ import { parentOf } from "../../protocol/path.ts";
 import { decodeTxn, type TxnBody } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { readLog } from "../../storage/log/log-reader.ts";
-import type { ServerFiles } from "../../storage/set-aside/set-aside.ts";
+import type { DataFiles } from "../../storage/repair/log-hole.ts";
 
 /** How many of the last committed txns are compared. */
 const RECORDS_MAX = 10_000;
@@ -17,14 +17,15 @@ const RECORDS_MAX = 10_000;
  * because a later write to the same znode hides the loss.
  */
 export async function lacksCommittedWrite(
-  { disk, directory }: ServerFiles,
+  { disk, directory, recordBytesMax }: DataFiles,
   committed: Zxid,
   leader: DataTree,
 ): Promise<boolean> {
   const range = { from: Math.max(1, committed - RECORDS_MAX) as Zxid, through: committed };
   try {
-    for await (const records of readLog({ disk, directory: directory.logDir, ...range }))
-      if (records.some(({ zxid, bytes }) => isMissing(decodeTxn(bytes).body, zxid, leader))) return true;
+    for await (const records of readLog({ disk, directory: directory.logDir, recordBytesMax, ...range }))
+      if (records.some(({ zxid, bytes }) => isMissing(decodeTxn(bytes, bytes.length).body, zxid, leader)))
+        return true;
   } catch {
     // Unreadable files are no evidence, and must not prevent the install that replaces them.
   }

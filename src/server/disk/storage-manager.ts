@@ -168,7 +168,11 @@ export class StorageManager {
   async #install(job: StorageJob & { kind: "installSnapshot" }): Promise<JobDone> {
     const { zxid, database, dropped, isRestore } = job;
     const { disk, storage, snapshots } = this.#options;
-    const files = { disk, directory: storage.directory };
+    const files = {
+      disk,
+      directory: storage.directory,
+      recordBytesMax: storage.storageFactory.recordBytesMax,
+    };
     let drop: Drop = { ...this.#dropOf(dropped, ZXID_ZERO), isRestore };
     const isUnknown = dropped?.evidence === "unknown" && this.#repair === undefined;
     // The leader sends the txns above its snapshot afterwards.

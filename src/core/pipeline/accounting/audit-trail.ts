@@ -145,7 +145,7 @@ function requestedTypes(request: Request): ReadonlyMap<string | undefined, strin
 }
 
 function decoded<T>(request: Request, otherwise: T, read: (reader: JuteReader) => T): T {
-  const reader = new JuteReader(request.frame);
+  const reader = new JuteReader(request.frame, request.frame.length);
   reader.position = REQUEST_HEADER_BYTES;
   try {
     return read(reader);

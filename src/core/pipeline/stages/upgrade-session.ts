@@ -21,11 +21,12 @@ import type { Stage } from "../stage.ts";
 export class UpgradeSession implements Stage {
   readonly #context: Context;
   readonly #next: Stage;
-  readonly #reader = new JuteReader(new Uint8Array(0));
+  readonly #reader: JuteReader;
 
   constructor(context: Context, next: Stage) {
     this.#context = context;
     this.#next = next;
+    this.#reader = new JuteReader(new Uint8Array(0), context.options.fieldBytesMax);
   }
 
   take(request: Request): void {

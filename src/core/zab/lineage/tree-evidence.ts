@@ -17,7 +17,8 @@ const samples = new WeakMap<Database, RootSample>();
  */
 export function newestTxnOf({ committed, tree }: Database): Lineage["inherited"] {
   const last = [...committed].at(-1);
-  if (last !== undefined) return { zxid: last.zxid, wallMs: decodeTxn(last.bytes).header.time };
+  if (last !== undefined)
+    return { zxid: last.zxid, wallMs: decodeTxn(last.bytes, last.bytes.length).header.time };
   // Every server sets the time of this znode locally.
   const config = tree.lookup(CONFIG_PATH);
   let newest: Lineage["inherited"];

@@ -59,6 +59,12 @@ describe("local sessions", () => {
     expect(harness.digestMismatches).toEqual([]);
   });
 
+  it("an ephemeral above the default size limit upgrades them", () => {
+    const server = { hasLocalSessions: true, upgradesLocalSessions: true, fieldBytesMax: 6e6 };
+    const client = new CoreHarness({ machine, server }).connect();
+    expect(zk.create(client, "/e", { flags: 1, data: Buffer.alloc(3e6) })).toBe(0);
+  });
+
   it("a multi with an ephemeral create upgrades them too, and nothing else does", () => {
     const harness = setup(true);
     const client = harness.connect();

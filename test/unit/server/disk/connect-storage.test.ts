@@ -14,7 +14,7 @@ import { ServerMetrics } from "../../../../src/server/observability/server-metri
 import { Timeline } from "../../../../src/server/observability/timeline.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
 import { newDisk, range, zx } from "../../../support/data/storage.ts";
-import { createBody, logged } from "../../../support/data/tree.ts";
+import { createBody, logged, setDataBody } from "../../../support/data/tree.ts";
 import { newPorts } from "../../../support/servers/server-parts.ts";
 
 const txn = (zxid: number, time = 1) =>
@@ -145,12 +145,27 @@ test.each([
   expect(storage.setAside.doubtful).toHaveLength(doubtful);
 });
 
+test.each([
+  ["an early create", 0, createBody("/large", Buffer.alloc(5e6), { parentCVersion: 1 })],
+  ["a committed write", 1, setDataBody("/", Buffer.alloc(5e6), 1)],
+])("a snapshot that lacks %s above the default size limit is doubtful", async (_name, committed, body) => {
+  const { append, perform, databaseWith, storage, storageManager } = await open({}, newDisk(), {
+    "jute.maxbuffer": "6000000",
+  });
+  storageManager.append([{ zxid: zx(1), bytes: encodeTxn(logged(1, body)) }]);
+  await append(2);
+  const dropped = { after: zx(0), evidence: "unknown", committed: zx(committed) } as const;
+  await perform({ kind: "installSnapshot", zxid: zx(7), database: databaseWith(7, 2), dropped });
+  expect(storage.setAside.doubtful).toHaveLength(1);
+});
+
 test("neither creates during a snapshot nor a wrapped counter count as lost", async () => {
   const { disk, storage, clock, databaseWith } = await open();
   const database = databaseWith(3);
   const { path } = await clock.runUntil(storage.snapshots.write(database.snapshotSource()));
   await disk.rename(path, path.replace(/3$/, "1"));
-  const isLost = () => lacksEarlyCreate({ disk, directory: storage.directory }, zx(3), database.tree);
+  const isLost = () =>
+    lacksEarlyCreate({ disk, directory: storage.directory, recordBytesMax: 4096 }, zx(3), database.tree);
   expect(await isLost()).toBe(false);
   vi.spyOn(database.tree, "cversion").mockReturnValue(-5);
   expect(await isLost()).toBe(false);

@@ -39,6 +39,6 @@ test.each([
     "/data/log.1",
     logBytes(range(1, lastZxid), (zxid) => log[zxid - 1]!.bytes),
   );
-  const files = { disk, directory: dataDirectory() };
+  const files = { disk, directory: dataDirectory(), recordBytesMax: 4096 };
   expect(await lacksCommittedWrite(files, zx(lastZxid), after(leaders).machine.database.tree)).toBe(isLost);
 });

@@ -80,6 +80,12 @@ describe("the audit trail", () => {
     expect(harness.eventsOf("audit")).toMatchObject([{ user: "127.0.0.1", isEncrypted: true }]);
   });
 
+  test("names the type of a znode above the default size limit", () => {
+    const harness = new CoreHarness({ server: { auditEnabled: true, fieldBytesMax: 6e6 } });
+    submit(harness.connect(), wire.create("/e", { flags: 1, data: Buffer.alloc(3e6) }));
+    expect(harness.eventsOf("audit")).toMatchObject([{ znodeType: "ephemeral" }]);
+  });
+
   test("names the types of znodes as Apache does, and omits the server's own writes", () => {
     const harness = new CoreHarness({ server: { auditEnabled: true, hasExtendedTypes: true } });
     submit(

@@ -236,6 +236,13 @@ test("a tree reveals its oldest znodes and its newest txn", () => {
   expect(newestTxnOf(database)).toEqual(newest);
 });
 
+test("the newest txn may exceed the default size limit", () => {
+  const { database } = databaseWith(1);
+  const txn = logged(z(1, 2), setDataBody("/", Buffer.alloc(3e6), 1));
+  database.committed.appendOwned(z(1, 2), encodeTxn(txn), z(1, 1));
+  expect(newestTxnOf(database)).toEqual({ zxid: z(1, 2), wallMs: txn.header.time });
+});
+
 test.each([
   [2, 3, 5],
   [3, 3, 3],
