@@ -231,7 +231,8 @@ export class Roles {
       for (const { from, reason } of output.invalid) this.#context.peerOutbox.endElectionLink(from, reason);
       const hasChanged = this.#elected(output);
       const { isAbandoned } = this.#election;
-      if (isAbandoned || output.disloyalVoters.length > 0) this.#current?.disloyal?.(isAbandoned);
+      if (isAbandoned || output.disloyalVoters.length > 0)
+        this.#current?.disloyal?.(isAbandoned, output.disloyalVoters);
       // Send after the role change, because entering a role discards all queued notifications.
       if (output.send.length > 0 && !this.#between.isNow) this.#context.peerOutbox.notify(output.send);
       if (!hasChanged && !isAbandoned) return;

@@ -374,7 +374,7 @@ export class Leader implements Role {
     const { nowMs, tickMs, initLimitMs, server } = this.#context;
     if (nowMs >= this.#nextPingMs || (server !== null && nowMs >= server.sessions.nextDeadline))
       this.#expiryPause.check();
-    if (nowMs >= this.#leadership.deadlineMs) {
+    if (this.#leadership.isOverdue(this.#learners)) {
       this.#end.ended(`no quorum has joined this leader within initLimit (${initLimitMs} ms)`);
       return;
     }
@@ -416,7 +416,8 @@ export class Leader implements Role {
    * A voter is looking for a leader. Steps down if no quorum can join any more, or if no epoch was agreed within
    * `leader.maxTimeToWaitForEpoch`.
    */
-  disloyal(isAbandoned: boolean): void {
+  disloyal(isAbandoned: boolean, voters: readonly number[]): void {
+    this.#leadership.votersLook(voters);
     if (isAbandoned && !this.isQuorumConnected) {
       this.#end.ended("the voters that elected this server look for another leader");
       return;

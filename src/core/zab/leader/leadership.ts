@@ -17,6 +17,9 @@ export class Leadership {
   #deadlineMs = 0;
   /** The deadlines of the followers that are receiving a large tree or log, until the broadcast begins. */
   readonly #transfers = new Map<LinkId, number>();
+  #progressedMs = 0;
+  /** The voters that have looked for a leader before the broadcast. */
+  readonly #looking = new Set<number>();
   #proposals: Proposals | undefined;
   #pingTokens = 0;
   /** The candidate epoch during discovery, and the leader's epoch afterwards. */
@@ -63,6 +66,23 @@ export class Leadership {
   /** Waits for a quorum until `deadlineMs`, or until the link ends. Giving up would only repeat the long transfer. */
   awaitTransfer(link: LinkId, deadlineMs: number): void {
     if (this.#phase !== "broadcast") this.#transfers.set(link, deadlineMs);
+    this.#progressedMs = this.#context.nowMs;
+  }
+
+  votersLook(sids: readonly number[]): void {
+    if (this.#phase !== "broadcast") for (const sid of sids) this.#looking.add(sid);
+  }
+
+  /**
+   * Whether this leader must give up waiting for its quorum. A follower that is silent beyond `initLimit` may have
+   * failed, and then no other voter can join. So it gets that extra time only while none is left out.
+   */
+  isOverdue(learners: Iterable<{ readonly sid: number }>): boolean {
+    const { initLimitMs, nowMs } = this.#context;
+    if (nowMs >= this.deadlineMs) return true;
+    if (nowMs < Math.max(this.#deadlineMs, this.#progressedMs + initLimitMs)) return false;
+    const connected = Array.from(learners, ({ sid }) => sid);
+    return [...this.#looking].some((sid) => !connected.includes(sid));
   }
 
   linkEnded(link: LinkId): void {

@@ -218,6 +218,7 @@ test("a follower that must truncate its log gets the time to reload a large tree
   leader.linkAccepted({ kind: "linkAccepted", link: 2, remote: "s2" });
   send(2, PacketType.FOLLOWERINFO, ZXID_ZERO, learnerInfo(2, OURS));
   send(2, PacketType.ACKEPOCH, makeZxid(1, 6), int(0));
+  leader.disloyal(false, [2]);
   tick(51_000);
   expect(leader.learners.get(2)?.syncMode).toBe("TRUNC");
   expect(end.ended).not.toHaveBeenCalled();
@@ -239,7 +240,7 @@ test.each([
     const { advance, connect, end, leader } = elected({ ensemble: { waitForEpochMaxMs } });
     if (hasQuorum) connect(2);
     advance(100);
-    leader.disloyal(isAbandoned);
+    leader.disloyal(isAbandoned, []);
     expect(end.ended).toHaveBeenCalledTimes(ends);
   },
 );
