@@ -1,6 +1,4 @@
 // Much data, large values and many members, on the TLS ensemble that `menagerie init` writes.
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
 import type { Drill } from "../drill.ts";
 import { LargeValues } from "../load/large-values.ts";
 import type { Operator } from "../operator.ts";
@@ -14,6 +12,9 @@ const MISSED_BYTES = 300 * MB * SCALE;
 const SLOW_BYTES_PER_S = 10 * MB;
 /** Apache must transfer a whole snapshot within `initLimit`, so its guide advises a higher one for much data. */
 const APACHE_INIT_LIMIT = 150;
+
+/** The default, in KiB. Apache corrupts records that exceed the small preallocation of the other drills. */
+const PREALLOCATION = { preAllocSize: 65_536 };
 
 const FROM_INIT = { fromInit: true, reconfig: true, isCpuBound: true, startsStopped: true } as const;
 
@@ -43,7 +44,7 @@ class Maintenance {
   async #rollingRestart(): Promise<void> {
     const op = this.#op;
     for (const id of [...(await op.followers()), await op.leader()]) {
-      await this.#stop(id);
+      await op.stop(id);
       await this.#write(MISSED_BYTES);
       await this.#start(id);
       await this.#verify(id, "its restart");
@@ -65,7 +66,7 @@ class Maintenance {
   async #newMember(): Promise<void> {
     const op = this.#op;
     const [old] = (await op.followers()) as [number];
-    await this.#stop(old);
+    await op.stop(old);
     op.server(old).empty();
     await op.addServer(4);
     await Promise.all([this.#start(4), this.#write(MISSED_BYTES)]);
@@ -78,7 +79,7 @@ class Maintenance {
     const op = this.#op;
     const [id] = (await op.followers()) as [number];
     for (const product of [BASELINE, "subject"]) {
-      await this.#stop(id);
+      await op.stop(id);
       op.use(product, id);
       await this.#start(id);
       await this.#write(MISSED_BYTES / 6);
@@ -122,7 +123,8 @@ class Maintenance {
 
   async #copyFiles(): Promise<() => Promise<unknown>> {
     const op = this.#op;
-    await this.#stop(4);
+    await op.withClient(4, (client) => client.sync());
+    await op.stop(4);
     const copy = op.saveFiles(4, "backups/manual");
     return async () => {
       await op.kill();
@@ -137,18 +139,6 @@ class Maintenance {
     must(await this.#op.start(...ids), `starting ${ids.join() || "all"}`);
   }
 
-  /** Apache cannot start from a large record that a stop has cut, so it gets the time to log its backlog. */
-  async #stop(id: number): Promise<void> {
-    const op = this.#op;
-    const { files, product } = op.server(id);
-    if (product.kind !== "menagerie") {
-      await op.withClient(id, (client) => client.sync());
-      for (let before = Number.NEGATIVE_INFINITY; logBytesIn(files) - before > MB / 2; await op.wait(2000))
-        before = logBytesIn(files);
-    }
-    await op.stop(id);
-  }
-
   async #write(bytes: number): Promise<void> {
     await this.#values.write(this.#op.server(await this.#op.leader()), bytes);
     this.#op.note(`wrote ${bytes / MB} MB`);
@@ -161,11 +151,6 @@ class Maintenance {
   }
 }
 
-function logBytesIn(directory: string): number {
-  const logs = readdirSync(directory).filter((name) => name.startsWith("log."));
-  return logs.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
-}
-
 const GROUPS = [[1, 2, 3], [4, 5, 6], [7]];
 
 export const DRILLS: readonly Drill[] = [
@@ -175,7 +160,7 @@ export const DRILLS: readonly Drill[] = [
       "2.5 GB go through a rolling restart, a slow follower, a new member, Apache's files and a restore.",
     ...FROM_INIT,
     dataBytes: 2500 * MB * SCALE,
-    config: { "admin.restore.maxBytes": 3000 * MB },
+    config: { ...PREALLOCATION, "admin.restore.maxBytes": 3000 * MB },
     sessionTimeoutsMs: [30_000],
     run: (op) => new Maintenance(op, MB).run(),
   },
@@ -184,6 +169,7 @@ export const DRILLS: readonly Drill[] = [
     summary: "Values of 50 MB go through the same steps.",
     ...FROM_INIT,
     dataBytes: 300 * MB,
+    config: PREALLOCATION,
     properties: { "jute.maxbuffer": String(50 * MB + 1024) },
     sessionTimeoutsMs: [30_000],
     run: (op) => new Maintenance(op, 50 * MB).run(),
