@@ -66,9 +66,9 @@ export class DrillRunner {
   /** Runs a drill once on both products, usually at the same time, so that other work slows both alike. */
   async compare(drill: Drill): Promise<DrillComparison> {
     const { name, isCpuBound } = drill;
-    const ourRun = this.run(name, name, "menagerie", drill);
-    if (isCpuBound) await ourRun;
-    const [ours, apache] = await Promise.all([ourRun, this.run(name, name, "apache", drill)]);
+    const apacheRun = this.run(name, name, "apache", drill);
+    if (isCpuBound) await apacheRun;
+    const [ours, apache] = await Promise.all([this.run(name, name, "menagerie", drill), apacheRun]);
     return { name, ours, apache, ...this.judge(ours, apache) };
   }
 
