@@ -146,7 +146,11 @@ test("tree --json prints branches of any depth", async () => {
   const children = (path: string) =>
     path === "/" ? ["a", "b"] : path.length < 6000 && path.startsWith("/a") ? ["a"] : [];
   const client = {
-    children: async (path: string) => ({ children: children(path), stat: { ephemeralOwner: Int64.ZERO } }),
+    childrenPage: async (path: string) => ({
+      children: children(path),
+      cursor: undefined,
+      stat: { ephemeralOwner: Int64.ZERO },
+    }),
   };
   const context = viewContext({ client, isJson: true });
   const text = jsonLine(await showTree("/", { levels: undefined, stat: false }, context));
