@@ -419,7 +419,7 @@ groups:
           summary: No server of {{ $labels.job }} has stored a backup for three intervals
           description: Backups hang, fail, or take much longer than backup.interval. Check that backup.to is reachable, and read the log of the server that takes the backups.
       - alert: MenagerieDiskNearlyFull
-        expr: (menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes or menagerie_disk_free_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30)
+        expr: (menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes or menagerie_disk_free_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30) or menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes < menagerie_disk_needed_bytes
         for: 1m
         labels:
           severity: warning

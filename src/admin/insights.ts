@@ -38,6 +38,8 @@ export type DiskSpace = {
   readonly total_bytes: number;
   /** What the server would delete before it ran out of space. Older servers omit it. */
   readonly reclaimable_bytes?: number;
+  /** The free and reclaimable space that the server's snapshots call for, at the least. Older servers omit it. */
+  readonly needed_bytes?: number;
 };
 
 /** The load during one interval. A duration is null if there was nothing to measure. */
@@ -104,11 +106,16 @@ export type Author = { readonly users: readonly string[]; readonly addresses: re
 export const LOAD_SAMPLE_INTERVAL_MS = 5_000;
 
 /**
- * Whether a disk has less than 20 % and less than 10 GiB of free space. The servers and all tools warn by this rule,
- * and count as free what the server can delete.
+ * Whether a disk has less than 20 % and less than 10 GiB of free space, or less than its server needs. The servers and
+ * all tools warn by this rule, and count as free what the server can delete.
  */
-export function isNearlyFull(freeBytes: number, totalBytes: number): boolean {
-  return freeBytes < Math.min(totalBytes / 5, 10 * 2 ** 30);
+export function isNearlyFull(freeBytes: number, totalBytes: number, neededBytes = 0): boolean {
+  return freeBytes < Math.max(Math.min(totalBytes / 5, 10 * 2 ** 30), neededBytes);
+}
+
+/** Applies {@link isNearlyFull} to a disk that a server reports. */
+export function lacksSpace(disk: DiskSpace): boolean {
+  return isNearlyFull(availableBytes(disk), disk.total_bytes, disk.needed_bytes);
 }
 
 /** What a server has found about its own resources: sentences by the id of the condition. */

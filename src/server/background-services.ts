@@ -1,5 +1,6 @@
 import type { AdminServer } from "../admin/http/start-admin-server.ts";
 import type { DiskSpace } from "../admin/insights.ts";
+import { measureAlertRoom } from "../storage/disk-room.ts";
 import type { AdminContext } from "./admin/admin-context.ts";
 import type { AssembledServer } from "./assembled-server.ts";
 import type { ServerBackupContext } from "./backup/backup-context.ts";
@@ -52,8 +53,16 @@ export class BackgroundServices {
     this.#stoppers.set("set-aside files", storage.setAside.start());
     if (ports.measureDisk !== undefined) {
       const directories = [config.files.dataDir, config.files.dataLogDir];
-      const watch = new DiskWatch(directories, ports.measureDisk, timeline, ports, (directory) =>
-        storage.space.reclaimableBytes(directory),
+      const watch = new DiskWatch(
+        directories,
+        ports.measureDisk,
+        timeline,
+        ports,
+        (directory) => storage.space.reclaimableBytes(directory),
+        async (directory, totalBytes) =>
+          directory === config.files.dataDir
+            ? measureAlertRoom(ports.disk, storage.directory.snapDir, totalBytes)
+            : 0,
       );
       this.#diskWatch = watch;
       this.#stoppers.set("the disk watch", watch.stop);

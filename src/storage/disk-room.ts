@@ -2,7 +2,7 @@
 // the log gets the rest. docs/internals/storage.md explains the limits.
 import type { Disk } from "../base/ports.ts";
 import type { VersionDirectories } from "./directory/data-directory.ts";
-import { pathIn, snapshotNames } from "./directory/file-names.ts";
+import { isSnapshotLeftover, pathIn, snapshotNames } from "./directory/file-names.ts";
 
 const GIB = 2 ** 30;
 
@@ -21,8 +21,19 @@ export interface DataDisk extends DiskSize {
   readonly snapshotRoomBytes: number;
 }
 
+type DiskDemand = Pick<DataDisk, "totalBytes" | "snapshotRoomBytes">;
+
+/**
+ * The room for the snapshots that a server writes before it can delete one, and for at least two.
+ *
+ * @param missing how many retained snapshots it must first write anew, because the old ones are set aside and must stay
+ */
+export function roomForSnapshots(snapshotBytes: number, missing = 0): number {
+  return Math.max(2, missing + 1) * snapshotBytes;
+}
+
 /** What a backup leaves free. */
-export function backupLimitBytes({ totalBytes, snapshotRoomBytes }: DataDisk): number {
+export function backupLimitBytes({ totalBytes, snapshotRoomBytes }: DiskDemand): number {
   return snapshotRoomBytes + Math.min(totalBytes / 5, GIB);
 }
 
@@ -30,8 +41,29 @@ export function backupLimitBytes({ totalBytes, snapshotRoomBytes }: DataDisk): n
  * The room that a server needs for its snapshots and a burst of writes. Files are deleted for space only below it. It is
  * above the limit of backups, so that files which could be deleted never fail a backup.
  */
-export function neededRoomBytes(disk: DataDisk): number {
+export function neededRoomBytes(disk: DiskDemand): number {
   return backupLimitBytes(disk) + Math.min(disk.totalBytes / 20, GIB / 4);
+}
+
+/**
+ * The part of the needed room whose lack raises the disk alert. The logs of a healthy server on a small disk use some of
+ * that room, so it is limited to a fifth of the disk, but is at least half, which holds the next snapshot.
+ *
+ * @param unfinishedBytes the size of the snapshot that is being written, for which the room is meant
+ */
+export function alertRoomBytes(totalBytes: number, snapshotBytes: number, unfinishedBytes: number): number {
+  const needed = neededRoomBytes({ totalBytes, snapshotRoomBytes: roomForSnapshots(snapshotBytes) });
+  const part = Math.max(needed / 2, Math.min(needed, totalBytes / 5));
+  return Math.floor(part - Math.min(unfinishedBytes, snapshotBytes));
+}
+
+/** Applies {@link alertRoomBytes} to the files in `snapDir`. */
+export async function measureAlertRoom(disk: Disk, snapDir: string, totalBytes: number): Promise<number> {
+  let unfinishedBytes = 0;
+  for (const name of (await disk.list(snapDir).catch(() => [])).filter(isSnapshotLeftover))
+    unfinishedBytes += (await disk.size(pathIn(snapDir, name)).catch(() => 0)) ?? 0;
+  const [newestBytes = 0] = await newestSnapshotSizes(disk, snapDir, 1);
+  return alertRoomBytes(totalBytes, newestBytes, unfinishedBytes);
 }
 
 /** Below this, the server is about to fail. */
@@ -54,7 +86,7 @@ export async function measureDataDisks(
   const disks: DataDisk[] = [];
   for (const folder of new Set([snapDir, logDir])) {
     const size = await measure(folder);
-    const room = folder === snapDir ? Math.max(2 * newestBytes, snapshotRoomBytes) : 0;
+    const room = folder === snapDir ? Math.max(roomForSnapshots(newestBytes), snapshotRoomBytes) : 0;
     if (size !== null && size.totalBytes > 0)
       disks.push({ ...size, directory: folder, snapshotRoomBytes: room });
   }

@@ -5,7 +5,12 @@ import { logNames, pathIn, snapshotNames } from "./directory/file-names.ts";
 import { filesFrom } from "./log/log-reader.ts";
 import { type Deletion, freedBytesOf, purgeOldest, SNAP_RETAIN_COUNT_MIN } from "./retention.ts";
 import { listSets, type ServerFiles, SetAside } from "./set-aside/set-aside.ts";
-import { filesReplacedByRestore, oldestFirst, spareFiles } from "./set-aside/set-retention.ts";
+import {
+  filesReplacedByRestore,
+  mayStemFromRestore,
+  oldestFirst,
+  spareFiles,
+} from "./set-aside/set-retention.ts";
 
 export interface ReclaimOptions extends ServerFiles {
   /** `autopurge.snapRetainCount`. Undefined if the server does not purge, in which case all history stays. */
@@ -16,7 +21,7 @@ export interface ReclaimOptions extends ServerFiles {
 export interface Reclaimed {
   /** Set-aside files whose txns the ensemble is known to have. */
   readonly spare: string[];
-  /** Set-aside files that an operator's restore has replaced. */
+  /** Set-aside files that an operator's restore has replaced, or may have. */
   readonly replaced: string[];
   readonly history: string[];
   /** Snapshots that do not count as retained. */
@@ -126,7 +131,7 @@ export function reclaimWarnings(
     ],
     [
       "replaced",
-      `deleted ${replaced.length} set-aside files with the data that a restore has replaced, because ${cause}. ` +
+      `deleted ${replaced.length} set-aside files with data that a restore has replaced or may have replaced, because ${cause}. ` +
         "Returning to that data may now need a backup",
     ],
     [
@@ -148,6 +153,8 @@ async function setSteps(files: ServerFiles, failed: (error: unknown) => void): P
     try {
       for (const names of oldestFirst(await spareFiles(files, listed)))
         spare.push({ kind: "spare", set, names });
+      if (await mayStemFromRestore(files, listed))
+        for (const step of spare.splice(0)) replaced.push({ ...step, kind: "replaced" });
       for (const names of oldestFirst(await filesReplacedByRestore(files, listed)))
         replaced.push({ kind: "replaced", set, names });
     } catch (error) {

@@ -251,6 +251,8 @@ export interface DroppedTxns {
   readonly evidence: "uncommitted" | "doubtful" | "unknown";
   /** The last local txn that is known to be committed. A snapshot that lacks it makes `unknown` txns doubtful. */
   readonly committed?: Zxid;
+  /** Set if this server has missed the last proposal of an epoch, which may have been an operator's restore. */
+  readonly mayBeRestore?: true;
 }
 
 /**

@@ -44,7 +44,13 @@ export interface OwnReadings {
   readonly health?: HealthReadings | undefined;
   /** The file systems of `dataDir` and `dataLogDir`. */
   readonly disks?:
-    | readonly { directory: string; free_bytes: number; total_bytes: number; reclaimable_bytes?: number }[]
+    | readonly {
+        directory: string;
+        free_bytes: number;
+        total_bytes: number;
+        reclaimable_bytes?: number;
+        needed_bytes?: number;
+      }[]
     | undefined;
   /** Undefined on a standalone server. */
   readonly holds: HoldReadings | undefined;
@@ -122,6 +128,12 @@ export function ownMetrics(readings: OwnReadings): ExportedMetric[] {
       help: "history and set-aside files that the server deletes when it needs their space (label: directory)",
       type: "gauge",
       samples: disks.map(({ directory, reclaimable_bytes: value = 0 }) => ({ labels: { directory }, value })),
+    },
+    {
+      name: "menagerie_disk_needed_bytes",
+      help: "free and reclaimable space below which a disk is too full for the server's snapshots (label: directory)",
+      type: "gauge",
+      samples: disks.map(({ directory, needed_bytes: value = 0 }) => ({ labels: { directory }, value })),
     },
     {
       name: "menagerie_disk_size_bytes",

@@ -136,20 +136,20 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
   {
     id: "server-disk-nearly-full",
     level: "warning",
-    when: "A data directory of a Menagerie server has less than 20 % and less than 10 GiB of free space, including what the server can delete.",
+    when: "A data directory of a Menagerie server has less than 20 % and less than 10 GiB of free space, or too little for its snapshots. What the server can delete counts as free.",
     meaning: "A server stops when it cannot write its log.",
     fix: "Run menagerie purge, set autopurge.purgeInterval, or enlarge the disk. Never delete logs by hand.",
     alerts: [
       {
         name: "DiskNearlyFull",
-        expr: "(menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes or menagerie_disk_free_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30)",
+        expr: "(menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes or menagerie_disk_free_bytes) < clamp_max(menagerie_disk_size_bytes / 5, 10 * 2 ^ 30) or menagerie_disk_free_bytes + menagerie_disk_reclaimable_bytes < menagerie_disk_needed_bytes",
         for: "1m",
         summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B free in {{ $labels.directory }}",
       },
     ],
     find: ({ disk }) =>
       disk !== undefined &&
-      isNearlyFull(disk.freeBytes + (disk.reclaimableBytes ?? 0), disk.totalBytes) &&
+      isNearlyFull(disk.freeBytes + (disk.reclaimableBytes ?? 0), disk.totalBytes, disk.neededBytes) &&
       `Its disk is nearly full. It has ${mebibytes(disk.freeBytes)} free.`,
   },
   {

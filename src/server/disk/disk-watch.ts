@@ -23,6 +23,7 @@ export class DiskWatch {
   readonly #log: Log;
   readonly #clock: Clock;
   readonly #reclaimable: (directory: string) => Promise<number>;
+  readonly #needed: (directory: string, totalBytes: number) => Promise<number>;
   readonly #counted = new Map<string, { readonly bytes: number; readonly atMs: number }>();
   /** The directories that are low on space, with the free space at the last warning. */
   readonly #reportedBytes = new Map<string, number>();
@@ -36,7 +37,9 @@ export class DiskWatch {
     timeline: Timeline,
     ports: ServicePorts,
     reclaimable: (directory: string) => Promise<number> = async () => 0,
+    needed: (directory: string, totalBytes: number) => Promise<number> = async () => 0,
   ) {
+    this.#needed = needed;
     this.#clock = ports.clock;
     this.#reclaimable = reclaimable;
     this.#log = ports.log;
@@ -61,7 +64,7 @@ export class DiskWatch {
       const disk = await this.#measureOne(directory);
       if (disk === undefined) continue;
       disks.push(disk);
-      this.#report(directory, disk.free_bytes + disk.reclaimable_bytes, disk.total_bytes);
+      this.#report(directory, disk.free_bytes + disk.reclaimable_bytes, disk.total_bytes, disk.needed_bytes);
     }
     this.latest = disks;
     return disks;
@@ -71,7 +74,8 @@ export class DiskWatch {
     let space = await this.#measure(directory);
     if (space === null) return undefined;
     const atMs = this.#clock.now().elapsedMs;
-    const isLow = isNearlyFull(space.freeBytes / RECOVERY_MARGIN, space.totalBytes);
+    const neededBytes = await this.#needed(directory, space.totalBytes);
+    const isLow = isNearlyFull(space.freeBytes / RECOVERY_MARGIN, space.totalBytes, neededBytes);
     const earlier = this.#counted.get(directory);
     let bytes = earlier?.bytes ?? 0;
     if (earlier === undefined || isLow || atMs - earlier.atMs >= ROOMY_RECOUNT_MS) {
@@ -85,13 +89,17 @@ export class DiskWatch {
       free_bytes: space.freeBytes,
       total_bytes: space.totalBytes,
       reclaimable_bytes: bytes,
+      needed_bytes: neededBytes,
     };
   }
 
-  #report(directory: string, freeBytes: number, totalBytes: number): void {
+  #report(directory: string, freeBytes: number, totalBytes: number, neededBytes: number): void {
     const free = `${Math.floor(freeBytes / 2 ** 20)} MiB (${Math.floor((freeBytes / totalBytes) * 100)} %)`;
     const reported = this.#reportedBytes.get(directory);
-    if (isNearlyFull(freeBytes, totalBytes) && (reported === undefined || freeBytes < reported / 2)) {
+    if (
+      isNearlyFull(freeBytes, totalBytes, neededBytes) &&
+      (reported === undefined || freeBytes < reported / 2)
+    ) {
       this.#reportedBytes.set(directory, freeBytes);
       const text = `Only ${free} are free in ${directory}: purge old files or add space`;
       this.#timeline.add("disk_space", "warn", text);
@@ -100,7 +108,7 @@ export class DiskWatch {
         `the disk is nearly full, and the server exits when it is full. ${text}`,
       );
     } else if (
-      !isNearlyFull(freeBytes / RECOVERY_MARGIN, totalBytes) &&
+      !isNearlyFull(freeBytes / RECOVERY_MARGIN, totalBytes, neededBytes) &&
       this.#reportedBytes.delete(directory)
     ) {
       const text = `${free} are free again in ${directory}`;

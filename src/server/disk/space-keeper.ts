@@ -9,6 +9,7 @@ import {
   measureDataDisks,
   neededRoomBytes,
   newestSnapshotSizes,
+  roomForSnapshots,
   shortDisks,
   untilRoom,
 } from "../../storage/disk-room.ts";
@@ -74,7 +75,7 @@ export class SpaceKeeper {
   #isReplacing = false;
   #isCheckOverdue = false;
   #checksToSkip = 0;
-  /** Whether a disk is short of space, and the last attempt could delete nothing. */
+  /** Whether a disk is short of space, and the last attempt could delete none of the reclaimable files. */
   #isExhausted = false;
   /** How much may be written before the next measurement. */
   #uncheckedBytes = 0;
@@ -132,11 +133,11 @@ export class SpaceKeeper {
    *
    * @param snapshotBytes the size of the snapshot that the job installs, or 0. It sets all history aside, where that may have
    *   to stay, so the room for the following snapshots is made first.
-   * @param isReclaimable whether that set can be deleted later, in which case the usual threshold is enough
+   * @param isReclaimable whether that set can be deleted later
    */
   replacing<T>(snapshotBytes: number, job: () => Promise<T>, isReclaimable = false): Promise<T> {
     if (this.#measure === undefined) return job();
-    const roomBytes = (isReclaimable ? 2 : (this.#files.snapRetainCount ?? 0) + 1) * snapshotBytes;
+    const roomBytes = roomForSnapshots(snapshotBytes, isReclaimable ? 0 : this.#files.snapRetainCount);
     return Promise.resolve(roomBytes > 0 && within(this.#ports.timer, WAIT_MS_MAX, this.makeRoom(roomBytes)))
       .then(() => {
         this.#isReplacing = true;
@@ -190,7 +191,7 @@ export class SpaceKeeper {
     let disks = await this.#measureDisks(measure, snapshotRoomBytes);
     const short = shortDisks(disks);
     const hasDeleted = short.length > 0 && (await this.#reclaim(short, measure));
-    this.#isExhausted = short.length > 0 && !hasDeleted;
+    if (short.length === 0 || hasDeleted) this.#isExhausted = false;
     if (hasDeleted) disks = await this.#measureDisks(measure, 0);
     if (purges(this.#config)) await this.#shortenLog(disks);
   }
@@ -220,10 +221,13 @@ export class SpaceKeeper {
       return false;
     this.#futile = { newest, atMs };
     const reclaimed = nothingReclaimed();
+    const { directory: where, freeBytes } = short[0]!;
+    // Having had nothing to delete is no failure: what the next snapshot makes obsolete counts as free at once.
+    const hadFiles = (await reclaimableBytes(this.#files, where, async () => true)) > 0;
     await this.#owner.cleanUp((deletion) =>
       reclaim(this.#files, untilRoom(short, measure), deletion, reclaimed),
     );
-    const { directory: where, freeBytes } = short[0]!;
+    this.#isExhausted = hadFiles && !hasReclaimed(reclaimed);
     const cause = `only ${Math.floor(freeBytes / 2 ** 20)} MiB were free in ${where}`;
     // The data from before a restore has no other copy on this server, so each of its deletions is reported.
     this.#warnedAtMs.delete("replaced");

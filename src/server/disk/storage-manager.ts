@@ -173,7 +173,7 @@ export class StorageManager {
       directory: storage.directory,
       recordBytesMax: storage.storageFactory.recordBytesMax,
     };
-    let drop: Drop = { ...this.#dropOf(dropped, ZXID_ZERO), isRestore };
+    let drop: Drop = { ...this.#dropOf(dropped, ZXID_ZERO), isRestore, mayBeRestore: dropped?.mayBeRestore };
     const isUnknown = dropped?.evidence === "unknown" && this.#repair === undefined;
     // The leader sends the txns above its snapshot afterwards.
     const committed = Math.min(dropped?.committed ?? ZXID_ZERO, zxid) as Zxid;

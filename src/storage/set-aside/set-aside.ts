@@ -24,6 +24,8 @@ export interface Drop {
   readonly last: Zxid;
   /** Set if an operator's restore has replaced the old history. */
   readonly isRestore?: true | undefined;
+  /** Set if the leader's snapshot may stem from a restore. It affects only the order in which files are deleted. */
+  readonly mayBeRestore?: true | undefined;
 }
 
 export const UNKNOWN_DROP: Drop = { state: "unknown", after: ZXID_ZERO, last: ZXID_ZERO };
@@ -124,9 +126,9 @@ export class SetAside {
   }
 
   /** Writes the marker, which is durable after {@link flush}. Its name starts with `prefix` if it is still pending. */
-  async mark({ state, after, last, isRestore }: Drop, prefix = ""): Promise<void> {
+  async mark({ state, after, last, isRestore, mayBeRestore }: Drop, prefix = ""): Promise<void> {
     const file = await this.#disk.create(this.#markerPath(state, prefix));
-    const bytes = Buffer.from(`${JSON.stringify({ after, last, restore: isRestore })}\n`);
+    const bytes = Buffer.from(`${JSON.stringify({ after, last, restore: isRestore, mayBeRestore })}\n`);
     await file
       .write(bytes, 0)
       .catch(unlessOutOfSpace)
@@ -187,6 +189,7 @@ export async function listSets({ disk, directory }: ServerFiles): Promise<SetFil
 export function parseDrop(state: SetState, text: string): Drop {
   const [, after = 0, last = 0] = /^\{"after":(\d{1,16}),"last":(\d{1,16})[,}]/.exec(text) ?? [];
   const drop = { state, after: Number(after) as Zxid, last: Number(last) as Zxid };
+  if (/,"mayBeRestore":true[,}]/.test(text)) return { ...drop, mayBeRestore: true };
   return /,"restore":true[,}]/.test(text) ? { ...drop, isRestore: true } : drop;
 }
 

@@ -40,7 +40,14 @@ export async function spareFiles(files: ServerFiles, set: SetFiles): Promise<rea
   return [...snapshotNames(set.files).filter(({ zxid }) => zxid <= after), ...logs].map(({ name }) => name);
 }
 
-/** The files of a set that a restore on this server has replaced. On the other members, such files are spare. */
+/** Whether a restore on any member may have created the set. The ensemble then lacks its data, and that of older sets. */
+export async function mayStemFromRestore(files: ServerFiles, { name, state }: SetFiles): Promise<boolean> {
+  if (state === undefined) return false;
+  const { isRestore, mayBeRestore } = await new SetAside(files, name).readDrop(state);
+  return isRestore ?? mayBeRestore ?? false;
+}
+
+/** The files of a set that a restore on this server has replaced. */
 export async function filesReplacedByRestore(files: ServerFiles, set: SetFiles): Promise<readonly string[]> {
   if (!isExpendable(set) || set.state !== "unknown") return [];
   return (await new SetAside(files, set.name).readDrop(set.state)).isRestore ? set.files : [];

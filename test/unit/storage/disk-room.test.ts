@@ -7,8 +7,10 @@ import { createPrng } from "../../../src/base/prng.ts";
 import { connect } from "../../../src/client/index.ts";
 import { logNames, snapshotNames } from "../../../src/storage/directory/file-names.ts";
 import {
+  alertRoomBytes,
   backupLimitBytes,
   criticalBytes,
+  measureAlertRoom,
   measureDataDisks,
   neededRoomBytes,
   shortDisks,
@@ -78,6 +80,32 @@ test("history gives way before a backup fails, and never with more than 1.25 GiB
       expect(neededRoomBytes(disk)).toBeGreaterThan(backupLimitBytes(disk));
       expect(backupLimitBytes(disk)).toBeGreaterThan(snapshotRoomBytes + criticalBytes(disk));
     }
+});
+
+describe("the disk alert", () => {
+  const SNAPSHOT_SIZES = [MB, 400 * MB, 3000 * MB, 50_000 * MB];
+
+  test.each(SNAPSHOT_SIZES)("comes while a snapshot of %i bytes still fits", (bytes) => {
+    for (let totalBytes = 2 * bytes; totalBytes < 2 ** 44; totalBytes *= 1.5)
+      expect(alertRoomBytes(totalBytes, bytes, 0)).toBeGreaterThan(
+        bytes + criticalBytes({ totalBytes, freeBytes: 0 }),
+      );
+  });
+
+  test.each(SNAPSHOT_SIZES)(
+    "leaves half of a recommended disk's rest to the logs, with snapshots of %i bytes",
+    (bytes) => {
+      const totalBytes = 1e9 + 5 * bytes;
+      expect(alertRoomBytes(totalBytes, bytes, bytes)).toBeLessThan((totalBytes - 4 * bytes) / 2);
+    },
+  );
+
+  test("deducts the snapshot in progress", async () => {
+    const disk = newDisk();
+    disk.put("/data/snapshot.1", Buffer.alloc(300));
+    disk.put("/data/snapshot.2.tmp", Buffer.alloc(100));
+    expect(await measureAlertRoom(disk, "/data", 1000)).toBe(325);
+  });
 });
 
 describe("a server that writes more than its disk holds", () => {

@@ -1,4 +1,5 @@
-import { describe, expect, test, vi } from "vitest";
+import fs from "node:fs";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { DiskError } from "../../../src/base/ports.ts";
 import { createPrng } from "../../../src/base/prng.ts";
@@ -33,7 +34,7 @@ async function fullDirectory() {
   ].flat();
   const replaced = [1, 2].map(() => putSet("unknown", restore));
   const spare = [1, 2].map(() => putSet("uncommitted", { after: 9, last: 9 }));
-  return { ...files, snapRetainCount: 3, kept, replaced, spare };
+  return { ...files, snapRetainCount: 3, kept, replaced, spare, putSet };
 }
 
 test("spare sets go first, then what restores replaced, then history, each oldest first", async () => {
@@ -54,6 +55,16 @@ test("spare sets go first, then what restores replaced, then history, each oldes
       .filter((path) => /dropped|damaged/.test(path))
       .sort(),
   ).toEqual(files.kept.sort());
+});
+
+test("a possible restore moves its set and the older ones to the second step, and makes no more files deletable", async () => {
+  const files = await fullDirectory();
+  files.putSet("unknown", { after: 0, last: 9, mayBeRestore: true });
+  const marked = files.putSet("uncommitted", { after: 9, last: 9, mayBeRestore: true });
+  const later = files.putSet("uncommitted", { after: 9, last: 9 });
+  const { spare, replaced } = await reclaim(files, never);
+  expect(spare).toEqual(later);
+  expect(replaced).toEqual([...files.replaced, ...files.spare, marked].flat());
 });
 
 test("the deleted bytes count before the file system reports them", async () => {
@@ -91,6 +102,9 @@ test.each([3, undefined])(
 describe.each([{ "history.keep": "7d" }, {}])("a server with %j", (entries) => {
   async function keeping(freeBytes: number) {
     const files = await fullDirectory();
+    // The virtual directory must be on some device for its files to count.
+    const stat = vi.spyOn(fs.promises, "stat").mockResolvedValue(fs.statSync("."));
+    onTestFinished(() => stat.mockRestore());
     const [clock, warned] = [new VirtualClock(), vi.fn()];
     const space = { freeBytes, totalBytes: 40 * GIB };
     const measureDisk = vi.fn(async () => ({ ...space }));
@@ -113,6 +127,27 @@ describe.each([{ "history.keep": "7d" }, {}])("a server with %j", (entries) => {
     const before = disk.paths();
     await keeper.replacing(GIB, async () => {}, true);
     expect(disk.paths()).toEqual(before);
+  });
+
+  test("needs room for at least two snapshots before any install", async () => {
+    const { disk, keeper, spare } = await keeping(3 * GIB);
+    await keeper.replacing(GIB, async () => {});
+    expect(disk.paths()).not.toContain(spare[0]![0]);
+  });
+
+  test("counts new reclaimable files at once after it has had nothing to delete", async () => {
+    const { keeper, putSet } = await keeping(GIB);
+    await keeper.makeRoom();
+    await keeper.makeRoom();
+    putSet("uncommitted", { after: 9, last: 9 });
+    expect(await keeper.reclaimableBytes(DIR)).toBeGreaterThan(0);
+  });
+
+  test("does not count files that it has failed to delete", async () => {
+    const { disk, keeper } = await keeping(GIB);
+    disk.remove = (path) => Promise.reject(new DiskError("EACCES", "remove", path));
+    await keeper.makeRoom();
+    expect(await keeper.reclaimableBytes(DIR)).toBe(0);
   });
 
   test("rarely measures a roomy disk, but notices within 10 s that others have filled it, and warns", async () => {

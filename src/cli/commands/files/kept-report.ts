@@ -40,7 +40,7 @@ export async function keptReport(
     forSpace.spare.length > 0 &&
       `The disk was nearly full: deleted ${counted(forSpace.spare.length, "set-aside file")} whose transactions the ensemble has, unless a restore has replaced them.`,
     forSpace.replaced.length > 0 &&
-      `The disk was nearly full: deleted ${counted(forSpace.replaced.length, "set-aside file")} that a restore had replaced.`,
+      `The disk was nearly full: deleted ${counted(forSpace.replaced.length, "set-aside file")} that a restore had replaced, or may have.`,
     forSpace.history.length > 0 &&
       `The disk was nearly full, so history gave way: deleted ${counted(forSpace.history.length, "file")} despite history.keep.`,
     `Kept ${filesText(needed)} for recovery: -n keeps the newest ${snapRetainCount} intact snapshots and their logs.`,

@@ -26,7 +26,10 @@ export function checkLeader(
   const cannotWin = own.learnerType === "observer" && isStandalone(own.history);
   const lastChange = cannotWin ? undefined : offer.tree?.lastChange;
   const ownRoot = root && !own.isDamaged ? rootSampleOf(own.database) : undefined;
-  return judge({ ...own.history, root: ownRoot }, { ...guess, lineage: offer, root, lastChange });
+  const verdict = judge({ ...own.history, root: ownRoot }, { ...guess, lineage: offer, root, lastChange });
+  if (verdict.kind !== "join" || offer.epochs.every(({ base }) => base <= verdict.dropped.after))
+    return verdict;
+  return { ...verdict, dropped: { ...verdict.dropped, mayBeRestore: true } };
 }
 
 /**

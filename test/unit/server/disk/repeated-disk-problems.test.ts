@@ -112,6 +112,25 @@ test("what the server can delete counts as free, until other files leave too lit
   expect(warn).toHaveBeenCalledOnce();
 });
 
+test("a disk with more than a fifth free is reported once it has too little for the snapshots", async () => {
+  const [clock, warn] = [new VirtualClock(), vi.fn()];
+  const size = { freeBytes: 300_000, totalBytes: 1_000_000 };
+  const ports = { clock, timer: clock, log: { ...SILENT_LOG, warn } };
+  new DiskWatch(
+    ["/data"],
+    async () => size,
+    new Timeline(clock),
+    ports,
+    async () => 100_000,
+    async () => 400_000,
+  );
+  await clock.advance(5000);
+  expect(warn).not.toHaveBeenCalled();
+  size.freeBytes--;
+  await clock.advance(15_000);
+  expect(warn).toHaveBeenCalledOnce();
+});
+
 test("early snapshots pause whenever one does not fit, until a regular one has been written", async () => {
   const [clock, failed] = [new VirtualClock(), vi.fn()];
   const write = vi.fn(async () => ({ zxid: zx(1), bytes: 1, path: "" }));

@@ -13,6 +13,7 @@ import { type DatabaseServer, ServedSnapshot } from "../../../../src/server/disk
 import { SnapshotWorker } from "../../../../src/server/disk/snapshot-worker.ts";
 import { StorageManager } from "../../../../src/server/disk/storage-manager.ts";
 import { SILENT_LOG } from "../../../../src/server/start-server.ts";
+import { reclaim } from "../../../../src/storage/reclaim.ts";
 import { livePaths, setsOn } from "../../../support/data/set-aside.ts";
 import { logBytes, newDisk, range, zx } from "../../../support/data/storage.ts";
 import { createBody, logged } from "../../../support/data/tree.ts";
@@ -340,6 +341,16 @@ describe.each(["create", "setData", "failed multi"])(
     });
   },
 );
+
+it("files that a restore on another member may have replaced are not deleted as spare", async () => {
+  const dropped = { after: zx(10), evidence: "uncommitted", mayBeRestore: true } as const;
+  await perform({ kind: "installSnapshot", zxid: zx(11), database: fromLeader(range(1, 11)), dropped });
+  const { replaced } = await reclaim(
+    { disk, directory: storage.directory, snapRetainCount: undefined },
+    async () => false,
+  );
+  expect(replaced).toContainEqual(expect.stringMatching(/\.log\.1$/));
+});
 
 it("a new member's first snapshot sets nothing aside", async () => {
   await open(newDisk());

@@ -427,3 +427,19 @@ test("a sample does not depend on the order in which znodes were loaded", () => 
   for (const { header, body } of txns.toReversed()) reversed.tree.apply(header, body, NO_CHANGE_SINK);
   expect(rootSampleOf(reversed).oldest).toEqual(rootSampleOf(database).oldest);
 });
+
+test.each([
+  ["writes of the current epoch", [], undefined],
+  ["an election and later writes", [start(2, z(1, 5))], undefined],
+  ["the last proposal of its epoch", [start(2, z(1, 6))], true],
+  ["the last proposal of a later epoch", [start(2, z(1, 5)), start(3, z(2, 1))], true],
+])("whether a learner that has missed %s may have missed a restore", (_, later, expected) => {
+  const own = override(loneContext().context, { history: history([ORIGIN], { lastZxid: z(1, 5) }) });
+  const epochs = [ORIGIN, ...later];
+  const verdict = checkLeader(own, 3, epochs.length, {
+    epochs,
+    joined: [],
+    lastProposed: z(epochs.length, 900),
+  });
+  expect(verdict.kind === "join" && verdict.dropped.mayBeRestore).toBe(expected);
+});
