@@ -1,11 +1,10 @@
 import type { ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { inChunks } from "../../../../src/admin/chunks.ts";
 import { JsonList, JsonMap, jsonPieces } from "../../../../src/admin/http/json.ts";
 import { limitBodyTime, uploadOf } from "../../../../src/admin/http/request-body.ts";
 import { responseBody } from "../../../../src/admin/http/response-body.ts";
-import { sleep } from "../../../../src/base/real-time.ts";
 import { UNLIMITED_MEMORY } from "../../../../src/base/working-memory.ts";
 import { ZERO_STAT } from "../../../../src/core/tree/system-znodes.ts";
 import { EventFormatter } from "../../../../src/http-api/event-formatter.ts";
@@ -118,15 +117,17 @@ test.each([
   ["host", false, false, 0, 0],
 ])(
   "at its deadline, a request with %s (complete: %s, answered: %s) gets %i errors and %i closes",
-  async (header, complete, headersSent, ...counts) => {
+  (header, complete, headersSent, errors, closes) => {
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
     const socket = { write: vi.fn(), destroy: vi.fn() };
     limitBodyTime(
       httpRequest({ headers: { [header]: "1" }, complete, socket, once() {} }),
       httpResponse({ headersSent }),
       1,
     );
-    // Timers of equal length fire in the order in which they were set.
-    await sleep(1);
-    expect([socket.write.mock.calls.length, socket.destroy.mock.calls.length]).toEqual(counts);
+    vi.advanceTimersToNextTimer();
+    expect(socket.write).toHaveBeenCalledTimes(errors);
+    expect(socket.destroy).toHaveBeenCalledTimes(closes);
   },
 );
