@@ -1,15 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { createAdminApp } from "../../../../src/admin/http/admin-app.ts";
 import { ADMIN_COMMANDS, COMMAND_NAMES } from "../../../../src/admin/http/command-table.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
+import { commandApp, successText } from "../../../support/admin/command-app.ts";
 import {
   CONNECTION_A,
   FakeAdminView,
   FakeLog,
-  nextTurn,
   QUERYING_CONNECTION,
   quorumView,
-  unusedServices,
   VERSION,
 } from "../../../support/admin/fake-admin-view.ts";
 import { zx } from "../../../support/data/storage.ts";
@@ -18,21 +16,12 @@ import { zx } from "../../../support/data/storage.ts";
 
 let view: FakeAdminView;
 let log: FakeLog;
-let app: Awaited<ReturnType<typeof createAdminApp>>;
+let app: Awaited<ReturnType<typeof commandApp>>;
 
 beforeEach(async () => {
   view = new FakeAdminView();
   log = new FakeLog();
-  app = await createAdminApp({
-    ...unusedServices,
-    backups: { ...unusedServices.backups, rejection: () => undefined },
-    view,
-    log,
-    commandUrl: "/commands",
-    idleTimeoutMs: 30_000,
-    trustsForwardedFor: false,
-    nextTurn,
-  });
+  app = await commandApp(view, log);
 });
 
 afterEach(async () => {
@@ -199,14 +188,10 @@ const STANDALONE: Record<string, string> = {
   "zabstate" : "",`,
 };
 
-function body(fields: string, command: string): string {
-  return `{\n${fields === "" ? "" : `  ${fields}\n`}  "command" : "${command}",\n  "error" : null\n}`;
-}
-
 describe("every GET command of a standalone server", () => {
   it.each(Object.entries(STANDALONE))("%s", async (command, fields) => {
     view.clients = [CONNECTION_A, { ...QUERYING_CONNECTION, isSecure: true }];
-    expect(await get(command)).toBe(body(fields, command));
+    expect(await get(command)).toBe(successText(fields, command));
   });
 
   it("is in the list above, or has its own test", () => {
@@ -258,7 +243,7 @@ describe("commands with side effects", () => {
   it("set_trace_mask sets any 64-bit mask", async () => {
     const mask = "-9223372036854775808";
     expect(await get(`stmk?traceMask=${mask}&traceMask=1`)).toBe(
-      body(`"tracemask" : ${mask},`, "set_trace_mask"),
+      successText(`"tracemask" : ${mask},`, "set_trace_mask"),
     );
     expect(view.mask.equals(new Int64(-0x8000_0000, 0))).toBe(true);
   });
@@ -285,7 +270,7 @@ describe("in a quorum", () => {
 
   it("leader", async () => {
     const fields = `"is_leader" : true,\n  "leader_id" : 1,\n  "leader_ip" : "127.0.0.1",`;
-    expect(await get("leader")).toBe(body(fields, "leader"));
+    expect(await get("leader")).toBe(successText(fields, "leader"));
     view.quorumView = null;
     expect(await get("lead")).toBe(`{\n  "error" : "server is not initialized",\n  "command" : "leader"\n}`);
   });
@@ -299,7 +284,7 @@ describe("in a quorum", () => {
       "learner_type" : "participant"
     }
   },`;
-    expect(await get("voting_view")).toBe(body(fields, "voting_view"));
+    expect(await get("voting_view")).toBe(successText(fields, "voting_view"));
   });
 
   it("observers", async () => {
@@ -313,7 +298,7 @@ describe("in a quorum", () => {
     "requests" : 0,
     "last_zxid" : 4294967296`;
     const fields = `"synced_observers" : 1,\n  "observers" : [ {\n    ${observer}\n  } ],`;
-    expect(await get("observers")).toBe(body(fields, "observers"));
+    expect(await get("observers")).toBe(successText(fields, "observers"));
   });
 
   it("zabstate", async () => {
@@ -417,110 +402,5 @@ describe("a server that is not serving", () => {
       "top_traffic",
       "zabstate",
     ]);
-  });
-});
-
-describe("transfer_leadership", () => {
-  const post = (payload: string, query = "", headers: object = { authorization: "digest admin:s3cr3t" }) =>
-    app.inject({
-      method: "POST",
-      url: `/commands/transfer_leadership${query}`,
-      payload,
-      headers: { ...headers },
-    });
-
-  it.each([
-    ["", undefined],
-    ['{"server_id": 2}', 2],
-  ])("accepts the body %j", async (payload, id) => {
-    expect((await post(payload)).json()).toMatchObject({
-      outcome: "handedOver",
-      leader_id: id ?? 1,
-      error: null,
-    });
-    expect(view.calls).toEqual(["authorize 31 /", `transfer ${id}`, "audit transferLeadership true"]);
-  });
-
-  it.each([["2"], ["{"], ['{"id": 2}'], ['{"server_id": "2"}'], ['{"server_id": -1}'], ["", "?server_id=2"]])(
-    "rejects %j %s",
-    async (payload, query = "") => {
-      expect((await post(payload, query)).statusCode).toBe(400);
-      expect(view.calls).toEqual(["authorize 31 /", "audit transferLeadership false"]);
-    },
-  );
-
-  it("denies a caller without permission, and audits that", async () => {
-    expect((await post("", "", {})).statusCode).toBe(401);
-    view.authorization = "unauthorized";
-    expect((await post("")).statusCode).toBe(403);
-    const denied = "audit transferLeadership false";
-    expect(view.calls).toEqual([denied, "authorize 31 /", denied]);
-  });
-});
-
-describe("shed_connections", () => {
-  const post = (payload: string | undefined, authorization?: string) =>
-    app.inject({
-      method: "POST",
-      url: "/commands/shed_connections",
-      ...(payload === undefined ? {} : { payload }),
-      headers: { "content-type": "application/json", ...(authorization ? { authorization } : {}) },
-    });
-
-  it("closes the requested percentage of connections", async () => {
-    const response = await post('{"percentage":50}', "digest admin:secret");
-    expect(response.statusCode).toBe(200);
-    expect(response.body).toBe(
-      body(`"connections_shed" : 2,\n  "percentage_requested" : 50,`, "shed_connections"),
-    );
-    expect(view.calls).toEqual(["authorize 31 /", "shed 50"]);
-    expect(view.caller).toEqual({ scheme: "digest", credential: "admin:secret", remoteHost: "127.0.0.1" });
-  });
-
-  it.each([
-    ['"50"', 50],
-    ['" 7.9 "', 7],
-    ["7.9", 7],
-    ['"all"', 0],
-    ["null", 0],
-    ["true", 1],
-    ["[100]", 0],
-  ])("reads the percentage %s as %d, as Apache does", async (written, percentage) => {
-    const response = await post(`{"percentage":${written}}`, "ip");
-    expect(response.json()).toMatchObject({ percentage_requested: percentage });
-    expect(view.calls.slice(1)).toEqual(percentage === 0 ? [] : [`shed ${percentage}`]);
-  });
-
-  it.each([
-    [undefined, "Missing required field: percentage"],
-    ["{}", "Missing required field: percentage"],
-    ["3", "Missing required field: percentage"],
-    ['{"percentage":101}', "Percentage must be between 0 and 100"],
-    ['{"percentage":-1}', "Percentage must be between 0 and 100"],
-    ['{"percentage":"101"}', "Percentage must be between 0 and 100"],
-  ])("rejects %j", async (payload, error) => {
-    const response = await post(payload, "ip");
-    expect(response.statusCode).toBe(400);
-    expect(response.json()).toEqual({ error, command: "shed_connections" });
-    expect(view.calls).toEqual(["authorize 31 /"]);
-  });
-
-  it("rejects a body that is not JSON", async () => {
-    const response = await post("{", "ip");
-    expect(response.statusCode).toBe(400);
-    expect(response.json().error).toMatch(/^Invalid JSON or failed to read request body: /);
-  });
-
-  it.each([
-    ["unauthenticated", "digest a:b", 401, "Not authenticated"],
-    ["unauthorized", "digest a:b", 403, "Not authorized"],
-    ["authorized", undefined, 401, "Auth info is missing for the command"],
-    ["authorized", "digest a b", 401, "Not authenticated"],
-  ] as const)("responds to a caller who is %s with %s", async (result, header, status, error) => {
-    view.authorization = result;
-    const response = await post('{"percentage":50}', header);
-    expect(response.statusCode).toBe(status);
-    expect(response.json()).toEqual({ command: "shed_connections", error });
-    expect(view.calls).not.toContain("shed 50");
   });
 });
