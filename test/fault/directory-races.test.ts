@@ -19,7 +19,6 @@ import { unlessMissing } from "../../src/storage/disk-errors.ts";
 import { LOG_HEADER } from "../../src/storage/log/log-format.ts";
 import { reclaim } from "../../src/storage/reclaim.ts";
 import { DamagedFiles } from "../../src/storage/repair/damaged-files.ts";
-import type { LogHole } from "../../src/storage/repair/log-hole.ts";
 import { purgeOldest } from "../../src/storage/retention.ts";
 import { setName } from "../../src/storage/set-aside/set-names.ts";
 import { setsOn } from "../support/data/set-aside.ts";
@@ -90,7 +89,18 @@ const USERS: Record<string, (member: Member) => Promise<unknown>> = {
     owner.replace(async () => {
       const file = logNames(await disk.list(DIR)).at(-1);
       const damaged = new DamagedFiles({ disk, directory, recordBytesMax: 1000 }, 2);
-      if (file !== undefined) await damaged.repair({ file, offset: 0 } as LogHole, LOG_HEADER);
+      if (file !== undefined)
+        await damaged.repair(
+          {
+            file,
+            offset: 0,
+            previous: undefined,
+            remains: Buffer.alloc(0),
+            usedBytes: 0,
+            isInLastEpoch: false,
+          },
+          LOG_HEADER,
+        );
       await storageFactory.recover(directory);
     }),
   async "set-aside retention"({ disk, directory, owner }) {

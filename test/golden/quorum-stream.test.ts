@@ -12,6 +12,7 @@ import {
 } from "../../src/protocol/quorum-stream.ts";
 import { QuorumPacket } from "../../src/protocol/records/quorum.ts";
 import { SnapshotDecoder } from "../../src/storage/snapshot/snapshot-decoder.ts";
+import { zx } from "../support/data/storage.ts";
 import { vectorJson } from "../support/data/vectors.ts";
 
 /** Learner links between Apache servers, as one byte stream per direction, split at every offset. */
@@ -194,7 +195,7 @@ it("a large packet in small chunks is reassembled without rescanning (C15)", () 
     scheme: "digest",
     id: `user${i}:${"x".repeat(300)}`,
   }));
-  const bytes = Buffer.from(QuorumPacket.encode({ type: 1, zxid: -1 as never, data, authinfo }));
+  const bytes = Buffer.from(QuorumPacket.encode({ type: 1, zxid: zx(-1), data, authinfo }));
   const stream = new QuorumStream();
   let received: QuorumPacket | undefined;
   for (let at = 0; at < bytes.length; at += 7) {

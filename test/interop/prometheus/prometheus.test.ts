@@ -223,8 +223,8 @@ it("an alert fires for a sequence counter near its end", async () => {
 });
 
 it("an alert fires for a disk that is nearly full", async () => {
-  const space = { bsize: 4096, blocks: 1000, bavail: 500 };
-  const statfs = vi.spyOn(promises, "statfs").mockImplementation(async () => ({ ...space }) as never);
+  const space = { type: 0xef53, files: 1e6, ffree: 5e5, bfree: 500, bsize: 4096, blocks: 1000, bavail: 500 };
+  const statfs = vi.spyOn(promises, "statfs").mockImplementation(async () => ({ ...space }));
   onTestFinished(() => statfs.mockRestore());
   const { server } = await startInProcessServer(EXPORTER);
   const { fires, scrapes } = await watchAlerts([server.metricsPort!]);

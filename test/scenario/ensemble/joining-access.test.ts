@@ -1,10 +1,9 @@
 import { createHash } from "node:crypto";
 import dns from "node:dns";
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
 import { isIP } from "node:net";
 import { dirname, join } from "node:path";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { connect } from "../../../src/client/index.ts";
 import { configFromEntries } from "../../../src/config/load.ts";
 import type { RunningServer } from "../../../src/server/running-server.ts";
@@ -13,6 +12,7 @@ import { recordedCommit } from "../../../src/storage/directory/safety-record.ts"
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
 import { freeBasePort } from "../../support/free-port.ts";
+import { replace } from "../../support/replace.ts";
 import { TestCa } from "../../support/security/test-ca.ts";
 import { RecordedLog, temporaryDirectory } from "../../support/servers/test-server.ts";
 import { until } from "../../support/until.ts";
@@ -299,15 +299,8 @@ function resolveFrom(addresses: ReadonlyMap<string, string>): void {
       done,
     );
   };
-  const spies = [
-    vi.spyOn(dns, "lookup").mockImplementation(withCallback as never),
-    vi.spyOn(dns.promises, "lookup").mockImplementation(lookup as never),
-  ];
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    for (const spy of spies) spy.mockRestore();
-    syncBuiltinESMExports();
-  });
+  replace(dns, "lookup", withCallback);
+  replace(dns.promises, "lookup", lookup);
 }
 
 it("finds servers whose names resolve late, and later to other addresses", async () => {

@@ -118,8 +118,16 @@ const FAULTS: Record<string, Fault> = {
   "server-disk-nearly-full": {
     text: "disk is nearly full",
     async provoke() {
-      const space = { bsize: 4096, blocks: 1e6, bavail: 1e5 };
-      vi.spyOn(promises, "statfs").mockImplementation(async () => ({ ...space }) as never);
+      const space = {
+        type: 0xef53,
+        files: 1e6,
+        ffree: 5e5,
+        bfree: 9e5,
+        bsize: 4096,
+        blocks: 1e6,
+        bavail: 1e5,
+      };
+      vi.spyOn(promises, "statfs").mockImplementation(async () => ({ ...space }));
       return () => Object.assign(space, { bavail: 9e5 });
     },
   },

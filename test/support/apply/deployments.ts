@@ -1,3 +1,4 @@
+import type { CaRecord, ChangeRecord } from "../../../src/tools/apply/change-record.ts";
 import type { DeploymentOptions } from "../../../src/tools/apply/deployment.ts";
 import { Deployment } from "../../../src/tools/apply/deployment.ts";
 import type { EnsemblePlan } from "../../../src/tools/apply/directory/ensemble-plan.ts";
@@ -15,4 +16,14 @@ export function newDeployment(
     ...defaults,
     ...options,
   });
+}
+
+/** The record of a change that was made with the clients' CA `ca`. */
+export function changeRecord(ca: CaRecord): ChangeRecord {
+  return {
+    timeMs: 1,
+    author: "me",
+    files: {},
+    cas: { certs: ca, "quorum-certs": { current: "quorum", replaced: [], issued: [] } },
+  };
 }

@@ -4,8 +4,8 @@ import type { S3Client } from "../../../src/backup/locations/s3-client.ts";
 import { S3Store } from "../../../src/backup/locations/s3-store.ts";
 
 interface Input {
-  Key: string;
-  Body: Buffer;
+  Key?: string;
+  Body?: Buffer;
   ContentMD5?: string;
   Range?: string;
   IfMatch?: string;
@@ -19,7 +19,7 @@ export const s3Error = (name: string, httpStatusCode: number) =>
   Object.assign(new Error("rejected"), { name, $metadata: { httpStatusCode } });
 
 /** A bucket with Object Lock, as the official client presents it. */
-export class Bucket {
+export class Bucket implements S3Client {
   readonly objects = new Map<string, Buffer>();
   readonly getErrors = new Map<string, Error>();
   readonly locked = new Set<string>();
@@ -29,7 +29,7 @@ export class Bucket {
   honoursRange = true;
   honoursIfMatch = true;
   #pieces: Buffer[] = [];
-  readonly store = new S3Store("s3://bucket", undefined, () => this as S3Client);
+  readonly store: S3Store = new S3Store("s3://bucket", undefined, () => this);
 
   async listObjectsV2() {
     return { Contents: [...this.objects].map(([Key, { length }]) => ({ Key, Size: length })) };
@@ -37,8 +37,8 @@ export class Bucket {
 
   async getObject(input: Input) {
     this.gets.push(input);
-    if (this.getErrors.has(input.Key)) throw this.getErrors.get(input.Key);
-    const object = this.objects.get(input.Key)!;
+    if (this.getErrors.has(input.Key!)) throw this.getErrors.get(input.Key!);
+    const object = this.objects.get(input.Key!)!;
     const ETag = md5(object);
     if (this.honoursIfMatch && (input.IfMatch ?? ETag) !== ETag) throw s3Error("PreconditionFailed", 412);
     const range = this.honoursRange ? /(\d+)-(\d+)?/.exec(input.Range ?? "") : null;
@@ -58,7 +58,7 @@ export class Bucket {
   }
 
   async putObject(input: Input) {
-    this.objects.set(input.Key, this.#checked(input));
+    this.objects.set(input.Key!, this.#checked(input));
   }
 
   async createMultipartUpload() {
@@ -70,7 +70,7 @@ export class Bucket {
   }
 
   async completeMultipartUpload({ Key }: Input) {
-    this.objects.set(Key, Buffer.concat(this.#pieces.splice(0)));
+    this.objects.set(Key!, Buffer.concat(this.#pieces.splice(0)));
   }
 
   async abortMultipartUpload() {
@@ -80,12 +80,12 @@ export class Bucket {
   destroy(): void {}
 
   async deleteObject({ Key }: Input) {
-    if (this.locked.has(Key)) throw s3Error("AccessDenied", 403);
-    this.objects.delete(Key);
+    if (this.locked.has(Key!)) throw s3Error("AccessDenied", 403);
+    this.objects.delete(Key!);
   }
 
   #checked({ Body, ContentMD5 }: Input): Buffer {
-    if (ContentMD5 !== md5(Body)) throw s3Error("InvalidRequest", 400);
+    if (Body === undefined || ContentMD5 !== md5(Body)) throw s3Error("InvalidRequest", 400);
     return Body;
   }
 }

@@ -20,7 +20,7 @@ import {
   ClientConnection,
   type ListenerContext,
 } from "../../../src/transport/client-port/client-connection.ts";
-import type { DeliveringSocket } from "../../../src/transport/client-port/client-socket.ts";
+import type { ClientSocket, DeliveringSocket } from "../../../src/transport/client-port/client-socket.ts";
 import { EncryptedSocket } from "../../../src/transport/client-port/encrypted-socket.ts";
 import type { LinkHandler } from "../../../src/transport/dialling/socket-link.ts";
 import { Channel, readBatch } from "../../../src/transport/io-threads/channel.ts";
@@ -153,7 +153,9 @@ export class FlowScene {
       unacknowledged: (_, report) => timer.after(1, () => report(tcp.unacknowledgedBytes)),
     };
     const resume = tcp.resume.bind(tcp);
-    const plain = Object.assign(tcp, { resume: () => resume() ?? tcp }) as unknown as Socket;
+    // The connection requires a `net.Socket`, which cannot run on the virtual network.
+    const virtual: ClientSocket = Object.assign(tcp, { resume: () => resume() ?? tcp });
+    const plain = virtual as Socket;
     const encryption = this.#route.startsWith("TLS") ? ENCRYPTION : undefined;
     // Like a cipher, an idle socket has finished with the memory of a write when the call returns.
     if (encryption) {

@@ -4,6 +4,20 @@ import { emptyPage, SCAN_CHILDREN } from "../../../src/protocol/children-scan.ts
 import { actionWorld, collect } from "../../support/clients/action-world.ts";
 import { idleClient } from "../../support/clients/idle-client.ts";
 
+const ROOT: Znode = {
+  path: "/",
+  name: "",
+  kind: "persistent",
+  bytes: 0,
+  children: 1,
+  czxid: 0,
+  mzxid: 0,
+  ctime: 0,
+  version: 0,
+  cversion: 0,
+  aversion: 0,
+};
+
 const world = actionWorld();
 
 test("empty pages are skipped, and the unnamed denials of all pages add up", async () => {
@@ -14,7 +28,7 @@ test("empty pages are skipped, and the unnamed denials of all pages add up", asy
     .mockResolvedValueOnce({ ...page("/a"), next: [1, 1] })
     .mockResolvedValueOnce(page("/b"));
   const source = Source.of(idleClient({ [SCAN_CHILDREN]: scan }));
-  expect(await collect(source.places({ path: "/" } as Znode))).toMatchObject([
+  expect(await collect(source.places(ROOT))).toMatchObject([
     { denied: ["a"], isFirst: true, isLast: false },
     { denied: ["b"], isFirst: false, isLast: true },
   ]);
@@ -37,7 +51,7 @@ test.each([
   [500_001, 1, ["a"]],
 ])("of %i children, the oldest %s are listed as %j", async (children, oldest, names) => {
   const source = Source.of(idleClient({ childrenPages: () => [{ children: ["a"] }, { children: ["b"] }] }));
-  expect([await source.names({ path: "/", children } as Znode, oldest), source.hasGaps]).toEqual([
+  expect([await source.names({ ...ROOT, children }, oldest), source.hasGaps]).toEqual([
     names,
     names === undefined,
   ]);
@@ -51,7 +65,7 @@ test.each([
   const root = await world.plant("/denied");
   await world.zk.create(`${root}/null`, { data: null });
   await world.protect(`${root}/denied`, "c");
-  const znode = { path: root + name, bytes: 0, children: 1 } as Znode;
+  const znode = { ...ROOT, path: root + name };
   const [lister, reader] = [Source.of(world.zk), Source.of(world.zk)];
   expect([await lister.names(znode), await reader.dataOf(znode)]).toEqual([names, data]);
   for (const { hasGaps } of [lister, reader]) expect(hasGaps).toBe(name === "/denied");

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { formatGauges } from "../../../src/applications/gauges.ts";
-import type { QueueApplication } from "../../../src/applications/types.ts";
+import type { Application, QueueApplication } from "../../../src/applications/types.ts";
 import { activityOf, gapsOf, problemsFirst, verdictOf } from "../../../src/applications/wording.ts";
 
 const PROBLEM = { code: "dead-letters", message: "" } as const;
@@ -68,23 +68,28 @@ test("both kinds of gaps are described, with the number of paths that are not sh
   ]);
 });
 
-test.each([
-  [{ kind: "partitions", workers: 0, partitions: 0 }, "0 workers"],
-  [{ kind: "partitions", workers: 0, partitions: 1 }, "0 workers, 1 partition"],
-  [{ kind: "partitions", workers: 1, partitions: 0 }, "1 worker, 0 partitions"],
-  [{ kind: "job", lastRun: null, isComplete: true }, "No run yet"],
-  [{ kind: "job", lastRun: null, isComplete: false }, ""],
-  [{ kind: "service", instances: 1000, disabled: 1 }, "1,000 instances, 1 disabled"],
-  [{ kind: "service", instances: 1, disabled: 0 }, "1 instance"],
-  [{ kind: "service", instances: 0, problems: [{ code: "no-instances" }] }, ""],
-  [{ kind: "partitions", workers: 0, partitions: 2, problems: [{ code: "no-workers" }] }, "2 partitions"],
+const FOUND = { path: "/a", problems: [], warnings: [], isComplete: true };
+const GROUP = { ...FOUND, kind: "partitions", failingWorkers: 0, unowned: 0 } as const;
+const JOB = { ...FOUND, kind: "job", lastOverlapMs: null, isOverrunning: false } as const;
+const SERVICE = { ...FOUND, kind: "service", disabled: 0 } as const;
+
+test.each<[Application, string]>([
+  [{ ...GROUP, workers: 0, partitions: 0 }, "0 workers"],
+  [{ ...GROUP, workers: 0, partitions: 1 }, "0 workers, 1 partition"],
+  [{ ...GROUP, workers: 1, partitions: 0 }, "1 worker, 0 partitions"],
+  [{ ...JOB, lastRun: null, isComplete: true }, "No run yet"],
+  [{ ...JOB, lastRun: null, isComplete: false }, ""],
+  [{ ...SERVICE, instances: 1000, disabled: 1 }, "1,000 instances, 1 disabled"],
+  [{ ...SERVICE, instances: 1, disabled: 0 }, "1 instance"],
+  [{ ...SERVICE, instances: 0, problems: [{ code: "no-instances", message: "" }] }, ""],
+  [{ ...GROUP, workers: 0, partitions: 2, problems: [{ code: "no-workers", message: "" }] }, "2 partitions"],
   [
     queue({ taken: 1, oldestTakenSinceMs: -5000 }),
     "1 taken, 0 waiting, 0 delayed; the longest has been taken for 5 s",
   ],
   [queue({ taken: 1, waiting: 2, delayed: 3 }), "1 taken, 2 waiting, 3 delayed"],
 ])("the activity of %j is %j", (application, text) => {
-  expect(activityOf({ problems: [], ...application } as never, 0)).toBe(text);
+  expect(activityOf(application, 0)).toBe(text);
 });
 
 test("each count of a queue has its own gauge", () => {

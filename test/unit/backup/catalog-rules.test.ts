@@ -2,21 +2,28 @@ import { describe, expect, test, vi } from "vitest";
 import type { Part } from "../../../src/backup/backup-archive.ts";
 import { BackupRejectedError } from "../../../src/backup/backup-rejected-error.ts";
 import { branchesOf, chooseBranch } from "../../../src/backup/branches.ts";
+import { checkpointOf } from "../../../src/backup/checkpoint.ts";
 import { protectedSeries } from "../../../src/backup/protected-series.ts";
 import { prune } from "../../../src/backup/retention.ts";
+import { emptyDatabase } from "../../../src/backup/snapshot-stream.ts";
 import { backupContext } from "../../support/cli/command-contexts.ts";
+import { zx } from "../../support/data/storage.ts";
 
+const EMPTY = checkpointOf(emptyDatabase(), 0);
 const DAY_MS = 86_400_000;
 const [A, B, ALONE, RENAMED] = [["a:1"], ["b:1"], ["a:/d"], ["b:/d"]];
 
 /** The full backup of a series such as `2-a`. */
 function full(series: string, day: number, servers?: string[], fields: Partial<Part> = {}): Part {
+  const position = { zxid: zx(day), timeMs: day * DAY_MS };
   return {
     name: `${series}-0-0`,
     parent: null,
-    to: { zxid: day, timeMs: day * DAY_MS, servers },
+    bytes: 0,
+    from: position,
+    to: { ...EMPTY, ...position, ...(servers && { servers }) },
     ...fields,
-  } as Part;
+  };
 }
 
 describe("the branch to restore", () => {

@@ -13,8 +13,8 @@ import {
 } from "../../../src/metrics/summary-table.ts";
 
 const GAUGES = Object.fromEntries(
-  Object.keys(QUORUM_GAUGES).map((name, at) => [name, () => at]),
-) as unknown as Record<QuorumGaugeName, GaugeSource>;
+  Object.keys(QUORUM_GAUGES).map((name, at): [string, GaugeSource] => [name, () => at]),
+) as Record<QuorumGaugeName, GaugeSource>;
 
 function bound(stats: PeerStats): MetricsRegistry {
   const registry = new MetricsRegistry();

@@ -3,6 +3,7 @@ import { VirtualClock } from "../../../sim/virtual/virtual-clock.ts";
 import { nodeTimer, servingProcessorMs } from "../../../src/server/node-ports.ts";
 import { repeat, sleep, within } from "../../../src/server/timers.ts";
 import { ManualTimer } from "../../support/manual-timer.ts";
+import { replace } from "../../support/replace.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -29,7 +30,7 @@ test.skipIf(!("threadCpuUsage" in process))(
   "once there are I/O threads, the processor time follows the main thread without a step",
   () => {
     const all = vi.spyOn(process, "cpuUsage");
-    const main = vi.spyOn(process as unknown as { threadCpuUsage(): object }, "threadCpuUsage");
+    const main = replace(process, "threadCpuUsage", vi.fn<() => NodeJS.CpuUsage>());
     let step = 0;
     const read = servingProcessorMs(() => step === 2 || step === 3);
     for (const expected of [10, 20, 23, 26]) {

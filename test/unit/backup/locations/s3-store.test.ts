@@ -7,7 +7,7 @@ import { restoreBackup } from "../../../../src/backup/restore-backup.ts";
 import { type BackupPolicy, takeBackup } from "../../../../src/backup/take-backup.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
 import { list, verify } from "../../../../src/cli/commands/backup/backup-commands.ts";
-import type { BackupContext } from "../../../../src/cli/commands/backup/backup-context.ts";
+import { backupContext } from "../../../support/cli/command-contexts.ts";
 import { Bucket, md5, s3Error } from "../../../support/data/bucket.ts";
 
 /** Three series. The first two have a full and an incremental backup. */
@@ -21,7 +21,7 @@ async function threeSeries() {
   const run = async (command: typeof list) => {
     const lines: string[] = [];
     const print = (text: string) => void lines.push(text);
-    const code = await command({ archive, print } as Partial<BackupContext> as BackupContext);
+    const code = await command(backupContext({ archive, print }));
     return `exit ${code}\n${lines.join("\n")}`;
   };
   return { bucket, source, archive, take, run, names: [...bucket.objects.keys()].sort() };

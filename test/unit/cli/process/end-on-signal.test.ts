@@ -15,13 +15,18 @@ function processWith(pid: number): { self: SignalledProcess & EventEmitter; ends
   const ends: string[] = [];
   const self = Object.assign(new EventEmitter(), {
     pid,
-    kill: (target: number, signal: string) => ends.push(`kill ${target} ${signal}`),
-    exit: (code: number) => {
+    // The emitter's own function, with the overloads for signals.
+    once: process.once,
+    kill: (target: number, signal?: string | number): true => {
+      ends.push(`kill ${target} ${signal}`);
+      return true;
+    },
+    exit: (code?: number | string | null) => {
       ends.push(`exit ${code}`);
       throw new Error("the process has ended");
     },
   });
-  return { self: self as unknown as SignalledProcess & EventEmitter, ends };
+  return { self, ends };
 }
 
 it("a signal closes a server that has started, and is reported", () => {

@@ -16,6 +16,19 @@ import { OutFileRotation, openOutFile } from "../../../../src/cli/process/out-fi
 import { directoryWith, filesIn } from "../../../support/cli/directories.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";
 
+const loggingTo = (logDir: string): ScriptEnvironment => ({
+  configFile: "zoo.cfg",
+  serverFlags: [],
+  variables: {},
+  pidFile: null,
+  logDir,
+  logFile: "zk.log",
+  outFile: join(logDir, "zk.out"),
+  requiresData: false,
+  heapMiB: null,
+  jmxLines: [],
+});
+
 test("keeps the newest ten files, and loses no line that is written during a rotation", async () => {
   const directory = temporaryDirectory("out");
   onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -60,7 +73,7 @@ test("rotations do not overlap, and a failed one keeps the lines for the next", 
 test("each start gets a new output file, and keeps the earlier ones", () => {
   const logDir = join(directoryWith(), "logs");
   for (const text of ["first", "second", "third"]) {
-    const descriptor = openOutFile({ logDir, outFile: join(logDir, "zk.out") } as ScriptEnvironment);
+    const descriptor = openOutFile(loggingTo(logDir));
     writeSync(descriptor, text);
     closeSync(descriptor);
   }
@@ -79,7 +92,7 @@ test.runIf(fs.existsSync("/proc/self"))(
       standardOutput.mockRestore();
       syncBuiltinESMExports();
     });
-    const descriptor = openOutFile({ logDir, outFile: join(logDir, "zk.out") } as ScriptEnvironment);
+    const descriptor = openOutFile(loggingTo(logDir));
     writeSync(descriptor, "own");
     closeSync(descriptor);
     expect(filesIn(real)).toEqual({ "zk.out": "other own" });

@@ -1,13 +1,13 @@
 // Grace counts from `confirmedMs`. If that time is too late, a hold can outlast its session.
 import { expect, test } from "vitest";
-import { type Call, CallState } from "../../../../src/client/machine/call.ts";
+import { Call, CallState } from "../../../../src/client/machine/call.ts";
 import { WriteProof } from "../../../../src/client/machine/write-proof.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { NoOperation } from "../../../../src/protocol/operations/operation.ts";
 
 /** Returns a function that ends the call and returns the confirmed time. */
 function submit(proof: WriteProof, nowMs: number, op: number = OpCode.setData) {
-  const call = { op, error: null } as Call;
+  const call = new Call(op, "/a");
   proof.submitted(call, nowMs);
   return (result: object = {}): number => {
     Object.assign(call, { state: CallState.settled }, result);

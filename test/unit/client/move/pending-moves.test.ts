@@ -41,7 +41,18 @@ function start() {
     handler,
   );
   const decide = (ready: Partial<MoverReady>): void => {
-    takeReady.mockReturnValueOnce({ toServer: [], toApplication: [], ...ready } as MoverReady);
+    takeReady.mockReturnValueOnce({
+      toServer: [],
+      toApplication: [],
+      failed: undefined,
+      hangsUp: false,
+      dial: undefined,
+      probes: undefined,
+      login: undefined,
+      moved: undefined,
+      ended: undefined,
+      ...ready,
+    });
     link.write(BYTES);
   };
   return { link, decide, handler, links: ports.dialed, timer, logins, fromServer, loginStepped };

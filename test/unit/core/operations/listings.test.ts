@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { REPLY_FRAME_BYTES, ReplyLimit } from "../../../../src/core/operations/bulk/reply-limit.ts";
-import type { ReadContext } from "../../../../src/core/operations/operation.ts";
+import { Reads } from "../../../../src/core/pipeline/replies/reads.ts";
 import { OFFER_PATH_PREFIX } from "../../../../src/protocol/bulk-discovery.ts";
 import type { ScanPage } from "../../../../src/protocol/children-scan.ts";
 import { scanPath } from "../../../../src/protocol/children-scan.ts";
@@ -21,6 +21,7 @@ import { Stat } from "../../../../src/protocol/records/data.ts";
 import { zk } from "../../../support/core/core-client.ts";
 import type { HarnessReply } from "../../../support/core/core-harness.ts";
 import { CoreHarness } from "../../../support/core/core-harness.ts";
+import { newConnection, newContext } from "../../../support/core/pipeline-parts.ts";
 import {
   ADMIN_ACL,
   becomeAdministrator,
@@ -28,6 +29,8 @@ import {
   reportOf,
   storeRule,
 } from "../../../support/core/rule-fixture.ts";
+import { override } from "../../../support/override.ts";
+import { replace } from "../../../support/replace.ts";
 import * as wire from "../../../support/wire/requests.ts";
 
 const { NOAUTH, MARSHALLINGERROR } = ErrorCode;
@@ -140,7 +143,10 @@ test("replies keep to the size that the client accepts", () => {
 test("earlier replies in the same output do not count towards that size", () => {
   const body = new JuteWriter();
   body.writeRaw(new Uint8Array(5000));
-  const limit = new ReplyLimit({ body, dialect: { replyBytesMax: 1024 } } as ReadContext);
+  const dialect = { ...newConnection(1).dialect, replyBytesMax: 1024 };
+  const reads = override(new Reads(newContext()), { body });
+  replace(reads, "dialect", dialect);
+  const limit = new ReplyLimit(reads);
   limit.require(1024 - REPLY_FRAME_BYTES);
   expect(() => limit.require(1025 - REPLY_FRAME_BYTES)).toThrow("1024 bytes");
 });

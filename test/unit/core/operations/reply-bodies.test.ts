@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { ReadContext } from "../../../../src/core/operations/operation.ts";
 import { oversize } from "../../../../src/core/operations/oversize.ts";
 import { saslOutcome } from "../../../../src/core/operations/sasl.ts";
 import { writeStat } from "../../../../src/core/operations/stat-writer.ts";
 import { isTrial } from "../../../../src/core/operations/trial.ts";
+import { Reads } from "../../../../src/core/pipeline/replies/reads.ts";
 import { OFFER_PATH_PREFIX } from "../../../../src/protocol/bulk-discovery.ts";
 import { ErrorCode } from "../../../../src/protocol/error-code.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
@@ -16,7 +16,9 @@ import { TRIAL_VERSIONS } from "../../../../src/protocol/trial.ts";
 import type { Zxid } from "../../../../src/protocol/zxid.ts";
 import { text, zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, type HarnessClient } from "../../../support/core/core-harness.ts";
+import { newContext } from "../../../support/core/pipeline-parts.ts";
 import { ADMIN_ACL } from "../../../support/core/rule-fixture.ts";
+import { override } from "../../../support/override.ts";
 import * as wire from "../../../support/wire/requests.ts";
 
 const call = (client: HarnessClient, { op, body }: wire.WireRequest) => client.call(op, body);
@@ -85,7 +87,10 @@ test.each([{ multiReadOpsMax: 2 }, { multiReadBytesMax: 2 }])(
 
 test("an oversize multi gets a complete list of results", () => {
   const body = new JuteWriter();
-  oversize.read({ body } as ReadContext, new JuteReader(Uint8Array.of(0, 0, 0, OpCode.multi)));
+  oversize.read(
+    override(new Reads(newContext()), { body }),
+    new JuteReader(Uint8Array.of(0, 0, 0, OpCode.multi)),
+  );
   expect(readMultiResponse(new JuteReader(body.bytes()))).toMatchObject([{ err: ErrorCode.BADARGUMENTS }]);
 });
 

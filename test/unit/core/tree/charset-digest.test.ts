@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CharsetDigest } from "../../../../src/core/tree/charset-digest.ts";
 import { DIGEST_VERSION, DigestSum, nodeDigest } from "../../../../src/core/tree/digest.ts";
 import { BULK_DELETION_MIN } from "../../../../src/core/tree/observed-rows.ts";
-import { PATH_CHARSETS, type PathCharset } from "../../../../src/core/tree/path-charsets.ts";
+import { PATH_CHARSETS, PathCharset } from "../../../../src/core/tree/path-charsets.ts";
 import { NO_CHANGE_SINK } from "../../../../src/core/tree/tree-types.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { encodeTxn, type LoggedTxn, type TxnBody } from "../../../../src/protocol/txn.ts";
@@ -19,6 +19,7 @@ import {
   setAclBody,
   setDataBody,
 } from "../../../support/data/tree.ts";
+import { override } from "../../../support/override.ts";
 
 /** The bytes of the non-ASCII names in each charset. */
 const NAMES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -59,7 +60,14 @@ function txnsIn(charset: string, bodies = BODIES): LoggedTxn[] {
     const sum = new DigestSum();
     for (const path of Object.keys(dump(tree))) {
       const row = tree.lookup(path);
-      sum.add(nodeDigest(path, tree.data(row), tree.statPersisted(row), { crcOf } as PathCharset));
+      sum.add(
+        nodeDigest(
+          path,
+          tree.data(row),
+          tree.statPersisted(row),
+          override(new PathCharset(charset), { crcOf }),
+        ),
+      );
     }
     return { ...txn, digest: { version: DIGEST_VERSION, treeDigest: sum.toInt64() } };
   });

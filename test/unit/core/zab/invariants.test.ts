@@ -1,5 +1,4 @@
 import { afterEach, expect, test, vi } from "vitest";
-import type { LogEntry } from "../../../../src/core/ready.ts";
 import { Leader } from "../../../../src/core/zab/leader/leader.ts";
 import { PeerContext } from "../../../../src/core/zab/peer-context.ts";
 import { servingCluster } from "../../../support/zab/cluster-fixtures.ts";
@@ -32,6 +31,6 @@ test("checkInvariants detects a hold beyond a lease, and undecided txns out of o
   cluster.kill(2, 3);
   server!.sessions.get(sessionId)!.confirmedMs -= 60_000;
   expect(() => cluster.peer(1).checkInvariants()).toThrow("held beyond its lease");
-  hold.defer([{ zxid: lastZxid } as LogEntry]);
+  hold.defer([{ zxid: lastZxid, bytes: new Uint8Array() }]);
   expect(() => cluster.peer(1).checkInvariants()).toThrow("do not follow the applied ones");
 });

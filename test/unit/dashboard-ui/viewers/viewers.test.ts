@@ -3,7 +3,6 @@ import { clickHouseReplicas } from "../../../../dashboard-ui/viewers/clickhouse-
 import { kafkaTopics } from "../../../../dashboard-ui/viewers/kafka-topics.ts";
 import { solrCollections } from "../../../../dashboard-ui/viewers/solr-collections.ts";
 import type { Reader, ViewerZnode, ZnodeViewer } from "../../../../dashboard-ui/viewers/viewer.ts";
-import type { ZnodeStat } from "../../../../src/dashboard/shared/api.ts";
 
 /** The rows that a viewer shows at `path`, each as one line of text. `tree` holds text or JSON by path. */
 async function rowsOf(
@@ -19,7 +18,19 @@ async function rowsOf(
     const data = tree[path];
     if (data === undefined) return [];
     const [text, json] = typeof data === "string" ? [data, {}] : [JSON.stringify(data), data];
-    const stat = { numChildren: namesBelow(path).length, owner: null, ctime: 0 } as ZnodeStat;
+    const stat = {
+      numChildren: namesBelow(path).length,
+      owner: null,
+      ctime: 0,
+      mtime: 0,
+      czxid: "0x1",
+      mzxid: "0x1",
+      pzxid: "0x1",
+      version: 0,
+      cversion: 0,
+      aversion: 0,
+      dataLength: Buffer.byteLength(text),
+    };
     return [{ path, name, stat, text, json, bytes: Buffer.from(text) }];
   };
   const reader: Reader = {

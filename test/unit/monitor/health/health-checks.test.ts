@@ -2,18 +2,43 @@ import { describe, expect, test } from "vitest";
 import { type Check, runChecks } from "../../../../src/monitor/health/check.ts";
 import { ENSEMBLE_CHECKS } from "../../../../src/monitor/health/ensemble-checks.ts";
 import { MEMBERSHIP_CHECKS } from "../../../../src/monitor/health/membership-checks.ts";
+import { unknownSetup } from "../../../../src/monitor/health/read-server.ts";
 import { RESOURCE_CHECKS } from "../../../../src/monitor/health/resource-checks.ts";
-import { SERVER_CHECKS } from "../../../../src/monitor/health/server-checks.ts";
+import { SERVER_CHECKS, type ServerFacts } from "../../../../src/monitor/health/server-checks.ts";
 import { membershipIn } from "../../../../src/monitor/server-state.ts";
+import type { MemberFacts } from "../../../../src/monitor/types.ts";
+import { serverReport } from "../../../support/monitor/scripted-member.ts";
 
 /** Expects exactly one problem for each of the texts. */
-function expectProblems(checks: readonly Check<never>[], id: string, facts: object, texts: string[]): void {
-  const [finding] = runChecks([checks.find((check) => check.id === id)!], facts as never);
+function expectProblems<Facts>(
+  checks: readonly Check<Facts>[],
+  id: string,
+  facts: NoInfer<Facts>,
+  texts: string[],
+): void {
+  const [finding] = runChecks([checks.find((check) => check.id === id)!], facts);
   expect(finding?.problems ?? []).toEqual(texts.map((text) => expect.stringContaining(text)));
 }
 
+type Reading = Partial<Omit<ServerFacts, "before">> & { before?: Partial<MemberFacts> };
+
+/** A follower that was read twice in ten seconds. By default, both readings are equal. */
+function serverFacts({ before, ...fields }: Reading): ServerFacts {
+  const { isPending: _, ...setup } = unknownSetup();
+  const status = { ...serverReport(), time: 0 };
+  return {
+    ...status,
+    ...setup,
+    seconds: 10,
+    ...fields,
+    before: { ...status, ...(before ?? fields) },
+  };
+}
+
 const settingsOf = (values: Record<string, string>) =>
-  new Map(Object.entries(values).map(([key, value]) => [key, { value }]));
+  new Map(
+    Object.entries(values).map(([key, value]) => [key, { key, value, origin: { kind: "entry" } as const }]),
+  );
 
 function membershipOf(voters: string[], observers: string[] = []) {
   const lines = [...voters, ...observers].map(
@@ -34,7 +59,7 @@ describe("two readings of a server", () => {
     num_alive_connections: alive,
   });
 
-  test.each<[string, string, object, object, string[]]>([
+  test.each<[string, string, Record<string, number>, Record<string, number>, string[]]>([
     ["reads-slow", "ignores a slow past", reads(10, 9000), reads(20, 9010), []],
     ["reads-slow", "ignores a fast past", reads(1000, 0), reads(1010, 3000), ["300 ms"]],
     ["reads-slow", "ignores a past limit", reads(0, 0, 5), reads(10, 3000, 5), ["300 ms"]],
@@ -62,15 +87,22 @@ describe("two readings of a server", () => {
       ["2 TLS"],
     ],
   ])("%s %s", (id, _, before, numbers, texts) => {
-    expectProblems(SERVER_CHECKS, id, { numbers, before: { numbers: before }, seconds: 10 }, texts);
+    expectProblems(SERVER_CHECKS, id, serverFacts({ numbers, before: { numbers: before } }), texts);
   });
 });
 
 test("connections are counted for each whole IPv6 address", () => {
   const connections = [1, 2, 1, 2, 1, 2, 1, 2, 1].map((host, port) => ({
     remote_socket_address: `[2001:db8::${host}]:${port}`,
+    session_id: `0x${port}`,
+    established: 0,
+    session_timeout: 6000,
+    last_cxid: 0,
+    packets_received: 1,
+    outstanding_requests: 0,
   }));
-  const facts = (maxClientCnxns: string) => ({ connections, settings: settingsOf({ maxClientCnxns }) });
+  const facts = (maxClientCnxns: string) =>
+    serverFacts({ connections, settings: settingsOf({ maxClientCnxns }) });
   expectProblems(SERVER_CHECKS, "host-near-connection-limit", facts("5"), ["::1] has 5 of 5"]);
   expectProblems(SERVER_CHECKS, "host-near-connection-limit", facts("0"), []);
 });
@@ -85,11 +117,11 @@ test("a quota is compared with the usage of its own subtree and unit", () => {
     ...quota("a_quota_bytes", 500, -1),
     ...quota("a_b_quota_bytes", 91, 100),
   };
-  expectProblems(RESOURCE_CHECKS, "quota-nearly-used", { numbers }, ["/a_b have 91 of 100 bytes"]);
+  expectProblems(RESOURCE_CHECKS, "quota-nearly-used", { time: 0, numbers }, ["/a_b have 91 of 100 bytes"]);
   const measurements = {
     fullest_quota_percent: [0, 95, 90, 99].map((value, at) => ({ name: `/${at}`, value })),
   };
-  expectProblems(RESOURCE_CHECKS, "quota-nearly-used", { numbers, measurements }, ["/1 ", "/3 "]);
+  expectProblems(RESOURCE_CHECKS, "quota-nearly-used", { time: 0, numbers, measurements }, ["/1 ", "/3 "]);
 });
 
 describe("a comparison of members", () => {
@@ -98,13 +130,13 @@ describe("a comparison of members", () => {
     version,
     settings: settingsOf({ "backup.keep": count }),
   });
-  const leading = (followers: number, voters: string, observers = "") => ({
+  const leading = (followers: number, voters: string, observers = ""): Reading => ({
     role: "leader",
     numbers: { synced_followers: followers },
     membership: membershipOf([...voters], [...observers]),
   });
 
-  test.each<[string, string, object[], string[]]>([
+  test.each<[string, string, Reading[], string[]]>([
     ["trees-differ", "groups by zxid", [tree("0x1", 1), tree("0x2", 2), tree("0x2", 3)], ["s1 ", "s2 "]],
     [
       "trees-differ",
@@ -143,13 +175,7 @@ describe("a comparison of members", () => {
     ["memberships-differ", "ignores host names", [leading(2, "abc"), leading(2, "def"), {}], []],
     ["memberships-differ", "compares roles", [leading(2, "abcd"), leading(2, "abc", "d")], ["s0 ", "s1 "]],
   ])("%s %s", (id, _, members, texts) => {
-    const servers = members.map((member, at) => ({
-      name: `s${at}`,
-      role: "follower",
-      seconds: 10,
-      before: member,
-      ...member,
-    }));
+    const servers = members.map((member, at) => serverFacts({ name: `s${at}`, ...member }));
     expectProblems(ENSEMBLE_CHECKS, id, servers, texts);
   });
 });
@@ -160,5 +186,10 @@ test.each<[string, string[], string[], string[]]>([
   ["two-voters", ["a", "b"], ["c"], ["2 voters"]],
   ["peer-on-wildcard", ["0.0.0.0", "b", "0.0.0.0"], [], ["server.3"]],
 ])("%s with the voters %j and the observers %j", (id, voters, observers, texts) => {
-  expectProblems(MEMBERSHIP_CHECKS, id, { membership: membershipOf(voters, observers), ownId: 1 }, texts);
+  expectProblems(
+    MEMBERSHIP_CHECKS,
+    id,
+    { membership: membershipOf(voters, observers), ownId: 1, hasOracle: false },
+    texts,
+  );
 });

@@ -1,5 +1,4 @@
 import { expect, test, vi } from "vitest";
-import type { WatchEvent } from "../../../../src/client/index.ts";
 import type { ErrorName } from "../../../../src/protocol/error-code.ts";
 import { DeletionWatch } from "../../../../src/recipes/holds/deletion-watch.ts";
 import { Deadline } from "../../../../src/recipes/shared/deadline.ts";
@@ -51,7 +50,7 @@ test.each([
   const get = vi.fn().mockResolvedValueOnce(znode).mockRejectedValue(errorOf("NOAUTH"));
   const onLost = vi.fn();
   new DeletionWatch(idleClient({ get }), znode, onLost).start();
-  get.mock.calls[0]![1].watch({ type } as WatchEvent);
+  get.mock.calls[0]![1].watch({ type, path: znode.path, zxid: undefined });
   await new Promise(setImmediate);
   expect(onLost.mock.calls).toEqual([[loss]]);
 });

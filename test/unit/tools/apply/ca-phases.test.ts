@@ -1,13 +1,13 @@
 import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { missingCas, requireOneEnsemble } from "../../../../src/tools/apply/ca-review.ts";
-import type { CaRecord, ChangeRecord } from "../../../../src/tools/apply/change-record.ts";
+import type { CaRecord } from "../../../../src/tools/apply/change-record.ts";
 import { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { type HostState, parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { dropPrevious } from "../../../../src/tools/certs/ca-replacement.ts";
-import { newDeployment } from "../../../support/apply/deployments.ts";
+import { changeRecord, newDeployment } from "../../../support/apply/deployments.ts";
 import { HOSTS, plans } from "../../../support/apply/plans.ts";
 import { override } from "../../../support/override.ts";
 
@@ -17,7 +17,7 @@ const EMPTY = parseHostState(HOST, []);
 const [KEYS, TRUST, LISTS] = ["tls/keystore.pem", "tls/truststore.pem", "tls/crl.pem"] as const;
 const recording = (host: HostState, certs: CaRecord) => ({
   ...host,
-  change: { timeMs: 1, cas: { certs } } as ChangeRecord,
+  change: changeRecord(certs),
 });
 /** The four states of a host during the replacement of a CA. */
 function replacement() {
@@ -86,7 +86,7 @@ test("a host from before a finished replacement is neither foreign nor edited, a
 
 test("one outdated CA stops a run, but a host is foreign only by both", () => {
   const [first, second] = HOSTS.map((host) =>
-    recording({ ...EMPTY, ...host, live: { "zoo.cfg": "" } }, {} as CaRecord),
+    recording({ ...EMPTY, ...host, live: { "zoo.cfg": "" } }, { current: "ca", replaced: [], issued: [] }),
   );
   const deployment = (other: HostState | undefined, ...differs: boolean[]) => {
     const real = override(newDeployment(planWith()), { hosts: [first, other] });

@@ -1,7 +1,6 @@
 import { cpSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { ChangeRecord } from "../../../../src/tools/apply/change-record.ts";
 import { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
@@ -15,6 +14,7 @@ import { RevocationList } from "../../../../src/transport/tls/revocation-status.
 import { partsOf, readAsn1 } from "../../../../src/transport/tls/stores/asn1.ts";
 import { sequence } from "../../../../src/transport/tls/stores/asn1-write.ts";
 import { pemBlocks } from "../../../../src/transport/tls/stores/pem.ts";
+import { changeRecord } from "../../../support/apply/deployments.ts";
 import { plans } from "../../../support/apply/plans.ts";
 import { temporaryDirectory } from "../../../support/servers/test-server.ts";
 
@@ -62,10 +62,7 @@ function twoHosts() {
   const apply = (mayRetire = true): void => {
     certificates.continueReplacement();
     certificates.catchUp(hosts);
-    const change = {
-      timeMs: 1,
-      cas: { [AUTHORITIES[0].source]: certificates.record(hosts) },
-    } as ChangeRecord;
+    const change = changeRecord(certificates.record(hosts));
     for (const [at, host] of hosts.entries()) hosts[at] = { ...host, change };
     for (let round = 0; round < (mayRetire && folders.previous() ? 3 : 1); round++) step(mayRetire);
     if (mayRetire && folders.previous() !== undefined) dropPrevious(folders);

@@ -1,12 +1,12 @@
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { ChangeRecord } from "../../../../src/tools/apply/change-record.ts";
 import { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import { AUTHORITIES } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { HostCertificates } from "../../../../src/tools/apply/host-certificates.ts";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { CertificateFolders } from "../../../../src/tools/certs/certificate-folders.ts";
+import { changeRecord } from "../../../support/apply/deployments.ts";
 import { HOSTS, plans } from "../../../support/apply/plans.ts";
 
 const planWith = plans();
@@ -23,7 +23,7 @@ function hostFrom(folders: CertificateFolders) {
   return {
     ...parseHostState(HOSTS[0], []),
     live,
-    change: { timeMs: 1, cas: { certs: record } } as ChangeRecord,
+    change: changeRecord(record),
   };
 }
 

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import type { ServerReport } from "../../../../src/monitor/server-state.ts";
-import type { Deployment } from "../../../../src/tools/apply/deployment.ts";
-import { EnsembleFiles } from "../../../../src/tools/apply/directory/ensemble-files.ts";
 import type { EnsemblePlan } from "../../../../src/tools/apply/directory/ensemble-plan.ts";
 import { parseHostState } from "../../../../src/tools/apply/host-state.ts";
 import { chooseOrigin, type OriginRequest, showsEnsemble } from "../../../../src/tools/apply/origin.ts";
+import { newDeployment } from "../../../support/apply/deployments.ts";
 import { plans } from "../../../support/apply/plans.ts";
 import { serverReport } from "../../../support/monitor/scripted-member.ts";
+import { override } from "../../../support/override.ts";
 
 const planWith = plans();
 
@@ -17,12 +17,10 @@ function choose(states: string, changes: Partial<EnsemblePlan> = {}, request: Or
   const hosts = all
     .filter(({ id }) => states[id] !== "s")
     .map((host) => parseHostState(host, states[host.id] === "d" ? ["fact: data"] : []));
-  const deployment = {
-    plan,
+  const deployment = override(newDeployment(plan), {
     hosts,
-    files: new EnsembleFiles(plan),
     isJoining: ({ id }) => states[id] === "j",
-  } as Deployment;
+  });
   const warnings: string[] = [];
   chooseOrigin(deployment, request, (line) => warnings.push(line));
   return { ...deployment.plan, warnings };

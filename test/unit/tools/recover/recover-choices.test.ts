@@ -30,6 +30,7 @@ import { makeSeed } from "../../../../src/tools/recover/seed.ts";
 import { TxnRanges } from "../../../../src/tools/recover/txn-ranges.ts";
 import { logRecordOf, range } from "../../../support/data/storage.ts";
 import { createBody, logged, newDatabase, session } from "../../../support/data/tree.ts";
+import { dataDirectory, memberConfig } from "../../../support/servers/server-parts.ts";
 
 const epoch = (number: number, first: number, last: number) =>
   range(first, last).map((counter) => makeZxid(number, counter));
@@ -311,7 +312,8 @@ test.each([
   [0, true],
   [1, false],
 ])("the configuration decides whether server %i is a member: %s", (id, isDistributed) => {
-  expect(isMember({ id, config: { ensemble: { isDistributed } } } as InspectedMember)).toBe(isDistributed);
+  const config = memberConfig({ ensemble: { isDistributed } });
+  expect(isMember({ id, config, location: "/data", directory: dataDirectory() })).toBe(isDistributed);
 });
 
 test("a fingerprint depends on each byte of a txn's header, and on nothing after it", () => {

@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
+import type { TxnBody } from "../../../../src/protocol/txn.ts";
 import { EntryFilter } from "../../../../src/tools/toolkits/entry-filter.ts";
 import { inHashOrder, longDate } from "../../../../src/tools/toolkits/java-formats.ts";
 import { runToolkit } from "../../../../src/tools/toolkits/toolkits.ts";
@@ -136,17 +137,20 @@ test("a log is not chopped at a partial record", async () => {
   ]);
 });
 
-test.each([
-  [{ path: "/a,b}%" }, "'/a%2Cb%7D%25"],
-  [{ path: "/a", data: null, acl: [], parentCVersion: 0, ttl: 5 }, "/a,,[],0,5"],
-  [{ path: "/a", data: Buffer.from("\ufeffé"), version: 0 }, "/a,\ufeffé,0"],
-  [{ path: "/a", acl: [{ perms: 1, id: { scheme: "ip", id: null } }], version: 0 }, "'/a,v{s{1,s{'ip,}}},0"],
-  [{ path: "/a", version: 0 }, "'/a,0"],
-  [{ err: 0 }, "0"],
-  [{ paths2Delete: ["/a", "/b"] }, "v{'/a,'/b}"],
+test.each<[TxnBody, string]>([
+  [{ type: OpCode.delete, path: "/a,b}%" }, "'/a%2Cb%7D%25"],
+  [{ type: OpCode.createTTL, path: "/a", data: null, acl: [], parentCVersion: 0, ttl: 5 }, "/a,,[],0,5"],
+  [{ type: OpCode.setData, path: "/a", data: Buffer.from("\ufeffé"), version: 0 }, "/a,\ufeffé,0"],
+  [
+    { type: OpCode.setACL, path: "/a", acl: [{ perms: 1, id: { scheme: "ip", id: null } }], version: 0 },
+    "'/a,v{s{1,s{'ip,}}},0",
+  ],
+  [{ type: OpCode.check, path: "/a", version: 0 }, "'/a,0"],
+  [{ type: OpCode.error, err: 0 }, "0"],
+  [{ type: OpCode.closeSession, paths2Delete: ["/a", "/b"] }, "v{'/a,'/b}"],
 ])("the fields %j are printed as by Apache", (body, text) => {
   const header = { ...logged(1, createBody("/a", null)).header, type: OpCode.create, cxid: -2 };
-  expect(txnText({ header, body } as never, Buffer.of()).split("cxid ")[1]).toBe(
+  expect(txnText({ header, body, digest: undefined }, Buffer.of()).split("cxid ")[1]).toBe(
     `0xfffffffffffffffe zxid 0x1 create ${text}\n`,
   );
 });

@@ -1,32 +1,48 @@
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { printLine } from "../../../../../src/cli/commands/history/line-text.ts";
+import type {
+  ChangeLine,
+  HistoryLine,
+  StepLine,
+  HistoricalZnodeJson as Znode,
+} from "../../../../../src/protocol/history.ts";
 import { historicalContext } from "../../../../support/cli/command-contexts.ts";
 
+const TIME = "2030-01-31T04:00:00.000Z";
 const OPEN = ["world:anyone:cdrwa"];
-const znode = (data: string | null, fields = {}) => ({
+const znode = (data: string | null, fields: Partial<Znode> = {}): Znode => ({
   data,
   mode: "persistent",
   acl: OPEN,
-  stat: {},
+  stat: {
+    czxid: "0x1",
+    ctime: TIME,
+    mzxid: "0x1",
+    mtime: TIME,
+    version: 0,
+    aversion: 0,
+    ephemeralOwner: "0x0",
+    dataLength: data?.length ?? 0,
+  },
   ...fields,
 });
-const TIME = "2030-01-31T04:00:00.000Z";
 
 /** What is printed, with `! ` before the lines of standard error. */
-function printed(line: object, authorName?: string, offsetMinutes = 0): string[] {
+function printed(line: HistoryLine, authorName?: string, offsetMinutes = 0): string[] {
   const zone = vi.spyOn(Date.prototype, "getTimezoneOffset").mockReturnValue(offsetMinutes);
   onTestFinished(() => zone.mockRestore());
   const lines: string[] = [];
   const console = { out: (text: string) => lines.push(text), err: (text: string) => lines.push(`! ${text}`) };
-  printLine({ path: "/a", ...line } as never, historicalContext({ console }), authorName);
+  printLine(line, historicalContext({ console }), authorName);
   return lines;
 }
 
-const difference = (before: object | null, after: object | null) =>
-  printed({ type: "difference", before, after }).slice(1);
-const CHANGE = {
+const difference = (before: Znode | null, after: Znode | null) =>
+  printed({ type: "difference", path: "/a", before, after }).slice(1);
+const CHANGE: ChangeLine = {
   type: "change",
+  path: "/a",
   time: TIME,
   zxid: "0x5",
   kind: "delete",
@@ -36,7 +52,7 @@ const CHANGE = {
 };
 
 test("a change names its time, its cause and its author", () => {
-  const origin = {
+  const origin: Partial<ChangeLine> = {
     users: ["ann", "bob"],
     addresses: ["192.0.2.1"],
     cause: "sessionEnd",
@@ -62,7 +78,12 @@ test("a change names its time, its cause and its author", () => {
 });
 
 test("a step of an undo shows only what it changes, and notes go to standard error", () => {
-  const step = { type: "step", before: znode("new"), after: znode("old", { acl: ["world:anyone:r"] }) };
+  const step: Omit<StepLine, "op"> = {
+    type: "step",
+    path: "/a",
+    before: znode("new"),
+    after: znode("old", { acl: ["world:anyone:r"] }),
+  };
   expect(printed({ ...step, op: "setACL" })).toEqual([
     "setACL /a",
     "  ACL: world:anyone:cdrwa -> world:anyone:r",
@@ -77,7 +98,7 @@ test("a step of an undo shows only what it changes, and notes go to standard err
 describe("a difference", () => {
   const numbers = (count: number) => Array.from({ length: count }, (_, at) => `${at + 1}`).join("\n");
 
-  test.each<[string, object | null, object | null, unknown[]]>([
+  test.each<[string, Znode | null, Znode | null, unknown[]]>([
     ["between equal znodes", znode("a"), znode("a"), ["  (the same as before)"]],
     ["between null and empty data", znode(null), znode(""), ["  - (null)", "  + (empty)"]],
     ["between empty and null data", znode(""), znode(null), ["  - (empty)", "  + (null)"]],
@@ -151,7 +172,7 @@ test.each([
   ["expiry", "it expired"],
   ["sessionEnd", "its session ended"],
   ["reconfig", "reconfig"],
-])("the cause %s reads %j, and a client's name is quoted", (cause, text) => {
+] as const)("the cause %s reads %j, and a client's name is quoted", (cause, text) => {
   expect(
     printed({ ...CHANGE, cause, clientName: 'a", user root', before: znode("", { mode: "ttl", ttlMs: 5 }) }),
   ).toEqual([
@@ -167,7 +188,7 @@ test.each([
   ["deleted", znode(""), null],
   ["changed", znode(""), znode(null)],
 ])("a difference says %s", (verb, before, after) => {
-  expect(printed({ type: "difference", before, after })[0]).toBe(`${verb} /a`);
+  expect(printed({ type: "difference", path: "/a", before, after })[0]).toBe(`${verb} /a`);
 });
 
 test("a common start is skipped if either line is too long", () => {
@@ -178,7 +199,7 @@ test("a common start is skipped if either line is too long", () => {
 });
 
 test("HBase's values are compared by field", () => {
-  const value = (last: string) => znode(null, { data: undefined, dataBase64: btoa(`PBUF\x08${last}`) });
+  const value = (last: string) => znode(null, { dataBase64: btoa(`PBUF\x08${last}`) });
   expect(difference(value("\x01"), value("\x02"))).toEqual([
     expect.stringMatching(/- .*: 1$/),
     expect.stringMatching(/\+ .*: 2$/),
@@ -188,7 +209,6 @@ test("HBase's values are compared by field", () => {
 test("binary values are compared by a hash beyond their first MiB", () => {
   const endingIn = (byte: number) =>
     znode(null, {
-      data: undefined,
       dataBase64: Buffer.alloc(2 ** 20 + 3, 0xff)
         .fill(byte, 2 ** 20)
         .toString("base64"),

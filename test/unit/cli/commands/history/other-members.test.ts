@@ -8,8 +8,19 @@ import { fakeWords, systemError } from "../../../../support/cli/fake-system.ts";
 import { startStandalone } from "../../../../support/cli/flag-servers.ts";
 import { collect, NEVER_ABORTED } from "../../../../support/clients/action-world.ts";
 
+const changeAt = (zxid: string): ChangeLine => ({
+  type: "change",
+  kind: "create",
+  session: "0x1",
+  zxid,
+  time: "2030-01-31T04:00:00.000Z",
+  path: "/a",
+  before: null,
+  after: null,
+});
+
 test("history lists a change of unknown origin when the servers come from DNS SRV records", async () => {
-  const change = { type: "change", session: "0x1", zxid: "0x2", path: "/a" } as ChangeLine;
+  const change = changeAt("0x2");
   async function* own() {
     yield change;
   }
@@ -30,7 +41,7 @@ describe("with another server that has served the author", () => {
     for (let count = 0; count < 20; count++) await zk.set("/", null);
     await zk.create("/app");
     await zk.create("/app/a", { acl: parseAcl("auth::cdrwa") });
-    change = { type: "change", session: "0x1", zxid: zxidText(zk.lastZxid), path: "/a" } as ChangeLine;
+    change = changeAt(zxidText(zk.lastZxid));
   });
   afterAll(() => Promise.all(servers.map((server) => server.close())));
 

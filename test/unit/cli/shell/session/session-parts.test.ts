@@ -11,9 +11,7 @@ import { WatchLedger } from "../../../../../src/cli/shell/session/watch-ledger.t
 import { complete } from "../../../../../src/cli/shell/terminal/completion.ts";
 import { LineHistory } from "../../../../../src/cli/shell/terminal/line-history.ts";
 import { LineHistoryFile } from "../../../../../src/cli/shell/terminal/line-history-file.ts";
-import { Int64 } from "../../../../../src/protocol/int64.ts";
-import type { Stat } from "../../../../../src/protocol/records/data.ts";
-import { keeperError } from "../../../../support/clients/replies.ts";
+import { keeperError, statWith } from "../../../../support/clients/replies.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "shell-unit-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -139,7 +137,7 @@ function tree(children: Readonly<Record<string, readonly string[] | null>>): Par
       const names = children[path];
       const code = names === undefined ? "NONODE" : "NOAUTH";
       if (names === undefined || names === null) throw keeperError(code, path, "getChildren2");
-      return { children: [...names], stat: { ephemeralOwner: Int64.ZERO } as Stat };
+      return { children: [...names], stat: statWith() };
     },
   };
 }

@@ -12,6 +12,13 @@ import { membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { leaderParts } from "../../../../support/zab/leader-parts.ts";
 import { idleLeader, idleLearner, loneContext } from "../../../../support/zab/lone-learner.ts";
 
+const status = (kind: StatusMessage["kind"], token = 0): StatusMessage => ({
+  kind,
+  leaderSid: 3,
+  epoch: 1,
+  token,
+});
+
 const sender = override(new StatusSender(loneContext().context), { send() {} });
 
 test.each([
@@ -24,8 +31,7 @@ test.each([
     const renew = vi.fn();
     const monitor = new JoinMonitor(leaderParts({ hold: { renew } }).context, sender, () => {});
     const learner = idleLearner({ phase });
-    for (const role of [learner, null])
-      monitor.received(from, { kind: "establishing" } as StatusMessage, role);
+    for (const role of [learner, null]) monitor.received(from, status("establishing"), role);
     expect(renew).toHaveBeenCalledTimes(count);
   },
 );
@@ -50,8 +56,7 @@ test("a leader with an overdue epoch withdraws once per epoch, in case the other
     monitor.roleBegins(false);
     state.nowMs = monitor.nextDeadline;
     monitor.tick(leader);
-    for (const sid of [1, 2])
-      monitor.received(sid, { kind: "lagging", token: EPOCH_OVERDUE } as StatusMessage, leader);
+    for (const sid of [1, 2]) monitor.received(sid, status("lagging", EPOCH_OVERDUE), leader);
     return leave.mock.calls.length;
   });
   expect(withdrawals).toEqual([1, 0, 1]);
@@ -95,7 +100,7 @@ test("each named successor has its own limit, during discovery and unless it may
   const { learnerIn, leave, monitor, msUntil } = joining();
   function limitOf(role: Role, replies = false) {
     monitor.roleBegins(true);
-    if (replies) monitor.received(3, { kind: "noted" } as StatusMessage, role);
+    if (replies) monitor.received(3, status("noted"), role);
     return msUntil(leave, role);
   }
   expect([
@@ -130,8 +135,7 @@ test("neither ordinary queries nor those to an earlier role make a leader withdr
   ].map((tokens) => {
     monitor.roleBegins(false);
     tick(leader);
-    for (const [at, token] of tokens.entries())
-      monitor.received(at + 2, { kind: "lagging", token } as StatusMessage, leader);
+    for (const [at, token] of tokens.entries()) monitor.received(at + 2, status("lagging", token), leader);
     return leave.mock.calls.length;
   });
   expect(withdrawals).toEqual([0, 0, 0, 1]);

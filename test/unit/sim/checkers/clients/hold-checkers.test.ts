@@ -6,12 +6,12 @@ import { RequestOrder } from "../../../../../sim/checkers/clients/request-order.
 import { SessionSafety } from "../../../../../sim/checkers/clients/session-safety.ts";
 import type { SeenReply } from "../../../../../sim/observe/client-exchange.ts";
 import type { Observation } from "../../../../../sim/observe/observation.ts";
-import type { SeenNotification } from "../../../../../sim/observe/quorum-stream.ts";
 import { PacketType } from "../../../../../src/core/zab/packets.ts";
 import { ErrorCode } from "../../../../../src/protocol/error-code.ts";
 import { Int64 } from "../../../../../src/protocol/int64.ts";
 import { OpCode } from "../../../../../src/protocol/opcode.ts";
 import { encodeTxn, type TxnBody } from "../../../../../src/protocol/txn.ts";
+import { zx } from "../../../../support/data/storage.ts";
 import { FakeFacts, fromLeader, z } from "../bad-history.ts";
 
 const SESSION = new Int64(0, 7);
@@ -107,7 +107,15 @@ describe("session-safety", () => {
     const checker = new SessionSafety();
     const facts = new FakeFacts();
     const ping = replied(-2, 1, { op: OpCode.ping });
-    checker.see({ kind: "voted", from: 1, to: 2, notification: { state: 0 } as SeenNotification }, facts);
+    checker.see(
+      {
+        kind: "voted",
+        from: 1,
+        to: 2,
+        notification: { state: 0, leader: 1, zxid: zx(0), round: 1, peerEpoch: 1 },
+      },
+      facts,
+    );
     expect(checker.see(ping, facts)).toBeUndefined();
     checker.see(committed(1, 0, { type: OpCode.closeSession, paths2Delete: [] }), facts);
     expect(checker.see(ping, facts)).toMatch(/although it expired/);
