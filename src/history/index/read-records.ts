@@ -1,6 +1,7 @@
 import type { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
+import { ADLER_START, adlerOf } from "../../storage/checksum.ts";
 import { readAt } from "../../storage/directory/file-chunks.ts";
 import {
   checksumAt,
@@ -12,8 +13,8 @@ import {
   verifiedPayloadAt,
 } from "../../storage/log/log-format.ts";
 
-/** The longest record that is read. It is generous, because the `jute.maxbuffer` of the writer is not known. */
-export const RECORD_BYTES_MAX: number = 128 * 1024 * 1024;
+/** A longer record is first verified in pieces of this size, so that a corrupt length cannot fill the memory. */
+const PIECE_BYTES = 2 * 1024 * 1024;
 /** Reading this much more than was requested usually completes the last record without a second read. */
 const SLACK_BYTES = 2048;
 
@@ -29,7 +30,18 @@ export async function readRecords(reader: DiskReader, start: number, end: number
 export async function readChunk(reader: DiskReader, start: number, end: number): Promise<Buffer> {
   const chunk = await readAt(reader, start, end - start + SLACK_BYTES);
   const needed = RECORD_HEAD_BYTES + lengthAt(chunk, 0);
-  return needed > chunk.length && needed <= RECORD_BYTES_MAX ? readAt(reader, start, needed) : chunk;
+  if (needed <= chunk.length || start + needed > reader.size) return chunk;
+  const mayBeRead =
+    needed <= PIECE_BYTES ||
+    (await checksumOf(reader, start + RECORD_HEAD_BYTES, start + needed)) === checksumAt(chunk, 0);
+  return mayBeRead ? readAt(reader, start, needed) : chunk;
+}
+
+async function checksumOf(reader: DiskReader, start: number, end: number): Promise<number> {
+  let checksum = ADLER_START;
+  for (let at = start; at < end; at += PIECE_BYTES)
+    checksum = adlerOf(await readAt(reader, at, Math.min(PIECE_BYTES, end - at)), checksum);
+  return checksum;
 }
 
 /** The verified records at the beginning of a chunk that was read at offset `start`. The last may lack its end byte. */
@@ -47,5 +59,5 @@ export function parseRecords(chunk: Buffer, start: number, end: number): LogReco
 
 /** Decodes a record's txn. @throws JuteError */
 export function txnIn({ bytes }: Pick<LogRecord, "bytes">): LoggedTxn {
-  return decodeTxn(bytes, RECORD_BYTES_MAX);
+  return decodeTxn(bytes, bytes.length);
 }

@@ -39,7 +39,7 @@ export interface RecoverOptions<T> {
   readonly isDbAutocreated?: boolean;
   /** Largest log record, in bytes (jute.maxbuffer + extrasize + some room). */
   readonly recordBytesMax?: number;
-  /** The size limit of a znode's path or data in a snapshot. It can only raise the default of 128 MiB. */
+  /** See `ReadSnapshotOptions`. */
   readonly fieldBytesMax?: number;
   /** `serializeLastProcessedZxid.enabled` (default true). It applies if recovery writes the first snapshot. */
   readonly isLastZxidWritten?: boolean;

@@ -50,6 +50,8 @@ export interface SnapshotDecoderOptions {
   readonly fieldBytesMax?: number | undefined;
   /** Whether this is the form sent between servers: only sessions, ACLs and nodes, with no header, seals or trailer. */
   readonly isBare?: boolean;
+  /** What happens to a znode whose data exceeds the limit. With "buffer", the caller must watch `excess`. */
+  readonly oversized?: "reject" | "skip" | "buffer";
 }
 
 /**
@@ -61,7 +63,11 @@ export class SnapshotDecoder {
   readonly #sink: SnapshotSink;
   readonly #fieldBytesMax: number;
   readonly #isBare: boolean;
+  readonly #oversized: NonNullable<SnapshotDecoderOptions["oversized"]>;
   readonly #reader: JuteReader;
+  #excess: JuteError | undefined;
+  /** The remaining bytes of a skipped znode. They are only added to the checksum. */
+  #skipLeft = 0;
   /** The start of an incomplete item, left over from the previous chunk. */
   #rest: Buffer = EMPTY;
   /** The memory of `#rest`, with room to grow. It is reused, or large znodes would each leave copies as garbage. */
@@ -83,7 +89,14 @@ export class SnapshotDecoder {
     this.#isBare = options.isBare ?? false;
     if (this.#isBare) this.#part = "sessions";
     this.#fieldBytesMax = Math.max(options.fieldBytesMax ?? 0, SNAPSHOT_FIELD_BYTES_MAX);
-    this.#reader = new JuteReader(this.#input, this.#fieldBytesMax);
+    this.#oversized = options.oversized ?? "reject";
+    // The lengths in a znode are checked before it is read, and an ACL has its own limit.
+    this.#reader = new JuteReader(this.#input, 2 ** 31 - 1);
+  }
+
+  /** The error with which the first oversized znode would have been rejected. It is set as soon as its length is read. */
+  get excess(): JuteError | undefined {
+    return this.#excess;
   }
 
   /** The last-zxid section, if the file has one; known after {@link finish}. */
@@ -278,23 +291,37 @@ export class SnapshotDecoder {
 
   /** Whether the next node, or the end marker, is fully buffered. Throws if a length exceeds the limit. */
   #isNodeComplete(): boolean {
+    if (this.#skipLeft > 0) {
+      const skipped = Math.min(this.#skipLeft, this.#reader.remaining);
+      this.#reader.position += skipped;
+      this.#skipLeft -= skipped;
+    }
     const { position, remaining } = this.#reader;
     this.#restNeeded = 0;
     if (remaining < 5) return false;
     const input = this.#input;
-    const pathBytes = this.#checkedLength(input.readInt32BE(position), 0);
+    const pathBytes = input.readInt32BE(position);
+    if (pathBytes < 0 || pathBytes > this.#fieldBytesMax) throw this.#unreasonable(pathBytes);
     if (pathBytes === 1 && input[position + 4] === END_MARK.charCodeAt(0)) return true;
     if (remaining < 8 + pathBytes) return false;
-    const dataBytes = this.#checkedLength(input.readInt32BE(position + 4 + pathBytes), -1);
+    const dataBytes = input.readInt32BE(position + 4 + pathBytes);
+    if (dataBytes < -1) throw this.#unreasonable(dataBytes);
     const needed = 8 + pathBytes + Math.max(0, dataBytes) + NODE_END_BYTES;
+    if (dataBytes > this.#fieldBytesMax) {
+      this.#excess ??= this.#unreasonable(dataBytes);
+      if (this.#oversized === "reject") throw this.#excess;
+      if (this.#oversized === "skip") {
+        this.#skipLeft = needed;
+        return this.#isNodeComplete();
+      }
+    }
     if (remaining >= needed) return true;
     this.#restNeeded = needed;
     return false;
   }
 
-  #checkedLength(length: number, min: number): number {
-    if (length >= min && length <= this.#fieldBytesMax) return length;
-    throw new JuteError(`Unreasonable length = ${length} in the nodes (limit ${this.#fieldBytesMax} bytes)`);
+  #unreasonable(length: number): JuteError {
+    return new JuteError(`Unreasonable length = ${length} in the nodes (limit ${this.#fieldBytesMax} bytes)`);
   }
 
   #readSeal(what: string): boolean {

@@ -22,7 +22,7 @@ export function expandedBytesMaxFor(compression: SnapshotName["compression"], me
 export interface ReadSnapshotOptions {
   readonly disk: Disk;
   readonly directory: string;
-  /** Raises the decoder's size limit for a single path or data field. */
+  /** Raises the size limit of a path, and the size up to which data is read without verifying the file first. */
   readonly fieldBytesMax?: number | undefined;
   /** How many bytes are read and decoded before yielding to the event loop. The default is 1 MiB. */
   readonly chunkBytes?: number;
@@ -37,14 +37,42 @@ export interface ReadSnapshot {
 /**
  * Reads a snapshot file into a fresh sink and verifies every checksum. Throws JuteError if it is corrupt, NewerSnapshotError
  * if its format is too new, and DiskError if it cannot be read.
+ *
+ * Data may have any size, because the writer's `jute.maxbuffer` is unknown. A corrupt length must not fill the memory,
+ * so oversized data is buffered only after a pass that skips it has verified the file.
  */
 export async function readSnapshot(
   file: SnapshotName,
   sink: SnapshotSink,
   options: ReadSnapshotOptions,
 ): Promise<ReadSnapshot> {
-  const { disk, directory, fieldBytesMax, chunkBytes = CHUNK_BYTES } = options;
-  const decoder = new SnapshotDecoder(sink, { fieldBytesMax });
+  const { fieldBytesMax } = options;
+  const decoder = new SnapshotDecoder(sink, {
+    fieldBytesMax,
+    oversized: sink === NOWHERE ? "skip" : "buffer",
+  });
+  let needsVerifying = sink !== NOWHERE;
+  try {
+    for await (const _ of decodeChunks(file, decoder, options)) {
+      if (!needsVerifying || decoder.excess === undefined) continue;
+      await readSnapshot(file, NOWHERE, options);
+      needsVerifying = false;
+    }
+    decoder.finish();
+  } catch (error) {
+    // A corrupt length would otherwise look like a file that was never finished.
+    throw sink === NOWHERE && error instanceof JuteError ? (decoder.excess ?? error) : error;
+  }
+  return { lastZxid: decoder.lastZxid };
+}
+
+/** Pushes a file's content into `decoder`, and yields after each chunk. */
+async function* decodeChunks(
+  file: SnapshotName,
+  decoder: SnapshotDecoder,
+  options: ReadSnapshotOptions,
+): AsyncGenerator<void> {
+  const { disk, directory, chunkBytes = CHUNK_BYTES } = options;
   const chunks = readChunks(disk, pathIn(directory, file.name), chunkBytes);
   let expandedLeft = options.expandedBytesMax ?? expandedBytesMaxFor(file.compression, totalmem());
   const push = (bytes: Uint8Array): void => {
@@ -56,16 +84,14 @@ export async function readSnapshot(
   if (file.compression === "snappy") {
     const { SnappyDecoder } = await import("./snappy-stream.ts");
     const snappy = new SnappyDecoder();
-    for await (const chunk of chunks) snappy.decode(chunk, push);
+    for await (const chunk of chunks) yield snappy.decode(chunk, push);
     snappy.finish();
   } else if (file.compression === "gz") {
     const { gunzip } = await import("./gzip-stream.ts");
-    for await (const chunk of gunzip(chunks)) push(chunk);
+    for await (const chunk of gunzip(chunks)) yield push(chunk);
   } else {
-    for await (const chunk of chunks) push(chunk);
+    for await (const chunk of chunks) yield push(chunk);
   }
-  decoder.finish();
-  return { lastZxid: decoder.lastZxid };
 }
 
 /** Verifies a snapshot's checksums without keeping its contents. Returns what is wrong, or undefined if it is valid. */

@@ -6,7 +6,6 @@ import { MULTI_READ_BYTES_MAX } from "../../../../src/core/operations/multi-read
 import { REQUEST_BYTES_MAX } from "../../../../src/core/pipeline/flow/back-pressure.ts";
 import { OUTPUT_BYTES_MAX as HELD_BYTES_MAX } from "../../../../src/core/pipeline/hold/held-clients.ts";
 import { CommittedLog } from "../../../../src/core/tree/committed-log.ts";
-import { RECORD_BYTES_MAX as HISTORY_RECORD_BYTES_MAX } from "../../../../src/history/index/read-records.ts";
 import { OUTPUT_BYTES_FULL, OUTPUT_BYTES_MAX } from "../../../../src/protocol/flow-control.ts";
 import { FRAME_BYTES_MAX } from "../../../../src/protocol/frame.ts";
 import { packetDataBytesMax } from "../../../../src/protocol/quorum-stream.ts";
@@ -105,12 +104,15 @@ describe.each(range(8, 19).map((power) => 2 ** power))("with %i MiB of memory", 
   });
 });
 
+test("the doctor reads every txn that a backup can hold", () => {
+  expect(DOCTOR_RECORD_BYTES_MAX).toBeGreaterThanOrEqual(BACKUP_FIELD_BYTES_MAX);
+});
+
 describe("with jute.maxbuffer at 50 MB", () => {
   test.each(
     Object.entries({
       BACKUP_FIELD_BYTES_MAX,
       DOCTOR_RECORD_BYTES_MAX,
-      HISTORY_RECORD_BYTES_MAX,
       SNAPSHOT_FIELD_BYTES_MAX,
     }),
   )("%s admits the largest txn", (_, limit) => {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { Disk } from "../../../../src/base/ports.ts";
 import { Int64 } from "../../../../src/protocol/int64.ts";
 import { JuteError } from "../../../../src/protocol/jute-reader.ts";
@@ -17,7 +17,7 @@ import {
 } from "../../../../src/storage/snapshot/snapshot-format.ts";
 import { installSnapshot } from "../../../../src/storage/snapshot/snapshot-install.ts";
 import type { SnapshotSource } from "../../../../src/storage/snapshot/snapshot-port.ts";
-import { NOWHERE, readSnapshot } from "../../../../src/storage/snapshot/snapshot-reader.ts";
+import { NOWHERE, readSnapshot, verifySnapshot } from "../../../../src/storage/snapshot/snapshot-reader.ts";
 import { SnapshotStore, type SnapshotStoreOptions } from "../../../../src/storage/snapshot/snapshot-store.ts";
 import { MemoryDisk } from "../../../../src/testing/memory-disk.ts";
 import { setsOn } from "../../../support/data/set-aside.ts";
@@ -67,6 +67,33 @@ async function open(options: Partial<SnapshotStoreOptions> = {}, disk: Disk = ne
   const directory = await openDirectory(disk);
   return { disk, directory, store: new SnapshotStore({ disk, timer: TURNS, directory: DIR, ...options }) };
 }
+
+describe("a value above 128 MiB", () => {
+  const file = { name: "snapshot.5", zxid: zx(5), compression: "" } as const;
+
+  test("is verified and read without a higher limit, but not buffered from a damaged file", async () => {
+    const bytes = encoded([Buffer.alloc(2 ** 27 + 1), Buffer.from("next")]);
+    const disk = Object.assign(new MemoryDisk(), {
+      openRead: async () => ({
+        size: bytes.length,
+        read: async (into: Uint8Array, position: number) => bytes.copy(into, 0, position),
+        close: async () => {},
+      }),
+    });
+    const options = { disk, directory: DIR };
+    const lengths: unknown[] = [];
+    const read = () =>
+      readSnapshot(file, { ...NOWHERE, node: (_, data) => void lengths.push(data?.length) }, options);
+    expect(await verifySnapshot(file, options)).toBeUndefined();
+    await read();
+    expect(lengths).toEqual([2 ** 27 + 1, 4]);
+
+    bytes[2 ** 26] = 1;
+    using allocate = vi.spyOn(Buffer, "allocUnsafe");
+    await expect(read()).rejects.toThrow(JuteError);
+    expect(Math.max(...allocate.mock.calls.map(([size]) => size))).toBeLessThan(2 ** 22);
+  });
+});
 
 describe("the decoder", () => {
   test("returns every field, wherever the input is split", () => {
