@@ -1,7 +1,9 @@
 import { setMaxListeners } from "node:events";
-import type { Client } from "../client/index.ts";
+import type { Client, Stat } from "../client/index.ts";
+import { DELETE_ALL_WITH } from "../protocol/children-scan.ts";
 import { CONFIG_PATH, isSystemPath } from "../protocol/path.ts";
 import { ActionError } from "./action-error.ts";
+import { guardedBatches } from "./guarded-batches.ts";
 import { isWithin, serverPathOf } from "./inspect.ts";
 import { type ActionOptions, trackWrites } from "./operation.ts";
 import { checkRules } from "./permissions.ts";
@@ -14,6 +16,8 @@ export interface DeleteOptions extends ActionOptions {
   readonly includesUnreadable?: boolean;
   /** The most znodes that one txn deletes. */
   readonly batchSize?: number | undefined;
+  /** The root as it was read. The deletion stops with BADVERSION once it is replaced, or has new data or a new ACL. */
+  readonly rootStat?: Stat;
 }
 
 /** @throws {@link ActionError} for the root, and for the znodes that the servers depend on */
@@ -30,19 +34,22 @@ export function checkDeletable(client: Client, path: string): void {
  * @throws IncompleteError
  */
 export async function deleteSubtree(client: Client, path: string, options: DeleteOptions): Promise<number> {
-  const { signal, dryRun = false, batchSize, onProgress } = options;
+  const { signal, dryRun = false, batchSize, onProgress, rootStat } = options;
   // Each concurrent request listens to the signal, and Node would warn of a leak at the eleventh.
   setMaxListeners(0, signal);
   checkDeletable(client, path);
   await checkRules(client, "delete", path, () => pathsIn(client, path, signal));
-  const remove = (report: (done: number, total: number) => void): Promise<void> =>
-    client.deleteAll(path, {
+  const remove = (report: (done: number, total: number) => void): Promise<void> => {
+    const settings = {
       signal,
       dryRun,
       batchSize,
       requireReadable: !options.includesUnreadable,
       onProgress: report,
-    });
+    };
+    if (rootStat === undefined) return client.deleteAll(path, settings);
+    return client[DELETE_ALL_WITH](path, settings, guardedBatches(client, { path, stat: rootStat }, signal));
+  };
   const writes = { path, verb: "deleted", onProgress, isRecursiveDelete: true };
   if (!dryRun) return (await trackWrites(client, writes, remove)).done;
   let size = 0;

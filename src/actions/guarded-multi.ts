@@ -71,7 +71,8 @@ async function multiWithPins(
       ]);
       pins.push(created.path);
     } catch (error) {
-      if (!isCode(error, "NONODE", "NOCHILDRENFOREPHEMERALS", ...REJECTIONS)) throw error;
+      // APIERROR means a full tree, from which deleting must remain possible.
+      if (!isCode(error, "NONODE", "APIERROR", "NOCHILDRENFOREPHEMERALS", ...REJECTIONS)) throw error;
     }
     const now = (await client.getAcl(path)).stat;
     if (now.czxid !== stat.czxid || now.aversion !== stat.aversion) throw changed(path);

@@ -16,7 +16,7 @@ import {
 } from "./bulk-options.ts";
 import { readChildren, readMany } from "./bulk-reads.ts";
 import { listPages, positionOf } from "./children-pages.ts";
-import { SubtreeDeletion } from "./subtree-deletion.ts";
+import { type BatchDeleter, SubtreeDeletion } from "./subtree-deletion.ts";
 
 const PATHS: Schema<readonly string[]> = listOf(znodePath, "paths");
 /** In 0.1.0 a `version` limited every delete, and ignoring it would delete more. */
@@ -80,9 +80,10 @@ export async function deleteAll(
   context: CallContext,
   path: string,
   options: DeleteAllOptions | undefined,
+  deleter?: BatchDeleter,
 ): Promise<void> {
   znodePath.check(path, "deleteAll", "path");
   const settings = VERSIONED_DELETE_ALL.read(options, "deleteAll");
   const limits = callOptionsOf(settings);
-  return asCall("deleteAll", path, new SubtreeDeletion(context, limits, settings).run(path));
+  return asCall("deleteAll", path, new SubtreeDeletion(context, limits, { ...settings, deleter }).run(path));
 }

@@ -28,7 +28,8 @@ export async function forEachPath<R>(
 export function requestBatches(
   { client, settings }: CallContext,
   paths: readonly string[],
+  reservedBytes = 0,
 ): Iterable<string[]> {
   const bytesOf = (path: string): number => OPERATION_BYTES + 3 * (client.chroot.length + path.length);
-  return batches(paths, { count: CALLS_MAX, bytes: settings.requestBytesMax, bytesOf });
+  return batches(paths, { count: CALLS_MAX, bytes: settings.requestBytesMax - reservedBytes, bytesOf });
 }

@@ -13,11 +13,20 @@ import { NOT_OFFERED } from "./server-offer.ts";
 /** The maximum number of passes while other clients keep creating znodes in the subtree. */
 const ROUNDS_MAX = 10;
 
+/** Makes all the writes of a deletion, so that a command can add a guard to each txn. */
+export interface BatchDeleter {
+  /** The most that it adds to a request. */
+  readonly reservedBytes: number;
+  /** Skips znodes that are missing or have children. `notEmpty` is the error of the last path if that has children. */
+  delete(paths: readonly string[]): Promise<{ deleted: number; notEmpty: KeeperError | undefined }>;
+}
+
 type Settings = Pick<DeleteAllOptions, "onProgress"> & {
   readonly dryRun: boolean;
   readonly requireReadable: boolean;
   readonly batchSize: number;
   readonly version: number | undefined;
+  readonly deleter?: BatchDeleter | undefined;
 };
 
 /**
@@ -53,8 +62,8 @@ export class SubtreeDeletion {
 
   async #run(root: string): Promise<void> {
     if (root === "/") throw new MisuseError('deleteAll("/") is refused: delete the children individually');
-    const { dryRun, onProgress } = this.#settings;
-    if (!dryRun && !this.#isVersioned && (await this.#removeAtomically(root))) return;
+    const { dryRun, onProgress, deleter } = this.#settings;
+    if (!dryRun && !deleter && !this.#isVersioned && (await this.#removeAtomically(root))) return;
     for (let round = 1; ; round++) {
       let subtree: Subtree;
       try {
@@ -86,7 +95,14 @@ export class SubtreeDeletion {
   /** Resolves with the error of the last path if that has children. Other such znodes are left for the next round. */
   async #delete(paths: readonly string[]): Promise<KeeperError | undefined> {
     let notEmpty: KeeperError | undefined;
-    for (const batch of requestBatches(this.#context, paths)) {
+    const { deleter } = this.#settings;
+    for (const batch of requestBatches(this.#context, paths, deleter?.reservedBytes)) {
+      if (deleter) {
+        const result = await deleter.delete(batch);
+        this.#count(result.deleted);
+        notEmpty = result.notEmpty;
+        continue;
+      }
       const isDone = batch.length > 1 && !this.#isVersioned && (await this.#deleteTogether(batch));
       notEmpty = isDone ? undefined : await this.#deleteSingly(batch);
     }
