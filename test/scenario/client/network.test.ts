@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { type AddressInfo, createServer, type LookupFunction, type Server, Socket } from "node:net";
+import { type AddressInfo, createServer, type Server, Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { connect, connectLazily } from "../../../src/client/index.ts";
@@ -50,12 +50,14 @@ describe("addresses", () => {
     const requested: string[] = [];
     const attempt = () =>
       new Promise<void>((resolve) => {
-        const lookup: LookupFunction = (host, _options, done) => {
+        const lookup = (host: string, _options: unknown, done: (...args: never[]) => void): void => {
           requested.push(host);
-          done(null, [{ address, family: 4 }]);
+          (done as (error: null, found: { address: string; family: number }[]) => void)(null, [
+            { address, family: 4 },
+          ]);
         };
         const handler = { opened() {}, received() {}, closed: () => resolve() };
-        dial({ host: "zk.test", port, lookup }, handler);
+        dial({ host: "zk.test", port, lookup: lookup as never }, handler);
       });
     await attempt();
     address = "127.0.0.2";

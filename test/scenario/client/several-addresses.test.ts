@@ -1,12 +1,11 @@
 import dns from "node:dns";
 import { once } from "node:events";
-import { createServer, type LookupFunction } from "node:net";
-import { afterEach, expect, onTestFinished, test } from "vitest";
+import { createServer } from "node:net";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { CommandConnection } from "../../../src/cli/session/connection.ts";
 import { connect, connectLazily } from "../../../src/client/index.ts";
 import { freePort } from "../../support/free-port.ts";
 import { lacks } from "../../support/machine.ts";
-import { replace } from "../../support/replace.ts";
 import { startInProcessServer, stopInProcessServers } from "../../support/servers/test-server.ts";
 
 const ADDRESSES = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
@@ -14,16 +13,18 @@ const ADDRESSES = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 afterEach(stopInProcessServers);
 
 function resolveTo(addresses: () => string[]): void {
-  const lookup: LookupFunction = (_name, _options, done) =>
+  const lookup = (_name: string, _options: unknown, done: (error: null, found: unknown) => void) =>
     process.nextTick(
       done,
       null,
       addresses().map((address) => ({ address, family: 4 })),
     );
   const real = dns.lookup;
-  replace<LookupFunction>(dns, "lookup", (...args) =>
-    args[0] === "zk.test" ? lookup(...args) : real(...args),
-  );
+  const spy = vi
+    .spyOn(dns, "lookup")
+    .mockImplementation(((...args: [string, never, never]) =>
+      (args[0] === "zk.test" ? lookup : real)(...args)) as never);
+  onTestFinished(() => spy.mockRestore());
 }
 
 const serveAt = (address: string, port: number) =>
