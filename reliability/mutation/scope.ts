@@ -18,8 +18,8 @@ function feature(sources: RegExp, ...tests: RegExp[]): Area {
 }
 
 const FRONT_END_TESTS = [
-  /^test\/(scenario\/cli\/(messages|data-commands|guarantees-of-time|migrate)|unit\/history\/commands)/,
-  /^test\/(scenario\/(cli\/guarantees|data\/export-import|security\/rules)|unit\/history\/(operations|undo))/,
+  /^test\/(scenario\/cli\/(messages|data-commands|guarantees-of-time|migrate)|unit\/cli\/commands\/history\/commands)/,
+  /^test\/(scenario\/(cli\/guarantees|data\/export-import|security\/rules)|unit\/history\/.*(operations|undo))/,
 ];
 
 export const AREAS = {
@@ -30,7 +30,7 @@ export const AREAS = {
   ),
   fairness: feature(
     /^src\/core\/pipeline\/fairness\//,
-    /^test\/unit\/core\/pipeline\/(allowance|client-limits|fair|sliced-reads)/,
+    /^test\/unit\/core\/pipeline\/fairness\//,
     /^test\/unit\/core\/access\/rule/,
   ),
   memory: feature(/^src\/core\/memory\//, /^test\/unit\/(core\/memory\/|server\/memory)/),
@@ -39,12 +39,16 @@ export const AREAS = {
   // What runs inside a command of `menagerie`. A mutant cannot be switched on in a child process, such as a server.
   cli: feature(
     /^src\/cli\/(frame|views|session\/with-session|commands\/(znodes|history|member|backup))\b/,
-    /^test\/unit\/cli\/(admin-requests|backup-commands|command-line|connection-flags|ensemble-members|frame|histor|path-check|other-members|views)|^test\/unit\/actions\/undo-checks/,
+    /^test\/unit\/(cli\/(?!commands\/(init\/|history\/commands))|actions\/undo\/undo-checks)/,
     ...FRONT_END_TESTS,
-    /^test\/(scenario\/backup\/commands|unit\/backup\/(damaged-source|s3-store))/,
+    /^test\/(scenario\/backup\/commands|unit\/backup\/.*(damaged-source|s3-store))/,
     /^test\/scenario\/cli\/flags/,
   ),
-  init: feature(/^src\/cli\/commands\/init\//, /^test\/unit\/cli\/init/, /^test\/scenario\/ensemble\/init/),
+  init: feature(
+    /^src\/cli\/commands\/init\//,
+    /^test\/unit\/cli\/commands\/init\//,
+    /^test\/scenario\/ensemble\/init/,
+  ),
   proxy: feature(/^src\/proxy\//, /^test\/(unit|scenario)\/proxy\//),
   move: feature(
     /^src\/client\/move\//,
@@ -68,7 +72,7 @@ export const AREAS = {
     tests: [
       /^test\/(unit\/(core|storage|server|metrics)\/|fault\/.*(cuts|errors)|golden\/(?!shell|quorum-stream))/,
       /^test\/scenario\/(ensemble\/(election|foreign-peers)|data\/(change-feed|feed-of)|client\/suite|security\/quorum-security|admin\/(ensemble|backup))/,
-      /^test\/(property\/(?!client|config|protocol)|unit\/(history|backup|config|doctor)\/|simulation\/(repair|damage|disk|doubtful))/,
+      /^test\/(property\/(?!client|config|protocol)|unit\/(history|backup|config|tools)\/|simulation\/(repair|damage|disk|doubtful))/,
     ],
     scoreMin: 0.95,
   },

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { describe, expect, test } from "vitest";
+import { AREAS, filesUnder } from "../../reliability/mutation/scope.ts";
 import { REPOSITORY } from "../support/repository/root.ts";
 
 const { MIRRORS, sourceFolderOf, testsOf } = await import(join(REPOSITORY, "scripts/test-map.mjs"));
@@ -32,6 +33,12 @@ describe("unit and property tests", () => {
 
     expect(tests.filter(isMisplaced)).toEqual([]);
   });
+});
+
+test("each group of tests that mutants run against still finds files", () => {
+  const tests = filesUnder("test", ".test.ts");
+  const groups = Object.values(AREAS).flatMap((area) => area.tests);
+  expect(groups.filter((group) => !tests.some((file) => group.test(file)))).toEqual([]);
 });
 
 describe("test:changed", () => {
