@@ -2,6 +2,7 @@ import { COUNTER_MAX, makeZxid, type Zxid } from "../../../protocol/zxid.ts";
 import type { PeerContext } from "../peer-context.ts";
 import type { LinkId } from "../peer-io.ts";
 import type { ZabPhase } from "../role.ts";
+import type { ServedLearner } from "../serving-learners/served-learner.ts";
 import type { Proposals } from "./proposals.ts";
 
 /**
@@ -18,8 +19,8 @@ export class Leadership {
   /** The deadlines of the followers that are receiving a large tree or log, until the broadcast begins. */
   readonly #transfers = new Map<LinkId, number>();
   #progressedMs = 0;
-  /** The voters that have looked for a leader before the broadcast. */
-  readonly #looking = new Set<number>();
+  /** When each voter last looked for a leader, before the broadcast. */
+  readonly #lookedAtMs = new Map<number, number>();
   #proposals: Proposals | undefined;
   #pingTokens = 0;
   /** The candidate epoch during discovery, and the leader's epoch afterwards. */
@@ -70,19 +71,21 @@ export class Leadership {
   }
 
   votersLook(sids: readonly number[]): void {
-    if (this.#phase !== "broadcast") for (const sid of sids) this.#looking.add(sid);
+    if (this.#phase !== "broadcast") for (const sid of sids) this.#lookedAtMs.set(sid, this.#context.nowMs);
   }
 
   /**
    * Whether this leader must give up waiting for its quorum. A follower that is silent beyond `initLimit` may have
    * failed, and then no other voter can join. So it gets that extra time only while none is left out.
    */
-  isOverdue(learners: Iterable<{ readonly sid: number }>): boolean {
+  isOverdue(learners: Iterable<ServedLearner>): boolean {
     const { initLimitMs, nowMs } = this.#context;
     if (nowMs >= this.deadlineMs) return true;
     if (nowMs < Math.max(this.#deadlineMs, this.#progressedMs + initLimitMs)) return false;
-    const connected = Array.from(learners, ({ sid }) => sid);
-    return [...this.#looking].some((sid) => !connected.includes(sid));
+    // A link that has been silent since then may be left over from before a crash of that voter.
+    const hasJoined = ([voter, lookedAtMs]: [number, number]): boolean =>
+      [...learners].some(({ sid, lastContactMs }) => sid === voter && lastContactMs >= lookedAtMs);
+    return ![...this.#lookedAtMs].every(hasJoined);
   }
 
   linkEnded(link: LinkId): void {

@@ -100,8 +100,8 @@ export class LearnerActivation {
     if (learner.phase !== "syncing" || zxid !== makeZxid(epoch, 0)) return false;
     learner.phase = "synced";
     learner.followedEpoch = epoch;
-    // The learner waits for the rest of the quorum, and does not reply to pings until it serves.
-    learner.deadlineMs = this.#context.nowMs + this.#context.initLimitMs;
+    // The learner replies to no ping while it waits for the rest of the quorum. The leader's deadline bounds that wait.
+    learner.deadlineMs = Number.POSITIVE_INFINITY;
     if (phase !== "broadcast") {
       this.count();
       return false;
@@ -162,8 +162,9 @@ export class LearnerActivation {
   }
 
   #upToDate(learner: ServedLearner): void {
-    const { nowMs, peerOutbox } = this.#context;
+    const { initLimitMs, nowMs, peerOutbox } = this.#context;
     learner.phase = "serving";
+    learner.deadlineMs = nowMs + initLimitMs;
     learner.servingSinceMs = nowMs;
     learner.restartAckClock(nowMs);
     const ours = this.#context.hasLeases ? UPTODATE_BULK_PACKET : UPTODATE_NO_CONSENT_PACKET;

@@ -71,7 +71,7 @@ export class LearnerPackets {
       case "syncing":
       case "synced":
       case "serving":
-        learner.deadlineMs = nowMs + syncLimitMs;
+        if (learner.phase !== "synced") learner.deadlineMs = nowMs + syncLimitMs;
         this.#following(learner, packet);
         break;
       default:

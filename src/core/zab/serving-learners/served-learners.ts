@@ -59,7 +59,7 @@ export class ServedLearners {
    */
   progress(link: LinkId): ServedLearner | undefined {
     const learner = this.#byLink.get(link);
-    if (learner === undefined) return undefined;
+    if (learner === undefined || learner.phase === "synced") return undefined;
     const { database, initLimitMs, nowMs, syncLimitMs } = this.#context;
     if (learner.phase === "serving") {
       // Its UPTODATE, pings and newer proposals wait behind the writes that have accumulated during its sync.

@@ -62,7 +62,7 @@ test("neither the store nor the ACK of an earlier epoch counts", () => {
   expect(leader.learners.get(3)!.phase).toBe("syncing");
 });
 
-test("a learner has initLimit for its sync, and again while it waits for the quorum", () => {
+test("a learner has initLimit for its sync, and then waits for the quorum as long as the leader does", () => {
   const { advance, connect, leader, send } = elected({
     view: { committed: membershipOf(5), lastSeen: null },
   });
@@ -76,7 +76,10 @@ test("a learner has initLimit for its sync, and again while it waits for the quo
   expect(leader.learners.get(2)!.deadlineMs).toBe(20_100);
   advance(100);
   send(2, PacketType.ACK, EPOCH);
-  expect(leader.learners.get(2)!.deadlineMs).toBe(20_200);
+  // Further ACKs, as from an Apache follower, set no deadline either.
+  send(2, PacketType.ACK, EPOCH);
+  leader.linkProgress(2);
+  expect(leader.learners.get(2)!.deadlineMs).toBe(Number.POSITIVE_INFINITY);
 });
 
 test("the time of a sync does not make a follower's ACKs late", () => {

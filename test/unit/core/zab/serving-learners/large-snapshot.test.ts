@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import type { Leader } from "../../../../../src/core/zab/leader/leader.ts";
 import { zk } from "../../../../support/core/core-client.ts";
-import { servingCluster } from "../../../../support/zab/cluster-fixtures.ts";
+import { servingCluster, write } from "../../../../support/zab/cluster-fixtures.ts";
 import { ENSEMBLE_OPTIONS, TICK_MS } from "../../../../support/zab/ensemble-defaults.ts";
 
 const INIT_LIMIT_MS = ENSEMBLE_OPTIONS.initLimitTicks * TICK_MS;
@@ -46,4 +46,39 @@ test("if that follower fails, a returning voter waits only for initLimit", () =>
     isServing = cluster.peer(2).isServing;
   });
   expect(isServing).toBe(true);
+});
+
+test("so does that follower itself, if the leader has not noticed its crash", () => {
+  const cluster = sendingLargeTree();
+  vi.spyOn(cluster.peer(3).role!, "linkDown").mockReturnValue();
+  cluster.slowSnapshots.clear();
+  cluster.kill(1);
+  cluster.advance(TICK_MS);
+  cluster.start(1);
+  cluster.advance(INIT_LIMIT_MS + TICK_MS);
+  expect(cluster.peer(1).isServing).toBe(true);
+});
+
+test("with five voters, a synced follower waits beyond initLimit for the one that completes the quorum", () => {
+  const cluster = servingCluster(5, 0, { commitLogCount: 2, ensemble: { snapshotSizeFactor: -1 } });
+  cluster.kill(1);
+  write(cluster, 5, "/a", "/b", "/c", "/d");
+  cluster.kill(2, 3, 4, 5);
+  cluster.slowSnapshots.add(5);
+  cluster.start(5, 4, 1);
+  const receiver = () =>
+    [...((cluster.peer(5).role as Leader | null)?.learners?.values() ?? [])].find(
+      ({ syncMode }) => syncMode === "SNAP",
+    );
+  cluster.until(() => receiver() !== undefined);
+  const { link: transfer } = receiver()!;
+  const { role } = cluster.peer(4);
+  for (let slice = 0; slice < 6; slice++) {
+    cluster.step(5, { kind: "linkProgress", link: transfer });
+    for (let link = -1; link > -10; link--) cluster.step(1, { kind: "linkProgress", link });
+    cluster.advance(INIT_LIMIT_MS / 2);
+  }
+  cluster.finishSnapshots(5);
+  cluster.until(() => cluster.peer(4).isServing);
+  expect(cluster.peer(4).role).toBe(role);
 });
