@@ -1,4 +1,5 @@
 import { unreachable } from "../../base/invariant.ts";
+import { onAbort } from "../../base/on-abort.ts";
 import type { Disk, Log } from "../../base/ports.ts";
 import type { LogEntry } from "../../core/ready.ts";
 import type { Database } from "../../core/tree/database.ts";
@@ -45,6 +46,8 @@ export class StorageManager {
   #holeThrough = -1;
   /** The log is known to be complete from the snapshot with this zxid on. */
   #completeFrom: Zxid;
+  /** The searches of the log that are still reading. */
+  readonly #searches = new Set<AbortSignal>();
 
   constructor(options: StorageManagerOptions) {
     this.#options = options;
@@ -94,7 +97,7 @@ export class StorageManager {
 
   async inspection(
     { link, zxid, snapshotSizeFactor }: Inspection,
-    signal?: AbortSignal,
+    signal: AbortSignal = new AbortController().signal,
   ): Promise<LogInspected> {
     return {
       kind: "logInspected",
@@ -104,21 +107,20 @@ export class StorageManager {
     };
   }
 
-  async #inspection(zxid: Zxid, snapshotSizeFactor: number, signal?: AbortSignal): Promise<InspectedLog> {
-    if (zxid < this.#holeThrough) return NOTHING;
+  async #inspection(zxid: Zxid, snapshotSizeFactor: number, signal: AbortSignal): Promise<InspectedLog> {
+    // Each read that hangs occupies one of the few threads that also write the log.
+    if (zxid < this.#holeThrough || [...this.#searches].some((each) => each.aborted)) return NOTHING;
     const { disk, storage, log } = this.#options;
     const { directory, storageFactory } = storage;
     const { recordBytesMax } = storageFactory;
     const known = { through: this.#log.lastDurableZxid, completeFrom: this.#completeFrom };
+    this.#searches.add(signal);
     try {
-      return await inspectLog({
-        disk,
-        directory,
-        zxid,
-        ...known,
-        recordBytesMax,
-        snapshotSizeFactor,
-        signal,
+      return await new Promise((resolve, reject) => {
+        onAbort(signal, () => reject(signal.reason));
+        inspectLog({ disk, directory, zxid, ...known, recordBytesMax, snapshotSizeFactor, signal })
+          .finally(() => this.#searches.delete(signal))
+          .then(resolve, reject);
       });
     } catch (error) {
       // The file may have been purged meanwhile. A learner that cannot have the log gets a snapshot.
