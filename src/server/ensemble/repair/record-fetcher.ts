@@ -22,6 +22,8 @@ export class RecordFetcher {
   readonly #parts = new Map<number, Buffer>();
   /** The length of each of those at the last retry. */
   readonly #partBytes = new Map<number, number>();
+  /** For each member, the furthest position that its parts have reached. */
+  readonly #furthest = new Map<number, { readonly after: Zxid; readonly bytes: number }>();
   /** The machine's current notification to each member, to be repeated with a new request. */
   readonly #ownVotes = new Map<number, Uint8Array>();
   #idleTicks = 0;
@@ -35,6 +37,7 @@ export class RecordFetcher {
       // Other records are wanted from now on.
       this.#idleTicks = this.#resumeTicks = 0;
       this.#parts.clear();
+      this.#furthest.clear();
     });
   }
 
@@ -75,6 +78,7 @@ export class RecordFetcher {
     const { recordBytesMax } = this.#context.storage.storageFactory;
     if (records.length === 0 && bytes.length > 0 && skip < recordBytesMax) {
       this.#parts.set(from, received);
+      this.#partReceived(from, after, received.length);
       this.#requestRecords(from);
     } else this.#parts.delete(from);
     if (this.repair.filling?.offer(records, from)) this.#idleTicks = this.#resumeTicks = 0;
@@ -108,6 +112,15 @@ export class RecordFetcher {
     const isReminderDue = this.#idleTicks % Math.ceil(REMINDER_MS / config.sessions.tickTimeMs) === 0;
     if (isReminderDue || this.#idleTicks === initLimitTicks)
       this.repair.remind(others.filter((each) => !voters.has(each)));
+  }
+
+  /** A part is progress only the first time, because a damaged member sends its records again after each retry. */
+  #partReceived(sid: number, after: Zxid, bytes: number): void {
+    const before = this.#furthest.get(sid);
+    if (before !== undefined && (after === before.after ? bytes <= before.bytes : after < before.after))
+      return;
+    this.#furthest.set(sid, { after, bytes });
+    this.#idleTicks = this.#resumeTicks = 0;
   }
 
   /** Whether more of a large record has arrived since the last retry. Starting again might never complete it. */

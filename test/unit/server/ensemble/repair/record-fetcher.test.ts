@@ -199,3 +199,24 @@ test("a record from a damaged member starts again only if no part has arrived fo
   tick(5);
   expect(requests.at(-2)).toBe("server 1, from byte 0");
 });
+
+test("the member goes on waiting while the parts of a large record arrive", () => {
+  const { receive, sendRecords, tick, fetcher } = fetching();
+  receive(1);
+  for (let skip = 0; skip < 30; skip += 10) {
+    sendRecords(skip, FRAME.subarray(skip, skip + 10));
+    tick(1);
+  }
+  expect(fetcher.holdsVotes).toBe(true);
+});
+
+test("a record that is of no use does not prolong the wait when it is sent again", () => {
+  const { receive, sendRecords, tick, fetcher } = fetching();
+  receive(1);
+  for (let round = 0; round < 2; round++) {
+    sendRecords(0, FRAME.subarray(0, 20));
+    sendRecords(20, FRAME.subarray(20));
+    tick(1);
+  }
+  expect(fetcher.holdsVotes).toBe(false);
+});
