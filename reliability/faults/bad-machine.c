@@ -1,10 +1,11 @@
 // Preloaded into one server process, ours or Apache's, together with flush-delay.c. For that process alone, it shifts
-// the wall clock and resolves the names below .test. bad-machine.ts changes both while the process runs, through the
-// file that BAD_MACHINE names.
+// the wall clock, resolves the names below .test, and lets reads of txn logs hang. bad-machine.ts changes these while the
+// process runs, through the file that BAD_MACHINE names.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +17,7 @@
 
 enum { NAMES_WORK, NAMES_FAIL, NAMES_HANG };
 
-static struct controls { int32_t clock_offset_s, name_service; } healthy;
+static struct controls { int32_t clock_offset_s, name_service, log_reads_hang; } healthy;
 static volatile struct controls *controls = &healthy;
 
 #define FIND_REAL(name) static __typeof__(name) *real; if (!real) real = dlsym(RTLD_NEXT, #name)
@@ -40,6 +41,16 @@ int gettimeofday(struct timeval *now, void *zone) {
   int result = real(now, zone);
   now->tv_sec += controls->clock_offset_s;
   return result;
+}
+
+int open64(const char *path, int flags, ...) {
+  FIND_REAL(open64);
+  va_list rest;
+  va_start(rest, flags);
+  int mode = va_arg(rest, int);
+  va_end(rest);
+  while (controls->log_reads_hang && (flags & O_ACCMODE) == O_RDONLY && strstr(path, "/version-2/log.")) usleep(20000);
+  return real(path, flags, mode);
 }
 
 // Reads "address name" lines from the file that BAD_MACHINE_HOSTS names. A lookup that hangs gives up after the 10 s

@@ -8,6 +8,7 @@ const NAME_SERVICES = ["working", "failing", "hanging"] as const;
 export interface MachineFaults {
   readonly clockOffsetSeconds?: number;
   readonly diskDelayMs?: number;
+  readonly logReadsHang?: boolean;
   readonly nameService?: (typeof NAME_SERVICES)[number];
 }
 
@@ -29,15 +30,24 @@ export class BadMachine {
 
   constructor(directory: string, sid: number, library = compileBadMachine(directory)) {
     this.#controls = join(directory, `controls-${sid}`);
-    writeFileSync(this.#controls, new Int32Array(2));
+    writeFileSync(this.#controls, new Int32Array(3));
     this.flushDelay = new FlushDelay(join(directory, `flush-delay-${sid}`), library);
     const hosts = `BAD_MACHINE_HOSTS=${join(directory, "hosts")}`;
     this.launcher = [...this.flushDelay.launcher, `BAD_MACHINE=${this.#controls}`, hosts];
   }
 
   /** Replaces the current faults. Without an argument the machine is healthy again. */
-  set({ clockOffsetSeconds = 0, diskDelayMs = 0, nameService = "working" }: MachineFaults = {}): void {
-    const controls = Int32Array.of(clockOffsetSeconds, NAME_SERVICES.indexOf(nameService));
+  set({
+    clockOffsetSeconds = 0,
+    diskDelayMs = 0,
+    logReadsHang = false,
+    nameService = "working",
+  }: MachineFaults = {}): void {
+    const controls = Int32Array.of(
+      clockOffsetSeconds,
+      NAME_SERVICES.indexOf(nameService),
+      Number(logReadsHang),
+    );
     writeFileSync(this.#controls, controls, { flag: "r+" });
     this.flushDelay.set(diskDelayMs);
     this.#flushesBefore = this.flushDelay.flushes;

@@ -93,6 +93,13 @@ export class Namespaces {
     return ["nsenter", `--net=${this.#file(sid)}`];
   }
 
+  /** What a server's network interfaces have received so far. */
+  receivedBytes(sid: number): number {
+    const [program, ...args] = this.launcher(sid);
+    const table = execFileSync(program!, [...args, "cat", "/proc/net/dev"], { encoding: "utf8" });
+    return [...table.matchAll(/: *(\d+)/g)].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
+  }
+
   /** Drops all packets in one direction. They go to a network card that does not exist, so the sender gets no error. */
   drop(from: number, to: number): void {
     this.#ip(this.launcher(from), `neighbour replace ${this.host(to)} lladdr ${UNUSED_MAC} dev eth0`);

@@ -9,6 +9,9 @@ const BYTES_IN_FLIGHT = 8_000_000;
 const WRITES_MAX = 1_000_000;
 const SAMPLE_BYTES = 100_000_000;
 
+/** The default, in KiB. Apache corrupts records that exceed the small preallocation of the other drills. */
+export const LARGE_PREALLOCATION = { preAllocSize: 65_536 };
+
 /** Znodes with large, incompressible values, which are written and verified over TLS. Each write has another value. */
 export class LargeValues {
   readonly #site: Site;

@@ -1,6 +1,6 @@
 // Much data, large values and many members, on the TLS ensemble that `menagerie init` writes.
 import type { Drill } from "../drill.ts";
-import { LargeValues } from "../load/large-values.ts";
+import { LARGE_PREALLOCATION, LargeValues } from "../load/large-values.ts";
 import type { Operator } from "../operator.ts";
 import { must } from "../procedures.ts";
 import { BASELINE } from "../products.ts";
@@ -12,9 +12,6 @@ const MISSED_BYTES = 300 * MB * SCALE;
 const SLOW_BYTES_PER_S = 10 * MB;
 /** Apache must transfer a whole snapshot within `initLimit`, so its guide advises a higher one for much data. */
 const APACHE_INIT_LIMIT = 150;
-
-/** The default, in KiB. Apache corrupts records that exceed the small preallocation of the other drills. */
-const PREALLOCATION = { preAllocSize: 65_536 };
 
 const FROM_INIT = { fromInit: true, reconfig: true, isCpuBound: true, startsStopped: true } as const;
 
@@ -160,7 +157,7 @@ export const DRILLS: readonly Drill[] = [
       "2.5 GB go through a rolling restart, a slow follower, a new member, Apache's files and a restore.",
     ...FROM_INIT,
     dataBytes: 2500 * MB * SCALE,
-    config: { ...PREALLOCATION, "admin.restore.maxBytes": 3000 * MB },
+    config: { ...LARGE_PREALLOCATION, "admin.restore.maxBytes": 3000 * MB },
     sessionTimeoutsMs: [30_000],
     run: (op) => new Maintenance(op, MB).run(),
   },
@@ -169,7 +166,7 @@ export const DRILLS: readonly Drill[] = [
     summary: "Values of 50 MB go through the same steps.",
     ...FROM_INIT,
     dataBytes: 300 * MB,
-    config: PREALLOCATION,
+    config: LARGE_PREALLOCATION,
     properties: { "jute.maxbuffer": String(50 * MB + 1024) },
     sessionTimeoutsMs: [30_000],
     run: (op) => new Maintenance(op, 50 * MB).run(),

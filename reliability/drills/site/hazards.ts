@@ -47,6 +47,11 @@ export class Hazards {
     this.#site.member(id).impair({ diskDelayMs });
   }
 
+  /** Blocks every attempt to open a txn log for reading. Writes are not affected. */
+  hangLogReads(id: number): void {
+    this.#site.member(id).impair({ logReadsHang: true });
+  }
+
   /** Leaves this many bytes free. Space that the server frees itself becomes available. */
   fillDisk(id: number, freeBytes = 0): void {
     const { disk } = this.#site.member(id);
@@ -80,7 +85,7 @@ export class Hazards {
       rmSync(join(disk, "filler"), { force: true });
     }
     for (const server of this.#site.members)
-      server.impair({ diskDelayMs: this.#site.flushMs, nameService: "working" });
+      server.impair({ diskDelayMs: this.#site.flushMs, logReadsHang: false, nameService: "working" });
     this.#senders.clear();
     this.#fullDisks.clear();
   }
