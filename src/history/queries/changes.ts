@@ -8,7 +8,7 @@ import type { FindActor } from "../actor-journal.ts";
 import { HistoryUnavailableError } from "../history-errors.ts";
 import type { HistoricalChange } from "../history-types.ts";
 import { isBeyondIndex, keysOfPaths } from "../index/keys.ts";
-import type { PartialTree } from "../replay/partial-tree.ts";
+import type { Held, PartialTree } from "../replay/partial-tree.ts";
 import { beforeReach, gapAfter, replayAfter, timeOfZxid } from "../replay/reach.ts";
 import { heldFor, Replay } from "../replay/replay.ts";
 import { notAllowed, type QueryContext, znodeJson } from "./query-context.ts";
@@ -18,6 +18,7 @@ export class ChangeList {
   readonly #context: QueryContext;
   readonly #findActor: FindActor;
   readonly #to: Zxid;
+  readonly #held: Held;
   /** The zxid after which the list begins. */
   #start: Zxid | undefined;
   #hasHidden = false;
@@ -27,6 +28,7 @@ export class ChangeList {
     this.#context = context;
     this.#findActor = findActor;
     this.#to = to;
+    this.#held = heldFor(context.scope, false);
   }
 
   /** The changes after `from`, or only the `last` of them, and then the range that they cover. */
@@ -77,8 +79,8 @@ export class ChangeList {
 
   /** Yields the visible changes, and a sentence for each gap. */
   async *#changes(from: Zxid): AsyncGenerator<HistoricalChange | string> {
-    const { archive, scope } = this.#context;
-    const held = heldFor(scope, false);
+    const { archive } = this.#context;
+    const held = this.#held;
     const to = this.#to;
     let replay = (await Replay.before(archive, held, from, to)) ?? (await replayAfter(archive, held, -1, to));
     if (replay === undefined) throw await beforeReach(archive, held, to);

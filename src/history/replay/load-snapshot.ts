@@ -29,11 +29,15 @@ export interface LoadedSubtree {
 
 type Step = (tree: PartialTree) => void;
 
-/** An undo needs its few znodes at three points in time. They are recorded, so that its query reads each file once. */
-const RECORDINGS = new WeakMap<
-  Held,
-  Map<string, { steps: readonly Step[]; facts: Omit<LoadedSubtree, "tree"> }>
->();
+interface Recording {
+  readonly steps: readonly Step[];
+  readonly bytes: number;
+  readonly facts: Omit<LoadedSubtree, "tree">;
+}
+
+/** A query may start from one snapshot several times. Its znodes are recorded if they are few, so that it reads the file once. */
+const RECORDINGS = new WeakMap<Held, Map<string, Recording>>();
+/** For all snapshots of one query. */
 const RECORDED_BYTES_MAX = 4 * 1024 * 1024;
 const STEP_BYTES = 300;
 
@@ -49,14 +53,16 @@ export async function loadSnapshot(
     tree.loaded();
     return { tree, zxidMax: ZXID_ZERO, statesItsEnd: true, digest: undefined };
   }
-  const earlier = RECORDINGS.get(held)?.get(file.name);
+  const recordings = RECORDINGS.get(held) ?? new Map<string, Recording>();
+  const earlier = recordings.get(file.name);
   if (earlier !== undefined) {
     for (const step of earlier.steps) step(tree);
     tree.loaded();
     return { ...earlier.facts, tree };
   }
   const steps: Step[] = [];
-  let recordableBytes = held.selection === undefined ? -1 : RECORDED_BYTES_MAX;
+  const spareBytes = [...recordings.values()].reduce((rest, { bytes }) => rest - bytes, RECORDED_BYTES_MAX);
+  let recordableBytes = spareBytes;
   const record = (bytes: number, step: () => Step): void => {
     recordableBytes -= STEP_BYTES + bytes;
     if (recordableBytes >= 0) steps.push(step());
@@ -74,7 +80,7 @@ export async function loadSnapshot(
       // The mzxid of the configuration is its version, and need not belong to a txn.
       if (path !== CONFIG_PATH) seen = Math.max(seen, stat.mzxid, stat.pzxid);
       tree.node(path, data, aclId, stat);
-      if (recordableBytes < 0 || held.keeps?.(path || "/") === false) return;
+      if (recordableBytes < 0 || !tree.holds(path || "/")) return;
       record(path.length + (data?.length ?? 0), () => {
         const [ownData, ownStat] = [data && new Uint8Array(data), { ...stat }];
         return (to) => to.node(path, ownData, aclId, ownStat);
@@ -97,7 +103,7 @@ export async function loadSnapshot(
     const digest = hasDigest ? end?.treeDigest.key : undefined;
     const facts = { zxidMax, statesItsEnd: (lastZxid ?? end) !== undefined, digest };
     if (recordableBytes >= 0)
-      RECORDINGS.set(held, (RECORDINGS.get(held) ?? new Map()).set(file.name, { steps, facts }));
+      RECORDINGS.set(held, recordings.set(file.name, { steps, bytes: spareBytes - recordableBytes, facts }));
     return { ...facts, tree };
   } catch (error) {
     if (isMissing(error) || error instanceof JuteError || error instanceof NewerSnapshotError)

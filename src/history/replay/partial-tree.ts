@@ -93,7 +93,7 @@ export class PartialTree {
 
   /** Loads a znode of a snapshot, if it is held. */
   node(path: string, data: Uint8Array | null, aclId: number, stat: StatPersisted): void {
-    if (!this.#holds(path || "/")) return;
+    if (!this.holds(path || "/")) return;
     this.#plantAncestors();
     this.#tree.loader.node(path, this.held.keepsData?.(path || "/") === false ? null : data, aclId, stat);
     this.#checkSize();
@@ -110,7 +110,7 @@ export class PartialTree {
     for (const part of this.#operationsOf(header, body)) {
       const effect = EFFECTS[body.type] ?? EFFECTS[part.type];
       const path = "path" in part ? part.path : null;
-      if (effect === undefined || path === null || !this.#holds(path)) continue;
+      if (effect === undefined || path === null || !this.holds(path)) continue;
       // The index cannot find all such txns for a selection, and the versions of only some would not fit.
       if (path === "/" && part.type === OpCode.setData && this.held.selection?.ancestors.includes("/"))
         continue;
@@ -181,7 +181,7 @@ export class PartialTree {
     return this.#tree.digests.inAllCharsets();
   }
 
-  #holds(path: string): boolean {
+  holds(path: string): boolean {
     return isInScope(this.held, path) && this.held.keeps?.(path) !== false;
   }
 

@@ -34,6 +34,23 @@ test("the undo of one write reads one snapshot, and neither decodes nor replays 
   expect(replayed.mock.calls.length).toBeLessThan(10);
 });
 
+test("the search for a deletion reads its snapshot once, however large the other values are", async () => {
+  const disk = new MemoryDisk();
+  const { server, snapshot } = await startWithAdmin({}, { disk });
+  await using zk = await connect(`127.0.0.1:${server.clientPort}`);
+  for (let at = 0; at < 10; at++) await zk.create(`/n${at}`, { data: Buffer.alloc(500_000) });
+  const from = zxidText((await zk.set("/n0", "old")).mzxid);
+  await snapshot();
+  await zk.delete("/n0");
+
+  const opened = vi.spyOn(disk, "openRead");
+  const lines = [];
+  for await (const line of sendHistoryQuery(zk, { queryType: "changes", path: "/n0", from, last: 10 }))
+    lines.push(line);
+  expect(lines[0]).toMatchObject({ kind: "delete", before: { data: "old" } });
+  expect(opened.mock.calls.filter(([path]) => path.includes("/snapshot."))).toHaveLength(1);
+});
+
 test("the head of an index keeps no slab of the buffer pool alive", async () => {
   const disk = new MemoryDisk();
   await disk.makeDirectory("/d");
