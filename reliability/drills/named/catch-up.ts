@@ -131,6 +131,7 @@ export const DRILLS: readonly Drill[] = [
         writeFileSync(newestLog(server), bytes);
         for (const id of [2, 3]) op.hazards.slowLink(id, 1, 2.5 * MB);
       });
+      op.expect(/is repaired: (?!it has taken the leader)/.test(op.server(1).log()), "it fetches the record");
       await expectValues(op, values, 1);
     },
   },

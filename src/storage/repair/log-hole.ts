@@ -10,7 +10,10 @@ import { visitRecords } from "../log/log-reader.ts";
 import type { ServerFiles } from "../set-aside/set-aside.ts";
 import type { Damage } from "./diagnosis.ts";
 
-/** How much of the file is held in memory. A larger hole is not filled; the server gets a snapshot instead. */
+/**
+ * How much of the file is held in memory, unless two records can be larger. A hole beyond that is not filled; the server
+ * gets a snapshot instead.
+ */
 const HOLE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Txns that are missing between two log files, because a file was deleted or shortened. */
@@ -58,7 +61,7 @@ export async function findHole(files: DataFiles, { log }: Damage): Promise<LogHo
     file,
     offset: end.offset,
     previous,
-    ...(await readRemains(disk, path, end.offset)),
+    ...(await readRemains(disk, path, end.offset, Math.max(HOLE_BYTES_MAX, 2 * files.recordBytesMax))),
     isInLastEpoch: await isInLastEpoch(files, previous ?? file.zxid),
   };
 }
@@ -108,11 +111,12 @@ export async function readRemains(
   disk: Disk,
   path: string,
   offset: number,
+  bytesMax: number = HOLE_BYTES_MAX,
 ): Promise<Pick<LogHole, "remains" | "usedBytes">> {
   const kept: Buffer[] = [];
   let usedBytes = 0;
   for await (const { bytes, position } of fileChunks(disk, path, offset)) {
-    if (position - offset < HOLE_BYTES_MAX) kept.push(Buffer.from(bytes));
+    if (position - offset < bytesMax) kept.push(Buffer.from(bytes));
     let used = bytes.length;
     while (used > 0 && bytes[used - 1] === 0) used--;
     if (used > 0) usedBytes = position - offset + used;

@@ -52,6 +52,13 @@ test("a source with a hole of its own sends the records before it", async () => 
   expect(framedRecordsIn(bytes).map(({ zxid }) => zxid)).toEqual([ZXIDS[1]]);
 });
 
+test("with a raised jute.maxbuffer, the remains of a hole hold a whole large record", async () => {
+  const large = Buffer.alloc(20e6, 0xee);
+  const files = await filesWith(Buffer.concat([logBytes(ZXIDS), large]));
+  const hole = await findHole({ ...files, recordBytesMax: large.length }, DAMAGE);
+  expect(hole?.remains.length).toBe(large.length);
+});
+
 test("the remains of a hole can span several reads", async () => {
   const log = Buffer.alloc(2_500_000).fill("abcdefg", 0, 1_500_000);
   const { remains, usedBytes } = await readRemains((await filesWith(log)).disk, LOG, 100);
