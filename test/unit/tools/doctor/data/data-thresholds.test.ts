@@ -1,16 +1,28 @@
+import { type Stats, type StatsFs, statSync } from "node:fs";
 import { expect, test } from "vitest";
+import { emptyDatabase } from "../../../../../src/backup/snapshot-stream.ts";
 import { configFromEntries } from "../../../../../src/config/load.ts";
 import { runChecks } from "../../../../../src/monitor/health/check.ts";
+import type { DataFacts } from "../../../../../src/tools/doctor/data/data-facts.ts";
 import { DIRECTORY_CHECKS } from "../../../../../src/tools/doctor/data/directory-checks.ts";
 import { RECOVERY_CHECKS } from "../../../../../src/tools/doctor/data/recovery-checks.ts";
 import { Traffic } from "../../../../../src/tools/doctor/data/scan-log.ts";
 import { TRAFFIC_CHECKS } from "../../../../../src/tools/doctor/data/traffic-checks.ts";
+import { newDisk, recoverZxids, zx } from "../../../../support/data/storage.ts";
 import { machineWith } from "../../../../support/doctor/helpers.ts";
+import { type Overrides, override } from "../../../../support/override.ts";
+import { memberConfig } from "../../../../support/servers/server-parts.ts";
 
 const MIB = 2 ** 20;
 const NOW_MS = 10_000_000;
 const MACHINE = { ...machineWith(), nowMs: () => NOW_MS, stat: () => undefined };
-const HEALTHY = {
+const HEALTHY: DataFacts = {
+  config: undefined,
+  unreadable: [],
+  gaps: [],
+  rejections: [],
+  isUnderRepair: false,
+  traffic: new Traffic(NOW_MS),
   snapDir: "/snap",
   logDir: "/log",
   dataDir: "/a",
@@ -29,29 +41,46 @@ const config = configFromEntries({
   "jute.maxbuffer.extrasize": "2000",
 });
 
-const volume = (directory: string, fields: object) => ({
+const volume = (directory: string, fields: Partial<StatsFs>) => ({
   machine: {
     ...MACHINE,
     volume: (path: string) => machineWith(path === directory ? fields : {}).volume(path),
   },
 });
-const stats = (byPath: Record<string, object>) => ({
-  machine: { ...MACHINE, stat: (path: string) => byPath[path] },
+const stats = (byPath: Record<string, Overrides<Stats> | undefined>) => ({
+  machine: {
+    ...MACHINE,
+    stat: (path: string) => byPath[path] && override(statSync(import.meta.filename), byPath[path]),
+  },
 });
-const traffic = (fields: object) => ({ traffic: { ...new Traffic(NOW_MS), ...fields } });
-const recent = (fields: object) => traffic({ recent: fields });
+const traffic = (fields: Overrides<Traffic>) => ({ traffic: override(new Traffic(NOW_MS), fields) });
+const recent = (fields: Partial<Traffic["recent"]>) => traffic({ recent: fields });
+type Snapshot = DataFacts["snapshots"][number];
+type Log = DataFacts["logs"][number];
+const FILE = { name: "file", path: "file", zxid: zx(1), bytes: 100 };
+const snapshot = (fields: Overrides<Snapshot> = {}) =>
+  override<Snapshot>({ ...FILE, damage: undefined }, fields);
+const log = (fields: Overrides<Log> = {}) =>
+  override<Log>(
+    { ...FILE, firstZxid: FILE.zxid, end: { kind: "clean", offset: 100, detail: "", recordsAfter: 0 } },
+    fields,
+  );
+const RECOVERED = { ...(await recoverZxids(newDisk())), target: emptyDatabase(), lastZxid: zx(2 ** 33) };
 const entry = (name: string) => ({ entries: [{ name, path: name }] });
 
 /** Tests that a check reports the facts with each of `bad`, and with none of `good`. */
-function threshold<T>(id: string, good: T[], bad: T[], factsWith: (value: T) => object): void {
+function threshold<const T>(
+  id: string,
+  good: T[],
+  bad: T[],
+  factsWith: (value: T) => Partial<DataFacts>,
+): void {
   test(`${id} reports ${bad.join(", ")}, but not ${good.map(String).join(", ")}`, () => {
     const checks = [...DIRECTORY_CHECKS, ...RECOVERY_CHECKS, ...TRAFFIC_CHECKS].filter(
       (check) => check.id === id,
     );
     expect(
-      [...good, ...bad].filter(
-        (value) => runChecks(checks, { ...HEALTHY, ...factsWith(value) } as never).length > 0,
-      ),
+      [...good, ...bad].filter((value) => runChecks(checks, { ...HEALTHY, ...factsWith(value) }).length > 0),
     ).toEqual(bad);
   });
 }
@@ -67,7 +96,7 @@ threshold("disk-nearly-full", [42], [41, 11], (bavail) => ({
 }));
 threshold("no-room-for-snapshot", [164], [163, 0], (bavail) => ({
   ...volume("/snap", { bavail, bsize: MIB }),
-  snapshots: [{ bytes: 100 * MIB }, { bytes: 1 }],
+  snapshots: [snapshot({ bytes: 100 * MIB }), snapshot({ bytes: 1 })],
 }));
 threshold("no-room-for-snapshot", [0], [1], (blocks) => volume("/snap", { blocks, bavail: 0 }));
 threshold("inodes-exhausted", [1000], [999, 0], (ffree) => volume("/log", { ffree }));
@@ -78,42 +107,48 @@ threshold("data-on-network-share", [0xef53], [0x6969, 0xff534d42, 0xfe534d42], (
 );
 threshold("data-writable", [0o775], [0o702], (mode) => stats({ "/log": { mode } }));
 threshold("owners-mixed", [7, undefined], [0, 8], (uid) => ({
-  snapshots: [{ path: "a" }],
-  logs: [{ path: "b" }],
-  ...stats({ a: { uid: 7 }, b: { uid } }),
+  snapshots: [snapshot({ path: "a" })],
+  logs: [log({ path: "b" })],
+  ...stats({ a: { uid: 7 }, b: uid === undefined ? undefined : { uid } }),
 }));
 threshold("files-renamed", ["log.a", "snapshot.1.gz", "snapshot.1.tmp"], ["log.1.gz"], entry);
-threshold("snapshots-piling-up", [150], [151], (count) => ({ config, snapshots: Array(count).fill({}) }));
+threshold("snapshots-piling-up", [150], [151], (count) => ({
+  config,
+  snapshots: Array(count).fill(snapshot()),
+}));
 threshold("initialize-marker-left", [0], [1], (count) => ({
-  logs: Array(count).fill({}),
+  logs: Array(count).fill(log()),
   ...stats({ "/b/initialize": {} }),
 }));
 
 threshold("old-log-damaged", ["clean", "torn"], ["corrupt", "foreign"], (kind) => ({
-  recovered: {},
-  logs: [{ end: { kind } }],
+  recovered: RECOVERED,
+  logs: [log({ end: { kind } })],
 }));
-threshold("log-without-header", [16], [15, 0], (bytes) => ({ logs: [{ bytes }] }));
-threshold("log-misnamed", [5, undefined], [4, 6], (firstZxid) => ({ logs: [{ zxid: 5, firstZxid }] }));
-threshold("logs-missing", [0, 2 ** 32], [1], (zxid) => ({ config, snapshots: [{ zxid: 5 }, { zxid }] }));
+threshold("log-without-header", [16], [15, 0], (bytes) => ({ logs: [log({ bytes })] }));
+threshold("log-misnamed", [5, undefined], [4, 6], (firstZxid) => ({ logs: [log({ zxid: 5, firstZxid })] }));
+threshold("logs-missing", [0, 2 ** 32], [1], (zxid) => ({
+  config,
+  snapshots: [snapshot({ zxid: 5 }), snapshot({ zxid })],
+}));
 threshold("logs-missing", ["observer"], ["participant"], (peerType) => ({
-  config: { ensemble: { peerType } },
-  snapshots: [{ zxid: 5 }, { zxid: 1 }],
+  config: memberConfig({ ensemble: { peerType } }),
+  snapshots: [snapshot({ zxid: 5 }), snapshot({ zxid: 1 })],
 }));
 threshold("current-epoch-behind", [1], [2, 3], (acceptedEpoch) => ({
-  recovered: { lastZxid: 2 ** 33 },
+  recovered: RECOVERED,
   currentEpoch: 1,
   acceptedEpoch,
 }));
 threshold("current-epoch-behind", [2, undefined], [0, 1], (currentEpoch) => ({
-  recovered: { lastZxid: 2 ** 33 },
+  recovered: RECOVERED,
   currentEpoch,
   acceptedEpoch: 2,
 }));
 threshold("epochs-without-data", [true], [false], (isUnderRepair) => ({ currentEpoch: 1, isUnderRepair }));
 threshold("epochs-without-data", ["logs", "snapshots"], ["entries"], (kind) => ({
   currentEpoch: 1,
-  [kind]: [{}],
+  [kind]: [{ logs: log(), snapshots: snapshot(), entries: FILE }[kind]],
 }));
 threshold("epoch-near-limit", [1_048_575], [1_048_576], (acceptedEpoch) => ({ acceptedEpoch }));
 
