@@ -86,7 +86,8 @@ it.each<Effect>(["read", "idempotent", "write"])(
       {},
       (machine) => (machine.session = sessionOf(2)),
     );
-    expect([times.length, error.name]).toEqual([1, "SessionExpiredError"]);
+    expect(times).toHaveLength(1);
+    expect(error.name).toBe("SessionExpiredError");
   },
 );
 
@@ -95,7 +96,8 @@ it("an abort during a delay keeps the outcome of the last attempt", async () => 
   const { times, error } = await attemptsOf("idempotent", UNKNOWN, { signal: controller.signal }, () =>
     controller.abort(),
   );
-  expect([times.length, error]).toMatchObject([1, { name: "AbortError", outcome: "unknown" }]);
+  expect(times).toHaveLength(1);
+  expect(error).toMatchObject({ name: "AbortError", outcome: "unknown" });
 });
 
 it.each([new DeadlineError("", "not-applied"), new SessionExpiredError(""), keeperError("NOAUTH")])(
