@@ -1,7 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
 import { REPOSITORY } from "../support/repository/root.ts";
-import { FRESH_BUILD, filesOf } from "../support/suites/suites.ts";
+import { FRESH_BUILD, filesOf, LOCAL_NETWORK } from "../support/suites/suites.ts";
 
 /** The units under real systemd, and the image. */
 export default defineConfig({
@@ -10,7 +10,7 @@ export default defineConfig({
     root: REPOSITORY,
     ...filesOf("deployment"),
     globalSetup: [FRESH_BUILD, "test/deployment/support/prepare.mjs"],
-    setupFiles: ["test/support/secret-watch.ts"],
+    setupFiles: [LOCAL_NETWORK, "test/support/secret-watch.ts"],
     maxWorkers: 2,
     // Each test continues with the installation that the previous one has left.
     bail: 1,

@@ -3,7 +3,14 @@ import { defineConfig } from "vitest/config";
 import { NO_EXTRA_CAS } from "../support/environment.ts";
 import { RELEASES } from "../support/release/releases.ts";
 import { NATIVE_SOURCES } from "../support/suites/native-sources.ts";
-import { CPU_METER, FRESH_BUILD, filesOf, WORKER_FLAGS, WORKERS } from "../support/suites/suites.ts";
+import {
+  CPU_METER,
+  FRESH_BUILD,
+  filesOf,
+  LOCAL_NETWORK,
+  WORKER_FLAGS,
+  WORKERS,
+} from "../support/suites/suites.ts";
 import { extractTests, ownTests, ROOT } from "./support/released-tests.ts";
 
 const COMMON = {
@@ -11,7 +18,7 @@ const COMMON = {
   hookTimeout: 60_000,
   env: NO_EXTRA_CAS,
   execArgv: WORKER_FLAGS,
-  setupFiles: [CPU_METER],
+  setupFiles: [LOCAL_NETWORK, CPU_METER],
 };
 
 /** The tests and the stored files of the released commits, against today's build. */
@@ -36,7 +43,7 @@ export default defineConfig({
           include: ownTests(release),
           // A few of these tests race with real time on a busy machine, and a released test cannot be corrected.
           retry: 1,
-          setupFiles: [CPU_METER, join(ROOT, "test/releases/support/excepted.ts")],
+          setupFiles: [LOCAL_NETWORK, CPU_METER, join(ROOT, "test/releases/support/excepted.ts")],
           // Node loads the build unchanged, as it does for users.
           server: { deps: { external: [/\/dist\//] } },
         },

@@ -44,6 +44,8 @@ export function filesOf(
 /** The global setup that rebuilds a stale dist/. */
 export const FRESH_BUILD = join(REPOSITORY, "scripts/build/freshness.mjs");
 
+export const LOCAL_NETWORK = join(REPOSITORY, "test/support/suites/local-network.ts");
+
 export const CPU_METER = join(REPOSITORY, "test/support/suites/cpu-meter.ts");
 
 /** For test workers, in which inlining costs more CPU time than it saves. Server processes never get this flag. */
@@ -63,7 +65,7 @@ export const SHARED_PROCESS = {
     CPU_METER,
     "test/support/suites/global-state.ts",
     "test/support/suites/io-threads.ts",
-    "test/support/suites/local-network.ts",
+    LOCAL_NETWORK,
     "test/support/secret-watch.ts",
   ],
 };
