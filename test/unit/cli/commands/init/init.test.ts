@@ -32,7 +32,7 @@ test("each host gets its own keys and no CA's, and nobody else may read anything
   const { directory, init, paths, read } = workspace();
   expect((await init("zk1.example", "ZK2.example", "2001:db8::3")).code).toBe(0);
   expect([".", ...paths()].filter((path) => statSync(join(directory, path)).mode & 0o077)).toEqual([]);
-  expect(read("zk2.example/README.txt")).toContain("install.sh");
+  expect(read("zk2.example/README.txt")).toContain("menagerie apply");
   expect(read("zk2.example/myid")).toBe("2\n");
   expect(read("2001-db8--3/zoo.cfg")).toContain("server.3=[2001:db8::3]:2888:3888\n");
   const own = paths().filter((path) => /^zk1.example.*pem$/.test(path));
