@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { connect, op } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 import { frame, requestBytes } from "../../support/clients/wire-client.ts";
@@ -48,4 +49,13 @@ test("warns if a server requires a login for reading the membership", async () =
   await expect
     .poll(() => log.messages("warn").join(), { timeout: DEADLINE_MS })
     .toContain("requires a login");
+});
+
+test("passes on a reply that is larger than any request", async () => {
+  const proxy = await inProcessProxy((await secureServer({})).plain);
+  await using zk = await connect(`127.0.0.1:${proxy.port}`);
+  const data = Buffer.alloc(600_000, "large");
+  await zk.create("/a", { data });
+  const disconnected = new Promise((resolve) => zk.on("state", resolve));
+  expect(await Promise.race([zk.multiRead([op.get("/a"), op.get("/a")]), disconnected])).toHaveLength(2);
 });
