@@ -1,9 +1,9 @@
 import { setMaxListeners } from "node:events";
-import type { Client, Stat } from "../client/index.ts";
-import { DELETE_ALL_WITH } from "../protocol/children-scan.ts";
+import type { Client } from "../client/index.ts";
+import { DELETE_ALL_IF_SAME } from "../protocol/children-scan.ts";
 import { CONFIG_PATH, isSystemPath } from "../protocol/path.ts";
+import type { Zxid } from "../protocol/zxid.ts";
 import { ActionError } from "./action-error.ts";
-import { guardedBatches } from "./guarded-batches.ts";
 import { isWithin, serverPathOf } from "./inspect.ts";
 import { type ActionOptions, trackWrites } from "./operation.ts";
 import { checkRules } from "./permissions.ts";
@@ -16,8 +16,8 @@ export interface DeleteOptions extends ActionOptions {
   readonly includesUnreadable?: boolean;
   /** The most znodes that one txn deletes. */
   readonly batchSize?: number | undefined;
-  /** The root as it was read. The deletion stops with BADVERSION once it is replaced, or has new data or a new ACL. */
-  readonly rootStat?: Stat;
+  /** Identifies the root that was read. The deletion stops with BADVERSION once another client has replaced it. */
+  readonly czxid?: Zxid;
 }
 
 /** @throws {@link ActionError} for the root, and for the znodes that the servers depend on */
@@ -34,7 +34,7 @@ export function checkDeletable(client: Client, path: string): void {
  * @throws IncompleteError
  */
 export async function deleteSubtree(client: Client, path: string, options: DeleteOptions): Promise<number> {
-  const { signal, dryRun = false, batchSize, onProgress, rootStat } = options;
+  const { signal, dryRun = false, batchSize, onProgress, czxid } = options;
   // Each concurrent request listens to the signal, and Node would warn of a leak at the eleventh.
   setMaxListeners(0, signal);
   checkDeletable(client, path);
@@ -47,8 +47,8 @@ export async function deleteSubtree(client: Client, path: string, options: Delet
       requireReadable: !options.includesUnreadable,
       onProgress: report,
     };
-    if (rootStat === undefined) return client.deleteAll(path, settings);
-    return client[DELETE_ALL_WITH](path, settings, guardedBatches(client, { path, stat: rootStat }, signal));
+    if (czxid === undefined) return client.deleteAll(path, settings);
+    return client[DELETE_ALL_IF_SAME](path, settings, czxid);
   };
   const writes = { path, verb: "deleted", onProgress, isRecursiveDelete: true };
   if (!dryRun) return (await trackWrites(client, writes, remove)).done;

@@ -3,12 +3,7 @@
 // - A counter check creates a sequential child and deletes the name that it expects. It fails the txn if any other
 //   child has been created since the Stat was read.
 import { type Client, KeeperError, op, type Stat, type WriteOp } from "../client/index.ts";
-import {
-  DELETE_UNCHANGED,
-  GUARD_NAME_PREFIX,
-  GUARDED_FIELDS,
-  type GuardedZnode,
-} from "../protocol/children-scan.ts";
+import { DELETE_UNCHANGED, GUARDED_FIELDS, type GuardedZnode } from "../protocol/children-scan.ts";
 import { isCode } from "../protocol/is-code.ts";
 import { childOf, parentOf, pathAndAncestors } from "../protocol/path.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -256,7 +251,7 @@ function counterCheck(client: Client, path: string, stat: Pick<Stat, "cversion" 
 }
 
 export function guardPrefix({ session }: Client, path: string): string {
-  return childOf(path, `${GUARD_NAME_PREFIX}${session?.id}-`);
+  return childOf(path, `menagerie-guard-${session?.id}-`);
 }
 
 function unguarded(subject: string, reason: string): ActionError {

@@ -5,7 +5,7 @@ import { encodeJson } from "../base/values/codecs.ts";
 import { ANY_VERSION } from "../protocol/any-version.ts";
 import { aclEntries, type Data, znodeData } from "../protocol/argument-schemas.ts";
 import {
-  DELETE_ALL_WITH,
+  DELETE_ALL_IF_SAME,
   DELETE_UNCHANGED,
   type GuardedZnode,
   MULTI_IF_UNCHANGED,
@@ -27,7 +27,6 @@ import type {
 } from "./bulk/bulk-options.ts";
 import { deleteUnchanged, multiIfUnchanged, scanChildren } from "./bulk/scan-calls.ts";
 import { ServerOffer } from "./bulk/server-offer.ts";
-import type { BatchDeleter } from "./bulk/subtree-deletion.ts";
 import type { CallContext } from "./call-context.ts";
 import type { CallDispatcher } from "./call-dispatcher.ts";
 import {
@@ -346,8 +345,8 @@ export abstract class ZnodeMethods extends SessionMethods {
   }
 
   /** @internal */
-  [DELETE_ALL_WITH](path: string, options: DeleteAllOptions, deleter: BatchDeleter): Promise<void> {
-    return bulk.deleteAll(this.#context, path, options, deleter);
+  [DELETE_ALL_IF_SAME](path: string, options: DeleteAllOptions, czxid: Zxid): Promise<void> {
+    return bulk.deleteAll(this.#context, path, options, czxid);
   }
 
   /** @internal */

@@ -5,16 +5,8 @@
 /** The keys of the client's internal methods for `du`, `find` and guarded deletions. */
 export const SCAN_CHILDREN: unique symbol = Symbol("scanChildren");
 export const DELETE_UNCHANGED: unique symbol = Symbol("deleteUnchanged");
-export const DELETE_ALL_WITH: unique symbol = Symbol("deleteAllWith");
+export const DELETE_ALL_IF_SAME: unique symbol = Symbol("deleteAllIfSame");
 export const MULTI_IF_UNCHANGED: unique symbol = Symbol("multiIfUnchanged");
-
-/** The start of the name of a temporary child that guards a deletion. */
-export const GUARD_NAME_PREFIX = "menagerie-guard-";
-
-/** Under an Apache leader, a guarded deletion creates such a child before each of its txns. */
-export function isGuard(path: string): boolean {
-  return path.startsWith(GUARD_NAME_PREFIX, path.lastIndexOf("/") + 1);
-}
 
 /** A server adds up a child's subtree if it has at most this many znodes. Otherwise the client descends into it. */
 export const SUMMED_ZNODES_MAX = 256;

@@ -3,6 +3,7 @@ import { ErrorCode } from "./error-code.ts";
 import { JuteError, type JuteReader } from "./jute-reader.ts";
 import type { JuteWriter } from "./jute-writer.ts";
 import { checkStat } from "./operations/bulk/reads.ts";
+import { removeRecursive } from "./operations/bulk/writes.ts";
 import { check } from "./operations/check.ts";
 import { create, create2, createContainer, createTTL } from "./operations/create.ts";
 import { delete as deleteOperation } from "./operations/delete.ts";
@@ -188,6 +189,8 @@ function readMultiResult(reader: JuteReader, type: number): MultiResult {
       return { type };
     case checkStat.opcode:
       return { type: check.opcode };
+    case removeRecursive.opcode:
+      return { type: deleteOperation.opcode };
     case setData.opcode:
       return { type, stat: readStat(reader) };
     case getData.opcode:

@@ -1,5 +1,4 @@
 import { shellWord } from "../../base/text.ts";
-import { isGuard } from "../../protocol/children-scan.ts";
 import type { ChangeLine, HistoryLine, HistoryQuery, StepLine } from "../../protocol/history.ts";
 import { parentOf, pathAndAncestors } from "../../protocol/path.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
@@ -29,7 +28,7 @@ export async function sessionDeletion(
   let { from, to } = period;
   for await (const line of sendQuery({ ...query, ...period, dataBytesMax: 0 })) {
     if (line.type === "note") notes.push(line.text);
-    if (line.type !== "change" || line.kind !== "delete" || isGuard(line.path)) continue;
+    if (line.type !== "change" || line.kind !== "delete") continue;
     if (line.cause === undefined ? BigInt(line.session) !== session : !ancestors.has(line.path)) continue;
     if (deletions.size === 0) from = zxidText((Number(line.zxid) - 1) as Zxid);
     to = line.zxid;

@@ -1,5 +1,4 @@
 import { counted, shellWord } from "../../base/text.ts";
-import { isGuard } from "../../protocol/children-scan.ts";
 import type { ChangeLine, HistoryQuery, RangeLine } from "../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { ActionError, listed } from "../action-error.ts";
@@ -200,7 +199,6 @@ async function search(
     if (line.type === "range") range = line;
     if (line.type !== "change") continue;
     zxids.push(Number(line.zxid));
-    if (line.path !== root && isGuard(line.path)) continue;
     if (line.path === root || (line.before ?? line.after)?.mode !== "ephemeral") changes.push(changeOf(line));
   }
   changes.length = 1 + endOf(root, changes);

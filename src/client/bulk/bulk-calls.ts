@@ -1,6 +1,7 @@
 // Validates the arguments of the bulk calls, and attributes their errors.
 import { listOf, options, type Schema } from "../../base/arguments/index.ts";
 import { znodePath } from "../../protocol/argument-schemas.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import type { CallContext } from "../call-context.ts";
 import { CALL, type CallOptions, callOptionsOf, expectedVersion } from "../call-options.ts";
 import { asCall } from "../call-site.ts";
@@ -16,7 +17,8 @@ import {
 } from "./bulk-options.ts";
 import { readChildren, readMany } from "./bulk-reads.ts";
 import { listPages, positionOf } from "./children-pages.ts";
-import { type BatchDeleter, SubtreeDeletion } from "./subtree-deletion.ts";
+import { RootGuard } from "./root-guard.ts";
+import { SubtreeDeletion } from "./subtree-deletion.ts";
 
 const PATHS: Schema<readonly string[]> = listOf(znodePath, "paths");
 /** In 0.1.0 a `version` limited every delete, and ignoring it would delete more. */
@@ -80,10 +82,11 @@ export async function deleteAll(
   context: CallContext,
   path: string,
   options: DeleteAllOptions | undefined,
-  deleter?: BatchDeleter,
+  czxid?: Zxid,
 ): Promise<void> {
   znodePath.check(path, "deleteAll", "path");
   const settings = VERSIONED_DELETE_ALL.read(options, "deleteAll");
   const limits = callOptionsOf(settings);
-  return asCall("deleteAll", path, new SubtreeDeletion(context, limits, { ...settings, deleter }).run(path));
+  const guard = czxid === undefined ? undefined : new RootGuard(context, limits, path, czxid);
+  return asCall("deleteAll", path, new SubtreeDeletion(context, limits, { ...settings, guard }).run(path));
 }

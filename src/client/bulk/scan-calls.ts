@@ -77,14 +77,7 @@ export async function multiIfUnchanged(
   options: CallOptions,
 ): Promise<{ zxid: Zxid; results: WriteResult<WriteOp>[] } | undefined> {
   const plain = operations.map((each) => wireOp(normalized(each), chroot));
-  const checks = znodes.map(
-    ({ path, czxid, version, cversion = -1, aversion }): BulkMultiOp => ({
-      type: OpCode.checkStat,
-      path: withChroot(chroot, path),
-      version,
-      stat: { ...UNCHECKED, czxid, version, cversion, aversion },
-    }),
-  );
+  const checks = znodes.map((znode) => statCheck(chroot, znode));
   const call = new Call(OpCode.multi, null, { extra: [...checks, ...plain] });
   // Inside a multi the leader decides a checkStat, so it depends on the offer of the bulk writes.
   const results = await offer.submit<readonly MultiResult[]>(call, options, OpCode.tryRemove);
@@ -92,4 +85,13 @@ export async function multiIfUnchanged(
   const guarded = znodes.map(({ path, version }) => op.delete(path, { version }));
   const all = writeResults([...guarded, ...operations], results, chroot, call.zxid);
   return { zxid: call.zxid, results: all.slice(znodes.length) };
+}
+
+/** The operation that compares a znode within a txn. A field of -1 is not compared. */
+export function statCheck(
+  chroot: string,
+  { path, czxid, version, cversion = -1, aversion }: ZnodeIdentity & { readonly cversion?: number },
+): BulkMultiOp {
+  const stat = { ...UNCHECKED, czxid, version, cversion, aversion };
+  return { type: OpCode.checkStat, path: withChroot(chroot, path), version, stat };
 }

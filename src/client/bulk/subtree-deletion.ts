@@ -8,25 +8,18 @@ import { Call } from "../machine/call.ts";
 import type { DeleteAllOptions } from "./bulk-options.ts";
 import { checkDeletion, childPaths, type Subtree } from "./deletion-check.ts";
 import { forEachPath, requestBatches } from "./path-batches.ts";
+import type { RootGuard } from "./root-guard.ts";
 import { NOT_OFFERED } from "./server-offer.ts";
 
 /** The maximum number of passes while other clients keep creating znodes in the subtree. */
 const ROUNDS_MAX = 10;
-
-/** Makes all the writes of a deletion, so that a command can add a guard to each txn. */
-export interface BatchDeleter {
-  /** The most that it adds to a request. */
-  readonly reservedBytes: number;
-  /** Skips znodes that are missing or have children. `notEmpty` is the error of the last path if that has children. */
-  delete(paths: readonly string[]): Promise<{ deleted: number; notEmpty: KeeperError | undefined }>;
-}
 
 type Settings = Pick<DeleteAllOptions, "onProgress"> & {
   readonly dryRun: boolean;
   readonly requireReadable: boolean;
   readonly batchSize: number;
   readonly version: number | undefined;
-  readonly deleter?: BatchDeleter | undefined;
+  readonly guard?: RootGuard | undefined;
 };
 
 /**
@@ -62,8 +55,8 @@ export class SubtreeDeletion {
 
   async #run(root: string): Promise<void> {
     if (root === "/") throw new MisuseError('deleteAll("/") is refused: delete the children individually');
-    const { dryRun, onProgress, deleter } = this.#settings;
-    if (!dryRun && !deleter && !this.#isVersioned && (await this.#removeAtomically(root))) return;
+    const { dryRun, onProgress } = this.#settings;
+    if (!dryRun && !this.#isVersioned && (await this.#removeAtomically(root))) return;
     for (let round = 1; ; round++) {
       let subtree: Subtree;
       try {
@@ -95,14 +88,9 @@ export class SubtreeDeletion {
   /** Resolves with the error of the last path if that has children. Other such znodes are left for the next round. */
   async #delete(paths: readonly string[]): Promise<KeeperError | undefined> {
     let notEmpty: KeeperError | undefined;
-    const { deleter } = this.#settings;
-    for (const batch of requestBatches(this.#context, paths, deleter?.reservedBytes)) {
-      if (deleter) {
-        const result = await deleter.delete(batch);
-        this.#count(result.deleted);
-        notEmpty = result.notEmpty;
-        continue;
-      }
+    const { guard } = this.#settings;
+    for (const batch of requestBatches(this.#context, paths, guard?.bytes)) {
+      if (guard) await guard.check();
       const isDone = batch.length > 1 && !this.#isVersioned && (await this.#deleteTogether(batch));
       notEmpty = isDone ? undefined : await this.#deleteSingly(batch);
     }
@@ -112,8 +100,7 @@ export class SubtreeDeletion {
   /** Resolves with false if another client has deleted one of the znodes, or has given it a child. */
   async #deleteTogether(paths: readonly string[]): Promise<boolean> {
     try {
-      const operations = paths.map((path) => ({ type: "delete", path }) as const);
-      await this.#context.client.multi(operations, this.#options);
+      await this.#write(paths);
     } catch (error) {
       if (isCode(error, "NONODE", "NOTEMPTY")) return false;
       throw error;
@@ -125,7 +112,7 @@ export class SubtreeDeletion {
   /** A session's requests are executed in order, so children still go before their parents. */
   async #deleteSingly(paths: readonly string[]): Promise<KeeperError | undefined> {
     const errors = await forEachPath(this.#context, paths, (path) =>
-      this.#context.client.delete(path, { ...this.#options, version: this.#settings.version }).then(
+      this.#write([path]).then(
         () => undefined,
         (error: unknown) => error,
       ),
@@ -137,35 +124,49 @@ export class SubtreeDeletion {
     return isCode(last, "NOTEMPTY") ? (last as KeeperError) : undefined;
   }
 
+  /** Deletes znodes in one txn. */
+  async #write(paths: readonly string[]): Promise<unknown> {
+    const { client } = this.#context;
+    const { guard, version } = this.#settings;
+    if (guard && (await guard.delete(paths))) return;
+    if (paths.length === 1) return client.delete(paths[0]!, { ...this.#options, version });
+    return client.multi(
+      paths.map((path) => ({ type: "delete", path }) as const),
+      this.#options,
+    );
+  }
+
   /** Resolves with false, and deletes nothing, unless the server accepts the subtree and all of it may be read. */
   async #removeAtomically(root: string): Promise<boolean> {
-    const { batchSize } = this.#settings;
+    const { batchSize, guard } = this.#settings;
     if (!(await this.#context.offer.offers(OpCode.removeRecursive, this.#options))) return false;
-    const below = await this.#attempt<string[]>(OpCode.listRecursive, root, batchSize);
+    const below = await this.#submit<string[]>(OpCode.listRecursive, root, batchSize).catch(declined);
     if (below === NOT_OFFERED || below.length >= batchSize) return false;
     // The list omits unreadable znodes, so the subtree exceeds this limit if it has any.
     this.#total = below.length + 1;
-    if ((await this.#attempt(OpCode.removeRecursive, root, this.#total)) === NOT_OFFERED) return false;
+    const removal = guard
+      ? guard.removeRecursive(this.#total)
+      : this.#submit(OpCode.removeRecursive, root, this.#total);
+    if ((await removal.catch(declined)) === NOT_OFFERED) return false;
     this.#count(this.#total);
     return true;
   }
 
-  /** If the server declines, ordinary calls take over. They need other permissions, and report the precise error. */
-  async #attempt<T>(opcode: number, path: string, limit: number): Promise<T | typeof NOT_OFFERED> {
+  #submit<T>(opcode: number, path: string, limit: number): Promise<T | typeof NOT_OFFERED> {
     const { client, offer } = this.#context;
     const serverPath = withChroot(client.chroot, path);
     const call = new Call(opcode, serverPath, { extra: { path: serverPath, limit } });
-    try {
-      return await offer.submit<T>(call, this.#options);
-    } catch (error) {
-      if (isCode(error, "NONODE", "NOAUTH", "NOTEMPTY", "BADARGUMENTS", "MARSHALLINGERROR"))
-        return NOT_OFFERED;
-      throw error;
-    }
+    return offer.submit<T>(call, this.#options);
   }
 
   #count(deleted: number): void {
     this.#deleted += deleted;
     if (deleted > 0) this.#settings.onProgress?.(this.#deleted, Math.max(this.#total, this.#deleted));
   }
+}
+
+/** If the server declines, ordinary calls take over. They need other permissions, and report the precise error. */
+function declined(error: unknown): typeof NOT_OFFERED {
+  if (isCode(error, "NONODE", "NOAUTH", "NOTEMPTY", "BADARGUMENTS", "MARSHALLINGERROR")) return NOT_OFFERED;
+  throw error;
 }

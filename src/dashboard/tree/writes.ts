@@ -72,7 +72,7 @@ export async function* deleteZnodes(
     return;
   }
   yield* withProgress(0, (onProgress, signal) =>
-    deleteSubtree(client, root, { signal, onProgress, rootStat: stat }).catch((error: unknown) => {
+    deleteSubtree(client, root, { signal, onProgress, czxid: stat.czxid }).catch((error: unknown) => {
       if (!isCode(error, "NOAUTH")) throw error;
       throw new CallRejectedError("NOAUTH", `${failureOf(error)!.message} Nothing was deleted.`);
     }),

@@ -1,4 +1,3 @@
-import { isGuard } from "../../protocol/children-scan.ts";
 import { OpCode } from "../../protocol/opcode.ts";
 import { MARKER_CHECKS, MARKER_INTERVAL_MS, type OperationMarker } from "../../protocol/operation-marker.ts";
 import { parentOf } from "../../protocol/path.ts";
@@ -152,7 +151,7 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Log
   let count = 1;
   let unrelated = 0;
   for await (const { zxid, body } of sessionTxns(archive, record, 1, () => PAUSE_MS)) {
-    if (pathsOf(body).every(isGuard)) continue;
+    if (pathsOf(body).length === 0) continue;
     const deleted = deletedPaths(body);
     if (deleted === undefined || commonAncestor([scope, ...deleted]) === "/") {
       // An application may write a heartbeat or release a lock in the same session.
@@ -174,7 +173,7 @@ async function recursiveDelete(archive: Archive, record: LogRecord): Promise<Log
   let first = own.zxid;
   unrelated = 0;
   for await (const { zxid, body } of sessionTxns(archive, record, -1, () => PAUSE_MS)) {
-    if (pathsOf(body).every(isGuard)) continue;
+    if (pathsOf(body).length === 0) continue;
     const deleted = deletedPaths(body);
     if (deleted?.some((path) => changed.paths.has(path))) break;
     if (deleted === undefined && pathsOf(body).some((path) => isChangedBy(changed, path))) break;

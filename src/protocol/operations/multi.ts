@@ -16,12 +16,13 @@ import {
 } from "../multi.ts";
 import type { Codec } from "../record.ts";
 import { checkStat } from "./bulk/reads.ts";
+import { removeRecursive } from "./bulk/writes.ts";
 import type { CallArguments } from "./call-arguments.ts";
 import { getData } from "./get-data.ts";
 import type { Operation } from "./operation.ts";
 
-/** The client sends a checkStat only to a server that has offered it. */
-const SENT_PARTS = new Map([...APACHE_PARTS, ...partsOf("write", [checkStat])]);
+/** The client sends the two bulk operations only to a server that has offered them. */
+const SENT_PARTS = new Map([...APACHE_PARTS, ...partsOf("write", [checkStat, removeRecursive])]);
 
 const request: Codec<MultiRequest> = {
   bytesMin: MULTI_HEADER_BYTES,

@@ -5,9 +5,9 @@ import { deleteSubtree } from "../../../src/actions/delete.ts";
 import { type MoveProgress, moveSubtree } from "../../../src/actions/move.ts";
 import { MENAGERIE_WORDING } from "../../../src/cli/frame/wording.ts";
 import { cliErrorOf } from "../../../src/cli/session/failure.ts";
+import { RootGuard } from "../../../src/client/bulk/root-guard.ts";
 import { Client } from "../../../src/client/client.ts";
 import { ConnectionError, OPEN_ACL, parseAcl } from "../../../src/client/index.ts";
-import { MULTI_IF_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { ACL_CHANGES, DELETES, IMPORTS, MOVES, UNDOS } from "../../support/cli/front-ends.ts";
 import {
@@ -27,7 +27,7 @@ useFrontEnds();
 
 /** Lets `event` happen just before the first call of a client's method that `isDue` picks, in whichever front end. */
 function interfere(
-  method: "multi" | "create" | "setAcl" | typeof MULTI_IF_UNCHANGED,
+  method: "multi" | "create" | "setAcl",
   isDue: (first: never) => boolean,
   event: () => Promise<unknown>,
 ): void {
@@ -65,10 +65,19 @@ async function firstWriteAfter(message: string, root: string): Promise<string> {
 }
 
 describe("an action that stops midway says what it did, and how to finish or revert it", () => {
-  test.each(Object.entries(DELETES))("a delete through the %s", async (name, remove) => {
+  test.each(Object.entries(DELETES))("a delete through the %s", async (_name, remove) => {
     const root = await newTree(110);
     const isLast = (writes: { path: string }[]) => writes.length > 100 && writes.at(-1)!.path === root;
-    interfere(name === "dashboard" ? MULTI_IF_UNCHANGED : "multi", isLast, () => protect(root, "crw"));
+    interfere("multi", isLast, () => protect(root, "crw"));
+    // The dashboard's txns take another route.
+    const guarded = RootGuard.prototype.delete;
+    using _spy = vi.spyOn(RootGuard.prototype, "delete").mockImplementation(async function (
+      this: RootGuard,
+      paths,
+    ) {
+      if (paths.at(-1) === root) await protect(root, "crw");
+      return guarded.call(this, paths);
+    });
     const message = await remove(at, root);
     expect(message).toMatch(/(?<!least )1000 of 1211 znodes of .* were deleted\..* to finish/);
     expect(await size(root)).toBe(211);

@@ -3,7 +3,6 @@ import { moveSubtree } from "../../../src/actions/move.ts";
 import { scheduleUndo } from "../../../src/actions/undo/undo-schedule.ts";
 import { txnsOf, UndoWriter } from "../../../src/actions/undo/undo-writer.ts";
 import { type Client, op, type WriteOp } from "../../../src/client/index.ts";
-import { previewRestore, restore } from "../../../src/dashboard/tree/restore.ts";
 import { deleteZnodes } from "../../../src/dashboard/tree/writes.ts";
 import { MULTI_IF_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
@@ -84,64 +83,6 @@ describe.each(Object.entries(COMMANDS))("%s", (_, run) => {
       expect(await world.size(path)).toBe(0);
     },
   );
-});
-
-describe.each([
-  ["comparisons", () => world.zk],
-  ["pins", withoutComparisons],
-])("the dashboard's deletion of a subtree, with %s,", (_, clientOf) => {
-  const plantWide = () => world.plant(...Array.from({ length: 1001 }, (_, at) => `/${at}`));
-  async function run(path: string, beforeLastTxn: () => unknown = () => {}): Promise<number | undefined> {
-    const { czxid, version } = (await world.zk.exists(path))!;
-    const change = once(beforeLastTxn);
-    const client = intercept(clientOf(), MULTI_IF_UNCHANGED, (all) => deletes(all, path) && change());
-    return (await collect(deleteZnodes(client, { path, czxid: zxidText(czxid), version }, "subtree"))).at(-1);
-  }
-
-  test("spares a subtree that has been replaced", async () => {
-    const path = await world.plant("/a");
-    const rebuild = () => replace(path).then(() => world.ann.create(`${path}/a`));
-    await expect(run(path, rebuild)).rejects.toMatchObject({ code: "BADVERSION" });
-    expect(await world.size(path)).toBe(2);
-  });
-
-  test("stops between two txns if the root has new data", async () => {
-    const path = await plantWide();
-    await expect(run(path, () => world.ann.set(path, "new"))).rejects.toMatchObject({
-      cause: { code: "BADVERSION" },
-    });
-    expect(await world.size(path)).toBe(2);
-  });
-
-  test("goes on when descendants come and go", async () => {
-    const path = await world.plant("/a", "/b", "/c");
-    const changes = [op.delete(`${path}/a`), op.delete(`${path}/b`), op.create(`${path}/c/late`)];
-    expect(await run(path, () => world.ann.multi(changes))).toBe(3);
-    expect(await world.size(path)).toBe(0);
-  });
-
-  test("ends when another client has deleted everything", async () => {
-    const path = await world.plant("/a");
-    expect((await run(path, () => world.ann.deleteAll(path))) ?? 0).toBe(0);
-  });
-
-  test("deletes an ephemeral below a root that permits no new child", async () => {
-    const path = await world.plant();
-    await world.ann.create(`${path}/a`, { mode: "ephemeral" });
-    await world.protect(path, "dr");
-    expect(await run(path)).toBe(2);
-  });
-
-  test.each(["path", "zxid"])("is undone as a whole by its %s", async (key) => {
-    const path = await plantWide();
-    await run(path);
-    const zxid = key === "zxid" ? zxidText((await world.zk.exists("/"))!.pzxid) : undefined;
-    const target = { path, scope: "subtree", zxid } as const;
-    const [preview] = await collect(previewRestore(world.zk, target));
-    expect(preview!.notes.join()).not.toContain("It leaves out");
-    await collect(restore(world.zk, { ...preview!, ...target }));
-    expect(await world.size(path)).toBe(1002);
-  });
 });
 
 test("a move spares a copy that another client has replaced, when the original vanishes", async () => {

@@ -1,0 +1,92 @@
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { RootGuard } from "../../../../src/client/bulk/root-guard.ts";
+import { NOT_OFFERED, ServerOffer } from "../../../../src/client/bulk/server-offer.ts";
+import { op } from "../../../../src/client/index.ts";
+import { previewRestore, restore } from "../../../../src/dashboard/tree/restore.ts";
+import { deleteZnodes } from "../../../../src/dashboard/tree/writes.ts";
+import { zxidText } from "../../../../src/protocol/zxid.ts";
+import { actionWorld, collect } from "../../../support/clients/action-world.ts";
+
+const world = actionWorld();
+afterEach(() => vi.restoreAllMocks());
+
+/** Too many znodes for one txn. */
+const plantWide = () => world.plant(...Array.from({ length: 1001 }, (_, at) => `/${at}`));
+
+async function run(path: string): Promise<number> {
+  const { czxid, version } = (await world.zk.exists(path))!;
+  const counts = await collect(deleteZnodes(world.zk, { path, czxid: zxidText(czxid), version }, "subtree"));
+  return counts.at(-1) ?? 0;
+}
+
+/** Lets another client act just before the first such step of the deletion. */
+function beforeStep(step: "check" | "delete" | "removeRecursive", change: () => Promise<unknown>): void {
+  const original = RootGuard.prototype[step];
+  vi.spyOn(RootGuard.prototype, step).mockImplementationOnce(async function (
+    this: RootGuard,
+    ...args: unknown[]
+  ) {
+    await change();
+    return Reflect.apply(original, this, args);
+  });
+}
+
+async function replace(path: string): Promise<void> {
+  await world.ann.deleteAll(path);
+  await world.ann.multi([op.create(path), op.create(`${path}/0`)]);
+}
+
+test("a small subtree is deleted in one request", async () => {
+  const batches = vi.spyOn(RootGuard.prototype, "delete");
+  const path = await world.plant("/a", "/a/b");
+  expect(await run(path)).toBe(3);
+  expect(await world.size(path)).toBe(0);
+  expect(batches).not.toHaveBeenCalled();
+});
+
+test.each([
+  ["removeRecursive", () => world.plant("/0")],
+  ["delete", plantWide],
+] as const)("a subtree that is replaced just before the txn of %s stays", async (step, plant) => {
+  const path = await plant();
+  beforeStep(step, () => replace(path));
+  await expect(run(path)).rejects.toMatchObject({ code: "BADVERSION" });
+  expect(await world.size(path)).toBe(2);
+});
+
+describe.each(["with", "without"])("%s comparisons, the deletion", (mode) => {
+  beforeEach(() => {
+    if (mode === "without") vi.spyOn(ServerOffer.prototype, "submit").mockResolvedValue(NOT_OFFERED);
+  });
+
+  test("spares a subtree that is replaced before a batch", async () => {
+    const path = await plantWide();
+    beforeStep("check", () => replace(path));
+    await expect(run(path)).rejects.toMatchObject({ code: "BADVERSION" });
+    expect(await world.size(path)).toBe(2);
+  });
+
+  test("goes on when the root is written, and descendants come and go", async () => {
+    const path = await plantWide();
+    const changes = [op.set(path, "beat"), op.delete(`${path}/0`), op.create(`${path}/1/late`)];
+    beforeStep("delete", () => world.ann.multi(changes));
+    expect(await run(path)).toBe(1002);
+    expect(await world.size(path)).toBe(0);
+  });
+
+  test("ends when another client has deleted everything", async () => {
+    const path = await plantWide();
+    beforeStep("delete", () => world.ann.deleteAll(path));
+    expect(await run(path)).toBe(0);
+  });
+
+  test("is undone as a whole", async () => {
+    const path = await plantWide();
+    await run(path);
+    vi.restoreAllMocks();
+    const target = { path, scope: "subtree", zxid: zxidText((await world.zk.exists("/"))!.pzxid) } as const;
+    const [preview] = await collect(previewRestore(world.zk, target));
+    await collect(restore(world.zk, { ...preview!, ...target }));
+    expect(await world.size(path)).toBe(1002);
+  });
+});
