@@ -106,16 +106,13 @@ export type Author = { readonly users: readonly string[]; readonly addresses: re
 export const LOAD_SAMPLE_INTERVAL_MS = 5_000;
 
 /**
- * Whether a disk has less than 20 % and less than 10 GiB of free space, or less than its server needs. The servers and
- * all tools warn by this rule, and count as free what the server can delete.
+ * Whether a disk has less than 20 % and less than 10 GiB of free space. The servers and all tools warn by this rule,
+ * and count as free what the server can delete.
+ *
+ * @param neededBytes a further minimum for the server's log and the alert. Checks omit it, because they set exit codes.
  */
 export function isNearlyFull(freeBytes: number, totalBytes: number, neededBytes = 0): boolean {
   return freeBytes < Math.max(Math.min(totalBytes / 5, 10 * 2 ** 30), neededBytes);
-}
-
-/** Applies {@link isNearlyFull} to a disk that a server reports. */
-export function lacksSpace(disk: DiskSpace): boolean {
-  return isNearlyFull(availableBytes(disk), disk.total_bytes, disk.needed_bytes);
 }
 
 /** What a server has found about its own resources: sentences by the id of the condition. */

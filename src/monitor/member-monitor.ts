@@ -2,7 +2,6 @@ import {
   availableBytes,
   type DiskSpace,
   LOAD_SAMPLE_INTERVAL_MS,
-  lacksSpace,
   type OwnProblems,
   type TimelineEvent,
 } from "../admin/insights.ts";
@@ -196,9 +195,7 @@ export class MemberMonitor {
   #statusOf(reading: Reading, disks: readonly DiskSpace[]): MemberStatus {
     const { name, address, serverId } = this.member;
     const [disk] = disks.toSorted(
-      (a, b) =>
-        Number(lacksSpace(b)) - Number(lacksSpace(a)) ||
-        availableBytes(a) / a.total_bytes - availableBytes(b) / b.total_bytes,
+      (a, b) => availableBytes(a) / a.total_bytes - availableBytes(b) / b.total_bytes,
     );
     const pauses = this.loadSamples(this.#time.wallMs() - 5 * 60_000).samples.flatMap(
       (sample) => sample.pause_max_ms ?? [],
@@ -222,7 +219,6 @@ export class MemberMonitor {
         freeBytes: disk.free_bytes,
         totalBytes: disk.total_bytes,
         reclaimableBytes: disk.reclaimable_bytes,
-        neededBytes: disk.needed_bytes,
       },
       pauseMs: pauses.length === 0 || reading.role === "unreachable" ? undefined : Math.max(...pauses),
     };

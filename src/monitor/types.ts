@@ -62,7 +62,6 @@ export interface MemberStatus {
         readonly freeBytes: number;
         readonly totalBytes: number;
         readonly reclaimableBytes?: number | undefined;
-        readonly neededBytes?: number | undefined;
       }
     | undefined;
   /** The longest pause during the last five minutes. */

@@ -136,7 +136,7 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
   {
     id: "server-disk-nearly-full",
     level: "warning",
-    when: "A data directory of a Menagerie server has less than 20 % and less than 10 GiB of free space, or too little for its snapshots. What the server can delete counts as free.",
+    when: "A data directory of a Menagerie server has less than 20 % and less than 10 GiB of free space, including what the server can delete.",
     meaning: "A server stops when it cannot write its log.",
     fix: "Run menagerie purge, set autopurge.purgeInterval, or enlarge the disk. Never delete logs by hand.",
     alerts: [
@@ -149,7 +149,7 @@ export const RESOURCE_CHECKS: readonly Check<ResourceFacts>[] = [
     ],
     find: ({ disk }) =>
       disk !== undefined &&
-      isNearlyFull(disk.freeBytes + (disk.reclaimableBytes ?? 0), disk.totalBytes, disk.neededBytes) &&
+      isNearlyFull(disk.freeBytes + (disk.reclaimableBytes ?? 0), disk.totalBytes) &&
       `Its disk is nearly full. It has ${mebibytes(disk.freeBytes)} free.`,
   },
   {

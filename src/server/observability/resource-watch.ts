@@ -1,5 +1,5 @@
 import type { DiskSpace, OwnProblems } from "../../admin/insights.ts";
-import { lacksSpace } from "../../admin/insights.ts";
+import { availableBytes, isNearlyFull } from "../../admin/insights.ts";
 import type { ServerMachine } from "../../core/pipeline/server-machine.ts";
 import type { NodeRef } from "../../core/tree/tree-types.ts";
 import { type Finding, runChecks } from "../../monitor/health/check.ts";
@@ -107,15 +107,11 @@ export class ResourceWatch {
   #examine(reader: Reader): Finding[] {
     const { metrics, ports } = this.#context;
     const time = ports.clock.now().wallMs;
-    const full = this.#disks().find(lacksSpace);
+    const full = this.#disks().find((each) => isNearlyFull(availableBytes(each), each.total_bytes));
     return runChecks(RESOURCE_CHECKS, {
       time,
       numbers: { ...metrics.registry.gaugeValues(GAUGES_READ), ...this.#descriptors() },
-      disk: full && {
-        freeBytes: full.free_bytes,
-        totalBytes: full.total_bytes,
-        neededBytes: full.needed_bytes,
-      },
+      disk: full && { freeBytes: full.free_bytes, totalBytes: full.total_bytes },
       measurements: {
         ...this.#expiring(time, reader),
         ...this.#znodes(reader),

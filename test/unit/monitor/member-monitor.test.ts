@@ -129,17 +129,6 @@ test("the status has the disk with the smallest free share", async () => {
   expect(monitor.status.disk).toEqual({ freeBytes: 20, totalBytes: 1000 });
 });
 
-test("the status prefers a disk that has too little for the snapshots", async () => {
-  const { monitor, read } = server();
-  await read({
-    disks: [
-      { free_bytes: 3, total_bytes: 10 },
-      { free_bytes: 4, total_bytes: 10, needed_bytes: 5 },
-    ],
-  });
-  expect(monitor.status.disk).toEqual({ freeBytes: 4, totalBytes: 10, neededBytes: 5 });
-});
-
 test("a member keeps its monitor until it moves or is removed", async () => {
   const [a, b, c] = [server(1).member, server(2).member, server(3).member];
   let members = [a, b, c];

@@ -12,7 +12,6 @@ import {
   pathIn,
   snapshotNames,
 } from "../../../storage/directory/file-names.ts";
-import { alertRoomBytes } from "../../../storage/disk-room.ts";
 import { setsIn } from "../../../storage/set-aside/set-names.ts";
 import { allowsEveryone } from "../machine.ts";
 import type { DataFacts } from "./data-facts.ts";
@@ -30,13 +29,13 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
   {
     id: "disk-nearly-full",
     level: "warning",
-    when: "Less than 20 % and less than 10 GiB of a data disk are free, or too little for the snapshots. What the server can delete counts as free.",
+    when: "Less than 20 % and less than 10 GiB of a data disk are free, including what the server can delete.",
     meaning:
       "A server stops when it cannot write its log. The disks of all members tend to fill up together.",
     fix: MAKE_ROOM,
     find: volumes(
-      ({ bavail, blocks, bsize }, reclaimableBytes, neededBytes) =>
-        isNearlyFull(bavail * bsize + reclaimableBytes, blocks * bsize, neededBytes) &&
+      ({ bavail, blocks, bsize }, reclaimableBytes) =>
+        isNearlyFull(bavail * bsize + reclaimableBytes, blocks * bsize) &&
         `has ${mebibytes(bavail * bsize)} free`,
     ),
   },
@@ -217,20 +216,12 @@ export const DIRECTORY_CHECKS: readonly Check<DataFacts>[] = [
 
 /** Applies a test to the file systems of both directories. The test returns the end of a sentence. */
 function volumes(
-  test: (volume: StatsFs, reclaimableBytes: number, neededBytes: number) => string | false,
+  test: (volume: StatsFs, reclaimableBytes: number) => string | false,
 ): Check<DataFacts>["find"] {
-  return ({ snapDir, logDir, machine, reclaimableBytes, snapshots, entries }) =>
+  return ({ snapDir, logDir, machine, reclaimableBytes }) =>
     [snapDir, logDir].map((path) => {
       const volume = machine.volume(path);
-      if (volume === undefined) return false;
-      const unfinishedBytes = entries
-        .filter(({ name }) => isSnapshotLeftover(name))
-        .reduce((sum, entry) => sum + (machine.stat(entry.path)?.size ?? 0), 0);
-      const neededBytes =
-        path === snapDir
-          ? alertRoomBytes(volume.blocks * volume.bsize, snapshots[0]?.bytes ?? 0, unfinishedBytes)
-          : 0;
-      const problem = test(volume, reclaimableBytes.get(path) ?? 0, neededBytes);
+      const problem = volume !== undefined && test(volume, reclaimableBytes.get(path) ?? 0);
       return problem && `${path} ${problem}.`;
     });
 }

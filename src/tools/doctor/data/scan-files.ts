@@ -8,7 +8,7 @@ import { NewerSnapshotError } from "../../../storage/snapshot/snapshot-decoder.t
 import { TruncatedSnapshotError } from "../../../storage/snapshot/snapshot-format.ts";
 import { NOWHERE, readSnapshot } from "../../../storage/snapshot/snapshot-reader.ts";
 import type { HostMachine } from "../machine.ts";
-import { type LogScan, scanLog, Traffic } from "./scan-log.ts";
+import { type LogScan, RECORD_BYTES_MAX, scanLog, Traffic } from "./scan-log.ts";
 
 interface DataFile {
   readonly path: string;
@@ -63,7 +63,7 @@ export async function scanFiles(
   };
   for (const [at, snapshot] of snapshotNames(await namesIn(disk, snapDir)).entries()) {
     await visit(snapDir, snapshot.name, async (path) => {
-      const options = { disk, directory: snapDir };
+      const options = { disk, directory: snapDir, fieldBytesMax: RECORD_BYTES_MAX };
       const damage = await readSnapshot(snapshot, NOWHERE, options).then(() => undefined, asDamage);
       const { size = 0, mtimeMs = 0 } = machine.stat(path) ?? {};
       // Apache writes a snapshot under its final name.

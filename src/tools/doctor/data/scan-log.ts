@@ -1,14 +1,13 @@
 import { Buffer } from "node:buffer";
-import { FIELD_BYTES_MAX } from "../../../backup/snapshot-stream.ts";
 import type { Disk } from "../../../base/ports.ts";
-import { HOUR_MS } from "../../../monitor/health/units.ts";
+import { HOUR_MS, MIB } from "../../../monitor/health/units.ts";
 import { OpCode } from "../../../protocol/opcode.ts";
 import { epochOf, type Zxid } from "../../../protocol/zxid.ts";
 import type { LogEnd, LogRecord } from "../../../storage/log/log-format.ts";
 import { visitRecords } from "../../../storage/log/log-reader.ts";
 
 /** Far above the usual jute.maxbuffer, so that a record that is merely too large is not mistaken for damage. */
-export const RECORD_BYTES_MAX: number = FIELD_BYTES_MAX;
+export const RECORD_BYTES_MAX = 256 * MIB;
 /** Offsets in a txn's header. Reading only these fields is much faster than decoding each txn. */
 const TIME_AT = 20;
 const TYPE_AT = 28;

@@ -104,10 +104,6 @@ describe.each(range(8, 19).map((power) => 2 ** power))("with %i MiB of memory", 
   });
 });
 
-test("the doctor reads every txn that a backup can hold", () => {
-  expect(DOCTOR_RECORD_BYTES_MAX).toBeGreaterThanOrEqual(BACKUP_FIELD_BYTES_MAX);
-});
-
 describe("with jute.maxbuffer at 50 MB", () => {
   test.each(
     Object.entries({

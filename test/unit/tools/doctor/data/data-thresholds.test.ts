@@ -90,10 +90,6 @@ threshold("disk-nearly-full", [2 ** 34], [1], (bytes) => ({
   ...volume("/log", { bavail: 0 }),
   reclaimableBytes: new Map([["/log", bytes]]),
 }));
-threshold("disk-nearly-full", [42], [41, 11], (bavail) => ({
-  ...volume("/snap", { bavail, blocks: 1000, bsize: 2 ** 30 }),
-  snapshots: [{ bytes: 20 * 2 ** 30 }],
-}));
 threshold("no-room-for-snapshot", [164], [163, 0], (bavail) => ({
   ...volume("/snap", { bavail, bsize: MIB }),
   snapshots: [snapshot({ bytes: 100 * MIB }), snapshot({ bytes: 1 })],
