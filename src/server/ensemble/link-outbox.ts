@@ -39,7 +39,7 @@ export interface LinkOutboxOptions {
   readonly progress: () => void;
   /** Called after the last slice of a snapshot. */
   readonly snapshotSent: () => void;
-  /** Called when the log lacks records that were requested. */
+  /** Called when the log lacks records that were requested, or when the link ends while it waits for them. */
   readonly logFailed: (through: Zxid) => void;
 }
 
@@ -62,6 +62,8 @@ export class LinkOutbox {
   #state: "idle" | "congested" | "catchingUp" | "closed" = "idle";
   #walk: SnapshotWalk | undefined;
   #wake: (() => void) | undefined;
+  /** The end of the requested records, while the link waits for the disk. */
+  #readsThrough: Zxid | undefined;
 
   constructor(options: LinkOutboxOptions) {
     this.#options = options;
@@ -115,6 +117,8 @@ export class LinkOutbox {
     this.#queue = new Fifo();
     this.#queuedBytes = 0;
     this.#wake?.();
+    // If the read hangs, it would hang again in each further attempt of the learner.
+    if (this.#readsThrough !== undefined) this.#options.logFailed(this.#readsThrough);
   }
 
   #enqueue(item: Uint8Array | Stream): void {
@@ -213,24 +217,27 @@ export class LinkOutbox {
   }
 
   async #sendLog(after: Zxid, through: Zxid): Promise<void> {
-    const { readLog, failed, logFailed } = this.#options;
+    const { readLog, failed } = this.#options;
     try {
       let last = after;
+      this.#readsThrough = through;
       for await (const records of readLog(after, through)) {
         if (this.#isClosed) return;
         const txns = continuing(records, last);
         last = txns.at(-1)?.zxid ?? last;
+        this.#readsThrough = undefined;
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
           this.#sendSlices(new TxnWalk(txns), () => this.#whenRoom(resolve));
         });
         if (this.#isClosed) return;
+        this.#readsThrough = through;
       }
       if (last !== through) throw new Error(`it ends at ${zxidText(last)}`);
+      this.#readsThrough = undefined;
     } catch (error) {
       if (this.#isClosed) return;
       this.close();
-      logFailed(through);
       failed(
         `the local log does not reach from ${zxidText(after)} to ${zxidText(through)}: ${(error as Error).message}`,
       );

@@ -65,9 +65,11 @@ export class Leadership {
   }
 
   /** Waits for a quorum until `deadlineMs`, or until the link ends. Giving up would only repeat the long transfer. */
-  awaitTransfer(link: LinkId, deadlineMs: number): void {
+  awaitTransfer({ link, sid, deadlineMs }: Pick<ServedLearner, "link" | "sid" | "deadlineMs">): void {
     if (this.#phase !== "broadcast") this.#transfers.set(link, deadlineMs);
     this.#progressedMs = this.#context.nowMs;
+    // Its last vote took another connection, and may have arrived late.
+    this.#lookedAtMs.delete(sid);
   }
 
   votersLook(sids: readonly number[]): void {
@@ -84,7 +86,10 @@ export class Leadership {
     if (nowMs < Math.max(this.#deadlineMs, this.#progressedMs + initLimitMs)) return false;
     // A link that has been silent since then may be left over from before a crash of that voter.
     const hasJoined = ([voter, lookedAtMs]: [number, number]): boolean =>
-      [...learners].some(({ sid, lastContactMs }) => sid === voter && lastContactMs >= lookedAtMs);
+      [...learners].some(
+        ({ sid, phase, lastContactMs }) =>
+          sid === voter && (phase === "synced" || lastContactMs >= lookedAtMs),
+      );
     return ![...this.#lookedAtMs].every(hasJoined);
   }
 

@@ -42,7 +42,7 @@ export class LearnerActivation {
   /** Extends the timeouts of a learner's sync, and of a leader that needs it for its quorum. */
   progress(link: LinkId): void {
     const learner = this.#learners.progress(link);
-    if (learner?.isObserver === false) this.#leadership.awaitTransfer(link, learner.deadlineMs);
+    if (learner?.isObserver === false) this.#leadership.awaitTransfer(learner);
   }
 
   logInspected(inspection: LogInspected): void {

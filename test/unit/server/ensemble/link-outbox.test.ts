@@ -5,6 +5,7 @@ import { LinkOutbox } from "../../../../src/server/ensemble/link-outbox.ts";
 import type { LogRecord } from "../../../../src/storage/log/log-format.ts";
 import { FakeNetLink } from "../../../support/core/fake-net-link.ts";
 import { range, TURNS, zx } from "../../../support/data/storage.ts";
+import { nextTurn } from "../../../support/held-calls.ts";
 
 const KIB = 1024;
 const LIMITS = { bytesMax: 1024 * KIB, packetsMax: 2000, windowBytes: 512 * KIB };
@@ -134,3 +135,17 @@ test("a catch-up outruns writes of several slices in each turn", async () => {
   expect(failed).not.toHaveBeenCalled();
   expect(outbox.traffic.queuedBytes).toBe(0);
 });
+
+test.each([
+  { awaited: "the disk", reports: 1 },
+  { awaited: "the learner", reports: 0 },
+])(
+  "a link that ends while it waits for $awaited reports $reports failures of the log",
+  async ({ awaited, reports }) => {
+    const { outbox, logFailed } = slowLink();
+    outbox.stream({ kind: "log", link: 1, after: zx(0), through: zx(500) });
+    if (awaited === "the learner") await nextTurn();
+    outbox.close();
+    expect(logFailed).toHaveBeenCalledTimes(reports);
+  },
+);

@@ -13,7 +13,8 @@ function synchronizing(): Leadership {
 
 test("the longest running transfer extends the wait for a quorum, and none shortens it", () => {
   const leadership = synchronizing();
-  for (const [link, deadlineMs] of [3000, 2000, 500].entries()) leadership.awaitTransfer(link, deadlineMs);
+  for (const [link, deadlineMs] of [3000, 2000, 500].entries())
+    leadership.awaitTransfer({ link, sid: link, deadlineMs });
   for (const [link, deadlineMs] of [3000, 2000, INIT_LIMIT_MS].entries()) {
     expect(leadership.deadlineMs).toBe(deadlineMs);
     leadership.linkEnded(link);
@@ -23,8 +24,8 @@ test("the longest running transfer extends the wait for a quorum, and none short
 
 test("neither an earlier nor a later transfer gives the broadcast a deadline", () => {
   const leadership = synchronizing();
-  leadership.awaitTransfer(1, 2000);
+  leadership.awaitTransfer({ link: 1, sid: 1, deadlineMs: 2000 });
   leadership.startBroadcast(newProposals(leaderParts({}).context));
-  leadership.awaitTransfer(2, 3000);
+  leadership.awaitTransfer({ link: 2, sid: 2, deadlineMs: 3000 });
   expect(leadership.deadlineMs).toBe(Number.POSITIVE_INFINITY);
 });

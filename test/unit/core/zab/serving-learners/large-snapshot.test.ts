@@ -36,6 +36,20 @@ test("a new leader waits beyond initLimit for the follower that receives its lar
   expect(cluster.peer(3).role).toBe(role);
 });
 
+test("a late vote of that follower does not shorten the wait", () => {
+  const cluster = sendingLargeTree();
+  const leader = cluster.peer(3).role as Leader;
+  cluster.advance(50);
+  leader.disloyal(false, [1]);
+  for (const link of leader.learners.keys()) cluster.step(3, { kind: "linkProgress", link });
+  cluster.mute(1);
+  let { role } = cluster.peer(3);
+  cluster.stall(1, 2 * INIT_LIMIT_MS, () => {
+    ({ role } = cluster.peer(3));
+  });
+  expect(role === leader).toBe(true);
+});
+
 test("if that follower fails, a returning voter waits only for initLimit", () => {
   const cluster = sendingLargeTree();
   cluster.mute(1);
