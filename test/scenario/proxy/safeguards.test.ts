@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connect, op } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
+import { startTestEnsemble } from "../../../src/testing/index.ts";
 import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 import { frame, requestBytes } from "../../support/clients/wire-client.ts";
 import { secureServer } from "../../support/security/secure-server.ts";
@@ -52,8 +53,9 @@ test("warns if a server requires a login for reading the membership", async () =
 });
 
 test("passes on a reply that is larger than any request", async () => {
-  const proxy = await inProcessProxy((await secureServer({})).plain);
-  await using zk = await connect(`127.0.0.1:${proxy.port}`);
+  await using ensemble = await startTestEnsemble();
+  const proxy = await inProcessProxy(ensemble.connectString, { fixedServers: true });
+  await using zk = await connect(proxy.address);
   const data = Buffer.alloc(600_000, "large");
   await zk.create("/a", { data });
   const disconnected = new Promise((resolve) => zk.on("state", resolve));
