@@ -13,6 +13,8 @@ import { TxnWalk } from "./txn-walk.ts";
 const SLICE_BYTES = 64 * 1024;
 /** Encoding pauses while more than this is waiting for the network. */
 const AHEAD_BYTES_MAX = 256 * 1024;
+/** A read of the log that takes longer may hang, and would then hang again in each further attempt of the learner. */
+const READ_MS_MAX = 5000;
 
 /** What a link has sent, and what waits to be sent on it. */
 export interface LinkTraffic {
@@ -39,7 +41,7 @@ export interface LinkOutboxOptions {
   readonly progress: () => void;
   /** Called after the last slice of a snapshot. */
   readonly snapshotSent: () => void;
-  /** Called when the log lacks records that were requested, or when the link ends while it waits for them. */
+  /** Called when the log lacks records that were requested, or a read of them hangs. */
   readonly logFailed: (through: Zxid) => void;
 }
 
@@ -62,8 +64,6 @@ export class LinkOutbox {
   #state: "idle" | "congested" | "catchingUp" | "closed" = "idle";
   #walk: SnapshotWalk | undefined;
   #wake: (() => void) | undefined;
-  /** The end of the requested records, while the link waits for the disk. */
-  #readsThrough: Zxid | undefined;
 
   constructor(options: LinkOutboxOptions) {
     this.#options = options;
@@ -117,8 +117,6 @@ export class LinkOutbox {
     this.#queue = new Fifo();
     this.#queuedBytes = 0;
     this.#wake?.();
-    // If the read hangs, it would hang again in each further attempt of the learner.
-    if (this.#readsThrough !== undefined) this.#options.logFailed(this.#readsThrough);
   }
 
   #enqueue(item: Uint8Array | Stream): void {
@@ -217,30 +215,33 @@ export class LinkOutbox {
   }
 
   async #sendLog(after: Zxid, through: Zxid): Promise<void> {
-    const { readLog, failed } = this.#options;
+    const { readLog, failed, logFailed, timer } = this.#options;
+    const watchRead = (): (() => void) => timer.after(READ_MS_MAX, () => logFailed(through));
+    let cancelWatch = watchRead();
     try {
       let last = after;
-      this.#readsThrough = through;
       for await (const records of readLog(after, through)) {
+        cancelWatch();
         if (this.#isClosed) return;
         const txns = continuing(records, last);
         last = txns.at(-1)?.zxid ?? last;
-        this.#readsThrough = undefined;
         await new Promise<void>((resolve) => {
           this.#wake = resolve;
           this.#sendSlices(new TxnWalk(txns), () => this.#whenRoom(resolve));
         });
         if (this.#isClosed) return;
-        this.#readsThrough = through;
+        cancelWatch = watchRead();
       }
       if (last !== through) throw new Error(`it ends at ${zxidText(last)}`);
-      this.#readsThrough = undefined;
     } catch (error) {
       if (this.#isClosed) return;
       this.close();
+      logFailed(through);
       failed(
         `the local log does not reach from ${zxidText(after)} to ${zxidText(through)}: ${(error as Error).message}`,
       );
+    } finally {
+      cancelWatch();
     }
     if (!this.#isClosed) this.#sendQueued();
   }

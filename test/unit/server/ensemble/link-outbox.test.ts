@@ -1,30 +1,34 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
+import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { encodeCommit, encodeProposal } from "../../../../src/core/zab/packets.ts";
 import { LinkOutbox } from "../../../../src/server/ensemble/link-outbox.ts";
+import { sleep } from "../../../../src/server/timers.ts";
 import type { LogRecord } from "../../../../src/storage/log/log-format.ts";
 import { FakeNetLink } from "../../../support/core/fake-net-link.ts";
 import { range, TURNS, zx } from "../../../support/data/storage.ts";
-import { nextTurn } from "../../../support/held-calls.ts";
 
 const KIB = 1024;
 const LIMITS = { bytesMax: 1024 * KIB, packetsMax: 2000, windowBytes: 512 * KIB };
 const WHOLE_LOG = { kind: "log", link: 1, after: zx(0), through: zx(500) } as const;
 
 /** An outbox over a log of 500 txns of 1 KiB each, for a learner whose reads the test triggers. */
-function slowLink(uncommittedBytes = 0) {
+function slowLink(uncommittedBytes = 0, readMs = 0) {
+  const clock = new VirtualClock();
   const net = Object.assign(new FakeNetLink(), { takesAtOnce: false });
   const progress = vi.fn();
   async function* readLog(): AsyncIterable<LogRecord[]> {
+    if (readMs > 0) await sleep(clock, readMs);
     yield range(1, 500).map((zxid) => ({ zxid: zx(zxid), bytes: Buffer.alloc(KIB), offset: 0, checksum: 0 }));
   }
   const events = { progress, failed: vi.fn(), snapshotSent: vi.fn(), logFailed: vi.fn() };
   return {
+    clock,
     net,
     ...events,
     outbox: new LinkOutbox({
       net,
-      timer: TURNS,
+      timer: { ...TURNS, after: (ms, callback) => clock.after(ms, callback) },
       readLog,
       limits: LIMITS,
       uncommittedBytes: () => uncommittedBytes,
@@ -137,14 +141,14 @@ test("a catch-up outruns writes of several slices in each turn", async () => {
 });
 
 test.each([
-  { awaited: "the disk", reports: 1 },
-  { awaited: "the learner", reports: 0 },
+  { readMs: 4999, reports: 0 },
+  { readMs: 600_000, reports: 1 },
 ])(
-  "a link that ends while it waits for $awaited reports $reports failures of the log",
-  async ({ awaited, reports }) => {
-    const { outbox, logFailed } = slowLink();
+  "a read of $readMs ms for a slow learner reports $reports failures of the log",
+  async ({ readMs, reports }) => {
+    const { clock, outbox, logFailed } = slowLink(0, readMs);
     outbox.stream({ kind: "log", link: 1, after: zx(0), through: zx(500) });
-    if (awaited === "the learner") await nextTurn();
+    await clock.runUntil(sleep(clock, 60_000));
     outbox.close();
     expect(logFailed).toHaveBeenCalledTimes(reports);
   },
