@@ -111,7 +111,11 @@ function argumentsOf(request: Request): CallArguments {
   const { type } = request.operation;
   return decoded(request, {}, (reader) => {
     switch (auditedOf(type)) {
-      case "multiOperation":
+      case "multiOperation": {
+        // Apache names no znode, but has no recursive removal either.
+        const removal = readBulkMulti(reader).ops.find((op) => op.type === OpCode.removeRecursive);
+        return { path: removal?.path ?? undefined };
+      }
       case "reconfig":
         return {};
       case "setAcl": {

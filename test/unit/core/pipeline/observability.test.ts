@@ -5,6 +5,7 @@ import { NamespaceSummaries, namespaceOf } from "../../../../src/core/pipeline/a
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { int, ustring } from "../../../../src/protocol/record.ts";
 import { authorizeCaller } from "../../../../src/server/admin/authorize-caller.ts";
+import { bulkMulti, createOp, removeOp } from "../../../support/core/bulk-requests.ts";
 import { bytes, zk } from "../../../support/core/core-client.ts";
 import { CoreHarness, encode, OPEN_ACL } from "../../../support/core/core-harness.ts";
 
@@ -263,6 +264,12 @@ describe("the audit trail", () => {
       ["delete", "success", "/m", undefined],
       ["multiOperation", "failure", undefined, undefined],
     ]);
+  });
+
+  it("names the root of a recursive removal in a multi that fails", () => {
+    const { client, lines } = audited();
+    client.call(OpCode.multi, bulkMulti([createOp("/missing/a"), removeOp("/x")]));
+    expect(lines()).toMatchObject([{ result: "failure", znode: "/x" }]);
   });
 
   it("records ephemerals that are deleted with their session", () => {
