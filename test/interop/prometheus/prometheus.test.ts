@@ -222,14 +222,17 @@ it("an alert fires for a sequence counter near its end", async () => {
   );
 });
 
-it("an alert fires for a disk that is nearly full", async () => {
-  const space = { type: 0xef53, files: 1e6, ffree: 5e5, bfree: 500, bsize: 4096, blocks: 1000, bavail: 500 };
+it.each([
+  { lacking: "a fifth of its size", bsize: 4096, bavail: 150 },
+  { lacking: "the room for a snapshot", bsize: 2, bavail: 250 },
+])("an alert fires for a disk that lacks $lacking", async ({ bsize, bavail }) => {
+  const space = { type: 0xef53, files: 1e6, ffree: 5e5, bfree: 500, bsize, blocks: 1000, bavail: 500 };
   const statfs = vi.spyOn(promises, "statfs").mockImplementation(async () => ({ ...space }));
   onTestFinished(() => statfs.mockRestore());
   const { server } = await startInProcessServer(EXPORTER);
   const { fires, scrapes } = await watchAlerts([server.metricsPort!]);
   await scrapes();
-  await fires("DiskNearlyFull", () => void Object.assign(space, { bavail: 150 }));
+  await fires("DiskNearlyFull", () => void Object.assign(space, { bavail }));
 });
 
 it("alerts fire for a tree that fills its memory", async () => {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../../src/client/index.ts";
+import { connect, op } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
 import { InProcessEnsemble } from "../../support/servers/in-process-ensemble.ts";
 import { inProcessProxy } from "../../support/servers/in-process-proxy.ts";
@@ -47,6 +47,9 @@ test("sessions leave a stopping member with their logins, and new ones use it af
 
   await using admin = await connect(addressOf(leader));
   await using proxied = await connect(proxy.address);
+  // A reply may be larger than any request.
+  await proxied.create("/large", { data: Buffer.alloc(600_000) });
+  expect(await proxied.multiRead([op.get("/large"), op.get("/large")])).toHaveLength(2);
   const real = await proxied.config();
   const watched = await proxied.config({ watch() {} });
   expect(real.text).toContain(";");

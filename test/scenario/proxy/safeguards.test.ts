@@ -1,7 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { connect, op } from "../../../src/client/index.ts";
 import { OpCode } from "../../../src/protocol/opcode.ts";
-import { startTestEnsemble } from "../../../src/testing/index.ts";
 import { SocketLink } from "../../../src/transport/dialling/socket-link.ts";
 import { frame, requestBytes } from "../../support/clients/wire-client.ts";
 import { secureServer } from "../../support/security/secure-server.ts";
@@ -50,14 +48,4 @@ test("warns if a server requires a login for reading the membership", async () =
   await expect
     .poll(() => log.messages("warn").join(), { timeout: DEADLINE_MS })
     .toContain("requires a login");
-});
-
-test("passes on a reply that is larger than any request", async () => {
-  await using ensemble = await startTestEnsemble();
-  const proxy = await inProcessProxy(ensemble.connectString, { fixedServers: true });
-  await using zk = await connect(proxy.address);
-  const data = Buffer.alloc(600_000, "large");
-  await zk.create("/a", { data });
-  const disconnected = new Promise((resolve) => zk.on("state", resolve));
-  expect(await Promise.race([zk.multiRead([op.get("/a"), op.get("/a")]), disconnected])).toHaveLength(2);
 });
