@@ -5,14 +5,14 @@ import { EpochFiles } from "../directory/epoch-files.ts";
 import { fileChunks } from "../directory/file-chunks.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
 import { countRecords } from "../log/log-damage.ts";
-import type { LogEnd } from "../log/log-format.ts";
+import { type LogEnd, lengthAt } from "../log/log-format.ts";
 import { visitRecords } from "../log/log-reader.ts";
 import type { ServerFiles } from "../set-aside/set-aside.ts";
 import type { Damage } from "./diagnosis.ts";
 
 /**
- * How much of the file is held in memory, unless two records can be larger. A hole beyond that is not filled; the server
- * gets a snapshot instead.
+ * How much of the file is held in memory, besides twice the size of the damaged record. A hole beyond that is not filled;
+ * the server gets a snapshot instead.
  */
 const HOLE_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -61,7 +61,7 @@ export async function findHole(files: DataFiles, { log }: Damage): Promise<LogHo
     file,
     offset: end.offset,
     previous,
-    ...(await readRemains(disk, path, end.offset, Math.max(HOLE_BYTES_MAX, 2 * files.recordBytesMax))),
+    ...(await readRemains(disk, path, end.offset, files.recordBytesMax)),
     isInLastEpoch: await isInLastEpoch(files, previous ?? file.zxid),
   };
 }
@@ -106,16 +106,23 @@ export async function readToEnd(
   return { previous, end };
 }
 
-/** Reads the part of a log file that follows its last readable record. */
+/**
+ * Reads the part of a log file that follows its last readable record.
+ * @param recordBytesMax the size up to which room is added for the damaged record and a similar successor
+ */
 export async function readRemains(
   disk: Disk,
   path: string,
   offset: number,
-  bytesMax: number = HOLE_BYTES_MAX,
+  recordBytesMax = 0,
 ): Promise<Pick<LogHole, "remains" | "usedBytes">> {
   const kept: Buffer[] = [];
   let usedBytes = 0;
+  let bytesMax = HOLE_BYTES_MAX;
   for await (const { bytes, position } of fileChunks(disk, path, offset)) {
+    // Operators set the limit far above their values, so it is no measure of the memory that is needed.
+    const stated = position === offset ? lengthAt(bytes, 0) : 0;
+    if (stated > 0 && stated <= recordBytesMax) bytesMax += 2 * stated;
     if (position - offset < bytesMax) kept.push(Buffer.from(bytes));
     let used = bytes.length;
     while (used > 0 && bytes[used - 1] === 0) used--;
