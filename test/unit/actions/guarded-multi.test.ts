@@ -7,6 +7,7 @@ import { deleteZnodes } from "../../../src/dashboard/tree/writes.ts";
 import { MULTI_IF_UNCHANGED } from "../../../src/protocol/children-scan.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { actionWorld, collect, intercept, NEVER_ABORTED, once } from "../../support/clients/action-world.ts";
+import { keeperError } from "../../support/clients/replies.ts";
 
 const world = actionWorld();
 const move = (client: Client, path: string) =>
@@ -72,6 +73,15 @@ describe.each(Object.entries(COMMANDS))("%s", (_, run) => {
     const outcome = await run(clientFor(path), path).catch((error) => error.code);
     expect(JSON.stringify(outcome)).toMatch(/BADVERSION|changed during the move/);
     expect(await world.zk.exists(path)).toMatchObject({ dataLength: 6, numChildren: 0 });
+  });
+
+  test("deletes a znode whose pin does not fit into a full tree", async () => {
+    const path = await world.plant();
+    const client = intercept(withoutComparisons(), "multi", (all) => {
+      if (JSON.stringify(all).includes("menagerie-guard-")) throw keeperError("APIERROR", path, "create");
+    });
+    await run(client, path);
+    expect(await world.size(path)).toBe(0);
   });
 
   test.each(["cdrwa", "cra", "ra"])(

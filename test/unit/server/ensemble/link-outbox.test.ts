@@ -3,7 +3,6 @@ import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { encodeCommit, encodeProposal } from "../../../../src/core/zab/packets.ts";
 import { LinkOutbox } from "../../../../src/server/ensemble/link-outbox.ts";
-import { sleep } from "../../../../src/server/timers.ts";
 import type { LogRecord } from "../../../../src/storage/log/log-format.ts";
 import { FakeNetLink } from "../../../support/core/fake-net-link.ts";
 import { range, TURNS, zx } from "../../../support/data/storage.ts";
@@ -18,7 +17,7 @@ function slowLink(uncommittedBytes = 0, readMs = 0) {
   const net = Object.assign(new FakeNetLink(), { takesAtOnce: false });
   const progress = vi.fn();
   async function* readLog(): AsyncIterable<LogRecord[]> {
-    if (readMs > 0) await sleep(clock, readMs);
+    if (readMs > 0) await new Promise<void>((read) => clock.after(readMs, read));
     yield range(1, 500).map((zxid) => ({ zxid: zx(zxid), bytes: Buffer.alloc(KIB), offset: 0, checksum: 0 }));
   }
   const events = { progress, failed: vi.fn(), snapshotSent: vi.fn(), logFailed: vi.fn() };
@@ -148,7 +147,7 @@ test.each([
   async ({ readMs, reports }) => {
     const { clock, outbox, logFailed } = slowLink(0, readMs);
     outbox.stream({ kind: "log", link: 1, after: zx(0), through: zx(500) });
-    await clock.runUntil(sleep(clock, 60_000));
+    await clock.advance(60_000);
     outbox.close();
     expect(logFailed).toHaveBeenCalledTimes(reports);
   },

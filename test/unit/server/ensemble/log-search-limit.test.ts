@@ -2,7 +2,6 @@ import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import type { PeerInput } from "../../../../src/core/zab/peer-io.ts";
 import { connectMemberStorage } from "../../../../src/server/ensemble/member-storage.ts";
-import { sleep } from "../../../../src/server/timers.ts";
 import { logBytes, newDisk, range, zx } from "../../../support/data/storage.ts";
 import { override } from "../../../support/override.ts";
 import { memberContext } from "../../../support/servers/server-parts.ts";
@@ -13,7 +12,9 @@ function withSlowLog(openMs: number) {
   const disk = newDisk();
   disk.put("/data/log.1", logBytes(range(1, 9)));
   const openRead = vi.fn(disk.openRead.bind(disk));
-  openRead.mockImplementationOnce((path) => sleep(timer, openMs).then(() => openRead(path)));
+  openRead.mockImplementationOnce(
+    (path) => new Promise((opened) => timer.after(openMs, () => opened(openRead(path)))),
+  );
   override(disk, { openRead });
   const step = vi.fn<(input: PeerInput) => void>();
   const context = memberContext({ ports: { disk, timer }, storage: { log: { lastDurableZxid: 9 } }, step });
@@ -40,6 +41,6 @@ test("while a read hangs, learners get a snapshot without another search", async
   expect(await search()).toMatchObject({ above: undefined });
   expect(await search()).toMatchObject({ above: undefined });
   expect(openRead).toHaveBeenCalledOnce();
-  await timer.runUntil(sleep(timer, 600_000));
+  await timer.advance(600_000);
   expect(await search()).toMatchObject({ above: 8 });
 });

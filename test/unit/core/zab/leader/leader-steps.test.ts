@@ -7,7 +7,7 @@ import { announcesConsent, PacketType } from "../../../../../src/core/zab/packet
 import { beginRestore, restoreBlocker } from "../../../../../src/core/zab/restoring-leader.ts";
 import { encodeSuccessionReply } from "../../../../../src/core/zab/transfer/transfer-packets.ts";
 import { QuorumPacket } from "../../../../../src/protocol/records/quorum.ts";
-import { makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
+import { epochOf, makeZxid, ZXID_ZERO } from "../../../../../src/protocol/zxid.ts";
 import { serverOptions } from "../../../../support/core/server-options.ts";
 import { ENSEMBLE_OPTIONS, membershipOf } from "../../../../support/zab/ensemble-defaults.ts";
 import { APACHE, int, learnerInfo, OURS } from "../../../../support/zab/foreign-messages.ts";
@@ -212,6 +212,14 @@ test.each([
     expect(end.ended).toHaveBeenCalledTimes(ends);
   },
 );
+
+test("a follower has initLimit again once it is told to serve", () => {
+  const { connect, context, leader, send } = elected();
+  connect(2);
+  leader.epochsStored(epochOf(EPOCH));
+  send(2, PacketType.ACK, EPOCH);
+  expect(leader.learners.get(2)).toMatchObject({ phase: "serving", deadlineMs: context.nowMs + 20_000 });
+});
 
 test("a follower that must truncate its log gets the time to reload a large tree", () => {
   const { context, end, leader, send, tick } = elected();
