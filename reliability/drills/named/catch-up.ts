@@ -7,14 +7,15 @@ import { eventually, must, newestLog, restartDamaged } from "../procedures.ts";
 import { within } from "../site/service.ts";
 
 const MB = 1_000_000;
-const INIT_LIMIT_MS = 10_000;
+/** As `menagerie init` writes it. Its settings replace those in a drill's `config`. */
+const INIT_LIMIT_MS = 20_000;
 /** More txns than a leader keeps in memory. */
 const MISSED_TXNS = 600;
 
 const SETUP = {
   fromInit: true,
   isCpuBound: true,
-  config: { ...LARGE_PREALLOCATION, initLimit: INIT_LIMIT_MS / 2000 },
+  config: LARGE_PREALLOCATION,
 } as const;
 
 async function writeValues(op: Operator, bytes: number, valueBytes = MB): Promise<LargeValues> {
@@ -75,8 +76,8 @@ export const DRILLS: readonly Drill[] = [
       const { behind, killed, values } = await startNeededTransfer(op, 400 * MB);
       op.freeze(behind);
       op.server(killed[0]!).launch();
-      const leader = await within(2 * INIT_LIMIT_MS, () => op.findLeader());
-      op.expect(leader !== undefined, "the other two serve within twice initLimit");
+      const leader = await within(INIT_LIMIT_MS, () => op.findLeader());
+      op.expect(leader !== undefined, "the other two serve within initLimit");
       await expectValues(op, values, killed[0]!);
     },
   },
@@ -119,7 +120,6 @@ export const DRILLS: readonly Drill[] = [
     name: "damaged-large-record",
     summary: "A bit flips in a value of 20 MB in the log of a follower, whose links carry 2.5 MB/s.",
     ...SETUP,
-    config: LARGE_PREALLOCATION,
     properties: { "jute.maxbuffer": String(21 * MB) },
     async run(op) {
       const values = await writeValues(op, 20 * MB, 20 * MB);
