@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { JuteError } from "../../protocol/jute-reader.ts";
-import { ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
+import { ZXID_NONE, ZXID_ZERO, type Zxid } from "../../protocol/zxid.ts";
 import type { MembershipRules } from "../quorum/build-membership.ts";
 import { type Membership, MembershipError, sameMembers } from "../quorum/membership.ts";
 import { formatMembership, parseMembershipText } from "../quorum/membership-text.ts";
@@ -9,7 +9,7 @@ import { ElectionRound, type ElectionSelf } from "./election-round.ts";
 import { decodeNotification, encodeNotification, type Notification } from "./notification.ts";
 import { type ElectionReply, ElectionReplyLimit } from "./reply-limit.ts";
 import { describeSearch } from "./search-report.ts";
-import { beats, type Candidate, type ElectionVote, type PeerState } from "./vote.ts";
+import { agree, beats, type Candidate, type ElectionVote, type PeerState } from "./vote.ts";
 import { VoteRecord } from "./vote-record.ts";
 
 /** How long to wait for a better vote once a quorum agrees on one (FastLeaderElection's finalizeWait). */
@@ -244,6 +244,7 @@ export class FastLeaderElection {
       this.#replyToNonVoter(fromSid, notification, nowMs);
       return;
     }
+    const previous = this.#received.get(fromSid);
     this.#received.set(fromSid, notification);
     if (search !== null) {
       if (notification.leader === fromSid) this.#noteHistory(notification);
@@ -251,7 +252,9 @@ export class FastLeaderElection {
       this.#count(search, fromSid, notification, nowMs);
     } else if (this.#serving !== undefined && notification.state === "looking") {
       if (this.#serving.state === "leading") this.#disloyalVoters.add(fromSid);
-      this.#reply(fromSid, notification, this.#serving, nowMs);
+      const isRepeated = previous?.state === "looking" && agree(previous, notification);
+      const vote = isRepeated ? this.#winningVoteFor(notification) : undefined;
+      this.#reply(fromSid, notification, vote ?? this.#serving, nowMs);
     }
   }
 
@@ -359,6 +362,17 @@ export class FastLeaderElection {
   #noteRequest(sid: number, state: PeerState): void {
     if (state !== "looking") this.#lookingPeers.delete(sid);
     else if (this.#lookingPeers.size < LOOKING_PEERS_MAX) this.#lookingPeers.add(sid);
+  }
+
+  /**
+   * The vote with which this server has won, if it does not serve yet and the sender of `query` would adopt it. That
+   * voter can then replace a backer that has failed, without which it would see no quorum for this leader.
+   */
+  #winningVoteFor(query: ElectionVote): ElectionVote | undefined {
+    if (this.#result?.state !== "leading" || query.zxid === ZXID_NONE) return undefined;
+    const vote: ElectionVote = { ...this.#result, state: "looking" };
+    const isAhead = query.electionEpoch > vote.electionEpoch || beats(query, vote, () => 1);
+    return isAhead || agree(query, vote) ? undefined : vote;
   }
 
   /** Sends this server's vote to an observer or an unknown server. Their own votes are not counted. */

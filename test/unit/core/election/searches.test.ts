@@ -101,6 +101,55 @@ describe("a round", () => {
   });
 });
 
+describe("a leader that does not serve yet", () => {
+  function elected(ids: number[], backers: number[]) {
+    const leader = start(selfOf(ids));
+    for (const sid of backers) leader.receive(sid, vote(1, { electionEpoch: 2 }));
+    leader.election.tick(200);
+    expect(leader.election.take().decided).toMatchObject(LEADING);
+    return leader;
+  }
+
+  function repliesTo({ election, receive }: ReturnType<typeof start>, repeated: ElectionVote): unknown[] {
+    for (const nowMs of [1000, 2000]) receive(3, repeated, nowMs);
+    return election.take().send.map(({ payload }) => stateIn(payload));
+  }
+
+  test.each([
+    [[1, 2, 3], []],
+    [[1, 2, 3, 4, 5], [4]],
+  ])("is joined by a returning voter of %j although a backer is silent", (ids, healthy) => {
+    const leader = elected(ids, [2, ...healthy]);
+    const voter = start(selfOf(ids, { sid: 3, lastZxid: 9 }));
+    for (const nowMs of [0, 1000, 1001]) {
+      voter.election.tick(nowMs);
+      for (const { to, payload } of voter.election.take().send) {
+        if (to === 1) leader.election.receive(3, payload, nowMs);
+        if (to === 4) voter.receive(4, vote(1, { ...FOLLOWING, electionEpoch: 2 }), nowMs);
+      }
+      for (const { payload } of leader.election.take().send) voter.election.receive(1, payload, nowMs);
+    }
+    expect(voter.election.take().decided).toMatchObject({ ...FOLLOWING, vote: { leader: 1 } });
+  });
+
+  test.each([
+    ["a worse vote", vote(3, { zxid: 9 }), "looking"],
+    ["a better vote", vote(3), "leading"],
+    ["a later round", vote(3, { zxid: 9, electionEpoch: 3 }), "leading"],
+    ["an abstention", vote(3, { zxid: ZXID_NONE }), "leading"],
+    ["its own vote", vote(1, { electionEpoch: 2 }), "leading"],
+  ])("repeats its vote only if the voter would adopt it: %s", (_, repeated, second) => {
+    expect(repliesTo(elected([1, 2, 3], [2]), repeated)).toEqual(["leading", second]);
+  });
+
+  test("stops repeating its vote when it serves", () => {
+    const leader = elected([1, 2, 3], [2]);
+    leader.election.setEstablished("leading", vote(1, { electionEpoch: 2 }));
+    leader.election.take();
+    expect(repliesTo(leader, vote(3, { zxid: 9 }))).toEqual(["leading", "leading"]);
+  });
+});
+
 describe("a search", () => {
   test("inherits no result, vote, back-off or lost peer from the one before", () => {
     const { election, receive } = start();
