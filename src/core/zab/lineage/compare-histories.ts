@@ -122,7 +122,12 @@ function hasZxid({ root, lineage }: History, zxid: Zxid): boolean {
 function predates(a: Lineage, b: Lineage): boolean {
   const origin = originOf(b);
   if (origin === undefined) return false;
-  if (a.inherited !== undefined) return a.inherited.wallMs < electedAtMs(origin);
+  if (a.inherited !== undefined) {
+    const { zxid, wallMs } = a.inherited;
+    // If the txn is one of `b`, it has the time of its epoch's leader, whose clock may be behind the first leader's.
+    const start = startOf(b, epochOf(zxid));
+    return wallMs < Math.min(electedAtMs(origin), electedAtMs(start?.id ? start : origin));
+  }
   const first = a.epochs.find(({ id, base }) => id !== 0 && base > ZXID_ZERO);
   return first !== undefined && electedAtMs(first) < electedAtMs(origin);
 }

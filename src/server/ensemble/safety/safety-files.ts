@@ -51,8 +51,9 @@ export class SafetyFiles {
     const [author, ...peers] = (reader?.remaining ? reader.readString() : null)?.split(" ") ?? [];
     const isListed = (address: string): boolean => this.#members.some((each) => addressOf(each) === address);
     const provenance = !author ? "unknown" : isListed(author) ? "member" : "non-member";
-    // It is stored just before currentEpoch, so a later epoch there means that Apache has used the directory. Deleted
-    // epoch files are recreated with the epoch of the last txn, and the lineage holds up to that one.
+    // It is stored just before currentEpoch, so a later epoch there means that Apache has used the directory, or that a
+    // crash has interrupted a sync. Deleted epoch files are recreated with the epoch of the last txn, and the lineage
+    // holds up to that one.
     const epochs = lineage.epochs.filter(({ epoch }) => epoch <= accepted);
     const isCurrent = current > 0 && current <= (epochs.at(-1)?.epoch ?? 0);
     const record = current > 0 ? await this.#read(COMMITTED) : undefined;

@@ -114,6 +114,18 @@ describe("a member joins", () => {
       joins("uncommitted", z(1, 9)),
     ],
     [
+      "without a lineage, if the leader of its last txn had a slower clock than the first",
+      migrated(z(2, 9), 2, 2100),
+      history([OTHER_ORIGIN, start(2, z(1, 20))]),
+      joins("uncommitted", z(2, 9)),
+    ],
+    [
+      "in doubt if its last txn is older than the ensemble, and Apache has led that epoch",
+      migrated(z(2, 9), 2, 2100),
+      history([OTHER_ORIGIN, { ...start(2, z(1, 20)), id: 0 }]),
+      joins("doubtful", ZXID_ZERO, true),
+    ],
+    [
       "in doubt if only the clock suggests another ensemble",
       migrated(z(1, 9), 1, 900),
       history([OTHER_ORIGIN]),
