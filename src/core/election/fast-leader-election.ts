@@ -90,6 +90,8 @@ export class FastLeaderElection {
   readonly #received = new Map<number, ElectionVote>();
   /** The result of the last search, until the leader serves. */
   #result: ElectionVote | undefined;
+  /** The voters to which this server has repeated its winning vote. */
+  readonly #invited = new Set<number>();
   #record = new VoteRecord(new Set());
   #explanation = "";
   /** Apache's logical clock. It keeps its value from one search to the next. */
@@ -121,6 +123,7 @@ export class FastLeaderElection {
     this.#intervalMs = this.#options.minIntervalMs;
     this.#gone.clear();
     this.#received.clear();
+    this.#invited.clear();
     this.#record = new VoteRecord(this.#search.voters);
     this.#broadcast(this.#search, nowMs);
     this.#watchForQuorum(this.#search, nowMs);
@@ -177,14 +180,15 @@ export class FastLeaderElection {
   }
 
   /**
-   * Whether so many voters have left the elected leader that the rest are no quorum. Those that have left cannot return
-   * either, because they join only a leader that a quorum follows.
+   * Whether so many voters have left the elected leader that the rest are no quorum. An invited voter does not count,
+   * because the backer that it has replaced still does.
    */
   get isAbandoned(): boolean {
     if (this.#result === undefined || this.#options.rules?.hasOracle === true) return false;
     const { leader, electionEpoch } = this.#result;
     const backers = new Set([leader]);
     for (const [sid, vote] of this.#received) {
+      if (this.#invited.has(sid)) continue;
       // Within one round a vote only improves, so a worse one is outdated.
       const mayBack = vote.electionEpoch === electionEpoch && !beats(vote, this.#result, () => 1);
       if (vote.state === "looking" ? mayBack : vote.leader === leader) backers.add(sid);
@@ -254,6 +258,7 @@ export class FastLeaderElection {
       if (this.#serving.state === "leading") this.#disloyalVoters.add(fromSid);
       const isRepeated = previous?.state === "looking" && agree(previous, notification);
       const vote = isRepeated ? this.#winningVoteFor(notification) : undefined;
+      if (vote !== undefined) this.#invited.add(fromSid);
       this.#reply(fromSid, notification, vote ?? this.#serving, nowMs);
     }
   }
@@ -371,6 +376,8 @@ export class FastLeaderElection {
   #winningVoteFor(query: ElectionVote): ElectionVote | undefined {
     if (this.#result?.state !== "leading" || query.zxid === ZXID_NONE) return undefined;
     const vote: ElectionVote = { ...this.#result, state: "looking" };
+    // The followers of this server's previous process may have elected it with a history that it no longer has.
+    if (vote.zxid !== this.#self!.lastZxid || vote.peerEpoch !== this.#self!.currentEpoch) return undefined;
     const isAhead = query.electionEpoch > vote.electionEpoch || beats(query, vote, () => 1);
     return isAhead || agree(query, vote) ? undefined : vote;
   }

@@ -78,7 +78,7 @@ export class Leadership {
 
   /**
    * Whether this leader must give up waiting for its quorum. A follower that is silent beyond `initLimit` may have
-   * failed, and then a voter with a better vote cannot join. So it gets that extra time only while none is left out.
+   * failed, and then not every voter can join. So it gets that extra time only while none is left out.
    */
   isOverdue(learners: Iterable<ServedLearner>): boolean {
     const { initLimitMs, nowMs } = this.#context;

@@ -142,6 +142,25 @@ describe("a leader that does not serve yet", () => {
     expect(repliesTo(elected([1, 2, 3], [2]), repeated)).toEqual(["leading", second]);
   });
 
+  test("is abandoned by a backer although it has invited another voter", () => {
+    const leader = elected([1, 2, 3, 4, 5], [2, 4]);
+    repliesTo(leader, vote(3, { zxid: 9 }));
+    leader.receive(3, vote(1, { electionEpoch: 2 }));
+    expect(leader.election.isAbandoned).toBe(false);
+    leader.receive(4, vote(4, { electionEpoch: 3 }));
+    expect(leader.election.isAbandoned).toBe(true);
+  });
+
+  test.each([{ zxid: 11 }, { peerEpoch: 2 }])(
+    "repeats no vote with a history that it lacks: %j",
+    (history) => {
+      const leader = start();
+      for (const sid of [2, 3]) leader.receive(sid, vote(1, { ...FOLLOWING, ...history }));
+      expect(leader.election.take().decided).toMatchObject(LEADING);
+      expect(repliesTo(leader, vote(3, { zxid: 9 }))).toEqual(["leading", "leading"]);
+    },
+  );
+
   test("stops repeating its vote when it serves", () => {
     const leader = elected([1, 2, 3], [2]);
     leader.election.setEstablished("leading", vote(1, { electionEpoch: 2 }));
