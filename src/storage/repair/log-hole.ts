@@ -5,16 +5,18 @@ import { EpochFiles } from "../directory/epoch-files.ts";
 import { fileChunks } from "../directory/file-chunks.ts";
 import { type LogName, logNames, pathIn, snapshotNames } from "../directory/file-names.ts";
 import { countRecords } from "../log/log-damage.ts";
-import { type LogEnd, lengthAt } from "../log/log-format.ts";
+import type { LogEnd } from "../log/log-format.ts";
 import { visitRecords } from "../log/log-reader.ts";
 import type { ServerFiles } from "../set-aside/set-aside.ts";
 import type { Damage } from "./diagnosis.ts";
 
 /**
- * How much of the file is held in memory, besides twice the size of the damaged record. A hole beyond that is not filled;
- * the server gets a snapshot instead.
+ * How much of the file is held in memory, unless two records can be larger. A hole beyond that is not filled; the server
+ * gets a snapshot instead.
  */
 const HOLE_BYTES_MAX = 16 * 1024 * 1024;
+/** The largest records that this allows for. Operators set `jute.maxbuffer` far above their values. */
+const RECORD_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Txns that are missing between two log files, because a file was deleted or shortened. */
 export interface LogGap {
@@ -57,11 +59,12 @@ export async function findHole(files: DataFiles, { log }: Damage): Promise<LogHo
   const path = pathIn(directory.logDir, file.name);
   const { previous, end } = await readToEnd(files, path);
   if (end.kind !== "corrupt" && end.kind !== "foreign" && end.kind !== "torn") return undefined;
+  const bytesMax = Math.max(HOLE_BYTES_MAX, 2 * Math.min(files.recordBytesMax, RECORD_BYTES_MAX));
   return {
     file,
     offset: end.offset,
     previous,
-    ...(await readRemains(disk, path, end.offset, files.recordBytesMax)),
+    ...(await readRemains(disk, path, end.offset, bytesMax)),
     isInLastEpoch: await isInLastEpoch(files, previous ?? file.zxid),
   };
 }
@@ -106,29 +109,24 @@ export async function readToEnd(
   return { previous, end };
 }
 
-/**
- * Reads the part of a log file that follows its last readable record.
- * @param recordBytesMax the size up to which room is added for the damaged record and a similar successor
- */
+/** Reads the part of a log file that follows its last readable record. */
 export async function readRemains(
   disk: Disk,
   path: string,
   offset: number,
-  recordBytesMax = 0,
+  bytesMax: number = HOLE_BYTES_MAX,
 ): Promise<Pick<LogHole, "remains" | "usedBytes">> {
-  const kept: Buffer[] = [];
+  const fileBytes = (await disk.size(path)) ?? 0;
+  const remains = Buffer.alloc(Math.max(0, Math.min(fileBytes - offset, bytesMax)));
   let usedBytes = 0;
-  let bytesMax = HOLE_BYTES_MAX;
   for await (const { bytes, position } of fileChunks(disk, path, offset)) {
-    // Operators set the limit far above their values, so it is no measure of the memory that is needed.
-    const stated = position === offset ? lengthAt(bytes, 0) : 0;
-    if (stated > 0 && stated <= recordBytesMax) bytesMax += 2 * stated;
-    if (position - offset < bytesMax) kept.push(Buffer.from(bytes));
+    const room = remains.subarray(position - offset);
+    room.set(bytes.subarray(0, room.length));
     let used = bytes.length;
     while (used > 0 && bytes[used - 1] === 0) used--;
     if (used > 0) usedBytes = position - offset + used;
   }
-  return { remains: Buffer.concat(kept), usedBytes };
+  return { remains, usedBytes };
 }
 
 /** A later snapshot rules it out, because Apache continues its old log file after a snapshot from its leader. */

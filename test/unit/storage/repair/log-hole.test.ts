@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
-import { LENGTH_AT, LOG_HEADER_BYTES, RECORD_FRAME_BYTES } from "../../../../src/storage/log/log-format.ts";
+import { LOG_HEADER_BYTES } from "../../../../src/storage/log/log-format.ts";
 import { DamagedFiles } from "../../../../src/storage/repair/damaged-files.ts";
 import { framedRecordsIn, readFramedRecords } from "../../../../src/storage/repair/framed-records.ts";
 import { findGap, findHole, readRemains } from "../../../../src/storage/repair/log-hole.ts";
@@ -54,17 +54,16 @@ test("a source with a hole of its own sends the records before it", async () => 
 
 test("with a raised jute.maxbuffer, the remains of a hole hold a whole large record", async () => {
   const large = Buffer.alloc(20e6, 0xee);
-  large.writeInt32BE(large.length - RECORD_FRAME_BYTES, LENGTH_AT);
   const files = await filesWith(Buffer.concat([logBytes(ZXIDS), large]));
   const hole = await findHole({ ...files, recordBytesMax: large.length }, DAMAGE);
   expect(hole?.remains.length).toBe(large.length);
 });
 
-test("a raised jute.maxbuffer costs no memory if the damaged record is small", async () => {
+test("the remains of a hole take at most 128 MiB, whatever jute.maxbuffer allows", async () => {
   const log = logBytes(ZXIDS).fill(0xee, THIRD_AT + 20, THIRD_AT + 30);
-  const files = await filesWith(Buffer.concat([log, Buffer.alloc(24 * 2 ** 20)]));
+  const files = await filesWith(Buffer.concat([log, Buffer.alloc(129 * 2 ** 20, 0xee)]));
   const hole = await findHole({ ...files, recordBytesMax: 2 ** 30 }, DAMAGE);
-  expect(hole?.remains.length).toBeLessThan(20 * 2 ** 20);
+  expect(hole?.remains.length).toBe(128 * 2 ** 20);
 });
 
 test("the remains of a hole can span several reads", async () => {
