@@ -92,7 +92,12 @@ export class StorageManager {
 
   /** The log could not be read up to `through`: it is not offered to learners again. */
   logFailed(through: Zxid): void {
-    this.#holeThrough = Math.max(this.#holeThrough, through);
+    if (through <= this.#holeThrough) return;
+    this.#holeThrough = through;
+    this.#options.log.warn(
+      {},
+      `reading the log has failed or is slow, so learners that are behind ${zxidText(through)} get a snapshot`,
+    );
   }
 
   async inspection(

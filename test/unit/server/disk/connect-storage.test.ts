@@ -128,7 +128,9 @@ test("learners are offered no log below the highest failed read, until the data 
   const { append, storageManager, perform } = await open();
   const offer = () => storageManager.inspection({ link: 1, zxid: zx(4), snapshotSizeFactor: 0 });
   await append(...range(1, 10));
+  const warn = vi.spyOn(SILENT_LOG, "warn");
   for (const zxid of [8, 2]) storageManager.logFailed(zx(zxid));
+  expect(warn).toHaveBeenCalledExactlyOnceWith({}, expect.stringContaining("behind 0x8 get a snapshot"));
   expect((await offer()).above).toBeUndefined();
   await perform({ kind: "reload" });
   expect((await offer()).above).toBe(5);
