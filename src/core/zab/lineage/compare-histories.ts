@@ -32,7 +32,7 @@ export function suggestOtherOrigins(a: History, b: History): boolean {
   if (a.lastZxid <= ZXID_ZERO || b.lastZxid <= ZXID_ZERO || areRelated(a.lineage, b.lineage)) return false;
   if (originOf(a.lineage) && originOf(b.lineage)) return true;
   if (shareZnode(a, b)) return false;
-  if (predates(a, b) || predates(b, a)) return true;
+  if (predates(a.lineage, b.lineage) || predates(b.lineage, a.lineage)) return true;
   // A long absence or an Apache leader also leaves no common epoch, but then both were written by members.
   const haveIds = hasIds(a.lineage) && hasIds(b.lineage);
   return haveIds && (a.provenance === "non-member" || b.provenance === "non-member");
@@ -119,18 +119,11 @@ function hasZxid({ root, lineage }: History, zxid: Zxid): boolean {
 }
 
 /** Whether `a` had txns before `b` began without any, if the clocks were right. */
-function predates(a: History, b: History): boolean {
-  const origin = originOf(b.lineage);
+function predates(a: Lineage, b: Lineage): boolean {
+  const origin = originOf(b);
   if (origin === undefined) return false;
-  const { inherited, epochs } = a.lineage;
-  if (inherited !== undefined) {
-    // A crash during a sync leaves a member's own data without a lineage. Unless its znodes differ too, allow for the
-    // clock of the leader that has dated its last txn, which may be behind the first leader's.
-    const isOnlySign = a.provenance === "member" && !(a.root?.oldest.length && b.root);
-    const start = isOnlySign ? startOf(b.lineage, epochOf(inherited.zxid)) : undefined;
-    return inherited.wallMs < Math.min(electedAtMs(origin), electedAtMs(start?.id ? start : origin));
-  }
-  const first = epochs.find(({ id, base }) => id !== 0 && base > ZXID_ZERO);
+  if (a.inherited !== undefined) return a.inherited.wallMs < electedAtMs(origin);
+  const first = a.epochs.find(({ id, base }) => id !== 0 && base > ZXID_ZERO);
   return first !== undefined && electedAtMs(first) < electedAtMs(origin);
 }
 

@@ -62,17 +62,6 @@ const joins = (evidence: string, after: Zxid, needsSnapshot = false) => ({
 const staysOut = (reason: string) => ({ reason, objects: false });
 const HALTS = { objects: true };
 
-const CRASHED_IN_SYNC: History = { ...migrated(z(2, 9), 2, 2100), provenance: "member" };
-/** The clock of its second leader is 48 s behind that of the first. */
-const SKEWED = history([OTHER_ORIGIN, start(2, z(1, 20))]);
-
-it("a leader's slow clock does not admit older data with other znodes", () => {
-  const root = { zxid: SKEWED.lastZxid, hasDeleted: true, oldest: [{ czxid: z(1, 5), ctime: 50_100 }] };
-  expect(judge(withZnode(CRASHED_IN_SYNC, 900), { ...SKEWED, root })).toMatchObject(
-    staysOut("other-ensemble"),
-  );
-});
-
 describe("a member joins", () => {
   it.each<[string, History, History, object]>([
     ["with a prefix", MEMBER, history([ORIGIN, start(2, z(1, 9))]), joins("uncommitted", z(1, 9))],
@@ -123,24 +112,6 @@ describe("a member joins", () => {
       migrated(z(1, 9), 1, 1200),
       history([ORIGIN, start(2, z(1, 20))]),
       joins("uncommitted", z(1, 9)),
-    ],
-    [
-      "without a lineage, if the leader of its last txn had a slower clock than the first",
-      CRASHED_IN_SYNC,
-      SKEWED,
-      joins("uncommitted", z(2, 9)),
-    ],
-    [
-      "in doubt despite such a clock, if no member is known to have written its data",
-      { ...CRASHED_IN_SYNC, provenance: "unknown" },
-      SKEWED,
-      joins("doubtful", ZXID_ZERO, true),
-    ],
-    [
-      "in doubt if its last txn is older than the ensemble, and Apache has led that epoch",
-      CRASHED_IN_SYNC,
-      history([OTHER_ORIGIN, { ...start(2, z(1, 20)), id: 0 }]),
-      joins("doubtful", ZXID_ZERO, true),
     ],
     [
       "in doubt if only the clock suggests another ensemble",
