@@ -1,9 +1,11 @@
 import { makeZxid, ZXID_NONE, type Zxid } from "../../../protocol/zxid.ts";
+import { areRelated, shareZnode } from "../lineage/compare-histories.ts";
 import {
   guessedHistory,
   isEmpty,
   isStandalone,
   type LineageOffer,
+  type RootSample,
   unknownLineage,
 } from "../lineage/lineage.ts";
 import { rootSampleOf } from "../lineage/tree-evidence.ts";
@@ -21,7 +23,7 @@ export function checkLeader(
 ): HistoryVerdict {
   const guess = guessedHistory(sid, epoch, offer?.lastProposed);
   if (offer === undefined) return judge(own.history, guess);
-  const root = offer.tree?.root ?? own.lineage?.announcedRoots.get(sid);
+  const root = offer.tree?.root ?? own.lineage?.announced.get(sid)?.root ?? matchingRoot(own, offer);
   // An observer cannot bring a standalone server's data into an empty ensemble, so it joins as if that had data.
   const cannotWin = own.learnerType === "observer" && isStandalone(own.history);
   const lastChange = cannotWin ? undefined : offer.tree?.lastChange;
@@ -30,6 +32,17 @@ export function checkLeader(
   if (verdict.kind !== "join" || offer.epochs.every(({ base }) => base <= verdict.dropped.after))
     return verdict;
   return { ...verdict, dropped: { ...verdict.dropped, mayBeRestore: true } };
+}
+
+/**
+ * An observer can reach an observer master before the leader's vote arrives. The sample of another member with the offered
+ * lineage then identifies its data. One without a common znode proves nothing, because that member may lag.
+ */
+function matchingRoot(own: PeerContext, offer: LineageOffer): RootSample | undefined {
+  if (own.isDamaged || own.lineage === undefined) return undefined;
+  const history = { ...own.history, root: rootSampleOf(own.database) };
+  const members = [...own.lineage.announced.values()];
+  return members.find((member) => areRelated(member.lineage, offer) && shareZnode(member, history))?.root;
 }
 
 /**

@@ -33,8 +33,8 @@ export class LineageTracker {
   committed: Zxid;
   committedChange: ChangeBounds | undefined;
   authorship: Authorship;
-  /** The sample in each member's last vote, for a leader that offers none. A resent vote can be arbitrarily old. */
-  readonly announcedRoots = new Map<number, History["root"]>();
+  /** The history in each member's last vote, for a leader that offers no sample. A resent vote can be arbitrarily old. */
+  readonly announced = new Map<number, History>();
   /** Set from the rejection of a history until this member enters another epoch. */
   rejection: HistoryRejection | undefined;
   /** Set while the ensemble is halted. */

@@ -43,7 +43,7 @@ export interface ChangeBounds {
 /** What a leader sends to a learner before it synchronizes it. */
 export interface LineageOffer extends Lineage {
   readonly lastProposed: Zxid;
-  /** Earlier releases omit it. */
+  /** Earlier releases and observer masters omit it. */
   readonly tree?: { readonly root: RootSample; readonly lastChange: Zxid } | undefined;
 }
 

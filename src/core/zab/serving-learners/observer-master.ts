@@ -5,7 +5,6 @@ import { counterOf, epochOf, makeZxid, type Zxid, zxidText } from "../../../prot
 import { formatMembership } from "../../quorum/membership-text.ts";
 import { isKnown } from "../../quorum/quorum-view.ts";
 import type { LogEntry } from "../../ready.ts";
-import { rootSampleOf } from "../lineage/tree-evidence.ts";
 import {
   decodeLearnerInfo,
   encodeClientRequest,
@@ -133,9 +132,7 @@ export class ObserverMaster {
     learner.phase = "informed";
     const lineage = learner.isOurs ? this.#context.lineage?.lineage : undefined;
     // A follower may be behind its observer, so it sets no upper bound for the epoch's txns.
-    const lastProposed = makeZxid(this.#epoch + 1, 0);
-    const tree = lineage && { root: rootSampleOf(this.#context.database), lastChange: lastProposed };
-    const offer = lineage && { ...lineage, lastProposed, tree };
+    const offer = lineage && { ...lineage, lastProposed: makeZxid(this.#epoch + 1, 0), tree: undefined };
     this.#context.peerOutbox.sendDurable(learner.link, encodeLeaderInfo(this.#epoch, offer));
   }
 

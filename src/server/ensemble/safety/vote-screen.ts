@@ -202,7 +202,7 @@ export class VoteScreen {
     const { machine, ports, step } = this.#context;
     const { sid } = sender.history;
     this.#senders.set(sid, sender);
-    machine.lineage!.announcedRoots.set(sid, sender.history.root);
+    machine.lineage!.announced.set(sid, sender.history);
     if (!before?.isIgnored && sender.vote.leader !== machine.sid && this.#isApart(sender)) {
       ports.log.warn(
         {},

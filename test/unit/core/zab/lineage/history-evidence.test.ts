@@ -266,7 +266,7 @@ test.each([false, true])(
       history: history([], { lastZxid: z(1, 1) }),
       isDamaged,
       lineage: {
-        announcedRoots: new Map<number, ReturnType<typeof rootSampleOf> | undefined>([[3, sample(7)]]),
+        announced: new Map([[3, history([], { root: sample(7) })]]),
       },
     });
     expect(checkLeader(own, 3, 2, { ...LATER.lineage, lastProposed: z(2, 9) })).toMatchObject({
@@ -388,6 +388,26 @@ test.each([
       offer,
     ).kind,
   ).toBe(kind);
+});
+
+describe("an observer without a lineage or its leader's vote, whose last txn a slow clock has dated", () => {
+  const epochs = [start(1, ZXID_ZERO, 50_000), start(2, z(1, 20))];
+  const offer = { epochs, joined: [], lastProposed: z(3, 0) };
+  const own = history(epochs, { lineage: { ...NO_LINEAGE, inherited: { zxid: z(2, 9), wallMs: 2100 } } });
+
+  test.each([
+    ["keeps its data if a follower has its znode", history(epochs, { root: sample(1) }), false],
+    ["is not kept out by a lagging follower", history(epochs, { root: sample() }), true],
+    ["does not rely on a member of another ensemble", history([ORIGIN], { root: sample(1) }), true],
+  ])("%s", (_name, member, needsSnapshot) => {
+    const lineage = { announced: new Map([[2, member]]) };
+    const context = override(loneContext({ lineage: storedOf(own) }).context, {
+      ...databaseWith(1),
+      history: own,
+      lineage,
+    });
+    expect(checkLeader(context, 3, 2, offer)).toMatchObject({ kind: "join", needsSnapshot });
+  });
 });
 
 test("a rejection is not reported while an epoch with an id is entered", () => {

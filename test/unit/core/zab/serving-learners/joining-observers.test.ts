@@ -1,6 +1,5 @@
 import { expect, test, vi } from "vitest";
 import { NO_LINEAGE } from "../../../../../src/core/zab/lineage/lineage.ts";
-import { rootSampleOf } from "../../../../../src/core/zab/lineage/tree-evidence.ts";
 import {
   decodeLeaderInfo,
   encodeAck,
@@ -52,15 +51,6 @@ test("an observer is offered the whole epoch, and gets commits from its sync on"
   receive(encodeAckEpoch(ZXID_ZERO, 1));
   master.committed({ zxid, bytes: errorTxn(zxid) }, 0);
   expect(take().types).toEqual([PacketType.DIFF, PacketType.NEWLEADER, PacketType.INFORMANDACTIVATE]);
-});
-
-test("a master names its oldest znodes, and does not claim that the ensemble is empty", () => {
-  const { introduce, take, context } = feeding();
-  introduce();
-  expect(decodeLeaderInfo(take().packets[0]!.data).offer?.tree).toEqual({
-    root: rootSampleOf(context.database),
-    lastChange: makeZxid(2, 0),
-  });
 });
 
 test.each([PacketType.REQUEST, PacketType.ACKEPOCH, PacketType.COMMIT])(

@@ -31,7 +31,7 @@ test.each([
         machine: {
           sid: 1,
           view: { committed: membershipOf([1, 2]), lastSeen: null },
-          lineage: { announcedRoots: new Map() },
+          lineage: { announced: new Map() },
         },
         ports: { disk },
         storage: { directory: { logDir: "/data" }, storageFactory: { recordBytesMax: 1000 } },
