@@ -39,9 +39,9 @@ export function checkLeader(
  * lineage then identifies its data. One without a common znode proves nothing, because that member may lag.
  */
 function matchingRoot(own: PeerContext, offer: LineageOffer): RootSample | undefined {
-  if (own.isDamaged || own.lineage === undefined) return undefined;
+  if (own.isDamaged || own.lineage === undefined || own.history.provenance === "non-member") return undefined;
   const history = { ...own.history, root: rootSampleOf(own.database) };
-  const members = [...own.lineage.announced.values()];
+  const members = [...own.lineage.announced.values()].filter((each) => each.standaloneAfter === undefined);
   return members.find((member) => areRelated(member.lineage, offer) && shareZnode(member, history))?.root;
 }
 

@@ -395,15 +395,21 @@ describe("an observer without a lineage or its leader's vote, whose last txn a s
   const offer = { epochs, joined: [], lastProposed: z(3, 0) };
   const own = history(epochs, { lineage: { ...NO_LINEAGE, inherited: { zxid: z(2, 9), wallMs: 2100 } } });
 
-  test.each([
+  test.each<[string, History, boolean, History["provenance"]?]>([
     ["keeps its data if a follower has its znode", history(epochs, { root: sample(1) }), false],
     ["is not kept out by a lagging follower", history(epochs, { root: sample() }), true],
     ["does not rely on a member of another ensemble", history([ORIGIN], { root: sample(1) }), true],
-  ])("%s", (_name, member, needsSnapshot) => {
+    [
+      "does not rely on a member that ran standalone",
+      history(epochs, { root: sample(1), standaloneAfter: z(2, 5) }),
+      true,
+    ],
+    ["replaces the data of a non-member", history(epochs, { root: sample(1) }), true, "non-member"],
+  ])("%s", (_name, member, needsSnapshot, provenance = "member") => {
     const lineage = { announced: new Map([[2, member]]) };
     const context = override(loneContext({ lineage: storedOf(own) }).context, {
       ...databaseWith(1),
-      history: own,
+      history: { ...own, provenance },
       lineage,
     });
     expect(checkLeader(context, 3, 2, offer)).toMatchObject({ kind: "join", needsSnapshot });
