@@ -46,8 +46,8 @@ export interface SegmentSummary {
 export type ReadIndex = (position: number, length: number) => Promise<Buffer>;
 
 /** The checksum that the index uses. */
-export function crcOf(bytes: Uint8Array): number {
-  return ~crc32OfBytes(-1, bytes, 0, bytes.length);
+export function crcOf(bytes: Uint8Array, seed = 0): number {
+  return ~crc32OfBytes(~seed, bytes, 0, bytes.length);
 }
 
 function bucketOf(key: number): number {

@@ -18,7 +18,7 @@ import { type HistoryFiles, openLog } from "../history-files.ts";
 import { BLOCK_BYTES, crcOf, findBlocks, type SegmentSummary, summaryOf } from "./index-format.ts";
 import { IndexStore, indexName } from "./index-store.ts";
 import { isRareKey } from "./keys.ts";
-import { readRecords } from "./read-records.ts";
+import { checksumOfRange, readRecords } from "./read-records.ts";
 import { type Pace, SEGMENT_BYTES, SLICE_BYTES, scanSegment } from "./scan-segment.ts";
 
 /** A shorter segment is scanned as quickly as its index is read, so it gets no index file. */
@@ -43,6 +43,11 @@ export class LogIndex {
   /** The finished log files that {@link update} has processed, with the names of their indexes. */
   readonly #updated = new Map<string, string[]>();
   readonly #settled = new Map<string, Segment[]>();
+  /**
+   * The last segment that {@link update} has found in the newest log, where it continues. Checking a segment reads its
+   * last record, so with large values a new start would read the whole log each time.
+   */
+  #reached: Segment | undefined;
 
   constructor(files: HistoryFiles) {
     this.#files = files;
@@ -53,14 +58,20 @@ export class LogIndex {
    * The segments of the intact part of a log file, or none if it has just been purged. Missing indexes are built.
    *
    * @param pace passed by background work, which skips a segment that is still growing
+   * @param from the offset of the first segment to return
    */
-  async segments(logName: string, isNewest: boolean, pace?: Pace): Promise<Segment[]> {
+  async segments(
+    logName: string,
+    isNewest: boolean,
+    pace?: Pace,
+    from = LOG_HEADER_BYTES,
+  ): Promise<Segment[]> {
     const { disk, directory } = this.#files;
     const log = await disk.openRead(pathIn(directory.logDir, logName)).catch(unlessMissing);
     if (log === undefined) return [];
     const found: Segment[] = [];
     try {
-      for (let start = LOG_HEADER_BYTES; found.at(-1)?.isFollowed !== false; ) {
+      for (let start = from; found.at(-1)?.isFollowed !== false; ) {
         if (pace && isNewest && isBlank(await readAt(log, start + SEGMENT_BYTES + SLICE_BYTES, SLICE_BYTES)))
           break;
         const segment = await this.#segmentAt(log, logName, start, pace);
@@ -101,8 +112,13 @@ export class LogIndex {
     }
     for (const [age, name] of names.reverse().entries()) {
       if (this.#updated.has(name)) continue;
-      const indexes = (await this.segments(name, age === 0, pace)).map(({ start }) => indexName(name, start));
-      if (age > 0 && indexes.length > 0) this.#updated.set(name, indexes);
+      if (age === 0) {
+        const from = this.#reached?.logName === name ? this.#reached.start : undefined;
+        this.#reached = (await this.segments(name, true, pace, from)).at(-1);
+        continue;
+      }
+      const indexes = (await this.segments(name, false, pace)).map(({ start }) => indexName(name, start));
+      if (indexes.length > 0) this.#updated.set(name, indexes);
     }
   }
 
@@ -184,10 +200,10 @@ async function verified(
 ): Promise<Segment | undefined> {
   const summary = head && summaryOf(head);
   if (head === undefined || summary === undefined) return undefined;
-  const length = summary.end - summary.lastOffset;
-  const bytes = await readAt(log, summary.lastOffset, length + RECORD_HEAD_BYTES);
-  if (crcOf(bytes.subarray(RECORD_HEAD_BYTES, length - 1)) !== summary.lastCrc) return undefined;
-  return { ...summary, logName, head, isFollowed: !isBlank(bytes.subarray(length)) };
+  const { lastOffset, end, lastCrc } = summary;
+  if ((await checksumOfRange(log, lastOffset + RECORD_HEAD_BYTES, end - 1, crcOf, 0)) !== lastCrc)
+    return undefined;
+  return { ...summary, logName, head, isFollowed: !isBlank(await readAt(log, end, RECORD_HEAD_BYTES)) };
 }
 
 async function hasGrown(log: DiskReader, { isFollowed, start, end, last }: Segment): Promise<boolean> {

@@ -1,4 +1,4 @@
-import type { Buffer } from "node:buffer";
+import { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import { ADLER_START, adlerOf } from "../../storage/checksum.ts";
@@ -33,14 +33,27 @@ export async function readChunk(reader: DiskReader, start: number, end: number):
   if (needed <= chunk.length || start + needed > reader.size) return chunk;
   const mayBeRead =
     needed <= PIECE_BYTES ||
-    (await checksumOf(reader, start + RECORD_HEAD_BYTES, start + needed)) === checksumAt(chunk, 0);
+    (await checksumOfRange(reader, start + RECORD_HEAD_BYTES, start + needed, adlerOf, ADLER_START)) ===
+      checksumAt(chunk, 0);
   return mayBeRead ? readAt(reader, start, needed) : chunk;
 }
 
-async function checksumOf(reader: DiskReader, start: number, end: number): Promise<number> {
-  let checksum = ADLER_START;
-  for (let at = start; at < end; at += PIECE_BYTES)
-    checksum = adlerOf(await readAt(reader, at, Math.min(PIECE_BYTES, end - at)), checksum);
+/** Continues a checksum with a range of a file, or with the part that exists. It needs memory for only one piece. */
+export async function checksumOfRange(
+  reader: DiskReader,
+  start: number,
+  end: number,
+  update: (bytes: Uint8Array, checksum: number) => number,
+  seed: number,
+): Promise<number> {
+  const piece = Buffer.allocUnsafe(Math.max(0, Math.min(PIECE_BYTES, end - start)));
+  let checksum = seed;
+  for (let at = start; at < end; ) {
+    const count = await reader.read(piece.subarray(0, end - at), at);
+    if (count === 0) break;
+    checksum = update(piece.subarray(0, count), checksum);
+    at += count;
+  }
   return checksum;
 }
 

@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { IndexStore } from "../../../../src/history/index/index-store.ts";
 import { ACL_KEY, keyOf, keysOfScope } from "../../../../src/history/index/keys.ts";
+import type { Segment } from "../../../../src/history/index/log-index.ts";
 import { OpCode } from "../../../../src/protocol/opcode.ts";
 import { DIGEST_VERSION, type TxnBody } from "../../../../src/protocol/txn.ts";
 import { collect } from "../../../support/clients/action-world.ts";
@@ -112,4 +113,21 @@ test("each update returns to the newest log only", async () => {
   const segments = vi.spyOn(index, "segments").mockImplementation((name, isNewest) => read(name, isNewest));
   for (const _ of [1, 2]) await index.update(async (work) => work());
   expect(segments.mock.calls.map(([name]) => name)).toEqual(["log.2", "log.1", "log.2"]);
+});
+
+test("an update continues at the last segment of the newest log, and starts again if that is gone", async () => {
+  const huge = (count: number) =>
+    Array.from({ length: count }, (_, at) => logged(at + 1, createBody(`/${at}`, Buffer.alloc(34e6, 1))));
+  const files = new HistoryFixture().log(huge(3));
+  const { index } = files.reader();
+  const segments = vi.spyOn(index, "segments");
+  const update = async () => {
+    await index.update(async (work) => work());
+    return (await segments.mock.results.at(-1)!.value).map(({ first }: Segment) => first);
+  };
+  expect(await update()).toEqual([1, 2, 3]);
+  expect(await update()).toEqual([3]);
+  files.log(huge(2));
+  expect(await update()).toEqual([]);
+  expect(await update()).toEqual([1, 2]);
 });
