@@ -12,6 +12,7 @@ import {
   TEMPORARY_SUFFIX,
 } from "../directory/file-names.ts";
 import { unlessMissing } from "../disk-errors.ts";
+import { type Flushes, PacedFile } from "./paced-file.ts";
 import { SnapshotEncoder } from "./snapshot-format.ts";
 import type { SnapshotSource } from "./snapshot-port.ts";
 
@@ -25,12 +26,16 @@ const WRITE_BYTES = 256 * 1024;
  * The file is flushed after this many bytes, because a write to the txn log waits for the flush that is in progress.
  * With 16 MiB, the p99 of writes during a snapshot is more than twice as long (decision 6).
  */
-const SYNC_BYTES = 1024 * 1024;
+const FLUSHES_BESIDE_LOG: Flushes = { afterBytes: 1024 * 1024, pausesWrites: true };
+/**
+ * The log is closed during an install, and a leader may be waiting. So a usual snapshot is flushed only at its end, and
+ * a large one also in the background, which leaves less for the last flush.
+ */
+const FLUSHES_OF_INSTALL: Flushes = { afterBytes: 64 * 1024 * 1024, pausesWrites: false };
 
 interface WritePlan {
   readonly nameOf: typeof snapshotName;
-  /** The file is flushed after this many bytes, and at its end. */
-  readonly syncBytes: number;
+  readonly flushes: Flushes;
   /** The file gets its name only after this has resolved. */
   readonly prerequisite?: Promise<void>;
 }
@@ -76,14 +81,16 @@ export class SnapshotStore {
    * untouched.
    */
   write(source: SnapshotSource): Promise<SnapshotFile> {
-    return this.#writeAlone(source, { nameOf: snapshotName, syncBytes: SYNC_BYTES });
+    return this.#writeAlone(source, { nameOf: snapshotName, flushes: FLUSHES_BESIDE_LOG });
   }
 
   /** Like {@link write}, but for `installSnapshot`. The file gets a staging name once `marked` has resolved. */
   writeForInstall(source: SnapshotSource, marked: Promise<void>): Promise<SnapshotFile> {
-    // The log is closed, so further flushes would help no write, and a leader may be waiting for each of them.
-    const syncBytes = Number.POSITIVE_INFINITY;
-    return this.#writeAlone(source, { nameOf: installName, syncBytes, prerequisite: marked });
+    return this.#writeAlone(source, {
+      nameOf: installName,
+      flushes: FLUSHES_OF_INSTALL,
+      prerequisite: marked,
+    });
   }
 
   async #writeAlone(source: SnapshotSource, plan: WritePlan): Promise<SnapshotFile> {
@@ -106,15 +113,12 @@ export class SnapshotStore {
     }
   }
 
-  async #write(
-    source: SnapshotSource,
-    { nameOf, syncBytes, prerequisite }: WritePlan,
-  ): Promise<SnapshotFile> {
+  async #write(source: SnapshotSource, { nameOf, flushes, prerequisite }: WritePlan): Promise<SnapshotFile> {
     const { disk, directory, compression = "" } = this.#options;
     const path = pathIn(directory, nameOf(source.zxid, compression));
     let bytes = 0;
     const write = async (file: DiskFile): Promise<void> => {
-      bytes = await this.#writeSlices(source, new PacedFile(file, syncBytes), compression);
+      bytes = await this.#writeSlices(source, new PacedFile(file, flushes), compression);
     };
     await writeFlushed(disk, path + TEMPORARY_SUFFIX, write, { like: path });
     await renameTemporary(disk, path, prerequisite);
@@ -163,45 +167,4 @@ async function createCompressor(compression: SnapshotCompression): Promise<Compr
   if (compression === "gz") return new (await import("./gzip-stream.ts")).GzipEncoder();
   if (compression === "snappy") return new (await import("./snappy-stream.ts")).SnappyEncoder();
   return PLAIN;
-}
-
-/** Writes a file with one write in flight while the caller prepares the next, and flushes it periodically. */
-class PacedFile {
-  readonly #file: DiskFile;
-  readonly #syncBytes: number;
-  #position = 0;
-  #unsynced = 0;
-  #writing: Promise<void> = Promise.resolve();
-
-  constructor(file: DiskFile, syncBytes: number) {
-    this.#file = file;
-    this.#syncBytes = syncBytes;
-  }
-
-  /**
-   * Waits for the previous write, then starts writing `bytes` without waiting for it. The previous call's buffer may be
-   * reused once this resolves. Rejects if an earlier write failed.
-   */
-  async write(bytes: Uint8Array): Promise<void> {
-    await this.#writing;
-    this.#writing = this.#put(bytes);
-    // The next call reports a failure. Until then, keep it from counting as an unhandled rejection.
-    this.#writing.catch(() => undefined);
-  }
-
-  async #put(bytes: Uint8Array): Promise<void> {
-    if (bytes.length === 0) return;
-    await this.#file.write(bytes, this.#position);
-    this.#position += bytes.length;
-    this.#unsynced += bytes.length;
-    if (this.#unsynced < this.#syncBytes) return;
-    this.#unsynced = 0;
-    await this.#file.sync();
-  }
-
-  /** Waits for the last write, and returns the size of the file. The caller has to sync its end. */
-  async finish(): Promise<number> {
-    await this.#writing;
-    return this.#position;
-  }
 }
