@@ -40,3 +40,30 @@ export async function* fileChunks(
     await reader.close();
   }
 }
+
+/** Yields a file in chunks, reading the next chunk while the caller processes the current one. */
+export async function* readAhead(
+  disk: Disk,
+  path: string,
+  chunkBytes: number = CHUNK_BYTES,
+): AsyncGenerator<Buffer, void, void> {
+  const reader = await disk.openRead(path);
+  let current = Buffer.allocUnsafe(Math.min(chunkBytes, reader.size));
+  let next = Buffer.allocUnsafe(current.length);
+  let position = 0;
+  let pending = reader.read(current, position);
+  try {
+    for (let count = await pending; count > 0; count = await pending) {
+      position += count;
+      const full = current.subarray(0, count);
+      [current, next] = [next, current];
+      pending = reader.read(current, position);
+      // The loop reports a failure. While the caller waits for something else, it must not count as unhandled.
+      pending.catch(() => undefined);
+      yield full;
+    }
+  } finally {
+    await pending.catch(() => undefined);
+    await reader.close();
+  }
+}

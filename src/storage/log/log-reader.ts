@@ -1,11 +1,14 @@
 import type { Disk } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { readAhead } from "../directory/file-chunks.ts";
 import { type LogName, logNames, pathIn } from "../directory/file-names.ts";
 import { isReadableToEnd, type LogEnd, type LogRecord } from "./log-format.ts";
 import { LogScanner } from "./log-scanner.ts";
 
-/** A file of at most this size does not need the scanner's large buffer. */
-const SMALL_FILE_BYTES = 64 * 1024;
+/** The scanner's buffer for a small file. */
+const BUFFER_BYTES_MIN = 64 * 1024;
+/** A reader holds three chunks, and a leader has a reader for each learner that catches up. */
+const STREAM_CHUNK_BYTES = 256 * 1024;
 
 /** Where log files are read, and the size limit of their records. */
 export interface LogSource {
@@ -19,22 +22,24 @@ export interface LogSource {
 async function* scanChunks(
   { disk, recordBytesMax, signal }: LogSource,
   path: string,
+  chunkBytes?: number,
 ): AsyncGenerator<LogScanner> {
-  const reader = await disk.openRead(path);
-  try {
-    const bufferBytes = reader.size <= SMALL_FILE_BYTES ? SMALL_FILE_BYTES : undefined;
-    const scanner = new LogScanner({ recordBytesMax, bufferBytes });
-    for (let position = 0; scanner.end === undefined; ) {
+  let scanner: LogScanner | undefined;
+  for await (const chunk of readAhead(disk, path, chunkBytes)) {
+    scanner ??= new LogScanner({ recordBytesMax, bufferBytes: Math.max(chunk.length, BUFFER_BYTES_MIN) });
+    for (let at = 0; at < chunk.length; ) {
       signal?.throwIfAborted();
-      const count = await reader.read(scanner.space(), position);
-      position += count;
-      if (count === 0) scanner.finish();
-      else scanner.filled(count);
+      const count = chunk.copy(scanner.space(), 0, at);
+      at += count;
+      scanner.filled(count);
       yield scanner;
+      if (scanner.end !== undefined) return;
     }
-  } finally {
-    await reader.close();
   }
+  signal?.throwIfAborted();
+  scanner ??= new LogScanner({ recordBytesMax, bufferBytes: BUFFER_BYTES_MIN });
+  scanner.finish();
+  yield scanner;
 }
 
 /**
@@ -104,7 +109,7 @@ export async function* readLog(options: ReadLogOptions): AsyncGenerator<readonly
   for (const { name, zxid } of files) {
     if (zxid > through) return;
     const path = pathIn(directory, name);
-    for await (const scanner of scanChunks(options, path)) {
+    for await (const scanner of scanChunks(options, path, STREAM_CHUNK_BYTES)) {
       const records: LogRecord[] = [];
       let record = scanner.next();
       for (; record !== undefined; record = scanner.next()) {

@@ -1,13 +1,12 @@
-import { Buffer } from "node:buffer";
 import { totalmem } from "node:os";
 import type { Disk } from "../../base/ports.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { readAhead } from "../directory/file-chunks.ts";
 import { pathIn, type SnapshotName } from "../directory/file-names.ts";
 import { SnapshotDecoder } from "./snapshot-decoder.ts";
 import type { SnapshotSink } from "./snapshot-port.ts";
 
-const CHUNK_BYTES = 1024 * 1024;
 const EXPANDED_BYTES_FLOOR = 64 * 1024 * 1024 * 1024;
 
 /**
@@ -72,8 +71,8 @@ async function* decodeChunks(
   decoder: SnapshotDecoder,
   options: ReadSnapshotOptions,
 ): AsyncGenerator<void> {
-  const { disk, directory, chunkBytes = CHUNK_BYTES } = options;
-  const chunks = readChunks(disk, pathIn(directory, file.name), chunkBytes);
+  const { disk, directory, chunkBytes } = options;
+  const chunks = readAhead(disk, pathIn(directory, file.name), chunkBytes);
   let expandedLeft = options.expandedBytesMax ?? expandedBytesMaxFor(file.compression, totalmem());
   const push = (bytes: Uint8Array): void => {
     expandedLeft -= bytes.length;
@@ -115,28 +114,3 @@ export const NOWHERE: SnapshotSink = {
   node: () => undefined,
   digest: () => undefined,
 };
-
-/** Yields a file in chunks, reading the next chunk while the caller processes the current one. */
-async function* readChunks(
-  disk: Disk,
-  path: string,
-  chunkBytes: number,
-): AsyncGenerator<Uint8Array, void, void> {
-  const reader = await disk.openRead(path);
-  let current = Buffer.allocUnsafe(Math.min(chunkBytes, reader.size));
-  let next = Buffer.allocUnsafe(current.length);
-  let position = 0;
-  let pending = reader.read(current, position);
-  try {
-    for (let count = await pending; count > 0; count = await pending) {
-      position += count;
-      const full = current.subarray(0, count);
-      [current, next] = [next, current];
-      pending = reader.read(current, position);
-      yield full;
-    }
-  } finally {
-    await pending.catch(() => undefined);
-    await reader.close();
-  }
-}
