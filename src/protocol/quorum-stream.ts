@@ -41,6 +41,8 @@ const HEAD_BYTES = 16;
  * claim memory just by announcing a length.
  */
 const HELD_BYTES = 64 * 1024;
+/** While data of a known length arrives, the buffer grows by this factor. Doubling would copy a large value twice. */
+const DATA_GROWTH = 16;
 
 /** What the scanner expects next: the packet's head, its authinfo count, an authinfo string's length, or its end. */
 const Stage = { head: 0, count: 1, string: 2, end: 3 } as const;
@@ -138,9 +140,11 @@ export class QuorumStream {
   #hold(bytes: Buffer, at: number, count: number): void {
     const length = this.#heldLength + count;
     if (length > this.#held.length) {
-      const grown = Buffer.allocUnsafe(
-        Math.max(length, Math.min(this.#held.length * 2, this.#dataBytesMax), 1024),
-      );
+      const room =
+        this.#stage === Stage.count
+          ? Math.min(length * DATA_GROWTH, this.#need)
+          : Math.min(this.#held.length * 2, this.#dataBytesMax);
+      const grown = Buffer.allocUnsafe(Math.max(length, room, 1024));
       this.#held.copy(grown, 0, 0, this.#heldLength);
       this.#held = grown;
     }

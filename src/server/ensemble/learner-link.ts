@@ -12,7 +12,10 @@ import { LinkOutbox, type LinkOutboxOptions } from "./link-outbox.ts";
 
 /** The dependencies that all learner links share. */
 export interface LinkContext
-  extends Pick<LinkOutboxOptions, "timer" | "readLog" | "logFailed" | "limits" | "uncommittedBytes"> {
+  extends Pick<
+    LinkOutboxOptions,
+    "timer" | "encoded" | "readLog" | "logFailed" | "limits" | "uncommittedBytes"
+  > {
   readonly clock: Clock;
   readonly log: Log;
   /** Passes an input to the machine. */

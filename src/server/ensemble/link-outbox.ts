@@ -39,6 +39,8 @@ export interface LinkOutboxOptions {
   readonly failed: (reason: string) => void;
   /** Called after each slice of a stream, and of the packets that have accumulated behind it. */
   readonly progress: () => void;
+  /** A slice of this size has been encoded, and will soon be garbage. */
+  readonly encoded?: (bytes: number) => void;
   /** Called after the last slice of a snapshot. */
   readonly snapshotSent: () => void;
   /** Called when the log lacks records that were requested, or a read of them hangs. */
@@ -58,6 +60,7 @@ export class LinkOutbox {
   /** How much of the first queued packet the socket has already. */
   #offset = 0;
   #bytesSinceSlice = 0;
+  #sliceBytes = 0;
   #largestBytes = 0;
   #packetsSent = 0;
   /** `catchingUp` lasts from a stream until the queue is empty. In `congested` only packets wait for the socket. */
@@ -190,10 +193,13 @@ export class LinkOutbox {
   }
 
   #sendSlices(walk: Pick<SnapshotWalk, "writeNext">, done: () => void): void {
-    const { net, progress } = this.#options;
+    const { net, progress, encoded } = this.#options;
     const bytes = this.#takeAllowance(SLICE_BYTES);
+    // This comes before the allocation, so that the slice is still young when it becomes garbage.
+    encoded?.(this.#sliceBytes);
     const writer = new JuteWriter(bytes + 4096);
     const isDone = walk.writeNext(writer, bytes);
+    this.#sliceBytes = writer.length;
     net.write(writer.take(0));
     progress();
     if (isDone) done();

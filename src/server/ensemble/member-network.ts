@@ -140,6 +140,7 @@ function createLearnerLinks(
     limits: linkLimitsFor(ports.budget),
     uncommittedBytes: () => (machine.role instanceof Leader ? machine.role.uncommittedBytes : 0),
     sources,
+    encoded: (bytes) => ports.workingMemory?.streamed(bytes),
     readLog: (after, through) => storageManager.readLog(after, through),
     logFailed: (through) => storageManager.logFailed(through),
   });

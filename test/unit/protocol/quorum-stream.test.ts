@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { FIELD_BYTES_MAX } from "../../../src/protocol/jute-reader.ts";
+import { JuteWriter } from "../../../src/protocol/jute-writer.ts";
 import {
   AUTHINFO_COUNT_MAX,
   packetDataBytesMax,
@@ -71,4 +72,22 @@ test("a packet may have the most data and the most identities at once, but no mo
   expect(read(limit, AUTHINFO_COUNT_MAX)).toEqual([limit, AUTHINFO_COUNT_MAX]);
   expect(() => read(limit + 1, 0)).toThrow("limit");
   expect(() => read(0, AUTHINFO_COUNT_MAX + 1)).toThrow("limit");
+});
+
+test("a large packet allocates little more than its size, and at most 16 times what has arrived", () => {
+  const data = Buffer.alloc(10_000_000, "value");
+  const writer = new JuteWriter();
+  QuorumPacket.write(writer, packet({ data }));
+  const bytes = writer.bytes();
+  const stream = new QuorumStream(50_000_000);
+  const allocate = vi.spyOn(Buffer, "allocUnsafe");
+  onTestFinished(() => allocate.mockRestore());
+  let read: unknown;
+  for (let at = 0; at < bytes.length; at += 16_384) {
+    stream.push(bytes.subarray(at, at + 16_384));
+    read = stream.next();
+    expect(allocate.mock.lastCall![0]).toBeLessThanOrEqual(16 * (at + 16_384));
+  }
+  expect(data.equals((read as QuorumPacket).data!)).toBe(true);
+  expect(allocate.mock.calls.reduce((sum, [size]) => sum + size, 0)).toBeLessThan(1.5 * data.length);
 });

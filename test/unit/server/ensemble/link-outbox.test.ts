@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { encodeCommit, encodeProposal } from "../../../../src/core/zab/packets.ts";
+import type { JuteWriter } from "../../../../src/protocol/jute-writer.ts";
 import { LinkOutbox } from "../../../../src/server/ensemble/link-outbox.ts";
 import type { LogRecord } from "../../../../src/storage/log/log-format.ts";
 import { FakeNetLink } from "../../../support/core/fake-net-link.ts";
@@ -20,7 +21,7 @@ function slowLink(uncommittedBytes = 0, readMs = 0) {
     if (readMs > 0) await new Promise<void>((read) => clock.after(readMs, read));
     yield range(1, 500).map((zxid) => ({ zxid: zx(zxid), bytes: Buffer.alloc(KIB), offset: 0, checksum: 0 }));
   }
-  const events = { progress, failed: vi.fn(), snapshotSent: vi.fn(), logFailed: vi.fn() };
+  const events = { progress, encoded: vi.fn(), failed: vi.fn(), snapshotSent: vi.fn(), logFailed: vi.fn() };
   return {
     clock,
     net,
@@ -152,3 +153,15 @@ test.each([
     expect(logFailed).toHaveBeenCalledTimes(reports);
   },
 );
+
+test("a slice is reported as garbage before the next is allocated", async () => {
+  const { net, encoded, outbox } = slowLink();
+  net.takesAtOnce = true;
+  const writeNext = (out: JuteWriter) => {
+    out.writeRaw(Buffer.alloc(100 * KIB));
+    return encoded.mock.calls.length === 3;
+  };
+  outbox.stream({ kind: "snapshot", link: 1, walk: { writeNext, abandon() {} } });
+  await someTurns();
+  expect(encoded.mock.calls).toEqual([[0], [100 * KIB], [100 * KIB]]);
+});
