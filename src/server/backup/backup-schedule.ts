@@ -13,6 +13,7 @@ import type { ServerBackupContext } from "./backup-context.ts";
 import { CrashMarker } from "./crash-marker.ts";
 import { LastBackup } from "./last-backup.ts";
 import { serverSource } from "./server-source.ts";
+import { yieldingSource } from "./yielding-source.ts";
 
 /** How often a member checks whether it has become the leader. */
 const ROLE_CHECK_MS = 5_000;
@@ -121,7 +122,10 @@ class BackupSchedule {
 
   /** An abandoned backup can resume after another server has taken the data directory. */
   #source(): Source {
-    const source = serverSource(this.#context);
+    const { ports, view } = this.#context;
+    // A rolling restart makes a new leader's first backup coincide with the return of the old leader.
+    const mustYield = () => !this.#stopped.signal.aborted && view.quorum()?.isSyncingLearner === true;
+    const source = yieldingSource(serverSource(this.#context), ports.timer, mustYield);
     return {
       ...source,
       txns: (after, through) => {

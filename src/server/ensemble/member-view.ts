@@ -111,6 +111,14 @@ export class MemberView implements QuorumStatus {
     return this.#observers().map((learner) => this.#observerInfo(learner));
   }
 
+  /** Whether this server leads, and waits for a learner to receive and store what it has missed. */
+  get isSyncingLearner(): boolean {
+    const { role } = this.#deps.peer;
+    if (role instanceof Leader)
+      for (const { phase } of role.learners.values()) if (phase === "syncing") return true;
+    return false;
+  }
+
   get quorumAddress(): MemberAddresses {
     return everywhere(this.#own === undefined ? [] : quorumAddresses(this.#own));
   }

@@ -62,6 +62,31 @@ test("each outage of the location is retried and counted anew, and a follower re
   }
 });
 
+test("a scheduled backup pauses while a learner catches up, and a shutdown ends the pause", async () => {
+  const [clock, disk, { machine }] = [new VirtualClock(), newDisk(), new CoreHarness()];
+  await disk.makeDirectory("/data");
+  const pause = await new Promise<{ resume: () => void; stop: () => Promise<void> }>((resolve) => {
+    const after = (delayMs: number, resume: () => void) => {
+      if (delayMs === 250) resolve({ resume, stop });
+      return () => {};
+    };
+    const quorum = () => ({ membership: [], isSyncingLearner: true });
+    const stop = startBackupSchedule(
+      partsWithHistory({
+        config: { backup: { location: "/backups", intervalMs: INTERVAL_MS }, files: { dataDir: "/data" } },
+        ports: { clock, timer: { after }, disk, rng: createPrng(1), log: SILENT_LOG },
+        metrics: { registry: { registerGauges() {} } },
+        view: { isServing: () => true, serverState: () => "leader", quorum },
+        waits: { isOverloaded: false },
+        machine: () => machine,
+      }),
+    );
+  });
+  const stopped = pause.stop();
+  pause.resume();
+  await expect(stopped).resolves.toBeUndefined();
+});
+
 test.each([
   [["1"], true],
   [["1", "2"], false],

@@ -46,6 +46,14 @@ async function wordOf(view: FakeAdminView, word: string): Promise<string> {
   return text;
 }
 
+it("only a leader with a learner that is catching up reports a sync", () => {
+  const cluster = started(3);
+  expect(viewOf(cluster, 3).isSyncingLearner).toBe(false);
+  syncedLearners(cluster.peer(3))[1]!.phase = "syncing";
+  expect(viewOf(cluster, 3).isSyncingLearner).toBe(true);
+  expect(viewOf(cluster, 1).isSyncingLearner).toBe(false);
+});
+
 describe("the operator's view of a member", () => {
   it("on a leader", () => {
     const cluster = started(3, 1);
