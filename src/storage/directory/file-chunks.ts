@@ -2,6 +2,8 @@ import { Buffer } from "node:buffer";
 import type { Disk, DiskReader } from "../../base/ports.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
+/** A small file can grow while it is read. */
+const READ_BYTES_MIN = 64 * 1024;
 
 /** Reads `length` bytes, or fewer if the file ends. */
 export async function readAt(reader: DiskReader, position: number, length: number): Promise<Buffer> {
@@ -48,7 +50,7 @@ export async function* readAhead(
   chunkBytes: number = CHUNK_BYTES,
 ): AsyncGenerator<Buffer, void, void> {
   const reader = await disk.openRead(path);
-  let current = Buffer.allocUnsafe(Math.min(chunkBytes, reader.size));
+  let current = Buffer.allocUnsafe(Math.min(chunkBytes, Math.max(reader.size, READ_BYTES_MIN)));
   let next = Buffer.allocUnsafe(current.length);
   let position = 0;
   let pending = reader.read(current, position);

@@ -7,8 +7,6 @@ import { LogScanner } from "./log-scanner.ts";
 
 /** The scanner's buffer for a small file. */
 const BUFFER_BYTES_MIN = 64 * 1024;
-/** A reader holds three chunks, and a leader has a reader for each learner that catches up. */
-const STREAM_CHUNK_BYTES = 256 * 1024;
 
 /** Where log files are read, and the size limit of their records. */
 export interface LogSource {
@@ -22,10 +20,10 @@ export interface LogSource {
 async function* scanChunks(
   { disk, recordBytesMax, signal }: LogSource,
   path: string,
-  chunkBytes?: number,
 ): AsyncGenerator<LogScanner> {
+  signal?.throwIfAborted();
   let scanner: LogScanner | undefined;
-  for await (const chunk of readAhead(disk, path, chunkBytes)) {
+  for await (const chunk of readAhead(disk, path)) {
     scanner ??= new LogScanner({ recordBytesMax, bufferBytes: Math.max(chunk.length, BUFFER_BYTES_MIN) });
     for (let at = 0; at < chunk.length; ) {
       signal?.throwIfAborted();
@@ -109,7 +107,7 @@ export async function* readLog(options: ReadLogOptions): AsyncGenerator<readonly
   for (const { name, zxid } of files) {
     if (zxid > through) return;
     const path = pathIn(directory, name);
-    for await (const scanner of scanChunks(options, path, STREAM_CHUNK_BYTES)) {
+    for await (const scanner of scanChunks(options, path)) {
       const records: LogRecord[] = [];
       let record = scanner.next();
       for (; record !== undefined; record = scanner.next()) {

@@ -65,6 +65,15 @@ describe("readLog", () => {
     expect(counts).toEqual([9, 16, 5]);
   });
 
+  // A leader sends one batch in a turn, and must outrun the writes of its clients.
+  it("returns small records in batches of about 1 MiB", async () => {
+    const log = logBytes(range(1, 3000), (zxid) => payloadOf(zxid, new Uint8Array(1000)));
+    const options = { disk: diskWith({ "log.1": log }), directory: DIR, from: zx(1), through: zx(3000) };
+    const counts: number[] = [];
+    for await (const records of readLog(options)) counts.push(records.length);
+    expect(Math.max(...counts)).toBeGreaterThan(900);
+  });
+
   it("reads large files in chunks", async () => {
     const disk = diskWith({
       "log.1": logBytes(range(1, 30), (zxid) => payloadOf(zxid, new Uint8Array(200_000))),
