@@ -113,7 +113,10 @@ export class LogIndex {
     for (const [age, name] of names.reverse().entries()) {
       if (this.#updated.has(name)) continue;
       if (age === 0) {
-        const from = this.#reached?.logName === name ? this.#reached.start : undefined;
+        // An operator may have deleted the indexes.
+        const canContinue =
+          this.#reached?.logName === name && this.#store.has(indexName(name, LOG_HEADER_BYTES));
+        const from = canContinue ? this.#reached!.start : undefined;
         this.#reached = (await this.segments(name, true, pace, from)).at(-1);
         continue;
       }

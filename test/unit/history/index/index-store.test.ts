@@ -115,7 +115,7 @@ test("each update returns to the newest log only", async () => {
   expect(segments.mock.calls.map(([name]) => name)).toEqual(["log.2", "log.1", "log.2"]);
 });
 
-test("an update continues at the last segment of the newest log, and starts again if that is gone", async () => {
+test("an update continues at the last segment of the newest log, and starts again if an index or that is gone", async () => {
   const huge = (count: number) =>
     Array.from({ length: count }, (_, at) => logged(at + 1, createBody(`/${at}`, Buffer.alloc(34e6, 1))));
   const files = new HistoryFixture().log(huge(3));
@@ -127,6 +127,8 @@ test("an update continues at the last segment of the newest log, and starts agai
   };
   expect(await update()).toEqual([1, 2, 3]);
   expect(await update()).toEqual([3]);
+  await files.disk.remove(`/d/history/${NAME}`);
+  expect(await update()).toEqual([1, 2, 3]);
   files.log(huge(2));
   expect(await update()).toEqual([]);
   expect(await update()).toEqual([1, 2]);
