@@ -17,6 +17,8 @@ export interface Source {
     readonly checkpoint: Checkpoint;
     readonly chunks: Chunks;
     readonly close?: () => void;
+    /** The memory that the source holds until the stream continues. It grows with the writes of clients. */
+    readonly queuedBytes?: () => number;
   }>;
   /** Yields all txns of a range. @throws BackupRejectedError of the kind `log-gone` if the log does not have them all */
   txns(after: Zxid, through: Zxid): Txns;

@@ -45,6 +45,11 @@ export class ExactSnapshotSource extends TreeSnapshotSource {
     this.#preservePath(CONFIG_PATH);
   }
 
+  /** The memory of the copies that the reader has not taken yet. */
+  get queuedBytes(): number {
+    return this.#queuedBytes;
+  }
+
   override digest(): ZxidDigest | undefined {
     return this.#digest;
   }

@@ -47,6 +47,11 @@ export class ExactSnapshot implements SnapshotSource {
     this.#cancelCheck = timer.after(CHECK_MS, this.#check);
   }
 
+  /** The memory of the changed znodes that wait for the reader. */
+  get queuedBytes(): number {
+    return this.#open?.source.queuedBytes ?? 0;
+  }
+
   /** @throws SnapshotAbandonedError if the server has changed its role, MemoryShortageError */
   writeNext(out: JuteWriter, bytesMax: number): boolean {
     this.#closeIfAbandoned();

@@ -46,6 +46,7 @@ export function serverSource(context: ServerBackupContext): Source {
         checkpoint: now,
         chunks: streamedThrough(ports.workingMemory, chunksOf(snapshot)),
         close: () => snapshot.close(),
+        queuedBytes: () => snapshot.queuedBytes,
       };
     },
     txns: (after, through) =>
