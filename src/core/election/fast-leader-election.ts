@@ -420,7 +420,10 @@ export class FastLeaderElection {
   }
 
   #hasQuorum(search: ElectionRound): boolean {
-    return search.isBacked || hasFallbackQuorum(search, this.#received, this.#options.rules ?? LENIENT);
+    return (
+      search.isBacked ||
+      hasFallbackQuorum(search, this.#received, this.#histories, this.#options.rules ?? LENIENT)
+    );
   }
 
   /**

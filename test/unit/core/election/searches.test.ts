@@ -248,6 +248,19 @@ describe("a server that votes for a candidate which others do not list", () => {
   });
 
   test.each([
+    ["the candidate has led a later epoch and is gone", 4, LEADING, true],
+    ["another voter follows it in a later epoch", 5, FOLLOWING, false],
+  ])("does not lead if %s", (_, from, state, isGone) => {
+    const { election, receive } = start(selfOf([1, 2, 3, 4, 5], { sid: 3, isReconfigEnabled: false }));
+    receive(4, vote(4));
+    receive(from, vote(4, { ...state, peerEpoch: 2 }));
+    if (isGone) election.unreachable(4, 0);
+    for (const sid of [1, 2]) receive(sid, vote(3), 0, WITHOUT_4);
+    election.tick(200);
+    expect(election.isLooking).toBe(true);
+  });
+
+  test.each([
     ["is damaged", { lastZxid: ZXID_NONE, damagedLastZxid: 10 }],
     ["is no voter", { sid: 9, learnerType: "observer" }],
   ])("is no candidate if it %s", (_, self) => {
