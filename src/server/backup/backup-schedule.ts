@@ -4,6 +4,7 @@ import { openArchive } from "../../backup/open-archive.ts";
 import type { Source } from "../../backup/source.ts";
 import { type BackupResult, takeBackup } from "../../backup/take-backup.ts";
 import type { Disk } from "../../base/ports.ts";
+import { UNLIMITED_MEMORY } from "../../base/working-memory.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import { isSameDisk } from "../../storage/node-disk.ts";
 import { diskFor } from "../disk/optional-disks.ts";
@@ -19,6 +20,8 @@ import { yieldingSource } from "./yielding-source.ts";
 const ROLE_CHECK_MS = 5_000;
 /** A new leader's first backup is due just when clients reconnect. It waits for them for this long at most. */
 const OVERLOAD_DELAY_MS_MAX = 60_000;
+/** A paused backup keeps its memory while the learner's queue grows, so with less to spare it continues. */
+const FREE_BYTES_FOR_PAUSE = 64 * 1024 * 1024;
 const RETRY_MS = 300_000;
 const CRASH_DELAY_MS_MAX = 24 * 3_600_000;
 /** How long a cancelled backup may delay a shutdown. The data directory must be released before the deadline. */
@@ -124,7 +127,10 @@ class BackupSchedule {
   #source(): Source {
     const { ports, view } = this.#context;
     // A rolling restart makes a new leader's first backup coincide with the return of the old leader.
-    const mustYield = () => !this.#stopped.signal.aborted && view.quorum()?.isSyncingLearner === true;
+    const mustYield = () =>
+      !this.#stopped.signal.aborted &&
+      view.quorum()?.isSyncingLearner === true &&
+      (ports.workingMemory ?? UNLIMITED_MEMORY).freeBytes() >= FREE_BYTES_FOR_PAUSE;
     const source = yieldingSource(serverSource(this.#context), ports.timer, mustYield);
     return {
       ...source,

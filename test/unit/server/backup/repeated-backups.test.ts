@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { VirtualClock } from "../../../../sim/virtual/virtual-clock.ts";
 import { directoryStore } from "../../../../src/backup/locations/directory-store.ts";
 import { createPrng } from "../../../../src/base/prng.ts";
+import { UNLIMITED_MEMORY } from "../../../../src/base/working-memory.ts";
 import { MetricsRegistry } from "../../../../src/metrics/metrics-registry.ts";
 import { startBackupSchedule } from "../../../../src/server/backup/backup-schedule.ts";
 import { BackupService } from "../../../../src/server/backup/backup-service.ts";
@@ -62,29 +63,44 @@ test("each outage of the location is retried and counted anew, and a follower re
   }
 });
 
-test("a scheduled backup pauses while a learner catches up, and a shutdown ends the pause", async () => {
-  const [clock, disk, { machine }] = [new VirtualClock(), newDisk(), new CoreHarness()];
-  await disk.makeDirectory("/data");
-  const pause = await new Promise<{ resume: () => void; stop: () => Promise<void> }>((resolve) => {
-    const after = (delayMs: number, resume: () => void) => {
-      if (delayMs === 250) resolve({ resume, stop });
-      return () => {};
-    };
-    const quorum = () => ({ membership: [], isSyncingLearner: true });
-    const stop = startBackupSchedule(
-      partsWithHistory({
-        config: { backup: { location: "/backups", intervalMs: INTERVAL_MS }, files: { dataDir: "/data" } },
-        ports: { clock, timer: { after }, disk, rng: createPrng(1), log: SILENT_LOG },
-        metrics: { registry: { registerGauges() {} } },
-        view: { isServing: () => true, serverState: () => "leader", quorum },
-        waits: { isOverloaded: false },
-        machine: () => machine,
-      }),
-    );
+describe("a scheduled backup beside a learner that catches up", () => {
+  /** Resolves with the first pause of the backup, or with the wait for the next backup. */
+  async function firstWait(freeMiB: number) {
+    const [clock, disk, { machine }] = [new VirtualClock(), newDisk(), new CoreHarness()];
+    await disk.makeDirectory("/data");
+    return new Promise<{ delayMs: number; resume: () => void; stop: () => Promise<void> }>((resolve) => {
+      const after = (delayMs: number, resume: () => void) => {
+        if (delayMs === 250 || delayMs >= RETRY_MS) resolve({ delayMs, resume, stop });
+        return () => {};
+      };
+      const workingMemory = { ...UNLIMITED_MEMORY, freeBytes: () => freeMiB * 2 ** 20 };
+      const quorum = () => ({ membership: [], isSyncingLearner: true });
+      const stop = startBackupSchedule(
+        partsWithHistory({
+          config: { backup: { location: "/backups", intervalMs: INTERVAL_MS }, files: { dataDir: "/data" } },
+          ports: { clock, timer: { after }, disk, rng: createPrng(1), log: SILENT_LOG, workingMemory },
+          metrics: { registry: { registerGauges() {} } },
+          view: { isServing: () => true, serverState: () => "leader", quorum },
+          waits: { isOverloaded: false },
+          machine: () => machine,
+        }),
+      );
+    });
+  }
+
+  test("pauses, and a shutdown ends the pause", async () => {
+    const { delayMs, resume, stop } = await firstWait(64);
+    expect(delayMs).toBe(250);
+    const stopped = stop();
+    resume();
+    await stopped;
   });
-  const stopped = pause.stop();
-  pause.resume();
-  await expect(stopped).resolves.toBeUndefined();
+
+  test("continues if memory is short", async () => {
+    const { delayMs, stop } = await firstWait(63);
+    onTestFinished(stop);
+    expect(delayMs).toBe(INTERVAL_MS);
+  });
 });
 
 test.each([
