@@ -2,6 +2,16 @@ import { counted, shellWord } from "../../base/text.ts";
 import type { ChangeLine, HistoryQuery, RangeLine } from "../../protocol/history.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { ActionError, listed } from "../action-error.ts";
+import {
+  ambiguity,
+  before,
+  type Candidate,
+  candidatesOf,
+  periodChoice,
+  sessionChoices,
+  timeOf,
+  undoCommand,
+} from "./deletion-candidates.ts";
 import { consumersOf, deletionStart, PAUSE_MS, type SubtreeChange } from "./deletion-start.ts";
 import { lastDeletion, type SendQuery } from "./last-deletion.ts";
 
@@ -33,10 +43,21 @@ interface Search {
   readonly notes: readonly string[];
 }
 
+/** The last deletion below a root that still exists. */
+interface PartialDeletion {
+  readonly deletion: SubtreeDeletion;
+  /** Its parts, and the earlier deletions that are still in effect and are not finished jobs. */
+  readonly candidates: readonly Candidate[];
+  /** Whether some of what it would restore may be finished jobs. */
+  readonly hasJobs: boolean;
+  /** The session that created each znode, if that was found. */
+  readonly creators: ReadonlyMap<string, string>;
+}
+
 /**
  * Finds the last deletion of a subtree, by any number of sessions.
  * @param allowsPartial whether the caller can undo a deletion that left the root in place
- * @throws ActionError if there is none
+ * @throws ActionError if there is none, or if the user may just as well mean another one
  */
 export async function subtreeDeletion(
   sendQuery: SendQuery,
@@ -48,31 +69,44 @@ export async function subtreeDeletion(
   const end = await lastDeletion(sendQuery, root).catch((error: unknown) =>
     error instanceof ActionError ? error : Promise.reject(error),
   );
-  if (end instanceof ActionError)
-    return (
-      (allowsPartial && (await partialDeletion(sendQuery, root))) ||
-      Promise.reject(await rejection(end.message))
-    );
-  const { changes, start = changeOf(end), notes } = await search(sendQuery, root, { to: end.zxid });
+  if (end instanceof ActionError) {
+    const partial = allowsPartial ? await partialDeletion(sendQuery, root) : undefined;
+    if (partial === undefined) throw await rejection(end.message);
+    if (partial.hasJobs && partial.candidates.length > 1)
+      throw ambiguity(root, sessionChoices(root, partial.candidates));
+    return partial.deletion;
+  }
+  const last = changeOf(end);
+  const { changes, start = last, notes } = await search(sendQuery, root, { to: end.zxid });
   const deletion = changes.filter(({ zxid }) => zxid >= start.zxid);
+  const deleted = deletedBy(deletion);
+  const starts = startsOf(root, start, deletion);
+  const unclear = (others: readonly Candidate[]): ActionError => {
+    const choices = starts.map((first, at) => {
+      const jobs = at === 0 ? "" : ", with the sequential znodes before it. A finished job would run again";
+      return periodChoice(root, first, last, `the deletion of ${root} itself${jobs}`);
+    });
+    const earlier = [...earlierDeletions(root, changes, start)].map((text) => `Each leaves out ${text}`);
+    return ambiguity(root, [...choices, ...sessionChoices(root, others), ...earlier]);
+  };
   let reverted: Promise<boolean> | undefined;
   const isReverted = (): Promise<boolean> => {
-    reverted ??= wasReverted(sendQuery, deletion, end.zxid);
+    reverted ??= wasReverted(sendQuery, [...deleted.keys()], end.zxid);
     return reverted;
   };
   const newer = await partialDeletion(sendQuery, root, { from: end.zxid, expectsDeletion: isReverted });
   // Undoing the older deletion again would bring back outdated values.
   if (newer !== undefined && (await isReverted())) {
-    const older = `${root} was also deleted at ${timeOf(start)}, and most of its znodes were created again`;
+    // An application that recreates its parents and finishes a job looks much the same.
+    if (newer.hasJobs || !(await haveAllReturned(sendQuery, root, deleted, end.zxid)))
+      throw unclear(newer.candidates);
+    const older = `${root} was also deleted at ${timeOf(start)}, and its znodes were created again`;
     if (!allowsPartial) throw await rejection(`${older}.`, end.zxid);
-    return {
-      ...newer,
-      notes: [
-        ...newer.notes,
-        `${older}. To undo that deletion, run ${undoCommand(root, start, changeOf(end))}`,
-      ],
-    };
+    const note = `${older}. To undo that deletion, run ${undoCommand(root, start, last)}`;
+    return { ...newer.deletion, notes: [...newer.deletion.notes, note] };
   }
+  const rivals = newer === undefined ? [] : rivalsOf(deleted, newer);
+  if (rivals.length > 0 || starts.length > 1) throw unclear(rivals);
   const from = before(start);
   const time = timeOf(start);
   const chosen = `The plan restores ${root} as it was at ${from}, before its deletion began at ${time}`;
@@ -85,22 +119,68 @@ export async function subtreeDeletion(
   };
 }
 
+/** The deleted znodes by path, without those created during the deletion, which an undo does not restore. */
+function deletedBy(changes: readonly SubtreeChange[]): Map<string, SubtreeChange> {
+  const created = new Set<string>();
+  const deleted = new Map<string, SubtreeChange>();
+  for (const change of changes)
+    if (change.kind === "create") created.add(change.path);
+    else if (change.kind === "delete" && !created.has(change.path)) deleted.set(change.path, change);
+  return deleted;
+}
+
+/** Where a deletion may have begun: at `start`, and if a worker may have finished a job there, also after its jobs. */
+function startsOf(root: string, start: SubtreeChange, deletion: readonly SubtreeChange[]): SubtreeChange[] {
+  const first = candidatesOf(root, deletion).find(({ mayBeFinishedJobs }) => !mayBeFinishedJobs)
+    ?.deletions[0];
+  return first === undefined || first.zxid === start.zxid ? [start] : [first, start];
+}
+
 /**
- * Whether most of the znodes that these changes deleted were created again after `from`. Each sampled znode has a query
- * of its own, because the writes of a busy subtree could push its creation out of any window.
+ * The later deletions that compete with one that was never undone. Those that do not are finished jobs, a session's own
+ * znodes, and empty znodes that the older deletion's undo restores anyway.
  */
-async function wasReverted(
+function rivalsOf(
+  older: ReadonlyMap<string, SubtreeChange>,
+  { candidates, creators }: PartialDeletion,
+): Candidate[] {
+  const isLoss = ({ path, session, hasData }: SubtreeChange): boolean =>
+    creators.get(path) !== session && (hasData || !older.has(path));
+  return candidates.filter(
+    ({ mayBeFinishedJobs, deletions }) => !mayBeFinishedJobs && deletions.some(isLoss),
+  );
+}
+
+/** Whether each deleted znode was created again after `from`, with data if it had any. False if that is unknown. */
+async function haveAllReturned(
   sendQuery: SendQuery,
-  changes: readonly SubtreeChange[],
+  root: string,
+  deleted: ReadonlyMap<string, SubtreeChange>,
   from: string,
 ): Promise<boolean> {
-  // An undo does not restore what was created during the deletion.
-  const created = new Set<string>();
-  const deleted = new Set<string>();
-  for (const { kind, path } of changes)
-    if (kind === "create") created.add(path);
-    else if (kind === "delete" && !created.has(path)) deleted.add(path);
-  const sample = sampleOf([...deleted]);
+  const missing = new Map(deleted);
+  let linesLeft = WINDOWS.at(-1)!;
+  for await (const line of sendQuery({
+    queryType: "changes",
+    path: root,
+    depth: -1,
+    from,
+    dataBytesMax: 0,
+  })) {
+    if (line.type !== "change" || Number(line.zxid) <= Number(from)) continue;
+    const { path, hasData } = changeOf(line);
+    if (hasData || !missing.get(path)?.hasData) missing.delete(path);
+    if (missing.size === 0 || --linesLeft === 0) break;
+  }
+  return missing.size === 0;
+}
+
+/**
+ * Whether most of these znodes were created again after `from`. Each sampled znode has a query of its own, because the
+ * writes of a busy subtree could push its creation out of any window.
+ */
+async function wasReverted(sendQuery: SendQuery, paths: readonly string[], from: string): Promise<boolean> {
+  const sample = sampleOf(paths);
   let existed = 0;
   let missing = 0;
   // Each query reads a snapshot, so the sampling ends at a majority.
@@ -133,7 +213,7 @@ async function partialDeletion(
   sendQuery: SendQuery,
   root: string,
   period: Period = {},
-): Promise<SubtreeDeletion | undefined> {
+): Promise<PartialDeletion | undefined> {
   let consumers = new Set<string>();
   const { changes, start, notes } = await search(sendQuery, root, period, (_, all) => {
     consumers = consumersOf(root, all);
@@ -152,12 +232,25 @@ async function partialDeletion(
   const chosen = `${root} still exists. The plan restores the znodes below it that were deleted from ${time} to ${timeOf(end)}, as they were at ${from}, and changes no others`;
   const finished = `It leaves out ${counted(consumed.size, "deletion")} by sessions that seem to consume a queue: ${listed([...consumed])}. To revert the whole period, run ${undoCommand(root, start, end)}`;
   const affected = changes.filter(({ zxid, path }) => zxid < start.zxid || paths.has(path));
-  return {
+  const deletion = {
     from,
     to: zxidText(end.zxid as Zxid),
     time,
     paths,
     notes: [chosen, ...(consumed.size > 0 ? [finished] : []), ...omissions(root, affected, start), ...notes],
+  };
+  const restored = deletedBy(changes.filter(({ zxid, path }) => zxid >= start.zxid && paths.has(path)));
+  const parts = candidatesOf(root, [...restored.values()]);
+  const earlier = candidatesOf(root, missingBefore(changes, start)).filter(
+    ({ mayBeFinishedJobs, deletions }) => !mayBeFinishedJobs && !consumers.has(deletions[0]!.session),
+  );
+  return {
+    deletion,
+    candidates: [...earlier, ...parts],
+    hasJobs: parts.some(({ mayBeFinishedJobs }) => mayBeFinishedJobs),
+    creators: new Map(
+      changes.filter(({ kind }) => kind === "create").map(({ path, session }) => [path, session]),
+    ),
   };
 }
 
@@ -219,28 +312,43 @@ async function search(
   };
 }
 
-function* omissions(root: string, changes: readonly SubtreeChange[], start: SubtreeChange): Iterable<string> {
+/** The deletions before `start` whose znodes were still missing then, oldest first. */
+function missingBefore(changes: readonly SubtreeChange[], start: SubtreeChange): SubtreeChange[] {
   const missing = new Map<string, SubtreeChange>();
-  const written = new Set<string>();
   for (const change of changes) {
-    const { zxid, kind, path } = change;
-    if (zxid >= start.zxid) {
-      if (kind === "create" || kind === "update") written.add(path);
-    } else if (kind === "delete") missing.set(path, change);
-    else missing.delete(path);
+    if (change.zxid >= start.zxid) break;
+    if (change.kind === "delete") missing.set(change.path, change);
+    else missing.delete(change.path);
   }
-  const earlier = [...missing.values()].reverse();
+  return [...missing.values()];
+}
+
+function* earlierDeletions(
+  root: string,
+  changes: readonly SubtreeChange[],
+  start: SubtreeChange,
+): Iterable<string> {
+  const earlier = missingBefore(changes, start).reverse();
   if (earlier.length > 0) {
     const first = earlier.find(
       ({ timeMs }, at) => timeMs - (earlier[at + 1]?.timeMs ?? -Infinity) > PAUSE_MS.withinAttempt,
     )!;
-    yield `It leaves out ${counted(earlier.length, "earlier deletion")}, the last at ${timeOf(earlier[0]!)}: ${listed(earlier.map(({ path }) => path))}. To go back to ${timeOf(first)}, run ${undoCommand(root, first, changes.at(-1)!)}`;
+    yield `${counted(earlier.length, "earlier deletion")}, the last at ${timeOf(earlier[0]!)}: ${listed(earlier.map(({ path }) => path))}. To go back to ${timeOf(first)}, run ${undoCommand(root, first, changes.at(-1)!)}`;
   }
+}
+
+function* omissions(root: string, changes: readonly SubtreeChange[], start: SubtreeChange): Iterable<string> {
+  for (const text of earlierDeletions(root, changes, start)) yield `It leaves out ${text}`;
+  const written = new Set(
+    changes.flatMap(({ zxid, kind, path }) =>
+      zxid >= start.zxid && (kind === "create" || kind === "update") ? path : [],
+    ),
+  );
   if (written.size > 0)
     yield `It leaves out what was written to ${counted(written.size, "znode")} during the deletion: ${listed([...written])}. To see those writes, run \`menagerie history ${shellWord(root)} -R --from ${before(start)}\``;
 }
 
-function changeOf({ zxid, time, session, path, kind, cause, after }: ChangeLine): SubtreeChange {
+function changeOf({ zxid, time, session, path, kind, cause, ...values }: ChangeLine): SubtreeChange {
   const effect =
     kind === "create" ? kind : kind !== "delete" ? "update" : cause === undefined ? kind : "reap";
   return {
@@ -249,18 +357,6 @@ function changeOf({ zxid, time, session, path, kind, cause, after }: ChangeLine)
     session,
     path,
     kind: effect,
-    hasData: (after?.stat.dataLength ?? 0) > 0,
+    hasData: ((values.after ?? values.before)?.stat.dataLength ?? 0) > 0,
   };
-}
-
-function undoCommand(root: string, first: SubtreeChange, last: SubtreeChange): string {
-  return `\`menagerie undo --from ${before(first)} --to ${zxidText(last.zxid as Zxid)} ${shellWord(root)}\``;
-}
-
-function before({ zxid }: SubtreeChange): string {
-  return zxidText((zxid - 1) as Zxid);
-}
-
-function timeOf({ timeMs }: SubtreeChange): string {
-  return new Date(timeMs).toISOString();
 }

@@ -6,6 +6,7 @@ import { createQuota } from "../../../src/actions/quota.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { OPEN_ACL, op, parseAcl } from "../../../src/client/index.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
+import { WorkerQueue } from "../../../src/recipes/index.ts";
 import { SILENT_LOG } from "../../../src/server/start-server.ts";
 import { createNodeDisk } from "../../../src/storage/node-disk.ts";
 import { type FrontEnds, startFrontEnds, UNDO_DRY_RUNS, UNDOS } from "../../support/cli/front-ends.ts";
@@ -205,6 +206,54 @@ test("undo PATH names the deletions that it leaves out, with a command that reve
   ]);
   await follow(undone);
   expect([await size(root), (await zk.getText(root)).value]).toEqual([23, "newer"]);
+});
+
+describe("undo PATH beside a worker", () => {
+  async function shop() {
+    const root = newRoot();
+    const runs: number[] = [];
+    const queue = new WorkerQueue<number>(zk, `${root}/work/orders`);
+    const finishJobs = async (count: number) => {
+      const worker = queue.work((job) => void runs.push(job));
+      for (let left = count; left > 0; left--)
+        await Promise.all([new Promise((done) => worker.on(done)), queue.put(runs.length)]);
+      await worker.stop();
+    };
+    await zk.put(`${root}/settings`, "pool=10");
+    const state = async () => [await zk.exists(`${root}/settings`).then(Boolean), await queue.size()];
+    return { root, finishJobs, state };
+  }
+
+  async function expectChoice({ root, state }: Awaited<ReturnType<typeof shop>>) {
+    const zxids = await zxidsOf(root);
+    const { code, err } = await menagerie("undo", root, "--yes", "--partial");
+    const commands = [...err.matchAll(/`menagerie (undo .*)`/g)].map((match) => match[1]!.split(" "));
+    expect([code, commands.length > 1, await zxidsOf(root)]).toEqual([1, true, zxids]);
+    expect([(await menagerie(...commands[0]!, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
+  }
+
+  test.each([1, 2])("prints a command for each deletion if %i jobs were finished since", async (count) => {
+    const app = await shop();
+    await app.finishJobs(5);
+    await anyone.deleteAll(app.root);
+    await app.finishJobs(count);
+    await expectChoice(app);
+  });
+
+  test("does so too if a job was finished just before", async () => {
+    const app = await shop();
+    await app.finishJobs(1);
+    await anyone.deleteAll(app.root);
+    await expectChoice(app);
+  });
+
+  test.each([0, 3, 12])("restores the subtree and no job if %i jobs were finished since", async (count) => {
+    const { root, finishJobs, state } = await shop();
+    await finishJobs(5);
+    await anyone.deleteAll(root);
+    await finishJobs(count);
+    expect([(await menagerie("undo", root, "--yes")).code, await state()]).toEqual([0, [true, 0]]);
+  });
 });
 
 test("undo --txn reverts one txn of an operation", async () => {

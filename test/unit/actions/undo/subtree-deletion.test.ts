@@ -19,7 +19,7 @@ async function choose(...phases: Change[][]) {
     const shared = { type: "change", session: `0x${at + 1}`, before: null, after: null } as const;
     const time = new Date(at * 3_600_000).toISOString();
     return changes.map(
-      ([kind, path, fields]): ChangeLine => ({ ...shared, ...fields, kind, path, time, zxid: `${++zxid}` }),
+      ([kind, path, fields]): ChangeLine => ({ ...shared, zxid: `${++zxid}`, ...fields, kind, path, time }),
     );
   });
   const queries: HistoryQuery[] = [];
@@ -45,17 +45,18 @@ test("the sampling ends at a majority", async () => {
   expect(queries.filter(({ from, depth }) => from !== undefined && depth === undefined)).toHaveLength(8);
 });
 
-test.each([
-  [3, false],
-  [4, true],
-])("if %i of 6 znodes were created again, the deletion counts as undone: %s", async (count, isUndone) => {
-  const { paths } = await choose(
-    CREATION.slice(0, 6),
-    DELETION.slice(-6),
-    CREATION.slice(0, count),
-    DELETION.slice(-3, -1),
+const afterReturnOf = (count: number) =>
+  choose(CREATION.slice(0, 6), DELETION.slice(-6), CREATION.slice(0, count), DELETION.slice(-3, -1));
+
+test("a deletion counts as undone if all its znodes were created again, and as not undone up to half of them", async () => {
+  expect((await afterReturnOf(3)).paths).toBeUndefined();
+  expect((await afterReturnOf(6)).paths).toEqual(new Set(["/t/1", "/t/0"]));
+});
+
+test.each([4, 5])("if %i of 6 znodes were created again, the user must choose", async (count) => {
+  await expect(afterReturnOf(count)).rejects.toThrow(
+    /--from 0x6 --to 0xc \/t`\n.* deleted \/t\/0, \/t\/1\. .* --deleted-by 0x4 \/t`$/,
   );
-  expect(paths !== undefined).toBe(isUndone);
 });
 
 test("a partial deletion does not restore a znode that was created again during it", async () => {
@@ -81,6 +82,7 @@ test("the notes name only those earlier deletions that are still in effect", asy
   expect(notes[1]).toMatch(/1 earlier deletion, .*: \/t\/29\. /);
 });
 
+const EPHEMERAL = { before: { mode: "ephemeral", stat: {} } };
 const REAPED = { session: "0x0", cause: "container" };
 
 test("a complete deletion has no note about later ones", async () => {
@@ -93,7 +95,7 @@ test("a complete deletion has no note about later ones", async () => {
 
 test.each([
   ["reaped", REAPED],
-  ["ephemeral", { before: { mode: "ephemeral" } }],
+  ["ephemeral", EPHEMERAL],
 ])("the deletion of a root that was %s is not mistaken for an older one", async (_, fields) => {
   expect((await choose(CREATION, DELETION, [["create", "/t"]], [["delete", "/t", fields]])).from).toBe(
     "0x3f",
@@ -104,7 +106,7 @@ test("a partial deletion includes reaped containers, but no ephemerals", async (
   const { paths } = await choose(CREATION, [
     ["delete", "/t/1/x"],
     ["delete", "/t/1", REAPED],
-    ["delete", "/t/lock", { before: { mode: "ephemeral" } }],
+    ["delete", "/t/lock", EPHEMERAL],
     ["delete", "/t/2"],
   ]);
   expect([...paths!]).toEqual(["/t/1/x", "/t/1", "/t/2"]);
@@ -177,4 +179,56 @@ test("a caller that cannot undo a partial deletion is not given an undone one in
 test("the notes name what was written during the deletion", async () => {
   const { notes } = await choose(CREATION, [...PARTIAL, ["setData", "/t/0"], ...DELETION.slice(2)]);
   expect(notes[1]).toContain("1 znode during the deletion: /t/0.");
+});
+
+const UNCLEAR = "it is unclear which deletion in /t you mean";
+const WITH_DATA = { stat: { dataLength: 1 } };
+const job = (number: number): string => `/t/0/job-${String(number).padStart(10, "0")}`;
+const JOBS = [1, 2, 3].map((number): Change => ["create", job(number)]);
+const FINISHED: Change = ["delete", job(1), { session: "0xf" }];
+
+test.each<[string, Change[][]]>([
+  ["after an undone deletion", [CREATION, DELETION, CREATION, JOBS, [FINISHED]]],
+  ["an hour after a partial deletion", [CREATION, JOBS, PARTIAL, [FINISHED]]],
+  ["just after a partial deletion", [CREATION, JOBS, [...PARTIAL, FINISHED]]],
+  ["just before a partial deletion", [CREATION, JOBS, [FINISHED, ...PARTIAL]]],
+  ["just before the root's deletion", [CREATION, JOBS.slice(0, 1), [FINISHED, ...DELETION]]],
+  ["just after another session has deleted one", [CREATION, JOBS, [["delete", job(3)], FINISHED]]],
+])("a job that was finished %s is not restored unasked", async (_, phases) => {
+  await expect(choose(...phases)).rejects.toThrow(new RegExp(`${UNCLEAR}.*would run again`, "s"));
+});
+
+test("jobs are restored if they are the only deletion, or were deleted together in one txn", async () => {
+  expect((await choose(CREATION, JOBS, [FINISHED])).paths).toEqual(new Set([job(1)]));
+  const together = [1, 2].map((number): Change => ["delete", job(number), { zxid: "37" }]);
+  expect((await choose(CREATION, JOBS, PARTIAL, together)).paths).toEqual(new Set([job(1), job(2)]));
+});
+
+test("a job that was added and finished after a partial deletion does not compete with it", async () => {
+  const { from } = await choose(CREATION, [...PARTIAL, ["create", job(1), { session: "0xe" }], FINISHED]);
+  expect(Number(from)).toBe(CREATION.length);
+});
+
+test("a znode that has returned without its data leaves the choice to the user", async () => {
+  const deletion = DELETION.map(
+    ([kind, path]): Change => [kind, path, path === "/t/5" ? { before: WITH_DATA } : {}],
+  );
+  await expect(choose(CREATION, deletion, CREATION, PARTIAL)).rejects.toThrow(UNCLEAR);
+  const { paths } = await choose(
+    CREATION,
+    deletion,
+    CREATION,
+    [["setData", "/t/5", { after: WITH_DATA }]],
+    PARTIAL,
+  );
+  expect(paths).toEqual(new Set(["/t/29", "/t/28"]));
+});
+
+test("a deletion that was never undone competes with a later loss, but not with an application's work", async () => {
+  const rebuilt: Change[] = [...CREATION.slice(0, 2), ["create", "/t/new"], JOBS[0]!];
+  const after = (...changes: Change[]) => choose(CREATION, DELETION, rebuilt, changes);
+  await expect(after(["delete", "/t/new"])).rejects.toThrow(UNCLEAR);
+  await expect(after(["delete", "/t/0", { before: WITH_DATA }])).rejects.toThrow(UNCLEAR);
+  for (const work of [FINISHED, ["delete", "/t/new", { session: "0x3" }], ["delete", "/t/0"]] as const)
+    expect(Number((await after(work)).from)).toBe(CREATION.length);
 });
