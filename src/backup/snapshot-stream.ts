@@ -22,7 +22,6 @@ export function databaseOptions(): DatabaseOptions {
     hasExtendedTypes: false,
     emulate353TTLNodes: false,
     hashSeed: randomInt(2 ** 31),
-    fieldBytesMax: FIELD_BYTES_MAX,
   };
 }
 

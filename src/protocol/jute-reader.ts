@@ -9,6 +9,13 @@ export class JuteError extends Error {
   override readonly name = "JuteError";
 }
 
+/** Thrown when bytes may be intact, but a setting of this process does not allow what they contain. */
+export class DisallowedError extends JuteError {}
+
+/** Ends a warning about a field or packet from another server that exceeds the limit. */
+export const LIMIT_ADVICE =
+  "Raise jute.maxbuffer on this server to the highest value that any member has had";
+
 /**
  * Default limit for one string or buffer, in bytes: `jute.maxbuffer` (0xfffff) plus
  * `zookeeper.jute.maxbuffer.extrasize` (the same again).
@@ -182,7 +189,8 @@ export class JuteReader {
   #readLength(what: string): number {
     const length = this.readInt();
     if (length < -1 || length > this.#fieldBytesMax) {
-      throw new JuteError(
+      const isComplete = length > 0 && length <= this.remaining;
+      throw new (isComplete ? DisallowedError : JuteError)(
         `Unreasonable length = ${length} of a ${what} (limit ${this.#fieldBytesMax} bytes)`,
       );
     }

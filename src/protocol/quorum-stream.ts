@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { foreignHello } from "./foreign-hello.ts";
-import { FIELD_BYTES_MAX, JuteError, JuteReader } from "./jute-reader.ts";
+import { DisallowedError, FIELD_BYTES_MAX, JuteError, JuteReader } from "./jute-reader.ts";
 import { vector } from "./record.ts";
 import { Id } from "./records/data.ts";
 import type { QuorumPacket } from "./records/quorum.ts";
@@ -192,7 +192,9 @@ export class QuorumStream {
 
   #checked(length: number, max: number, what: string): number {
     if (length >= -1 && length <= max) return Math.max(0, length);
-    throw new JuteError(`Unreasonable length = ${length} of the ${what} of a packet (limit ${max} bytes)`);
+    throw new (length > 0 ? DisallowedError : JuteError)(
+      `Unreasonable length = ${length} of the ${what} of a packet (limit ${max} bytes)`,
+    );
   }
 
   #read(bytes: Buffer, start: number): QuorumPacket {

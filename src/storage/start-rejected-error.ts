@@ -17,7 +17,13 @@ export class StartRejectedError extends Error {
   constructor(
     reason: string,
     finding: string,
-    where: { file?: string; offset?: number; lastZxid?: Zxid; cause?: unknown; fixes?: string } = {},
+    where: {
+      file?: string | undefined;
+      offset?: number | undefined;
+      lastZxid?: Zxid | undefined;
+      cause?: unknown;
+      fixes?: string;
+    } = {},
   ) {
     const message = where.fixes === undefined ? finding : `${finding} ${where.fixes}`;
     super(message, "cause" in where ? { cause: where.cause } : undefined);

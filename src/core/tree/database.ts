@@ -27,11 +27,6 @@ export interface DatabaseOptions extends DataTreeOptions {
   readonly commitLogCount?: number;
   /** A standalone server has no learners, so it keeps no copies of the txns that it replays. */
   readonly isStandalone?: boolean;
-  /**
-   * The size limit for one string or buffer in a replayed record. It must cover whatever clients may send, or the
-   * server would reject its own log.
-   */
-  readonly fieldBytesMax?: number;
   /** The memory that the database may take. By default there is no limit. */
   readonly budget?: MemoryBudget;
 }
@@ -74,7 +69,6 @@ export class Database {
   lastChangeZxid: Zxid | undefined;
   /** The recent txns, for sessions that move here. A member starts it when it first serves this database. */
   journal: Journal | undefined;
-  readonly #fieldBytesMax: number | undefined;
   readonly #lostEphemerals: LostEphemerals;
   readonly #isStandalone: boolean;
   readonly #sessions = new Map<string, SessionRow>();
@@ -89,7 +83,6 @@ export class Database {
     this.#lostEphemerals = new LostEphemerals(this.tree);
     this.budget = options.budget ?? fixedBudget(Number.POSITIVE_INFINITY);
     this.committed = new CommittedLog(options.commitLogCount ?? COMMIT_LOG_COUNT, this.budget.bufferBytesMax);
-    this.#fieldBytesMax = options.fieldBytesMax;
     this.#isStandalone = options.isStandalone ?? false;
   }
 
@@ -228,7 +221,8 @@ export class Database {
 
   /** Applies the next log record (`RecoveryTarget`). @throws JuteError if the bytes are not a valid txn */
   replay(bytes: Uint8Array): void {
-    const txn = decodeTxn(bytes, this.#fieldBytesMax);
+    // `jute.maxbuffer` may have been higher when the record was written.
+    const txn = decodeTxn(bytes, bytes.length);
     const previous = this.lastProcessedZxid;
     this.applyTxn(txn, NO_CHANGE_SINK);
     if (!this.#isStandalone) this.committed.append(txn.header.zxid, bytes, previous);

@@ -1,6 +1,6 @@
 import { CONTAINER_OWNER } from "../../protocol/ephemeral-owner.ts";
 import { Int64 } from "../../protocol/int64.ts";
-import { JuteError } from "../../protocol/jute-reader.ts";
+import { DisallowedError } from "../../protocol/jute-reader.ts";
 import type { DataTreeOptions, OwnerKind } from "./tree-types.ts";
 
 /**
@@ -33,12 +33,12 @@ export class OwnerRules {
   }
 
   /**
-   * Throws a JuteError if a znode in a snapshot has an unknown extended type. A newer server may have written it, and
+   * Throws if a znode in a snapshot has an unknown extended type. A newer server may have written it, and
    * treating it as a TTL could delete it.
    */
   rejectUnknownType(hi: number, lo: number, path: string): void {
     if (!this.#extendedTypes || this.#emulate353 || hi >>> 24 !== 0xff || (hi & 0x00ff_ff00) === 0) return;
-    throw new JuteError(
+    throw new DisallowedError(
       `znode ${path} has ephemeralOwner ${new Int64(hi, lo)}, an extended type unknown to this server; ` +
         "if it is the id of a session, start with extendedTypesEnabled=false",
     );

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
 import { JuteError } from "../../protocol/jute-reader.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { readAt } from "../../storage/directory/file-chunks.ts";
+import { checksumOfRange, readAt } from "../../storage/directory/file-chunks.ts";
 import { logNames, pathIn } from "../../storage/directory/file-names.ts";
 import { unlessMissing } from "../../storage/disk-errors.ts";
 import {
@@ -18,7 +18,7 @@ import { type HistoryFiles, openLog } from "../history-files.ts";
 import { BLOCK_BYTES, crcOf, findBlocks, type SegmentSummary, summaryOf } from "./index-format.ts";
 import { IndexStore, indexName } from "./index-store.ts";
 import { isRareKey } from "./keys.ts";
-import { checksumOfRange, readRecords } from "./read-records.ts";
+import { readRecords } from "./read-records.ts";
 import { type Pace, SEGMENT_BYTES, SLICE_BYTES, scanSegment } from "./scan-segment.ts";
 
 /** A shorter segment is scanned as quickly as its index is read, so it gets no index file. */

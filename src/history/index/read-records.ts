@@ -1,8 +1,8 @@
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
 import type { DiskReader } from "../../base/ports.ts";
 import { decodeTxn, type LoggedTxn } from "../../protocol/txn.ts";
 import { ADLER_START, adlerOf } from "../../storage/checksum.ts";
-import { readAt } from "../../storage/directory/file-chunks.ts";
+import { checksumOfRange, readAt } from "../../storage/directory/file-chunks.ts";
 import {
   checksumAt,
   type LogRecord,
@@ -13,8 +13,8 @@ import {
   verifiedPayloadAt,
 } from "../../storage/log/log-format.ts";
 
-/** A longer record is first verified in pieces of this size, so that a corrupt length cannot fill the memory. */
-const PIECE_BYTES = 2 * 1024 * 1024;
+/** A longer record is first verified in pieces, so that a corrupt length cannot fill the memory. */
+const UNVERIFIED_BYTES_MAX = 2 * 1024 * 1024;
 /** Reading this much more than was requested usually completes the last record without a second read. */
 const SLACK_BYTES = 2048;
 
@@ -32,29 +32,10 @@ export async function readChunk(reader: DiskReader, start: number, end: number):
   const needed = RECORD_HEAD_BYTES + lengthAt(chunk, 0);
   if (needed <= chunk.length || start + needed > reader.size) return chunk;
   const mayBeRead =
-    needed <= PIECE_BYTES ||
+    needed <= UNVERIFIED_BYTES_MAX ||
     (await checksumOfRange(reader, start + RECORD_HEAD_BYTES, start + needed, adlerOf, ADLER_START)) ===
       checksumAt(chunk, 0);
   return mayBeRead ? readAt(reader, start, needed) : chunk;
-}
-
-/** Continues a checksum with a range of a file, or with the part that exists. It needs memory for only one piece. */
-export async function checksumOfRange(
-  reader: DiskReader,
-  start: number,
-  end: number,
-  update: (bytes: Uint8Array, checksum: number) => number,
-  seed: number,
-): Promise<number> {
-  const piece = Buffer.allocUnsafe(Math.max(0, Math.min(PIECE_BYTES, end - start)));
-  let checksum = seed;
-  for (let at = start; at < end; ) {
-    const count = await reader.read(piece.subarray(0, end - at), at);
-    if (count === 0) break;
-    checksum = update(piece.subarray(0, count), checksum);
-    at += count;
-  }
-  return checksum;
 }
 
 /** The verified records at the beginning of a chunk that was read at offset `start`. The last may lack its end byte. */

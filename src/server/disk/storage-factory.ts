@@ -56,7 +56,7 @@ const RECORD_EXTRA_BYTES = 1024 * 1024;
 export class StorageFactory {
   /** Longest string or buffer of a request, in bytes. */
   readonly fieldBytesMax: number;
-  /** Longest record of the log, in bytes. */
+  /** Longest record that this server writes, in bytes. It still reads longer ones. */
   readonly recordBytesMax: number;
   /** As in {@link Config}. */
   readonly snapshotSizeFactor: number;
@@ -185,7 +185,6 @@ export class StorageFactory {
       emulate353TTLNodes: tree.emulates353TtlNodes,
       commitLogCount: storage.commitLogCount,
       isStandalone: !ensemble.isDistributed,
-      fieldBytesMax: this.fieldBytesMax,
       budget: this.#ports.budget ?? fixedBudget(tree.memoryBytesMax || Number.POSITIVE_INFINITY),
       onDigestMismatch: (mismatch) => {
         this.#observer.digestMismatch();

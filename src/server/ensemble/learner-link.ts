@@ -3,7 +3,7 @@ import type { Clock, Log, NetLink, NetLinkHandler } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { PacketType } from "../../core/zab/packets.ts";
 import type { LinkId, PacketReceived, PeerInput } from "../../core/zab/peer-io.ts";
-import { JuteError } from "../../protocol/jute-reader.ts";
+import { DisallowedError, JuteError, LIMIT_ADVICE } from "../../protocol/jute-reader.ts";
 import { packetDataBytesMax, QuorumStream, SNAPSHOT_END } from "../../protocol/quorum-stream.ts";
 import type { QuorumPacket } from "../../protocol/records/quorum.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -109,7 +109,9 @@ export class LearnerLink implements NetLinkHandler {
       }
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
-      this.giveUp(error.message);
+      // Whatever comes before the first packet may be another protocol.
+      const isTooLarge = error instanceof DisallowedError && this.#hasSentPacket;
+      this.giveUp(isTooLarge ? `${error.message}. ${LIMIT_ADVICE}` : error.message);
     }
   }
 
@@ -138,7 +140,8 @@ export class LearnerLink implements NetLinkHandler {
           return decoder.take(bytes);
         } catch (error) {
           // Any error here comes from the leader's data, so it must close the link and not stop this server.
-          throw new JuteError(`its snapshot cannot be read: ${(error as Error).message}`);
+          const kind = error === decoder.excess ? DisallowedError : JuteError;
+          throw new kind(`its snapshot cannot be read: ${(error as Error).message}`);
         }
       },
     });

@@ -23,6 +23,25 @@ export async function readPart(disk: Disk, path: string, position: number, lengt
   return readAt(reader, position, length).finally(() => reader.close());
 }
 
+/** Continues a checksum with a range of a file, or with the part that exists. It needs memory for only one chunk. */
+export async function checksumOfRange(
+  reader: DiskReader,
+  start: number,
+  end: number,
+  update: (bytes: Uint8Array, checksum: number) => number,
+  seed: number,
+): Promise<number> {
+  const piece = Buffer.allocUnsafe(Math.max(0, Math.min(CHUNK_BYTES, end - start)));
+  let checksum = seed;
+  for (let at = start; at < end; ) {
+    const count = await reader.read(piece.subarray(0, end - at), at);
+    if (count === 0) break;
+    checksum = update(piece.subarray(0, count), checksum);
+    at += count;
+  }
+  return checksum;
+}
+
 /** Reads a file from offset `from` to its end. The bytes of a chunk are valid until the next one is read. */
 export async function* fileChunks(
   disk: Disk,

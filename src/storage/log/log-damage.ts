@@ -76,7 +76,11 @@ export function classifyTail(tail: Tail): LogEnd {
     if (bytes.length <= RECORD_HEAD_BYTES) return torn(tail, "a record's length was written only in part");
     return tornInsideOrDamaged(tail, unreasonable(tail, length));
   }
-  if (length < 0 || length > recordBytesMax) return damaged(tail, unreasonable(tail, length));
+  if (length < 0) return damaged(tail, unreasonable(tail, length));
+  if (length > recordBytesMax) {
+    const hint = "If a crash has interrupted so large a write, start with the earlier jute.maxbuffer";
+    return damaged(tail, `${unreasonable(tail, length)}, whose checksum does not match. ${hint}`);
+  }
   const trueLength = findTrueLength(bytes, checksum);
   if (trueLength !== undefined && trueLength !== length) {
     return damaged(tail, `a record of ${trueLength} bytes with a damaged length of ${length}`);
@@ -93,7 +97,7 @@ function classifyLast(tail: Tail): LogEnd {
     const detail = "the end byte of the last record is missing";
     return { kind: "unterminated", offset: tail.offset + payloadEnd, detail, recordsAfter: 0 };
   }
-  if (countRecords(tail.bytes, tail.recordBytesMax) > 0) {
+  if (countRecords(tail.bytes) > 0) {
     return damaged(tail, `whole records inside a record of ${length} bytes: a damaged length`);
   }
   return torn(tail, `only part of a record of ${length} bytes was written`);
@@ -140,7 +144,7 @@ function tornInsideOrDamaged(tail: Tail, detail: string): LogEnd {
 
 function tornInside(tail: Tail, detail: string): LogEnd {
   const cause = `a write of which some sectors never reached the disk (${detail})`;
-  return torn(tail, cause, countRecords(tail.bytes, tail.recordBytesMax));
+  return torn(tail, cause, countRecords(tail.bytes));
 }
 
 function unreasonable(tail: Tail, length: number): string {
@@ -224,11 +228,11 @@ export function isLostWrite(recordStart: number, from: number, to: number): bool
 }
 
 /** Counts the intact records anywhere after the bad one. */
-export function countRecords(bytes: Buffer, recordBytesMax: number): number {
+export function countRecords(bytes: Buffer): number {
   let count = 0;
   for (let at = 1; at + RECORD_FRAME_BYTES + PAYLOAD_BYTES_MIN <= bytes.length; ) {
     const length = lengthAt(bytes, at);
-    const isIntact = length <= recordBytesMax && intactPayloadAt(bytes, at, length) !== undefined;
+    const isIntact = intactPayloadAt(bytes, at, length) !== undefined;
     if (isIntact) count++;
     at += isIntact ? RECORD_FRAME_BYTES + length : 1;
   }

@@ -1,16 +1,18 @@
 import type { Disk } from "../../base/ports.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { readAhead } from "../directory/file-chunks.ts";
+import { ADLER_START, adlerOf } from "../checksum.ts";
+import { checksumOfRange, readAhead } from "../directory/file-chunks.ts";
 import { type LogName, logNames, pathIn } from "../directory/file-names.ts";
 import { isReadableToEnd, type LogEnd, type LogRecord } from "./log-format.ts";
-import { LogScanner } from "./log-scanner.ts";
+import { LogScanner, type OversizedPayload } from "./log-scanner.ts";
 
 /** The scanner's buffer for a small file. */
 const BUFFER_BYTES_MIN = 64 * 1024;
 
-/** Where log files are read, and the size limit of their records. */
+/** Where log files are read. */
 export interface LogSource {
   readonly disk: Disk;
+  /** A longer record is buffered only after its checksum has been verified, and never passes for a torn write. */
   readonly recordBytesMax?: number | undefined;
   /** Ends the reading before the next chunk. */
   readonly signal?: AbortSignal | undefined;
@@ -31,6 +33,10 @@ async function* scanChunks(
       at += count;
       scanner.filled(count);
       yield scanner;
+      while (scanner.oversized !== undefined) {
+        scanner.verified(await hasChecksum(disk, path, scanner.oversized));
+        yield scanner;
+      }
       if (scanner.end !== undefined) return;
     }
   }
@@ -38,6 +44,21 @@ async function* scanChunks(
   scanner ??= new LogScanner({ recordBytesMax, bufferBytes: BUFFER_BYTES_MIN });
   scanner.finish();
   yield scanner;
+}
+
+async function hasChecksum(
+  disk: Disk,
+  path: string,
+  { start, end, checksum }: OversizedPayload,
+): Promise<boolean> {
+  const reader = await disk.openRead(path);
+  try {
+    return (
+      end <= reader.size && (await checksumOfRange(reader, start, end, adlerOf, ADLER_START)) === checksum
+    );
+  } finally {
+    await reader.close();
+  }
 }
 
 /**

@@ -21,14 +21,25 @@ import { LogTailGatherer } from "./log-tail.ts";
 const RECORD_BYTES_MAX = 2 * FIELD_BYTES_MAX;
 const BUFFER_BYTES = 1024 * 1024;
 
+/** The payload of a record that is longer than the scanner's limit: its offsets in the file, and its stated checksum. */
+export interface OversizedPayload {
+  readonly start: number;
+  readonly end: number;
+  readonly checksum: number;
+}
+
 /**
  * An incremental parser for one log file. Copy bytes into `space()`, report their count with `filled()`, call `next()`
  * until it returns undefined, and repeat. At the end of the file call `finish()` and drain `next()` once more. {@link
  * end} then tells how the file ended. For any input, memory use is bounded by the buffer, the largest record and a
  * limited part of the unreadable tail.
+ *
+ * The scanner stops at an {@link oversized} record, because a corrupt length must not fill the memory. The caller has to
+ * verify it in the file, and call {@link verified}.
  */
 export class LogScanner {
-  readonly #recordBytesMax: number;
+  #recordBytesMax: number;
+  #oversized: OversizedPayload | undefined;
   #buffer: Buffer;
   /** Unread bytes are #from … #to-1 of the buffer. */
   #from = 0;
@@ -51,6 +62,19 @@ export class LogScanner {
   /** How the file ends; set once `next()` has returned undefined after `finish()`, or as soon as it is certain. */
   get end(): LogEnd | undefined {
     return this.#end;
+  }
+
+  /** Set while `next()` waits for {@link verified}. */
+  get oversized(): OversizedPayload | undefined {
+    return this.#oversized;
+  }
+
+  /** Reports whether the {@link oversized} payload has its checksum. If so, the writer's limit was at least that high. */
+  verified(isIntact: boolean): void {
+    const { start, end } = this.#oversized!;
+    this.#oversized = undefined;
+    if (isIntact) this.#recordBytesMax = end - start;
+    else this.#beginTail();
   }
 
   /** Returns a non-empty buffer for the file's next bytes. This invalidates the views of earlier records. */
@@ -126,7 +150,12 @@ export class LogScanner {
     const available = this.#to - at;
     if (available < RECORD_HEAD_BYTES) return this.#wait();
     const length = lengthAt(this.#buffer, at);
-    if (length < PAYLOAD_BYTES_MIN || length > this.#recordBytesMax) return this.#beginTail();
+    if (length < PAYLOAD_BYTES_MIN) return this.#beginTail();
+    if (length > this.#recordBytesMax) {
+      const start = this.#base + at + RECORD_HEAD_BYTES;
+      this.#oversized = { start, end: start + length, checksum: checksumAt(this.#buffer, at) };
+      return undefined;
+    }
     if (available < length + RECORD_FRAME_BYTES) return this.#wait();
     const bytes = intactPayloadAt(this.#buffer, at, length);
     if (bytes === undefined) return this.#beginTail();

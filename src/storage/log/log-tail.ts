@@ -92,7 +92,7 @@ export class LogTailGatherer {
 
   /** Like {@link classify}, for a file without a valid header. Either its creation was interrupted or it is not a log. */
   classifyHeader(): LogEnd {
-    const { bytes, isCutShort, recordBytesMax } = this.#tail;
+    const { bytes, isCutShort } = this.#tail;
     const start = bytes.subarray(0, LOG_START.length);
     const end = { kind: "torn", offset: 0, recordsAfter: 0 } as const;
     if (bytes.length < LOG_HEADER_BYTES && start.equals(LOG_START.subarray(0, start.length)))
@@ -100,7 +100,7 @@ export class LogTailGatherer {
     let zeros = 0;
     while (bytes[zeros] === 0) zeros++;
     if (zeros > 0 && !isCutShort && isLostWrite(0, 0, zeros)) {
-      const recordsAfter = countRecords(bytes, recordBytesMax);
+      const recordsAfter = countRecords(bytes);
       return { ...end, detail: "the first sectors of a new file never reached the disk", recordsAfter };
     }
     const detail = `it starts with 0x${start.toString("hex")}, a log starts with 0x${LOG_START.toString("hex")}`;

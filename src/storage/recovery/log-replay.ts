@@ -13,6 +13,7 @@ import {
   rejectGap,
   rejectNewer,
   rejectOrder,
+  rejectUndecodable,
 } from "./recovery-rejections.ts";
 import type { SkippedSnapshot } from "./snapshot-load.ts";
 
@@ -129,12 +130,12 @@ class LogReplay {
       this.#options.target.replay(record.bytes);
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
-      throw this.#damaged(path, record.offset, `a txn that cannot be decoded: ${error.message}`, record.zxid);
+      throw rejectUndecodable(path, record, error);
     }
   }
 
-  #damaged(file: string, offset: number, detail: string, zxid?: Zxid): StartRejectedError {
-    return rejectDamage(this.#options.context, { file, offset, lastZxid: this.#lastZxid }, detail, zxid);
+  #damaged(file: string, offset: number, detail: string): StartRejectedError {
+    return rejectDamage(this.#options.context, { file, offset, lastZxid: this.#lastZxid }, detail);
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { DiskError } from "../../base/ports.ts";
+import { DiskError } from "../../base/ports.ts";
 import { nextZxid, ZXID_ZERO, type Zxid, zxidText } from "../../protocol/zxid.ts";
 import { LOG_HEADER_BYTES, type LogEnd, type LogRecord } from "../log/log-format.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
@@ -15,6 +15,9 @@ const NOTHING_CHANGED = "Nothing on disk was changed.";
 const FROM_THE_LEADER =
   "In an ensemble: do not delete, cut or move files. Run menagerie recover, which shows what each member holds and " +
   "what each choice would lose (docs/guides/recovery.md).";
+const REMOVE_OBSTACLE =
+  "remove the cause that is named above, and start again. Only if the file is beyond repair, move it out of " +
+  "version-2. The next start then lists what is left to do.";
 const BEGIN_EMPTY =
   "A single server without a backup: move version-2 (in dataDir and dataLogDir) aside, and start. Then the server " +
   "begins empty: everything is lost permanently.";
@@ -53,17 +56,11 @@ function continueWithout({ skipped }: RejectionContext, { file, offset, lastZxid
 }
 
 /** Builds the error for log corruption that a crash cannot explain. */
-export function rejectDamage(
-  context: RejectionContext,
-  place: Place,
-  detail: string,
-  zxid?: Zxid,
-): StartRejectedError {
+export function rejectDamage(context: RejectionContext, place: Place, detail: string): StartRejectedError {
   const { file, offset, lastZxid } = place;
-  const at = zxid === undefined ? "" : ` (txn ${zxidText(zxid)})`;
   return new StartRejectedError(
     "log-corrupt",
-    `the transaction log ${file} is damaged at offset ${offset}${at}: ${detail}. Txns up to ${zxidText(lastZxid)} are readable; later ` +
+    `the transaction log ${file} is damaged at offset ${offset}: ${detail}. Txns up to ${zxidText(lastZxid)} are readable; later ` +
       `ones may have been acknowledged.${showSkipped(context)}`,
     {
       file,
@@ -74,6 +71,44 @@ export function rejectDamage(
       ),
     },
   );
+}
+
+/** Builds the error for a record that has its checksum. That proves no damage, so nothing is to be discarded. */
+export function rejectUndecodable(
+  file: string,
+  { offset, zxid }: LogRecord,
+  error: Error,
+): StartRejectedError {
+  return new StartRejectedError(
+    "log-corrupt",
+    `the transaction log ${file} has a valid checksum at offset ${offset} (txn ${zxidText(zxid)}), but a txn that ` +
+      `cannot be decoded: ${error.message}. Another version may have written it.`,
+    { file, offset, fixes: formatFixes("A single server: start the version that wrote it.") },
+  );
+}
+
+/** Replaces the advice of a rejection that may only result from a snapshot that is not known to be damaged. */
+export function rejectUnproven(
+  { reason, finding, file, offset, lastZxid }: StartRejectedError,
+  snapshot: SkippedSnapshot,
+): StartRejectedError {
+  return new StartRejectedError(reason, finding, {
+    file,
+    offset,
+    lastZxid,
+    cause: snapshot.obstacle,
+    fixes: formatFixes(`${snapshot.file} may be intact: ${REMOVE_OBSTACLE}`),
+  });
+}
+
+/** Builds the error for a snapshot that is not known to be damaged, and that the other files cannot replace. */
+export function rejectObstacle({ file, reason, obstacle }: SkippedSnapshot): StartRejectedError {
+  if (obstacle instanceof DiskError) return rejectInaccessible(obstacle);
+  return new StartRejectedError("data-inaccessible", `${file} is intact, but cannot be loaded: ${reason}.`, {
+    file,
+    cause: obstacle,
+    fixes: NOTHING_CHANGED,
+  });
 }
 
 /** The possible causes of a gap in the log. */

@@ -25,6 +25,7 @@ import {
   rejectInaccessible,
   rejectMissingSnapshot,
   rejectSnapshots,
+  rejectUnproven,
 } from "./recovery-rejections.ts";
 import { loadNewestSnapshot, type SkippedSnapshot, type SnapshotSearch } from "./snapshot-load.ts";
 
@@ -37,7 +38,7 @@ export interface RecoverOptions<T> {
   readonly isEmptySnapshotTrusted?: boolean;
   /** `db.autocreate` (default true): a server with no data starts with an empty database and may vote. */
   readonly isDbAutocreated?: boolean;
-  /** Largest log record, in bytes (jute.maxbuffer + extrasize + some room). */
+  /** See `LogSource`. */
   readonly recordBytesMax?: number;
   /** See `ReadSnapshotOptions`. */
   readonly fieldBytesMax?: number;
@@ -106,10 +107,9 @@ async function recoverUnguarded<T extends Target>(options: RecoverOptions<T>): P
       ? recoverWithoutSnapshot(options, search, logs, hasMarker)
       : recoverFrom(options, search, search.loaded.target, search.loaded.zxid, logs);
   const recovered = await recovery.catch((error: unknown) => {
-    // The data only seems to be damaged if the operating system has failed to read a snapshot.
-    if (error instanceof StartRejectedError)
-      error.cause = search.skipped.find(({ diskError }) => diskError)?.diskError;
-    throw error;
+    const unproven = search.skipped.find(({ obstacle }) => obstacle);
+    const mayResult = error instanceof StartRejectedError && error.reason !== "newer-format";
+    throw mayResult && unproven !== undefined ? rejectUnproven(error, unproven) : error;
   });
   if (hasMarker) {
     await disk.remove(marker);

@@ -1,11 +1,12 @@
 import { Buffer } from "node:buffer";
 import { type Disk, DiskError } from "../../base/ports.ts";
+import { DisallowedError } from "../../protocol/jute-reader.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { readAt } from "../directory/file-chunks.ts";
 import { pathIn, type SnapshotName, snapshotNames } from "../directory/file-names.ts";
 import { NewerSnapshotError } from "../snapshot/snapshot-decoder.ts";
 import type { RecoveryTarget } from "../snapshot/snapshot-port.ts";
-import { readSnapshot } from "../snapshot/snapshot-reader.ts";
+import { readSnapshot, verifySnapshot } from "../snapshot/snapshot-reader.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 
 /** A snapshot that was not used, and why. */
@@ -15,8 +16,8 @@ export interface SkippedSnapshot {
   readonly reason: string;
   /** Whether the file appears to have been written completely, which means that it holds data we cannot read. */
   readonly wasComplete: boolean;
-  /** Set if the operating system failed to read the file. Its contents may be intact in that case. */
-  readonly diskError?: DiskError;
+  /** Set if the file may be intact: the system failed to read it, or only a setting or the memory prevents its load. */
+  readonly obstacle?: Error;
 }
 
 export interface LoadedSnapshot<T> {
@@ -56,12 +57,17 @@ export async function loadNewestSnapshot<T extends RecoveryTarget>(
       if (error instanceof NewerSnapshotError) throw newer(file, error);
       // A corrupt file can make the database throw any kind of error. In every case, try the next older snapshot.
       const reason = (error as Error).message;
+      const mayBeIntact =
+        error instanceof DiskError ||
+        ((error instanceof DisallowedError || error instanceof RangeError) &&
+          (await verifySnapshot(snapshot, { disk, directory, fieldBytesMax }).catch(() => undefined)) ===
+            undefined);
       skipped.push({
         file,
         zxid: snapshot.zxid,
         reason,
         wasComplete: await looksComplete(disk, file, snapshot),
-        ...(error instanceof DiskError ? { diskError: error } : {}),
+        ...(mayBeIntact ? { obstacle: error } : {}),
       });
     }
   }

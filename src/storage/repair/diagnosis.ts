@@ -1,8 +1,7 @@
-import { DiskError } from "../../base/ports.ts";
 import { type Zxid, zxidText } from "../../protocol/zxid.ts";
 import type { LogTail } from "../log/log-tail-repair.ts";
 import type { Recovered } from "../recovery/recovery.ts";
-import { rejectInaccessible } from "../recovery/recovery-rejections.ts";
+import { rejectObstacle } from "../recovery/recovery-rejections.ts";
 import { StartRejectedError } from "../start-rejected-error.ts";
 
 /** A loss that the other members of an ensemble can repair. */
@@ -44,7 +43,7 @@ export async function diagnose<T>(recovery: Promise<Recovered<T>>): Promise<Diag
 
 function damageOf(rejection: StartRejectedError): Damage | undefined {
   const { reason, file, cause } = rejection;
-  if (cause instanceof DiskError) return undefined;
+  if (cause !== undefined) return undefined;
   const finding = rejection.finding;
   if (reason === "snapshots-unreadable" || reason === "snapshot-missing") return { finding };
   if (reason !== "log-corrupt" && reason !== "log-gap") return undefined;
@@ -66,7 +65,7 @@ function lostEpochEnd({ epochGap }: Recovered<unknown>): Damage | undefined {
 function lostSnapshot({ skippedSnapshots, lastZxid }: Recovered<unknown>): Damage | undefined {
   const lost = skippedSnapshots.find(({ zxid, wasComplete }) => wasComplete && zxid > lastZxid);
   if (lost === undefined) return undefined;
-  if (lost.diskError !== undefined) throw rejectInaccessible(lost.diskError);
+  if (lost.obstacle !== undefined) throw rejectObstacle(lost);
   return {
     finding: `${lost.file} cannot be used: ${lost.reason}. The other files reach only to ${zxidText(lastZxid)}.`,
   };

@@ -100,7 +100,7 @@ export class HoleFilling {
    */
   #fits(last: Zxid | undefined, end: number): boolean {
     const { remains, usedBytes, file } = this.hole;
-    if (end === 0 || end > remains.length || countRecords(remains.subarray(0, end), end) > 0) return false;
+    if (end === 0 || end > remains.length || countRecords(remains.subarray(0, end)) > 0) return false;
     const following = framedRecordAt(remains, end);
     if (following === undefined)
       return this.#chain.length > 0 && end >= usedBytes && end - usedBytes <= ZEROS_AT_END_MAX;

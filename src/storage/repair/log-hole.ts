@@ -81,7 +81,7 @@ async function readHole({ disk, recordBytesMax }: DataFiles, path: string, offse
   for (let bytes = HOLE_BYTES_MAX; ; bytes = Math.min(2 * bytes, bytesMax)) {
     const read = await readRemains(disk, path, offset, bytes);
     const hasEnd = read.usedBytes + ZEROS_AT_END_MAX <= bytes;
-    if (bytes >= bytesMax || hasEnd || countRecords(read.remains, recordBytesMax) > 0) return read;
+    if (bytes >= bytesMax || hasEnd || countRecords(read.remains) > 0) return read;
   }
 }
 
@@ -95,7 +95,7 @@ export async function findGap(
   hole: LogHole | undefined,
 ): Promise<LogGap | undefined> {
   if (log === undefined) return undefined;
-  const { disk, directory, recordBytesMax } = files;
+  const { disk, directory } = files;
   const logs = logNames(await disk.list(directory.logDir));
   const named = logs.findIndex(({ name }) => pathIn(directory.logDir, name) === log.path);
   if (!log.isGapBefore) {
@@ -103,10 +103,7 @@ export async function findGap(
     const isBlank = hole?.offset === 0 && hole.usedBytes === 0 && next !== undefined;
     return isBlank ? { after: (hole.file.zxid - 1) as Zxid, before: next.zxid } : undefined;
   }
-  if (
-    named < 0 ||
-    (hole !== undefined && countRecords(hole.remains.subarray(0, hole.usedBytes), recordBytesMax) > 0)
-  )
+  if (named < 0 || (hole !== undefined && countRecords(hole.remains.subarray(0, hole.usedBytes)) > 0))
     return undefined;
   const { after } = log;
   const before = logs[named]!.zxid;

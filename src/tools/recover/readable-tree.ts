@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { emptyDatabase, FIELD_BYTES_MAX } from "../../backup/snapshot-stream.ts";
-import { type Disk, DiskError } from "../../base/ports.ts";
+import type { Disk } from "../../base/ports.ts";
 import type { Database } from "../../core/tree/database.ts";
 import { zxidText } from "../../protocol/zxid.ts";
 import type { DataDirectory } from "../../storage/directory/data-directory.ts";
@@ -77,12 +77,12 @@ async function tryRecovery(
       recordBytesMax: RECORD_BYTES_MAX,
       fieldBytesMax: FIELD_BYTES_MAX,
     });
-    const failure = recovered.skippedSnapshots.find(({ diskError }) => diskError)?.diskError;
+    const failure = recovered.skippedSnapshots.find(({ obstacle }) => obstacle)?.obstacle;
     if (failure !== undefined) throw failure;
     return recovered;
   } catch (error) {
     if (!(error instanceof StartRejectedError)) throw error;
-    if (error.reason !== "data-inaccessible" && error.cause instanceof DiskError) throw error.cause;
+    if (error.reason !== "data-inaccessible" && error.cause !== undefined) throw error.cause;
     if (![...LOG_FAULTS, ...SNAPSHOT_FAULTS].includes(error.reason)) throw error;
     return error;
   }

@@ -9,6 +9,7 @@ import { OpCode } from "../../../src/protocol/opcode.ts";
 import { StatPersisted } from "../../../src/protocol/records/data.ts";
 import { decodeTxn, encodeTxn } from "../../../src/protocol/txn.ts";
 import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
+import { adlerOf } from "../../../src/storage/checksum.ts";
 import { type DataDirectory, openDataDirectory } from "../../../src/storage/directory/data-directory.ts";
 import {
   LOG_HEADER,
@@ -84,6 +85,11 @@ export function scanLog(bytes: Uint8Array, chunk = 5000, recordBytesMax?: number
       records.push({ ...record, bytes: Buffer.from(record.bytes) });
     }
     if (scanner.end !== undefined) return { records, end: scanner.end };
+    if (scanner.oversized !== undefined) {
+      const { start, end, checksum } = scanner.oversized;
+      scanner.verified(end <= bytes.length && adlerOf(bytes.subarray(start, end)) === checksum);
+      continue;
+    }
     const part = bytes.subarray(at, at + Math.min(chunk, scanner.space().length));
     scanner.space().set(part);
     at += part.length;

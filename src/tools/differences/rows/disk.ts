@@ -11,7 +11,7 @@ export const DISK_ROWS: readonly Difference[] = [
     check: epochLimit,
   },
   {
-    case: "a snapshot contains a znode larger than `jute.maxbuffer`",
+    case: "a snapshot or log contains a znode larger than `jute.maxbuffer`",
     apache: "refuses to start",
     menagerie: "starts",
     why: "a lowered limit must not make stored data unreadable",

@@ -10,8 +10,7 @@ export const TRAFFIC_CHECKS: readonly Check<DataFacts>[] = [
     id: "transaction-too-large",
     level: "warning",
     when: "A logged transaction exceeds jute.maxbuffer plus its extra size.",
-    meaning:
-      "A server with this limit may be unable to replay the log, or to get the transaction from its leader.",
+    meaning: "A server with this limit may be unable to get the transaction from its leader.",
     fix: "Raise jute.maxbuffer above that size on all servers before the next restart.",
     find: ({ traffic: { largest }, config }) => {
       const limit =

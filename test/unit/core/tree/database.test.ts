@@ -237,10 +237,9 @@ describe("replay", () => {
     expect([...database.committed][1]!.bytes).toEqual(new Uint8Array(encodeTxn(txns[2]!)));
   });
 
-  it("reads fields up to the length that this server accepts from clients", () => {
+  it("reads fields of any length, because the writer's limit is unknown", () => {
     const payload = encodeTxn(logged(1, createBody("/big", new Uint8Array(3 << 20))));
-    expect(() => newDatabase().replay(payload)).toThrow(JuteError);
-    const database = newDatabase({ fieldBytesMax: 4 << 20 });
+    const database = newDatabase();
     database.replay(payload);
     expect(database.tree.dataLength(database.tree.lookup("/big"))).toBe(3 << 20);
   });

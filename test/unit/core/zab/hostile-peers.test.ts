@@ -262,6 +262,14 @@ describe("a misbehaving leader: none of its state is adopted", () => {
       /Unrecognised/,
     ],
   ];
+  test("a txn above this server's limit gets a warning that names the option", () => {
+    const { cluster, leader } = following();
+    const txn = encodeTxn(logged(1, createBody("/large", new Uint8Array(3_000_000))));
+    info(leader).send(PacketType.DIFF, 7).send(PacketType.PROPOSAL, 1, txn);
+    expect(notices(cluster, 1)).toMatch(/a txn that is too large: .*3000000.* Raise jute.maxbuffer/);
+    expect(endings(cluster, 1)).not.toContain("broke the protocol");
+  });
+
   for (const [name, act, why] of cases) {
     test(`${name} (C14)`, () => {
       const { cluster, leader } = following();

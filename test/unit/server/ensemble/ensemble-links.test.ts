@@ -242,6 +242,14 @@ describe("received data", () => {
     expect(lines.join()).toContain("Unreasonable length = 1025 of the data of a packet (limit 1024 bytes)");
   });
 
+  it("names the option if a member's packet is above the limit, but not for an outsider's", () => {
+    const head = Buffer.alloc(16);
+    head.writeInt32BE(5_000_000, 12);
+    accept().handler.received(head);
+    dial().handler.received(Buffer.concat([encodeCommit(zx(1)), head]));
+    expect(lines.map((line) => line.includes("Raise jute.maxbuffer"))).toEqual([false, true]);
+  });
+
   it("closes the link with one log line if it is malformed", async () => {
     const net = accept();
     net.handler.received(Buffer.from("GET / HTTP/1.1\r\nHost: leader\r\n\r\n"));

@@ -50,14 +50,31 @@ test.each([
   expect(isOneByteOff(Buffer.of(9, to, 9), adlerOf(Buffer.of(9, from, 9)))).toBe(true);
 });
 
-test("a record may have exactly the maximum size", async () => {
-  const bytes = logBytes([1], sized(100));
+test.each([
+  ["intact", (bytes: Buffer) => bytes, 3, "clean"],
+  ["without the last end byte", (bytes: Buffer) => bytes.subarray(0, -1), 3, "unterminated"],
+  ["with a changed byte", (bytes: Buffer) => bytes.fill(8, 2_000_000, 2_000_001), 1, "corrupt"],
+  ["cut inside a record", (bytes: Buffer) => bytes.subarray(0, 2_000_000), 1, "corrupt"],
+])("a log of growing records above the limit, %s", async (_, change, count, kind) => {
   const disk = newDisk();
-  disk.put("/d/log.1", bytes);
-  const endWith = async (recordBytesMax: number) =>
-    (await visitRecords({ disk, recordBytesMax }, "/d/log.1", () => {})).kind;
-  expect([await endWith(100), await endWith(99)]).toEqual(["clean", "corrupt"]);
-  expect(scanLog(bytes.subarray(0, 90), 50, 100).end.kind).toBe("torn");
+  disk.put("/d/log.1", change(logBytes([1, 2, 3], (zxid) => sized(zxid * 800_000)(zxid))));
+  const sizes: number[] = [];
+  const end = await visitRecords(
+    { disk, recordBytesMax: 99 },
+    "/d/log.1",
+    ({ bytes }) => void sizes.push(bytes.length),
+  );
+  expect([sizes, end.kind]).toEqual([[800_000, 1_600_000, 2_400_000].slice(0, count), kind]);
+});
+
+test("a torn record may have exactly the maximum size", () => {
+  const bytes = logBytes([1], sized(100)).subarray(0, 90);
+  expect([100, 99].map((limit) => scanLog(bytes, 50, limit).end.kind)).toEqual(["torn", "corrupt"]);
+});
+
+test("an intact record after lost sectors counts, whatever the limit", () => {
+  const bytes = logBytes([1, 2], (zxid) => sized(zxid * 2000)(zxid)).fill(0, 512, 1024);
+  expect(scanLog(bytes, 5000, 3000).end).toMatchObject({ kind: "torn", recordsAfter: 1 });
 });
 
 test("a damaged length cannot swallow even one record of the smallest size", () => {

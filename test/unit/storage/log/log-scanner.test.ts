@@ -363,11 +363,14 @@ describe("lengths", () => {
     }
   });
 
-  it("of a valid record above the limit are reported", () => {
+  it("above the limit are damage only if the checksum does not match", () => {
     const bytes = logBytes([1, 2], (zxid) => payloadOf(zxid, new Uint8Array(zxid === 2 ? 5000 : 10)));
-    const { end } = scanLog(bytes, 1000, 4000);
+    expect(scanLog(bytes, 1000, 4000)).toMatchObject({ records: [{}, {}], end: { kind: "clean" } });
+    const { end } = scanLog(bytes.fill(1, 3000, 3001), 1000, 4000);
     expect(end.kind).toBe("corrupt");
-    expect(end.detail).toMatch(/Unreasonable length = 5\d\d\d of a record \(32 to 4000 bytes\)/);
+    expect(end.detail).toMatch(
+      /Unreasonable length = 5\d\d\d of a record \(32 to 4000 bytes\).*jute.maxbuffer/,
+    );
   });
 
   it("that were corrupted are distinguished from a partial write", () => {

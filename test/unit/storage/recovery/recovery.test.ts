@@ -257,7 +257,10 @@ describe("snapshot and log", () => {
     };
     const refused = await rejection(await diskWith({ "log.1": logBytes([1, 2, 3], payload) }));
     expect(refused.reason).toBe("log-corrupt");
-    expect(refused.message).toContain("(txn 0x2): a txn that cannot be decoded: unknown transaction type 99");
+    expect(refused.message).toContain(
+      "(txn 0x2), but a txn that cannot be decoded: unknown transaction type 99",
+    );
+    expect(refused.message).not.toMatch(/is damaged|truncate|--keep/);
   });
 });
 

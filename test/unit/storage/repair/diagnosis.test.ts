@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { VirtualDisk } from "../../../../sim/virtual/virtual-disk.ts";
+import { DisallowedError } from "../../../../src/protocol/jute-reader.ts";
 import { makeZxid } from "../../../../src/protocol/zxid.ts";
 import { diagnose } from "../../../../src/storage/repair/diagnosis.ts";
 import type { DigestVerdict } from "../../../../src/storage/snapshot/snapshot-port.ts";
@@ -24,6 +25,30 @@ test("a damaged snapshot is a loss only if the log does not reach as far", async
   };
   expect(await findingWith(5)).toBeUndefined();
   expect(await findingWith(4)).toMatch(/snapshot.5.gz cannot be used: .* reach only to 0x4/);
+});
+
+describe.each([
+  ["a setting", new DisallowedError("start with extendedTypesEnabled=false")],
+  ["the memory", new RangeError("Array buffer allocation failed")],
+])("a snapshot that only %s prevents from loading", (_, error) => {
+  class Failing extends ZxidDatabase {
+    override snapshotLoaded(): void {
+      throw error;
+    }
+  }
+  const start = (disk: VirtualDisk) => diagnose(recoverZxids(disk, { createTarget: () => new Failing() }));
+
+  test("is no damage, and nothing is to be discarded", async () => {
+    const { message } = await start(await diskWith({ "log.1": logBytes([1]) })).catch((error) => error);
+    expect(message).toContain(error.message);
+    expect(message).not.toMatch(/begins empty|truncate|lost permanently/);
+  });
+});
+
+test("a read error on the only snapshot brings no advice to discard data", async () => {
+  const disk = await diskWith({ "log.5": logBytes([5]) });
+  disk.inject({ operation: "read", path: /snapshot\.0/, code: "EACCES" });
+  await expect(recoverZxids(disk)).rejects.toThrow(/EACCES.*may be intact(?!.*lost permanently)/);
 });
 
 test("a read error on a snapshot does not trigger a repair", async () => {
