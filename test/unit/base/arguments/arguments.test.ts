@@ -64,6 +64,7 @@ describe("an invalid argument is reported with its name, the expected value and 
     [duration, 0, "call: name must be a number of ms above 0 (Infinity for no end), not 0"],
     [duration, Number.NaN, "call: name must be a number of ms above 0 (Infinity for no end), not NaN"],
     [oneOf("a", "b"), "c", 'call: name must be "a" or "b", not "c"'],
+    [oneOf("keep", "release"), "Keep", 'call: name must be "keep" or "release", not "Keep"'],
     [
       oneOf("persistent", "ephemeral", "container"),
       "ephemerl",
