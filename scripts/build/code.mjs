@@ -6,6 +6,7 @@ import { rejectUnresolved } from "../bundle-options.mjs";
 import { chunkName } from "./chunk-names.mjs";
 import { compiler, LINKER, TARGET } from "./compile.mjs";
 import { inlineKerberosHelper } from "./kerberos-helper.mjs";
+import { LIBRARY_CHECK, PROGRAM_CHECK } from "./node-check.mjs";
 import { PAGES_MODULE } from "./pages.mjs";
 import { topLevelAwait } from "./top-level-await.mjs";
 import { buildVendored, VENDORED } from "./vendor.mjs";
@@ -79,6 +80,7 @@ async function bundle(root, define) {
       format: "cjs",
       strict: true,
       keepNames: true,
+      intro: nodeCheckOf,
       esModule: true,
       // Test frameworks that run CommonJS reject `import()`.
       dynamicImportInCjs: false,
@@ -89,6 +91,12 @@ async function bundle(root, define) {
   } finally {
     await build.close();
   }
+}
+
+function nodeCheckOf({ name, isEntry }) {
+  // The codecs use no module of Node.js, so they run anywhere.
+  if (!isEntry || name === "protocol") return "";
+  return name in PROGRAMS ? PROGRAM_CHECK : LIBRARY_CHECK;
 }
 
 async function writeChunk(out, { fileName, name, code, isEntry, exports }) {
