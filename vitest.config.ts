@@ -1,9 +1,16 @@
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { NO_EXTRA_CAS } from "./test/support/environment.ts";
 import { PACKAGE_NAMES } from "./test/support/package-names.ts";
-import { LongestFirst } from "./test/support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "./test/support/suites/native-sources.ts";
-import { FRESH_BUILD, filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "./test/support/suites/suites.ts";
+import { SEPARATE_SUITES } from "./test/support/suites/separate-suites.ts";
+import {
+  FRESH_BUILD,
+  filesOf,
+  MODULE_CACHE,
+  QUICK_FILES,
+  SHARED_PROCESS,
+  WORKERS,
+} from "./test/support/suites/suites.ts";
 
 /** Projects do not extend the root, because an inherited `maxWorkers` would override `--maxWorkers`. */
 function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
@@ -23,27 +30,22 @@ function project(test: TestProjectInlineConfiguration["test"]): TestProjectInlin
 }
 
 /**
- * The suites that need neither a network nor Java. `--mode quick` selects the first tier (test/README.md), and
- * `--mode beyond-quick` the other files.
+ * The projects are the tests that need neither a network nor Java, and `quick` is `npm test`. `--mode NAME` runs one of
+ * the separate suites instead.
  */
-export default defineConfig(({ mode }) => {
-  const tier = mode === "quick" ? mode : undefined;
-  const without = mode === "beyond-quick" ? "quick" : undefined;
-  return {
-    test: {
-      projects: [
-        project({ name: "unit", ...filesOf("unit", tier, without) }),
-        project({
-          name: "integration",
-          ...filesOf("integration", tier, without),
-          globalSetup: [FRESH_BUILD],
-        }),
-        // These only compute, so inlining pays.
-        project({ name: "simulation", ...filesOf("simulation", tier), execArgv: [] }),
-      ],
-      maxWorkers: WORKERS,
-      sequence: { sequencer: LongestFirst },
-      experimental: MODULE_CACHE,
+export default defineConfig(
+  ({ mode }) =>
+    SEPARATE_SUITES[mode] ?? {
+      test: {
+        projects: [
+          project({ name: "quick", ...QUICK_FILES, globalSetup: [FRESH_BUILD] }),
+          project({ name: "unit", ...filesOf("unit") }),
+          project({ name: "integration", ...filesOf("integration"), globalSetup: [FRESH_BUILD] }),
+          // These only compute, so inlining pays.
+          project({ name: "simulation", ...filesOf("simulation"), execArgv: [] }),
+        ],
+        maxWorkers: WORKERS,
+        experimental: MODULE_CACHE,
+      },
     },
-  };
-});
+);

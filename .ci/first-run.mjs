@@ -1,19 +1,18 @@
 // Runs the README's `npm install && npm test` as a new user would: without root, from a source archive of the working
 // tree, and in a path with a space.
 //
-//   node .ci/first-run.mjs [--json FILE] [vitest arguments...]
+//   node .ci/first-run.mjs [--outputFile.json FILE] [vitest arguments...]
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
-import { vitestReport } from "./steps.mjs";
 
 const ROOT = join(import.meta.dirname, "..");
 const NOBODY = 65534;
 
 const command = new Command("first-run")
-  .option("--json <file>", "where to write vitest's report")
+  .option("--outputFile.json <file>", "where to write vitest's report")
   .argument("[vitest arguments...]")
   .allowUnknownOption()
   .parse();
@@ -66,12 +65,12 @@ try {
   // Only the calling user has the settings and the cache for the registry.
   execFileSync("npm", ["ci", "--ignore-scripts", "--prefer-offline"], place);
   const line = 'id && pwd && npm install --offline && npm test -- "$@"';
-  const args = ["-c", line, "sh", ...vitestReport(report), ...command.args];
+  const args = ["-c", line, "sh", `--outputFile.json=${report}`, ...command.args];
   const { status, error } = spawnSync("sh", args, { ...place, ...prepareUser() });
   if (error !== undefined) throw error;
   process.exitCode = status ?? 1;
   const keep = (file, target) => target !== undefined && existsSync(file) && cpSync(file, target);
-  keep(report, command.opts().json);
+  keep(report, command.opts()["outputFile.json"]);
   keep(cpuLog, process.env.TEST_CPU_LOG);
 } finally {
   rmSync(home, { recursive: true, force: true, maxRetries: 3 });

@@ -6,10 +6,10 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { repeatedTests } from "../scripts/quick-files.mjs";
 
 /** The tests that are closest to the operating system. */
 const TESTS = [
+  "end-to-end/",
   "scenario/cli/lock.test",
   "unit/server/start-server",
   "unit/storage/node-",
@@ -25,7 +25,7 @@ try {
   mkdirSync(`${link}-private`);
   symlinkSync(`${link}-private`, link);
   const preload = JSON.stringify(join(import.meta.dirname, "imitate-macos.cjs"));
-  const args = ["node_modules/vitest/vitest.mjs", "run", ...repeatedTests(TESTS), ...process.argv.slice(2)];
+  const args = ["node_modules/vitest/vitest.mjs", "run", ...TESTS, ...process.argv.slice(2)];
   const env = { ...process.env, TMPDIR: `${link}/`, NODE_OPTIONS: `--require=${preload}` };
   process.exitCode = spawnSync(process.execPath, args, { stdio: "inherit", env }).status ?? 1;
 } finally {

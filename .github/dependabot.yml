@@ -19,6 +19,11 @@ updates:
       - dependency-name: "*vitest*"
         update-types: ["version-update:semver-major"]
 
+  - package-ecosystem: npm
+    directory: /dev-tools
+    schedule:
+      interval: monthly
+
   - package-ecosystem: github-actions
     directory: /
     schedule:

@@ -1,5 +1,5 @@
 // Writes api/*.api.md, the public types of each entry point, from the declarations in dist/. With --check it writes
-// nothing, and fails if a report is out of date.
+// nothing, and fails if a report is out of date. It always fails if a class that is not exported has gained a member.
 //
 //   node scripts/api-report.mjs [--check]
 //
@@ -8,10 +8,12 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { CompilerState, Extractor, ExtractorConfig } from "@microsoft/api-extractor";
 import { Command } from "commander";
 import { createPatch } from "diff";
+import { newInternalMembers } from "./build/internal-members.mjs";
+import { requireTool } from "./dev-tools.mjs";
 
+const { CompilerState, Extractor, ExtractorConfig } = requireTool("@microsoft/api-extractor");
 const ROOT = join(import.meta.dirname, "..");
 const MANIFEST = join(ROOT, "package.json");
 const { check } = new Command("api-report").option("--check", "compare instead of writing").parse().opts();
@@ -76,7 +78,12 @@ try {
     const file = join(ROOT, "api", name);
     const stored = existsSync(file) ? readFileSync(file, "utf8") : "";
     if (report === stored) continue;
-    if (check) {
+    const leaked = newInternalMembers(stored, report);
+    if (leaked.length > 0) {
+      console.error(`api/${name} would publish new members of internal classes: ${leaked.join(", ")}.`);
+      console.error("A published member can never change. Make each private, or mark it with @unpublished.");
+      process.exitCode = 1;
+    } else if (check) {
       console.error(createPatch(`api/${name}`, stored, report));
       console.error(`api/${name} is out of date. If the change is intended, run \`npm run api\`.`);
       process.exitCode = 1;

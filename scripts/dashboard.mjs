@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Argument, Command } from "commander";
 import { bundleTool } from "./build/compile.mjs";
+import "./dev-tools.mjs";
 
 const root = join(import.meta.dirname, "..");
 const [task, argument] = new Command("dashboard")

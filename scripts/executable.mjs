@@ -7,8 +7,9 @@ import { existsSync } from "node:fs";
 import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve, sep } from "node:path";
 import { Command } from "commander";
-import { inject } from "postject";
+import { requireTool } from "./dev-tools.mjs";
 
+const { inject } = requireTool("postject");
 const ROOT = dirname(import.meta.dirname);
 const DIST = join(ROOT, "dist");
 const LAUNCHER = join(ROOT, "scripts/build/executable-launcher.cjs");

@@ -1,8 +1,10 @@
 // Installs what only some checks need into .cache/, once: other versions of Node.js, and users' tools.
+// Folders with a manifest of their own get their packages in place.
 
 import { execFileSync, spawnSync } from "node:child_process";
 import {
   chmodSync,
+  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -44,6 +46,22 @@ export function installCached(name, packages) {
   } finally {
     rmSync(next, { recursive: true, force: true });
   }
+}
+
+/** Installs the locked packages of a folder of the repository, unless it has them already. */
+export function installLocked(folder) {
+  const cwd = join(ROOT, folder);
+  const lock = join(cwd, "package-lock.json");
+  const installedLock = join(cwd, "node_modules/.installed-lock.json");
+  if (existsSync(installedLock) && readFileSync(installedLock).equals(readFileSync(lock))) return;
+  console.error(`installing the packages of ${folder}/package.json`);
+  const args = ["ci", "--prefix", ".", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"];
+  execFileSync("npm", args, {
+    cwd,
+    stdio: ["ignore", "ignore", "inherit"],
+    shell: process.platform === "win32",
+  });
+  copyFileSync(lock, installedLock);
 }
 
 /** Returns the path of the executable of this version of Node.js. */

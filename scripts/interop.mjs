@@ -1,6 +1,6 @@
 // Runs the tests against real peers: Apache ZooKeeper 3.8 and 3.9, and the common clients.
 //
-//   node scripts/interop.mjs [--install-only] [--json FILE] [vitest filters and options...]
+//   node scripts/interop.mjs [--install-only] [--outputFile.json FILE] [vitest filters and options...]
 //
 // Peers are installed into .cache/interop (Debian packages into the system, which needs root) and kept for the next
 // run. If a peer cannot be installed, the run names it and exits with code 1: nothing is skipped. The tests and
@@ -20,11 +20,11 @@ const CACHE = join(ROOT, ".cache/interop");
 
 const command = new Command("interop")
   .option("--install-only", "install the peers and run no test")
-  .option("--json <file>", "where to write vitest's report", join(CACHE, "report.json"))
+  .option("--outputFile.json <file>", "where to write vitest's report", join(CACHE, "report.json"))
   .argument("[vitest arguments...]")
   .allowUnknownOption()
   .parse();
-const options = command.opts();
+const { installOnly, "outputFile.json": report } = command.opts();
 
 function fail(message) {
   console.error(`interop: ${message}`);
@@ -43,19 +43,25 @@ function install() {
 }
 
 function runTests() {
-  rmSync(options.json, { force: true });
+  rmSync(report, { force: true });
   const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
   const config = ["run", "--config", join(ROOT, "test/interop/vitest.interop.config.ts")];
-  const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${options.json}`];
-  return runOnNode(RECOMMENDED_NODE, [vitest, ...config, ...reporters, ...command.args]);
+  // A reporter that is named twice reports twice.
+  const args = new Set(["--reporter=default", "--reporter=json", `--outputFile.json=${report}`]);
+  return runOnNode(RECOMMENDED_NODE, [
+    vitest,
+    ...config,
+    ...args,
+    ...command.args.filter((arg) => !args.has(arg)),
+  ]);
 }
 
 install();
-if (!options.installOnly) {
+if (!installOnly) {
   const code = runTests();
-  const totals = totalsOf(options.json);
+  const totals = totalsOf(report);
   // Filters leave tests out on purpose; without them everything must have run.
-  const isComplete = command.args.some((arg) => !arg.startsWith("--shard=")) || totals.skipped === 0;
+  const isComplete = command.args.some((arg) => !/^--(shard|reporter)=/.test(arg)) || totals.skipped === 0;
   if (!isComplete) console.error(`interop: ${totals.skipped} tests were skipped`);
   console.log(`interop: ${totals.passed} passed, ${totals.failed} failed`);
   process.exitCode = code === 0 && totals.failed === 0 && isComplete ? 0 : 1;

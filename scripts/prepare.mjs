@@ -4,7 +4,8 @@
 // An installation without devDependencies (npm ci --omit=dev, or NODE_ENV=production) lacks the build tools. They are
 // then installed for the build and removed afterwards, as npm does for a package from a git URL.
 
-import { execFileSync } from "node:child_process";
+import "./build/require-node.mjs";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isFresh } from "./build/freshness.mjs";
@@ -14,17 +15,32 @@ const ROOT = join(import.meta.dirname, "..");
 function npm(...args) {
   const program = process.env.npm_execpath;
   if (program === undefined) throw new Error("run `npm install`: it starts this script");
-  execFileSync(process.execPath, [program, ...args, "--ignore-scripts"], { cwd: ROOT, stdio: "inherit" });
+  // The standard output of `npm pack` is the name of the tarball.
+  execFileSync(process.execPath, [program, ...args, "--ignore-scripts"], {
+    cwd: ROOT,
+    stdio: ["ignore", 2, 2],
+  });
+}
+
+/**
+ * Only a package needs declarations. For a git URL, npm packs its clone without running "prepack", after an installation
+ * that it marks with this variable.
+ */
+const isPacking = process.env.npm_lifecycle_event === "prepack" || "_PACOTE_NO_PREPARE_" in process.env;
+
+/** Builds in a new process, because this one may have cached that the packages are missing. */
+function build() {
+  const args = [join(ROOT, "scripts/build.mjs"), ...(isPacking ? [] : ["--no-types"])];
+  process.exitCode = spawnSync(process.execPath, args, { cwd: ROOT, stdio: "inherit" }).status ?? 1;
 }
 
 if (existsSync(join(ROOT, "node_modules/esbuild"))) {
-  await import("./build.mjs");
-} else if (!isFresh("client.d.ts")) {
-  console.log("menagerie: installing the development tools for the build; they are removed after it");
+  build();
+} else if (!isFresh(isPacking ? "client.d.ts" : "client.js")) {
+  console.error("menagerie: installing the development tools for the build; they are removed after it");
   npm("ci", "--include=dev");
   try {
-    // Build in a new process, because this one may have cached that the packages are missing.
-    execFileSync(process.execPath, [join(ROOT, "scripts/build.mjs")], { cwd: ROOT, stdio: "inherit" });
+    build();
   } finally {
     npm("ci", "--omit=dev");
   }

@@ -3,17 +3,7 @@
 //
 //   node scripts/site.mjs [--base /path/] [--serve [--port 4173]]
 
-import { execFileSync } from "node:child_process";
-import { copyFileSync, existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { installLocked } from "./install-cached.mjs";
 
-const SITE = join(import.meta.dirname, "../site");
-const lock = join(SITE, "package-lock.json");
-const installedLock = join(SITE, "node_modules/.installed-lock.json");
-
-if (!existsSync(installedLock) || !readFileSync(installedLock).equals(readFileSync(lock))) {
-  const args = ["ci", "--prefix", ".", "--include=dev", "--ignore-scripts", "--no-audit", "--no-fund"];
-  execFileSync("npm", args, { cwd: SITE, stdio: "inherit", shell: process.platform === "win32" });
-  copyFileSync(lock, installedLock);
-}
+installLocked("site");
 await import("../site/build.mjs");

@@ -41,6 +41,6 @@ for (const file of changed) {
 
 if (selected.size === 0) console.log(`No tests to run for the changes since ${commit}.`);
 else {
-  const args = ["node_modules/vitest/vitest.mjs", "run", "--project", "unit", ...selected];
+  const args = ["node_modules/vitest/vitest.mjs", "run", ...selected];
   process.exitCode = spawnSync(process.execPath, args, { stdio: "inherit" }).status ?? 1;
 }

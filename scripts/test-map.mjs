@@ -39,5 +39,7 @@ export function testsOf(file, tests) {
     levels.push(tests.filter((test) => sourceFolderOf(test) === folder));
   const [own = [], parents = []] = levels.filter((level) => level.length > 0);
   const name = basename(file).replace(/\.\w+$/, ".test.ts");
-  return own.some((test) => basename(test) === name) ? own : [...own, ...parents];
+  return own.some((test) => basename(test).replace(/\.(ci|full)(?=\.test)/, "") === name)
+    ? own
+    : [...own, ...parents];
 }

@@ -5,10 +5,10 @@
 
 import { Command, Option } from "commander";
 import { NODE_VERSIONS, runOnNode } from "./install-cached.mjs";
-import { repeatedTests } from "./quick-files.mjs";
 
-/** The unit tests of the code that depends on Node's sockets, files and V8. */
+/** Real processes, and the unit tests of the code that depends on Node's sockets, files and V8. */
 const CLOSE_TO_NODE = [
+  "end-to-end/",
   "unit/transport/",
   "unit/storage/node-",
   "unit/cli/process/v8-flags",
@@ -23,13 +23,14 @@ const TLS_TESTS = [
   "unit/transport/tls/unusual-input",
 ];
 
-/** Other ways to drive sockets, each with the tests that it affects most. */
+/** Other ways to drive sockets, each with the tests that it affects. */
 const VARIANTS = {
   "io-threads": { env: { TEST_IO_THREADS: "4" }, tests: [...TLS_TESTS, "scenario/security/access-policy"] },
   "plain-streams": {
     env: { MENAGERIE_PLAIN_STREAMS: "true" },
     tests: [
       ...TLS_TESTS,
+      "end-to-end/",
       "unit/transport/",
       "scenario/client/suite",
       "scenario/security/quorum-security",
@@ -53,5 +54,5 @@ if (version === undefined) {
 const variant = VARIANTS[command.opts().variant];
 Object.assign(process.env, variant?.env);
 
-const tests = repeatedTests(variant?.tests ?? CLOSE_TO_NODE);
+const tests = variant?.tests ?? CLOSE_TO_NODE;
 process.exitCode = runOnNode(version, ["node_modules/vitest/vitest.mjs", "run", ...tests, ...command.args]);

@@ -23,7 +23,7 @@ jobs:
   test:
     name: Tests on Node.js ${{ matrix.node }}, ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 30
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
@@ -43,39 +43,28 @@ jobs:
       - run: npm ci
       - run: npm test
       - if: env.FULL && runner.os == 'Linux'
-        run: .ci/run --full quick unit integration
-
-  # .ci/steps.mjs declares the steps of each job, and the rights that they need.
-  plan:
-    runs-on: ubuntu-latest
-    timeout-minutes: 5
-    outputs:
-      jobs: ${{ steps.plan.outputs.jobs }}
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - id: plan
-        run: |
-          node --input-type=module >> "$GITHUB_OUTPUT" <<'END'
-          import { jobsOf } from "./.ci/jobs.mjs";
-          console.log("jobs=" + JSON.stringify(jobsOf(Boolean(process.env.FULL))));
-          END
+        run: .ci/run --full unit integration
 
   checks:
-    name: ${{ matrix.name }}
-    needs: plan
+    name: ${{ matrix.steps }}
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        include: ${{ fromJSON(needs.plan.outputs.jobs) }}
+        include:
+          - steps: typecheck lint api workflows shell quick unit
+          - steps: integration
+          - steps: simulation
+          - steps: releases newest threads threads-24 streams macos
+          - steps: peers package
+          - { steps: peers interop --shard=1/2, privileged: true }
+          - { steps: peers interop --shard=2/2, privileged: true }
     # Every job gets what .ci/run requires: Debian, root, micromamba and the git history.
-    container:
+    container: &debian
       image: node:20-bookworm
-      options: ${{ matrix.options }}
-    steps:
+      options: --init ${{ matrix.privileged && '--privileged' || '' }}
+    steps: &run-steps
       - uses: actions/checkout@v6
         with:
           # The tests of earlier releases read them from the history.
@@ -87,4 +76,24 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run ${{ matrix.args }}
+      - run: .ci/run ${{ env.FULL && '--full' || '' }} install build ${{ matrix.steps }}
+
+  # The step `kubernetes` is missing, because it needs cgroups of version 1.
+  full:
+    name: ${{ matrix.steps }}
+    if: github.event_name == 'schedule' || github.ref_type == 'tag'
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - steps: peers site windows
+          - { steps: peers drills, privileged: true }
+          - { steps: peers links catch-up, privileged: true }
+          - { steps: peers scale, privileged: true }
+          - { steps: peers power soak, privileged: true }
+          - { steps: deployment, privileged: true }
+          - { steps: peers applications, privileged: true }
+    container: *debian
+    steps: *run-steps

@@ -40,7 +40,7 @@ jobs:
       - name: Pack both packages, with the repository that npm's provenance requires
         run: |
           npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-          npm pack --ignore-scripts --pack-destination "$RUNNER_TEMP/release"
+          npm pack --pack-destination "$RUNNER_TEMP/release"
           node scripts/build/client-package.mjs "$RUNNER_TEMP/release"
           cp dist/sbom.cdx.json "$RUNNER_TEMP/release"
       - uses: actions/upload-artifact@v7

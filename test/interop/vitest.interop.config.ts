@@ -1,9 +1,15 @@
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { PACKAGE_NAMES } from "../support/package-names.ts";
 import { REPOSITORY } from "../support/repository/root.ts";
-import { LongestFirst } from "../support/suites/longest-first.ts";
 import { NATIVE_SOURCES } from "../support/suites/native-sources.ts";
-import { FRESH_BUILD, filesOf, MODULE_CACHE, SHARED_PROCESS, WORKERS } from "../support/suites/suites.ts";
+import {
+  DEV_TOOLS,
+  FRESH_BUILD,
+  filesOf,
+  MODULE_CACHE,
+  SHARED_PROCESS,
+  WORKERS,
+} from "../support/suites/suites.ts";
 
 const root = REPOSITORY;
 
@@ -38,10 +44,9 @@ export default defineConfig({
       project({ name: "kerberos", include: KERBEROS, isolate: true }),
       project({ name: "last", include: LAST, maxWorkers: 1, sequence: { groupOrder: 1 } }),
     ],
-    globalSetup: [FRESH_BUILD, "test/support/servers/class-archives.ts"],
+    globalSetup: [FRESH_BUILD, DEV_TOOLS, "test/support/servers/class-archives.ts"],
     // Each file runs several servers, so memory sets a limit where cores do not.
     maxWorkers: Math.min(WORKERS, 6),
-    sequence: { sequencer: LongestFirst },
     experimental: MODULE_CACHE,
   },
 });

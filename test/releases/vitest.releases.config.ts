@@ -11,6 +11,7 @@ import {
   WORKER_FLAGS,
   WORKERS,
 } from "../support/suites/suites.ts";
+import { TIER } from "../support/suites/tiers.ts";
 import { extractTests, ownTests, ROOT } from "./support/released-tests.ts";
 
 const COMMON = {
@@ -21,14 +22,14 @@ const COMMON = {
   setupFiles: [LOCAL_NETWORK, CPU_METER],
 };
 
-/** The tests and the stored files of the released commits, against today's build. */
+/** The stored files of the released commits and, except in the tier `ci`, their tests, against today's build. */
 export default defineConfig({
   test: {
     root: ROOT,
     globalSetup: [FRESH_BUILD],
     maxWorkers: WORKERS,
     projects: [
-      ...RELEASES.map((release) => ({
+      ...(TIER === "ci" ? [] : RELEASES).map((release) => ({
         resolve: {
           alias: [
             { find: /^menagerie$/, replacement: join(ROOT, "dist/client.js") },

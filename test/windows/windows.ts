@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { installPrograms } from "../interop/peers/debian.mjs";
 
 const REPOSITORY = join(import.meta.dirname, "../..");
 const CACHE = join(REPOSITORY, ".cache/windows");
@@ -24,7 +25,7 @@ export interface Printed {
 }
 
 /**
- * A built checkout on a Windows drive. On other systems it uses Wine (`apt-get install wine`), with a Windows build of
+ * A built checkout on a Windows drive. On other systems it uses Wine from Debian, with a Windows build of
  * Node that is downloaded once.
  */
 export class WindowsCheckout {
@@ -75,6 +76,7 @@ export class WindowsCheckout {
 const WINE = { WINEDEBUG: "-all", NODE_SKIP_PLATFORM_CHECK: "1", DISPLAY: "" };
 
 function prepareWine(): string {
+  installPrograms({ wine: "wine" });
   const prefix = join(CACHE, "wine");
   const drive = join(prefix, "drive_c");
   if (existsSync(join(drive, "node/node.exe"))) return prefix;

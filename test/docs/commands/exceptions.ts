@@ -276,7 +276,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   {
     page: "docs/internals/simulation.md",
     command: "npm run sim -- --seeds 100 --mode congested",
-    why: "takes minutes, and test/simulation/congested-seeds.test.ts runs these seeds",
+    why: "takes minutes, and test/simulation/congested-seeds.full.test.ts runs these seeds",
     instead: "npm run sim -- --seeds 1 --mode congested --faults 3",
   },
   {

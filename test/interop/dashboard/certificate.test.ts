@@ -1,9 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { chromium } from "playwright-core";
 import { expect, it } from "vitest";
-import { chromiumOptions, NARROW, Tab } from "../../support/dashboard/browser.ts";
+import { chromium, chromiumOptions, NARROW, Tab } from "../../support/dashboard/browser.ts";
 import { EnsembleProcesses } from "../../support/ensemble/ensemble.ts";
 
 /** Imports the files that the installation guide names into Chromium's own store, and returns a profile. */

@@ -1,7 +1,13 @@
 import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
 import { delimiter, join } from "node:path";
-import axe from "axe-core";
-import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
+import type axe from "axe-core";
+import type { Browser, BrowserContextOptions, BrowserType, Locator, Page } from "playwright-core";
+import { REPOSITORY } from "../repository/root.ts";
+
+/** scripts/dev-tools.mjs installs these packages. */
+const requireTool = createRequire(join(REPOSITORY, "dev-tools/package.json"));
+export const chromium: BrowserType = requireTool("playwright-core").chromium;
 
 export const WIDE = { width: 1280, height: 800 };
 export const NARROW = { width: 390, height: 800 };
@@ -96,7 +102,8 @@ export class Tab implements AsyncDisposable {
 
   /** What axe finds with all its default rules, and whether the page is wider than the window. */
   async violations(): Promise<string[]> {
-    if (await this.page.evaluate("window.axe === undefined")) await this.page.evaluate(axe.source);
+    if (await this.page.evaluate("window.axe === undefined"))
+      await this.page.evaluate(requireTool("axe-core").source);
     const found = await this.page.evaluate<axe.Result[]>(
       "axe.run({ resultTypes: ['violations'] }).then((result) => result.violations)",
     );

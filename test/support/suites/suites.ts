@@ -2,12 +2,17 @@ import { readdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { REPOSITORY } from "../repository/root.ts";
-import { isInTier, TIER, type Tier } from "./tiers.ts";
+import { FOLDERS_BY_TIER, isInTier, TIER, type Tier, tierOf } from "./tiers.ts";
 
-/** Each suite's folders of test/. `npm run test:NAME` runs a suite, and test/README.md describes it. */
+interface TestFiles {
+  readonly include: string[];
+  readonly exclude: string[];
+}
+
+/** Each suite's folders of test/. test/README.md describes the suites, and how to run them. */
 export const SUITES = {
   unit: ["unit", "repo", "golden", "property"],
-  integration: ["scenario", "fault", "docs"],
+  integration: ["end-to-end", "scenario", "fault", "docs"],
   simulation: ["simulation"],
   package: ["package"],
   site: ["site"],
@@ -19,30 +24,36 @@ export const SUITES = {
   windows: ["windows"],
 } as const;
 
-/**
- * The `include` and `exclude` of a suite's vitest configuration.
- * @param without an earlier tier whose files are left out
- */
-export function filesOf(
-  name: keyof typeof SUITES,
-  tier: Tier = TIER ?? "full",
-  without?: Tier,
-): { include: string[]; exclude: string[] } {
-  const folders = SUITES[name].map((folder) => `test/${folder}`);
-  const files = folders.flatMap((folder) =>
-    readdirSync(join(REPOSITORY, folder), { recursive: true, encoding: "utf8" }).map(
-      (file) => `${folder}/${file.replaceAll("\\", "/")}`,
-    ),
+export type SuiteName = keyof typeof SUITES;
+
+/** The test files in a suite's folders, such as `test/unit/a.test.ts`. */
+export function allFilesOf(name: SuiteName): string[] {
+  return SUITES[name].flatMap((folder) =>
+    readdirSync(join(REPOSITORY, "test", folder), { recursive: true, encoding: "utf8" })
+      .filter((file) => file.endsWith(".test.ts"))
+      .map((file) => `test/${folder}/${file.replaceAll("\\", "/")}`),
   );
-  const runs = (file: string): boolean => isInTier(file, tier) && !(without && isInTier(file, without));
+}
+
+/** The `include` and `exclude` of a suite in a tier. The files of `npm test` are a project of their own. */
+export function filesOf(name: SuiteName, tier: Tier = TIER ?? "full"): TestFiles {
   return {
-    include: folders.map((folder) => `${folder}/**/*.test.ts`),
-    exclude: files.filter((file) => file.endsWith(".test.ts") && !runs(file)),
+    include: SUITES[name].map((folder) => `test/${folder}/**/*.test.ts`),
+    exclude: allFilesOf(name).filter((file) => tierOf(file) === "quick" || !isInTier(file, tier)),
   };
 }
 
+/** The `include` and `exclude` of `npm test`. */
+export const QUICK_FILES: TestFiles = {
+  include: FOLDERS_BY_TIER.quick.map((folder) => `test/${folder}/**/*.test.ts`),
+  exclude: ["**/*.ci.test.ts", "**/*.full.test.ts"],
+};
+
 /** The global setup that rebuilds a stale dist/. */
 export const FRESH_BUILD = join(REPOSITORY, "scripts/build/freshness.mjs");
+
+/** The global setup that installs Playwright and axe. */
+export const DEV_TOOLS = join(REPOSITORY, "scripts/dev-tools.mjs");
 
 export const LOCAL_NETWORK = join(REPOSITORY, "test/support/suites/local-network.ts");
 

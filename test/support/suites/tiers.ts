@@ -1,5 +1,3 @@
-import quick from "./quick-files.json" with { type: "json" };
-
 /** `npm test`, `.ci/run` and `.ci/run --full`. Each tier includes the earlier ones. See test/README.md. */
 export const TIERS = ["quick", "ci", "full"] as const;
 
@@ -17,46 +15,33 @@ export function inFullTier<const T>(...cases: T[]): T[] {
   return IS_FULL_TIER ? cases : [];
 }
 
-/** The folders and files of test/ that only the full tier runs. Each comment names what covers the same in `ci`. */
-export const FULL_TIER_ONLY: readonly string[] = [
-  "docs/commands/quick-pages", // package/commands
-  "scenario/ensemble/faults", // interop/ensemble/faults
-  "interop/apply/guides", // interop/apply/install, scenario/ensemble/apply
-  "interop/apply/incidents", // the same
-  "interop/apply/jobs", // the same
-  "interop/backup/point-in-time", // simulation/backup, scenario/backup
-  "interop/client-library/apache", // interop/client-library/apache-3.9
-  "interop/client-visible/random", // interop/differential
-  "interop/clients/kazoo-suite", // interop/clients/kazoo, interop/recipes
-  "interop/dashboard/wide-tree", // scenario/cli/wide-tree, interop/dashboard/pages
-  "interop/doctor/migrate-charsets", // interop/doctor/migrate, interop/data-directory/charsets
-  "interop/ensemble/proxy-discovery", // scenario/proxy/confirmed-members
-  "interop/ensemble/rolling-replacement", // interop/doctor/migrate
-  "interop/examples", // docs/examples
-  "interop/feed/under-faults", // simulation/feed, interop/feed/real-callers
-  "interop/reliability/command-memory", // unit/cli/process/memory-verdict
-  "interop/reliability/linearizability", // the checkers of the simulator and of interop/ensemble
-  "interop/reliability/memory-cap", // scenario/ensemble/memory-limit
-  "interop/reliability/small-disk", // unit/storage/disk-room, unit/backup/locations/spare-data-disks
-  "package/git-url", // package/packed, package/checkout
-  "simulation/congested-seeds", // simulation/ensemble-modes
-  // These test the checkers, the fuzzer and the mutation tool, and not the product.
-  "simulation/planted-bugs",
-  "unit/reliability/fuzz",
-  "unit/reliability/mutation",
-  // `ci` does not cover these: exhausted file descriptors, the single executable, Bun and Deno, the built site.
-  "interop/reliability/limits",
-  "interop/tools/executable",
-  "package/runtimes",
-  "site/browser",
-];
+/** The folders of test/ whose tier is not `ci`. */
+export const FOLDERS_BY_TIER = {
+  quick: [
+    "end-to-end",
+    "golden",
+    "repo",
+    "unit/protocol",
+    "unit/core/election",
+    "unit/core/operations",
+    "unit/core/quorum",
+    "unit/core/session",
+    "unit/core/watch",
+    "unit/core/zab/leader",
+    "unit/core/zab/learner",
+  ],
+  full: ["applications", "deployment", "interop", "kubernetes", "site", "windows"],
+} as const;
 
-const QUICK_FILES = new Set(quick.files);
+/** The first tier that runs a file: the one in its name, as in `test/unit/a.full.test.ts`, or else its folder's. */
+export function tierOf(file: string): Tier {
+  const isBelow = (folder: string): boolean => file.startsWith(`test/${folder}/`);
+  if (file.endsWith(".full.test.ts")) return "full";
+  if (file.endsWith(".ci.test.ts")) return "ci";
+  if (FOLDERS_BY_TIER.quick.some(isBelow)) return "quick";
+  return FOLDERS_BY_TIER.full.some(isBelow) ? "full" : "ci";
+}
 
-/** Whether a tier runs this file, such as `test/unit/a.test.ts`. */
 export function isInTier(file: string, tier: Tier): boolean {
-  if (tier === "quick") return QUICK_FILES.has(file);
-  const isBelow = (entry: string): boolean =>
-    file === `test/${entry}.test.ts` || file.startsWith(`test/${entry}/`);
-  return tier === "full" || !FULL_TIER_ONLY.some(isBelow);
+  return TIERS.indexOf(tierOf(file)) <= TIERS.indexOf(tier);
 }

@@ -1,0 +1,2 @@
+export function installDebianPackages(): void;
+export function installPrograms(packages: Readonly<Record<string, string>>): void;
