@@ -7,28 +7,29 @@ interface LockedPackage {
 }
 
 // Otherwise `npm install` changes the lock file of a clean clone.
-describe.each(["package-lock.json", "dev-tools/package-lock.json", "site/package-lock.json"])(
-  "%s",
-  (file) => {
-    const lockFile = readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
-    const packages = Object.entries(JSON.parse(lockFile).packages as Record<string, LockedPackage>);
+describe.each([
+  ["package-lock.json", 20],
+  ["dev-tools/package-lock.json", 7],
+  ["site/package-lock.json", 20],
+])("%s", (file, optionalMin) => {
+  const lockFile = readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
+  const packages = Object.entries(JSON.parse(lockFile).packages as Record<string, LockedPackage>);
 
-    it("names no registry", () => {
-      expect(lockFile).not.toContain('"resolved":');
-    });
+  it("names no registry", () => {
+    expect(lockFile).not.toContain('"resolved":');
+  });
 
-    it("has the packages of every platform", () => {
-      const names = new Set(packages.map(([path]) => path.replace(/^.*node_modules\//, "")));
-      const optional = packages.flatMap(([, { optionalDependencies = {} }]) =>
-        Object.keys(optionalDependencies),
-      );
-      expect(optional.length).toBeGreaterThan(optionalMin);
-      expect(optional.filter((name) => !names.has(name))).toEqual([]);
-    });
+  it("has the packages of every platform", () => {
+    const names = new Set(packages.map(([path]) => path.replace(/^.*node_modules\//, "")));
+    const optional = packages.flatMap(([, { optionalDependencies = {} }]) =>
+      Object.keys(optionalDependencies),
+    );
+    expect(optional.length).toBeGreaterThan(optionalMin);
+    expect(optional.filter((name) => !names.has(name))).toEqual([]);
+  });
 
-    it("has no field that npm 10 removes", () => {
-      // npm 11 writes it for each package that it adds or updates, but does not need it.
-      expect(packages.filter(([, { libc }]) => libc !== undefined).map(([path]) => path)).toEqual([]);
-    });
-  },
-);
+  it("has no field that npm 10 removes", () => {
+    // npm 11 writes it for each package that it adds or updates, but does not need it.
+    expect(packages.filter(([, { libc }]) => libc !== undefined).map(([path]) => path)).toEqual([]);
+  });
+});
