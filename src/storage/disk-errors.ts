@@ -7,7 +7,7 @@ const NO_DIRECTORY = "Something in this path is a file, not a directory: correct
 
 /** Advice for operators, by system error code. */
 const ADVICE: Readonly<Record<string, string>> = {
-  ENOSPC: "The disk is full: make room there",
+  ENOSPC: "The disk is full or has no inodes left: make room there",
   EDQUOT: "The user of this process may not store more there: make room, or raise its quota",
   EROFS:
     "The file system is mounted read-only, which systems also do when a disk fails: mount it for writing",

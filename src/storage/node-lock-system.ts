@@ -49,10 +49,14 @@ export function createNodeLockSystem(): LockSystem {
       return isDead ? undefined : startTicks;
     },
     heartbeat: (path) => {
+      let isBeating = false;
       const timer = setInterval(() => {
+        // Each call on a hung disk would keep a thread, until none is left for a log on another disk.
+        if (isBeating) return;
+        isBeating = true;
         const now = wallMs() / 1000;
         // Ignore errors, so that deleting the lock file by hand does not crash the server.
-        fs.utimes(path, now, now, () => undefined);
+        fs.utimes(path, now, now, () => (isBeating = false));
       }, HEARTBEAT_MS);
       timer.unref();
       return () => clearInterval(timer);

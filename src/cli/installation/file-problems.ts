@@ -32,7 +32,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   EACCES: NO_RIGHT,
   EPERM: NO_RIGHT,
   EROFS: "The file system is read-only: name a directory elsewhere, or mount it for writing",
-  ENOSPC: "Its disk is full: make room there",
+  ENOSPC: "Its disk is full or has no inodes left: make room there",
   ENOTDIR: "Correct the path: a part of it is a file",
   EEXIST: "Correct the path: a part of it is a file",
 };

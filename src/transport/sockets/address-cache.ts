@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { isIP, isIPv6 } from "node:net";
-import { networkInterfaces } from "node:os";
+import { hasIpv6 } from "../../base/own-addresses.ts";
 import type { Timer } from "../../base/ports.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
 
@@ -99,10 +99,6 @@ export async function resolveBySystem(name: string): Promise<readonly string[]> 
 export function usableAddresses(addresses: readonly string[]): readonly string[] {
   const others = addresses.filter((address) => !isIPv6(address));
   return others.length === 0 || others.length === addresses.length || hasIpv6() ? addresses : others;
-}
-
-function hasIpv6(): boolean {
-  return Object.values(networkInterfaces()).some((of) => of?.some(({ family }) => family === "IPv6"));
 }
 
 /**

@@ -115,7 +115,7 @@ describe("a server with a fatal error", () => {
   });
 
   it.each([
-    ["ENOSPC", "The disk is full: make room there"],
+    ["ENOSPC", "The disk is full or has no inodes left: make room there"],
     ["EDQUOT", "The user of this process may not store more there: make room, or raise its quota"],
     ["EWHATEVER", "Check the disk"],
   ])("gives advice when a log write fails with %s", async (code, advice) => {
@@ -138,7 +138,7 @@ describe("a server with a fatal error", () => {
     expect(await server.ended).toMatchObject({
       exitCode: ExitCode.snapshotFailed,
       message: expect.stringMatching(
-        /snapshot.*ENOSPC.*\. The disk is full: make room there, then start the server again$/,
+        /snapshot.*ENOSPC.*\. The disk is full or has no inodes left: make room there, then start the server again$/,
       ),
     });
   });

@@ -55,3 +55,10 @@ test("only the first port of a host waits for the name service", async () => {
 test("an address that only begins like a mapped one stays IPv6", () => {
   expect(peerAddressText("::ffff:1")).toBe("0:0:0:0:0:0:ffff:1");
 });
+
+test("a sandbox without AF_NETLINK leaves IPv4", () => {
+  replace(os, "networkInterfaces", () => {
+    throw new Error("uv_interface_addresses returned Unknown system error 97");
+  });
+  expect(usableAddresses(["::1", "127.0.0.1"])).toEqual(["127.0.0.1"]);
+});
