@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { VERSIONS_NOTE } from "../../src/actions/versions-note.ts";
 import { GUESS_WARNING } from "../../src/cli/frame/input-encoding.ts";
 import { runZkCli } from "../../src/cli/shell/run-zk-cli.ts";
 import { type Client, connect } from "../../src/client/index.ts";
@@ -89,7 +90,10 @@ describe("import", () => {
       name === "ISO-8859-1"
         ? `${file} is not saved as UTF-8: it is read as Western European text. If characters are wrong, save it as UTF-8 and import it again, overwriting the data\n`
         : "";
-    expect(await run(["import", file])).toMatchObject({ err, exitCode: 0 });
+    expect(await run(["import", file])).toMatchObject({
+      err: `${err}Note: ${VERSIONS_NOTE}.\n`,
+      exitCode: 0,
+    });
     expect(await dataOf("/é")).toBe("déjà vu");
     expect(await run(["diff", "/é", file])).toMatchObject({ err: "", exitCode: 0 });
     await zk.delete("/é");

@@ -1,4 +1,5 @@
 import { useSignal } from "@preact/signals";
+import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
 import type { CopyProgress } from "../../../src/dashboard/shared/api.ts";
 import { Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
@@ -78,7 +79,7 @@ function CopyOrMove({ path, znode: { stat }, verb, onClose }: ZnodeDialogProps &
         Copies the subtree with its data and ACLs
         {isMove && ", then deletes each original that has not changed meanwhile"}. This is not atomic.
         Ephemeral znodes are not copied. Container and TTL znodes become persistent
-        {isMove && " on an Apache or older server"}.
+        {isMove && " on an Apache or older server"}. {VERSIONS_NOTE}.
       </p>
       {total !== undefined && (
         <Facts

@@ -2,6 +2,7 @@ import { useSignal } from "@preact/signals";
 import { readExport } from "../../../src/actions/export/export-file.ts";
 import { ImportError } from "../../../src/actions/export/export-format.ts";
 import { type ImportCounts, planImport } from "../../../src/actions/import/import-plan.ts";
+import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
 import { pageTarget, writeFromPage } from "../../../src/dashboard/shared/page-import.ts";
 import { Check, Field } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
@@ -94,6 +95,7 @@ export function ImportDialog({ path, onClose }: ZnodeDialogProps) {
         />
       )}
       {counts.value && warnings.value.map((text) => <Notice key={text} tone="warn">{`${text}.`}</Notice>)}
+      {Boolean(created) && <p class="hint">{VERSIONS_NOTE}.</p>}
       {step.value === "writing" && <p class="hint">{progress.value}</p>}
       {step.value === "previewed" && origin.value !== target.value && (
         <Notice tone="warn">{`This file was exported from ${origin.value}, but its children will go directly below ${target.value}. To put them back where they were, enter ${origin.value} as the path.`}</Notice>

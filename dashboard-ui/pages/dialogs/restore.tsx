@@ -1,5 +1,6 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
 import type { RestorePreview } from "../../../src/dashboard/shared/api.ts";
 import { Check } from "../../components/controls.tsx";
 import { Dialog } from "../../components/dialog.tsx";
@@ -78,7 +79,11 @@ export function RestoreDialog({
       onSubmit={restore}
       onClose={onClose}
     >
-      {problem.value && <Notice tone="bad">{problem.value}</Notice>}
+      {problem.value?.split("\n").map((line) => (
+        <Notice key={line} tone="bad">
+          {line}
+        </Notice>
+      ))}
       {preview.value ? (
         <Plan preview={preview.value} total={total} target={target} />
       ) : (
@@ -124,7 +129,7 @@ function Plan({
             : "this subtree"}{" "}
         to the state at zxid {from}
         {fromTime && ` (${dateAndTime(Date.parse(fromTime))})`}. The restore is a new write, so history keeps
-        the current state.
+        the current state.{counts.create > 0 && ` ${VERSIONS_NOTE}.`}
       </p>
       {scope === "subtree" && <Facts look="ledger" facts={Object.fromEntries(facts)} />}
       {steps.map(

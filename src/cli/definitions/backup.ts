@@ -121,7 +121,8 @@ const restore = backupCommand("restore", {
     "The command finds the leader, summarises the changes and prompts for confirmation. If several " +
     "members share a host, list all their AdminServers in --admin, or set admin.memberUrls. With " +
     "--data-dir, the directory must not contain data. If a backup file is damaged, copy it again, or " +
-    "restore an earlier zxid that `menagerie backup verify` lists.",
+    "restore an earlier zxid that `menagerie backup verify` lists. Versions and sequence numbers go back " +
+    "with the data, so counters that are kept in them repeat.",
   flags: [
     { syntax: "--at <time>", description: `${POINT_IN_TIME} (default: the newest backup)` },
     BRANCH_FLAG,

@@ -1,3 +1,4 @@
+import { VERSIONS_NOTE } from "../../actions/versions-note.ts";
 import type { HistoryFlags } from "../commands/history/run-history-command.ts";
 import type { HistoryCommandName } from "../commands/history/usage.ts";
 import { type CommandDefinition, defineCommand, type FlagDefinition } from "../frame/definition.ts";
@@ -86,8 +87,9 @@ const undo = historyCommand("undo", {
   group: "history",
   summary: "bring back a deleted subtree, or revert one operation or the changes of a period",
   details:
-    "With only a path, the command restores the subtree as it was before its last deletion began. A zxid stands for the whole operation that it " +
-    "belongs to, such as a recursive delete or an import. " +
+    "With only a path, the command restores the subtree as it was before its last deletion began. " +
+    "If it cannot tell which deletion you mean, it changes nothing and prints a command for each. " +
+    `A zxid stands for the whole operation that it belongs to, such as a recursive delete or an import. ${VERSIONS_NOTE}. ` +
     "Ephemeral znodes, reconfigurations and redactions are skipped. With --data-dir, the plan is computed " +
     "from the files, and is applied only if you add --server, which can be Apache ZooKeeper.",
   args: [

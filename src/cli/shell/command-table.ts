@@ -175,7 +175,7 @@ export const COMMANDS: readonly CommandRow[] = [
   ours(
     "import",
     "file [path] [-f] [-n]",
-    "import an export; `-f` overwrites existing data, and `-n` only validates",
+    "import an export; versions start again at 0; `-f` overwrites existing data, and `-n` only validates",
     subtrees("importTree"),
   ),
   ours(

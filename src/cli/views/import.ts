@@ -5,6 +5,7 @@ import {
   type ImportSubtreeOptions,
   importSubtree,
 } from "../../actions/import/import-subtree.ts";
+import { VERSIONS_NOTE } from "../../actions/versions-note.ts";
 import { CliError, CliExit } from "../frame/cli-error.ts";
 import { withProgressBar } from "../print/progress-bar.ts";
 import type { ViewContext } from "./view-context.ts";
@@ -59,7 +60,10 @@ export async function runImport(
   out(
     `${dryRun ? `Would ${verb}` : done} to ${root}: ${created} created, ${updated} updated, ${pruned}${unchanged} unchanged, ${kept} kept${hint}`,
   );
-  return { path: root, dryRun, ...counts, ...(warnings.length > 0 && { warnings }) };
+  // The files of a directory never had versions.
+  const notes = created > 0 && settings.files === undefined ? [VERSIONS_NOTE] : undefined;
+  if (notes) err(`Note: ${VERSIONS_NOTE}.`);
+  return { path: root, dryRun, ...counts, ...(notes && { notes }), ...(warnings.length > 0 && { warnings }) };
 }
 
 /** Adds to an ImportError that nothing was written. Returns any other error unchanged. */

@@ -240,7 +240,6 @@ describe.each(rowsOf(MOVES))("a move through the %s", (_name, move) => {
 test("the markers of a restored sequence counter cause no warning in history", async () => {
   const root = await newTree(0);
   for (const _ of [1, 2, 3]) await zk.create(`${root}/n-`, { mode: "persistent-sequential" });
-  await zk.delete(`${root}/n-0000000000`);
   await anyone.deleteAll(root);
   expect((await menagerie("undo", root, "--yes")).err).toContain("sequence counter");
   expect((await menagerie("history", root, "-R")).err).not.toContain("left out");

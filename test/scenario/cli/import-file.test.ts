@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { createQuota } from "../../../src/actions/quota.ts";
+import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
 import type { ProgramContext } from "../../../src/cli/frame/definition.ts";
 import { parseAcl } from "../../../src/client/index.ts";
 import { runMenagerie } from "../../support/cli/run-menagerie.ts";
@@ -19,12 +20,12 @@ function importPaths(paths: string[], args: string[], context: Partial<ProgramCo
 test.each([
   ["Would import", ["--dry-run"]],
   ["Imported", []],
-])("a script gets only the line %j", async (verb, flags) => {
+])("a script gets only the line %j, and the note on versions", async (verb, flags) => {
   const root = await world.plant();
   expect(await importPaths(["/a"], [root, ...flags])).toEqual({
     code: 0,
     out: `${verb} to ${root}: 1 created, 0 updated, 0 unchanged, 0 kept\n`,
-    err: "",
+    err: `Note: ${VERSIONS_NOTE}.\n`,
   });
 });
 
@@ -32,7 +33,7 @@ test("a user at a terminal gets the preview and the undo on standard error", asy
   const prompt = async () => async () => "";
   expect(await importPaths(["/a"], [await world.plant()], { prompt })).toMatchObject({
     out: expect.stringMatching(/^Imported .*\n$/),
-    err: expect.stringMatching(/^create .*\/a\nTo revert this/),
+    err: expect.stringMatching(/^create .*\/a\nNote: .*\nTo revert this/),
   });
 });
 
@@ -67,7 +68,7 @@ test.each([
   ["auth::cdrwa,world:anyone:r,digest:bob:hash:w", [""], /allows more than the specified ACL/],
   ["auth::cdrwa", ["", "/a"], /lets more users read than the ACL of the parent/],
   ["auth::cdrwa", ["/a"], /lets more users read than the ACL of the parent/],
-  ["auth::cdrwa,world:anyone:r", ["", "/a"], /^$/],
+  ["auth::cdrwa,world:anyone:r", ["", "/a"], /^Note: The versions .*\n$/],
 ])("with --acl, a root with %s and the paths %j, the warning is %s", async (acl, paths, warning) => {
   const root = await world.plant();
   await world.ann.setAcl(root, parseAcl(acl));

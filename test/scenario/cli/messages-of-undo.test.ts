@@ -1,5 +1,6 @@
 // What undo and restore tell the user before, during and after their writes.
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
 import { op } from "../../../src/client/index.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { type FlagServers, startFlagServers } from "../../support/cli/flag-servers.ts";
@@ -30,6 +31,14 @@ test.each([
       shown,
       hasSummary,
     ]);
+  }),
+);
+
+test.each(["--dry-run", "--yes"])("an undo with %s says that recreated znodes have new versions", (flag) =>
+  inWorld(async (t) => {
+    await createAll(t, 1);
+    await t.zk.delete(`${t.path}/n0`);
+    expect((await t.run(`undo ${t.path}/n0 ${flag}`)).err).toContain(VERSIONS_NOTE);
   }),
 );
 

@@ -1,7 +1,9 @@
 // What the commands on znodes print when they succeed, and how they reject what cannot work.
+
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
 import { op, parseAcl } from "../../../src/client/index.ts";
 import { zxidText } from "../../../src/protocol/zxid.ts";
 import { type FlagServers, startFlagServers } from "../../support/cli/flag-servers.ts";
@@ -60,14 +62,17 @@ test.each<[string, string | RegExp, object]>([
   [
     "copy P P/c",
     "Copied to P/c: 3 created, 0 updated, 0 unchanged, 0 kept\n",
-    { source: "P", path: "P/c", created: 3 },
+    { source: "P", path: "P/c", created: 3, notes: [VERSIONS_NOTE] },
   ],
   ["copy P/a P/b", /^Copied to P\/b: 0 created.* 1 kept \(.*--overwrite overwrites them\)\n$/, { kept: 1 }],
   ["copy P P/c --dry-run", /^Would copy to P\/c: 3 created/, { dryRun: true }],
+  ["move P/a P/c --dry-run", "Would move 1 znode to P/c.\n", { notes: [VERSIONS_NOTE] }],
   ["move P/a P/c", "Moved 1 znode to P/c.\n", { source: "P/a", path: "P/c", moved: 1, dryRun: false }],
 ])("%s prints its result as text or as JSON", async (line, text, json) => {
   const out = typeof text === "string" ? text : expect.stringMatching(text);
-  await withTree(async (run) => expect(await run(line)).toEqual({ code: 0, out, err: "" }));
+  const isRecreated = / P\/c/.test(line) && !line.startsWith("create");
+  const note = isRecreated ? `Note: ${VERSIONS_NOTE}.\n` : "";
+  await withTree(async (run) => expect(await run(line)).toEqual({ code: 0, out, err: note }));
   await withTree(async (run) => {
     const { out, err } = await run(`${line} --json`);
     expect([JSON.parse(out), err]).toMatchObject([json, ""]);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { VERSIONS_NOTE } from "../../../src/actions/versions-note.ts";
 import { type Client, op, type WriteOp } from "../../../src/client/index.ts";
 import { directoryWith, type Files, replacePauses } from "./directories.ts";
 import { runMenagerie } from "./run-menagerie.ts";
@@ -106,7 +107,10 @@ export function testImportGuarantees(
     const readInput = async () =>
       Buffer.from((await runMenagerie(["export", root, "--server", address])).out);
     const args = [command, command === "copy" ? root : "-", `${root}-new`, "--server", address];
-    expect(await runMenagerie(args, { readInput })).toMatchObject({ code: 0, err: "" });
+    expect(await runMenagerie(args, { readInput })).toMatchObject({
+      code: 0,
+      err: `Note: ${VERSIONS_NOTE}.\n`,
+    });
     expect(await draw(`${root}-new`)).toBe(`${root}-new/id-0000000050`);
   });
 }

@@ -10,6 +10,7 @@ import {
 import type { Raise } from "../../../actions/undo/undo-schedule.ts";
 import { StalePlanError } from "../../../actions/undo/undo-writer.ts";
 import { planWithAncestors } from "../../../actions/undo/with-ancestors.ts";
+import { VERSIONS_NOTE } from "../../../actions/versions-note.ts";
 import { counted, shellWord } from "../../../base/text.ts";
 import { KeeperError } from "../../../client/errors.ts";
 import { trailingSequence } from "../../../protocol/counter-marker.ts";
@@ -155,6 +156,7 @@ function* notesAbout({ steps, counters }: UndoPlan, raises: readonly Raise[]): G
     yield `The sequence counter of ${path} is raised to ${counter}`;
   if (raises.length > SAMPLE_LINES) yield `So are those of ${raises.length - SAMPLE_LINES} more znodes`;
   const created = steps.filter(({ op }) => op === "create");
+  if (created.length > 0) yield VERSIONS_NOTE;
   const parents = new Set(
     created.flatMap(({ path }) => (trailingSequence(path) === undefined ? [] : parentOf(path)!)),
   );

@@ -1,6 +1,7 @@
 import { isMasked } from "../../../actions/acl-entry.ts";
 import { readSubtree } from "../../../actions/export/export.ts";
 import { type MoveProgress, moveSubtree } from "../../../actions/move.ts";
+import { VERSIONS_NOTE } from "../../../actions/versions-note.ts";
 import { counted } from "../../../base/text.ts";
 import { CliError } from "../../frame/cli-error.ts";
 import type { Invocation } from "../../frame/definition.ts";
@@ -68,12 +69,13 @@ export function move(invocation: Invocation<ImportFlags>): Promise<number> {
       return moveSubtree(client, source, path, { signal, dryRun, onProgress });
     });
     for (const warning of warnings) err(`Warning: ${warning}.`);
+    err(`Note: ${VERSIONS_NOTE}.`);
     if (kept.length > 0)
       throw new CliError(
         `Copied ${counted(total, "znode")} to ${path}, but ${kept.length} also remain in ${source}, such as ${kept[0]!.path}: ${kept[0]!.reason}. Compare the two, and then delete the source.`,
       );
     const moved = dryRun ? total : deleted;
     out(`${dryRun ? "Would move" : "Moved"} ${counted(moved, "znode")} to ${path}.`);
-    return { source, path, moved, dryRun, ...(warnings.length > 0 && { warnings }) };
+    return { source, path, moved, dryRun, notes: [VERSIONS_NOTE], ...(warnings.length > 0 && { warnings }) };
   });
 }

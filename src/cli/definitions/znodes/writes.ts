@@ -1,3 +1,4 @@
+import { VERSIONS_NOTE } from "../../../actions/versions-note.ts";
 import type { ImportCommandFlags } from "../../commands/znodes/import-command.ts";
 import type { ImportFlags } from "../../commands/znodes/transfer-commands.ts";
 import type { AclFlags, CreateFlags, DeleteFlags, SetFlags } from "../../commands/znodes/write-commands.ts";
@@ -171,7 +172,7 @@ export const importTree = defineCommand<ImportCommandFlags>({
     "The whole source is checked, and the differences are listed, before anything is written. " +
       "A change that fits into one multi is atomic. Existing znodes are kept. " +
       "If the file has several topmost znodes, they are all created under the destination. " +
-      "The following sources are accepted:",
+      `${VERSIONS_NOTE}. The following sources are accepted:`,
     "  a directory   files become znodes and folders their parents, without .git",
     "  Menagerie     JSON, imported to its original path by default",
     "  ZooNavigator  znode-export-*.gz (up to 500 MiB uncompressed) or its JSON,",
@@ -224,8 +225,7 @@ export const copy = defineCommand<ImportFlags>({
   suggestedFor: ["cp"],
   group: "data",
   summary: "copy a subtree with its ACLs, within an ensemble or to another one",
-  details:
-    "Ephemeral znodes are skipped. Existing znodes and sequence counters are kept. The connection to --to-server uses only the flags for the destination, never the source's credentials or environment variables.",
+  details: `Ephemeral znodes are skipped. Existing znodes and sequence counters are kept. ${VERSIONS_NOTE}. The connection to --to-server uses only the flags for the destination, never the source's credentials or environment variables.`,
   args: [
     { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
     {
@@ -247,8 +247,7 @@ export const move = defineCommand<ImportFlags>({
   group: "data",
   suggestedFor: ["mv", "rename"],
   summary: "move a subtree with its ACLs to a new path",
-  details:
-    "The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is, and one that is deleted meanwhile is not revived. Sequence counters are kept. Rules and quotas stay at the old path, so the command warns of them, and rejects a move out of a read= rule. Ephemeral znodes cannot be moved. On an Apache or older server, container and TTL znodes become persistent.",
+  details: `The subtree is copied and then deleted, so clients can see both for a moment. A znode that changes meanwhile stays where it is, and one that is deleted meanwhile is not revived. Sequence counters are kept. ${VERSIONS_NOTE}. Rules and quotas stay at the old path, so the command warns of them, and rejects a move out of a read= rule. Ephemeral znodes cannot be moved. On an Apache or older server, container and TTL znodes become persistent.`,
   args: [
     { syntax: "<source>", description: "the root of the subtree", complete: "znode" },
     { syntax: "<destination>", description: "the new path, whose parent must exist", complete: "znode" },

@@ -1,5 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
+import { VERSIONS_NOTE } from "../../../../src/actions/versions-note.ts";
 import { painter } from "../../../../src/cli/print/painter.ts";
 import { decodeExport } from "../../../../src/cli/views/export-input.ts";
 import { deleteFound, showFound } from "../../../../src/cli/views/find.ts";
@@ -95,5 +96,9 @@ test("an import reports only the warnings that apply, and that it has pruned not
   );
   const request = { root: await world.plant(), prunes: true, sourceWarnings: ["odd"] };
   expect(await runImport("import", exported, request, context)).toMatchObject({ warnings: ["odd"] });
-  expect(lines).toEqual(["odd", expect.stringContaining("1 created, 0 updated, 0 deleted")]);
+  expect(lines).toEqual([
+    "odd",
+    expect.stringContaining("1 created, 0 updated, 0 deleted"),
+    `Note: ${VERSIONS_NOTE}.`,
+  ]);
 });

@@ -1,6 +1,7 @@
 // The queries that the historical commands send, and what they make of scripted answers.
 
 import { describe, expect, test, vi } from "vitest";
+import { VERSIONS_NOTE } from "../../../../../src/actions/versions-note.ts";
 import { historicalClient } from "../../../../../src/cli/commands/history/historical-client.ts";
 import type {
   HistoricalContext,
@@ -16,6 +17,7 @@ import { historicalContext } from "../../../../support/cli/command-contexts.ts";
 import { ABORTED, actionWorld, intercept, lose } from "../../../../support/clients/action-world.ts";
 import type { Overrides } from "../../../../support/override.ts";
 
+const VERSIONS = `Note: ${VERSIONS_NOTE}.`;
 const world = actionWorld();
 const NAMES = ["diff", "export", "get", "history", "ls", "tree", "undo"] as const;
 const TIME = "2030-01-31T04:00:00.000Z";
@@ -178,7 +180,7 @@ describe("the plan of an undo", () => {
     const notesFor = async (parent: object, ...more: object[]) =>
       (await run("undo 0x5", {}, [creating("/q", parent), creating("/q/0000000001"), ...more])).err.join();
     expect(await notesFor({})).toContain("too old to report the sequence counter of /q,");
-    expect(await notesFor({ mode: "container" })).toBe("");
+    expect(await notesFor({ mode: "container" })).toBe(VERSIONS);
     expect(await notesFor({}, counterOf("/q", 2))).not.toContain("too old");
   });
 
@@ -227,13 +229,14 @@ describe("an undo", () => {
   }
 
   test("reports its progress only if it takes several batches", async () => {
-    expect((await inTxns(1)).err).toEqual([]);
+    expect((await inTxns(1)).err).toEqual([VERSIONS]);
     expect((await inTxns(2)).err).toEqual([
+      VERSIONS,
       "Note: This takes 2 txns. If it is interrupted, run the same command again to continue.",
       "1 of 2 changes made",
       "2 of 2 changes made",
     ]);
-    expect(JSON.parse((await inTxns(2, undefined, true)).err[1]!)).toEqual({
+    expect(JSON.parse((await inTxns(2, undefined, true)).err[2]!)).toEqual({
       type: "progress",
       applied: 1,
       total: 2,
@@ -276,7 +279,11 @@ describe("an undo", () => {
       client: world.zk,
       prompt,
     });
-    expect([prompt.mock.calls, err, await world.size(root)]).toEqual([[["Make 1 change? [y/N] "]], [], 3]);
+    expect([prompt.mock.calls, err, await world.size(root)]).toEqual([
+      [["Make 1 change? [y/N] "]],
+      [VERSIONS],
+      3,
+    ]);
   });
 
   test("fails if restored sequential children are left with a counter that is too low", async () => {
