@@ -8,13 +8,13 @@ import {
   typed,
 } from "../../base/arguments/index.ts";
 import { Emitter } from "../../base/emitter.ts";
-import { TIMEOUT_MS_MAX } from "../../base/real-time.ts";
+import { performance, TIMEOUT_MS_MAX } from "../../base/real-time.ts";
 import { type Client, DeadlineError, type Zxid } from "../../client/index.ts";
 import { nameOf } from "../../protocol/path.ts";
 import { LostError } from "../holds/lost-error.ts";
 import { selfCheckingSignal } from "../holds/self-checking-signal.ts";
 import { Deadline, startDeadline, type WaitOptions } from "../shared/deadline.ts";
-import { type ErrorSink, report } from "../shared/report.ts";
+import { type ErrorSink, log, report } from "../shared/report.ts";
 import {
   isEnded,
   isOversized,
@@ -127,6 +127,8 @@ const ERROR_PAUSE_MS = 1000;
 const RECONNECT_MS = 2000;
 /** How long a job that this process cannot admit stays locked, before other processes get a chance to take it. */
 const POSTPONE_MS = 5000;
+/** The shortest time between two logged failures of one worker. */
+const FAILURE_LOG_MS = 60_000;
 
 /** The most jobs that a worker locks together, which limits the requests that a lost race wastes. */
 const BATCH_MAX = 64;
@@ -159,6 +161,8 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
   readonly #handlers = new Set<Promise<unknown>>();
   readonly #stop = new AbortController();
   readonly #done: Promise<void>;
+  #nextFailureLogMs = Number.NEGATIVE_INFINITY;
+  #unloggedFailures = 0;
 
   /** @internal */
   constructor(queue: WorkerContext<T>, handler: JobHandler<T>, options: WorkOptions<T>) {
@@ -326,7 +330,8 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
       const { error, wasAborted } = failure;
       const isLast = ended.attempt >= this.#attemptsMax || error instanceof UnrecoverableError;
       if (isLast && !wasAborted) return this.#moveToDeadLetters(job, ended.attempt, error);
-      this.#events.emit({ type: "failed", ...ended, error });
+      if (this.#events.hasListeners) this.#events.emit({ type: "failed", ...ended, error });
+      else if (!wasAborted) this.#logFailure(job.path, ended.attempt, error);
       if (!held.aborted) await recordFailure(client, job);
       return this.#backoffAfter(ended.attempt);
     }
@@ -379,6 +384,20 @@ export class QueueWorker<T = unknown> implements AsyncDisposable {
       this.#announce(what, { type: "dead", id: nameOf(job.path), attempt, error });
     else if (attempt > job.stat.version) this.#reportLoss(job, attempt);
     return 0;
+  }
+
+  /** A retry is routine, so it does not go to `onError`, in which programs exit. */
+  #logFailure(path: string, attempt: number, error: unknown): void {
+    const nowMs = performance.now();
+    if (nowMs < this.#nextFailureLogMs) {
+      this.#unloggedFailures++;
+      return;
+    }
+    const others =
+      this.#unloggedFailures > 0 ? ` (${this.#unloggedFailures} more since the last message)` : "";
+    this.#nextFailureLogMs = nowMs + FAILURE_LOG_MS;
+    this.#unloggedFailures = 0;
+    log(this.#queue.client, `${path} will be retried, because attempt ${attempt} has failed${others}`, error);
   }
 
   #reportLoss({ path, signal }: TakenJob<T>, attempt: number): void {

@@ -47,7 +47,8 @@ export function warn(what: string, warning: Error, { client, onWarning }: ErrorS
   else queueMicrotask(() => onWarning(warning));
 }
 
-function log(client: Client, what: string, error: unknown): void {
+/** Writes a warning to the client's logger, or else as a process warning. @internal */
+export function log(client: Client, what: string, error: unknown): void {
   const message = `${what}: ${(error instanceof Error && error.message) || failureText(error)}`;
   if (client.recipeLog === undefined) process.emitWarning(message);
   else client.recipeLog.warn({ err: error }, message);

@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { performance } from "../../../../src/base/real-time.ts";
 import { Isolation } from "../../../../src/recipes/queues/isolation.ts";
 import type { WorkOptions } from "../../../../src/recipes/queues/queue-worker.ts";
 import { UnrecoverableError } from "../../../../src/recipes/queues/unrecoverable-error.ts";
@@ -267,5 +268,46 @@ describe("jobs that the codec rejects", () => {
     vi.spyOn(zk, "state", "get").mockReturnValueOnce("connecting");
     await advance(1);
     expect(events).toEqual([]);
+  });
+});
+
+describe("the error of a job that waits for a retry", () => {
+  async function failing() {
+    const onError = vi.fn();
+    const { queue, zk } = await start({ onError });
+    const logged = vi.fn();
+    vi.spyOn(zk, "recipeLog", "get").mockReturnValue({
+      warn: (_: unknown, text: string) => logged(text),
+    } as never);
+    const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+    const worker = queue.work(() => Promise.reject(new Error("401")), { backoff: { initialMs: 600_000 } });
+    onTestFinished(() => {
+      clock.mockRestore();
+      void valueOrError(worker.stop());
+    });
+    const fail = async (atMs: number) => {
+      clock.mockReturnValue(atMs);
+      await queue.put("a");
+      await advance();
+    };
+    return { onError, logged, worker, fail };
+  }
+
+  test("is logged once a minute, and does not go to onError", async () => {
+    const { onError, logged, fail } = await failing();
+    for (const atMs of [0, 1, 59_999, 60_000]) await fail(atMs);
+    expect(logged.mock.calls.flat()).toEqual([
+      "/q/entries/entry-100-0000000000 will be retried, because attempt 1 has failed: 401",
+      expect.stringMatching(/0003 will be retried.* \(2 more since the last message\): 401$/),
+    ]);
+    expect(onError).not.toHaveBeenCalled();
+  });
+
+  test("goes only to a listener, if there is one", async () => {
+    const { logged, worker, fail } = await failing();
+    const listener = vi.fn();
+    worker.on(listener);
+    await fail(0);
+    expect([listener.mock.calls.length, logged.mock.calls]).toEqual([1, []]);
   });
 });
