@@ -81,18 +81,40 @@ groups:
           summary: The service {{ $labels.path }} has no instances
           description: Start an instance, or delete the path if the service is obsolete.
       - alert: MenagerieServiceVanished
+        # Critical, unless MenagerieServiceWithoutInstances has fired since the service last had an instance.
         expr: >-
           (max_over_time(menagerie_app_service_instances[6h]) unless menagerie_app_service_instances)
           and ignoring (kind, path) menagerie_apps_search_complete == 1
+          unless ignoring (alertname, alertstate, severity) (
+            max_over_time(timestamp(ALERTS{alertname="MenagerieServiceWithoutInstances",alertstate="firing"})[7h:1m])
+            unless ignoring (alertname, alertstate, severity) (
+              max_over_time(timestamp(menagerie_app_service_instances > 0)[6h:1m])
+              > ignoring (alertname, alertstate, severity)
+              max_over_time(timestamp(ALERTS{alertname="MenagerieServiceWithoutInstances",alertstate="firing"})[7h:1m])
+            )
+          )
         for: 2m
         labels:
-          # A service that was retired on purpose looks the same.
-          severity: warning
+          severity: critical
         annotations:
           summary: The service {{ $labels.path }} has disappeared
           description: >-
             The servers delete the path of a Curator service soon after its last instance has gone. Start an instance.
             If you have retired the service, silence this alert, which ends after six hours.
+      - alert: MenagerieServiceVanished
+        # The rest: deleting the path is what the alert for a service without instances advises.
+        expr: >-
+          (max_over_time(menagerie_app_service_instances[6h]) unless menagerie_app_service_instances)
+          and ignoring (kind, path) menagerie_apps_search_complete == 1
+          unless ignoring (alertname, alertstate, severity)
+          ALERTS{alertname="MenagerieServiceVanished",severity="critical"}
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The service {{ $labels.path }} has disappeared after it had no instances
+          description: >-
+            Start an instance. If you have retired the service, silence this alert, which ends after six hours.
       - alert: MenagerieApplicationSearchIncomplete
         expr: menagerie_apps_search_complete == 0
         for: 5m

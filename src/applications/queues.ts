@@ -1,8 +1,10 @@
 import { isUtf8 } from "node:buffer";
+import { isWithin } from "../actions/inspect.ts";
 import { ageText } from "../base/age-text.ts";
 import { bufferOf } from "../base/decode-text.ts";
 import { wallMs } from "../base/real-time.ts";
 import { textStart } from "../base/shortened.ts";
+import { pathAndAncestors } from "../protocol/path.ts";
 import { hasFailed } from "../recipes/queues/interruptions.ts";
 import {
   curatorPriorityQueue,
@@ -14,9 +16,9 @@ import { DEAD_LETTER_ID, DELAYED_NAME, QUEUE_ZNODES } from "../recipes/queues/wo
 import { APPLICATION_LIMITS } from "./limits.ts";
 import { removalsOf, stallCheck } from "./queue-stalls.ts";
 import { hasAny, type Recognised, type Recogniser } from "./recogniser.ts";
-import { type Place, previewable, type Source, type Znode } from "./source.ts";
+import { type ItemParent, type Place, previewable, type Source, type Znode } from "./source.ts";
 import { thresholdMs } from "./thresholds.ts";
-import type { QueueApplication, QueuedJob } from "./types.ts";
+import type { Application, QueueApplication, QueuedJob } from "./types.ts";
 import { amount } from "./wording.ts";
 
 const PARTS: readonly string[] = Object.values(QUEUE_ZNODES);
@@ -56,19 +58,50 @@ const sequenceOf = (name: string): number => Number(name.slice(-10));
 export const plainQueue: Recogniser = async (source, { znode, children, isFirst }, thresholds) => {
   // A path below a locking queue has the same names.
   const isPart = znode.name === QUEUE_ZNODES.items || znode.name === QUEUE_ZNODES.locks;
-  if (!isFirst || isPart || !children.some(({ name }) => isItem(name))) return undefined;
-  const lanes = [{ items: znode, locks: undefined, isDelayed: false }];
+  const items = isFirst && !isPart ? children.filter(({ name }) => isItem(name)) : [];
+  if (items.length === 0) return undefined;
+  const names = items.slice(0, APPLICATION_LIMITS.sampledJobsMax).map(({ name }) => name);
+  const parent = { znode, names, areLocks: items.every(({ kind }) => kind === "ephemeral") };
+  source.itemParents.push(parent);
+  if (parent.areLocks) return undefined;
   const takenMs = thresholdMs(thresholds, "taken", znode.path);
   // Taking an item deletes it, so a consumer may still be working on the last one that was removed.
   const waitingMs = Math.max(
     thresholdMs(thresholds, "waiting", znode.path),
     removalsOf(znode) > 0 ? takenMs : 0,
   );
-  const contents = await readLanes(source, lanes, "sample");
-  let queue = describe(source, znode.path, lanes, contents, 0, { waitingMs, takenMs });
-  if (queue.recheck && (await hasActiveReplica(source, znode))) queue = { ...queue, recheck: undefined };
-  return children.every(({ name }) => isItem(name)) ? { ...queue, own: "all" } : queue;
+  const read = async (locks?: Znode): Promise<Recognised> => {
+    const lanes = [{ items: znode, locks, isDelayed: false }];
+    const contents = await readLanes(source, lanes, "sample");
+    return describe(source, znode.path, lanes, contents, 0, { waitingMs, takenMs });
+  };
+  const { recheck, ...queue } = await read();
+  const own = items.length === children.length ? "all" : [];
+  if (recheck === undefined || (await hasActiveReplica(source, znode))) return { ...queue, own };
+  // By the second reading, the search has met the locks, wherever they are.
+  const readAgain = async (): Promise<Application> => {
+    const locks = lockPathOf(parent, source.itemParents);
+    return locks === undefined ? recheck.read() : (await read(locks)).application;
+  };
+  return { ...queue, own, recheck: { ...recheck, read: readAgain } };
 };
+
+/** Curator does not record a queue's `lockPath`. Locks belong to the nearest queue with an item of their name. */
+function lockPathOf(queue: ItemParent, all: readonly ItemParent[]): Znode | undefined {
+  const nearest = (to: ItemParent): ItemParent[] => {
+    const matching = all.filter(
+      ({ areLocks, names }) => areLocks !== to.areLocks && names.some((name) => to.names.includes(name)),
+    );
+    const below = (path: string): ItemParent[] => matching.filter(({ znode }) => isWithin(znode.path, path));
+    return (
+      pathAndAncestors(to.znode.path)
+        .map(below)
+        .find(({ length }) => length > 0) ?? []
+    );
+  };
+  const [locks] = nearest(queue);
+  return locks !== undefined && nearest(locks).includes(queue) ? locks.znode : undefined;
+}
 
 /** ClickHouse keeps an entry in a replica's queue while it works on it, and a merge can take hours. */
 async function hasActiveReplica(source: Source, { path }: Znode): Promise<boolean> {

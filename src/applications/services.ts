@@ -73,7 +73,8 @@ export const dubboService: Recogniser = async (source, place) => {
 
 /**
  * A provider of Dubbo 3 may register only at `/services/APPLICATION`, while its consumers create an empty `providers`.
- * `/dubbo/mapping/INTERFACE` then names the applications, separated by commas.
+ * `/dubbo/mapping/INTERFACE` then names the applications, separated by commas. A registry group replaces both
+ * `/services` and `/dubbo` by `/GROUP`.
  */
 async function readMappedApplications(source: Source, path: string): Promise<Znode[]> {
   const root = parentOf(path);
@@ -87,9 +88,10 @@ async function readMappedApplications(source: Source, path: string): Promise<Zno
       .split(",", MAPPED_MAX)
       .map((name) => name.trim()),
   );
-  const base = childOf(parentOf(root) ?? "/", "services");
-  const paths = [...names]
-    .map((name) => childOf(base, name))
+  const bases = nameOf(root) === "dubbo" ? [childOf(parentOf(root)!, "services"), root] : [root];
+  names.delete("");
+  const paths = bases
+    .flatMap((base) => [...names].map((name) => childOf(base, name)))
     .filter((each) => validatePath(each) === undefined);
   return (await Promise.all(paths.map((each) => source.znode(each)))).filter((each) => each !== undefined);
 }

@@ -27,6 +27,14 @@ export interface Place {
   readonly isLast: boolean;
 }
 
+/** A znode whose children are named like the items of a queue, with the first of those names. */
+export interface ItemParent {
+  readonly znode: Znode;
+  readonly names: readonly string[];
+  /** Whether they are ephemeral, as below the `lockPath` of a Curator queue. */
+  readonly areLocks: boolean;
+}
+
 /** What all scopes of one reading share. */
 interface Reading {
   readonly client: Client;
@@ -34,6 +42,7 @@ interface Reading {
   readonly scan: TreeScan;
   readonly denied: Set<string>;
   readonly cutShort: Set<string>;
+  readonly itemParents: ItemParent[];
   /** The denied znodes that a scan has counted, but not named. */
   unnamed: number;
   cost: number;
@@ -59,7 +68,16 @@ export class Source {
 
   static of(client: Client, signal: AbortSignal = new AbortController().signal): Source {
     const scan = new TreeScan(client, 0, { signal });
-    return new Source({ client, signal, scan, denied: new Set(), cutShort: new Set(), unnamed: 0, cost: 0 });
+    return new Source({
+      client,
+      signal,
+      scan,
+      denied: new Set(),
+      cutShort: new Set(),
+      itemParents: [],
+      unnamed: 0,
+      cost: 0,
+    });
   }
 
   /** A source for one application, whose gaps also count for this one. */
@@ -70,6 +88,11 @@ export class Source {
   /** Whether the server has scans, and therefore lists children by age. It is known after the first page. */
   get hasScans(): boolean {
     return this.#reading.scan.hasScans;
+  }
+
+  /** Those that the reading has met so far. */
+  get itemParents(): ItemParent[] {
+    return this.#reading.itemParents;
   }
 
   get cost(): number {

@@ -1,5 +1,6 @@
 // The ages from which work counts as stalled. The dashboard's pages use this file too, so it must not depend on Node.js.
 import { parseDuration } from "../base/duration.ts";
+import type { Application } from "./types.ts";
 
 /** An age for the applications at and below a path. */
 export interface Threshold {
@@ -32,8 +33,38 @@ export function parseThreshold(text: string): Threshold {
 
 /** The threshold with the longest matching path applies, and the last of several with that path. */
 export function thresholdMs(thresholds: Thresholds, name: ThresholdName, path: string): number {
-  const matching = thresholds[name]?.filter(
-    (each) => each.path === "/" || `${path}/`.startsWith(`${each.path}/`),
-  );
+  const matching = thresholds[name]?.filter((each) => isAtOrBelow(path, each.path));
   return matching?.sort((a, b) => a.path.length - b.path.length).at(-1)?.ms ?? DEFAULTS_MS[name];
+}
+
+/**
+ * A warning for each threshold whose path matches none of the applications, and which therefore checks nothing.
+ * @param root leaves out the thresholds outside this path
+ */
+export function unmatchedThresholds(
+  { waiting = [], taken = [], lastRun = [] }: Thresholds,
+  applications: readonly Application[],
+  root = "/",
+): string[] {
+  const unmatched = (
+    some: readonly Threshold[],
+    noun: string,
+    applies: (each: Application) => boolean,
+  ): string[] =>
+    [...new Set(some.map(({ path }) => path))]
+      .filter((path) => path !== "/" && isAtOrBelow(path, root))
+      .filter((path) => !applications.some((each) => applies(each) && isAtOrBelow(each.path, path)))
+      .map((path) => `The threshold for ${path} matches no ${noun}`);
+  return [
+    ...unmatched([...waiting, ...taken], "queue that was found", ({ kind }) => kind === "queue"),
+    ...unmatched(
+      lastRun,
+      "scheduled job that has run",
+      (each) => each.kind === "job" && each.lastRun !== null,
+    ),
+  ];
+}
+
+function isAtOrBelow(path: string, root: string): boolean {
+  return root === "/" || `${path}/`.startsWith(`${root}/`);
 }

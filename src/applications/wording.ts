@@ -81,7 +81,11 @@ export function activityOf(application: Application, nowMs: number): string {
 }
 
 /** One sentence about a finished search. It reports that all is well only if the search was complete. */
-export function verdictOf(applications: readonly Application[], { isComplete }: Coverage): string {
+export function verdictOf(
+  applications: readonly Application[],
+  { isComplete }: Coverage,
+  unmatchedCount = 0,
+): string {
   const broken = applications.filter(({ problems }) => problems.length > 0).length;
   const all = amount(applications.length, "application");
   const warned = applications.filter(
@@ -92,6 +96,7 @@ export function verdictOf(applications: readonly Application[], { isComplete }: 
   if (broken > 0) return `${numbers.format(broken)} of ${all} ${verb(broken)} problems${others}`;
   if (!isComplete) return `The search is incomplete, and has found ${all}`;
   if (applications.length === 0) return "No applications were found";
+  if (unmatchedCount > 0) return `Found ${all}, but none for ${amount(unmatchedCount, "threshold")}`;
   return `No problems in ${all}${warned > 0 ? `, but warnings in ${numbers.format(warned)}` : ""}`;
 }
 

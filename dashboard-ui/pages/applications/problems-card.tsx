@@ -20,8 +20,9 @@ export function ApplicationProblems() {
     const timer = setTimeout(setIsSlow, PLACEHOLDER_DELAY_MS, true);
     return () => clearTimeout(timer);
   }, []);
-  const { applications = [], coverage } = polled.value ?? {};
-  if (applications.length === 0 && !polled.failure && (coverage?.isComplete ?? !isSlow)) return null;
+  const { applications = [], warnings = [], coverage } = polled.value ?? {};
+  if (applications.length + warnings.length === 0 && !polled.failure && (coverage?.isComplete ?? !isSlow))
+    return null;
   const notable = problemsFirst(applications.filter((each) => stateOf(each) !== "OK"));
   // One kind with many problems must not hide the others.
   const firsts = Object.keys(KIND_NAMES).flatMap((kind) => notable.find((each) => each.kind === kind) ?? []);

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { unmatchedThresholds } from "../../../src/applications/thresholds.ts";
 import type { Application, Coverage } from "../../../src/applications/types.ts";
 import { CallError, stream } from "../../state/api.ts";
 import { type Polled, pauseAfter, usePoll } from "../../state/use-poll.ts";
@@ -11,6 +12,8 @@ export interface Search {
   readonly applications: readonly Application[];
   /** Undefined while the first search is still running. */
   readonly coverage?: Coverage | undefined;
+  /** About the thresholds, once the search has ended. */
+  readonly warnings?: readonly string[];
   readonly timeMs: number;
 }
 
@@ -27,7 +30,8 @@ export function useSearch(path: string, pauseMinMs: number): Polled<Search> {
     for await (const step of stream("applications", { path, ...thresholds.value }, running.current.signal)) {
       applications = applications.concat(step.applications);
       const result = { applications, coverage: step.coverage, timeMs: Date.now() };
-      if (step.coverage !== undefined) return result;
+      if (step.coverage !== undefined)
+        return { ...result, warnings: unmatchedThresholds(thresholds.value, applications, path) };
       if (previous !== undefined || applications.length === 0 || result.timeMs < nextShownMs) continue;
       setPartial(result);
       nextShownMs = result.timeMs + RENDER_INTERVAL_MS;

@@ -17,11 +17,12 @@ export function SearchVerdict({
 }) {
   const applications = value?.applications ?? [];
   const coverage = value?.coverage;
-  const tone = failure ? "info" : toneOf(applications, coverage);
+  const warnings = value?.warnings ?? [];
+  const tone = failure ? "info" : toneOf(applications, coverage, warnings.length > 0);
   const title = failure
     ? "The state of the applications is unknown"
     : coverage
-      ? verdictOf(applications, coverage)
+      ? verdictOf(applications, coverage, warnings.length)
       : "Searching for applications…";
   return (
     <div class={tone}>
@@ -35,7 +36,7 @@ export function SearchVerdict({
         )}
         {failure && value && <p>The last search was at {timeOfDay(value.timeMs)}.</p>}
         {coverage &&
-          gapsOf(coverage).map((gap) => (
+          [...warnings.map((text) => `${text}.`), ...gapsOf(coverage)].map((gap) => (
             <p key={gap}>
               <Text>{gap}</Text>
             </p>
@@ -49,9 +50,11 @@ export function SearchVerdict({
 function toneOf(
   applications: readonly Application[],
   coverage: Coverage | undefined,
+  hasWarnings: boolean,
 ): "good" | "info" | "warn" | "bad" {
   if (applications.some(({ problems }) => problems.length > 0)) return "bad";
   if (coverage === undefined) return "info";
-  if (!coverage.isComplete || applications.some(({ warnings }) => warnings.length > 0)) return "warn";
+  if (hasWarnings || !coverage.isComplete || applications.some(({ warnings }) => warnings.length > 0))
+    return "warn";
   return applications.length > 0 ? "good" : "info";
 }

@@ -35,7 +35,7 @@ const dead = defineCommand<DeadFlags>({
 
 const retry = defineCommand<RepairFlags>({
   name: "retry",
-  summary: "put dead letters back into their queue as new jobs",
+  summary: "put dead letters back into their queue as new jobs, whose attempts start again",
   args: [QUEUE, IDS],
   flags: [{ syntax: "--all", description: "retry all that exist when the command starts" }, ...SESSION_FLAGS],
   examples: [
@@ -68,7 +68,7 @@ export const apps: CommandDefinition = defineCommand<AppsFlags>({
   summary: "list queues, partition groups, scheduled jobs and services, problems first",
   details:
     "An age such as 26h applies to all applications, and /jobs/report=26h to those at and below that path. The --warn " +
-    "flags may be repeated, and warnings change no exit code. " +
+    "flags may be repeated. A path that matches no application is a warning, and warnings change no exit code. " +
     "Exit codes: 0 no problems, 1 a problem, 3 no problem was found, but the search was cut short, denied or failed.",
   usageExitCode: NOT_EXAMINED,
   args: [{ syntax: "[path]", description: "where to search", default: "/", complete: "znode" }],

@@ -89,7 +89,7 @@ test("promtool accepts the command's gauges, and each rule fires for its own fau
   );
   const failed = await runMenagerie(["apps", "/missing", "--prometheus", "--server", server.address]);
   expectAlerts(failed.out, ["ApplicationSearchIncomplete"], (_, value) => `${value}+0x15`);
-  expect(readFileSync(RULES, "utf8").match(/- alert:/g)).toHaveLength(
+  expect(new Set(readFileSync(RULES, "utf8").match(/- alert: \w+/g)).size).toBe(
     new Set(all.map((each) => each.split(" ")[0])).size + 2,
   );
 });
@@ -110,6 +110,13 @@ test.each([
   expectAlerts(text, ["ApplicationGaugesMissing"], asSeries);
 });
 
-test("deleting an obsolete service, as its alert advises, leaves no critical alert", () => {
-  expectAlerts(searchOf("eu", "1+0x15") + serviceOf("eu", "2,0+0x5,stale"), [], asSeries, "critical");
+test.each([
+  ["that is deleted as its alert advises", "2,0+0x5,stale", "warning"],
+  ["that never had an instance, and is deleted", "0+0x5,stale", "warning"],
+  ["whose container is deleted after its last instance", "2,2,0,stale", "critical"],
+  ["that does so after an earlier outage", "2,0+0x4,2,2,0,stale", "critical"],
+])("a service %s has only one alert", (_, values, severity) => {
+  const text = searchOf("eu", "1+0x15") + serviceOf("eu", values);
+  for (const each of ["warning", "critical"])
+    expectAlerts(text, each === severity ? ["ServiceVanished /web"] : [], asSeries, each);
 });

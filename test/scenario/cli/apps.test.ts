@@ -61,6 +61,16 @@ test("lists every kind with problems first, and exits with 1", async () => {
   expect(await run("/shop/directory/billing")).toMatchObject({ code: 1 });
 });
 
+test("a threshold that matches no application is a warning that names its path", async () => {
+  await new Queue(zk, "/unmatched").put("a");
+  const line = "/unmatched --warn-waiting /unmatched=1h --warn-last-run /jobs/backup=1s";
+  const warning = "The threshold for /jobs/backup matches no scheduled job that has run";
+  const { code, out } = await run(line);
+  expect([code, out.includes("No problems"), out.includes(`Warning: ${warning}.`)]).toEqual([0, false, true]);
+  expect(await json(line)).toMatchObject({ healthy: true, warnings: [warning] });
+  expect((await run(`${line} --prometheus`)).err).toContain(warning);
+});
+
 test("a job that waits for a retry is not taken, with or without its lock", async () => {
   const worker = await failJobs(zk, "/retries", [1, 2], "503", { backoff: { initialMs: 600_000 } });
   const expected = [{ state: "warning", taken: 0, waiting: 2, retrying: 2, problems: [] }];

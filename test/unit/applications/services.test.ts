@@ -109,3 +109,20 @@ test.each([
   });
   expect((await detail(`${root}/dubbo/${name}`)).application).toMatchObject({ instances });
 });
+
+test.each([
+  ["prod", "prod", 1],
+  ["dubbo", "dubbo", 1],
+  ["prod", "services", 0],
+])(
+  "a Dubbo interface in the group %s with an application in /%s has %i instances",
+  async (group, base, instances) => {
+    const root = await store({
+      [`${group}/a.B/providers`]: "",
+      [`${group}/a.B/consumers`]: "",
+      [`${group}/mapping/a.B`]: "web",
+      [`${base}/web/1`]: INSTANCE,
+    });
+    expect((await detail(`${root}/${group}/a.B`)).application).toMatchObject({ instances });
+  },
+);

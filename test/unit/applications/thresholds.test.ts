@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { parseThreshold, thresholdMs } from "../../../src/applications/thresholds.ts";
+import { parseThreshold, thresholdMs, unmatchedThresholds } from "../../../src/applications/thresholds.ts";
+import type { Application } from "../../../src/applications/types.ts";
 
 test.each([
   ["90", { path: "/", ms: 90_000 }],
@@ -29,4 +30,25 @@ test.each([
   ["lastRun", Number.POSITIVE_INFINITY],
 ] as const)("the default of %s is %d ms", (name, ms) => {
   expect(thresholdMs({}, name, "/a")).toBe(ms);
+});
+
+test.each([
+  ["lastRun", "/jobs", false],
+  ["lastRun", "/jobs/report", false],
+  ["lastRun", "/jobs/rep", true],
+  ["lastRun", "/jobs/new", true],
+  ["lastRun", "/mails", true],
+  ["taken", "/mails", false],
+  ["waiting", "/jobs", true],
+] as const)("a threshold of %s for %s is unmatched: %s", (name, path, isUnmatched) => {
+  const applications = [
+    { kind: "job", path: "/jobs/report", lastRun: {} },
+    { kind: "job", path: "/jobs/new", lastRun: null },
+    { kind: "queue", path: "/mails" },
+  ] as Application[];
+  const thresholds = { [name]: ["1h", `${path}=1h`].map(parseThreshold) };
+  expect(unmatchedThresholds(thresholds, applications)).toEqual(
+    isUnmatched ? [expect.stringContaining(` ${path} `)] : [],
+  );
+  expect(unmatchedThresholds(thresholds, [], "/elsewhere")).toEqual([]);
 });

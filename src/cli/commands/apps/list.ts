@@ -1,6 +1,6 @@
 import { formatGauges } from "../../../applications/gauges.ts";
 import { searchApplications } from "../../../applications/search.ts";
-import type { Threshold } from "../../../applications/thresholds.ts";
+import { type Threshold, unmatchedThresholds } from "../../../applications/thresholds.ts";
 import type { Application, Coverage } from "../../../applications/types.ts";
 import {
   activityOf,
@@ -44,6 +44,8 @@ export const READER_OPTIONS: ConnectOptions = { replyBytesMax: 64 * 1024 * 1024 
 interface Result {
   readonly applications: readonly Application[];
   readonly coverage: Coverage;
+  /** About the thresholds. */
+  readonly warnings: readonly string[];
 }
 
 /** `menagerie apps`. */
@@ -56,7 +58,7 @@ export async function listApplications(invocation: Invocation<AppsFlags>): Promi
     if (flags.prometheus) output.out(text);
     if (flags.prometheusFile !== undefined) await writeGauges(flags.prometheusFile, text);
   };
-  const { applications, coverage } = await search(root, invocation).catch(async (error) => {
+  const { applications, coverage, warnings } = await search(root, invocation).catch(async (error) => {
     // The gauges of an earlier search must not go on reporting that all is well.
     await publish([], false);
     const known = error instanceof CliError ? error : menagerieError(error);
@@ -72,10 +74,12 @@ export async function listApplications(invocation: Invocation<AppsFlags>): Promi
     const healthy = isComplete && !hasProblems;
     const states = applications.map((each) => ({ state: stateOf(each).toLowerCase(), ...each }));
     output.out(
-      `${jsonLine({ root, timeMs: wallMs(), healthy, isComplete, denied, cutShort, applications: states })}\n`,
+      `${jsonLine({ root, timeMs: wallMs(), healthy, isComplete, denied, cutShort, warnings, applications: states })}\n`,
     );
-  } else if (flags.prometheus) for (const gap of gapsOf(coverage)) output.err(`${printable(gap)}\n`);
-  else output.out(`${linesOf({ applications, coverage }, flags).join("\n")}\n`);
+  } else if (flags.prometheus)
+    for (const line of [...gapsOf(coverage), ...warnings.map(warningLine)])
+      output.err(`${printable(line)}\n`);
+  else output.out(`${linesOf({ applications, coverage, warnings }, flags).join("\n")}\n`);
   if (hasProblems) return CliExit.failed;
   return coverage.isComplete ? CliExit.ok : NOT_EXAMINED;
 }
@@ -97,7 +101,12 @@ async function search(root: string, invocation: Invocation<AppsFlags>): Promise<
     },
     READER_OPTIONS,
   );
-  return { applications: problemsFirst(found), coverage: coverage! };
+  const warnings = unmatchedThresholds(options.thresholds, found);
+  return { applications: problemsFirst(found), coverage: coverage!, warnings };
+}
+
+function warningLine(text: string): string {
+  return `Warning: ${text}.`;
 }
 
 /** A new label ends every series, which alerts take for vanished services. So it has a default only where it is needed. */
@@ -109,7 +118,7 @@ async function ensembleOf(
   return (await sharesRoot(flags.prometheusFile, root)) ? serverOf(flags, variables) : undefined;
 }
 
-function linesOf({ applications, coverage }: Result, flags: AppsFlags): string[] {
+function linesOf({ applications, coverage, warnings }: Result, flags: AppsFlags): string[] {
   const nowMs = wallMs();
   const rows = applications.map((each) =>
     [
@@ -122,7 +131,11 @@ function linesOf({ applications, coverage }: Result, flags: AppsFlags): string[]
   const table =
     rows.length === 0 ? [] : [...formatTable([["STATE", "KIND", "PATH", "DETAILS"], ...rows]), ""];
   const queue = applications.find((each) => each.kind === "queue" && each.deadLetters > 0);
-  const notes = [`${verdictOf(applications, coverage)}.`, ...gapsOf(coverage)];
+  const notes = [
+    `${verdictOf(applications, coverage, warnings.length)}.`,
+    ...warnings.map(warningLine),
+    ...gapsOf(coverage),
+  ];
   if (coverage.cutShort.count > 0) notes.push("Give the path of your applications, or raise --search-limit.");
   if (coverage.denied.count > 0)
     notes.push("Pass credentials with --auth-file, or give a path that you may read.");
