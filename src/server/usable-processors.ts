@@ -1,6 +1,6 @@
 import { availableParallelism } from "node:os";
 import { cgroupsOf, type ReadText } from "../base/cgroups.ts";
-import { readText } from "./memory/machine-memory.ts";
+import { readText } from "../base/memory-limits.ts";
 
 /**
  * The processors that this process can keep busy, which may be a fraction. Depending on its version, Node.js overlooks

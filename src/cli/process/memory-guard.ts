@@ -1,8 +1,8 @@
+import { memoryLimits, readText } from "../../base/memory-limits.ts";
 import { ownFile } from "../../base/own-file.ts";
 import { clearTimeout, setTimeout } from "../../base/real-time.ts";
 import { obstacleToReserving } from "../../base/thread-reservation.ts";
 import { CliExit } from "../frame/cli-error.ts";
-import { memoryLimits, readText } from "./cgroup-room.ts";
 import { type GuardedCommand, memoryCheck } from "./memory-check.ts";
 import { isGuarded, SMALL_BYTES } from "./memory-verdict.ts";
 
@@ -13,25 +13,25 @@ const THREAD_ROOM_BYTES = 40 * 1024 ** 2;
 const PAUSE_MS_MAX = 100;
 
 /**
- * Ends this command shortly before its cgroup runs out of memory. The kernel would kill the largest process, which is
+ * Ends this command if it grows until its cgroup is about to run out of memory. The kernel would kill the largest process, which is
  * the server beside it, or the whole container. A thread watches a large command, because one call such as
  * `JSON.stringify` can allocate hundreds of megabytes.
  */
 export function guardMemory(args: readonly string[]): void {
   if (process.platform !== "linux" || !isGuarded(args)) return;
-  const limits = memoryLimits();
-  if (limits.length === 0) return;
+  if (memoryLimits().length === 0) return;
   const command = { args, hasReported: new Int32Array(new SharedArrayBuffer(4)) };
-  const check = memoryCheck(command, limits, exit);
+  const check = memoryCheck(command, exit);
   let mayStartThread = obstacleToReserving(readText) === undefined;
   let timer: NodeJS.Timeout | undefined;
   const watch = (): void => {
-    const { ownBytes, roomBytes, pauseMs } = check();
-    timer = setTimeout(watch, Math.min(pauseMs, PAUSE_MS_MAX)).unref();
+    const { ownBytes, earlierBytes, roomBytes, pauseMs } = check();
+    timer = setTimeout(watch, roomBytes === undefined ? pauseMs : Math.min(pauseMs, PAUSE_MS_MAX)).unref();
+    if (roomBytes === undefined) return;
     const needsThread = ownBytes >= SMALL_BYTES && roomBytes < AMPLE_BYTES + 4 * ownBytes;
     if (!mayStartThread || !needsThread || roomBytes < THREAD_ROOM_BYTES) return;
     mayStartThread = false;
-    startThread(command, () => clearTimeout(timer));
+    startThread({ ...command, earlierBytes }, () => clearTimeout(timer));
   };
   watch();
 }

@@ -31,17 +31,25 @@ export interface MemoryReading {
   readonly limitBytes: number;
   readonly roomBytes: number;
   readonly ownBytes: number;
+  /** By how much the command has grown since shortly before the room became short. */
+  readonly grownBytes: number;
+}
+
+/** It covers the kernel's own memory, and what a command allocates between two readings. */
+function reserveOf({ limitBytes }: MemoryReading): number {
+  return Math.min(limitBytes / 8, 32 * MIB + limitBytes / 32, 256 * MIB);
+}
+
+export function isShort(reading: MemoryReading): boolean {
+  return reading.roomBytes < reserveOf(reading);
 }
 
 /** `exit` asks the main thread to end the process. `kill` does not wait for that thread. */
-export function memoryVerdict({
-  limitBytes,
-  roomBytes,
-  ownBytes,
-}: MemoryReading): "continue" | "exit" | "kill" {
-  // It covers the kernel's own memory, and what a command allocates between two readings.
-  const reserveBytes = Math.min(limitBytes / 8, 32 * MIB + limitBytes / 32, 256 * MIB);
-  if (ownBytes < SMALL_BYTES || roomBytes >= reserveBytes) return "continue";
+export function memoryVerdict(reading: MemoryReading): "continue" | "exit" | "kill" {
+  const { roomBytes, ownBytes, grownBytes } = reading;
+  const reserveBytes = reserveOf(reading);
+  // A command that has stopped growing has not caused the shortage. Its garbage still makes its size vary.
+  if (ownBytes < SMALL_BYTES || grownBytes < reserveBytes / 4 || !isShort(reading)) return "continue";
   return roomBytes < reserveBytes * 0.6 ? "kill" : "exit";
 }
 

@@ -1,10 +1,9 @@
 // The thread of `guardMemory`.
 import { parentPort, workerData } from "node:worker_threads";
 import { setTimeout } from "../../base/real-time.ts";
-import { memoryLimits } from "./cgroup-room.ts";
 import { memoryCheck } from "./memory-check.ts";
 
-const check = memoryCheck(workerData, memoryLimits(), (verdict) =>
+const check = memoryCheck(workerData, (verdict) =>
   verdict === "kill" ? process.kill(process.pid, "SIGKILL") : parentPort!.postMessage("exit"),
 );
 

@@ -1,9 +1,9 @@
+import { readText } from "../../base/memory-limits.ts";
 import { obstacleToReserving } from "../../base/thread-reservation.ts";
 import { AUTOMATIC } from "../../config/value-type.ts";
 import { changedAtMs } from "../../storage/node-disk.ts";
 import type { ThreadPlan } from "../../transport/io-threads/client-threads.ts";
 import { obstacleToThreads, threadProgram } from "../../transport/io-threads/thread-support.ts";
-import { readText } from "../memory/machine-memory.ts";
 import { IO_THREAD_BYTES, type ProcessMemory } from "../memory/process-budget.ts";
 import { usableProcessors } from "../usable-processors.ts";
 

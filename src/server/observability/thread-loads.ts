@@ -1,8 +1,8 @@
 import { availableParallelism } from "node:os";
 import { performance as loop } from "node:perf_hooks";
+import { readText } from "../../base/memory-limits.ts";
 import { clearInterval, performance, setInterval } from "../../base/real-time.ts";
 import type { MetricsRegistry } from "../../metrics/metrics-registry.ts";
-import { readText } from "../memory/machine-memory.ts";
 import { usableProcessors } from "../usable-processors.ts";
 
 const SAMPLE_MS = 5_000;

@@ -114,7 +114,7 @@ const NODE_MODULE_HOMES: readonly { readonly modules: RegExp; readonly homes: Re
   {
     modules: /^node:fs(\/promises)?$/,
     homes:
-      /^src\/(base\/(replace-file|severed-link)\.ts|storage\/node-(disk|directory|lock-system)\.ts|config\/(load|environment\/environment-files)\.ts|monitor\/remembered-members\.ts|transport\/sockets\/(socket-descriptor|kernel-queues)\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|transport\/dialling\/tls-source\.ts|recipes\/caches\/cache-file\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)|^sim\/bugs\/update-seeds\.ts/,
+      /^src\/(base\/(memory-limits|replace-file|severed-link)\.ts|storage\/node-(disk|directory|lock-system)\.ts|config\/(load|environment\/environment-files)\.ts|monitor\/remembered-members\.ts|transport\/sockets\/(socket-descriptor|kernel-queues)\.ts|transport\/kerberos\/(keytab|helper-program)\.ts|transport\/dialling\/tls-source\.ts|recipes\/caches\/cache-file\.ts|testing\/temporary-directory\.ts|cli\/|tools\/)|^sim\/bugs\/update-seeds\.ts/,
   },
 ];
 

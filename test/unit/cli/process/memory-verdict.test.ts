@@ -5,6 +5,7 @@ const inMib = (limit: number, room: number, own: number) => ({
   limitBytes: limit * 2 ** 20,
   roomBytes: room * 2 ** 20,
   ownBytes: own * 2 ** 20,
+  grownBytes: own * 2 ** 20,
 });
 
 test.each([
