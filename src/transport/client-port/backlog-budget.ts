@@ -1,5 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
 import { OutputCopies } from "./output-copies.ts";
+import { SharedReplies } from "./shared-replies.ts";
 
 /**
  * Output or input of up to this size is not counted as a backlog, so ordinary requests need no accounting. It is not
@@ -27,9 +28,12 @@ export function defaultBacklogBytes(memoryBytes: number): number {
 export class BacklogBudget {
   /** The output of encrypted connections. Each reports all that it holds, but shared bytes count once. */
   readonly copies: OutputCopies = new OutputCopies(UNCOUNTED_BYTES_MAX + 1);
+  /** The same for plain connections. @unpublished */
+  readonly replies: SharedReplies = new SharedReplies();
   /** The same saving for the connections of I/O threads. */
   sharedBytes = 0;
-  readonly #bytesMax: number;
+  /** It follows the memory of the process. @unpublished */
+  bytesMax: number;
   /** The backlogs in the order in which they began. A Map keeps the place of a key whose value changes. */
   readonly #backlogs = new Map<BacklogHolder, number>();
   readonly #grew: (bytes: number) => void;
@@ -44,17 +48,17 @@ export class BacklogBudget {
   constructor(bytesMax: number, grew: (bytes: number) => void = () => {}, name = "maxClientBacklogBytes") {
     this.#name = name;
     this.#grew = grew;
-    this.#bytesMax = bytesMax || Number.POSITIVE_INFINITY;
+    this.bytesMax = bytesMax || Number.POSITIVE_INFINITY;
   }
 
   /** The sum of all backlogs. */
   get bytes(): number {
-    return this.#bytes - this.copies.savedBytes - this.sharedBytes;
+    return this.#bytes - this.copies.savedBytes - this.replies.savedBytes - this.sharedBytes;
   }
 
   /** Whether half of the budget is used. Output that can wait then has to, so that no connection is closed for it. */
   get isShort(): boolean {
-    return this.bytes > this.#bytesMax / 2;
+    return this.bytes > this.bytesMax / 2;
   }
 
   /** Records the size of a connection's backlog, where 0 ends it. That may close this or other connections. */
@@ -64,7 +68,7 @@ export class BacklogBudget {
     if (bytes === 0) this.#backlogs.delete(holder);
     else this.#backlogs.set(holder, bytes);
     invariant(this.#backlogs.size > 0 === this.#bytes > 0, "the sum contradicts the backlogs");
-    while (this.bytes > this.#bytesMax) this.#shedOldest(`limit ${this.#name} = ${this.#bytesMax}`);
+    while (this.bytes > this.bytesMax) this.#shedOldest(`limit ${this.#name} = ${this.bytesMax}`);
     if (growth > 0) this.#grew(growth);
   }
 

@@ -145,7 +145,7 @@ export class ClientConnection implements BacklogHolder {
       "deliverTo" in socket
         ? socket.deliverTo(receive, () => this.#countBacklog())
         : context.reader.adopt(socket, receive);
-    this.#output = new ConnectionOutput(this.#socket);
+    this.#output = new ConnectionOutput(this.#socket, context.backlogs?.replies);
     if (this.#socket.afterReads !== undefined)
       this.#socket.onUnread = (ms) => context.handler.unread?.(this, ms) === true;
     this.#socket.on("end", () => this.#ended());
@@ -254,7 +254,7 @@ export class ClientConnection implements BacklogHolder {
 
   /** If much output is pending, calls back once all of it has been written and its memory may be reused. */
   whenReleased(callback: () => void): void {
-    if (this.#socket.writableLength > UNCOUNTED_BYTES_MAX) this.#socket.once("drain", callback);
+    this.#output.whenReleased(callback);
   }
 
   /** Closes the connection after its pending output. */
@@ -326,8 +326,8 @@ export class ClientConnection implements BacklogHolder {
 
   #countBacklog(): void {
     const isGone = this.#socket.destroyed;
-    const outputBytes = Math.max(this.#socket.writableLength, this.#socket.heldBytes ?? 0);
-    const bytes = isGone ? 0 : counted(outputBytes) + counted(this.#frames.pendingBytes);
+    if (isGone) this.#output.discard();
+    const bytes = isGone ? 0 : counted(this.#output.heldBytes) + counted(this.#frames.pendingBytes);
     this.#hasBacklog = bytes > 0;
     this.#context.backlogs?.set(this, bytes);
   }
@@ -336,6 +336,7 @@ export class ClientConnection implements BacklogHolder {
   shed(reason: string): void {
     if (!this.#socket.destroyed) this.#log("warn", {}, `closing the connection: ${reason}`);
     this.destroy();
+    this.#output.discard();
   }
 
   /** Delivers no more frames until {@link resumeReading}. Frames that were already read are kept. */

@@ -18,6 +18,8 @@ export interface ClientSocket {
   readonly writableEnded?: boolean;
   readonly writableFinished?: boolean;
   write(bytes: Uint8Array): boolean;
+  /** Returns how many bytes the kernel has taken at once. A {@link write} must follow if that is not all. @unpublished */
+  writeAtOnce?(bytes: Uint8Array): number;
   /** Present if {@link write} takes only whole frames. */
   writeUnframed?(bytes: Uint8Array): boolean;
   /** Present if another thread reads. Calls back when that has delivered all that has arrived by now. */

@@ -2,6 +2,7 @@ import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
 import { OUTPUT_BYTES_SMALL, type OutputStatus } from "../../protocol/flow-control.ts";
 import { UNCOUNTED_BYTES_MAX } from "./backlog-budget.ts";
 import type { ClientSocket } from "./client-socket.ts";
+import { mainBodyOf, type SharedReplies, type SharedReply } from "./shared-replies.ts";
 
 /**
  * How many large outputs may wait behind earlier output without being copied. Copies of megabytes would cause a full
@@ -25,6 +26,11 @@ interface Sample {
 /** Writes to a client's socket, and follows how far the output has got. */
 export class ConnectionOutput {
   readonly #socket: ClientSocket;
+  readonly #replies: SharedReplies | undefined;
+  /** The shared replies that the socket holds until its next `drain`. */
+  #held: SharedReply[] | undefined;
+  /** The reply that uses the memory of the latest write. */
+  #lent: SharedReply | undefined;
   #sentBytes = 0;
   /** The large outputs that were queued behind earlier output since the last `drain`. */
   #largeQueued = 0;
@@ -34,8 +40,15 @@ export class ConnectionOutput {
   /** The most that can have been acknowledged at the last sign of progress. */
   #acknowledgedBytesMax = 0;
 
-  constructor(socket: ClientSocket) {
+  constructor(socket: ClientSocket, replies?: SharedReplies) {
     this.#socket = socket;
+    this.#replies = socket.copiesWrites === true ? undefined : replies;
+  }
+
+  /** The memory that pending output takes. Each connection counts a shared reply in full. */
+  get heldBytes(): number {
+    const sharedBytes = this.#held?.reduce((sum, { body }) => sum + body.length, 0) ?? 0;
+    return Math.max(this.#socket.writableLength, this.#socket.heldBytes ?? 0, sharedBytes);
   }
 
   get hasBegun(): boolean {
@@ -54,14 +67,61 @@ export class ConnectionOutput {
 
   /** Writes whole frames, and returns whether their memory may be reused at once. */
   write(bytes: Uint8Array): boolean {
+    this.#lent = undefined;
+    this.#sentBytes += bytes.length;
+    const replies = this.#replies;
+    if (bytes.length <= UNCOUNTED_BYTES_MAX || replies === undefined) return this.#queue(bytes);
+    const written = this.#socket.writeAtOnce?.(bytes) ?? 0;
+    const [start, end] = written < bytes.length ? mainBodyOf(bytes) : [0, 0];
+    const from = Math.max(start, written);
+    if (end - from <= UNCOUNTED_BYTES_MAX || (this.#held?.length ?? 0) >= UNCOPIED_OUTPUTS_MAX)
+      return this.#queue(bytes.subarray(written));
+    const known = replies.find(bytes.subarray(start, end));
+    if (known === undefined) {
+      const own = this.#mustCopy(bytes) ? new Uint8Array(bytes) : bytes;
+      const isFree = this.#queue(own.subarray(written), false);
+      if (!isFree && this.#willDrain) this.#lent = this.#hold(replies.offer(own.subarray(start, end)));
+      return isFree || own !== bytes;
+    }
+    this.#queue(bytes.subarray(written, from), true);
+    if (!this.#queue(known.body.subarray(from - start), false)) {
+      if (this.#willDrain) this.#hold(replies.use(known));
+      else known.isReusable = false;
+    }
+    this.#queue(bytes.subarray(end), true);
+    return true;
+  }
+
+  /** Returns whether the memory of `bytes` is free. */
+  #queue(bytes: Uint8Array, isCopied = bytes.length > 0 && this.#mustCopy(bytes)): boolean {
     if (bytes.length === 0) return true;
     const socket = this.#socket;
-    const copiesWrites = socket.copiesWrites === true;
-    const isCopied =
-      !copiesWrites && (!USES_NODE_INTERNALS || (socket.writableLength > 0 && !this.#takesUncopied(bytes)));
-    this.#sentBytes += bytes.length;
     socket.write(isCopied ? new Uint8Array(bytes) : bytes);
-    return isCopied || copiesWrites || socket.writableLength === 0 || socket.hasCopiedRest === true;
+    return (
+      isCopied || socket.copiesWrites === true || socket.writableLength === 0 || socket.hasCopiedRest === true
+    );
+  }
+
+  #mustCopy(bytes: Uint8Array): boolean {
+    const socket = this.#socket;
+    if (socket.copiesWrites === true) return false;
+    return !USES_NODE_INTERNALS || (socket.writableLength > 0 && !this.#takesUncopied(bytes));
+  }
+
+  /** Whether so much waits that a `drain` will follow. */
+  get #willDrain(): boolean {
+    return this.#socket.writableLength > UNCOUNTED_BYTES_MAX;
+  }
+
+  #hold(reply: SharedReply): SharedReply {
+    (this.#held ??= []).push(reply);
+    return reply;
+  }
+
+  /** If much output is pending, calls back once no connection uses the memory of the latest write any more. */
+  whenReleased(callback: () => void): void {
+    if (this.#lent !== undefined) this.#replies!.whenUnused(this.#lent, callback);
+    else if (this.#willDrain && !this.#socket.destroyed) this.#socket.once("drain", callback);
   }
 
   #takesUncopied({ length }: Uint8Array): boolean {
@@ -84,6 +144,19 @@ export class ConnectionOutput {
 
   drained(): void {
     this.#largeQueued = 0;
+    this.#release();
+  }
+
+  /** Releases the replies of a destroyed socket. Node.js does not document that it has finished with their memory. */
+  discard(): void {
+    for (const reply of this.#held ?? []) reply.isReusable = false;
+    this.#release();
+  }
+
+  #release(): void {
+    const held = this.#held;
+    this.#held = this.#lent = undefined;
+    for (const reply of held ?? []) this.#replies!.release(reply);
   }
 
   /** Compares the output with the previous call. Only acknowledgements empty the kernel's buffer, or make room there. */

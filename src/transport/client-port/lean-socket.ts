@@ -31,6 +31,8 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
   #bytesRead = 0;
   #hasEnded = false;
   #isDestroyed = false;
+  /** Whether the kernel has just taken only a part of the bytes that are being written. */
+  #isFull = false;
   /** Queues output. Once it exists, it also closes the handle. */
   #stream: Socket | undefined;
 
@@ -71,13 +73,20 @@ export class LeanSocket extends EventEmitter implements ClientSocket {
     if (!this.destroyed && !this.#hasEnded) this.#handle.readStart();
   }
 
-  write(bytes: Uint8Array): boolean {
+  writeAtOnce(bytes: Uint8Array): number {
     // The descriptor of a destroyed socket may belong to something else by now.
-    if (this.destroyed) return false;
-    const isDirect = this.writableLength === 0 && bytes.length <= UNSLICED_BYTES_MAX;
+    const isDirect = !this.destroyed && this.writableLength === 0 && bytes.length <= UNSLICED_BYTES_MAX;
     const written = isDirect ? tryWrite(this.#fd, bytes) : 0;
+    this.#isFull = written > 0 && written < bytes.length;
+    return written;
+  }
+
+  write(bytes: Uint8Array): boolean {
+    if (this.destroyed) return false;
+    const written = this.#isFull ? 0 : this.writeAtOnce(bytes);
     const restBytes = bytes.length - written;
-    this.hasCopiedRest = written > 0 && restBytes <= COPIED_REST_BYTES_MAX;
+    this.hasCopiedRest = this.#isFull && restBytes <= COPIED_REST_BYTES_MAX;
+    this.#isFull = false;
     if (restBytes === 0) return true;
     this.#stream ??= this.#openStream();
     const rest = bytes.subarray(written);

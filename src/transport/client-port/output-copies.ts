@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { invariant } from "../../base/invariant.ts";
 import { USES_NODE_INTERNALS } from "../../base/node-internals.ts";
+import { keyOf } from "./shared-replies.ts";
 
 /**
  * The most that is written to an encrypted socket at once. A socket keeps a buffer as large as its largest write until
@@ -16,6 +17,8 @@ const FREE_SLICES_MAX = USES_NODE_INTERNALS ? 256 : 0;
 
 /** Bytes that wait to be encrypted for one or more connections. */
 export interface OutputCopy {
+  /** @unpublished */
+  readonly key: string;
   readonly slices: readonly Buffer[];
   readonly length: number;
   users: number;
@@ -27,8 +30,8 @@ export interface OutputCopy {
  */
 export class OutputCopies {
   readonly #sharedBytesMin: number;
-  /** The newest copy of each length. */
-  readonly #byLength = new Map<number, OutputCopy>();
+  /** The newest copy of each key. */
+  readonly #byKey = new Map<string, OutputCopy>();
   readonly #free: Buffer[] = [];
   #savedBytes = 0;
 
@@ -45,7 +48,8 @@ export class OutputCopies {
   /** Returns a copy of `bytes`, which the caller must {@link release} once. */
   acquire(bytes: Uint8Array): OutputCopy {
     const { length } = bytes;
-    const known = this.#byLength.get(length);
+    const key = length >= this.#sharedBytesMin ? keyOf(bytes) : "";
+    const known = this.#byKey.get(key);
     if (known?.slices.every((slice, index) => slice.equals(sliceOf(bytes, index)))) {
       invariant(known.users > 0, "a released output copy is shared again");
       known.users++;
@@ -58,8 +62,8 @@ export class OutputCopies {
       slice.set(part);
       return part.length === SLICE_BYTES ? slice : slice.subarray(0, part.length);
     });
-    const copy = { slices, length, users: 1 };
-    if (length >= this.#sharedBytesMin) this.#byLength.set(length, copy);
+    const copy = { key, slices, length, users: 1 };
+    if (key !== "") this.#byKey.set(key, copy);
     return copy;
   }
 
@@ -71,7 +75,7 @@ export class OutputCopies {
       invariant(this.#savedBytes >= 0, "more copies are released than were shared");
       return;
     }
-    if (this.#byLength.get(copy.length) === copy) this.#byLength.delete(copy.length);
+    if (this.#byKey.get(copy.key) === copy) this.#byKey.delete(copy.key);
     for (const slice of copy.slices.slice(0, FREE_SLICES_MAX - this.#free.length))
       this.#free.push(slice.length === SLICE_BYTES ? slice : Buffer.from(slice.buffer));
   }
